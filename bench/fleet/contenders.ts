@@ -7,7 +7,8 @@ import { chooseLabEngine } from "../../lab/fleet/labEngine";
 import { programCommands } from "../../lab/fleet/program";
 import { projectRoot } from "../../lab/fleet/projectRoot";
 import { run } from "../../lab/fleet/run";
-import { type BenchLab, type Wanted } from "./hosts";
+import { type BenchLab } from "./hosts";
+import { readWanted } from "./wanted";
 
 export interface Command {
   readonly argv: readonly string[];
@@ -21,7 +22,11 @@ export interface Contender {
   readonly look: () => readonly Command[];
   /** Makes every host what it should be. Plain ssh cannot. */
   readonly apply?: () => readonly Command[];
+  /** The same where all daemons run: restarts one worker, then voters one at a time and workers eight at a time. */
+  readonly roll?: () => readonly Command[];
 }
+
+export type Action = Exclude<keyof Contender, "name">;
 
 const HERE = join(projectRoot(), "bench", "fleet");
 
@@ -51,11 +56,8 @@ export function plainSsh({ lab, names }: BenchLab): Contender {
   return { name: "plain ssh", look: () => [{ argv: lab.argv(argv) }] };
 }
 
-export function pyinfra(
-  { lab, folder }: BenchLab,
-  bin: string,
-  wanted: Readonly<Record<string, Wanted>>,
-): Contender {
+export function pyinfra(bench: BenchLab, bin: string): Contender {
+  const { lab, folder } = bench;
   const inventory = join(folder, "inventory.py");
   const ssh = {
     ssh_config_file: lab.directory.sshConfig(),
@@ -63,36 +65,28 @@ export function pyinfra(
     ssh_key: lab.directory.operatorKey(),
     ssh_user: "root",
   };
-  const hosts = Object.entries(wanted).map(([name, one]) => [name, { ...ssh, ...one }]);
-  writeFileSync(
-    inventory,
-    `import json\nhosts = json.loads(${JSON.stringify(JSON.stringify(hosts))})\nhosts = [tuple(host) for host in hosts]\n`,
-  );
   // With -y it does not look for changes. Without, it asks whether to continue if a host is dead.
   const agreeing = ["sh", "-c", 'yes "" | "$@"', "sh"];
-  const command = (flag: "--dry" | "-y"): Command => ({
-    argv: lab.argv([...agreeing, join(bin, "pyinfra"), flag, inventory, join(HERE, "deploy.py")]),
-    env: { ...process.env, BENCH_WANTED: join(folder, "wanted") },
-    cwd: folder,
-  });
-  return { name: "pyinfra", look: () => [command("--dry")], apply: () => [command("-y")] };
+  const commands = (flag: "--dry" | "-y", waves = false): Command[] => {
+    const hosts = readWanted(bench).map(([name, one]) => [name, { ...ssh, ...one, waves }]);
+    writeFileSync(
+      inventory,
+      `import json\nhosts = json.loads(${JSON.stringify(JSON.stringify(hosts))})\nhosts = [tuple(host) for host in hosts]\n`,
+    );
+    const words = [join(bin, "pyinfra"), flag, inventory, join(HERE, "deploy.py")];
+    return [{ argv: lab.argv([...agreeing, ...words]), cwd: folder }];
+  };
+  return {
+    name: "pyinfra",
+    look: () => commands("--dry"),
+    apply: () => commands("-y"),
+    roll: () => commands("-y", true),
+  };
 }
 
-export function ansible(
-  { lab, folder }: BenchLab,
-  bin: string,
-  wanted: Readonly<Record<string, Wanted>>,
-): Contender {
+export function ansible(bench: BenchLab, bin: string): Contender {
+  const { lab, folder } = bench;
   const inventory = join(folder, "inventory.yaml");
-  const hosts = Object.entries(wanted).map(([name, { files, release }]) => [
-    name,
-    { files: Object.keys(files), release },
-  ]);
-  const vars = { wanted: join(folder, "wanted") };
-  writeFileSync(
-    inventory,
-    stringify({ all: { vars, hosts: Object.fromEntries(hosts) as object } }),
-  );
   const home = join(folder, "ansible");
   mkdirSync(home, { recursive: true });
   const env = {
@@ -107,18 +101,18 @@ export function ansible(
     ANSIBLE_PYTHON_INTERPRETER: "/usr/bin/python3",
     ANSIBLE_DEPRECATION_WARNINGS: "false",
   };
-  const command = (...flags: string[]): Command => ({
-    argv: lab.argv([
-      join(bin, "ansible-playbook"),
-      ...flags,
-      "-i",
-      inventory,
-      join(HERE, "playbook.yml"),
-    ]),
-    env,
-    cwd: folder,
-  });
-  return { name: "Ansible", look: () => [command("--check")], apply: () => [command()] };
+  const commands = (flags: readonly string[], waves = false): Command[] => {
+    const hosts = Object.fromEntries(readWanted(bench));
+    writeFileSync(inventory, stringify({ all: { vars: { waves }, hosts } }));
+    const words = [...flags, "-i", inventory, join(HERE, "playbook.yml")];
+    return [{ argv: lab.argv([join(bin, "ansible-playbook"), ...words]), env, cwd: folder }];
+  };
+  return {
+    name: "Ansible",
+    look: () => commands(["--check"]),
+    apply: () => commands([]),
+    roll: () => commands([], true),
+  };
 }
 
 /**
@@ -130,16 +124,13 @@ export function ours(
   name: string,
   cli: string | null,
   flags: readonly string[] = [],
-): Contender {
+): Required<Contender> {
   // As docs/operations.md says; the embedded engine has no such setting.
   const saving = names.length < 100 ? {} : { PULUMI_SKIP_CHECKPOINTS: "true" };
   const commands = (...words: string[]): readonly Command[] => {
     chooseLabEngine(lab.directory, cli);
     return programCommands(lab, words).map((one) => ({ ...one, env: { ...one.env, ...saving } }));
   };
-  return {
-    name,
-    look: () => commands("preview", "--suppress-outputs"),
-    apply: () => commands("up", "--yes", "--skip-preview", "--suppress-outputs", ...flags),
-  };
+  const apply = () => commands("up", "--yes", "--skip-preview", "--suppress-outputs", ...flags);
+  return { name, look: () => commands("preview", "--suppress-outputs"), apply, roll: apply };
 }

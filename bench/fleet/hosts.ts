@@ -1,8 +1,8 @@
-/** Lab hosts in any number, and what a person would have to write down for other tools to make the same of them. */
+/** Lab hosts in any number, and what is done to them between runs. */
 
 import { mkdirSync, readFileSync, rmSync, writeFileSync } from "node:fs";
 import { join } from "node:path";
-import { parseDocument, stringify } from "yaml";
+import { parse, parseDocument, stringify } from "yaml";
 import { Lab } from "../../lab/fleet/lab";
 import { stackConfig } from "../../lab/fleet/program";
 import { projectRoot } from "../../lab/fleet/projectRoot";
@@ -12,23 +12,6 @@ export interface BenchLab {
   readonly names: readonly string[];
   readonly folder: string;
 }
-
-/** What one host has to have, for tools that are told every file. */
-export interface Wanted {
-  /** Path → mode; the content is in the bench's folder, below `wanted/HOST`. */
-  readonly files: Readonly<Record<string, string>>;
-  /** Where /opt/ringrift-p2p/current leads to, as the link says it. */
-  readonly release: string;
-}
-
-/** Everything that this project wrote on a host and that another tool would have to write. */
-const PLACES = [
-  "/etc/ringrift",
-  "/etc/systemd/system/ringrift-p2p-node.service",
-  "/opt/ringrift-p2p/firewall",
-  "/opt/ringrift-p2p/releases",
-  "/root/ringrift/ai-service/config",
-];
 
 export async function startLab(
   folder: string,
@@ -55,7 +38,11 @@ export async function startLab(
   const lab = await Lab.up({ id: `b${count}`, inventory, machines });
   configure(lab);
   const bench = { lab, names, folder };
-  await onHosts(bench, names, `echo '${SELDOM}' > /root/ringrift/ai-service/.env.local`);
+  await onHosts(
+    bench,
+    names,
+    `echo '${SELDOM}\n${QUICK_STOP}' > /root/ringrift/ai-service/.env.local`,
+  );
   return bench;
 }
 
@@ -70,6 +57,9 @@ const SELDOM = [
   "RINGRIFT_STANDIN_CLAIM_SECONDS=3600",
   "RINGRIFT_STANDIN_JOBS_SECONDS=3600",
 ].join("\n");
+
+/** Otherwise every tool would spend most of a rolling restart waiting for daemons to end. */
+const QUICK_STOP = "RINGRIFT_STANDIN_STOP_SECONDS=0";
 
 /** The lab's stack settings, but with the product's own number of scripts at a time: the lab's is for a handful of hosts. */
 function configure(lab: Lab): void {
@@ -95,35 +85,24 @@ export async function onHosts(
   );
 }
 
-/** Copies what this project wrote on each host. */
-export async function copyWanted(bench: BenchLab): Promise<Readonly<Record<string, Wanted>>> {
-  const { lab, names, folder } = bench;
-  const list = `find ${PLACES.join(" ")} -type f -size +0 ! -name applied.json -printf '%m %p\\n'`;
-  const [lists, releases, packed] = await Promise.all([
-    onHosts(bench, names, list),
-    onHosts(bench, names, "readlink /opt/ringrift-p2p/current"),
-    onHosts(bench, names, `tar c ${PLACES.join(" ")} 2>/dev/null | base64 -w0`),
-  ]);
-  rmSync(join(folder, "wanted"), { recursive: true, force: true });
-  const found = names.map(async (name, index): Promise<[string, Wanted]> => {
-    const target = join(folder, "wanted", name);
-    mkdirSync(target, { recursive: true });
-    const unpack = ["sh", "-c", `base64 -d | tar x -C '${target}'`];
-    const { code, stderr } = await lab.exec(unpack, { input: packed[index] });
-    if (code !== 0) throw new Error(`${name}: ${stderr}`);
-    const lines = (lists[index] ?? "").trim().split("\n");
-    const files = lines.map((line) => line.split(" ")).map(([mode, path]) => [path, `0${mode}`]);
-    const release = (releases[index] ?? "").trim();
-    return [name, { files: Object.fromEntries(files) as Record<string, string>, release }];
-  });
-  return Object.fromEntries(await Promise.all(found));
+export function votersOf({ lab }: BenchLab): string[] {
+  return (parse(readFileSync(lab.inventory, "utf8")) as { p2p_voters: string[] }).p2p_voters;
+}
+
+/** Changes a setting that every daemon reads at its start: the fifth and the sixth host take turns as a voter. */
+export async function swapVoter(bench: BenchLab): Promise<void> {
+  const { lab, names } = bench;
+  const inventory = parseDocument(readFileSync(lab.inventory, "utf8"));
+  inventory.setIn(["p2p_voters", 4], votersOf(bench)[4] === names[4] ? names[5] : names[4]);
+  writeFileSync(lab.inventory, inventory.toString({ lineWidth: 0 }));
+  // No tool is to find its release there already.
+  const others = "find releases/* -maxdepth 0 ! -samefile current/";
+  await onHosts(bench, names, `cd /opt/ringrift-p2p && ${others} -exec rm -r {} +`);
 }
 
 /** Takes everything of the fleet from every host. */
 export async function wipe(bench: BenchLab): Promise<void> {
   const script = [
-    // After SIGTERM it takes many seconds to end.
-    "systemctl kill -s KILL ringrift-p2p-node 2>/dev/null",
     "systemctl disable -q --now ringrift-p2p-node ringrift-p2p-firewall 2>/dev/null",
     "nft delete table inet ringrift_p2p 2>/dev/null",
     `rm -rf /opt/ringrift-p2p /etc/ringrift /etc/systemd/system/ringrift-p2p-* /root/ringrift/ai-service/config/*.yaml`,

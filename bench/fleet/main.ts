@@ -4,65 +4,32 @@
  *
  *   npm run bench -- fleet [HOSTS ...] [--rounds N] [--without Ansible,...] [--only "first run,..."] [--containers]
  *
- * Default: 10, 50 and 100 hosts, 3 rounds. What takes more than half a minute is done once. Containers without a service
- * manager boot faster, so that there can be more of them; only plain ssh and this project look at those.
+ * Default: 10, 50 and 100 hosts with systemd, then 50 and 200 containers; 3 rounds. What takes more than 200 s is done once.
+ * Containers have no service manager, so more of them fit on a machine; only plain ssh and this project look at those.
  *
  * Writes its results into docs/performance.md, in the place of older ones of the same kind, and draws the picture anew.
  */
 
-import { mkdtempSync, rmSync } from "node:fs";
+import { mkdtempSync, readFileSync, rmSync, writeFileSync } from "node:fs";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { parseArgs } from "node:util";
+import { format } from "prettier";
 import { silent } from "../../lab/fleet/progress";
+import { projectRoot } from "../../lab/fleet/projectRoot";
 import { ensurePulumi } from "../../lab/fleet/pulumiCli";
 import { ansible, type Contender, installTools, ours, plainSsh, pyinfra } from "./contenders";
-import { type BenchLab, copyWanted, onHosts, startLab, wipe } from "./hosts";
+import { type BenchLab, startLab, swapVoter } from "./hosts";
 import { measure, type Measured, settled } from "./measure";
-import { type Result, writeReport } from "./report";
+import { reportOf } from "./report";
+import { type Result } from "./result";
+import { CONTAINERS, DEAD, type Scenario, SCENARIOS, SETTING } from "./scenarios";
+import { copyWanted } from "./wanted";
 
 const say = (text: string): void => void process.stderr.write(`${text}\n`);
 
-/** What is done before each measured run, and which of a contender's commands is measured. */
-interface Scenario {
-  readonly name: string;
-  readonly prepare?: (bench: BenchLab) => Promise<unknown>;
-  readonly does: "look" | "apply";
-}
-
 /** Seconds of a run that is not repeated. */
-const TOO_LONG = 30;
-
-const CONF = "/etc/ringrift/node.conf";
-/** No daemon restarts for it. */
-const HOSTS_FILE = "/root/ringrift/ai-service/config/distributed_hosts.yaml";
-const stopped = `echo '# edited' >> ${CONF}; systemctl stop ringrift-p2p-node`;
-
-const SCENARIOS: readonly Scenario[] = [
-  { name: "nothing to change", does: "look" },
-  { name: "first run", does: "apply", prepare: wipe },
-  {
-    name: "a file and the daemon on all hosts",
-    does: "apply",
-    prepare: (bench) => onHosts(bench, bench.names, stopped),
-  },
-  {
-    name: "a file and the daemon on one host",
-    does: "apply",
-    prepare: (bench) => onHosts(bench, bench.names.slice(-1), stopped),
-  },
-];
-
-const DEAD: Scenario = { name: "a tenth of the hosts is dead", does: "look" };
-
-const CONTAINERS: readonly Scenario[] = [
-  { name: "nothing to change, containers", does: "look" },
-  {
-    name: "a file on all hosts, containers",
-    does: "apply",
-    prepare: (bench) => onHosts(bench, bench.names, `echo '# edited' >> ${HOSTS_FILE}`),
-  },
-];
+const TOO_LONG = 200;
 
 async function rounds(
   bench: BenchLab,
@@ -80,7 +47,14 @@ async function rounds(
       const commands = contender[scenario.does]?.() ?? [];
       // One host that did not answer in time, and the others' run of many minutes would be lost.
       const one = await measure(bench.lab, commands, say);
-      runs.get(contender.name)?.push(one);
+      const isUndone = await scenario.check?.(bench).then(
+        () => false,
+        (error: unknown) => {
+          say(`${contender.name} has left work undone: ${String(error)}`);
+          return true;
+        },
+      );
+      runs.get(contender.name)?.push({ ...one, failed: one.failed || isUndone === true });
       say(
         `${bench.names.length} hosts, ${scenario.name}: ${contender.name} ${one.seconds.toFixed(1)} s`,
       );
@@ -91,6 +65,13 @@ async function rounds(
     contender,
     runs: measured,
   }));
+}
+
+async function writeReport(results: readonly Result[]): Promise<void> {
+  const file = join(projectRoot(), "docs", "performance");
+  const { page, picture } = reportOf(readFileSync(`${file}.md`, "utf8"), results);
+  writeFileSync(`${file}.md`, await format(page, { parser: "markdown" }));
+  writeFileSync(`${file}.svg`, picture);
 }
 
 interface Options {
@@ -105,8 +86,11 @@ async function compare(
   count: number,
   { times, without, only, containers }: Options,
 ): Promise<void> {
-  const isWanted = ({ name }: Scenario): boolean =>
+  const isAsked = ({ name }: Scenario): boolean =>
     only.length === 0 || only.some((beginning) => name.startsWith(beginning));
+  // Up to five hosts are all voters, so none can take another's place.
+  const isWanted = (one: Scenario): boolean => isAsked(one) && (one !== SETTING || count > 5);
+  if (containers && !CONTAINERS.some(isWanted)) return;
   const folder = mkdtempSync(join(tmpdir(), "bench-fleet-"));
   const [tools, cli] = [await installTools(), await ensurePulumi(silent)];
   say(`${count} hosts: booting them`);
@@ -115,19 +99,20 @@ async function compare(
     const own = [ours(bench, "this project", null), ours(bench, "this project (real CLI)", cli)];
     // Containers wait for their daemons longer than they work.
     const flags = containers ? ["--parallel", "32"] : [];
-    await measure(bench.lab, ours(bench, "", null, flags).apply?.() ?? []);
+    const converge = () => measure(bench.lab, ours(bench, "", null, flags).apply());
+    await converge();
     const report = async (scenarios: readonly Scenario[], contenders: readonly Contender[]) => {
       for (const scenario of scenarios.filter(isWanted))
         await writeReport(await rounds(bench, contenders, scenario, times));
     };
     if (containers) return await report(CONTAINERS, [plainSsh(bench), ...own]);
-    const wanted = await copyWanted(bench);
-    const all = [
-      plainSsh(bench),
-      pyinfra(bench, tools, wanted),
-      ansible(bench, tools, wanted),
-      ...own,
-    ];
+    await copyWanted(bench);
+    if (isWanted(SETTING)) {
+      await swapVoter(bench);
+      await converge();
+      await copyWanted(bench);
+    }
+    const all = [plainSsh(bench), pyinfra(bench, tools), ansible(bench, tools), ...own];
     const contenders = all.filter(({ name }) => !without.includes(name));
     await report(SCENARIOS, contenders);
     if (!isWanted(DEAD)) return;
@@ -158,7 +143,10 @@ async function main(): Promise<void> {
     containers: values.containers,
   };
   const counts = positionals.map(Number).filter((count) => count > 0);
-  for (const count of counts.length > 0 ? counts : [10, 50, 100]) await compare(count, options);
+  for (const count of counts) await compare(count, options);
+  if (counts.length > 0) return;
+  for (const count of options.containers ? [] : [10, 50, 100]) await compare(count, options);
+  for (const count of [50, 200]) await compare(count, { ...options, containers: true });
 }
 
 main().catch((error: unknown) => {

@@ -23,6 +23,14 @@ export interface Measured {
   readonly others: number;
   /** It ended with an error: with dead hosts some tools leave the others alone. */
   readonly failed: boolean;
+  /** Only this project reports it. */
+  readonly probe?: Probe;
+}
+
+/** Seconds from the command's start. */
+export interface Probe {
+  readonly began: number;
+  readonly ended: number;
 }
 
 interface Line {
@@ -30,6 +38,7 @@ interface Line {
   readonly seconds: number;
   readonly processor: number;
   readonly memory: number;
+  readonly probe?: Probe;
 }
 
 /** Seconds of processor time that all hosts of a lab have used. */
@@ -74,12 +83,21 @@ async function measureOne({ argv, env = process.env, cwd }: Command): Promise<[L
   });
   let [line, said] = ["", ""];
   child.stdio[3]?.on("data", (chunk: Buffer) => (line += chunk.toString()));
-  for (const stream of [child.stdout, child.stderr])
-    stream?.on("data", (chunk: Buffer) => (said += chunk.toString()));
+  let probed: { readonly at: number; readonly seconds: number } | undefined;
+  const hear = (chunk: Buffer): void => {
+    said += chunk.toString();
+    const [, seconds] = /probed \d+ hosts in ([\d.]+) s/.exec(chunk.toString()) ?? [];
+    if (seconds !== undefined) probed ??= { at: performance.now(), seconds: Number(seconds) };
+  };
+  for (const stream of [child.stdout, child.stderr]) stream?.on("data", hear);
   // Nobody but measure.py has the fourth stream. Connections that Ansible leaves open hold on to the others.
   await new Promise((resolve) => child.stdio[3]?.once("close", resolve));
   for (const stream of [child.stdout, child.stderr]) stream?.destroy();
-  return [JSON.parse(line) as Line, said];
+  const result = JSON.parse(line) as Line;
+  if (!probed) return [result, said];
+  // Counted back from the end, because measure.py has a start of its own.
+  const ended = result.seconds - (performance.now() - probed.at) / 1000;
+  return [{ ...result, probe: { began: ended - probed.seconds, ended } }, said];
 }
 
 function fail(text: string): never {
@@ -94,8 +112,11 @@ export async function measure(
 ): Promise<Measured> {
   const before = { hosts: hostSeconds(lab), machine: machineSeconds() };
   const total = { seconds: 0, processor: 0, memory: 0, failed: false };
+  let probe: Probe | undefined;
   for (const command of commands) {
-    const [{ code, seconds, processor, memory }, said] = await measureOne(command);
+    const [line, said] = await measureOne(command);
+    const { code, seconds, processor, memory } = line;
+    probe = line.probe;
     if (code !== 0) onError(`${command.argv.join(" ")} ended with ${code}\n${said.slice(-4000)}`);
     total.failed ||= code !== 0;
     total.seconds += seconds;
@@ -104,5 +125,5 @@ export async function measure(
   }
   const hosts = hostSeconds(lab) - before.hosts;
   const others = machineSeconds() - before.machine - hosts - total.processor;
-  return { ...total, hosts, others: Math.max(0, others / total.seconds / cpus().length) };
+  return { ...total, probe, hosts, others: Math.max(0, others / total.seconds / cpus().length) };
 }

@@ -22,10 +22,10 @@
 
     - name: files
       ansible.builtin.copy:
-        src: "{{ wanted }}/{{ inventory_hostname }}{{ item }}"
+        src: "{{ contents }}{{ item }}"
         dest: "{{ item }}"
         mode: preserve
-      loop: "{{ files }}"
+      loop: "{{ files | list }}"
       notify: restart
 
     - name: release
@@ -65,3 +65,25 @@
         name: ringrift-p2p-node
         state: restarted
         daemon_reload: true
+      when: not waves
+
+    # One task for the restart and its wait, so that `throttle` counts a host until it is healthy.
+    - name: canary
+      listen: restart
+      ansible.builtin.shell: &restart |
+        systemctl restart ringrift-p2p-node || exit 1
+        for n in $(seq 600); do curl -s -o /dev/null http://127.0.0.1:8770/health && exit 0; sleep 0.2; done
+        exit 1
+      when: waves and wave == "canary"
+
+    - name: voters
+      listen: restart
+      ansible.builtin.shell: *restart
+      throttle: 1
+      when: waves and wave == "voter"
+
+    - name: workers
+      listen: restart
+      ansible.builtin.shell: *restart
+      throttle: 8
+      when: waves and wave == "worker"
