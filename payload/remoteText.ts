@@ -71,8 +71,14 @@ export function stageScript(contents: Readonly<Record<string, string>> = {}): Re
   return { command, stdin: `${packed}\n${JSON.stringify({ digest, contents })}\n` };
 }
 
+/** The same on a host that has this very agent, which then is neither sent nor compiled again. */
+export function briefStageScript(contents: Readonly<Record<string, string>>): RemoteScript {
+  const request = { digest: packAgent().digest, contents };
+  return { command: phaseText("stage"), stdin: `${JSON.stringify(request)}\n` };
+}
+
 /** Text of a command that runs the staged agent; its spec comes as JSON on stdin. Short, because the state has it twice. */
-export function phaseText(phase: Phase): string {
+export function phaseText(phase: Phase | "stage"): string {
   const orElse = echo({ phase, ok: false, error: "the agent was not staged" });
   // The file ends with code 0 whenever it could be read.
   return throughSh([`sh ${agentDir()}/${START_FILE} ${phase}||${orElse}`]);

@@ -6,7 +6,7 @@
 import { nonceOf } from "../../converge/work";
 import { packAgent } from "../../payload/agent";
 import { briefOf, joinDetails } from "../../payload/brief";
-import { packContent, stageScript } from "../../payload/remoteText";
+import { briefStageScript, packContent, stageScript } from "../../payload/remoteText";
 import { parseVerdict } from "../../payload/verdict";
 import { makeDialContext, type DialContext } from "../../probe/dialContext";
 import { runOnHost } from "../../probe/probe";
@@ -76,7 +76,7 @@ async function stage(
   board: DialContext,
 ): Promise<string | undefined> {
   const deadline = task.facts?.python ? STAGE_DEADLINE : STAGE_DEADLINE_WITHOUT_PYTHON;
-  const script = stageScript(contents);
+  const script = needsAgent(task) ? stageScript(contents) : briefStageScript(contents);
   const result = await runOnHost(task.connection, { ...script, deadline }, board);
   if (!result.ok) return result.reason;
   const verdict = parseVerdict(result.stdout);
