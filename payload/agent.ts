@@ -17,6 +17,7 @@ export const MODULES = [
   "apt_history",
   "packages",
   "needrestart",
+  "imported",
   "venv",
   "inspection",
   "machine",

@@ -38,9 +38,8 @@ def bring_up(run, name, digest, content, spec, service, force):
     def restart():
         if not again and health.lasting_fault(*where) is None:
             return None
-        was = service.fact()
         service.restart()
-        return (was["detail"] if was else "absent"), "restarted"
+        return was.get("detail", "absent"), "restarted"
 
     if not run.step(name + " restart", restart):
         return False

@@ -1,5 +1,5 @@
 """Loads the other modules. `s` is this text, a zero character and the JSON list [[name, source], ...] of the others; `p` is `s`, packed."""
-import _thread, marshal, os, sys, time, zlib
+import _thread, gc, marshal, os, sys, time, zlib
 
 
 def show_life():
@@ -35,6 +35,8 @@ def load(name, code):
 
 codes = compiled()
 if sys.argv[1] == "facts":
+    # A probe is over before its garbage matters.
+    gc.disable()
     _thread.start_new_thread(show_life, ())
     if "late" in codes:
         load("late", codes["late"]).install()
@@ -44,3 +46,6 @@ for name, source in m:
     if name != "late" and "." not in name:
         load(name, codes.get(name) or compile(source, name + ".py", "exec"))
 sys.modules["main"].run(sys.argv[1], m, p)  # noqa: F821
+if sys.argv[1] == "facts":
+    # The answer is sent and nothing was written, so the interpreter need not clean up.
+    os._exit(0)

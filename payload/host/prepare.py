@@ -1,6 +1,6 @@
 """The `prepare` phase: everything that does not restart the daemon."""
 import os, shutil
-import competitors, contents, firewall, host_keys, machine, needrestart, secrets_files, source, state, support, tailnet, tools, venv
+import competitors, contents, firewall, host_keys, machine, needrestart, secrets_files, services, source, state, support, tailnet, tools, venv
 from journal import Failed
 
 
@@ -25,7 +25,7 @@ def prepare(run, spec):
     if spec["source"]:
         run.step("source", source.converge, spec["source"], spec["aptMirror"])
     python, mirror = spec["python"], spec["aptMirror"]
-    if run.step("venv", venv.create, python, mirror):
+    if not venv_works(python) and run.step("venv", venv.create, python, mirror):
         venv.converge(run, python, mirror)
     here = spec["manager"], spec["startScript"]
     undos = support.before_change(spec["services"], *here)
@@ -49,6 +49,11 @@ def prepare(run, spec):
     run.step("old tools", tools.prune, {tool["name"]: tool["version"] for tool in spec["tools"]}, before)
     for one in competitors.find():
         run.note("competes: %(kind)s %(id)s (%(detail)s)" % one)
+
+
+def venv_works(python: dict) -> bool:
+    """True where it need not be tried again. A daemon that is down may have a reason that the files do not show."""
+    return venv.is_unchanged(python) and any((service.fact() or {}).get("state") == "running" for service in services.here())
 
 
 def own_identity(run, node):

@@ -1,6 +1,6 @@
 """Our own venv, which sees the packages of the plan's interpreter. Nothing is installed outside it."""
 import glob, json, os, re, sys
-import files, packages, state
+import files, imported, packages, state
 from journal import Failed
 from paths import BYTECODE, CACHE, PYTHON, VENV
 from shell import account, environment, last_words, run
@@ -27,7 +27,12 @@ for name in sys.argv[3:]:
             raise ModuleNotFoundError("No module named %r" % name)
     except BaseException as error:
         lacking[name] = (type(error).__name__ + ": " + str(error))[:250]
-print("\\n" + json.dumps([lacking, places]), flush=True)
+used = [getattr(module, key, None) for module in list(sys.modules.values()) for key in ("__file__", "__cached__")] if bytecode else []
+if bytecode and os.path.exists("/proc/self/maps"):
+    # Shared libraries.
+    used += [line[line.index("/"):-1] for line in open("/proc/self/maps", errors="replace") if "/" in line]
+used = [path for path in used + [sys.executable, sys.prefix + "/pyvenv.cfg"] if isinstance(path, str)]
+print("\\n" + json.dumps([lacking, places, used]), flush=True)
 sys.pycache_prefix = bytecode
 for module in list(sys.modules.values()) if bytecode else []:
     have, source = getattr(module, "__cached__", None), getattr(module, "__file__", None)
@@ -55,14 +60,14 @@ def ask(python):
 
 def check(python, modules, user, how="import", bytecode=""):
     """
-    ({module: error} of modules that this interpreter cannot import, where it looks for packages), found as the daemon's user.
-    `how="find"` only checks that they are installed. `bytecode`: folder that gets links to what was compiled already.
+    ({module: error} of modules that this interpreter cannot import, where it looks for packages, files that it has loaded), found
+    as the daemon's user. `how="find"` only checks that they are installed. `bytecode`: folder that gets links to what was compiled already.
     """
     code, output = run([python, "-Bc", IMPORT, how, bytecode] + list(modules), timeout=60, user=user, quiet=True)
     for line in reversed(output.splitlines()):
         if line.startswith("[{"):
             return tuple(json.loads(line))
-    return {name: "the interpreter ended with %d: %s" % (code, last_words(output)) for name in modules}, []
+    return {name: "the interpreter ended with %d: %s" % (code, last_words(output)) for name in modules}, [], []
 
 
 def missing(python, modules, user=None, how="import"):
@@ -119,6 +124,11 @@ def create(spec, mirror):
         files.write(ask(PYTHON)["lib"] + "/plan-interpreter.pth", "".join(lines).encode())
     state.update(venv=wanted)
     return before, "%s on %s" % (about["version"], about["path"])
+
+
+def is_unchanged(spec: dict) -> bool:
+    """True when all is as at the last import. Never for a script that chooses an interpreter, as pyenv's do: it has to be asked."""
+    return state.load().get("venv", {}).get("path") == resolve(spec["interpreter"]) and imported.is_unchanged(spec)
 
 
 def pip_wheel(index, version):
@@ -228,7 +238,12 @@ def required(spec, lacking, mirror):
 def converge(run, spec, mirror):
     names = dict(spec["required"], **spec["wanted"])
     # To compile Python's library and the packages once more for the daemon would take most of its first start.
-    lacking, places = check(PYTHON, names, spec["user"], bytecode=own_bytecode(spec["user"]))
+    lacking, places, used = check(PYTHON, names, spec["user"], bytecode=own_bytecode(spec["user"]))
+    if lacking:
+        imported.forget()
+    else:
+        plans_venv = os.path.dirname(os.path.dirname(resolve(spec["interpreter"])))
+        imported.remember(spec, used + [plans_venv + "/pyvenv.cfg"], places)
     run.step("dependencies", required, spec, lacking, mirror)
     for name in sorted(set(lacking) & set(spec["wanted"])):
         try:

@@ -9,6 +9,7 @@ import {
   packContent,
   phaseText,
   briefProbeScript,
+  briefStageScript,
   probeScript,
   stageScript,
   type Phase,
@@ -223,6 +224,22 @@ if (obstacle !== null) {
       );
     });
 
+    it("imports the packages of a running daemon again only after a change of their files", () => {
+      const site = "$(echo /opt/ringrift-p2p/venv/lib/python3.*/site-packages)";
+      const imports = () => {
+        expect(run("prepare", prepare)).toMatchObject({ ok: true });
+        return box.sh("cat /tmp/imports 2> /dev/null; rm -f /tmp/imports").length;
+      };
+      box.sh(`echo 'open("/tmp/imports", "a").write("x")' >> ${site}/aiohttp.py`);
+      expect([imports(), imports()]).toEqual([1, 0]);
+      box.sh(`echo 'raise ImportError("damaged")' > ${site}/aiohttp.py`);
+      expect(run("prepare", prepare).steps).toContainEqual({
+        name: "dependencies",
+        status: "changed",
+      });
+      expect(box.sh(`cat ${site}/aiohttp.py`)).not.toContain("damaged");
+    });
+
     it("writes new content once it is staged, and reports when it is not", () => {
       const text = "hosts:\n  c2: {}\n  c3: {}\n";
       const next = renderPrepare(plan, { ...options, inventory: text });
@@ -235,7 +252,9 @@ if (obstacle !== null) {
       expect(comparePrepare(next, facts(activate, next))).toMatchObject([
         { what: file.path, is: expect.stringMatching(/^older: /) },
       ]);
-      box.exec(stageScript({ [file.digest]: packContent(text) }));
+      const brief = briefStageScript({ [file.digest]: packContent(text) });
+      expect(brief.stdin).not.toContain(packAgent().packed);
+      expect(parseVerdict(box.exec(brief))).toMatchObject({ value: { phase: "stage", ok: true } });
       expect(run("prepare", next)).toMatchObject({ ok: true });
       expect(box.sh(`cat ${file.path}; ls /opt/ringrift-p2p/contents`)).toBe(
         `${text}${file.digest}\n`,

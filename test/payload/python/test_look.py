@@ -115,7 +115,7 @@ class Packages(unittest.TestCase):
 
     def test_that_are_compiled_already_are_not_compiled_again_for_the_daemon(self):
         folder = ROOT + "/bytecode"
-        lacking, places = venv.check(sys.executable, ["json", "absent"], None, bytecode=folder)
+        lacking, places, _ = venv.check(sys.executable, ["json", "absent"], None, bytecode=folder)
         self.assertEqual(lacking, {"absent": "ModuleNotFoundError: No module named 'absent'"})
         self.assertIn(os.path.dirname(os.__file__), places)
         subprocess.run([sys.executable, "-c", "import json.decoder"], env={"PYTHONPYCACHEPREFIX": folder}, check=True)
