@@ -38,13 +38,16 @@ if sys.argv[1] == "facts":
     # A probe is over before its garbage matters.
     gc.disable()
     _thread.start_new_thread(show_life, ())
-    if "late" in codes:
-        load("late", codes["late"]).install()
+late = load("late", codes["late"]) if "late" in codes else None
+if late:
+    late.install(sys.argv[1] != "prepare")
 import json
 m = json.loads(s.partition("\0")[2])  # noqa: F821
 for name, source in m:
     if name != "late" and "." not in name:
         load(name, codes.get(name) or compile(source, name + ".py", "exec"))
+if late:
+    late.withdraw()
 sys.modules["main"].run(sys.argv[1], m, p)  # noqa: F821
 if sys.argv[1] == "facts":
     # The answer is sent and nothing was written, so the interpreter need not clean up.

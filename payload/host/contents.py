@@ -1,5 +1,5 @@
 """Long file contents that were staged with the agent, by digest, and manual edits of files made from them."""
-import base64, json, os, zlib
+import binascii, json, os, zlib
 import files, state
 from journal import Failed
 from paths import CONTENTS
@@ -13,7 +13,7 @@ def place(digest):
 
 def keep(digest, packed):
     """Base64 of zlib, as received."""
-    data = zlib.decompress(base64.b64decode(packed))
+    data = zlib.decompress(binascii.a2b_base64(packed))
     if not files.sha(data).startswith(digest):
         raise Failed("content and digest %s do not match" % digest)
     if files.read(place(digest)) == data:

@@ -45,8 +45,8 @@ def say(*words):
 class Run:
     def __init__(self, phase, node):
         self.phase, self.node = phase, node
-        import datetime
-        self.id = "%s-%d" % (datetime.datetime.now(datetime.timezone.utc).strftime("%Y%m%dT%H%M%S.%f"), os.getpid())
+        seconds, microseconds = divmod(time.time_ns() // 1000, 10 ** 6)
+        self.id = "%s.%06d-%d" % (time.strftime("%Y%m%dT%H%M%S", time.gmtime(seconds)), microseconds, os.getpid())
         self.steps, self.notes, self.more = [], [], {}
         self.error = None
         self.outcome = None

@@ -1,6 +1,6 @@
 """
-Python's own modules, loaded when something of them is used. Most looks at a host need none of these, and loading them all
-takes more processor time than the look. Only for `facts`: what changes a host takes seconds anyway.
+Python's own modules, loaded when something of them is used. Most probes need none of these and most commands few, and
+loading them all takes more processor time than their work.
 """
 import sys
 
@@ -82,10 +82,18 @@ def own_sha256():
     return real("hashlib").sha256
 
 
-def install():
+def install(hashes_little: bool = True) -> None:
+    """`hashes_little`: False where downloads may be checked, for which OpenSSL is faster."""
     for name in NAMES:
         sys.modules.setdefault(name, Late(name))
-    known = {"hashlib": {"sha256": own_sha256()}, "json": {"load": load, "loads": loads, "dumps": dumps}, "re": {"compile": Pattern}}
+    known = {"hashlib": {"sha256": own_sha256()} if hashes_little else {}, "json": {"load": load, "loads": loads, "dumps": dumps}, "re": {"compile": Pattern}}
     for name, own in known.items():
         if isinstance(sys.modules[name], Late):
             vars(sys.modules[name]).update(own)
+
+
+def withdraw() -> None:
+    """Modules that are loaded from now on get the real ones: Python's library relies on details that these lack."""
+    for name in NAMES:
+        if isinstance(sys.modules.get(name), Late):
+            del sys.modules[name]

@@ -1,5 +1,6 @@
 """Runs one phase: JSON on stdin, one line of JSON on stdout. Exits 0 whenever it could print that line."""
-import json, os, signal, sys
+# Not `signal`, which loads `enum` only to give these numbers names.
+import _signal as signal, json, os, sys
 import absent, activate, contents, deadman, facts, files, firewall, join, machine, prepare, secrets_files, stage, state, undo
 from journal import MOST_OF_SUCCESS, MOST_OF_VERDICT, OutOfTime, Run, brief, now, open_log, reply_with
 

@@ -1,5 +1,5 @@
 """The `prepare` phase: everything that does not restart the daemon."""
-import os, shutil
+import os
 import competitors, contents, firewall, host_keys, machine, needrestart, secrets_files, services, source, state, support, tailnet, tools, venv
 from journal import Failed
 
@@ -8,7 +8,8 @@ def room(path):
     """Fails early with a clear message when the disk is full."""
     while not os.path.exists(path):
         path = os.path.dirname(path)
-    free = shutil.disk_usage(path).free
+    disk = os.statvfs(path)
+    free = disk.f_bavail * disk.f_frsize
     if free < 64 << 20:
         raise Failed("only %d MiB are free in %s" % (free >> 20, path))
 

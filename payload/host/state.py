@@ -19,7 +19,7 @@ def save(state):
     os.makedirs(STATE, mode=0o700, exist_ok=True)
     aside = FILE + ".new"
     with open(os.open(aside, os.O_WRONLY | os.O_CREAT | os.O_TRUNC, 0o600), "w") as stream:
-        json.dump(state, stream, sort_keys=True)
+        stream.write(json.dumps(state, sort_keys=True))
         stream.flush()
         os.fsync(stream.fileno())
     os.replace(aside, FILE)

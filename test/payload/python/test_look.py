@@ -158,6 +158,8 @@ class ReplacedLibraryParts(unittest.TestCase):
             "import sys; sys.path.insert(0, %r); sys.dont_write_bytecode = True" % HOST,
             "if sys.argv[1] == 'late': import late; late.install()",
             "import hashlib, json, re, shutil, subprocess",
+            "if sys.argv[1] == 'late': late.withdraw()",
+            "import textwrap; print(type(textwrap.TextWrapper.wordsep_re))",
             "for value in %r:" % values,
             "  for more in ({}, {'sort_keys': True, 'separators': (',', ':'), 'ensure_ascii': False}, {'indent': 1}): print(ascii(json.dumps(value, **more)))",
             "for text in %r:" % texts,
