@@ -26,8 +26,8 @@ const PLACES = [
 ].join(" ");
 
 /** Each set of voters has its own. */
-function placeOf(bench: BenchLab, name: string): string {
-  return join(bench.folder, "wanted", votersOf(bench).join("-"), name);
+function folderOf(bench: BenchLab): string {
+  return join(bench.folder, "wanted", votersOf(bench).join("-"));
 }
 
 /** Copies what this project wrote on each host. */
@@ -39,10 +39,11 @@ export async function copyWanted(bench: BenchLab): Promise<void> {
     onHosts(bench, names, "readlink /opt/ringrift-p2p/current"),
     onHosts(bench, names, `tar c ${PLACES} 2>/dev/null | base64 -w0`),
   ]);
+  const folder = folderOf(bench);
   const voters = votersOf(bench);
   const canary = names.find((name) => !voters.includes(name));
   const found = names.map(async (name, index): Promise<[string, Wanted]> => {
-    const contents = placeOf(bench, name);
+    const contents = join(folder, name);
     mkdirSync(contents, { recursive: true });
     const unpack = ["sh", "-c", `base64 -d | tar x -C '${contents}'`];
     const { code, stderr } = await lab.exec(unpack, { input: packed[index] });
@@ -54,10 +55,10 @@ export async function copyWanted(bench: BenchLab): Promise<void> {
     return [name, { files, contents, release: (releases[index] ?? "").trim(), wave }];
   });
   const wanted = await Promise.all(found);
-  writeFileSync(placeOf(bench, "all.json"), JSON.stringify(wanted));
+  writeFileSync(join(folder, "all.json"), JSON.stringify(wanted));
 }
 
 /** For the inventory as it is now, with the hosts' names. */
 export function readWanted(bench: BenchLab): [string, Wanted][] {
-  return JSON.parse(readFileSync(placeOf(bench, "all.json"), "utf8")) as [string, Wanted][];
+  return JSON.parse(readFileSync(join(folderOf(bench), "all.json"), "utf8")) as [string, Wanted][];
 }
