@@ -7,6 +7,7 @@
 
 import { LineCounter, parseDocument } from "yaml";
 import { loadInventory } from "../hosts/inventory";
+import { median } from "./median";
 import { inventoryOf } from "./syntheticInventory";
 
 const AIMS = [
@@ -34,12 +35,11 @@ function measure(run: () => void): Measured {
     const { user, system } = process.cpuUsage(usage);
     processors.push((user + system) / 1e3);
   }
-  return { wall: median(walls), processor: median(processors) };
+  return { wall: rounded(median(walls)), processor: rounded(median(processors)) };
 }
 
-function median(values: number[]): number {
-  const sorted = [...values].sort((a, b) => a - b);
-  return Math.round((sorted[Math.floor(sorted.length / 2)] ?? 0) * 10) / 10;
+function rounded(value: number): number {
+  return Math.round(value * 10) / 10;
 }
 
 const results = AIMS.map(({ hosts, aim }) => {

@@ -1,6 +1,7 @@
 /** The section of docs/performance.md that says where the time of a preview goes. */
 
-import { median, type Result } from "./result";
+import { median } from "../median";
+import { type Result } from "./result";
 
 export const PROFILE = "## Where the time of a preview goes";
 

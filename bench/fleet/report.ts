@@ -1,9 +1,10 @@
 /** docs/performance.md and its picture. What the page says of other scenarios, numbers of hosts and tools stays. */
 
 import { availableParallelism } from "node:os";
+import { median } from "../median";
 import { type Measured } from "./measure";
 import { PROFILE, profileOf } from "./profile";
-import { median, type Result } from "./result";
+import { type Result } from "./result";
 
 /** A line of a table, as it is written there. */
 interface Row extends Omit<Result, "runs"> {

@@ -7,8 +7,3 @@ export interface Result {
   readonly contender: string;
   readonly runs: readonly Measured[];
 }
-
-export function median(values: readonly number[]): number {
-  const sorted = [...values].sort((a, b) => a - b);
-  return sorted[Math.floor((sorted.length - 1) / 2)] ?? 0;
-}
