@@ -72,6 +72,8 @@ export interface FeatureRun {
   accessToken?(): string | null;
   /** null: every name has access control. */
   exposure?(): Exposure | null;
+  /** Notes about the whole fleet for every recap; they do not change its light. */
+  notices?(): readonly string[];
   /** Further addresses of hosts, besides those of the inventory. */
   addresses?(end: RunEnd): Partial<KnownAddresses>;
   /** Additional or changed stack outputs, including state for the next run. */
@@ -128,6 +130,10 @@ export class Features {
   exposure(): Exposure | null {
     const found = this.runs.flatMap((run) => run.exposure?.() ?? []);
     return found.find(({ light }) => light === "red") ?? found[0] ?? null;
+  }
+
+  notices(): string[] {
+    return this.runs.flatMap((run) => run.notices?.() ?? []);
   }
 
   addresses(end: RunEnd): KnownAddresses {

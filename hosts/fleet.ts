@@ -71,6 +71,8 @@ export interface Fleet {
   readonly methods: readonly ("tailscale" | "cloudflare" | "direct" | "relay")[];
   readonly cloudflareEndpoint: string | null;
   readonly eloCoordinator: string | undefined;
+  /** The top-level `preferred_leader`. */
+  readonly preferredLeader: string | undefined;
   /** Suggestion for a misspelt host name. */
   readonly suggestName: Suggest;
   /** Host name to its error messages, sorted. */

@@ -222,6 +222,11 @@ export const FLEET_SCHEMA = {
     default: "none",
     description: "How nodes find and reach each other. **New key.**",
   },
+  preferred_leader: {
+    type: "host name",
+    default: "none",
+    description: "The coordinator that leads ([leader.md](leader.md)).",
+  },
   elo_sync: {
     type: "mapping",
     default: "none",
@@ -233,6 +238,6 @@ export const VOTER_SCHEMA = is.nodeName();
 
 /** Top-level keys that only the daemon or other tools use; they cause no finding. */
 export const FOREIGN_FLEET_KEYS: ReadonlySet<string> = new Set(
-  `disk_management consolidation sync_routing auto_sync protocols provider_timeouts preferred_leader
+  `disk_management consolidation sync_routing auto_sync protocols provider_timeouts
    raft_members coordinator_nodes p2p_nodes nodes groups lab`.split(/\s+/),
 );

@@ -101,6 +101,7 @@ export function readUnvalidated(root: unknown): Read {
     voters: readVoters(root["p2p_voters"], reports),
     ...discovery,
     eloCoordinator: textAt(root, "elo_sync", "coordinator"),
+    preferredLeader: textAt(root, "preferred_leader"),
     references: readReferences(root),
   };
   return { fleet, reports };

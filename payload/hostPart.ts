@@ -24,6 +24,8 @@ export function joinParts(parts: readonly HostPart[]): HostPart {
     (part) => part.reserved ?? [],
     ({ port }) => String(port),
   );
+  const path = [...new Set(parts.flatMap((part) => part.path ?? []))];
+  const starter = parts.flatMap((part) => part.starter ?? []);
   return {
     tools: unique(
       parts,
@@ -51,6 +53,8 @@ export function joinParts(parts: readonly HostPart[]): HostPart {
     ),
     pythonWanted: merge(parts, "module", (part) => part.pythonWanted),
     environment: merge(parts, "variable", (part) => part.environment),
+    ...(path.length === 0 ? {} : { path }),
+    ...(starter.length === 0 ? {} : { starter }),
     ...(reserved.length === 0 ? {} : { reserved }),
   };
 }

@@ -56,6 +56,8 @@ export interface RenderOptions {
   readonly firewall?: FirewallSpec | null;
 }
 
+const SYSTEM_PATH = "/usr/local/sbin:/usr/local/bin:/usr/sbin:/usr/bin:/sbin:/bin";
+
 /** Module → requirement. pydantic is needed too, although the daemon's own check does not test it. */
 const REQUIRED: Readonly<Record<string, string>> = {
   psutil: "psutil",
@@ -220,7 +222,10 @@ function renderRelease(plan: DeployHostPlan, options: RenderOptions): Release {
 function renderLaunch(plan: DeployHostPlan, options: RenderOptions): Launch {
   const peers = plan.peerAddresses.filter((address) => address !== "").join(",");
   const relays = plan.relayAddresses.filter((address) => address !== "").join(",");
+  const part = joinParts(options.parts ?? []);
+  const first = [...(plan.forwarded ? [NO_TAILSCALE] : []), ...(part.path ?? [])];
   const argv = [
+    ...(part.starter ?? []),
     VENV_PYTHON,
     "scripts/p2p_orchestrator.py",
     ...["--node-id", plan.name],
@@ -243,7 +248,7 @@ function renderLaunch(plan: DeployHostPlan, options: RenderOptions): Launch {
       ? { RINGRIFT_CLUSTER_AUTH_TOKEN_FILE: clusterTokenPath(options.clusterToken.digest) }
       : {}),
     ...(options.source ? { RINGRIFT_BUILD_VERSION: options.source.commit } : {}),
-    ...joinParts(options.parts ?? []).environment,
+    ...part.environment,
   };
   return {
     argv,
@@ -252,7 +257,7 @@ function renderLaunch(plan: DeployHostPlan, options: RenderOptions): Launch {
       HOME: plan.home,
       LANG: "C.UTF-8",
       LOGNAME: plan.connection.user,
-      PATH: `${plan.forwarded ? `${NO_TAILSCALE}:` : ""}${BASE}/venv/bin:/usr/local/sbin:/usr/local/bin:/usr/sbin:/usr/bin:/sbin:/bin`,
+      PATH: [...first, `${BASE}/venv/bin`, SYSTEM_PATH].join(":"),
       // Bytecode is written outside the checkout, so that it can be removed when the host leaves.
       PYTHONPYCACHEPREFIX: `${BASE}/cache/pycache`,
       PYTHONUNBUFFERED: "1",

@@ -129,6 +129,10 @@ export interface HostPart {
   readonly pythonWanted: Readonly<Record<string, string>>;
   /** Added to the daemon's environment; a change restarts the daemon. */
   readonly environment: Readonly<Record<string, string>>;
+  /** Folders that come first on the daemon's `PATH`. */
+  readonly path?: readonly string[];
+  /** A command that is started with the daemon's command line as its further arguments, and execs it. */
+  readonly starter?: readonly string[];
   /** Ports that the host's firewall opens to some addresses only. */
   readonly reserved?: readonly ReservedPort[];
 }

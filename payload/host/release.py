@@ -89,6 +89,8 @@ def runs(digest, pid):
     wanted = {"%s=%s" % item for item in launch["environment"].items()}
     given = set(environ.decode("utf-8", "replace").split("\0"))
     argv, asked = ([word for word in words if word != NEWER_FLAG] for words in (argv, launch["argv"]))
+    # A starter comes before the daemon's own command line, and has replaced itself by now.
+    asked = asked[max((at for at, word in enumerate(asked) if word == PYTHON), default=0):]
     return argv == asked and {one for one in wanted if one.isascii()} <= given
 
 
