@@ -32,7 +32,10 @@ export const BASE_PACKAGES: readonly string[] = [
   "kmod",
 ];
 
-/** Packages that hosts can install with apt, from the lab's repository. */
+/**
+ * Packages that hosts can install with apt, from the lab's repository, with their dependencies. Tests rely on
+ * libpam-systemd, which comes with firewalld.
+ */
 export const REPOSITORY_PACKAGES: readonly string[] = [
   "lsof",
   "logrotate",
