@@ -9,7 +9,7 @@ import {
 } from "./compareParts";
 import { type Drift } from "./drift";
 import { type Facts, type FileFact } from "./facts";
-import { lineDiff } from "./lineDiff";
+import { lineDiff } from "../components/diff";
 import { clusterTokenPath, VENV_PYTHON } from "./names";
 import { compareOldDaemon } from "./oldDaemon";
 import {

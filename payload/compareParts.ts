@@ -1,7 +1,7 @@
 import { sha256, shortDigest } from "./digest";
 import { type Drift } from "./drift";
 import { type Alteration, type Facts, type SupportFact } from "./facts";
-import { lineDiff } from "./lineDiff";
+import { lineDiff } from "../components/diff";
 import { type FirewallSpec, type PreparePresent, type RenderedService } from "./spec";
 import { sourceFor } from "./toolSource";
 

@@ -2,7 +2,7 @@
 
 import { type EditedHosts, editHosts, type HostEdit } from "../hostField";
 import { type HostField } from "../hostLine";
-import { unifiedDiff } from "../unifiedDiff";
+import { editDiff } from "../../components/diff";
 import { type HostAddress } from "./match";
 
 const FIELD: HostField = {
@@ -30,7 +30,7 @@ export class EditedAddresses {
    * @param file its name in the diff
    */
   diff(file: string): string {
-    return unifiedDiff(file, this.#before, this.#edits);
+    return editDiff(file, this.#before, this.#edits);
   }
 }
 

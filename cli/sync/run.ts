@@ -13,7 +13,7 @@ import { planOrErrors, readInventory } from "../inventoryFile";
 import { addHosts, renderHosts } from "../newHosts";
 import { subjectOf } from "../stackSettings";
 import { printJson } from "../terminal";
-import { textDiff } from "../textDiff";
+import { textDiff } from "../../components/diff";
 import { replaceFile } from "../trust/replaceFile";
 import { UsageError } from "../usageError";
 import { adoptDevices } from "./adopt";

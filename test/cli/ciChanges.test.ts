@@ -8,7 +8,7 @@ import { readSteps } from "../../cli/ci/events";
 import { describeDrift } from "../../converge/work";
 import { briefOf } from "../../payload/brief";
 import { type Drift } from "../../payload/drift";
-import { lineDiff } from "../../payload/lineDiff";
+import { lineDiff } from "../../components/diff";
 import { renderActivate, renderPrepare, type RenderOptions } from "../../payload/render";
 import { type ActivateSpec, type PrepareSpec } from "../../payload/spec";
 import { planOf } from "../payload/plans";
