@@ -259,8 +259,8 @@ function readDiscovery(value: unknown, reports: Report[]) {
   };
 }
 
-function textAt(root: UnvalidatedMapping, section: string, key: string): string | undefined {
-  const value = isMapping(root[section]) ? root[section][key] : undefined;
+function textAt(root: UnvalidatedMapping, ...path: string[]): string | undefined {
+  const value = path.reduce<unknown>((at, key) => (isMapping(at) ? at[key] : undefined), root);
   return typeof value === "string" && value !== "" ? value : undefined;
 }
 
