@@ -1,0 +1,38 @@
+/** Installs the pinned linters from PyPI, once per machine. */
+
+import { execFileSync } from "node:child_process";
+import { createHash } from "node:crypto";
+import { existsSync, mkdirSync, mkdtempSync, readFileSync, renameSync, rmSync } from "node:fs";
+import { dirname, join } from "node:path";
+import { cacheDirectory } from "../../lab/fleet/cache";
+
+const REQUIREMENTS = join(__dirname, "requirements.txt");
+
+/** @returns the `bin` folder of a virtual environment with ruff, mypy and shellcheck */
+export function ensureLinters(): string {
+  // A virtual environment only works with the interpreter that created it.
+  const python = execFileSync("python3", ["-c", "import sys; print(sys.base_prefix, sys.version)"]);
+  const key = createHash("sha256").update(readFileSync(REQUIREMENTS)).update(python).digest("hex");
+  const folder = join(cacheDirectory(process.env), `linters-${key.slice(0, 12)}`);
+  if (!existsSync(folder)) install(folder);
+  return join(folder, "bin");
+}
+
+function install(folder: string): void {
+  console.error(`==> installing ruff, mypy and shellcheck into ${folder}`);
+  mkdirSync(dirname(folder), { recursive: true });
+  const unfinished = mkdtempSync(`${folder}.`);
+  try {
+    execFileSync("python3", ["-m", "venv", unfinished], { stdio: "inherit" });
+    const pip = ["-m", "pip", "install", "--quiet", "--disable-pip-version-check", "--no-compile"];
+    execFileSync(join(unfinished, "bin", "python"), [...pip, "-r", REQUIREMENTS], {
+      stdio: "inherit",
+    });
+    renameSync(unfinished, folder);
+  } catch (error) {
+    // A concurrent run may have finished first.
+    if (!existsSync(folder)) throw error;
+  } finally {
+    rmSync(unfinished, { recursive: true, force: true });
+  }
+}
