@@ -1,6 +1,9 @@
 /** swc only removes the types, which is fast; `npm run types` checks them. */
 const transform = {
-  "^.+\\.ts$": ["@swc/jest", { jsc: { parser: { syntax: "typescript" }, target: "es2022" } }],
+  "\\.ts$|/node_modules/ky/.+\\.js$": [
+    "@swc/jest",
+    { jsc: { parser: { syntax: "typescript" }, target: "es2022" } },
+  ],
 };
 
 /** Benchmarks, which run alone. */
@@ -26,6 +29,8 @@ const slow = [
 const common = {
   testEnvironment: "<rootDir>/test/environment.js",
   transform,
+  // ky is published only as an ES module.
+  transformIgnorePatterns: ["/node_modules/(?!ky/)"],
   modulePathIgnorePatterns: ["<rootDir>/.cache"],
 };
 
