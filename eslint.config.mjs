@@ -1,3 +1,4 @@
+import { dirname, relative, resolve } from "node:path";
 import tseslint from "typescript-eslint";
 import prettier from "eslint-config-prettier";
 
@@ -25,16 +26,37 @@ const NO_PULUMI = {
   group: ["@pulumi/*"],
   message: "Only components/, config.ts and index.ts import Pulumi.",
 };
-const NO_STAND_INS = {
-  group: ["**/lab/*", "**/engine/*"],
-  message: "The product imports nothing from the lab or the engine.",
-};
 const NOTHING_ELSE = {
   group: [...PRODUCT.filter((files) => files !== "hosts/**"), "cli/**", "components/**"].map(
     (files) => `**/${files.replace("/**", "/*")}`,
   ),
   message:
     "hosts/ imports nothing from other folders: the inventory's checks and the plan stand by themselves.",
+};
+
+/**
+ * Reports every way to load a file of the lab or its engine. `no-restricted-imports` sees neither `import()` nor
+ * `require`, and cannot tell lab/ from cli/lab/.
+ */
+const noLabImports = {
+  meta: {
+    messages: { lab: "Only cli/lab/ may import the lab or its engine." },
+  },
+  create(context) {
+    const check = (node) => {
+      const name = node?.type === "TemplateLiteral" ? node.quasis[0].value.cooked : node?.value;
+      if (typeof name !== "string" || !name.startsWith(".")) return;
+      const target = relative(import.meta.dirname, resolve(dirname(context.filename), name));
+      if (/^(lab|engine)(\/|$)/.test(target)) context.report({ node, messageId: "lab" });
+    };
+    return {
+      "ImportDeclaration, ImportExpression, ExportAllDeclaration, ExportNamedDeclaration, TSImportType":
+        (node) => check(node.source),
+      TSExternalModuleReference: (node) => check(node.expression),
+      "CallExpression:matches([callee.name='require'], [callee.object.name='require'])": (node) =>
+        check(node.arguments[0]),
+    };
+  },
 };
 
 export default tseslint.config(
@@ -65,10 +87,14 @@ export default tseslint.config(
     },
   },
   { files: ["**/*.js"], rules: { "@typescript-eslint/no-require-imports": "off" } },
+  {
+    ignores: ["lab/**", "engine/**", "cli/lab/**", "test/**", "bench/**"],
+    plugins: { fleet: { rules: { "no-lab-imports": noLabImports } } },
+    rules: { "fleet/no-lab-imports": "error" },
+  },
   only(["cli/**"], NO_PULUMI),
-  only(["*.ts", "components/**"], NO_STAND_INS),
-  only(PRODUCT, NO_PULUMI, NO_STAND_INS),
-  only(["hosts/**"], NO_PULUMI, NO_STAND_INS, NOTHING_ELSE),
+  only([...PRODUCT, "components/diff.ts", "components/http.ts"], NO_PULUMI),
+  only(["hosts/**"], NO_PULUMI, NOTHING_ELSE),
   only(["engine/**"], {
     group: [
       "**/lab/*",
@@ -78,8 +104,10 @@ export default tseslint.config(
       "**/payload/*",
       "**/probe/*",
       "**/cli/*",
+      "!**/cli/stack",
     ],
-    message: "The engine and its providers import nothing from the product or the simulated fleet.",
+    message:
+      "The engine and its providers import only cli/stack/ of the product, and no simulated fleet.",
   }),
   prettier,
 );

@@ -31,9 +31,10 @@ export function convergeCommand(name: keyof typeof COMMANDS): Command {
     .action(async (args: string[]) => {
       const { recapLast } = await import("./recapLast");
       const { foreground } = await import("./foreground");
-      const { pulumiCommand, pulumiEnvironment, runPulumi } = await import("./stackOutputs");
+      const { choosePulumi, runPulumi } = await import("./stack/pulumi");
       const { SAVE_ONCE } = await import("../health/stateSaves");
       const { savesOnce } = await import("./savesOnce");
+      const pulumi = choosePulumi();
       const stack = wordsOf(STACK, args);
       const retry = {
         up: ["npx fleet up", ...stack].join(" "),
@@ -44,8 +45,8 @@ export function convergeCommand(name: keyof typeof COMMANDS): Command {
           ? { [SAVE_ONCE]: "true" }
           : {};
       const { code, recap } = await recapLast([name, ...args], retry, (words, environment) =>
-        foreground([pulumiCommand(), ...words], {
-          env: { ...SMALLER_HEAP, ...saving, ...pulumiEnvironment(), ...environment },
+        foreground([pulumi.command, ...words], {
+          env: { ...SMALLER_HEAP, ...saving, ...pulumi.env, ...environment },
         }),
       );
       if (name === "up" && recap !== "") {

@@ -14,7 +14,7 @@ import { entryHostname } from "../hosts/plan/tunnelNames";
 import { PROVIDERS } from "../hosts/providers";
 import { briefKey } from "../features/provisioning/startKey";
 import { parsePulumi, readStackConfig, settingsIn, type StackConfig } from "./stackConfig";
-import { runPulumi } from "./stackOutputs";
+import { runPulumi } from "./stack/pulumi";
 import { UsageError } from "./usageError";
 
 interface OnstartOptions {

@@ -3,10 +3,10 @@
 import { existsSync, readFileSync } from "node:fs";
 import { dirname, join } from "node:path";
 import { MANY_HOSTS } from "../health/stateSaves";
-import { findProjectFile, isRecord, parseYaml } from "../engine/project/project";
-import { projectRoot } from "../lab/fleet/projectRoot";
 import { PROGRAM } from "./init/project";
 import { DEFAULT_INVENTORY } from "./inventoryFile";
+import { projectRoot } from "./projectRoot";
+import { findProjectFile, isRecord, parseYaml } from "./stack/projectFile";
 import { subjectOf } from "./stackSettings";
 
 /**

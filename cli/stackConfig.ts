@@ -2,7 +2,7 @@
 
 import * as z from "zod";
 import { type FleetSettings, readSettings } from "../settings/fleetSettings";
-import { runPulumi } from "./stackOutputs";
+import { runPulumi } from "./stack/pulumi";
 import { UsageError } from "./usageError";
 
 /** By full name, such as `cloudflare:apiToken`; a hidden secret is `[secret]`. */

@@ -2,10 +2,15 @@
 
 import { readFileSync } from "node:fs";
 import { basename, dirname, join, relative } from "node:path";
-import { EngineError } from "../engine/errors";
-import { findProjectFile, isRecord, parseYaml, readSettingsBlock } from "../engine/project/project";
-import { openConfig } from "../engine/project/stackConfig";
 import { whyUnreadable } from "../hosts/unreadable";
+import { openConfig } from "./stack/openConfig";
+import {
+  findProjectFile,
+  isRecord,
+  parseYaml,
+  readSettingsBlock,
+  StackFileError,
+} from "./stack/projectFile";
 import { UsageError } from "./usageError";
 
 export interface StackFiles {
@@ -39,7 +44,7 @@ export function readStackFiles(stack: string): StackFiles {
     const own = readYaml(file)["config"];
     const { values, secretKeys } = openConfig(
       { name: PROJECT, file: projectFile ?? "Pulumi.yaml", config },
-      { file, salt: undefined, config: isRecord(own) ? own : {} },
+      { config: isRecord(own) ? own : {} },
       CLOSED,
     );
     return {
@@ -49,7 +54,7 @@ export function readStackFiles(stack: string): StackFiles {
       encrypted: secretKeys.flatMap((key) => ours(key, key).map(([setting]) => setting)),
     };
   } catch (error) {
-    if (error instanceof EngineError) throw new UsageError(`${name}: ${error.message}`);
+    if (error instanceof StackFileError) throw new UsageError(`${name}: ${error.message}`);
     throw error;
   }
 }
@@ -58,7 +63,7 @@ function readYaml(file: string): Record<string, unknown> {
   try {
     return parseYaml(file, readFileSync(file, "utf8"));
   } catch (error) {
-    if (error instanceof EngineError) throw error;
+    if (error instanceof StackFileError) throw error;
     throw new UsageError(
       `cannot read ${file}: ${whyUnreadable(error)}`,
       "run this where the stack's file is",

@@ -1,10 +1,9 @@
 /** Reads the stack's outputs with the Pulumi CLI. */
 
-import { spawnSync } from "node:child_process";
-import { existsSync, readFileSync } from "node:fs";
-import { basename, dirname, join } from "node:path";
+import { readFileSync } from "node:fs";
 import * as z from "zod";
 import { type Recap } from "../health/report";
+import { runPulumi } from "./stack/pulumi";
 import { UsageError } from "./usageError";
 
 const discoveryNode = z.object({
@@ -50,21 +49,6 @@ export interface OutputSource {
   readonly from?: string;
 }
 
-/** `$FLEET_PULUMI`, else the project's launcher, which uses the real CLI if there is one. */
-export function pulumiCommand(): string {
-  const launcher = join(__dirname, "..", "..", "lab", "bin", "pulumi");
-  return process.env["FLEET_PULUMI"] ?? (existsSync(launcher) ? launcher : "pulumi");
-}
-
-/**
- * The environment for that command. From a package in a team's project it is the real CLI or an error: the lab's own engine
- * would know nothing of the team's state.
- */
-export function pulumiEnvironment(): NodeJS.ProcessEnv {
-  const isInstalled = basename(dirname(join(__dirname, "..", ".."))) === "node_modules";
-  return isInstalled ? { PULUMI_ENGINE: "pulumi", ...process.env } : process.env;
-}
-
 function readText({ stack, from }: OutputSource): string {
   if (from !== undefined) {
     try {
@@ -74,35 +58,6 @@ function readText({ stack, from }: OutputSource): string {
     }
   }
   return runPulumi(["stack", "output", "--json"], stack, "no stack outputs");
-}
-
-/**
- * @param failure text in front of Pulumi's error
- * @throws UsageError
- */
-export function runPulumi(
-  args: readonly string[],
-  stack: string | undefined,
-  failure: string,
-): string {
-  const words = [...args, ...(stack === undefined ? [] : ["--stack", stack])];
-  const result = spawnSync(pulumiCommand(), words, {
-    encoding: "utf8",
-    env: pulumiEnvironment(),
-    maxBuffer: 256 * 1024 * 1024,
-  });
-  if (result.error) throw new UsageError(`cannot run ${pulumiCommand()}: ${result.error.message}`);
-  if (result.status !== 0) throw new UsageError(`${failure}: ${whyOf(result.stderr)}`);
-  return result.stdout;
-}
-
-/** Only the error, because the launcher also prints which engine runs. */
-function whyOf(stderr: string): string {
-  const lines = stderr.split("\n").filter((line) => !line.startsWith("engine: "));
-  return lines
-    .join("\n")
-    .trim()
-    .replace(/^error: /, "");
 }
 
 /** @throws UsageError if there are no outputs, or they come from another program */

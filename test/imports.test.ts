@@ -1,3 +1,4 @@
+import { spawnSync } from "node:child_process";
 import { readdirSync, readFileSync } from "node:fs";
 import { dirname, join, relative } from "node:path";
 
@@ -69,5 +70,41 @@ describe("imports", () => {
     );
     expect(imports.flatMap(([, found]) => found).length).toBeGreaterThan(files.length);
     expect(findCircle(new Map(imports))).toBeUndefined();
+  });
+});
+
+describe("the linter", () => {
+  /** @returns the lines on which the rule reports an import of the lab */
+  function reportedLines(file: string, lines: readonly string[]): number[] {
+    const eslint = join(ROOT, "node_modules", ".bin", "eslint");
+    const { stdout } = spawnSync(eslint, ["--format=json", "--stdin", "--stdin-filename", file], {
+      cwd: ROOT,
+      input: lines.join("\n"),
+      encoding: "utf8",
+    });
+    const [{ messages }] = JSON.parse(stdout) as [{ messages: { ruleId: string; line: number }[] }];
+    return messages
+      .filter(({ ruleId }) => ruleId === "fleet/no-lab-imports")
+      .map(({ line }) => line);
+  }
+
+  it("refuses every kind of import of the lab or the engine outside cli/lab/", () => {
+    const refused = [
+      'import { a } from "../lab/a";',
+      'export * from "../engine/a";',
+      'export { b } from "./lab/../../lab/a";',
+      'await import("../lab/a");',
+      "await import(`../lab/${a}`);",
+      'require("../lab/a");',
+      'require.resolve("../lab/a");',
+      'import c = require("../lab/a");',
+      'type D = import("../lab/a").D;',
+    ];
+    const allowed = ['import "./lab/up";', 'import "../labels";'];
+    // .mts files are linted without type information, which takes long to load.
+    expect(reportedLines("cli/a.mts", [...refused, ...allowed])).toEqual(
+      refused.map((_, index) => index + 1),
+    );
+    expect(reportedLines("cli/lab/a.mts", ['import "../../lab/a";'])).toEqual([]);
   });
 });

@@ -1,11 +1,13 @@
 /** What a preview would change, in words, for a comment. */
 
-import { SIGNATURE_KEY } from "../../engine/wire/sentinels";
 import { groupBy } from "../../health/groupBy";
 import { hostList } from "../../health/hostList";
 import { type PlannedStep } from "./events";
 import { shownValue } from "./hideSecrets";
 import { type Change, specChanges, type WrittenSpec } from "./specChanges";
+
+/** The key with which Pulumi marks secrets and other special values in JSON. */
+const SIGNATURE_KEY = "4dabf18193072939515e22adb298388d";
 
 const HOSTS = 12;
 /** Hosts or resources with changes of their own. */

@@ -5,8 +5,10 @@ import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { foreground } from "../foreground";
 import { tellOfPreview } from "../monitors/tellPreview";
+import { projectRoot } from "../projectRoot";
 import { recapOf } from "../recapLast";
-import { pulumiCommand } from "../stackOutputs";
+import { choosePulumi } from "../stack/pulumi";
+import { UsageError } from "../usageError";
 import { describeChanges } from "./changes";
 import { readSteps, recordTo } from "./events";
 import { type Forge, ForgeError } from "./forge";
@@ -32,7 +34,7 @@ const KEPT = 200_000;
 
 /** `fleet ci check` @returns the exit code of `fleet check`, or that of `fleet plan` */
 export async function checkInCi(options: CiOptions): Promise<number> {
-  const fleet = join(__dirname, "..", "..", "bin", "fleet.js");
+  const fleet = join(projectRoot(), "bin", "fleet.js");
   const ask = async (command: "check" | "plan") => {
     let output = "";
     const code = await foreground([process.execPath, fleet, command, "--stack", options.stack], {
@@ -133,19 +135,20 @@ async function preview(args: readonly string[], stack: string): Promise<PreviewR
   const record = join(folder, "events.json");
   const recording = recordTo(record);
   try {
+    const pulumi = choosePulumi();
     const { code, recap } = await recapOf("preview", (environment) =>
-      foreground([pulumiCommand(), ...words, "--stack", stack, ...recording.args, ...args], {
-        // The lab's engine has no access to the team's state.
-        env: {
-          PULUMI_ENGINE: "pulumi",
-          ...process.env,
-          ...recording.environment,
-          ...environment,
-        },
+      foreground([pulumi.command, ...words, "--stack", stack, ...recording.args, ...args], {
+        env: { ...pulumi.env, ...recording.environment, ...environment },
         onOutput,
       }),
     );
     return { stack, code, recap, output, changes: describeChanges(await readSteps(record)) };
+  } catch (error) {
+    if (!(error instanceof UsageError)) throw error;
+    // Published as a failed preview, so that the comment of an earlier push does not stay.
+    const message = `fleet: ${error.message}${error.hint ? `\n  ${error.hint}` : ""}\n`;
+    process.stderr.write(message);
+    return { stack, code: 2, recap: null, output: message, changes: "" };
   } finally {
     rmSync(folder, { recursive: true, force: true });
   }

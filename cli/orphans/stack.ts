@@ -2,7 +2,7 @@
 
 import * as z from "zod";
 import { parsePulumi, readStackConfig, type StackConfig } from "../stackConfig";
-import { runPulumi } from "../stackOutputs";
+import { runPulumi } from "../stack/pulumi";
 import { UsageError } from "../usageError";
 
 export interface StackKnowledge {

@@ -1,7 +1,8 @@
 import * as fs from "node:fs";
 import { EngineError } from "../errors";
-import { normalizeKey } from "../project/project";
-import { editStackFile, hasSecure, openCipher } from "../project/stackConfig";
+import { hasSecure } from "../../cli/stack/openConfig";
+import { normalizeKey } from "../../cli/stack/projectFile";
+import { editStackFile, openCipher } from "../project/stackConfig";
 import { findStack, openConfigOnly, type GlobalOptions } from "./session";
 
 /** `pulumi config set <key> [value] [--secret]`; without a value it is read from stdin. */

@@ -1,4 +1,5 @@
 import { Command, CommanderError, Option } from "commander";
+import { StackFileError } from "../../cli/stack/projectFile";
 import { EngineError, ExitCode, messageOf, Unsupported } from "../errors";
 import { EQUIVALENT_VERSION } from "../server/engineService";
 import { configGet, configList, configRemove, configSet } from "./configCommands";
@@ -30,7 +31,8 @@ export async function main(argv: readonly string[], guard: string): Promise<numb
     return code;
   } catch (error) {
     if (error instanceof CommanderError) return error.exitCode === 0 ? 0 : ExitCode.usage;
-    const shown = error instanceof EngineError ? error.message : describeUnexpected(error);
+    const isExpected = error instanceof EngineError || error instanceof StackFileError;
+    const shown = isExpected ? error.message : describeUnexpected(error);
     process.stderr.write(`error: ${shown}\n`);
     return error instanceof EngineError ? error.exitCode : ExitCode.failed;
   }

@@ -2,22 +2,20 @@ import * as fs from "node:fs";
 import { type Cipher } from "../crypto/passphrase";
 import { Vault } from "../crypto/vault";
 import { type Masker } from "../display/mask";
+import { hasSecure, openConfig, type ProgramConfig } from "../../cli/stack/openConfig";
+import { isRecord } from "../../cli/stack/projectFile";
 import { loadProject, type Project } from "../project/project";
 import {
-  hasSecure,
   openCipher,
-  openConfig,
   readPassphrase,
   readStackFile,
   stackFilePath,
-  type StackConfig,
   type StackFile,
 } from "../project/stackConfig";
 import { resolveStack } from "../project/workspace";
 import { Cipher as PassphraseCipher } from "../crypto/passphrase";
 import { readDeployment, readSalt, type Deployment } from "../state/checkpoint";
 import { Store, type StackId } from "../state/store";
-import { isRecord } from "../project/project";
 import { SECRET, SIGNATURE_KEY, type Value } from "../wire";
 
 export interface GlobalOptions {
@@ -57,7 +55,7 @@ export function makeStackIfSettingsExist(place: StackLocation): void {
 /** A stack whose state and settings are decrypted. */
 export interface Session extends StackLocation {
   vault: Vault;
-  config: StackConfig;
+  config: ProgramConfig;
   deployment: Deployment;
 }
 
@@ -105,7 +103,7 @@ export async function openStateOnly(
 }
 
 /** Reads the settings, and needs the passphrase only if one is secret. */
-export async function openConfigOnly(place: StackLocation): Promise<StackConfig> {
+export async function openConfigOnly(place: StackLocation): Promise<ProgramConfig> {
   const needsCipher = hasSecure(place.stackFile.config);
   const cipher = needsCipher
     ? await openCipher(place.stackFile, place.environment, undefined)

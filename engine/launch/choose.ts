@@ -1,6 +1,6 @@
 import * as fs from "node:fs";
 import * as path from "node:path";
-import { findExecutable } from "../host/executable";
+import { findExecutable, findPulumiCli } from "../../cli/stack/executables";
 import { isInstalled, neededPlugins, type PluginFolders } from "./plugins";
 
 /** The engine that runs a command line, and why. */
@@ -27,7 +27,7 @@ export async function chooseEngine(around: LaunchContext): Promise<Choice> {
   if (setting !== "pulumi" && setting !== "auto") {
     throw new Error(`PULUMI_ENGINE: expected auto, pulumi or embedded, got "${setting}"`);
   }
-  const executable = findRealCli(around);
+  const executable = findPulumiCli(around.environment["PATH"] ?? "");
   if (setting === "pulumi") {
     if (!executable)
       throw new Error(
@@ -49,30 +49,6 @@ export async function chooseEngine(around: LaunchContext): Promise<Choice> {
   const version = await around.versionOf(executable);
   if (!version) return { engine: "embedded", reason: `${executable} did not answer within 20 s` };
   return { engine: "pulumi", reason: `${executable} ${version} has every plugin`, executable };
-}
-
-/** The first `pulumi` on PATH that is neither this one nor a copy of it. */
-export function findRealCli({ environment, ownFolder }: LaunchContext): string | undefined {
-  const folders = (environment["PATH"] ?? "").split(path.delimiter);
-  for (const folder of folders) {
-    const file = findExecutable("pulumi", folder);
-    if (
-      file &&
-      fs.realpathSync(path.dirname(file)) !== fs.realpathSync(ownFolder) &&
-      !isOurs(file)
-    ) {
-      return file;
-    }
-  }
-  return undefined;
-}
-
-function isOurs(file: string): boolean {
-  const handle = fs.openSync(file, "r");
-  const start = Buffer.alloc(400);
-  fs.readSync(handle, start, 0, start.length, 0);
-  fs.closeSync(handle);
-  return start.includes("engine/launch/launcher");
 }
 
 function hasLanguageHost(executable: string, { environment }: LaunchContext): boolean {

@@ -5,14 +5,14 @@ import * as readline from "node:readline";
 import { EngineError, messageOf } from "../errors";
 import { delay, killGroup } from "../host/plugin";
 import { type Project } from "../project/project";
-import { type StackConfig } from "../project/stackConfig";
+import { type ProgramConfig } from "../../cli/stack/openConfig";
 
 export interface ProgramOptions {
   project: Project;
   stack: string;
   isPreview: boolean;
   parallel: number;
-  config: StackConfig;
+  config: ProgramConfig;
   engineAddress: string;
   environment: NodeJS.ProcessEnv;
   /** Path of programGuard.js. */

@@ -2,9 +2,10 @@ import * as fs from "node:fs";
 import * as os from "node:os";
 import * as path from "node:path";
 import { createHash } from "node:crypto";
+import { isRecord } from "../../cli/stack/projectFile";
 import { EngineError } from "../errors";
 import { parseJson, type StackId, type Store, writeAtomically } from "../state/store";
-import { isRecord, type Project } from "./project";
+import { type Project } from "./project";
 
 /** The file in which the CLI stores the selected stack, for each project file and backend. */
 function workspaceFile(project: Project, environment: NodeJS.ProcessEnv): string {

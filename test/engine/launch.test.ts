@@ -1,6 +1,7 @@
 import * as fs from "node:fs";
 import * as os from "node:os";
 import * as path from "node:path";
+import { projectRoot } from "../../cli/projectRoot";
 import { chooseEngine, type LaunchContext } from "../../engine/launch/choose";
 import { neededPlugins, pathForRealCli } from "../../engine/launch/plugins";
 
@@ -15,7 +16,7 @@ beforeEach(() => {
     version: "1.2.1",
     pulumi: { resource: true, name: "command", version: "1.2.1" },
   });
-  executable("own/pulumi");
+  executable("own/pulumi", fs.readFileSync(path.join(projectRoot(), "lab/bin/pulumi"), "utf8"));
   executable("own/pulumi-resource-command");
 });
 

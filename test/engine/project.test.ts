@@ -2,19 +2,10 @@ import * as fs from "node:fs";
 import * as os from "node:os";
 import * as path from "node:path";
 import { Cipher } from "../../engine/crypto/passphrase";
-import {
-  configText,
-  loadProject,
-  normalizeKey,
-  readProject,
-  splitArguments,
-} from "../../engine/project/project";
-import {
-  editStackFile,
-  openConfig,
-  readPassphrase,
-  readStackFile,
-} from "../../engine/project/stackConfig";
+import { openConfig } from "../../cli/stack/openConfig";
+import { configText, normalizeKey } from "../../cli/stack/projectFile";
+import { loadProject, readProject, splitArguments } from "../../engine/project/project";
+import { editStackFile, readPassphrase, readStackFile } from "../../engine/project/stackConfig";
 import { parseStackName, resolveStack, selectStack } from "../../engine/project/workspace";
 import { Store } from "../../engine/state/store";
 
@@ -134,7 +125,7 @@ describe("openConfig", () => {
       "p:list": [{ secure: sealed }, 2],
       "q:token": { secure: sealed },
     };
-    expect(openConfig(project, { file: "", salt: cipher.salt, config }, cipher)).toEqual({
+    expect(openConfig(project, { config }, cipher)).toEqual({
       values: {
         "p:a": "1",
         "p:b": "own",
@@ -152,7 +143,7 @@ describe("openConfig", () => {
       "name: p\nruntime: nodejs\nconfig: { o: { type: object, default: {} } }",
     );
     const open = (value: unknown) =>
-      openConfig(typed, { file: "", salt: undefined, config: { "p:o": value } }, undefined).values;
+      openConfig(typed, { config: { "p:o": value } }, undefined).values;
     expect(open({ a: 1 })).toEqual({ "p:o": '{"a":1}' });
     expect(() => open('{"a":1}')).toThrow(
       "validating stack config: configuration key 'o' must be of type 'object'",
@@ -160,7 +151,7 @@ describe("openConfig", () => {
   });
 
   it("names required settings that are missing", () => {
-    expect(() => openConfig(project, { file: "", salt: undefined, config: {} }, undefined)).toThrow(
+    expect(() => openConfig(project, { config: {} }, undefined)).toThrow(
       "missing configuration: p:b, declared in /x/Pulumi.yaml without a default; set it with `pulumi config set`",
     );
   });

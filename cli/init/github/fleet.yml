@@ -11,8 +11,6 @@ on:
 permissions: {}
 
 env:
-  # The real CLI, or an error; never the engine that the lab can do with.
-  PULUMI_ENGINE: pulumi
   SSH_AUTH_SOCK: /tmp/fleet-ssh-agent
 
 jobs:

@@ -1,0 +1,104 @@
+/** Finds Pulumi.yaml and reads its settings by the Pulumi CLI's rules. */
+
+import * as fs from "node:fs";
+import * as path from "node:path";
+import { parse } from "yaml";
+
+/** A mistake in Pulumi.yaml or in a stack's settings file. */
+export class StackFileError extends Error {
+  override readonly name = "StackFileError";
+}
+
+export interface ProjectSettings {
+  /** Folder of the files Pulumi.<stack>.yaml. */
+  stackConfigFolder: string;
+  config: Record<string, ProjectConfigEntry>;
+}
+
+export interface ProjectConfigEntry {
+  /** True when the entry declares a type and no default. */
+  required: boolean;
+  /** The default, as text; objects as JSON. */
+  value: string | undefined;
+  secret: boolean;
+  /** The declared type; undefined for none. */
+  type?: string;
+}
+
+/** Pulumi.yaml in `folder` or above it; undefined where there is none. */
+export function findProjectFile(folder: string): string | undefined {
+  for (let at = path.resolve(folder); ; at = path.dirname(at)) {
+    for (const name of ["Pulumi.yaml", "Pulumi.yml"]) {
+      const file = path.join(at, name);
+      if (fs.existsSync(file)) return file;
+    }
+    if (at === path.dirname(at)) return undefined;
+  }
+}
+
+/** The settings in Pulumi.yaml: the folder of the stacks' files, and defaults for all stacks. */
+export function readSettingsBlock(
+  project: string,
+  root: string,
+  raw: Record<string, unknown>,
+): ProjectSettings {
+  const folder = String(raw["stackConfigDir"] ?? raw["config-dir"] ?? ".");
+  return {
+    stackConfigFolder: path.resolve(root, folder),
+    config: isRecord(raw["config"]) ? readConfigBlock(project, raw["config"]) : {},
+  };
+}
+
+function readConfigBlock(
+  project: string,
+  block: Record<string, unknown>,
+): Record<string, ProjectConfigEntry> {
+  const entries = Object.entries(block).map(([key, entry]) => {
+    const name = normalizeKey(project, key);
+    if (!isRecord(entry))
+      return [name, { required: false, value: configText(entry), secret: false }];
+    const value = entry["value"] ?? entry["default"];
+    return [
+      name,
+      {
+        required: entry["type"] !== undefined && value === undefined,
+        value: value === undefined ? undefined : configText(value),
+        secret: entry["secret"] === true,
+        ...(typeof entry["type"] === "string" ? { type: entry["type"] } : {}),
+      },
+    ];
+  });
+  return Object.fromEntries(entries) as Record<string, ProjectConfigEntry>;
+}
+
+/** `key` → `project:key`; `ns:config:key` → `ns:key`. */
+export function normalizeKey(project: string, key: string): string {
+  const parts = key.split(":");
+  if (parts.length === 1) return `${project}:${key}`;
+  if (parts.length === 3 && parts[1] === "config") return `${parts[0]}:${parts[2]}`;
+  if (parts.length === 2 && parts.every((part) => part !== "")) return key;
+  throw new StackFileError(
+    `"${key}" is not a configuration key: expected <name> or <namespace>:<name>`,
+  );
+}
+
+/** A configuration value as the program receives it: text, or JSON for lists and maps. */
+export function configText(value: unknown): string {
+  if (value === null || value === undefined) return "";
+  return typeof value === "object" ? JSON.stringify(value) : String(value);
+}
+
+export function parseYaml(file: string, text: string): Record<string, unknown> {
+  try {
+    const value: unknown = parse(text);
+    if (isRecord(value)) return value;
+    if (value === null) return {};
+  } catch (error) {
+    throw new StackFileError(`${file}: ${(error as Error).message}`);
+  }
+  throw new StackFileError(`${file}: expected a map`);
+}
+
+export function isRecord(value: unknown): value is Record<string, unknown> {
+  return typeof value === "object" && value !== null && !Array.isArray(value);
+}

@@ -1,0 +1,65 @@
+/** Chooses and runs the Pulumi executable for a stack. */
+
+import { spawnSync } from "node:child_process";
+import { join } from "node:path";
+import { projectRoot } from "../projectRoot";
+import { UsageError } from "../usageError";
+import { findPulumiCli, withoutLabFolders } from "./executables";
+
+export interface PulumiCommand {
+  readonly command: string;
+  readonly env: NodeJS.ProcessEnv;
+}
+
+/** The backend of a lab's own stack. */
+const LAB_BACKEND = /^file:\/\/\/run\/fleet-lab\/[a-z0-9]+\/state\/?$/;
+
+/**
+ * The Pulumi CLI on PATH, unless FLEET_PULUMI names another executable. The lab's launcher, which can start the
+ * embedded engine, is used only if PULUMI_ENGINE is set, or for a lab's own stack.
+ * @throws UsageError if there is no CLI
+ */
+export function choosePulumi(env: NodeJS.ProcessEnv = process.env): PulumiCommand {
+  if (env["FLEET_PULUMI"]) return { command: env["FLEET_PULUMI"], env };
+  if (env["PULUMI_ENGINE"] || LAB_BACKEND.test(env["PULUMI_BACKEND_URL"] ?? ""))
+    return { command: join(projectRoot(), "lab", "bin", "pulumi"), env };
+  const searchPath = env["PATH"] ?? "";
+  const command = findPulumiCli(searchPath);
+  if (command === undefined)
+    throw new UsageError(
+      "there is no Pulumi CLI on PATH",
+      "install it (https://www.pulumi.com/docs/install/), or set FLEET_PULUMI to its path",
+    );
+  return { command, env: { ...env, PATH: withoutLabFolders(searchPath) } };
+}
+
+/**
+ * Runs a Pulumi command and returns its output.
+ * @param failure text in front of Pulumi's error
+ * @throws UsageError
+ */
+export function runPulumi(
+  args: readonly string[],
+  stack: string | undefined,
+  failure: string,
+): string {
+  const words = [...args, ...(stack === undefined ? [] : ["--stack", stack])];
+  const { command, env } = choosePulumi();
+  const result = spawnSync(command, words, {
+    encoding: "utf8",
+    env,
+    maxBuffer: 256 * 1024 * 1024,
+  });
+  if (result.error) throw new UsageError(`cannot run ${command}: ${result.error.message}`);
+  if (result.status !== 0) throw new UsageError(`${failure}: ${whyOf(result.stderr)}`);
+  return result.stdout;
+}
+
+/** Only the error, because the launcher also prints which engine runs. */
+function whyOf(stderr: string): string {
+  const lines = stderr.split("\n").filter((line) => !line.startsWith("engine: "));
+  return lines
+    .join("\n")
+    .trim()
+    .replace(/^error: /, "");
+}
