@@ -1,9 +1,9 @@
+import pLimit from "p-limit";
 import { Server, ServerCredentials } from "@grpc/grpc-js";
 import { EngineService } from "@pulumi/pulumi/proto/engine_grpc_pb";
 import { ResourceMonitorService } from "@pulumi/pulumi/proto/resource_grpc_pb";
 import { messageOf } from "../errors";
 import { type Context } from "../deployment/context";
-import { Limiter } from "../deployment/limiter";
 import { Outcome } from "../deployment/outcome";
 import { Run } from "../deployment/run";
 import { type RunRecord } from "../display/record";
@@ -121,7 +121,7 @@ function makeContext(
     stackOutputs: stack?.outputs ?? {},
     snapshot: parts.snapshot,
     registry: parts.registry,
-    limiter: new Limiter(options.parallel),
+    limiter: pLimit(options.parallel),
     events: parts.record,
     outcome: parts.outcome,
   };

@@ -1,10 +1,10 @@
+import { type Limit } from "p-limit";
 import { type Provider } from "../host/provider";
 import { type Registry } from "../host/registry";
 import { BUILT_IN_PACKAGE, providerPackage, urnType } from "../plan/urn";
 import { providerUrn, type ResourceState } from "../state/resource";
 import { type Snapshot } from "../state/snapshot";
 import { type Events } from "./events";
-import { type Limiter } from "./limiter";
 import { type Outcome } from "./outcome";
 import { type ValueMap } from "../wire";
 
@@ -21,7 +21,7 @@ export interface Context {
   readonly stackOutputs: ValueMap;
   readonly snapshot: Snapshot;
   readonly registry: Registry;
-  readonly limiter: Limiter;
+  readonly limiter: Limit;
   readonly events: Events;
   readonly outcome: Outcome;
 }

@@ -48,7 +48,7 @@ async function mustReplace(
   for (const [key] of touched) if (key in inputs) inputs[key] = UNKNOWN;
   const provider = await providerOf(context, state);
   const ignored = state.ignoreChanges ?? [];
-  const diff = await context.limiter.run(() => provider.diff(subjectOf(state), inputs, ignored));
+  const diff = await context.limiter(() => provider.diff(subjectOf(state), inputs, ignored));
   return applyReplaceOnChanges(diff, state.replaceOnChanges ?? [], false).replaceKeys.length > 0;
 }
 

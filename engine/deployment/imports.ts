@@ -64,7 +64,7 @@ export class Imports {
     const id = goal.importId ?? "";
     const provider = context.registry.get(next.provider ?? "");
     const subject = { urn: next.urn, id, inputs: {}, outputs: {}, timeout: 0 };
-    const found = await context.limiter.run(() => provider.read(subject));
+    const found = await context.limiter(() => provider.read(subject));
     if (found === undefined) throw new Error(`resource '${id}' does not exist`);
     if (found.inputs === undefined) {
       throw new Error("provider does not support importing resources");

@@ -32,7 +32,7 @@ export async function invoke(
   const reference =
     request.provider ?? (await registrar.defaultProvider(packageName, request.version));
   const provider = context.registry.get(reference);
-  const response = await context.limiter.run(() =>
+  const response = await context.limiter(() =>
     provider.invoke(request.token, request.args, context.isPreview),
   );
   const result = fromStruct(response.getReturn());

@@ -101,7 +101,7 @@ export class PendingOperations {
   ): Promise<Created | undefined> {
     const { resource } = operation;
     try {
-      return await this.context.limiter.run(() => provider.read(subjectOf(resource)));
+      return await this.context.limiter(() => provider.read(subjectOf(resource)));
     } catch (error) {
       const message = `an interrupted run did not finish this resource, and its provider cannot look it up: ${messageOf(error)}`;
       this.context.events.diagnostic({ severity: "warning", urn: resource.urn, message });

@@ -228,7 +228,7 @@ export class Registrar {
     this.context.outcome.check();
     const { registry, limiter } = this.context;
     const checked: Checked = await this.guard(next.urn, () =>
-      limiter.run(async () =>
+      limiter(async () =>
         isProviderType(next.type)
           ? registry.check(next.urn, next.type, olds, news)
           : registry.get(next.provider ?? "").check(next.urn, olds, news, randomBytes(32)),
@@ -255,7 +255,7 @@ export class Registrar {
       if (await this.providerChanges.needReplacement(old, next)) return replaceBecause("provider");
       const provider = registry.get(next.provider ?? "");
       const subject = { ...subjectOf(old), urn: next.urn };
-      return limiter.run(() => provider.diff(subject, news, goal.ignoreChanges));
+      return limiter(() => provider.diff(subject, news, goal.ignoreChanges));
     });
   }
 

@@ -130,7 +130,7 @@ export class Steps {
     const operation = await context.snapshot.begin("deleting", old);
     try {
       const subject = { ...subjectOf(old), timeout: old.customTimeouts?.delete ?? 0 };
-      await context.limiter.run(() => bracketed(true, "delete", () => provider.delete(subject)));
+      await context.limiter(() => bracketed(true, "delete", () => provider.delete(subject)));
     } catch (error) {
       await this.recordFailure(operation, step, error);
     }
@@ -180,7 +180,7 @@ export class Steps {
     const operation = isRecorded ? await snapshot.begin(type, next) : undefined;
     let result: { id: string; outputs: ValueMap };
     try {
-      result = await limiter.run(() => bracketed(isRecorded, METHODS[type], call));
+      result = await limiter(() => bracketed(isRecorded, METHODS[type], call));
     } catch (error) {
       return this.recordFailure(operation, step, error, (partial) =>
         settle(finished(next, { ...partial, id: partial.id || next.id || "" }, partial.reasons)),
