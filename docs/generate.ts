@@ -3,7 +3,7 @@
  * the commands, the settings and the declared outputs, and from the settings the `config:` section of Pulumi.yaml and
  * the tables below `<!-- settings -->` or, for the keys of one mapping, `<!-- settings: NAME -->`.
  *
- * usage: node docs/generate.js [--check]
+ * usage: npm run docs [-- --check]
  * Exit codes: 0 written or current, 1 not current (--check), 2 wrong usage.
  */
 
@@ -52,7 +52,7 @@ function readPage(file: string): string {
 
 async function main(options: readonly string[]): Promise<number> {
   if (options.some((option) => option !== "--check")) {
-    process.stderr.write("usage: node docs/generate.js [--check]\n");
+    process.stderr.write("usage: npm run docs [-- --check]\n");
     return 2;
   }
   let stale = 0;

@@ -10,7 +10,7 @@ import { INACTIVE_WORDS } from "../../hosts/status";
 const ROOT = join(__dirname, "..", "..");
 const page = (name: string): string => readFileSync(join(ROOT, "docs", name), "utf8");
 const generate = (...options: string[]) => {
-  const { status, stderr } = spawnSync("node", ["docs/generate.js", ...options], {
+  const { status, stderr } = spawnSync("npm", ["run", "--silent", "docs", "--", ...options], {
     cwd: ROOT,
     encoding: "utf8",
   });
@@ -25,7 +25,7 @@ describe("docs", () => {
   it("list no unknown option", () => {
     expect(generate("--chekc")).toEqual({
       status: 2,
-      stderr: "usage: node docs/generate.js [--check]\n",
+      stderr: "usage: npm run docs [-- --check]\n",
     });
   });
 
