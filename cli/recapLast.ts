@@ -8,6 +8,8 @@ import { type Recap } from "../health/report";
 import { renderText, type RetryWith } from "../health/text";
 import { tableWidth } from "./terminal";
 
+const DEBUG = /^(--debug(=true)?|-[a-z]*d[a-z]*)$/;
+
 export interface ProgramRun {
   readonly code: number;
   /** Text to print last; empty if the program did not finish. */
@@ -25,9 +27,11 @@ export async function recapLast(
   run: (args: readonly string[], environment: Record<string, string>) => Promise<number>,
 ): Promise<ProgramRun> {
   const [kind = "up", ...others] = args;
+  // The SDK sends four debug messages for each resource, which Pulumi drops without --debug.
+  const skipDebug = { FLEET_SKIP_SDK_DEBUG: others.some((word) => DEBUG.test(word)) ? "" : "1" };
   // If Pulumi asks for confirmation, the preview's recap is printed above the question.
   const { code, recap } = await recapOf(isAsked(args) ? "up" : "both", (environment) =>
-    run([kind, "--suppress-outputs", ...others], environment),
+    run([kind, "--suppress-outputs", ...others], { ...environment, ...skipDebug }),
   );
   return { code, recap: recap === null ? "" : renderText(recap, tableWidth(), retry) };
 }

@@ -1,13 +1,12 @@
 import { spawnSync } from "node:child_process";
 import { join } from "node:path";
+import { recapLast } from "../../cli/recapLast";
 
 const root = join(__dirname, "..", "..");
 
-/** What a program that starts like ours prints; `parent` is the command line of the process that starts it. */
-function run(script: string, env: NodeJS.ProcessEnv = process.env, parent: string[] = []): unknown {
-  const child = [process.execPath, "--require", "./scripts/transpile.js", "--eval", script];
-  const start = `require("node:child_process").spawnSync(${JSON.stringify(child[0])}, ${JSON.stringify(child.slice(1))}, { stdio: "inherit" })`;
-  const argv = ["--eval", start, "--", "preview", ...parent];
+/** What a program that starts like ours prints. */
+function run(script: string, env: NodeJS.ProcessEnv = process.env): unknown {
+  const argv = ["--require", "./scripts/transpile.js", "--eval", script];
   const options = { cwd: root, encoding: "utf8", env } as const;
   const { status, stdout, stderr } = spawnSync(process.execPath, argv, options);
   if (status !== 0 || stdout === "") throw new Error(stderr);
@@ -32,10 +31,22 @@ describe("what the SDK records for nobody", () => {
     ]);
   });
 
-  it("sends debug messages only to a CLI that prints them", () => {
-    expect(run(MESSAGES)).toEqual([false, true]);
-    for (const flag of ["--debug", "-d", "-yd", "--debug=true"])
-      expect([flag, run(MESSAGES, process.env, [flag])]).toEqual([flag, [true, true]]);
-    expect(run(MESSAGES, process.env, ["--diff", "-y", "--debug=false"])).toEqual([false, true]);
+  it("sends debug messages when Pulumi is run directly", () => {
+    expect(run(MESSAGES)).toEqual([true, true]);
+  });
+
+  it.each([
+    [["--diff", "-y", "--debug=false"], false],
+    [["--debug"], true],
+    [["--debug=true"], true],
+    [["-d"], true],
+    [["-yd"], true],
+  ])("with fleet preview %j sends debug messages: %s", async (flags, isSent) => {
+    let sent: unknown;
+    await recapLast(["preview", ...flags], { up: "up", outputs: null }, (_, environment) => {
+      sent = run(MESSAGES, { ...process.env, ...environment });
+      return Promise.resolve(0);
+    });
+    expect(sent).toEqual([isSent, true]);
   });
 });
