@@ -6,7 +6,7 @@ const { loadBundle } = require("../scripts/codeCache.js");
 
 function findProgram() {
   try {
-    return bundle("cli/main.ts", ["ssh2"]);
+    return bundle("cli/main.ts");
   } catch (error) {
     // Without a stack trace, because the cause is the machine, such as a full disk.
     process.stderr.write(`fleet: the program cannot be prepared: ${error.message}\n`);

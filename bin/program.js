@@ -4,4 +4,4 @@ const { bundle, isInstalled } = require("../scripts/bundle.js");
 const { loadBundle } = require("../scripts/codeCache.js");
 
 if (!isInstalled) require("../scripts/transpile.js");
-module.exports = loadBundle(bundle("index.ts", ["@pulumi/*", "ssh2"]));
+module.exports = loadBundle(bundle("index.ts"));

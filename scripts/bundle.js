@@ -4,7 +4,8 @@
  */
 const fs = require("node:fs");
 const path = require("node:path");
-const { cacheFolder, root } = require("./cacheFolder.js");
+const { cacheFolder, isInCheckout, root } = require("./cacheFolder.js");
+const { ENTRY_POINTS } = require("./entryPoints.js");
 
 /** Folder of bundles in a writable checkout. */
 const home = path.join(root, ".cache", "bundle");
@@ -39,61 +40,82 @@ function buildOptions(entry, external) {
   };
 }
 
-/** True if every source is older than the bundle. */
-function isFresh(bundle, inputsFile) {
+/** Files besides the sources that decide what a bundle contains. */
+const BUILD_FILES = ["package-lock.json", __filename, require.resolve("./entryPoints.js")].map(
+  (file) => path.relative(root, path.resolve(root, file)),
+);
+
+const statOf = (file) => fs.statSync(path.join(root, file));
+const stampOf = ({ size, mtimeMs }) => `${size} ${mtimeMs}`;
+
+/**
+ * True if every source has the size and time that it had at the build. Comparing with the bundle's own time would
+ * accept an outdated bundle in a copy of the checkout, where all times are new.
+ */
+function isFresh(folder, name) {
   try {
-    const built = fs.statSync(bundle).mtimeMs;
-    const inputs = JSON.parse(fs.readFileSync(inputsFile, "utf8"));
-    return inputs.every((file) => fs.statSync(path.join(root, file)).mtimeMs < built);
+    const stamps = JSON.parse(fs.readFileSync(path.join(folder, `${name}.inputs.json`), "utf8"));
+    return (
+      fs.existsSync(path.join(folder, `${name}.js`)) &&
+      Object.entries(stamps).every(([file, stamp]) => stampOf(statOf(file)) === stamp)
+    );
   } catch {
     return false;
   }
 }
 
 /**
- * @param {string} entry path of the entry point, relative to the project
- * @param {string[]} external packages that stay outside (native parts, or resolved from the program's tree)
- * @returns {string} path of the bundle
+ * A bundle in the checkout finds files and packages from its own location, so the checkout can be moved. A bundle in
+ * the user's cache needs the checkout's path, and its folder is named for that path.
  */
-function bundle(entry, external = []) {
-  const name = bundleName(entry);
-  if (isInstalled) return path.join(compiled, `${name}.js`);
-  // Bundles from `npm ci` are used by all users, also without write access.
-  const ready = path.join(home, `${name}.js`);
-  if (isFresh(ready, path.join(home, `${name}.inputs.json`))) return ready;
-  const dir = cacheFolder("bundle");
-  const outfile = path.join(dir, `${name}.js`);
-  const inputsFile = path.join(dir, `${name}.inputs.json`);
-  if (isFresh(outfile, inputsFile)) return outfile;
-  // A temporary name, because another process may start at the same moment and would read an incomplete file.
-  const temporary = `${outfile}.${process.pid}`;
-  const result = require("esbuild").buildSync({
-    ...buildOptions(entry, external),
-    outfile: temporary,
-    metafile: true,
-    // The bundle may be in another folder, but its files are found relative to this one.
+function locationOptions(folder) {
+  if (folder === home) return {};
+  return {
     define: { __dirname: JSON.stringify(home) },
     banner: {
       js: `require = require("node:module").createRequire(${JSON.stringify(home + "/")});`,
     },
+  };
+}
+
+function build(entry, external, folder) {
+  const outfile = path.join(folder, `${bundleName(entry)}.js`);
+  const inputsFile = path.join(folder, `${bundleName(entry)}.inputs.json`);
+  // A temporary name, because another process may start at the same moment and would read an incomplete file.
+  const temporary = (file) => `${file}.${process.pid}`;
+  const started = Date.now();
+  const { metafile } = require("esbuild").buildSync({
+    ...buildOptions(entry, external),
+    ...locationOptions(folder),
+    outfile: temporary(outfile),
+    metafile: true,
   });
-  const inputs = [...Object.keys(result.metafile.inputs), "package-lock.json", "scripts/bundle.js"];
-  const own = inputs.filter((file) => !file.startsWith("node_modules/"));
-  fs.writeFileSync(`${inputsFile}.${process.pid}`, JSON.stringify(own));
-  fs.renameSync(temporary, outfile);
-  fs.renameSync(`${inputsFile}.${process.pid}`, inputsFile);
-  return outfile;
+  const sources = Object.keys(metafile.inputs).filter((file) => !/(^|\/)node_modules\//.test(file));
+  const stamps = [...sources, ...BUILD_FILES].map((file) => {
+    const stat = statOf(file);
+    // A file that was saved during the build may be in the bundle with its old content.
+    return [file, stat.mtimeMs < started ? stampOf(stat) : null];
+  });
+  fs.writeFileSync(temporary(inputsFile), JSON.stringify(Object.fromEntries(stamps)));
+  for (const file of [outfile, inputsFile]) fs.renameSync(temporary(file), file);
+}
+
+/**
+ * @param {string} entry path of the entry point, relative to the project
+ * @param {string[]} external packages that stay outside, for a program of the tests or benchmarks
+ * @returns {string} path of the bundle
+ */
+function bundle(entry, external = ENTRY_POINTS[entry] ?? []) {
+  const name = bundleName(entry);
+  if (isInstalled) return path.join(compiled, `${name}.js`);
+  // Bundles from `npm ci` are used by all users, also without write access.
+  if (isInCheckout(home) && isFresh(home, name)) return path.join(home, `${name}.js`);
+  const folder = cacheFolder("bundle");
+  if (!isFresh(folder, name)) build(entry, external, folder);
+  return path.join(folder, `${name}.js`);
 }
 
 module.exports = { buildOptions, bundle, bundleName, compiled, isInstalled };
 
 // `npm ci` runs this (script `prepare`), so that the first start is fast too.
-if (require.main === module) {
-  bundle("cli/main.ts", ["ssh2"]);
-  bundle("index.ts", ["@pulumi/*", "ssh2"]);
-  bundle("engine/launch/launcher.ts");
-  bundle("engine/providers/command/main.ts", ["ssh2"]);
-  bundle("engine/providers/cloudflare/main.ts");
-  bundle("lab/cloudflare/main.ts");
-  bundle("engine/providers/tailscale/main.ts");
-}
+if (require.main === module) for (const entry of Object.keys(ENTRY_POINTS)) bundle(entry);

@@ -1,3 +1,4 @@
+const { createHash } = require("node:crypto");
 const fs = require("node:fs");
 const os = require("node:os");
 const path = require("node:path");
@@ -24,6 +25,11 @@ function isOwn(folder) {
   return uid === process.getuid?.() && (mode & 0o022) === 0;
 }
 
+/** False for a missing folder, and for one behind a link, which may lead into another checkout. */
+function isInCheckout(folder) {
+  return fs.existsSync(folder) && fs.realpathSync(folder) === folder;
+}
+
 /**
  * A folder in the project's own cache, or in the user's if the checkout belongs to somebody else, or in the system's
  * temporary folder if the user has no home.
@@ -31,8 +37,8 @@ function isOwn(folder) {
  */
 function cacheFolder(name) {
   const own = path.join(root, ".cache", name);
-  if (writable(own)) return own;
-  const below = `${name}${root.replace(/[^A-Za-z0-9]+/g, "-")}`;
+  if (writable(own) && isInCheckout(own)) return own;
+  const below = `${name}-${createHash("sha256").update(root).digest("hex").slice(0, 16)}`;
   const cache = process.env.XDG_CACHE_HOME || path.join(os.homedir(), ".cache");
   const users = writable(path.join(cache, "p2p-fleet", below));
   if (users) return users;
@@ -42,4 +48,4 @@ function cacheFolder(name) {
   throw new Error(`no folder for the cache can be written to: ${own}, ${cache}, ${temporary}`);
 }
 
-module.exports = { cacheFolder, root };
+module.exports = { cacheFolder, isInCheckout, root };

@@ -9,9 +9,13 @@ const path = require("node:path");
 const vm = require("node:vm");
 const { cacheFolder } = require("./cacheFolder.js");
 
-/** V8 only compares the length of the source, so the file name contains a hash of it. */
+/** V8 only compares the length of the source, and keeps the bundle's path for stack traces, so the name hashes both. */
 function codeFile(bundle, source) {
-  const digest = createHash("sha256").update(source).digest("hex").slice(0, 32);
+  const digest = createHash("sha256")
+    .update(`${bundle}\0`)
+    .update(source)
+    .digest("hex")
+    .slice(0, 32);
   return path.join(cacheFolder("code"), `${path.basename(bundle)}.${digest}`);
 }
 

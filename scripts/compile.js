@@ -5,23 +5,10 @@
 const fs = require("node:fs");
 const path = require("node:path");
 const { buildOptions, bundleName, compiled } = require("./bundle.js");
-
-/** Entry points, with the packages that each one imports at run time. */
-const PROGRAMS = {
-  // The program has to use the same copy of the SDK as its runner.
-  "index.ts": ["@pulumi/*", "ssh2"],
-  "cli/main.ts": ["ssh2"],
-  "engine/launch/launcher.ts": [],
-  "engine/providers/command/main.ts": ["ssh2"],
-  "engine/providers/cloudflare/main.ts": [],
-  "engine/providers/tailscale/main.ts": [],
-  "lab/cloudflare/main.ts": [],
-  "lab/fleet/packageServerMain.ts": [],
-  "policy/pack.ts": ["@pulumi/*"],
-};
+const { ENTRY_POINTS } = require("./entryPoints.js");
 
 fs.rmSync(compiled, { recursive: true, force: true });
-for (const [entry, external] of Object.entries(PROGRAMS))
+for (const [entry, external] of Object.entries(ENTRY_POINTS))
   require("esbuild").buildSync({
     ...buildOptions(entry, external),
     outfile: path.join(compiled, `${bundleName(entry)}.js`),

@@ -24,7 +24,8 @@ const OPTIONS = {
 
 function compile(source, file) {
   const { transformSync } = require("esbuild");
-  const options = { ...OPTIONS, sourcefile: file };
+  // Relative to the file itself, so that the cached code is right wherever the checkout is.
+  const options = { ...OPTIONS, sourcefile: path.basename(file) };
   return transformSync(source, { ...options, sourcemap: "inline", sourcesContent: false }).code;
 }
 
@@ -32,7 +33,7 @@ function compile(source, file) {
 function compiled(file) {
   const source = fs.readFileSync(file, "utf8");
   const digest = createHash("sha256")
-    .update(`${compiler}\0${JSON.stringify(OPTIONS)}\0${file}\0${source}`)
+    .update(`${compiler}\0${JSON.stringify(OPTIONS)}\0${path.basename(file)}\0${source}`)
     .digest("hex");
   const kept = path.join(folder, `${digest.slice(0, 32)}.js`);
   try {
@@ -55,6 +56,12 @@ require.extensions[".ts"] = (module, file) => {
   process.setSourceMapsEnabled(true);
   module._compile(compiled(file), file);
 };
+
+// ky is published only as an ES module, which `require` cannot load before Node 20.19.
+const loadJavaScript = require.extensions[".js"];
+const KY = `${path.sep}${path.join("node_modules", "ky")}${path.sep}`;
+require.extensions[".js"] = (module, file) =>
+  file.includes(KY) ? module._compile(compiled(file), file) : loadJavaScript(module, file);
 
 loadSdkLate(__filename);
 hideLongOutputs(__filename);

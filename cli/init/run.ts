@@ -7,6 +7,7 @@ import { importText } from "../import/run";
 import { type ImportedHost } from "../import/importedHost";
 import { DEFAULT_INVENTORY, readForeignText } from "../inventoryFile";
 import { printJson } from "../terminal";
+import { projectRoot } from "../projectRoot";
 import { UsageError } from "../usageError";
 import { dependencyFor, type Installation } from "./dependency";
 import { nextCommands } from "./next";
@@ -25,8 +26,7 @@ interface Manifest {
   readonly dependencies?: Readonly<Record<string, string>>;
 }
 
-/** The depth is the same in the sources and in a bundle. */
-const ROOT = join(__dirname, "..", "..");
+const ROOT = projectRoot();
 const GITHUB = join(ROOT, "cli", "init", "github");
 
 export async function runInit(given: string, options: InitOptions): Promise<void> {

@@ -1,7 +1,7 @@
 import { spawnSync } from "node:child_process";
 import { chmodSync, copyFileSync, mkdirSync, mkdtempSync, rmSync } from "node:fs";
 import { tmpdir } from "node:os";
-import { join } from "node:path";
+import { dirname, join } from "node:path";
 
 const NOBODY = 65_534;
 const asRoot = process.getuid?.() === 0 ? describe : describe.skip;
@@ -33,8 +33,7 @@ asRoot("the cache of a user without a home (needs root to become that user)", ()
     );
 
   it("is in the folder for temporary files", () => {
-    const below = `bundle${folder.replace(/[^A-Za-z0-9]+/g, "-")}`;
-    expect(ask().stdout).toBe(`${join(folder, "tmp", `p2p-fleet-${NOBODY}`, below)}\n`);
+    expect(dirname(ask().stdout)).toBe(join(folder, "tmp", `p2p-fleet-${NOBODY}`));
   });
 
   it("is not a folder that others can write to, because programs are run from it", () => {

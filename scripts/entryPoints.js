@@ -1,0 +1,13 @@
+/** The package's programs, each with the packages that stay outside of its bundle. */
+exports.ENTRY_POINTS = {
+  // The program has to use the same copy of the SDK as its runner.
+  "index.ts": ["@pulumi/*", "ssh2"],
+  "cli/main.ts": ["ssh2"],
+  "engine/launch/launcher.ts": [],
+  "engine/providers/command/main.ts": ["ssh2"],
+  "engine/providers/cloudflare/main.ts": [],
+  "engine/providers/tailscale/main.ts": [],
+  "lab/cloudflare/main.ts": [],
+  "lab/fleet/packageServerMain.ts": [],
+  "policy/pack.ts": ["@pulumi/*"],
+};
