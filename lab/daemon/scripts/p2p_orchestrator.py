@@ -1,7 +1,7 @@
 """STAND-IN for the P2P orchestrator daemon, for the lab and the tests.
 
 It keeps the process and HTTP contract of the real daemon (flags, exit codes, files,
-ports, endpoints, peers, relay) and plays no games. Nothing shown with it is shown of
+ports, endpoints, peers, relay) and runs token jobs. Nothing shown with it is shown of
 the real one: see README.md.
 """
 
@@ -23,6 +23,7 @@ from scripts.p2p.arguments import build_parser
 from scripts.p2p.daemon import run
 from scripts.p2p.environment import check_port, load_env_file
 from scripts.p2p.guard import pass_guards
+from scripts.p2p.libraries import require_pydantic_2
 from scripts.p2p.settings import read_settings
 
 LOG_FILE = Path("logs") / "p2p_orchestrator.log"
@@ -44,6 +45,7 @@ def set_up_logging() -> None:
 
 def main(argv: list[str]) -> None:
     """Starts the node. The order of the steps is the real daemon's."""
+    require_pydantic_2()
     here = Path(__file__).resolve().parent.parent
     for folder in (here, Path(os.getcwd())):
         load_env_file(folder / ".env.local")

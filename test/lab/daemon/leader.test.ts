@@ -1,23 +1,20 @@
 /** The leader's behaviour in the daemon, and the settings with which this product makes it work. */
 
 import { spawnSync } from "node:child_process";
-import { chmodSync, existsSync, mkdirSync, readFileSync, writeFileSync } from "node:fs";
+import { existsSync, mkdirSync, readFileSync, writeFileSync } from "node:fs";
 import { join } from "node:path";
 import { inventoryCopy } from "../../../hosts/inventoryCopy";
 import { renderPrepare } from "../../../payload/render";
 import { renderVoterFile } from "../../../payload/voterFile";
 import { eventually } from "../../eventually";
 import { planOf } from "../../payload/plans";
+import { LEADS, type Node, node, program } from "./nodes";
 import {
   checkout,
   cleanUp,
-  freePort,
   getJson,
-  healthy,
-  nodeFlags,
   prepareStandIns,
   type StandIn,
-  start,
   temporaryFolder,
 } from "./standIn";
 import { ensurePython } from "./venv";
@@ -25,45 +22,12 @@ import { ensurePython } from "./venv";
 prepareStandIns();
 afterEach(cleanUp);
 
-const LEADS = { RINGRIFT_IS_COORDINATOR: "true" };
-
-interface Node extends StandIn {
-  readonly at: string;
-}
-
-/** @param peers `host:port` */
-async function node(
-  id: string,
-  host: string,
-  env: object,
-  peers = "",
-  dir = checkout(),
-): Promise<Node> {
-  const port = await freePort();
-  const args = [...nodeFlags(id, host, port), "--advertise-host", host];
-  const standIn = start({
-    dir,
-    args: [...args, "--ringrift-path", dir, ...(peers === "" ? [] : ["--peers", peers])],
-    env: { RINGRIFT_P2P_HEARTBEAT_INTERVAL: "0.3", RINGRIFT_P2P_VOTERS: "a,b", ...env },
-  });
-  await healthy(host, port);
-  return { ...standIn, at: `${host}:${port}` };
-}
-
 interface Details {
   readonly lease: { readonly granted: boolean; readonly acks: number } | null;
   readonly announced_leader: string | null;
 }
 const detailsOf = async ({ at }: Node): Promise<Details> =>
   (await getJson(`http://${at}/status?no_cache=true`)).stand_in_details as Details;
-
-/** An executable file in a folder of its own. @returns the folder */
-function program(name: string, text: string): string {
-  const folder = temporaryFolder();
-  writeFileSync(join(folder, name), text);
-  chmodSync(join(folder, name), 0o755);
-  return folder;
-}
 
 describe("the leader's lease", () => {
   it("is granted only by the voters whose addresses are in config/cluster.yaml", async () => {

@@ -249,7 +249,7 @@ describe("relay mode", () => {
     expect(results).toEqual({
       success: true,
       pending: {},
-      results: { a: [{ id, ok: false, error: "the stand-in starts no jobs" }] },
+      results: { a: [{ id, ok: false, error: "the stand-in runs no relay commands" }] },
     });
   });
 

@@ -12,10 +12,10 @@ import {
   temporaryFolder,
   prepareStandIns,
 } from "./standIn";
-import { ensureLsof, pythonWithout, REQUIRED } from "./venv";
+import { ensureCommand, pythonWithout, REQUIRED } from "./venv";
 
 prepareStandIns();
-const hasLsof = ensureLsof();
+const hasLsof = ensureCommand("lsof");
 afterEach(cleanUp);
 
 const lastLine = (text: string): string => text.trim().split("\n").at(-1) ?? "";

@@ -117,20 +117,20 @@ export function pythonWithout(module: string, dir: string): string {
   return path.join(venv, "bin", "python");
 }
 
-/** Returns whether lsof is installed; installs it on Debian if run as root. */
-export function ensureLsof(): boolean {
+/** Returns whether a command is installed; installs it on Debian if run as root. */
+export function ensureCommand(name: "lsof" | "rsync"): boolean {
   const exists = (): boolean => {
     const folders = (process.env.PATH ?? "").split(":");
-    return folders.some((folder) => fs.existsSync(path.join(folder, "lsof")));
+    return folders.some((folder) => fs.existsSync(path.join(folder, name)));
   };
   if (exists()) return true;
   if (process.getuid?.() !== 0 || !fs.existsSync("/usr/bin/apt-get")) return false;
-  say("installing lsof");
+  say(`installing ${name}`);
   try {
     execFileSync("apt-get", ["update", "-q"], { stdio: ["ignore", 2, 2] });
-    execFileSync("apt-get", ["install", "-y", "-q", "lsof"], { stdio: ["ignore", 2, 2] });
+    execFileSync("apt-get", ["install", "-y", "-q", name], { stdio: ["ignore", 2, 2] });
   } catch {
-    say("lsof could not be installed");
+    say(`${name} could not be installed`);
   }
   return exists();
 }

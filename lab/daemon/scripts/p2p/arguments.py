@@ -28,7 +28,7 @@ def build_parser() -> argparse.ArgumentParser:
         prog="p2p_orchestrator.py",
         description=(
             "STAND-IN for the P2P orchestrator, for tests. It keeps the real daemon's"
-            " process and HTTP contract, and runs no jobs."
+            " process and HTTP contract, and runs token jobs."
         ),
         epilog=knobs.help_table(),
         formatter_class=argparse.RawDescriptionHelpFormatter,

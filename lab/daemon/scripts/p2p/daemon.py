@@ -15,15 +15,18 @@ from scripts.p2p.deployer import run_deployer
 from scripts.p2p.guard import Guard
 from scripts.p2p.heartbeat import Heartbeat
 from scripts.p2p.http_api import HttpApi
+from scripts.p2p.jobs import Jobs
 from scripts.p2p.leadership import Leadership
 from scripts.p2p.members import Members
 from scripts.p2p.registry import Registry
 from scripts.p2p.relay_queue import RelayQueue
+from scripts.p2p.restarters import run_healing, run_recovery
 from scripts.p2p.settings import Settings, state_file
 from scripts.p2p.side_port import start_side_port
 from scripts.p2p.state_file import save_state
 from scripts.p2p.watchdog import notify, start_watchdog
-from scripts.p2p.work import ask_for_work, give_selfplay
+from scripts.p2p.work import give_selfplay
+from scripts.p2p.worker import run_worker
 
 LOG = logging.getLogger("p2p")
 BIND_ATTEMPTS = 5
@@ -118,8 +121,9 @@ async def run(settings: Settings, guard: Guard) -> None:
     client = Client(settings)
     relay = RelayQueue(knobs.seconds("RELAY_TTL_SECONDS"))
     leadership = Leadership(settings, members, client)
+    jobs = Jobs(settings, members)
     api = HttpApi(
-        settings, members, relay, lambda: client.is_proxied, lambda: leadership.lease
+        settings, members, relay, jobs, lambda: client.is_proxied, lambda: leadership.lease
     )
 
     def on_cycle() -> None:
@@ -151,9 +155,11 @@ async def run(settings: Settings, guard: Guard) -> None:
         heartbeat.run(),
         leadership.run(),
         run_deployer(settings.hosts_file, members),
+        run_recovery(settings, members),
+        run_healing(settings, members),
         keep_tailnet_address(members),
         keep_registry(settings.registry),
-        ask_for_work(members, client),
+        run_worker(settings, members, client, jobs),
         give_selfplay(settings, members, client),
     ]
     if knobs.is_on("GOSSIP"):

@@ -29,6 +29,11 @@ def is_true(name: str) -> bool:
     return os.environ.get(name, "").strip().lower() in ("1", "true", "yes", "on")
 
 
+def is_true_by_default(name: str) -> bool:
+    """Returns whether a variable is unset or true. An empty one is false."""
+    return name not in os.environ or is_true(name)
+
+
 def comma_list(name: str) -> list[str]:
     """Returns the non-empty elements of a comma list."""
     elements = (part.strip() for part in os.environ.get(name, "").split(","))

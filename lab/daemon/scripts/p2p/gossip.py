@@ -18,8 +18,8 @@ def own_state(members: Members) -> dict[str, Any]:
         "role": "leader" if members.is_leader() else "follower",
         "leader_id": members.leader_id(),
         "voter_quorum_ok": members.quorum()["voter_quorum_ok"],
-        "selfplay_jobs": 0,
-        "training_jobs": 0,
+        "selfplay_jobs": members.running_jobs["selfplay"],
+        "training_jobs": members.running_jobs["training"],
     }
 
 

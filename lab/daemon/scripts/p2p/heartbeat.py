@@ -209,7 +209,7 @@ class Heartbeat:
         self._results = [r for r in self._results if r not in results]
         for command in reply.get("commands") or []:
             LOG.info("relay command %s refused", command["type"])
-            refusal = "the stand-in starts no jobs"
+            refusal = "the stand-in runs no relay commands"
             self._acknowledge.append(command["id"])
             self._results.append({"id": command["id"], "ok": False, "error": refusal})
 

@@ -7,6 +7,7 @@ from typing import Any
 import yaml
 
 FILE = Path("config") / "distributed_hosts.yaml"
+DEFAULT_PATH = "~/ringrift/ai-service"
 
 
 @dataclass(frozen=True)
@@ -15,6 +16,13 @@ class HostsFile:
 
     hosts: dict[str, dict[str, Any]] = field(default_factory=dict)
     declared_voters: tuple[str, ...] = ()
+    raft_members: tuple[str, ...] = ()
+    preferred_leader: str = ""
+
+    def address_of(self, node_id: str) -> str:
+        """Returns a node's address for SSH, rsync and Raft; empty if it has none."""
+        host = self.hosts.get(node_id, {})
+        return str(host.get("tailscale_ip") or host.get("ssh_host") or "")
 
     def voters(self) -> list[str]:
         """Returns the declared voters, sorted, each once, without offline ones.
@@ -58,6 +66,8 @@ def read_hosts_file(path: Path) -> HostsFile:
     return HostsFile(
         {str(name): host for name, host in hosts.items() if isinstance(host, dict)},
         tuple(str(voter) for voter in voters if voter),
+        tuple(str(member) for member in data.get("raft_members") or []),
+        str(data.get("preferred_leader") or ""),
     )
 
 

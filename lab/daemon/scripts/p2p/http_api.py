@@ -7,13 +7,15 @@ from typing import Any
 
 from aiohttp import web
 
-from scripts.p2p import gossip, health_view
+from scripts.p2p import gossip, health_view, knobs
 from scripts.p2p.access import caller_address, is_allowed
+from scripts.p2p.jobs import Jobs
 from scripts.p2p.leadership import Grant
+from scripts.p2p.manifest import data_manifest
 from scripts.p2p.members import Members
 from scripts.p2p.relay_queue import QueueFull, RelayQueue
 from scripts.p2p.settings import Settings
-from scripts.p2p.work import WorkQueue
+from scripts.p2p.work_queue import WorkQueue
 
 LOG = logging.getLogger("p2p")
 CACHE_SECONDS = 5.0
@@ -27,6 +29,7 @@ class HttpApi:
         settings: Settings,
         members: Members,
         relay: RelayQueue,
+        jobs: Jobs,
         is_proxied: Callable[[], bool],
         lease: Callable[[], dict[str, Any] | None],
     ) -> None:
@@ -35,6 +38,7 @@ class HttpApi:
         self._settings = settings
         self._members = members
         self._relay = relay
+        self._jobs = jobs
         self._is_proxied = is_proxied
         self._cache: dict[str, tuple[float, dict[str, Any]]] = {}
 
@@ -51,8 +55,9 @@ class HttpApi:
                 web.post("/gossip/anti-entropy", self._gossip),
                 web.post("/election/lease", self._lease),
                 web.post("/coordinator", self._coordinator),
-                web.get("/work/claim", work.claim),
-                web.post("/start_job", work.start_job),
+                *work.routes(),
+                web.post("/start_job", self._jobs.start_job),
+                web.get("/data_manifest", self._data_manifest),
                 web.get("/relay/peers", self._relay_peers),
                 web.get("/relay/status", self._relay_status),
                 web.get("/relay/health", self._relay_health),
@@ -87,10 +92,12 @@ class HttpApi:
             raise ValueError("invalid_json")
         return body
 
-    def _cached(self, key: str, build: Callable[[], dict[str, Any]]) -> dict[str, Any]:
+    def _cached(
+        self, key: str, build: Callable[[], dict[str, Any]], seconds: float = CACHE_SECONDS
+    ) -> dict[str, Any]:
         now = time.monotonic()
         entry = self._cache.get(key)
-        if entry is None or now - entry[0] > CACHE_SECONDS:
+        if entry is None or now - entry[0] > seconds:
             entry = self._cache[key] = (now, build())
         return entry[1]
 
@@ -117,6 +124,12 @@ class HttpApi:
             return web.json_response(build())
         return web.json_response(self._cached(f"status {alive_only}", build))
 
+    async def _data_manifest(self, _request: web.Request) -> web.Response:
+        def build() -> dict[str, Any]:
+            return data_manifest(self._settings.node_id)
+
+        return web.json_response(self._cached("manifest", build, knobs.seconds("MANIFEST_SECONDS")))
+
     async def _heartbeat(self, request: web.Request) -> web.Response:
         body = await self._body(request)
         self._members.record_inbound(body, caller_address(request))
@@ -138,7 +151,7 @@ class HttpApi:
 
     async def _coordinator(self, request: web.Request) -> web.Response:
         body = await self._body(request)
-        self._members.announced_leader = str(body.get("leader_id") or "") or None
+        self._members.hear_of_leader(str(body.get("leader_id") or "") or None)
         return web.json_response({"accepted": True})
 
     async def _relay_peers(self, _request: web.Request) -> web.Response:

@@ -2,12 +2,14 @@
 
 import hashlib
 import time
+from collections import Counter
 from dataclasses import replace
 from typing import Any
 
 from scripts.p2p import knobs
 from scripts.p2p.address import Address
 from scripts.p2p.node_info import NodeInfo, effective_timeout
+from scripts.p2p.raft import SoloElection, is_group_of_one
 from scripts.p2p.settings import Settings
 from scripts.p2p.tailnet import local_addresses, tailnet_address
 
@@ -26,6 +28,11 @@ class Members:
         self.refused_by: set[str] = set()
         self.announced_leader: str | None = None
         self.states: dict[str, dict[str, Any]] = {}
+        self.running_jobs: Counter[str] = Counter()
+        hosts = settings.hosts_at_start
+        is_alone = is_group_of_one(settings.node_id, hosts, settings.voters)
+        self._solo_election = SoloElection() if is_alone else None
+        is_preferred = hosts.preferred_leader == settings.node_id
         self.own = NodeInfo(
             node_id=settings.node_id,
             host=settings.advertise_host,
@@ -37,7 +44,7 @@ class Members:
             alternate_ips=local_addresses(),
             tailscale_ip=tailnet_address() or "",
             nat_blocked=settings.is_relayed,
-            leader_eligible=settings.is_coordinator and not settings.is_relayed,
+            leader_eligible=is_preferred or (settings.is_coordinator and not settings.is_relayed),
         )
 
     def uptime(self) -> float:
@@ -156,8 +163,9 @@ class Members:
         """Returns this node where it may lead, else the lowest alive id among the coordinators, or None.
 
         A node with the flag takes the lead again whatever others say, so two of them stay two leaders.
+        So does the preferred leader, and a node that is alone in its Raft group.
         """
-        if self.own.leader_eligible:
+        if self.own.leader_eligible or (self._solo_election and self._solo_election.is_won()):
             return self.own.node_id
         found = {
             p.node_id for p in self.alive() if p.leader_eligible and not p.nat_blocked
@@ -170,6 +178,12 @@ class Members:
             ):
                 found.add(node_id)
         return min(found, default=None)
+
+    def hear_of_leader(self, node_id: str | None) -> None:
+        """Records a leader's announcement. A Raft group of one yields to it for a few seconds."""
+        self.announced_leader = node_id
+        if self._solo_election and node_id not in (None, self.own.node_id):
+            self._solo_election.step_down()
 
     def leader_age(self) -> float | None:
         """Returns the seconds since the leader was last heard of; None without one."""

@@ -20,6 +20,7 @@ from scripts.p2p.registry import Registry
 from scripts.p2p.tailnet import is_loopback, local_addresses, tailnet_address
 
 PORT_VARIABLE = "RINGRIFT_P2P_ADVERTISE_PORT"
+AI_SERVICE = Path(__file__).resolve().parents[2]
 
 
 @dataclass(frozen=True)
@@ -40,7 +41,10 @@ class Settings:
     token: str | None
     version: str
     socks_proxy: str | None
+    ringrift_path: Path
     hosts_file: Path
+    # The real daemon caches the file, so later changes of addresses or preferred_leader need a restart.
+    hosts_at_start: HostsFile
     registry: Registry
     state_dir: Path
     heartbeat_interval: float
@@ -127,7 +131,9 @@ def read_settings(arguments: argparse.Namespace) -> Settings:
         token=token,
         version=_version(ringrift_path),
         socks_proxy=os.environ.get("RINGRIFT_SOCKS_PROXY") or None,
+        ringrift_path=ringrift_path,
         hosts_file=locate_hosts_file(ringrift_path),
+        hosts_at_start=hosts,
         registry=Registry(hosts),
         state_dir=Path(os.environ.get("RINGRIFT_P2P_STATE_DIR") or "p2p_state"),
         heartbeat_interval=environment.number("RINGRIFT_P2P_HEARTBEAT_INTERVAL", 15),

@@ -1,0 +1,50 @@
+"""The worker's side of the work queue: claim an item, run it, report the result."""
+
+import asyncio
+import logging
+from typing import Any
+
+from scripts.p2p import knobs
+from scripts.p2p.address import Address
+from scripts.p2p.client import Client
+from scripts.p2p.jobs import JobError
+from scripts.p2p.jobs import Jobs
+from scripts.p2p.members import Members
+from scripts.p2p.settings import Settings
+
+LOG = logging.getLogger("p2p")
+
+
+def _leader_address(members: Members) -> Address | None:
+    leader = members.peers.get(members.leader_id() or "")
+    if leader is None or leader.node_id == members.own.node_id:
+        return None
+    return Address(leader.scheme, leader.host, leader.port)
+
+
+async def _execute(jobs: Jobs, work: dict[str, Any]) -> tuple[str, dict[str, Any]]:
+    """Runs an item. Returns the route and the body of its report."""
+    work_id, config = work["work_id"], work["config"]
+    is_training = work["work_type"] == "training"
+    try:
+        result = await (jobs.train(config) if is_training else jobs.play(work_id, config))
+    except JobError as error:
+        LOG.error("work %s failed: %s", work_id, error)
+        return "/work/fail", {"work_id": work_id, "error": str(error)}
+    return "/work/complete", {"work_id": work_id, "result": result}
+
+
+async def run_worker(settings: Settings, members: Members, client: Client, jobs: Jobs) -> None:
+    """Asks the current leader for work in a loop, and runs one item at a time."""
+    entry = settings.hosts_at_start.hosts.get(settings.node_id, {})
+    kinds = ",".join(k for k in ("selfplay", "training") if entry.get(f"{k}_enabled", True))
+    claim = f"/work/claim?node_id={settings.node_id}&capabilities={kinds}"
+    while True:
+        await asyncio.sleep(knobs.seconds("CLAIM_SECONDS"))
+        leader = _leader_address(members)
+        if leader is None or not kinds:
+            continue
+        work = ((await client.get(leader, claim)).body or {}).get("work")
+        if work:
+            route, report = await _execute(jobs, work)
+            await client.post(_leader_address(members) or leader, route, json=report)

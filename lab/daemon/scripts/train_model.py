@@ -1,0 +1,32 @@
+"""Stand-in for training. Usage: train_model.py DATA MODEL SECONDS.
+
+The model is one line of JSON that says who made it from which data, then random weights.
+"""
+
+import hashlib
+import json
+import os
+import socket
+import sys
+import time
+from pathlib import Path
+
+WEIGHT_BYTES = 256 * 1024
+
+
+def main(data: Path, model: Path, seconds: float) -> None:
+    """Writes the model under another name first, so that nobody fetches half of it."""
+    time.sleep(seconds)
+    header = {
+        "host": socket.gethostname(),
+        "python": sys.executable,
+        "data_sha256": hashlib.sha256(data.read_bytes()).hexdigest(),
+    }
+    model.parent.mkdir(parents=True, exist_ok=True)
+    partial = model.with_suffix(".partial")
+    partial.write_bytes(json.dumps(header).encode() + b"\n" + os.urandom(WEIGHT_BYTES))
+    partial.replace(model)
+
+
+if __name__ == "__main__":
+    main(Path(sys.argv[1]), Path(sys.argv[2]), float(sys.argv[3]))

@@ -1,0 +1,46 @@
+/** Stand-ins that form a mesh on loopback addresses. */
+
+import { chmodSync, writeFileSync } from "node:fs";
+import { join } from "node:path";
+import {
+  checkout,
+  freePort,
+  healthy,
+  nodeFlags,
+  type StandIn,
+  start,
+  temporaryFolder,
+} from "./standIn";
+
+export const LEADS = { RINGRIFT_IS_COORDINATOR: "true" };
+
+export interface Node extends StandIn {
+  readonly at: string;
+}
+
+/** @param peers `host:port` */
+export async function node(
+  id: string,
+  host: string,
+  env: object,
+  peers = "",
+  dir = checkout(),
+): Promise<Node> {
+  const port = await freePort();
+  const args = [...nodeFlags(id, host, port), "--advertise-host", host];
+  const standIn = start({
+    dir,
+    args: [...args, "--ringrift-path", dir, ...(peers === "" ? [] : ["--peers", peers])],
+    env: { RINGRIFT_P2P_HEARTBEAT_INTERVAL: "0.3", RINGRIFT_P2P_VOTERS: "a,b", ...env },
+  });
+  await healthy(host, port);
+  return { ...standIn, at: `${host}:${port}` };
+}
+
+/** An executable file in a folder of its own. @returns the folder */
+export function program(name: string, text: string): string {
+  const folder = temporaryFolder();
+  writeFileSync(join(folder, name), text);
+  chmodSync(join(folder, name), 0o755);
+  return folder;
+}
