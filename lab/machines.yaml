@@ -3,7 +3,7 @@
 # /dev/net/tun and the right to use it, as a rented container never has; `netAdmin: true` lets a container change its
 # network (CAP_NET_ADMIN), as few are. `venv: true` makes the checkout's own
 # virtual environment, without pip. `modules: true` is a machine on which somebody has installed the daemon's Python
-# packages already, as most are; on the others the product has to.
+# packages and rsync already, as most are; on the others the product has to.
 h1: { kind: systemd, tun: true, modules: true }
 h2: { kind: systemd, tun: true, modules: true }
 h3: { kind: systemd, tun: true, venv: true }
