@@ -90,8 +90,15 @@ export default tseslint.config(
   {
     ignores: ["lab/**", "engine/**", "cli/lab/**", "test/**", "bench/**"],
     plugins: { fleet: { rules: { "no-lab-imports": noLabImports } } },
-    rules: { "fleet/no-lab-imports": "error" },
+    rules: {
+      "fleet/no-lab-imports": "error",
+      "no-restricted-globals": [
+        "error",
+        { name: "fetch", message: "Use sendRequest of components/http.ts." },
+      ],
+    },
   },
+  { files: ["components/http.ts"], rules: { "no-restricted-globals": "off" } },
   only(["cli/**"], NO_PULUMI),
   only([...PRODUCT, "components/diff.ts", "components/http.ts"], NO_PULUMI),
   only(["hosts/**"], NO_PULUMI, NOTHING_ELSE),

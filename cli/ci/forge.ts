@@ -1,5 +1,7 @@
 /** GitHub or GitLab, where previews are posted as comments and issues over the REST API. */
 
+import { sendRequest } from "../../components/http";
+
 export interface Forge {
   /** Number of the pull or merge request that this job runs for. */
   readonly request: number | undefined;
@@ -44,11 +46,11 @@ export async function ask(
   const what = `${name}: ${method} ${path.split("?")[0]}`;
   let response: Response;
   try {
-    response = await fetch(`${url}/${path}`, {
+    response = await sendRequest(`${url}/${path}`, {
       method,
-      headers: { ...headers, ...(body && { "content-type": "application/json" }) },
-      ...(body && { body: JSON.stringify(body) }),
-      signal: AbortSignal.timeout(TIMEOUT),
+      headers,
+      json: body,
+      deadline: TIMEOUT,
     });
   } catch (error) {
     throw new ForgeError(`${what}: no answer (${(error as Error).message})`);

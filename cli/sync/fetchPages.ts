@@ -1,7 +1,7 @@
 /** Requests the list of machines from a provider's API. */
 
 import { type ProviderName, PROVIDERS } from "../../hosts/providers";
-import { withRetries } from "../../features/tailnet/retryAfter";
+import { sendRequest } from "../../components/http";
 import { UsageError } from "../usageError";
 import { textAt } from "./instance";
 import { LIST_FORMATS } from "./lists";
@@ -104,10 +104,8 @@ async function get(url: string, key: string, title: string): Promise<unknown> {
   const headers = { accept: "application/json", authorization: `Bearer ${key}` };
   let response: Response;
   try {
-    response = await withRetries(() =>
-      // Redirects are refused, because the key must only be sent to the provider.
-      fetch(url, { headers, redirect: "error", signal: AbortSignal.timeout(DEADLINE_MS) }),
-    );
+    // Redirects are refused, because the key must only be sent to the provider.
+    response = await sendRequest(url, { headers, redirect: "error", deadline: DEADLINE_MS });
   } catch (error) {
     const { name, cause } = error as { name?: string; cause?: { code?: string } };
     const why = name === "TimeoutError" ? "no answer in time" : (cause?.code ?? "no answer");

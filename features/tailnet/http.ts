@@ -1,8 +1,8 @@
 /** Requests to the Tailscale API: credentials, time limit, and explanations of errors. */
 
 import * as z from "zod";
+import { type HttpRequest, sendRequest } from "../../components/http";
 import { type ApiAccess } from "./credentials";
-import { withRetries } from "./retryAfter";
 
 /** A message of one sentence, without credentials. */
 export class TailnetApiError extends Error {
@@ -87,12 +87,17 @@ export class TailnetHttp {
     throw new TailnetApiError("the Tailscale API gave no access token", response.status);
   }
 
-  private async send(path: string, init: RequestInit): Promise<Response> {
+  private async send(
+    path: string,
+    request: Pick<HttpRequest, "method" | "headers" | "body">,
+  ): Promise<Response> {
     const { host } = new URL(this.access.baseUrl);
     try {
-      return await withRetries(() => {
-        const signal = AbortSignal.timeout(this.deadline);
-        return fetch(`${this.access.baseUrl}/api/v2${path}`, { ...init, signal });
+      return await sendRequest(`${this.access.baseUrl}/api/v2${path}`, {
+        ...request,
+        deadline: this.deadline,
+        // The only POSTs get a token or validate a policy, and a DELETE accepts 404. The provider creates everything.
+        idempotent: true,
       });
     } catch (error) {
       const why = reasonOf(error);

@@ -4,7 +4,7 @@
  * developers.cloudflare.com/api/resources/zero_trust/subresources/tunnels, …/access, …/dns/subresources/records.
  */
 
-import { type ApiCredentials, CloudflareHttp } from "./http";
+import { type ApiCredentials, CloudflareHttp, type FindCreated } from "./http";
 import { type IngressRule } from "./ingress";
 
 export interface FoundTunnel {
@@ -118,9 +118,10 @@ export class CloudflareApi {
   createTunnel(
     account: string,
     tunnel: { readonly name: string; readonly tunnel_secret: string },
+    findCreated?: FindCreated<FoundTunnel>,
   ): Promise<FoundTunnel> {
     const body = { ...tunnel, config_src: "cloudflare" };
-    return this.http.call<FoundTunnel>("POST", `accounts/${account}/cfd_tunnel`, body);
+    return this.http.create(`accounts/${account}/cfd_tunnel`, body, findCreated);
   }
 
   async editTunnel(
@@ -154,8 +155,12 @@ export class CloudflareApi {
     await this.http.call("DELETE", `zones/${zone}/dns_records/${id}`);
   }
 
-  createRecord(zone: string, record: object): Promise<FoundRecord> {
-    return this.http.call<FoundRecord>("POST", `zones/${zone}/dns_records`, record);
+  createRecord(
+    zone: string,
+    record: object,
+    findCreated?: FindCreated<FoundRecord>,
+  ): Promise<FoundRecord> {
+    return this.http.create(`zones/${zone}/dns_records`, record, findCreated);
   }
 
   async editRecord(zone: string, id: string, change: object): Promise<void> {

@@ -3,6 +3,9 @@
  * provider's own requests have no time limit.
  */
 
+import { setTimeout as sleep } from "node:timers/promises";
+import { ATTEMPTS, sendRequest } from "../../components/http";
+
 export interface ApiCredentials {
   /** Includes `/client/v4`. */
   readonly baseUrl: string;
@@ -29,7 +32,9 @@ interface Envelope<T> {
   readonly result_info?: { readonly total_count?: number };
 }
 
-const TRIES = 3;
+/** Looks up the object that a failed request may have created. */
+export type FindCreated<T> = () => Promise<T | undefined>;
+
 const PAUSE_MS = 1000;
 /** Time limit of one request in milliseconds; Cloudflare usually answers in less than a second. */
 const DEADLINE_MS = 15_000;
@@ -61,41 +66,54 @@ export class CloudflareHttp {
     return (await this.send<T>(method, path, body)).result as T;
   }
 
-  private async send<T>(method: string, path: string, body?: object): Promise<Envelope<T>> {
+  /**
+   * Creates an object. A failed request may have created it all the same, so it is repeated only if the object is
+   * still missing.
+   */
+  async create<T>(path: string, body: object, findCreated?: FindCreated<T>): Promise<T> {
     for (let attempt = 1; ; attempt++) {
-      const answer = await this.attempt<T>(method, path, body);
-      if (!(answer instanceof CloudflareError)) return answer;
-      const isPassing = answer.status === 429 || answer.status >= 500 || answer.status === 0;
-      if (!isPassing || answer instanceof Unanswered || attempt >= TRIES) throw answer;
-      await new Promise((resolve) => setTimeout(resolve, this.pause * attempt));
+      try {
+        return await this.call<T>("POST", path, body);
+      } catch (error) {
+        if (findCreated === undefined) throw error;
+        const found = await findCreated();
+        if (found !== undefined) return found;
+        if (!isTemporary(error) || attempt === ATTEMPTS) throw error;
+        await sleep(this.pause * attempt);
+      }
     }
   }
 
-  private async attempt<T>(
-    method: string,
-    path: string,
-    body: object | undefined,
-  ): Promise<Envelope<T> | CloudflareError> {
+  private async send<T>(method: string, path: string, body?: object): Promise<Envelope<T>> {
     const { baseUrl, headers } = this.credentials;
+    let response: Response;
     try {
-      const response = await fetch(`${baseUrl.replace(/\/$/, "")}/${path}`, {
+      response = await sendRequest(`${baseUrl.replace(/\/$/, "")}/${path}`, {
         method,
         headers: { ...headers, "Content-Type": "application/json" },
-        ...(body ? { body: JSON.stringify(body) } : {}),
-        signal: AbortSignal.timeout(this.deadline),
+        json: body,
+        deadline: this.deadline,
+        pause: this.pause,
+        // The other methods set fixed values on, or delete, an object with a known ID.
+        idempotent: method !== "POST",
       });
-      const text = await response.text();
-      const envelope = parseEnvelope<T>(text);
-      if (response.ok && envelope?.success === true) return envelope;
-      return refusal(response, envelope, path);
     } catch (error) {
       if ((error as Error).name === "TimeoutError")
-        return new Unanswered(withoutQuery(path), this.deadline);
+        throw new Unanswered(withoutQuery(path), this.deadline);
       const cause = (error as { cause?: { code?: string } }).cause?.code;
       const why = cause ?? (error instanceof Error ? error.message : String(error));
-      return new CloudflareError(`Cloudflare's API cannot be reached (${why})`, 0);
+      throw new CloudflareError(`Cloudflare's API cannot be reached (${why})`, 0);
     }
+    const envelope = parseEnvelope<T>(await response.text());
+    if (response.ok && envelope?.success === true) return envelope;
+    throw refusal(response, envelope, path);
   }
+}
+
+/** True for a server error or a broken connection. */
+function isTemporary(error: unknown): boolean {
+  if (!(error instanceof CloudflareError) || error instanceof Unanswered) return false;
+  return error.status === 0 || error.status >= 500;
 }
 
 /** No response in time. Not retried, because hosts are waiting. */

@@ -34,14 +34,12 @@ export async function makeTunnel(
     survey.tunnels.find(({ id }) => id === (adoption.tunnel ?? known.tunnel)) ??
     survey.tunnels.find(({ name }) => name === hostname);
   if (found === undefined) {
-    try {
-      const { id } = await api.createTunnel(accountId, { name: hostname, tunnel_secret: secret });
-      return { id, mayHaveOld: false };
-    } catch (error) {
-      const [left] = (await api.tunnels(accountId)).filter(({ name }) => name === hostname);
-      if (left === undefined || !(await isSecretOf(api, accountId, left.id, secret))) throw error;
-      return { id: left.id, mayHaveOld: false };
-    }
+    const tunnel = { name: hostname, tunnel_secret: secret };
+    const { id } = await api.createTunnel(accountId, tunnel, async () => {
+      const left = (await api.tunnels(accountId)).find(({ name }) => name === hostname);
+      return left && (await isSecretOf(api, accountId, left.id, secret)) ? left : undefined;
+    });
+    return { id, mayHaveOld: false };
   }
   const { id, name } = found;
   const isCurrent = hasSecret || (await isSecretOf(api, accountId, id, secret));
@@ -116,13 +114,8 @@ export async function makeRecord(
       ? ours(survey.records)
       : adoptableRecord(survey, adoption.record, wanted.name);
   if (found === undefined) {
-    try {
-      return (await api.createRecord(zoneId, wanted)).id;
-    } catch (error) {
-      const left = ours(await api.records(zoneId));
-      if (left === undefined) throw error;
-      return left.id;
-    }
+    const findCreated = async () => ours(await api.records(zoneId));
+    return (await api.createRecord(zoneId, wanted, findCreated)).id;
   }
   if (recordDifferences(found, wanted).length > 0) {
     const { content, proxied, ttl, comment } = wanted;

@@ -363,8 +363,8 @@ describe("D a failing API", () => {
       "Cloudflare rejects the API token (401: Invalid API Token (code 1000)): set cloudflare:apiToken",
     ],
     [
-      { status: 429, body: { success: false, errors: [] }, headers: { "Retry-After": "17" } },
-      "Cloudflare's rate limit is reached (429): run again in 17 s",
+      { status: 429, body: { success: false, errors: [] }, headers: { "Retry-After": "170" } },
+      "Cloudflare's rate limit is reached (429): run again in 170 s",
     ],
     [{ status: 502, body: "<html>" }, "Cloudflare's API fails at zones (502): run again later"],
   ])("gives one message, and nothing new is created: %j", async (fault, text) => {

@@ -178,7 +178,7 @@ describe("TailnetApi", () => {
     seen = [];
     answers = { [line]: [503, "{}"] };
     await expect(api().policy()).rejects.toMatchObject({ status: 503 });
-    expect(seen).toHaveLength(1);
+    expect(seen).toHaveLength(3);
   });
 
   it("reads the DNS settings, also when fields are missing", async () => {

@@ -82,6 +82,19 @@ describe("CloudflareApi", () => {
     await close();
   });
 
+  it("repeats a failed creation only after it has seen that nothing was created", async () => {
+    const { api, requests, close } = await serve(no(502, 1, "bad gateway"));
+    const findCreated = jest.fn().mockResolvedValueOnce(undefined).mockResolvedValue({ id: "r1" });
+    expect(await api.createRecord("z1", {}, findCreated)).toEqual({ id: "r1" });
+    expect(requests).toHaveLength(2);
+    expect((await errorOf(api.createRecord("z1", {}))).status).toBe(502);
+    expect(requests).toHaveLength(3);
+    const findNothing = () => Promise.resolve(undefined);
+    expect((await errorOf(api.createRecord("z1", {}, findNothing))).status).toBe(502);
+    expect(requests).toHaveLength(6);
+    await close();
+  });
+
   it("does not retry a rejected request", async () => {
     const { api, requests, close } = await serve(no(403, 10000, "Authentication error"));
     const error = await errorOf(api.tunnel("a1", "t1"));
