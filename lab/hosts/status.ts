@@ -5,6 +5,9 @@ import { type FaultName } from "./faults";
 import { hostListens } from "./leader";
 import { isAlive, type Machine, type MachineKind } from "./machine";
 
+/** Exit code of curl when the connection is refused. */
+const CURL_REFUSED = 7;
+
 /** Status of a host seen from the lab; works without network and SSH. */
 export interface HostStatus {
   readonly name: string;
@@ -47,6 +50,8 @@ async function daemonOf(
   const url = `http://127.0.0.1:${machine.port}/health`;
   const argv = ["curl", "--silent", "--max-time", "3", url];
   const { code, stdout } = await run(insideHost(lab, machine.name, argv), { timeout: 5_000 });
+  // A path forwarder listens on the same port, at other addresses.
+  if (code === CURL_REFUSED) return { daemon: "none", node: null };
   return code === 0 ? readHealth(stdout) : { daemon: "silent", node: null };
 }
 

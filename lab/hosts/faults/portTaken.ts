@@ -9,12 +9,15 @@ const UNIT = "somebody-else";
 const PROGRAM = `/usr/local/bin/${UNIT}`;
 const PID_FILE = `/run/${UNIT}.pid`;
 
-// Tries to bind until the port is free, then writes its process ID.
+// Tries to bind until the port is free, then writes its process ID. Beside a path forwarder, which has the port at
+// other loopback addresses, only the daemon's own address can be taken.
 const LISTENER = `#!/usr/bin/python3
-import http.server, os, sys, time
+import http.server, os, subprocess, sys, time
+forwarder = subprocess.check_output(["ss", "-Hltn", f"sport = :{sys.argv[1]} and src 127.0.0.0/8"])
+address = "127.0.0.1" if forwarder else "0.0.0.0"
 while True:
     try:
-        server = http.server.HTTPServer(("0.0.0.0", int(sys.argv[1])), http.server.BaseHTTPRequestHandler)
+        server = http.server.HTTPServer((address, int(sys.argv[1])), http.server.BaseHTTPRequestHandler)
         break
     except OSError:
         time.sleep(0.005)
