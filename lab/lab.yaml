@@ -1,6 +1,7 @@
 # The lab's fleet, in the format of distributed_hosts.yaml. `fleet lab up` copies it into the lab's run directory and
 # adds what belongs to one lab only: ssh_key and the pinned ssh_host_key of every host. What each address stands for
 # (systemd machine, container, nobody) is in machines.yaml, because production inventories know no such thing.
+preferred_leader: h1
 elo_sync:
   coordinator: h1
 p2p_voters:

@@ -2,6 +2,7 @@ import { type Command } from "commander";
 import { type CloudflareStatus } from "../../lab/fleet/cloudflare";
 import { type Lab } from "../../lab/fleet/lab";
 import { type TailnetStatus } from "../../lab/fleet/tailnet";
+import { type TrainedModel } from "../../lab/fleet/training";
 import { guarded, labSubcommand } from "./action";
 
 /** `fleet lab status` */
@@ -18,7 +19,11 @@ export function statusCommand(): Command {
 }
 
 /** The hosts of a lab as a table, or as JSON with the paths that other programs need. */
-export async function statusReport(lab: Lab, json: boolean): Promise<string> {
+export async function statusReport(
+  lab: Lab,
+  json: boolean,
+  training: TrainedModel | null = null,
+): Promise<string> {
   const [hosts, tailnet, cloudflare] = await Promise.all([
     lab.status(),
     lab.tailnetStatus(),
@@ -27,7 +32,14 @@ export async function statusReport(lab: Lab, json: boolean): Promise<string> {
   if (json) {
     const { id, inventory } = lab;
     const services = { ...(tailnet ? { tailnet } : {}), ...(cloudflare ? { cloudflare } : {}) };
-    const report = { id, directory: lab.directory.path, inventory, hosts, services };
+    const report = {
+      id,
+      directory: lab.directory.path,
+      inventory,
+      hosts,
+      services,
+      ...(training && { training }),
+    };
     return `${JSON.stringify(report, null, 2)}\n`;
   }
   const { default: Table } = await import("cli-table3");

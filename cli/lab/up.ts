@@ -1,30 +1,23 @@
 import { type Command } from "commander";
 import { type Lab } from "../../lab/fleet/lab";
 import { LabError } from "../../lab/fleet/labError";
-import { type LabOptions } from "../../lab/fleet/options";
-import { parseServices } from "../../lab/fleet/services";
-import { guarded, labSubcommand, positive } from "./action";
+import { type TrainedModel } from "../../lab/fleet/training";
+import { guarded, labSubcommand } from "./action";
 import { converge } from "./converge";
 import { progress, type VisibleProgress } from "./progress";
 import { statusReport } from "./status";
-
-interface UpOptions {
-  readonly id?: string;
-  readonly inventory?: string;
-  readonly machines?: string;
-  readonly disk?: string;
-  readonly with?: string;
-  readonly engine?: string;
-  readonly converge: boolean;
-  readonly json?: boolean;
-}
+import { type UpOptions } from "./upOptions";
 
 /** `fleet lab up` */
 export function upCommand(): Command {
   return labSubcommand("up", "boot the lab and converge it with the Pulumi program")
     .option("--inventory <file>", "another fleet (default: lab/lab.yaml)")
     .option("--machines <file>", "the machine at each address (default: lab/machines.yaml)")
-    .option("--disk <MiB>", "size of each host's disk (default: 768)")
+    .option("--checkout <folder>", "run your own ai-service in place of the stand-in daemon")
+    .option("--requirements <file>", "further Python packages to download and install on the hosts")
+    .option("--paths", "use path forwarders and relays (default: only without --inventory)")
+    .option("--no-paths", "let the daemons dial each other directly")
+    .option("--disk <MiB>", "size of each host's disk (default: 768, or enough for your packages)")
     .option("--with <services>", "stand-ins beside the hosts: tailnet, cloudflare, or both")
     .option(
       "--engine <engine>",
@@ -41,7 +34,7 @@ async function up(options: UpOptions): Promise<void> {
   let recap = "";
   try {
     const pulumi = await chosenEngine(options.engine, shown);
-    const lab = await bootOrAttach(options, shown);
+    const { lab, isNew } = await bootOrAttach(options, shown);
     if (pulumi !== undefined) {
       const { chooseLabEngine } = await import("../../lab/fleet/labEngine");
       chooseLabEngine(lab.directory, pulumi);
@@ -55,12 +48,38 @@ async function up(options: UpOptions): Promise<void> {
       recap = ended.recap;
       shown.step(`converged in ${((performance.now() - booted) / 1000).toFixed(1)} s`);
     }
+    // Only the run that boots a lab trains: later ones may meet injected faults or other settings.
+    const training =
+      isNew && options.converge && !process.exitCode ? await train(lab, shown) : null;
     shown.stop();
-    process.stdout.write(await statusReport(lab, options.json === true));
+    const model = training instanceof LabError ? null : training;
+    process.stdout.write(await statusReport(lab, options.json === true, model));
     process.stderr.write(recap);
+    if (training instanceof LabError) throw training;
+    if (model !== null && options.json !== true) process.stdout.write(trainingReport(model));
   } finally {
     shown.stop();
   }
+}
+
+/** Trains if the lab has forwarders and the stand-in. Returns a failure, so that the recap comes first. */
+async function train(lab: Lab, shown: VisibleProgress): Promise<TrainedModel | LabError | null> {
+  if (lab.record.paths !== true || lab.record.checkout !== undefined) return null;
+  const { trainOnce } = await import("../../lab/fleet/training");
+  try {
+    return await trainOnce(lab, shown);
+  } catch (error) {
+    if (error instanceof LabError) return error;
+    throw error;
+  }
+}
+
+function trainingReport({ leader, worker, model, sha256 }: TrainedModel): string {
+  return `
+Leader: ${leader}, and every other daemon follows it.
+Model: the container ${worker} trained ${model}, and ${leader} fetched it.
+SHA-256 on both: ${sha256}
+`;
 }
 
 /**
@@ -80,35 +99,32 @@ async function chosenEngine(
 }
 
 /** A running lab is converged again without booting it. */
-async function bootOrAttach(options: UpOptions, shown: VisibleProgress): Promise<Lab> {
+async function bootOrAttach(
+  options: UpOptions,
+  shown: VisibleProgress,
+): Promise<{ lab: Lab; isNew: boolean }> {
   const { Lab } = await import("../../lab/fleet/lab");
-  const wanted = options.with === undefined ? undefined : parseServices(options.with);
-  const diskSize = options.disk === undefined ? undefined : positive("--disk", options.disk);
+  const { labOptions, mismatch } = await import("./upOptions");
   const running = Lab.find(options.id);
   if (running) {
-    const missing = wanted?.find((service) => !running.record.with.includes(service));
-    if (missing !== undefined) {
-      const text = `lab ${running.id} is up without ${missing}; end it first: fleet lab down`;
+    const difference = mismatch(options, running.record);
+    if (difference !== null) {
+      const text = `lab ${running.id} is up ${difference}; end it first: fleet lab down`;
       throw new LabError("state", text);
     }
     shown.step(`lab ${running.id}: is up`);
-    return running;
+    if (options.checkout !== undefined)
+      shown.step("checkout: the hosts keep their copy; to copy it again, run fleet lab down first");
+    return { lab: running, isNew: false };
   }
-  const args: LabOptions = {
-    id: options.id,
-    inventory: options.inventory,
-    machines: options.machines,
-    diskSize,
-    with: wanted,
-    progress: shown,
-  };
+  const args = { ...labOptions(options), progress: shown };
   const interrupted = new AbortController();
   const onSignal = (): void => interrupted.abort();
   process.on("SIGINT", onSignal).on("SIGTERM", onSignal).on("SIGHUP", onSignal);
   try {
     const lab = await Lab.up({ ...args, signal: interrupted.signal });
     lab.keep();
-    return lab;
+    return { lab, isNew: true };
   } finally {
     process.off("SIGINT", onSignal).off("SIGTERM", onSignal).off("SIGHUP", onSignal);
   }

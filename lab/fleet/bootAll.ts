@@ -11,7 +11,7 @@ import { isAlive } from "../hosts/machine";
 import { type LabKeys } from "./labFiles";
 import { type Progress } from "./progress";
 
-export interface BootArgs extends Pick<InstallArgs, "daemon" | "diskSize" | "files"> {
+export interface BootArgs extends Pick<InstallArgs, "diskSize" | "files"> {
   readonly keys: LabKeys;
 }
 

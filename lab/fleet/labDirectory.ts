@@ -36,6 +36,13 @@ export interface LabRecord {
   readonly modules: string;
   /** The services that it was started with. */
   readonly with: readonly LabService[];
+  /** The folder that the hosts' checkouts were copied from; absent for the stand-in. */
+  readonly checkout?: string;
+  // These are absent in labs that an older version started.
+  readonly requirements?: readonly string[];
+  readonly paths?: boolean;
+  /** MiB. */
+  readonly diskSize?: number;
 }
 
 /** A lab's directory. Its existence reserves the ID. */
@@ -54,6 +61,9 @@ export class LabDirectory {
   readonly operatorKey = (): string => this.file("id_ed25519");
   /** Files that hosts download from the lab's mirror, at the vendors' own paths. */
   readonly mirror = (): string => this.file("mirror");
+  /** The copy of a team's checkout that the hosts get. */
+  readonly checkout = (): string => this.file("checkout");
+  readonly fleetSecret = (): string => this.file("fleet-secret");
   readonly knownHosts = (): string => this.file("known_hosts");
   readonly sshConfig = (): string => this.file("ssh_config");
   /** A host's console output during boot. */

@@ -1,10 +1,12 @@
-import { readFileSync } from "node:fs";
+import { randomBytes } from "node:crypto";
+import { readFileSync, writeFileSync } from "node:fs";
 import { join } from "node:path";
 import { whyUnreadable } from "../../hosts/unreadable";
-import { type LabHandle } from "../hosts/boot";
+import { DISK_SIZE, type LabHandle } from "../hosts/boot";
 import { readMachines } from "../hosts/machine";
 import { bootAll } from "./bootAll";
 import { fillCache } from "./cache";
+import { type Checkout, describeLeftOut, readCheckout, stageCheckout } from "./checkout";
 import { startCloudflare } from "./cloudflare";
 import { endLab, type Guard, startGuard } from "./guard";
 import { makeKeyPair } from "./keys";
@@ -16,6 +18,7 @@ import { type LabOptions } from "./options";
 import { startPackageIndex } from "./packageIndex";
 import { type Progress, silent } from "./progress";
 import { projectRoot } from "./projectRoot";
+import { fillTeamWheels, type TeamWheels } from "./requirements";
 import { assertIsolated } from "./isolation";
 import { startTailnet } from "./tailnet";
 import { fillTailnetCache } from "./tailnetCache";
@@ -40,19 +43,27 @@ export interface MadeLab {
  * @throws LabError; nothing of the lab is left then
  */
 export async function makeLab(options: LabOptions): Promise<MadeLab> {
-  const { progress = silent, signal } = options;
+  const { progress = silent, signal, requirements = [], paths = false } = options;
   const source = (path: string | undefined, fallback: string): string =>
     path ?? join(projectRoot(), "lab", fallback);
   const inventory = readInput(source(options.inventory, "lab.yaml"));
   const facts = readInput(source(options.machines, "machines.yaml"));
   const machines = readMachines(inventory, facts);
   const directory = new LabDirectory(options.id ?? defaultLabId());
+  const checkout = options.checkout === undefined ? null : readCheckout(options.checkout);
+  if (checkout) {
+    if (checkout.sizeMib >= (options.diskSize ?? Infinity))
+      throw new LabError("input", `--disk: the checkout alone takes ${checkout.sizeMib} MiB`);
+    progress.step(`checkout: ${checkout.folder}, ${checkout.sizeMib} MiB`);
+    for (const line of describeLeftOut(checkout)) progress.step(`checkout: ${line}`);
+  }
 
   await prepareMachine(progress);
   const hasTailnet = options.with?.includes("tailnet") === true;
-  const [cache, tailnet] = await Promise.all([
+  const [cache, tailnet, wheels] = await Promise.all([
     fillCache(progress, signal),
     hasTailnet ? fillTailnetCache(progress, signal) : null,
+    requirements.length > 0 ? fillTeamWheels(requirements, progress, signal) : null,
   ]).catch((error: unknown) => {
     throw signal?.aborted === true ? interrupted() : error;
   });
@@ -65,6 +76,10 @@ export async function makeLab(options: LabOptions): Promise<MadeLab> {
     // Dead hosts have a key too, so that they are unreachable rather than unknown.
     const hosts = new Map(machines.map(({ name }) => [name, makeKeyPair()]));
     writeLabFiles(directory, inventory, machines, { operator, hosts });
+    if (checkout) stageCheckout(checkout, directory.checkout());
+    if (paths)
+      writeFileSync(directory.fleetSecret(), randomBytes(32).toString("hex"), { mode: 0o600 });
+    const diskSize = options.diskSize ?? defaultDiskSize(checkout, wheels);
     const guard = await startGuard(directory);
     const record: LabRecord = {
       id: directory.id,
@@ -74,16 +89,18 @@ export async function makeLab(options: LabOptions): Promise<MadeLab> {
       base: cache.base,
       modules: cache.modules,
       with: options.with ?? [],
+      checkout: checkout?.folder,
+      requirements,
+      paths,
+      diskSize,
     };
-    await startPackageIndex(directory, guard.init.pid, cache);
+    await startPackageIndex(directory, guard.init.pid, cache, wheels?.folder);
     if (tailnet) await startTailnet(directory, guard.init.pid, tailnet);
     const files = record.with.includes("cloudflare")
       ? await startCloudflare(directory, guard.init.pid, cache.base)
       : [];
     const handle: LabHandle = { directory, record, init: guard.init.pid };
-    const daemon = source(options.daemon, "daemon");
-    const diskSize = options.diskSize ?? 768;
-    await bootAll(handle, { keys: { operator, hosts }, daemon, diskSize, files }, progress);
+    await bootAll(handle, { keys: { operator, hosts }, diskSize, files }, progress);
     await assertIsolated(guard.init.pid);
     // Written last: a lab with a record is ready for use.
     directory.writeRecord(record);
@@ -101,7 +118,15 @@ export async function makeLab(options: LabOptions): Promise<MadeLab> {
   }
 }
 
-function readInput(path: string): string {
+/** In MiB. Generous, because only the used part takes memory, and the real daemon sends no job to a disk that is 70 % full. */
+function defaultDiskSize(checkout: Checkout | null, wheels: TeamWheels | null): number {
+  if (checkout === null && wheels === null) return DISK_SIZE;
+  // A wheel is downloaded and unpacked, and a rollback needs the previous environment too.
+  return 4096 + 2 * (checkout?.sizeMib ?? 0) + 10 * (wheels?.sizeMib ?? 0);
+}
+
+/** @throws LabError "input" if the file cannot be read */
+export function readInput(path: string): string {
   try {
     return readFileSync(path, "utf8");
   } catch (error) {

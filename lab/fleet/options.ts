@@ -8,9 +8,13 @@ export interface LabOptions {
   readonly inventory?: string;
   /** Path of the file that describes the machine at each address. @default lab/machines.yaml */
   readonly machines?: string;
-  /** Directory that is copied to every host as its checkout. @default lab/daemon */
-  readonly daemon?: string;
-  /** Size of each host's disk in MiB; the used part takes memory. @default 768 */
+  /** An ai-service folder to copy to every host, without its data and secrets. @default the stand-in */
+  readonly checkout?: string;
+  /** Further Python packages, which the lab's index serves and the program installs. @default none */
+  readonly requirements?: readonly string[];
+  /** Whether the stack gets path forwarders, relays and a fleet secret. @default false */
+  readonly paths?: boolean;
+  /** Size of each host's disk in MiB; the used part takes memory. @default 768, more with a checkout or requirements */
   readonly diskSize?: number;
   /** Services besides the hosts. @default none */
   readonly with?: readonly LabService[];

@@ -53,6 +53,8 @@ function decodePath(url: string): string {
 export interface PackageServerArgs {
   /** Directory of wheels. */
   readonly wheels: string;
+  /** Directory of further wheels. */
+  readonly teamWheels?: string;
   /** Directory of a flat apt repository. */
   readonly debs: string;
   /** Directory of the vendors' downloads, at their own paths. */
@@ -62,14 +64,25 @@ export interface PackageServerArgs {
 }
 
 /** The lab's package index and mirrors: /simple/ (PEP 503), /wheels/, /debs/, /mirror/. Read-only. */
-export function packageServer({ wheels, debs, mirror, gone }: PackageServerArgs): Server {
+export function packageServer(args: PackageServerArgs): Server {
+  const { wheels, teamWheels, debs, mirror, gone } = args;
+  const wheelFolders = teamWheels === undefined ? [wheels] : [wheels, teamWheels];
+  /** File name → path. */
+  const wheelFiles = (): Map<string, string> =>
+    new Map(
+      wheelFolders.flatMap((folder) =>
+        readdirSync(folder)
+          .filter((file) => file.endsWith(".whl"))
+          .map((file) => [file, join(folder, file)] as const),
+      ),
+    );
   const isGone = (socket: Socket): boolean => existsSync(join(gone, socket.remoteAddress ?? "-"));
   const server = createServer((request, response) => {
     // A connection may be older than the fault.
     if (isGone(request.socket)) return void request.socket.resetAndDestroy();
     const path = decodePath(request.url ?? "/");
     const [, folder = "", name = ""] = path.split("/");
-    const names = (): string[] => readdirSync(wheels).filter((file) => file.endsWith(".whl"));
+    const names = (): string[] => [...wheelFiles().keys()];
     if (folder === "simple" && name === "") return sendText(response, renderIndex(names()));
     if (folder === "simple") return sendText(response, renderProject(names(), name));
     if (folder === "mirror") {
@@ -78,8 +91,8 @@ export function packageServer({ wheels, debs, mirror, gone }: PackageServerArgs)
     }
     // Only the last part of the path is used, so that requests cannot leave the two directories.
     const file = basename(path);
-    if (folder === "wheels" && names().includes(file))
-      return sendFile(response, join(wheels, file));
+    const wheel = folder === "wheels" ? wheelFiles().get(file) : undefined;
+    if (wheel !== undefined) return sendFile(response, wheel);
     if (folder === "debs" && file !== "" && file !== "debs") {
       return sendFile(response, join(debs, file));
     }

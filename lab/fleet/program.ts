@@ -14,6 +14,7 @@ import { join } from "node:path";
 import { parseDocument } from "yaml";
 import { cloudflareSecret, cloudflareSettings } from "./cloudflare";
 import { type Lab } from "./lab";
+import { type LabRecord } from "./labDirectory";
 import { labEngine } from "./labEngine";
 import { LabError } from "./labError";
 import { projectRoot } from "./projectRoot";
@@ -32,11 +33,20 @@ export function stackConfig(
   document.setIn(["config", "p2p:inventory"], inventory);
   const own = (document.toJS() as { config: Record<string, unknown> }).config;
   for (const [key, value] of Object.entries(services)) {
-    const isObject = typeof value === "object" && value !== null;
+    const isObject = typeof value === "object" && value !== null && !Array.isArray(value);
     const merged = isObject ? { ...value, ...(own[key] as object | undefined) } : value;
     document.setIn(["config", key], document.createNode(merged));
   }
   return document.toString({ lineWidth: 0 });
+}
+
+/** The stack settings that follow from the options a lab was booted with. */
+function optionSettings({ paths, requirements = [] }: LabRecord): Record<string, unknown> {
+  return {
+    // Containers accept no connections, so they need the relay.
+    ...(paths === true && { "p2p:paths": { enabled: true }, "p2p:relay": "on" }),
+    ...(requirements.length > 0 && { "p2p:requirements": requirements }),
+  };
 }
 
 /** The environment of Pulumi commands on a lab: own state and passphrase, no access to the internet. */
@@ -94,6 +104,7 @@ function projectFolder(lab: Lab): string {
   writeFileSync(
     own,
     stackConfig(readFileSync(settings, "utf8"), lab.inventory, {
+      ...optionSettings(lab.record),
       ...tailnetSettings(lab.directory).config,
       ...cloudflareSettings(lab.directory).config,
     }),
@@ -131,12 +142,17 @@ function secretCommands(
   cwd: string,
   env: NodeJS.ProcessEnv,
 ): ProgramCommand[] {
-  const file = cloudflareSecret(lab.directory);
-  const key = "p2p:cloudflareSecret";
-  if (file === null || readFileSync(join(cwd, "Pulumi.lab.yaml"), "utf8").includes(key)) return [];
-  const set = [pulumi, "config", "set", "--secret", key, "--stack", "lab"];
-  const argv = ["sh", "-c", 'file=$1; shift; exec "$@" < "$file"', "sh", file];
-  return [{ argv: lab.argv([...argv, ...set, "--non-interactive"]), env, cwd }];
+  const files = {
+    "p2p:cloudflareSecret": cloudflareSecret(lab.directory),
+    "p2p:fleetSecret": lab.record.paths === true ? lab.directory.fleetSecret() : null,
+  };
+  const settings = readFileSync(join(cwd, "Pulumi.lab.yaml"), "utf8");
+  return Object.entries(files).flatMap(([key, file]) => {
+    if (file === null || settings.includes(key)) return [];
+    const set = [pulumi, "config", "set", "--secret", key, "--stack", "lab"];
+    const argv = ["sh", "-c", 'file=$1; shift; exec "$@" < "$file"', "sh", file];
+    return [{ argv: lab.argv([...argv, ...set, "--non-interactive"]), env, cwd }];
+  });
 }
 
 /**

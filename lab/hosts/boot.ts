@@ -1,11 +1,12 @@
 import { randomBytes } from "node:crypto";
 import { chmodSync, existsSync, mkdirSync, rmSync, writeFileSync } from "node:fs";
-import { dirname } from "node:path";
+import { dirname, join } from "node:path";
 import { makeHostGroups } from "../fleet/cgroups";
 import { enterHost, enterLab } from "../fleet/enter";
 import { type KeyPair } from "../fleet/keys";
 import { type LabDirectory, type LabRecord } from "../fleet/labDirectory";
 import { LabError } from "../fleet/labError";
+import { projectRoot } from "../fleet/projectRoot";
 import { run, runChecked } from "../fleet/run";
 import { until } from "../fleet/until";
 import {
@@ -24,6 +25,9 @@ import { ownerEnvironment, ownerFiles } from "./owner";
 
 /** Time limit in milliseconds that only a hang reaches, even if several labs share the machine. */
 const BUSY = 180_000;
+
+/** Default size of a host's disk in MiB. */
+export const DISK_SIZE = 768;
 
 /** A lab whose namespaces exist, as far as the code for hosts needs it. */
 export interface LabHandle {
@@ -69,8 +73,6 @@ function writeHostFile(root: string, file: HostFile): void {
 export interface InstallArgs {
   readonly hostKeys: ReadonlyMap<string, KeyPair>;
   readonly operatorKey: string;
-  /** Directory that is copied to every host's checkout. */
-  readonly daemon: string;
   /** Size of each host's disk in MiB. */
   readonly diskSize: number;
   /** Further files for every host; they replace existing ones. */
@@ -83,9 +85,11 @@ export async function installHosts(lab: LabHandle, args: InstallArgs): Promise<v
   const inside = (what: string, lines: string[]): Promise<string> =>
     runChecked(what, enterLab(lab.init, "inside", ["sh", "-eu"]), { input: lines.join("\n") });
   const paths = ({ name, volume }: Machine) => hostPaths(lab.directory.path, name, volume);
+  const isStandIn = lab.record.checkout === undefined;
+  const daemon = isStandIn ? join(projectRoot(), "lab", "daemon") : lab.directory.checkout();
   await inside(
     "mounting the hosts' roots",
-    machines.map((m) => mountScript(m, paths(m), lab.record, args.diskSize, args.daemon)),
+    machines.map((m) => mountScript(m, paths(m), lab.record, args.diskSize, daemon)),
   );
   for (const machine of machines) {
     const hostKey = args.hostKeys.get(machine.name);

@@ -1,15 +1,11 @@
 import { readFileSync } from "node:fs";
-import { join } from "node:path";
 import { utils } from "ssh2";
 import { enterLab } from "../fleet/enter";
 import { makeKeyPair } from "../fleet/keys";
-import { projectRoot } from "../fleet/projectRoot";
 import { runChecked } from "../fleet/run";
-import { installHosts, type LabHandle, startHost, stopHost } from "./boot";
+import { DISK_SIZE, installHosts, type LabHandle, startHost, stopHost } from "./boot";
 import { hostPaths } from "./container";
 import { type Machine } from "./machine";
-
-const DISK_SIZE = 768;
 
 /**
  * Replaces a container: new disk, new host keys, same volume. Returns once it runs, without a login, because tests
@@ -28,8 +24,7 @@ export async function recreateHost(lab: LabHandle, machine: Machine): Promise<vo
     {
       hostKeys: new Map([[machine.name, makeKeyPair()]]),
       operatorKey: `${operator.type} ${operator.getPublicSSH().toString("base64")}`,
-      daemon: join(projectRoot(), "lab", "daemon"),
-      diskSize: DISK_SIZE,
+      diskSize: lab.record.diskSize ?? DISK_SIZE,
       files: [],
     },
   );

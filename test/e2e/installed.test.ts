@@ -22,6 +22,8 @@ const ID = "packed";
 const SERVICES: readonly string[] = ["tailnet", "cloudflare", "curl"];
 /** Stands for the files of this test, with which its lab is booted first. */
 const OTHER_FLEET = "--inventory";
+/** Needs a team's own daemon; test/lab/fleet/checkout.test.ts covers the option. */
+const OWN_DAEMON = "--checkout";
 
 onLab(title, () => {
   const folder = mkdtempSync(join(tmpdir(), "installed-lab-"));
@@ -71,7 +73,8 @@ onLab(title, () => {
   const isShown = new Set(quickStart.map((words) => words.join(" ")));
   const others = commandsToRun("fleet", "lab", names)
     .map((words) => [words.join(" "), words] as const)
-    .filter(([text, words]) => !isShown.has(text) && !words.includes(OTHER_FLEET));
+    .filter(([text, words]) => !isShown.has(text) && !words.includes(OTHER_FLEET))
+    .filter(([, words]) => !words.includes(OWN_DAEMON));
   const needServices = ([, words]: (typeof others)[number]): boolean =>
     words.some((word) => SERVICES.includes(word));
   it.each(others.filter((one) => !needServices(one)))(

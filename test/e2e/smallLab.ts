@@ -32,6 +32,8 @@ export function smallLab(
   const all = (document.toJS() as { hosts: Record<string, unknown> }).hosts;
   for (const host of Object.keys(all))
     if (!hosts.includes(host)) document.deleteIn(["hosts", host]);
+  // Tests choose their own coordinator.
+  document.delete("preferred_leader");
   document.setIn(["p2p_voters"], voters);
   const kinds: Record<string, object> = {
     c1: { kind: "supervisord", modules: true },

@@ -53,15 +53,17 @@ describe("packageServer", () => {
 
   beforeAll(async () => {
     dir = mkdtempSync(join(tmpdir(), "packages-"));
-    for (const name of ["wheels", "debs", "mirror/vendor/1.0", "gone"])
+    for (const name of ["wheels", "team", "debs", "mirror/vendor/1.0", "gone"])
       mkdirSync(join(dir, name), { recursive: true });
     WHEELS.forEach((name) => writeFileSync(join(dir, "wheels", name), `wheel ${name}`));
+    writeFileSync(join(dir, "team", "lz4-4.0-py3-none-any.whl"), "lz4");
     writeFileSync(join(dir, "debs", "Packages"), "Package: x\n");
     writeFileSync(join(dir, "secret"), "secret");
     writeFileSync(join(dir, "mirror/vendor/1.0/tool"), "tool");
     const folder = (name: string): string => join(dir, name);
     const args = {
       wheels: folder("wheels"),
+      teamWheels: folder("team"),
       debs: folder("debs"),
       mirror: folder("mirror"),
       gone: folder("gone"),
@@ -79,6 +81,8 @@ describe("packageServer", () => {
 
   it.each([
     ["/simple/pyyaml/", 200],
+    ["/simple/lz4/", 200],
+    ["/wheels/lz4-4.0-py3-none-any.whl", 200],
     ["/simple/nothing/", 404],
     [`/wheels/${WHEELS[0]}`, 200],
     ["/wheels/other.whl", 404],

@@ -1,0 +1,63 @@
+/** The options of `fleet lab up`, and whether a running lab fits them. */
+
+import { findAiService } from "../../lab/fleet/checkout";
+import { type LabRecord } from "../../lab/fleet/labDirectory";
+import { readInput } from "../../lab/fleet/makeLab";
+import { type LabOptions } from "../../lab/fleet/options";
+import { parseRequirements, withDaemonPackages } from "../../lab/fleet/requirements";
+import { parseServices } from "../../lab/fleet/services";
+import { positive } from "./action";
+
+export interface UpOptions {
+  readonly id?: string;
+  readonly inventory?: string;
+  readonly machines?: string;
+  readonly checkout?: string;
+  readonly requirements?: string;
+  readonly paths?: boolean;
+  readonly disk?: string;
+  readonly with?: string;
+  readonly engine?: string;
+  readonly converge: boolean;
+  readonly json?: boolean;
+}
+
+/**
+ * The settings of a new lab. Only the lab's own fleet has forwarders by default.
+ * @throws LabError "input"
+ */
+export function labOptions(options: UpOptions): LabOptions {
+  const { id, inventory, machines, checkout, requirements: file } = options;
+  const listed = file === undefined ? [] : parseRequirements(readInput(file), file);
+  return {
+    id,
+    inventory,
+    machines,
+    checkout: checkout === undefined ? undefined : findAiService(checkout),
+    requirements: checkout === undefined ? listed : withDaemonPackages(listed),
+    paths: options.paths ?? false,
+    diskSize: options.disk === undefined ? undefined : positive("--disk", options.disk),
+    with: options.with === undefined ? undefined : parseServices(options.with),
+  };
+}
+
+/**
+ * How a running lab differs from the options that were given; omitted ones fit any lab.
+ * @returns the end of the sentence "the lab is up …", or null if it fits
+ * @throws LabError "input"
+ */
+export function mismatch(
+  options: UpOptions,
+  running: Pick<LabRecord, "checkout" | "paths" | "requirements" | "with">,
+): string | null {
+  const wanted = labOptions(options);
+  const service = wanted.with?.find((one) => !running.with.includes(one));
+  if (service !== undefined) return `without ${service}`;
+  if (wanted.checkout !== undefined && wanted.checkout !== running.checkout)
+    return running.checkout ? `with the checkout ${running.checkout}` : "with the stand-in daemon";
+  const missing = wanted.requirements?.find((one) => !running.requirements?.includes(one));
+  if (options.requirements !== undefined && missing !== undefined) return `without ${missing}`;
+  if (options.paths !== undefined && options.paths !== (running.paths ?? false))
+    return options.paths ? "without --paths" : "with paths";
+  return null;
+}

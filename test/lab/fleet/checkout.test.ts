@@ -1,0 +1,128 @@
+import * as fs from "node:fs";
+import { tmpdir } from "node:os";
+import { dirname, join } from "node:path";
+import { labOptions, mismatch } from "../../../cli/lab/upOptions";
+import {
+  describeLeftOut,
+  findAiService,
+  readCheckout,
+  stageCheckout,
+} from "../../../lab/fleet/checkout";
+import { stackConfig } from "../../../lab/fleet/program";
+import { parseRequirements, withDaemonPackages } from "../../../lab/fleet/requirements";
+
+let root: string;
+let service: string;
+
+function write(path: string, content = "", mib?: number): string {
+  const file = join(service, path);
+  fs.mkdirSync(dirname(file), { recursive: true });
+  fs.writeFileSync(file, content);
+  if (mib !== undefined) fs.truncateSync(file, mib * 1024 * 1024);
+  return file;
+}
+
+beforeEach(() => {
+  root = fs.realpathSync(fs.mkdtempSync(join(tmpdir(), "checkout-")));
+  service = join(root, "ai-service");
+  write("scripts/p2p_orchestrator.py");
+});
+afterEach(() => fs.rmSync(root, { recursive: true }));
+
+describe("a team's checkout", () => {
+  it("is an ai-service folder or a repository root", () => {
+    expect([root, service].map(findAiService)).toEqual([service, service]);
+    expect(() => findAiService(join(root, "none"))).toThrow("none is not a folder");
+    expect(() => findAiService(join(service, "scripts"))).toThrow(
+      "has neither scripts/p2p_orchestrator.py nor ai-service/scripts/p2p_orchestrator.py",
+    );
+  });
+
+  it("is copied without data, secrets, inventories and environments", () => {
+    const source = [
+      "app/data/a.py",
+      "app/models/b.py",
+      "app/secrets/__init__.py",
+      "app/secrets.py",
+    ];
+    const others = [".git/HEAD", "app/__pycache__/a.pyc", "data/games.db", "env/pyvenv.cfg"];
+    for (const path of [...source, ...others, "config/distributed_hosts.yaml.bak"]) write(path);
+    write(".env.local", "PASSWORD=planted");
+    write("config/tls.pem");
+    write("app/weights.bin", "", 11);
+    fs.symlinkSync("secrets.py", join(service, "app/alias.py"));
+    fs.symlinkSync("../..", join(service, "app/outside"));
+
+    const checkout = readCheckout(root);
+    const copy = join(root, "copy");
+    stageCheckout(checkout, copy);
+
+    const files = fs
+      .readdirSync(copy, { recursive: true, encoding: "utf8" })
+      .filter((path) => !fs.statSync(join(copy, path)).isDirectory());
+    expect(files.sort()).toEqual(
+      [".env.local", "app/alias.py", ...source, "scripts/p2p_orchestrator.py"].sort(),
+    );
+    expect(fs.readFileSync(join(copy, ".env.local"), "utf8")).toBe(
+      "RINGRIFT_P2P_MIN_MEMORY_GB=1\n",
+    );
+    expect(describeLeftOut(checkout).sort()).toEqual([
+      "left out data: data",
+      "left out files over 10 MiB: app/weights.bin",
+      "left out inventories: config/distributed_hosts.yaml.bak",
+      "left out links to other folders: app/outside",
+      "left out secrets: .env.local, config/tls.pem",
+      "left out virtual environments: env",
+    ]);
+  });
+
+  it("is refused if the rest would fill the machine's memory", () => {
+    for (let index = 0; index < 60; index++) write(`results/${index}.bin`, "", 9);
+    expect(() => readCheckout(root)).toThrow("has 540 MiB to copy, most of it in results");
+  });
+});
+
+describe("a team's requirements", () => {
+  it("keep versions, extras and markers, and get the daemon's packages unless listed", () => {
+    const text = `# tools\r\nNumPy==2.2.6 \\\n  --hash=sha256:00\n\nuvicorn[standard]>=0.3 # web\nlz4; python_version < "4"\n`;
+    expect(withDaemonPackages(parseRequirements(text, "r.txt"))).toEqual([
+      "NumPy==2.2.6",
+      "uvicorn[standard]>=0.3",
+      'lz4; python_version < "4"',
+      "pysyncobj",
+      "paramiko",
+    ]);
+  });
+
+  it.each(["-r more.txt", "./local", "a @ https://example.com/a.whl", "two words"])(
+    "must not have %s",
+    (line) =>
+      expect(() => parseRequirements(`lz4\n${line}`, "r.txt")).toThrow(
+        "r.txt:2: expected a package",
+      ),
+  );
+
+  it("are a list in the stack's settings", () => {
+    expect(stackConfig("config:\n  a: b\n", "x", { "p2p:requirements": ["lz4"] })).toContain(
+      "p2p:requirements:\n    - lz4\n",
+    );
+  });
+});
+
+describe("the options of fleet lab up", () => {
+  const OLD_LAB = { with: [] };
+
+  it("fit a lab of an older version if none is given", () => {
+    expect(mismatch({ converge: true }, OLD_LAB)).toBeNull();
+  });
+
+  it("name what a running lab has instead", () => {
+    const own = { converge: true, checkout: root };
+    const running = { ...labOptions(own), with: [] };
+    expect(mismatch(own, running)).toBeNull();
+    expect(mismatch(own, OLD_LAB)).toBe("with the stand-in daemon");
+    expect(mismatch(own, { ...running, checkout: "/other" })).toBe("with the checkout /other");
+    expect(mismatch({ ...own, requirements: write("r.txt", "lz4") }, running)).toBe("without lz4");
+    expect(mismatch({ converge: true, paths: true }, OLD_LAB)).toBe("without --paths");
+  });
+});
