@@ -141,7 +141,15 @@ const rules = {
   },
   "coordinator-second": {
     severity: "warning",
-    rule: "One deployed host has `role: coordinator`. Of several, one leads: two would both lead permanently.",
+    rule: "One deployed host has `role: coordinator`. Of several, `preferred_leader` chooses the one that leads: two would both lead permanently.",
+  },
+  "preferred-leader": {
+    severity: "warning",
+    rule: "`preferred_leader` names a host that can lead: deployed, with `role: coordinator`, not in relay mode, and a voter.",
+  },
+  "preferred-leader-elo": {
+    severity: "warning",
+    rule: "`preferred_leader` and `elo_sync.coordinator` name the same host.",
   },
   "coordinator-votes": {
     severity: "warning",

@@ -16,6 +16,18 @@ export function seedAddresses(host: HostWithoutEnvironment): readonly string[] {
   return host.peerAddresses.length > 0 ? host.peerAddresses : [`${host.loopback}:${host.port}`];
 }
 
+/**
+ * Parts of the daemon that are on by default and work against the stack. Its deployer has no switch; it stays idle
+ * because the daemon's copy of the inventory has no `ssh_host`.
+ */
+const SWITCHED_OFF = {
+  // Without a reachable partner, each node forms a Raft group of one and leads.
+  RINGRIFT_RAFT_ENABLED: "false",
+  // These two log in to nodes that they miss, kill the daemon there and start their own.
+  RINGRIFT_REMOTE_P2P_RECOVERY_ENABLED: "false",
+  RINGRIFT_CLUSTER_HEALING_ENABLED: "false",
+};
+
 /** Environment variables of the daemon; names and meaning are the daemon's. */
 export function environmentOf(
   host: HostWithoutEnvironment,
@@ -46,6 +58,7 @@ export function environmentOf(
     // Two modules of the daemon read the same number under two names.
     RINGRIFT_P2P_VOTER_MIN_QUORUM: String(voters.quorum),
     RINGRIFT_VOTER_MIN_QUORUM: String(voters.quorum),
+    ...SWITCHED_OFF,
     ...userspace,
   });
 }

@@ -14,7 +14,7 @@ export interface Leader {
  * @returns null if no deployed host has `role: coordinator`
  */
 export function planLeader(
-  fleet: Pick<Fleet, "eloCoordinator">,
+  fleet: Pick<Fleet, "preferredLeader" | "eloCoordinator">,
   deployed: readonly Host[],
   voters: readonly string[],
 ): Leader | null {
@@ -27,6 +27,8 @@ export function planLeader(
   const [first] = candidates;
   if (first === undefined) return null;
   if (able.length === 1) return { node: first, reason: null };
+  const preferred = candidates.find((name) => name === fleet.preferredLeader);
+  if (preferred !== undefined) return { node: preferred, reason: "preferred_leader names it" };
   const named = candidates.find((name) => name === fleet.eloCoordinator);
   if (named !== undefined) return { node: named, reason: "elo_sync.coordinator names it" };
   if (voting.length === 1) return { node: first, reason: "it is the only one that is a voter" };

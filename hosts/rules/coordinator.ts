@@ -40,14 +40,16 @@ function secondRules(fleet: Fleet, candidates: readonly Host[], plan: FleetPlan)
   );
   const leader = planLeader(fleet, able, plan.voters.effective);
   if (leader === null) return [];
-  const others = able.filter(({ name }) => name !== leader.node);
+  // Where the file names the leader, further coordinators are deliberate standbys.
+  const isChosen = leader.node === fleet.preferredLeader;
+  const others = isChosen ? [] : able.filter(({ name }) => name !== leader.node);
   const isVoter = plan.voters.effective.includes(leader.node);
   return [
     ...others.map((host): Report => ({
       code: "coordinator-second",
       path: ["hosts", host.name, "role"],
       message: `${quote(host.name)} will not lead: ${quote(leader.node)} does, because ${leader.reason}`,
-      hint: "give this host another role, such as backbone; elo_sync.coordinator chooses among voters",
+      hint: "give this host another role, such as backbone, or choose the leader with preferred_leader",
     })),
     ...(isVoter || plan.voters.effective.length === 0
       ? []

@@ -12,6 +12,7 @@ import { hostNoteRules } from "./hostNotes";
 import { exposureRules } from "./exposure";
 import { jumpRules } from "./jump";
 import { type PlanOptions } from "../plan/planFleet";
+import { preferredLeaderRules } from "./preferredLeader";
 import { referenceRules } from "./references";
 import { relayRules } from "./relays";
 import { tunnelRules } from "./tunnels";
@@ -39,6 +40,7 @@ export function planRules(
     ...relayRules(fleet, plan),
     ...voterRules(fleet, plan),
     ...coordinatorRules(fleet, plan),
+    ...preferredLeaderRules(fleet, plan),
     ...referenceRules(read, plan),
     ...tunnelRules(plan, options.tunnels),
     ...deviceRules(plan, options.tailnet === true),

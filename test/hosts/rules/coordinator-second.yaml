@@ -3,7 +3,7 @@
 # findings:
 #   warning coordinator-second hosts.hub-a.role 22:11
 #     "hub-a" will not lead: "hub-b" does, because elo_sync.coordinator names it
-#     hint: give this host another role, such as backbone; elo_sync.coordinator chooses among voters
+#     hint: give this host another role, such as backbone, or choose the leader with preferred_leader
 # plan:
 #   hub-a: deploy, status: absent, taken as ready
 #   hub-b: deploy, status: absent, taken as ready
