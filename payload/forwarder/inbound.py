@@ -11,6 +11,7 @@ from pool import Pool
 from relay_hub import MAILBOX
 from request_server import RequestServer
 from settings import loopback
+from transfer_server import TRANSFERS, TransferServer
 from wire import Gone
 
 STATUS = {"receiver": 421}
@@ -31,6 +32,7 @@ class Inbound(RequestServer):
         self.pools = {}
         self.under_way = {}
         self.refused = {}
+        self.transfers = TransferServer(fleet)
 
     async def next_head(self, wire):
         """The first head must come soon; between two of a known connection there is time."""
@@ -84,6 +86,8 @@ class Inbound(RequestServer):
             return False
         self.under_way[who.sender] = count + 1
         try:
+            if request.target.startswith(TRANSFERS):
+                return await self.transfers.answer(exchange, who)
             if fleet.relay_pages.has(request.target):
                 return await fleet.relay_pages.answer(exchange, who, lambda peer: self._pass(exchange, who, self._pool("127.0.0.1", peer)))
             return await self._pass(exchange, who, self._pool(source))

@@ -24,6 +24,7 @@ interface Command {
 
 /** Programs that also import the modules of another folder. */
 const ALSO_IMPORTS: Readonly<Record<string, readonly string[]>> = {
+  "payload/transfers": ["payload/forwarder"],
   "payload/exporter": ["payload/host"],
   "payload/start": ["payload/host"],
 };

@@ -1,0 +1,111 @@
+"""Checks the command that a remote rsync asks for: it may only send, and only from some folders."""
+
+from __future__ import annotations
+
+import glob
+import json
+import os
+import re
+import shlex
+import shutil
+from typing import NamedTuple
+
+SYSTEM_PATH = "/usr/local/sbin:/usr/local/bin:/usr/sbin:/usr/bin:/sbin:/bin"
+# Without those that follow links (L, k, K), read further files (C), or move the arguments into
+# the data stream (s). After "e" come the client's capabilities.
+SHORT_OPTIONS = re.compile(r"-([cdgilmnopqrtuvxzADEHIJNOSUWX]*)(?:e(\d*\.\d*)([A-Za-z]*))?")
+# Others could change the opening of the protocol, which rsync_opening.py has to follow.
+CAPABILITIES = "iLsfxCIvu"
+LONG_OPTIONS = re.compile(
+    r"--(timeout|bwlimit)=\d{1,9}|--(min|max)-size=[\w.]{1,20}|--log-format=(%[a-z]|X)"
+    r"|--(list-only|numeric-ids|safe-links|size-only|inplace|append|partial|stats|no-r)"
+)
+MAX_PATHS = 1000
+# Beside the list of nodes; the agent writes it while transfers are on.
+ACCESS_FILE = "transfers.json"
+
+
+class Denied(Exception):
+    """The command is not allowed; the text says why."""
+
+
+class Access(NamedTuple):
+    """What other nodes may read. `home` is what `~` stands for."""
+
+    folders: list[str]
+    home: str
+
+
+class Sender(NamedTuple):
+    """A command line that is safe to run."""
+
+    argv: list[str]
+    paths: list[str]
+    compresses: bool
+
+
+def read_access(folder: str) -> Access:
+    """Read for each transfer, so that turning transfers off needs no restart. Raises Denied."""
+    try:
+        with open(os.path.join(folder, ACCESS_FILE), encoding="utf-8") as stream:
+            access = json.load(stream)
+        return Access(access["folders"], access["home"])
+    except (OSError, ValueError, KeyError, TypeError) as error:
+        raise Denied("transfers are off on this node (p2p:transfers)") from error
+
+
+def sender_for(command: str, access: Access) -> Sender:
+    """The rsync process for a command as ssh would hand it to a shell. Raises Denied."""
+    try:
+        words = shlex.split(command)
+    except ValueError as error:
+        raise Denied(f"the command cannot be read: {error}") from error
+    if words[:2] != ["rsync", "--server"]:
+        raise Denied("only rsync is allowed; there is no shell")
+    if words[2:3] != ["--sender"]:
+        raise Denied("access is read-only")
+    if "." not in words[:-1] or "\0" in command:
+        raise Denied("the command names no path")
+    dot = words.index(".")
+    options = [checked_option(word) for word in words[3:dot]]
+    letters = "".join(word.partition("e")[0] for word in options if not word.startswith("--"))
+    if letters.count("z") > 1:
+        raise Denied("the rsync option -zz is not allowed")
+    paths = [path for word in words[dot + 1 :] for path in checked_paths(word, access)]
+    if len(paths) > MAX_PATHS:
+        raise Denied(f"more than {MAX_PATHS} paths; ask for their folder")
+    rsync = shutil.which("rsync", path=SYSTEM_PATH)
+    if rsync is None:
+        raise Denied("rsync is not installed; the next `up` installs it")
+    return Sender([rsync, "--server", "--sender", *options, ".", *paths], paths, "z" in letters)
+
+
+def checked_option(word: str) -> str:
+    if LONG_OPTIONS.fullmatch(word):
+        return word
+    short = SHORT_OPTIONS.fullmatch(word)
+    if short is None or word == "-":
+        raise Denied(f"the rsync option {word[:40]} is not allowed")
+    letters, version, capabilities = short.groups()
+    if version is None:
+        return word
+    return f"-{letters}e{version}" + "".join(one for one in capabilities if one in CAPABILITIES)
+
+
+def checked_paths(word: str, access: Access) -> list[str]:
+    """What one argument names, with `~` and wildcards expanded as a shell would."""
+    path = os.path.join(access.home, word[2:] if word.startswith("~/") else word)
+    if ".." in path.split("/"):
+        raise Denied(f"{word[:200]}: .. is not allowed")
+    # Before the wildcards too, so that they reveal nothing about other folders.
+    require_inside(path, word, access)
+    matches = [path] if os.path.lexists(path) else sorted(glob.glob(path)) or [path]
+    for match in matches:
+        require_inside(match, word, access)
+    return matches
+
+
+def require_inside(path: str, word: str, access: Access) -> None:
+    real = os.path.realpath(path) + "/"
+    if not any(real.startswith(os.path.realpath(folder) + "/") for folder in access.folders):
+        raise Denied(f"{word[:200]} is outside {' and '.join(access.folders)}")

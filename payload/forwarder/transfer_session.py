@@ -1,0 +1,167 @@
+"""One rsync process that sends files to another node, with both of its streams by offset."""
+
+from __future__ import annotations
+
+import asyncio
+import collections
+import contextlib
+import socket
+import subprocess
+import tempfile
+import time
+from typing import Callable, cast
+
+from rsync_command import Denied, Sender
+from rsync_opening import SENDER_BYTES, checked_length
+
+MAX_ERROR_TEXT = 2000
+
+
+class Session(asyncio.Protocol):
+    """
+    Output is kept until the client asks for a later offset, and repeated input is dropped. So any
+    request can be sent again, over any path. `window` gives the bytes of output that may be kept.
+    """
+
+    def __init__(self, sender: Sender, window: Callable[[], int]) -> None:
+        self.sender, self.window = sender, window
+        self.used = time.monotonic()
+        self.has_ended = False
+        # Offsets: of the first byte of output that is kept, after the last, and after the input.
+        self.kept_from = self.produced = self.received = 0
+        self._output: collections.deque[bytes] = collections.deque()
+        self._changed = asyncio.Event()
+        self._transport: asyncio.Transport | None = None
+        self._is_congested = False
+        # The input until its filter rules are checked, and how much of it rsync has.
+        self._opening: bytes | None = b""
+        self._passed = 0
+        self._greeting = b""
+        self._denial: str | None = None
+        self._errors = tempfile.TemporaryFile()
+        self._socket, theirs = socket.socketpair()
+        with theirs:
+            self._process = subprocess.Popen(
+                sender.argv,
+                stdin=theirs.fileno(),
+                stdout=theirs.fileno(),
+                stderr=self._errors,
+                cwd="/",
+                env={"LANG": "C.UTF-8"},
+            )
+
+    async def connect(self) -> None:
+        await asyncio.get_running_loop().create_unix_connection(lambda: self, sock=self._socket)
+
+    def connection_made(self, transport: asyncio.BaseTransport) -> None:
+        self._transport = cast(asyncio.Transport, transport)
+
+    def data_received(self, data: bytes) -> None:
+        if len(self._greeting) < SENDER_BYTES:
+            self._greeting += data[:SENDER_BYTES]
+            self._pass_opening()
+        self._output.append(data)
+        self.produced += len(data)
+        if self._transport and self.produced - self.kept_from >= self.window():
+            self._transport.pause_reading()
+        self._changed.set()
+
+    def connection_lost(self, exc: Exception | None) -> None:
+        self.has_ended, self._transport = True, None
+        self._changed.set()
+
+    def pause_writing(self) -> None:
+        self._is_congested = True
+
+    def resume_writing(self) -> None:
+        self._is_congested = False
+        self._changed.set()
+
+    async def read(self, offset: int, seconds: float) -> list[bytes]:
+        """Output from an offset on; empty if none comes in time, or there is no more."""
+        if not self.kept_from <= offset <= self.produced:
+            raise Denied(f"offset {offset} is not between {self.kept_from} and {self.produced}")
+        self._drop(offset - self.kept_from)
+        await self._until(lambda: bool(self._output), seconds)
+        if offset != self.kept_from:
+            # A repetition of this request has been answered meanwhile.
+            return []
+        # Half of the window, so that rsync fills the other half while this one is sent.
+        chunks, room = [], self.window() // 2
+        for chunk in self._output:
+            if room <= 0:
+                break
+            chunks.append(chunk)
+            room -= len(chunk)
+        return chunks
+
+    async def write(self, offset: int, data: bytes, seconds: float) -> bool:
+        """Input at an offset; no data ends the input. False if rsync is not reading now."""
+        if offset > self.received:
+            raise Denied(f"offset {offset} is after {self.received}")
+        if not await self._until(lambda: not self._is_congested, seconds):
+            return False
+        new = data[self.received - offset :]
+        self.received += len(new)
+        if self._transport is None or self._transport.is_closing():
+            return True
+        if not data:
+            self._transport.write_eof()
+        elif self._opening is None:
+            self._transport.write(new)
+        else:
+            self._opening += new
+            self._pass_opening()
+        return True
+
+    async def result(self) -> tuple[int, str]:
+        """Exit code and error text, once the output has ended."""
+        while self._process.poll() is None:
+            await asyncio.sleep(0.01)
+        if self._denial is not None:
+            return 1, self._denial + "\n"
+        self._errors.seek(0)
+        return self._process.returncode, self._errors.read(MAX_ERROR_TEXT).decode(errors="replace")
+
+    async def close(self) -> None:
+        self._stop()
+        await self.result()
+        self._errors.close()
+
+    def _stop(self) -> None:
+        self._process.kill()
+        if self._transport:
+            self._transport.abort()
+
+    def _pass_opening(self) -> None:
+        if self._opening is None or self._transport is None:
+            return
+        try:
+            length = checked_length(self._opening, self._greeting, self.sender.compresses)
+        except Denied as denial:
+            self._denial = str(denial)
+            self._stop()
+            return
+        self._transport.write(self._opening[self._passed : length])
+        if length is None:
+            self._opening = None
+        else:
+            self._passed = length
+
+    def _drop(self, count: int) -> None:
+        self.kept_from += count
+        while count > 0:
+            chunk = self._output.popleft()
+            if len(chunk) > count:
+                self._output.appendleft(chunk[count:])
+            count -= len(chunk)
+        if self._transport and self.produced - self.kept_from < self.window():
+            self._transport.resume_reading()
+
+    async def _until(self, is_ready: Callable[[], bool], seconds: float) -> bool:
+        deadline = time.monotonic() + seconds
+        while not (is_ready() or self.has_ended) and time.monotonic() < deadline:
+            self._changed.clear()
+            with contextlib.suppress(asyncio.TimeoutError):
+                await asyncio.wait_for(self._changed.wait(), deadline - time.monotonic())
+        return is_ready() or self.has_ended

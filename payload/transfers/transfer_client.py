@@ -1,0 +1,124 @@
+"""One rsync connection to another node: standard input and output, carried by the forwarders."""
+
+from __future__ import annotations
+
+import contextlib
+import http.client
+import json
+import os
+import sys
+import threading
+import time
+
+INPUT_BYTES, OUTPUT_BYTES = 60 << 10, 256 << 10
+# Seconds in which a request is repeated: until a transfer has begun, and in its course.
+OPEN_PATIENCE, PATIENCE = 15.0, 90.0
+# Seconds without a byte, after which the request is repeated on a new connection.
+SILENCE = 30.0
+# The forwarders' answers while no path works or a node is busy.
+TEMPORARY = (429, 502, 503, 504)
+
+
+class TransferError(Exception):
+    """The transfer cannot go on; the text says why."""
+
+
+class Channel:
+    """One direction's HTTP connection to the node's loopback address."""
+
+    def __init__(self, address: str, port: int, target: str) -> None:
+        self.connection = http.client.HTTPConnection(address, port, timeout=SILENCE)
+        self.target = target
+
+    def request(
+        self, method: str, offset: int, body: bytes | None, patience: float = PATIENCE
+    ) -> http.client.HTTPResponse:
+        """An answer with status 200. Raises TransferError."""
+        deadline = time.monotonic() + patience
+        while True:
+            try:
+                self.connection.request(method, f"{self.target}?offset={offset}", body)
+                response = self.connection.getresponse()
+                if response.status == 200:
+                    return response
+                reason = reason_of(response)
+                if response.status not in TEMPORARY:
+                    raise TransferError(reason)
+            except (OSError, http.client.HTTPException) as error:
+                reason = f"this host's forwarder does not answer: {error}"
+            self.connection.close()
+            if time.monotonic() > deadline:
+                raise TransferError(reason)
+            time.sleep(0.5)
+
+    def send(self, method: str, offset: int, body: bytes, patience: float = PATIENCE) -> None:
+        response = self.request(method, offset, body, patience)
+        try:
+            response.read()
+        except (OSError, http.client.HTTPException):
+            # The status has said all.
+            self.connection.close()
+
+
+def reason_of(response: http.client.HTTPResponse) -> str:
+    try:
+        answer = json.loads(response.read(4096))
+        if answer["by"] == "forwarder":
+            return str(answer["error"])
+    except (ValueError, KeyError, TypeError):
+        pass
+    return f"status {response.status}: its forwarder has no transfers yet; run `up` for that node"
+
+
+def transfer(address: str, port: int, command: str) -> int:
+    """Runs rsync's remote command on a node, and returns its exit code. Raises TransferError."""
+    target = "/.p2p/transfers/" + os.urandom(16).hex()
+    up, down = Channel(address, port, target), Channel(address, port, target)
+    up.send("PUT", 0, os.fsencode(command), OPEN_PATIENCE)
+    # rsync hands over sockets that do not block.
+    os.set_blocking(0, True)
+    os.set_blocking(1, True)
+    threading.Thread(target=send_input, args=(up,), daemon=True).start()
+    return receive_output(down)
+
+
+def send_input(channel: Channel) -> None:
+    offset, data = 0, b"-"
+    # The other direction meets the same failure, and reports it.
+    with contextlib.suppress(TransferError, OSError):
+        while data:
+            data = os.read(0, INPUT_BYTES)
+            channel.send("POST", offset, data)
+            offset += len(data)
+
+
+def receive_output(channel: Channel) -> int:
+    offset, buffer = 0, memoryview(bytearray(OUTPUT_BYTES))
+    while True:
+        response = channel.request("GET", offset, None)
+        is_result = response.getheader("Content-Type") == "application/json"
+        text = b""
+        while True:
+            try:
+                count = response.readinto(buffer)
+            except (OSError, http.client.HTTPException):
+                count = 0
+            if count == 0:
+                break
+            if is_result:
+                text += buffer[:count]
+            else:
+                write_all(buffer[:count])
+                offset += count
+        if response.length != 0:
+            # Cut off: the next request asks for the rest.
+            channel.connection.close()
+        elif is_result:
+            result = json.loads(text)
+            sys.stderr.write(result["errors"])
+            return int(result["code"]) & 255
+
+
+def write_all(data: memoryview) -> None:
+    while data:
+        data = data[os.write(1, data) :]
