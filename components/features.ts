@@ -7,6 +7,7 @@ import { provisioningFeature } from "./provisioning/feature";
 import { relayFeature } from "./relay/feature";
 import { shardFeature } from "./shard/feature";
 import { tailnetFeature } from "./tailnet/feature";
+import { transfersFeature } from "./transfers/feature";
 import { tunnelsFeature } from "./tunnels/feature";
 
 /** In the order of their calls, and of their files and services on a host. */
@@ -15,6 +16,7 @@ export const FEATURES: readonly Feature[] = [
   tunnelsFeature,
   pathsFeature,
   relayFeature,
+  transfersFeature,
   provisioningFeature,
   monitoringFeature,
   shardFeature,

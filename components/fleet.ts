@@ -14,6 +14,7 @@ import { type FleetPlan } from "../hosts/plan/types";
 import { withRelayModes } from "../hosts/relayMode";
 import { type ProbeResult } from "../probe/types";
 import { partOf } from "../features/shard/parts";
+import { carriesTransfers } from "../features/transfers/mode";
 import { planOptionsOf } from "../settings/planOptions";
 import { strayNames } from "../settings/strayNames";
 import { type CommonOutputs, type Feature, Features, type RunStart } from "./feature";
@@ -86,7 +87,11 @@ async function goalOptions(start: Start, features: Features): Promise<GoalOption
   return {
     ...features.forHosts(),
     config,
-    inventory: inventoryCopy(copy, config.inventoryCopy, config.paths !== null),
+    inventory: inventoryCopy(copy, plan, {
+      copy: config.inventoryCopy,
+      isForwarded: config.paths !== null,
+      hasTransfers: carriesTransfers(config),
+    }),
     token,
     machines: previous.machines,
     requiredToken: () => (config.requireAuth ? (token?.digest ?? null) : null),

@@ -4,7 +4,7 @@ import { type Work } from "../converge/work";
 import { refusalOf } from "../health/work";
 import { isLoopback } from "../hosts/fleet";
 import { isYielded } from "../payload/compare";
-import { type Facts } from "../payload/facts";
+import { type Competitor, type Facts } from "../payload/facts";
 import { oldDaemonNote } from "../payload/oldDaemon";
 import { type ActivatePresent, type ActivateSpec, type PrepareSpec } from "../payload/spec";
 import { tailnetNotes } from "../payload/tailnetJoin";
@@ -38,9 +38,15 @@ export function notesOf(asked: HostSpecs, facts: Facts | undefined): string[] {
     ...foreignFileNotes(asked, facts),
     ...oldDaemonNotes(asked, facts),
     ...competitors.map(({ kind, id }) => `competes for the daemon: ${kind} ${id}`),
+    ...competitors.flatMap(dependentsNote),
     ...firewallNotes(asked, facts),
     ...[refusalOf(facts)].filter((note) => note !== null),
   ];
+}
+
+function dependentsNote({ id, dependents = [] }: Competitor): string[] {
+  if (dependents.length === 0) return [];
+  return [`units that depend on ${id} keep running after a takeover: ${dependents.join(", ")}`];
 }
 
 /** With a takeover, the differences are what `up` will change. */

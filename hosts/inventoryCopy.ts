@@ -1,41 +1,106 @@
 /** The daemon's copy of the inventory (`p2p:inventoryCopy`). */
 
-import { parseDocument, visit } from "yaml";
+import {
+  type Document,
+  isAlias,
+  isMap,
+  isScalar,
+  isSeq,
+  type Pair,
+  parseDocument,
+  Scalar,
+  visit,
+} from "yaml";
+import { type FleetPlan } from "./plan/types";
 
 const SSH_KEYS = ["ssh_host", "ssh_port", "ssh_user", "ssh_key", "ssh_host_key", "ssh_jump"];
 
 /** Keys with addresses that the daemon would dial directly, bypassing the path forwarder, on closed ports. */
 const TAILNET_KEYS = ["tailscale_ip", "tailscale_ipv6"];
 
+const LEADER_KEY = "preferred_leader";
+const MERGE = "<<";
+
+export interface CopyOptions {
+  readonly copy: "whole" | "without-ssh" | "none";
+  /** Whether nodes reach each other through the path forwarders. */
+  readonly isForwarded: boolean;
+  /** Whether the forwarders also carry the daemon's rsync calls. */
+  readonly hasTransfers: boolean;
+}
+
+type Plan = Pick<FleetPlan, "hosts" | "coordinator">;
+
 /**
- * @param isForwarded whether nodes reach each other through the path forwarders
+ * Comments and order stay.
+ * @param text a valid inventory
  * @returns the copy for the daemon; null: no file
  */
-export function inventoryCopy(
-  text: string,
-  copy: "whole" | "without-ssh" | "none",
-  isForwarded: boolean,
-): string | null {
-  if (copy === "none") return null;
-  if (copy === "whole") return text;
-  return withoutKeys(text, isForwarded ? [...SSH_KEYS, ...TAILNET_KEYS] : SSH_KEYS);
+export function inventoryCopy(text: string, plan: Plan, options: CopyOptions): string | null {
+  if (options.copy === "none") return null;
+  const document = parseDocument(text, { merge: true });
+  const isEdited = nameLeader(document, plan.coordinator);
+  if (options.copy === "whole" && !isEdited) return text;
+  if (options.copy === "without-ssh")
+    removeKeys(document, options.isForwarded ? [...SSH_KEYS, ...TAILNET_KEYS] : SSH_KEYS);
+  if (options.hasTransfers) addAddresses(document, plan);
+  return document.toString({ lineWidth: 0 });
 }
 
 /**
- * The text without SSH settings in any mapping, because a host may inherit them through an anchor or a merge. Comments
- * and order stay.
- * @param text a valid inventory
+ * The node that the key names makes itself leader, so it has to be the one with the coordinator's flag.
+ * @returns whether the document was changed
  */
-export function withoutSshDetails(text: string): string {
-  return withoutKeys(text, SSH_KEYS);
+function nameLeader(document: Document, leader: string | null): boolean {
+  if (leader === null) return document.delete(LEADER_KEY);
+  if (document.get(LEADER_KEY) === leader) return false;
+  document.set(LEADER_KEY, quoted(leader));
+  return true;
 }
 
-function withoutKeys(text: string, keys: readonly string[]): string {
-  const document = parseDocument(text, { merge: true });
+/** From every mapping, because a host may inherit the keys through an anchor or a merge. */
+function removeKeys(document: Document, keys: readonly string[]): void {
   visit(document, {
     Map: (_, map) => {
       for (const key of keys) map.delete(key);
     },
   });
-  return document.toString({ lineWidth: 0 });
+}
+
+/** What the daemon builds its rsync calls from. There is no `ssh_host`, by which it would restart other nodes. */
+function addAddresses(document: Document, plan: Plan): void {
+  for (const entry of entriesOf(document, document.get("hosts", true))) {
+    const host = plan.hosts.get(keyOf(entry));
+    if (isAlias(entry.value)) entry.value = document.createNode(new Map([[MERGE, entry.value]]));
+    const body = entry.value;
+    if (!isMap(body)) continue;
+    if (host?.action === "deploy") {
+      body.set("tailscale_ip", host.loopback);
+      body.set("ssh_user", quoted(host.connection.user));
+      body.set("ringrift_path", quoted(host.aiServicePath));
+    } else if (body.items.some((item) => keyOf(item) === MERGE)) {
+      // It would inherit another node's address.
+      body.set("tailscale_ip", null);
+    }
+  }
+}
+
+/** The entries of a mapping, with those that it merges from others. */
+function entriesOf(document: Document, node: unknown): Pair[] {
+  if (isAlias(node)) return entriesOf(document, node.resolve(document));
+  if (isSeq(node)) return node.items.flatMap((item) => entriesOf(document, item));
+  if (!isMap(node)) return [];
+  return node.items.flatMap((entry) =>
+    keyOf(entry) === MERGE ? entriesOf(document, entry.value) : [entry],
+  );
+}
+
+function keyOf({ key }: Pair): string {
+  if (!isScalar(key)) return "";
+  return typeof key.value === "symbol" ? MERGE : (key.source ?? String(key.value));
+}
+
+/** The daemon reads YAML 1.1, in which a plain `no` or `1_000` is not text. */
+function quoted(text: string): Scalar {
+  return Object.assign(new Scalar(text), { type: Scalar.QUOTE_DOUBLE });
 }

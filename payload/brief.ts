@@ -82,6 +82,7 @@ function shortPrepare(spec: PreparePresent) {
     tools: spec.tools.map(({ name, version }) => ({ name, version })),
     services: spec.services.map(shortService),
     firewall: firewall && shortFirewall(firewall),
+    ...(spec.transfers ? { readableByNodes: spec.transfers.folders } : {}),
   };
 }
 

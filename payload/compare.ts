@@ -1,5 +1,6 @@
 import { packAgent } from "./agent";
 import { canonicalJson, sha256 } from "./digest";
+import { compareDoubled, compareTransfers } from "./compareData";
 import {
   asDrift,
   compareFirewall,
@@ -74,6 +75,7 @@ export function factsRequest(
     source: prepare.source?.path ?? null,
     tools: prepare.tools.map(({ name }) => name),
     firewall: prepare.firewall,
+    ...(prepare.transfers ? { transfers: prepare.transfers } : {}),
     services: prepare.services.map(({ name, service, ready }) => ({
       name,
       service: sha256(service),
@@ -104,6 +106,8 @@ export function comparePrepare(spec: PrepareSpec, facts: Facts): Drift[] {
   }
   drift.push(...compareFiles(spec.files, facts));
   drift.push(
+    ...compareDoubled(spec, facts),
+    ...compareTransfers(spec, facts),
     ...compareLeaving(spec, facts),
     ...compareTools(spec, facts),
     ...compareSupport(spec, facts),
@@ -146,8 +150,11 @@ export function compareActivate(spec: ActivateSpec, facts: Facts): Drift[] {
   drift.push(...compareService(facts));
   drift.push(...compareHealth(spec.node, facts));
   if (spec.takeover) {
-    for (const { kind, id } of facts.competitors) {
-      drift.push({ what: `${kind} ${id}`, want: "disabled", is: "competes for the daemon" });
+    for (const { kind, id, dependents } of facts.competitors) {
+      const want = dependents?.length
+        ? `disabled, without stopping ${dependents.join(", ")}`
+        : "disabled";
+      drift.push({ what: `${kind} ${id}`, want, is: "competes for the daemon" });
     }
     if (facts.oldDaemon) drift.push(...compareOldDaemon(spec, facts.oldDaemon));
   }

@@ -22,6 +22,8 @@ const competitor = z.object({
   /** Unit name, file path with line, or process id. */
   id: text(300),
   detail: text(300),
+  /** Other units that require, want or are part of this one. */
+  dependents: list(text(128), 32).optional(),
 });
 
 const portOwner = z.object({
@@ -236,6 +238,17 @@ export const factsSchema = z.object({
   hostKeys: z.object({ folder: text(300), fault: text(200).nullable() }).nullable(),
   /** Where needrestart is installed, and would restart services of ours. */
   needrestart: alteration.nullable().default(null),
+  /** `<ai-service>/ai-service`, with the number of files in it; null: it leads to the true folders. */
+  doubled: z.object({ files: count }).nullable().default(null),
+  transfers: z
+    .object({
+      /** The list of folders that other nodes may read. */
+      access: z.enum(["absent", "current", "other"]),
+      rsync: z.boolean(),
+      /** How our file in ssh_config.d differs. */
+      guard: alteration.nullable(),
+    })
+    .default({ access: "absent", rsync: false, guard: null }),
   /** Its disk was copied from another machine, and still has that machine's identity. */
   isCopy: z.boolean().default(false),
   /** Folder on a container's volume for its tailscaled's state. */
@@ -279,6 +292,8 @@ export const NOTHING_FOUND = {
   traces: [],
   hostKeys: null,
   needrestart: null,
+  doubled: null,
+  transfers: { access: "absent", rsync: false, guard: null },
   isCopy: false,
   tailnetFolder: null,
   refusedWork: [],

@@ -26,6 +26,7 @@ export function joinParts(parts: readonly HostPart[]): HostPart {
   );
   const path = [...new Set(parts.flatMap((part) => part.path ?? []))];
   const starter = parts.flatMap((part) => part.starter ?? []);
+  const transfers = parts.find((part) => part.transfers)?.transfers;
   return {
     tools: unique(
       parts,
@@ -55,6 +56,7 @@ export function joinParts(parts: readonly HostPart[]): HostPart {
     environment: merge(parts, "variable", (part) => part.environment),
     ...(path.length === 0 ? {} : { path }),
     ...(starter.length === 0 ? {} : { starter }),
+    ...(transfers ? { transfers } : {}),
     ...(reserved.length === 0 ? {} : { reserved }),
   };
 }

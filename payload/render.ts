@@ -105,6 +105,7 @@ export function renderPrepare(plan: DeployHostPlan, options: RenderOptions): Pre
     startScript: startScriptOf(plan, manager),
     services: part.services.map((service) => renderSupport(manager, service, part)),
     firewall: options.firewall ? withReserved(options.firewall, part) : null,
+    ...(part.transfers ? { transfers: part.transfers } : {}),
   };
 }
 

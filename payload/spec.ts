@@ -133,8 +133,18 @@ export interface HostPart {
   readonly path?: readonly string[];
   /** A command that is started with the daemon's command line as its further arguments, and execs it. */
   readonly starter?: readonly string[];
+  /** What other nodes may read on this host. */
+  readonly transfers?: TransfersSpec;
   /** Ports that the host's firewall opens to some addresses only. */
   readonly reserved?: readonly ReservedPort[];
+}
+
+/** Read-only access for other nodes' rsync calls, through the path forwarder. */
+export interface TransfersSpec {
+  /** Absolute paths. */
+  readonly folders: readonly string[];
+  /** What `~` stands for. */
+  readonly home: string;
 }
 
 /** A TCP port that is open to these addresses and ranges, and on the firewall's allowed interfaces. */
@@ -181,6 +191,8 @@ export interface PreparePresent {
   readonly services: readonly RenderedService[];
   /** null: no rule of ours. */
   readonly firewall: FirewallSpec | null;
+  /** @default none */
+  readonly transfers?: TransfersSpec;
   /** The host has secret files, and none is wanted any more. @default false */
   readonly dropsSecrets?: boolean;
 }
@@ -276,6 +288,7 @@ export interface FactsRequest {
   readonly source: string | null;
   /** Ask tailscaled. @default false */
   readonly tailnet?: boolean;
+  readonly transfers?: TransfersSpec;
   readonly firewall: FirewallSpec | null;
   readonly tools: readonly string[];
   readonly services: readonly Pick<RenderedService, "name" | "service" | "ready">[];

@@ -111,6 +111,10 @@ export const SETTINGS = z.object({
   inventoryCopy: choice("without-ssh", "whole", "none").meta({
     description: "The daemon's copy of the inventory: `without-ssh`, `whole` or `none`.",
   }),
+  transfers: onOff(true).meta({
+    description:
+      "Nodes fetch models and training data from each other, through the forwarders ([docs/transfers.md](docs/transfers.md)).",
+  }),
   requireAuth: flag(false).meta({
     description:
       "Make the daemons require `p2p:clusterToken`, once every deployed host can have its file.",

@@ -1,9 +1,9 @@
 """Finds and reports old managers of the daemon. With takeover it disables them, and leaving restores them."""
 import os, re
-import files, inspection, ports, services, state
+import dependents, files, inspection, ports, services, state
 from journal import say
 from paths import PYTHON, SERVICE, START_SCRIPTS
-from shell import must, run
+from shell import run
 
 SCRIPTS = (
     r"p2p_orchestrator(\.py)?", r"ensure_p2p_running\.sh", r"p2p_keepalive\.(sh|py)", r"p2p_supervisor\.(py|sh)", r"p2p_watchdog\.py",
@@ -27,7 +27,7 @@ def find_old(text):
 
 
 def units():
-    """Units that are enabled or active."""
+    """Units that are enabled or active, or that other units would start."""
     if inspection.init() != "systemd":
         return []
     names = set()
@@ -38,14 +38,16 @@ def units():
             names |= {name for name in found - {SERVICE + ".service"} if find_old(files.text_of("%s/%s" % (folder, name)))}
     if not names:
         return []
-    code, output = run(["systemctl", "show", "-p", "Id,ActiveState,UnitFileState"] + sorted(names), quiet=True, timeout=15)
+    code, output = run(["systemctl", "show", "-p", "Id,ActiveState,UnitFileState," + dependents.PROPERTIES] + sorted(names), quiet=True, timeout=15)
     found = []
     for block in output.strip().split("\n\n"):
         now = dict(line.split("=", 1) for line in block.splitlines() if "=" in line)
         name = now.get("Id")
         active, enabled = now.get("ActiveState") in ("active", "activating"), now.get("UnitFileState") == "enabled"
-        if active or enabled:
+        others = sorted(dependents.named(now) - names) if now.get("UnitFileState") != "masked" else []
+        if enabled or (active or others) and not dependents.is_idle(name, now):
             found.append({"kind": "unit", "id": name, "detail": "%s, %s" % (now["ActiveState"], now["UnitFileState"])})
+            found[-1].update({"dependents": others} if others else {})
     return found
 
 
@@ -144,7 +146,7 @@ def disable(one):
     """Disables one; returns what is needed to enable it again."""
     kind, name = one["kind"], one["id"]
     if kind == "unit":
-        must(["systemctl", "disable", "--now", name], timeout=120)
+        dependents.disable(name)
     elif kind in ("cron", "starter"):
         edit_line(name.rsplit(":", 1)[0], lambda line: TAKEN + line if not line.lstrip().startswith("#") and OLD.search(line) else line)
     elif kind == "program":
@@ -173,10 +175,7 @@ def give_back():
     for one in memory["takeover"]:
         kind, name, detail = one["kind"], one["id"], one["detail"]
         if kind == "unit":
-            if "enabled" in detail.split(", ")[1:]:
-                run(["systemctl", "enable", name])
-            if detail.startswith("activ"):
-                run(["systemctl", "start", "--no-block", name])
+            dependents.restore(name, "enabled" in detail.split(", ")[1:], detail.startswith("activ"))
         elif kind in ("cron", "starter"):
             edit_line(name.rsplit(":", 1)[0], lambda line: line[len(TAKEN):] if line.startswith(TAKEN) else line)
         elif kind == "program" and os.path.exists(name + ".p2p-fleet-disabled"):

@@ -3,7 +3,7 @@ Everything that a probe reports. It runs from memory, only reads, and leaves no 
 probe, so modules of the standard library that only changes need are imported where they are used.
 """
 import os, sys
-import competitors, contents, files, firewall, forwarder_status, health, host_keys, inspection, machine, needrestart, ports, release, service_systemd, services, stage, state, support, tailnet, tools, unmanaged, venv, work
+import competitors, contents, doubled, files, firewall, forwarder_status, health, host_keys, inspection, machine, needrestart, ports, release, service_systemd, services, stage, state, support, tailnet, tools, transfers, unmanaged, venv, work
 from journal import now
 from packages import which
 from paths import BASE, LOG_DIR, MARK, PYTHON, SERVICE, START_SCRIPTS, UNIT
@@ -155,6 +155,8 @@ def collect(request, modules, packed):
     guarded(facts, "listening", lambda: [{"address": address, "port": port} for address, port in listening(listeners)])
     guarded(facts, "traces", lambda: traces(request["node"]))
     guarded(facts, "needrestart", needrestart.fact)
+    guarded(facts, "doubled", lambda: doubled.fact(request["aiServicePath"]))
+    guarded(facts, "transfers", lambda: transfers.fact(request.get("transfers")))
     guarded(facts, "isCopy", lambda: machine.is_copy(request["node"]))
     guarded(facts, "tailnetFolder", lambda: tailnet.folder(request["node"]))
     guarded(facts, "hostKeys", lambda: host_keys.fact(request["node"]))

@@ -1,6 +1,6 @@
 """The `prepare` phase: everything that does not restart the daemon."""
 import os
-import competitors, contents, firewall, host_keys, machine, needrestart, secrets_files, services, source, state, support, tailnet, tools, venv
+import competitors, contents, doubled, firewall, host_keys, machine, needrestart, secrets_files, services, source, state, support, tailnet, tools, transfers, venv
 from journal import Failed
 
 
@@ -31,6 +31,10 @@ def prepare(run, spec):
     here = spec["manager"], spec["startScript"]
     undos = support.before_change(spec["services"], *here)
     touched = put_files(run, spec)
+    run.step("doubled folder", doubled.converge, spec["aiServicePath"], python["user"])
+    if spec.get("transfers"):
+        run.step("rsync", transfers.install_rsync, mirror)
+    run.step("transfers", transfers.converge, spec.get("transfers"))
     before = {tool["name"]: tools.linked(tool["name"]) for tool in spec["tools"]}
     for tool in spec["tools"]:
         run.step("%(name)s %(version)s" % tool, tools.install, tool)

@@ -23,6 +23,16 @@ Restart=always
 [Install]
 WantedBy=multi-user.target`;
 
+/** The team's other services, by how they hang on an old unit. */
+const DEPENDENTS = {
+  "game-copier": "Requires=ringrift-p2p.service",
+  "training-loop": "Wants=ringrift-p2p.service\nPartOf=ringrift-p2p.service",
+  "model-copier": "BindsTo=ringrift-keepalive.service\nAfter=ringrift-keepalive.service",
+};
+const OTHERS = Object.keys(DEPENDENTS).join(" ");
+const sleeper = (dependencies: string) =>
+  `[Unit]\n${dependencies}\n[Service]\nExecStart=/bin/sleep infinity\n[Install]\nWantedBy=multi-user.target`;
+
 /** A unit with our name that failed, and was deleted while systemd still knew it. */
 const DELETED = `cd /etc/systemd/system
   printf '[Service]\\nExecStart=/bin/false\\n' > ringrift-p2p-node.service
@@ -40,7 +50,12 @@ onLab(title, () => {
     await fleet.stopQuickly(hosts);
     const unit = "/etc/systemd/system/ringrift-p2p.service";
     await fleet.on("h1", `printf '%s\\n' '${OLD_UNIT}' > ${unit}`);
-    await fleet.on("h1", "systemctl daemon-reload && systemctl enable --now ringrift-p2p");
+    for (const [name, dependencies] of Object.entries({ ...DEPENDENTS, "ringrift-keepalive": "" }))
+      await fleet.on("h1", `echo '${sleeper(dependencies)}' > /etc/systemd/system/${name}.service`);
+    await fleet.on(
+      "h1",
+      `systemctl daemon-reload && systemctl enable --now ringrift-p2p ${OTHERS}`,
+    );
     expect(await fleet.on("h2", DELETED)).toBe("not-found\nfailed");
     // The other endpoints require the token.
     await fleet.on(
@@ -62,15 +77,25 @@ onLab(title, () => {
     expect(said).toContain("--peers becomes 10.77.0.12:8770 (now 10.77.0.99:8770)");
     expect(said).toContain("RINGRIFT_P2P_VOTERS becomes h1,h2 (now h1,h9)");
     expect(said).not.toContain("planted-token");
+    expect(said).toContain("after a takeover: game-copier.service, training-loop.service");
   });
 
   it("is taken over by `up`, and the old unit stays disabled", async () => {
     expect(await fleet.pulumi("config", "set", "p2p:takeover", "true")).toMatchObject({ code: 0 });
     const { stdout } = await fleet.pulumi("preview", "--diff");
     expect(stdout).toContain("10.77.0.12:8770 → 10.77.0.99:8770");
-    expect(stdout).toContain("disabled → competes for the daemon");
+    expect(stdout).toContain(
+      "disabled, without stopping model-copier.service → competes for the daemon",
+    );
     expect(stdout).not.toContain("planted-token");
+    const processes = `systemctl show --value -p MainPID ${OTHERS}`;
+    const before = await fleet.on("h1", processes);
     await fleet.mustUp();
+    expect(await fleet.on("h1", processes)).toBe(before);
+    // As at boot, when they start the units that they depend on.
+    await fleet.on("h1", `systemctl stop ringrift-keepalive; systemctl restart ${OTHERS}`);
+    expect(await fleet.on("h1", `systemctl is-active ${OTHERS}`)).toBe("active\nactive\nactive");
+    expect(await fleet.on("h1", "systemctl show --value -p MainPID ringrift-keepalive")).toBe("0");
     const old = "systemctl is-enabled ringrift-p2p; systemctl is-active ringrift-p2p; true";
     expect(await fleet.on("h1", old)).toBe("disabled\ninactive");
     expect(await fleet.steps()).toEqual([]);
@@ -86,5 +111,15 @@ onLab(title, () => {
     await fleet.mustUp();
     expect(await fleet.on("h2", `cat ${cron}`)).toMatch(/^# p2p-fleet took over: /);
     expect(await fleet.startTimes(hosts)).toEqual(before);
+  });
+
+  it("gets its old units back when the hosts leave", async () => {
+    fleet.configure("p2p:state", "absent");
+    await fleet.mustUp();
+    const units = "ringrift-p2p ringrift-keepalive";
+    const shown = await fleet.on("h1", `systemctl show -p ActiveState,DropInPaths,Type ${units}`);
+    expect(shown.split(/\s+/).sort()).toEqual(
+      ["ActiveState=active", "DropInPaths=", "Type=simple"].flatMap((line) => [line, line]),
+    );
   });
 });

@@ -51,7 +51,11 @@ async function fleet(text: string) {
   const features = await Features.begin([pathsFeature], start);
   const options: GoalOptions = {
     ...{ ...features.forHosts(), config, token: { text: "a planted token", digest: "0123456789" } },
-    inventory: inventoryCopy(text, "without-ssh", true),
+    inventory: inventoryCopy(text, plan, {
+      copy: "without-ssh",
+      isForwarded: true,
+      hasTransfers: false,
+    }),
   };
   const made = selfProvisioning(options, start);
   return { ...made, plan, wishes: makeGoals(plan, made.options) };

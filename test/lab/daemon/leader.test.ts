@@ -143,7 +143,13 @@ describe("the leader's deployer", () => {
     const seen = join(temporaryFolder(), "seen");
     const path = program("ssh", `#!/bin/sh\necho "$*" >> ${seen}\n`);
     const env = { ...LEADS, PATH: `${path}:/usr/bin:/bin`, RINGRIFT_STANDIN_DEPLOY_SECONDS: "0.3" };
-    const dir = checkout(inventoryCopy(INVENTORY, copy, false) ?? "");
+    const dir = checkout(
+      inventoryCopy(
+        INVENTORY,
+        { hosts: new Map(), coordinator: "a" },
+        { copy, isForwarded: false, hasTransfers: false },
+      ) ?? "",
+    );
     const leader = await node("a", "127.23.4.1", env, "", dir);
     await eventually(
       () => (leader.stdout().match(/Checking \d nodes/g) ?? []).length > 2 || undefined,

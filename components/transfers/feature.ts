@@ -1,0 +1,18 @@
+/** Models and training data move between nodes by rsync, through the path forwarders. */
+
+import { carriesTransfers, transfersNotice } from "../../features/transfers/mode";
+import { sshProgram, transfersPart } from "../../features/transfers/part";
+import { sha256 } from "../../payload/digest";
+import { type Feature, type FeatureRun } from "../feature";
+
+export const transfersFeature: Feature = ({ config }): Promise<FeatureRun> => {
+  if (!carriesTransfers(config)) {
+    const notice = config.state === "present" ? transfersNotice(config) : undefined;
+    return Promise.resolve({ notices: () => (notice === undefined ? [] : [notice]) });
+  }
+  const program = sshProgram();
+  return Promise.resolve({
+    staged: new Map([[sha256(program), program]]),
+    part: (host) => transfersPart(host, program),
+  });
+};

@@ -1,0 +1,21 @@
+/** Whether the stack carries models and training data between nodes, and what a run says if not. */
+
+import { type FleetSettings } from "../../settings/fleetSettings";
+
+type Settings = Pick<FleetSettings, "transfers" | "paths" | "inventoryCopy">;
+
+export function carriesTransfers({ transfers, paths, inventoryCopy }: Settings): boolean {
+  return transfers && paths !== null && inventoryCopy === "without-ssh";
+}
+
+/** @returns why models do not move, with every step that turns transfers on; undefined if they move */
+export function transfersNotice(settings: Settings): string | undefined {
+  // With the whole inventory, the daemons use the team's own SSH logins.
+  if (carriesTransfers(settings) || settings.inventoryCopy === "whole") return undefined;
+  const steps = [
+    ...(settings.transfers ? [] : ["set p2p:transfers to on"]),
+    ...(settings.paths ? [] : ["turn on the path forwarders (p2p:fleetSecret, p2p:paths.enabled)"]),
+    ...(settings.inventoryCopy === "none" ? ["set p2p:inventoryCopy to without-ssh"] : []),
+  ];
+  return `models will not reach the leader, nor training data the workers: ${steps.join(", and ")} (docs/transfers.md)`;
+}

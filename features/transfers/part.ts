@@ -1,0 +1,38 @@
+/** What a host gets for transfers: the daemon's `ssh`, and the folders that other nodes may read. */
+
+import { type DeployHostPlan } from "../../hosts/plan/types";
+import { sha256 } from "../../payload/digest";
+import { EMPTY_PART } from "../../payload/hostPart";
+import { BASE, VENV_PYTHON } from "../../payload/names";
+import { onePythonFile } from "../../payload/onePythonFile";
+import { type HostPart } from "../../payload/spec";
+
+/** Below the forwarder's folder, where the program finds the list of nodes. */
+const BIN = `${BASE}/paths/bin`;
+export const TRANSFER_SSH = `${BIN}/ssh`;
+const SHARED_FOLDERS = ["models", "data"];
+
+/** Text of the `ssh` that carries rsync through the forwarders. @param python its interpreter */
+export function sshProgram(python: string = VENV_PYTHON): string {
+  const modules = [
+    "forwarder/rsync_command.py",
+    "transfers/transfer_client.py",
+    "transfers/transfer_ssh.py",
+  ];
+  return `#!${python} -IB\n${onePythonFile("The daemon's ssh for transfers", modules)}`;
+}
+
+/** @param program `sshProgram()`, which has to be staged */
+export function transfersPart(host: DeployHostPlan, program: string): HostPart {
+  return {
+    ...EMPTY_PART,
+    files: [
+      { path: TRANSFER_SSH, staged: true, digest: sha256(program), mode: "0755", owner: "root" },
+    ],
+    path: [BIN],
+    transfers: {
+      folders: SHARED_FOLDERS.map((name) => `${host.aiServicePath}/${name}`),
+      home: host.home,
+    },
+  };
+}

@@ -1,0 +1,62 @@
+"""What other nodes' rsync calls need on this host: rsync, and the list of readable folders."""
+
+from __future__ import annotations
+
+import json
+import os
+
+import contents
+import files
+import packages
+from journal import Failed
+from paths import BASE, MARK
+
+# The forwarder serves transfers while this file exists.
+ACCESS = BASE + "/paths/transfers.json"
+SSH_FOLDER = "/etc/ssh/ssh_config.d"
+SSH_GUARD = SSH_FOLDER + "/ringrift-p2p.conf"
+NODE_ADDRESSES = " ".join(f"127.{second}.*" for second in range(64, 128))
+GUARD_TEXT = f"""\
+# {MARK}: edits are overwritten by the next run.
+# These are the nodes' addresses in the daemon's inventory. Port 22 there is this host's own sshd,
+# so a program that means another node would copy from, delete on, or restart this one.
+Host {NODE_ADDRESSES}
+    ProxyCommand sh -c 'echo "%h has no SSH; rsync -e {BASE}/paths/bin/ssh reads its files" >&2'
+"""
+
+
+def access_text(spec: dict[str, object]) -> str:
+    return json.dumps(spec, sort_keys=True) + "\n"
+
+
+def fact(spec: dict[str, object] | None) -> dict[str, object]:
+    """`guard` is how the file for ssh differs."""
+    has_guard = spec is not None and os.path.isdir(SSH_FOLDER)
+    text = files.text_of(ACCESS)
+    return {
+        "access": "absent"
+        if not text
+        else "current"
+        if text == access_text(spec or {})
+        else "other",
+        "rsync": packages.which("rsync") is not None,
+        "guard": contents.alteration(SSH_GUARD, GUARD_TEXT) if has_guard else None,
+    }
+
+
+def converge(spec: dict[str, object] | None) -> tuple[str, str] | None:
+    if spec is None:
+        removed = [files.put_back(SSH_GUARD), files.remove_tree(ACCESS)]
+        return ("on", "off") if any(removed) else None
+    guard = files.put(SSH_GUARD, GUARD_TEXT) if os.path.isdir(SSH_FOLDER) else None
+    return ("off or edited", "on") if files.put(ACCESS, access_text(spec)) or guard else None
+
+
+def install_rsync(mirror: str | None) -> tuple[str, str] | None:
+    if packages.which("rsync"):
+        return None
+    try:
+        packages.install(["rsync"], mirror)
+    except Failed as error:
+        raise Failed(f"{error}; install rsync there, or set p2p:transfers to off") from error
+    return "missing", "installed"

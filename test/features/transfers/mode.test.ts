@@ -1,0 +1,18 @@
+import { carriesTransfers, transfersNotice } from "../../../features/transfers/mode";
+import { readSettings } from "../../../settings/fleetSettings";
+
+const PATHS = { fleetSecret: "", paths: '{"enabled":true}' };
+const LOST = "models will not reach the leader, nor training data the workers";
+const FORWARDERS = "turn on the path forwarders (p2p:fleetSecret, p2p:paths.enabled)";
+
+it.each<[Record<string, string>, boolean, string | undefined]>([
+  [PATHS, true, undefined],
+  [{ ...PATHS, inventoryCopy: "whole" }, false, undefined],
+  [{}, false, FORWARDERS],
+  [{ ...PATHS, transfers: "off" }, false, "set p2p:transfers to on"],
+  [{ inventoryCopy: "none" }, false, `${FORWARDERS}, and set p2p:inventoryCopy to without-ssh`],
+])("with the settings %j, the stack carries transfers: %s", (given, carries, steps) => {
+  const { settings } = readSettings({ names: Object.keys(given), get: (name) => given[name] });
+  expect(carriesTransfers(settings)).toBe(carries);
+  expect(transfersNotice(settings)).toBe(steps && `${LOST}: ${steps} (docs/transfers.md)`);
+});
