@@ -1,0 +1,2 @@
+const { bundle } = require("../scripts/bundle.js");
+require(bundle("bench/transfers.ts", ["ssh2"]));
