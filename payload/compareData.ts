@@ -25,6 +25,7 @@ export function compareTransfers(spec: PreparePresent, { transfers: found }: Fac
   return [
     ...(found.access === "current" ? [] : [access]),
     ...(found.rsync ? [] : [{ what: "rsync", want: "installed", is: "missing" }]),
+    ...(found.inbox ? [] : [{ what: spec.transfers.inbox, want: "a folder", is: "absent" }]),
     ...(found.guard ? [asDrift(found.guard)] : []),
   ];
 }

@@ -245,10 +245,11 @@ export const factsSchema = z.object({
       /** The list of folders that other nodes may read. */
       access: z.enum(["absent", "current", "other"]),
       rsync: z.boolean(),
+      inbox: z.boolean(),
       /** How our file in ssh_config.d differs. */
       guard: alteration.nullable(),
     })
-    .default({ access: "absent", rsync: false, guard: null }),
+    .default({ access: "absent", rsync: false, inbox: false, guard: null }),
   /** Its disk was copied from another machine, and still has that machine's identity. */
   isCopy: z.boolean().default(false),
   /** Folder on a container's volume for its tailscaled's state. */
@@ -293,7 +294,7 @@ export const NOTHING_FOUND = {
   hostKeys: null,
   needrestart: null,
   doubled: null,
-  transfers: { access: "absent", rsync: false, guard: null },
+  transfers: { access: "absent", rsync: false, inbox: false, guard: null },
   isCopy: false,
   tailnetFolder: null,
   refusedWork: [],

@@ -145,6 +145,8 @@ export interface TransfersSpec {
   readonly folders: readonly string[];
   /** What `~` stands for. */
   readonly home: string;
+  /** The folder into which the daemon fetches training data; it does not make it. */
+  readonly inbox: string;
 }
 
 /** A TCP port that is open to these addresses and ranges, and on the firewall's allowed interfaces. */

@@ -33,6 +33,7 @@ export function transfersPart(host: DeployHostPlan, program: string): HostPart {
     transfers: {
       folders: SHARED_FOLDERS.map((name) => `${host.aiServicePath}/${name}`),
       home: host.home,
+      inbox: `${host.aiServicePath}/data/training`,
     },
   };
 }

@@ -34,6 +34,8 @@ def prepare(run, spec):
     run.step("doubled folder", doubled.converge, spec["aiServicePath"], python["user"])
     if spec.get("transfers"):
         run.step("rsync", transfers.install_rsync, mirror)
+        if os.path.isdir(spec["aiServicePath"]):
+            run.step("training folder", transfers.make_inbox, spec["transfers"]["inbox"], python["user"])
     run.step("transfers", transfers.converge, spec.get("transfers"))
     before = {tool["name"]: tools.linked(tool["name"]) for tool in spec["tools"]}
     for tool in spec["tools"]:

@@ -40,6 +40,7 @@ def fact(spec: dict[str, object] | None) -> dict[str, object]:
         if text == access_text(spec or {})
         else "other",
         "rsync": packages.which("rsync") is not None,
+        "inbox": spec is None or os.path.isdir(str(spec["inbox"])),
         "guard": contents.alteration(SSH_GUARD, GUARD_TEXT) if has_guard else None,
     }
 
@@ -50,6 +51,13 @@ def converge(spec: dict[str, object] | None) -> tuple[str, str] | None:
         return ("on", "off") if any(removed) else None
     guard = files.put(SSH_GUARD, GUARD_TEXT) if os.path.isdir(SSH_FOLDER) else None
     return ("off or edited", "on") if files.put(ACCESS, access_text(spec)) or guard else None
+
+
+def make_inbox(inbox: str, user: str) -> tuple[str, str] | None:
+    if os.path.isdir(inbox):
+        return None
+    files.make_dirs(inbox, user)
+    return "absent", "made"
 
 
 def install_rsync(mirror: str | None) -> tuple[str, str] | None:

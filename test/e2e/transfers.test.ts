@@ -93,8 +93,10 @@ onLab(title, () => {
   it("lets the container fetch training data from the leader", async () => {
     const checksum = await make("h4", "data/training/new.npz");
     const source = remote(copy.preferred_leader, "data/training/new.npz");
-    const fetch = `rsync -az --timeout=60 ${source} data/new.npz`;
-    expect(await asDaemon("c2", `${fetch} && cksum < data/new.npz`)).toBe(`${checksum}\nexit 0`);
+    const fetch = `rsync -az --timeout=60 ${source} data/training/new.npz`;
+    expect(await asDaemon("c2", `${fetch} && cksum < data/training/new.npz`)).toBe(
+      `${checksum}\nexit 0`,
+    );
   });
 
   it("refuses the daemon's pushes, and its pull of another node's inventory", async () => {
