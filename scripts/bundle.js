@@ -36,6 +36,8 @@ function buildOptions(entry, external) {
       // Its entry for Node reads the environment at every token, which takes an eighth of the time of `fleet check`.
       yaml: "./node_modules/yaml/browser/dist/index.js",
     },
+    // One character outside ASCII, such as a copyright sign, doubles the memory that the text takes.
+    legalComments: "none",
     logLevel: "error",
   };
 }

@@ -12,6 +12,8 @@ for (const [entry, external] of Object.entries(ENTRY_POINTS))
   require("esbuild").buildSync({
     ...buildOptions(entry, external),
     outfile: path.join(compiled, `${bundleName(entry)}.js`),
+    // The package is distributed, so the licence notices go into a file beside each bundle.
+    legalComments: "external",
     minifySyntax: true,
     minifyWhitespace: true,
   });
