@@ -29,9 +29,14 @@ export interface FleetConfig extends FleetSettings, Readonly<Record<SecretName, 
   readonly relayUrl: Secret;
   /** A secret that `p2p:monitoring.receiver` can read from a file. */
   readonly receiverSecret: Secret;
+  /** JSON: secret variables of the daemons, for all hosts or by host pattern. */
+  readonly secretEnv: Secret;
   /** Only in a stack without the voters: what the stack with them gives it. */
   readonly fromVoters?: FromVoters;
 }
+
+const SECRET_IN_ENV =
+  "p2p:env: has an encrypted value, which previews and the state would show in clear; move it to p2p:secretEnv";
 
 /** A mistake in the configuration; ends the program without a stack trace. */
 export class ConfigError extends pulumi.RunError {}
@@ -50,11 +55,13 @@ export function readConfig(
     ? readPartSettings(own, fromVoters.settings, fromVoters.stack)
     : readSettings(own);
   const secret = (name: SecretName) => fromVoters?.secrets[name] ?? config.getSecret(name);
-  const mistakes = [...read.mistakes, ...read.missing];
-  if (mistakes.length > 0) throw new ConfigError(mistakes.join("\n"));
   const encrypted: unknown = JSON.parse(process.env["PULUMI_CONFIG_SECRET_KEYS"] || "[]");
   const isEncrypted = (name: string): boolean =>
     Array.isArray(encrypted) && encrypted.includes(`p2p:${name}`);
+  // Before other mistakes, whose messages quote values.
+  if (isEncrypted("env")) throw new ConfigError(SECRET_IN_ENV);
+  const mistakes = [...read.mistakes, ...read.missing];
+  if (mistakes.length > 0) throw new ConfigError(mistakes.join("\n"));
   for (const warning of secretsInClear(names, isEncrypted)) void pulumi.log.warn(warning);
   return {
     ...read.settings,
@@ -69,6 +76,7 @@ export function readConfig(
     relaySecret: secret("relaySecret"),
     relayUrl: secret("relayUrl"),
     receiverSecret: secret("receiverSecret"),
+    secretEnv: secret("secretEnv"),
     ...(fromVoters ? { fromVoters } : {}),
   };
 }

@@ -38,6 +38,7 @@ function hostJson(host: HostPlan): object {
     ...host,
     // The object's key is the name.
     name: undefined,
+    trains: undefined,
     leaving: false,
     transport: host.transport.kind,
     transportReason: host.transport.reason,

@@ -13,5 +13,6 @@ export function requestOf(host: DeployHostPlan): FactsRequest {
     ...{ aiServicePath, interpreter: interpreter.path, user: connection.user },
     ...{ manager: supervisor, startScript: startScriptOf(host, supervisor) },
     ...{ address: reachableFromItself(listen), port },
+    trains: host.trains ?? false,
   };
 }

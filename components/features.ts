@@ -1,6 +1,7 @@
 /** All features. A new one is a folder and a line here. */
 
 import { type Feature } from "./feature";
+import { jobsFeature } from "./jobs/feature";
 import { monitoringFeature } from "./monitoring/feature";
 import { pathsFeature } from "./paths/feature";
 import { provisioningFeature } from "./provisioning/feature";
@@ -17,6 +18,7 @@ export const FEATURES: readonly Feature[] = [
   pathsFeature,
   relayFeature,
   transfersFeature,
+  jobsFeature,
   provisioningFeature,
   monitoringFeature,
   shardFeature,

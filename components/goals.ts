@@ -120,6 +120,7 @@ export function presentGoal(
     peerAddress: (node: string) => host.peerAddresses[host.peers.indexOf(node)] ?? null,
     clusterToken: required === null ? null : { digest: required, required: true },
     index: config.packageIndex,
+    requirements: config.requirements,
     aptMirror: config.aptMirror,
     source: config.source,
     takeover: config.takeover,

@@ -5,6 +5,7 @@ import { refusalOf } from "../health/work";
 import { isLoopback } from "../hosts/fleet";
 import { isYielded } from "../payload/compare";
 import { type Competitor, type Facts } from "../payload/facts";
+import { jobWarnings } from "../payload/jobWarnings";
 import { oldDaemonNote } from "../payload/oldDaemon";
 import { type ActivatePresent, type ActivateSpec, type PrepareSpec } from "../payload/spec";
 import { tailnetNotes } from "../payload/tailnetJoin";
@@ -40,6 +41,7 @@ export function notesOf(asked: HostSpecs, facts: Facts | undefined): string[] {
     ...competitors.map(({ kind, id }) => `competes for the daemon: ${kind} ${id}`),
     ...competitors.flatMap(dependentsNote),
     ...firewallNotes(asked, facts),
+    ...(asked.prepare.state === "present" ? jobWarnings(asked.prepare.python, facts) : []),
     ...[refusalOf(facts)].filter((note) => note !== null),
   ];
 }

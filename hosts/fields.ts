@@ -3,6 +3,7 @@
 import { isIP } from "node:net";
 import * as z from "zod";
 import { quote } from "./finding";
+import { expectedName, expectedValue } from "./variables";
 
 const MAX_TEXT = 4096;
 
@@ -73,6 +74,27 @@ export const label = () =>
 /** A node ID in a reference; the daemon gets such IDs in lists separated by commas. */
 export const nodeName = () =>
   field("the name of a host", (value) => (value.includes(",") ? undefined : value));
+
+/** Environment variables. Their values are the texts in the file: `010` and `1.10` stay as they are. */
+export const variables = () =>
+  z.unknown().transform((value, context): Readonly<Record<string, string>> => {
+    const report = (message: string, path: string[] = []) =>
+      context.issues.push({ code: "custom", input: value, path, message });
+    if (value === null || typeof value !== "object" || Array.isArray(value)) {
+      report(`expected a mapping of variable names to values, ${got(value)}`);
+      return z.NEVER;
+    }
+    for (const [name, item] of Object.entries(value)) {
+      const [forName, forValue] = [expectedName(name), expectedValue(item)];
+      if (forName !== undefined) report(`expected ${forName}, got ${quote(name)}`, [name]);
+      else if (forValue !== undefined) report(`expected ${forValue}`, [name]);
+    }
+    return { ...value };
+  });
+
+/** A flag of the daemon, which takes every unknown word for false. */
+export const daemonFlag = () =>
+  z.unknown().transform((value) => typeof value === "string" && /^(1|true|yes|on)$/i.test(value));
 
 export const word = () => field("a word", (value) => value.trim().toLowerCase());
 

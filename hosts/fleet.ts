@@ -35,6 +35,11 @@ export interface Host {
   /** As written, without trailing slashes; undefined: there is no checkout. */
   readonly ringriftPath: string | undefined;
   readonly venvActivate: string | undefined;
+  /** `p2p_env`. */
+  readonly environment: Readonly<Record<string, string>>;
+  readonly hasGpu: boolean;
+  /** undefined if the file does not set it. */
+  readonly trainingEnabled: boolean | undefined;
   readonly port: number;
   readonly publicHost: string | undefined;
   /** Port of `publicHost` that is mapped to the path forwarder's; undefined: the same port. */
@@ -78,6 +83,8 @@ export interface Fleet {
   /** Host name to its error messages, sorted. */
   readonly refused: ReadonlyMap<string, readonly string[]>;
 }
+
+const NO_GPU = /^\s*(none|no|false|cpu|0|)\s*$/i;
 
 /** The provider of your own machines. */
 const LOCAL = /^(mac|macbook|local|localhost)(-|$)/;
@@ -153,6 +160,9 @@ export function toHost(name: string, values: HostValues): Host {
     },
     ringriftPath: values.ringrift_path,
     venvActivate: values.venv_activate,
+    environment: values.p2p_env ?? {},
+    hasGpu: !NO_GPU.test(values.gpu ?? ""),
+    trainingEnabled: values.training_enabled,
     port: values.p2p_port ?? 8770,
     publicHost: values.p2p_public_host,
     publicPort: values.p2p_public_port,

@@ -136,6 +136,12 @@ export const HOST_SCHEMA = {
     description:
       "Order in which paths to this host are tried, where they differ from the fleet's. **New key.**",
   }),
+  p2p_env: key(is.variables(), {
+    type: "mapping of names to values",
+    default: "none",
+    description:
+      "Environment variables of this host's daemon and jobs; they override `p2p:env` ([jobs.md](jobs.md)). **New key.**",
+  }),
   p2p_voter: bool("Old way to flag a voter; used only where `p2p_voters` is absent."),
   tailscale_ip: key(is.tailnetAddress(), {
     type: "tailnet address",
@@ -175,6 +181,11 @@ export const HOST_SCHEMA = {
     default: "none",
     description: "GPU model; the text `none` means none. `MPS` marks a Mac.",
   }),
+  training_enabled: key(is.daemonFlag(), {
+    type: "boolean",
+    default: "true, except on the leader",
+    description: "The daemon's key. A host with a `gpu` that trains and has no torch gets a note.",
+  }),
   ...instanceIds,
 } as const satisfies Record<string, z.ZodType>;
 
@@ -183,7 +194,7 @@ export type HostValues = { readonly [K in HostKey]?: z.output<(typeof HOST_SCHEM
 
 /** Keys of a host that only the daemon or other tools use; they cause no finding. */
 export const FOREIGN_HOST_KEYS: ReadonlySet<string> = new Set(
-  `region memory_gb cpus gpu_vram_gb disable_gpu_tree selfplay_enabled training_enabled
+  `region memory_gb cpus gpu_vram_gb disable_gpu_tree selfplay_enabled
    gauntlet_enabled export_enabled skip_sync_receive sync_to_mac_studio_owc p2p_priority_boost
    storage_paths storage_type use_external_storage external_storage_path max_parallel_jobs
    socks5_port cloudflare_tunnel cloudflare_service_token_id cloudflare_service_token_secret

@@ -74,8 +74,8 @@ function withoutEmpty<T extends object>(value: T): T {
 
 function shortPrepare(spec: PreparePresent) {
   const { state, node, aptMirror, source, manager, firewall } = spec;
-  const { interpreter, required, wanted, index } = spec.python;
-  const python = withoutEmpty({ interpreter, required, wanted, index });
+  const { interpreter, required, wanted, index, requirements = null } = spec.python;
+  const python = withoutEmpty({ interpreter, required, wanted, index, requirements });
   return {
     ...withoutEmpty({ state, node, python, aptMirror, source, manager }),
     files: spec.files.map(shortFile),

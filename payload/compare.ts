@@ -1,4 +1,5 @@
 import { packAgent } from "./agent";
+import { compareLinger, compareVenv } from "./compareJobs";
 import { canonicalJson, sha256 } from "./digest";
 import { compareDoubled, compareTransfers } from "./compareData";
 import {
@@ -59,6 +60,8 @@ export function factsRequest(
     aiServicePath: prepare.aiServicePath,
     interpreter: prepare.python.interpreter,
     imports: [...Object.keys(prepare.python.required), ...Object.keys(prepare.python.wanted)],
+    python: prepare.python,
+    trains: prepare.python.trains ?? false,
     user: prepare.python.user,
     files: [...prepare.files, ...activate.release.files].map((file) => ({
       path: file.path,
@@ -104,6 +107,7 @@ export function comparePrepare(spec: PrepareSpec, facts: Facts): Drift[] {
     const error = facts.missing[module];
     if (error !== undefined) drift.push({ what: `import ${module}`, want: "works", is: error });
   }
+  drift.push(...compareVenv(facts), ...compareLinger(facts));
   drift.push(...compareFiles(spec.files, facts));
   drift.push(
     ...compareDoubled(spec, facts),
@@ -147,6 +151,7 @@ export function compareActivate(spec: ActivateSpec, facts: Facts): Drift[] {
   // The path of the service's text depends on the host, so facts report it under this name.
   const renamed = (what: string): string => what.replace(/^service(?= mode$|$)/, "service file");
   drift.push(...files.map((item) => ({ ...item, what: renamed(item.what) })));
+  drift.push(...compareVenv(facts));
   drift.push(...compareService(facts));
   drift.push(...compareHealth(spec.node, facts));
   if (spec.takeover) {

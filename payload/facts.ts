@@ -42,6 +42,20 @@ const alteration = z.object({
   detail: text(16384).optional(),
 });
 
+/** What jobs run on. */
+const jobs = z.object({
+  /** How the venv in use differs from the wanted one. */
+  changes: list(alteration.extend({ want: text(300), is: text(300) }), 32),
+  /** A new venv was built, and the daemon has not been restarted on it. */
+  isPending: z.boolean(),
+  /** Set where a logout would make logind delete the shared memory of jobs. */
+  linger: alteration.nullable(),
+  /** null: not checked, or `prepare` is going to make a new venv and will report it. */
+  hasTorch: z.boolean().nullable(),
+});
+
+const NO_JOB_FACTS = { changes: [], isPending: false, linger: null, hasTorch: null };
+
 /** What the service manager reports about a service. */
 const managed = z.object({
   state: z.enum(["running", "starting", "restarting", "failed", "stopped", "absent"]),
@@ -180,6 +194,7 @@ export const factsSchema = z.object({
   /** Interpreter that would run the daemon now, and the modules that it cannot import (module → error). */
   runner: text(300).nullable(),
   missing: record(text(300), 64),
+  jobs: jobs.default(NO_JOB_FACTS),
   disk: list(z.object({ path: text(300), freeBytes: count, totalBytes: count }), 8),
   /** Digest of the installed agent, if it is complete. */
   installedAgent: text(64).nullable(),
@@ -267,6 +282,7 @@ export type Facts = z.infer<typeof factsSchema>;
 export const NOTHING_FOUND = {
   runner: null,
   missing: {},
+  jobs: NO_JOB_FACTS,
   disk: [],
   installedAgent: null,
   lastRun: null,

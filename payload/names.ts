@@ -26,6 +26,13 @@ export function clusterTokenPath(digest: string): string {
   return `${CLUSTER_TOKEN}${digest.replace(/[^0-9a-z]/g, "").slice(0, 8)}`;
 }
 
+/** Beginning of the path of every file with secret variables (`p2p:secretEnv`). */
+export const SECRET_ENV = "/etc/ringrift/secret-env-";
+/** Each set of variables has its own file, so that a rollback finds the one of its release. */
+export function secretEnvPath(digest: string): string {
+  return `${SECRET_ENV}${digest.slice(0, 8)}`;
+}
+
 /** Folder of the current release. */
 export const RELEASE_FILE = `${BASE}/current/release.json`;
 /** The venv whose interpreter runs the daemon. */

@@ -11,6 +11,7 @@ import {
   NO_TAILSCALE,
   NODE_CONF,
   NODE_ID,
+  SECRET_ENV,
   VENV_PYTHON,
 } from "./names";
 import { renderService, renderSupport } from "./renderService";
@@ -26,6 +27,7 @@ import {
   type PackageIndex,
   type PreparePresent,
   type Release,
+  type Requirements,
   type SecretsSpec,
   type ServiceManager,
 } from "./spec";
@@ -42,6 +44,8 @@ export interface RenderOptions {
   readonly clusterToken: { readonly digest: string; readonly required: boolean } | null;
   /** @default { kind: "default" } */
   readonly index?: PackageIndex;
+  /** `p2p:requirements`. @default null */
+  readonly requirements?: Requirements | null;
   /** @default null: the host's own package sources */
   readonly aptMirror?: string | null;
   /** `p2p:source`; the daemon also gets the commit, so a new one means a restart. @default null */
@@ -63,7 +67,7 @@ const REQUIRED: Readonly<Record<string, string>> = {
   psutil: "psutil",
   yaml: "PyYAML",
   aiohttp: "aiohttp",
-  pydantic: "pydantic",
+  pydantic: "pydantic>=2",
 };
 
 /** What does not restart the daemon: packages, the venv, its inventory, the checkout, support services. */
@@ -87,6 +91,9 @@ export function renderPrepare(plan: DeployHostPlan, options: RenderOptions): Pre
       },
       user: plan.connection.user,
       index: options.index ?? { kind: "default" },
+      ...(options.requirements ? { requirements: options.requirements } : {}),
+      ...(plan.container ? { container: true } : {}),
+      ...(plan.trains ? { trains: true } : {}),
     },
     aptMirror: options.aptMirror ?? null,
     files: [
@@ -216,8 +223,17 @@ function renderRelease(plan: DeployHostPlan, options: RenderOptions): Release {
       plainFile(NODE_CONF, `${MANAGED}\n${renderNodeConf(plan.nodeConf)}`),
       plainFile(NODE_ID, `${plan.name}\n`),
     ],
-    secrets: token === null ? {} : { [clusterTokenPath(token)]: token },
+    secrets: {
+      ...(token === null ? {} : { [clusterTokenPath(token)]: token }),
+      ...secretVariables(joinParts(options.parts ?? [])),
+    },
   };
+}
+
+/** Keyed digests, by path, of the files whose variables the launcher adds to the daemon's environment. */
+function secretVariables({ secrets }: HostPart): Record<string, string> {
+  const files = secrets.filter(({ path }) => path.startsWith(SECRET_ENV));
+  return Object.fromEntries(files.map(({ path, digest }) => [path, digest]));
 }
 
 function renderLaunch(plan: DeployHostPlan, options: RenderOptions): Launch {

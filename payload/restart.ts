@@ -1,5 +1,6 @@
 /** Whether a run restarts a daemon that is running, or only changes files beside it. */
 
+import { compareVenv } from "./compareJobs";
 import { sha256, shortDigest } from "./digest";
 import { type Facts } from "./facts";
 import { type ActivateSpec, type Release } from "./spec";
@@ -27,6 +28,7 @@ export function restartsDaemon(spec: ActivateSpec, facts: Facts): boolean {
     service?.state === "running" && health?.status === 200 && health.nodeId === spec.node;
   const isAsInstalled =
     release.intact &&
+    compareVenv(facts).length === 0 &&
     release.runs !== false &&
     service?.alterations.length === 0 &&
     files["service"]?.digest === sha256(spec.release.service);

@@ -25,16 +25,25 @@ export type PackageIndex =
   | { readonly kind: "index"; readonly url: string }
   | { readonly kind: "wheelhouse"; readonly path: string };
 
+/** `p2p:requirements`: a file below the ai-service folder or the repository's root, or the lines of one. */
+export type Requirements = { readonly file: string } | { readonly list: readonly string[] };
+
 export interface PythonSpec {
   /** The plan's interpreter: absolute path, or `python3` to be found on the host. */
   readonly interpreter: string;
-  /** Module to import → requirement to install when the import fails. The daemon cannot run without them. */
+  /** Module to import → requirement to install when the import fails. The daemon cannot run without them. `>=` gives a minimum version. */
   readonly required: Readonly<Record<string, string>>;
   /** The same for optional packages; a failure is only reported. */
   readonly wanted: Readonly<Record<string, string>>;
   readonly index: PackageIndex;
   /** Login name the daemon runs as: packages in that user's home count too. */
   readonly user: string;
+  /** The team's own packages. @default none */
+  readonly requirements?: Requirements;
+  /** The inventory says that it is a container; so is every host without systemd. @default false */
+  readonly container?: boolean;
+  /** Report it if there is no torch. @default false */
+  readonly trains?: boolean;
 }
 
 export interface SourceSpec {
@@ -272,6 +281,10 @@ export interface FactsRequest {
   readonly aiServicePath: string | null;
   readonly interpreter: string;
   readonly imports: readonly string[];
+  /** What the venv is compared with. @default no comparison */
+  readonly python?: PythonSpec;
+  /** Look for torch. @default false */
+  readonly trains?: boolean;
   readonly user: string;
   readonly files: readonly {
     readonly path: string;

@@ -10,12 +10,13 @@ import { type TailnetSettings } from "./tailnet";
 export function planOptionsOf(config: {
   readonly controller?: string | undefined;
   readonly cloudflare: CloudflareSettings | null;
+  readonly env?: Readonly<Record<string, string>>;
   readonly firewall: FirewallSettings | null;
   readonly paths: PathsSettings | null;
   readonly relay: RelaySettings | null;
   readonly tailnet: TailnetSettings | null;
 }): PlanOptions {
-  const { controller, cloudflare, firewall, paths, relay, tailnet } = config;
+  const { controller, cloudflare, env = {}, firewall, paths, relay, tailnet } = config;
   const broker = brokerOf(relay);
   return {
     ...(controller === undefined ? {} : { controller }),
@@ -25,5 +26,6 @@ export function planOptionsOf(config: {
     relay: relay !== null,
     ...(broker === null ? {} : { broker }),
     firewall,
+    ...(Object.keys(env).length === 0 ? {} : { env }),
   };
 }

@@ -9,6 +9,7 @@ import { type PackageIndex } from "../payload/spec";
 import { LONGEST } from "../probe/limits";
 import { cloudflare } from "./cloudflare";
 import { firewall } from "./firewall";
+import { env, requirements } from "./jobs";
 import { choice, count, flag, isEmpty, mapping, onOff, optional, patterns, text } from "./kinds";
 import { monitoring } from "./monitoring";
 import { paths } from "./paths";
@@ -98,6 +99,16 @@ export const SETTINGS = z.object({
     description:
       "`{repository, commit}` that the hosts' checkouts are converged to; local changes are never overwritten.",
     unset: "unset",
+  }),
+  env: env.meta({
+    description:
+      "Environment variables of every daemon and its jobs: [docs/jobs.md](docs/jobs.md).",
+    unset: "none",
+  }),
+  requirements: requirements.meta({
+    description:
+      "Python packages for jobs: a requirements file in the checkout, or a list ([docs/jobs.md](docs/jobs.md)).",
+    unset: "none",
   }),
   packageIndex: packageIndex.meta({
     description:

@@ -10,6 +10,8 @@ export const SECRET_MEANINGS = {
     "Service token for the entry of a mesh whose tunnels are not this stack's: [docs/paths.md](docs/paths.md).",
   receiverSecret:
     "For integrations under `monitoring.receiver`; on the monitors at `/etc/ringrift/receiver-secret`.",
+  secretEnv:
+    "Secret variables of the daemons and their jobs, for all hosts or by pattern: [docs/jobs.md](docs/jobs.md).",
   slackWebhook: "Incoming webhook of the Slack channel that gets alerts.",
   relaySecret:
     "What the nodes' logins at relays are derived from; needed where the stack runs these (`relay.nats`, `relay.redis`, `relay.rabbitmq`).",

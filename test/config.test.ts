@@ -55,6 +55,9 @@ describe("readConfig", () => {
       slackWebhook: undefined,
       discordWebhook: undefined,
       receiverSecret: undefined,
+      secretEnv: undefined,
+      env: {},
+      requirements: null,
       watchdogUrl: undefined,
     };
     expect(read({})).toEqual(defaults);

@@ -23,6 +23,7 @@ export const SHARED_SECRETS = [
   "joinAccess",
   "relaySecret",
   "relayUrl",
+  "secretEnv",
   "tailnetAuthKey",
 ] as const satisfies readonly SecretName[];
 

@@ -19,6 +19,7 @@ import { ENTRY_PEER, loopbackAddress, loopbackOf, numberOf } from "./number";
 import { planLeader } from "./leader";
 import { type Broker, chooseMailboxes, withBroker } from "./mailboxes";
 import { aiServicePathOf, homeOf, interpreterOf } from "./paths";
+import { trainsOnGpu } from "./training";
 import { type DeployHostPlan, type FleetPlan, type HostPlan } from "./types";
 import { planVoters } from "./voters";
 import { PathsByNode } from "./nodePaths";
@@ -38,6 +39,8 @@ export interface PlanOptions {
   readonly broker?: Broker;
   /** `p2p:firewall`; null: off. @default on, open to the fleet only */
   readonly firewall?: FirewallSettings | null;
+  /** `p2p:env`. @default none */
+  readonly env?: Readonly<Record<string, string>>;
 }
 
 /**
@@ -73,6 +76,7 @@ export function planFleet(fleet: Fleet, options: PlanOptions = {}): FleetPlan {
     leader: leader?.node ?? null,
     inboundPort: options.paths?.inboundPort ?? null,
     firewall: options.firewall === undefined ? FIREWALL_ON : options.firewall,
+    env: options.env ?? {},
     daemonMethods: options.tunnels?.access
       ? fleet.methods.filter((method) => method !== "cloudflare")
       : fleet.methods,
@@ -121,6 +125,7 @@ interface Context {
   /** Port of the path forwarders; null where there are none. */
   readonly inboundPort: number | null;
   readonly firewall: FirewallSettings | null;
+  readonly env: Readonly<Record<string, string>>;
   /** Paths that a daemon can use without a forwarder. */
   readonly daemonMethods: FleetPlan["methods"];
 }
@@ -233,10 +238,17 @@ function planDeployment(
       : leader === null
         ? null
         : addressOf(leader);
+  const variables = Object.entries({
+    ...context.env,
+    ...host.environment,
+    ...environmentOf(result, voters),
+  });
+  const environment = Object.fromEntries(variables.sort(([a], [b]) => (a < b ? -1 : 1)));
   return {
     ...result,
     nodeConf: nodeConfOf(result, voters, coordinator === null ? "" : urlOf(coordinator)),
-    environment: environmentOf(result, voters),
+    environment,
+    trains: trainsOnGpu(host, result.coordinator, environment),
   };
 }
 

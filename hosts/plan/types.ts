@@ -157,6 +157,8 @@ export interface DeployHostPlan extends HostPlanBase {
   readonly nodeConf: Readonly<Record<string, string>>;
   /** The daemon's environment, sorted by name. No secrets. */
   readonly environment: Readonly<Record<string, string>>;
+  /** It has a GPU, and training is enabled. @default false */
+  readonly trains?: boolean;
 }
 
 export type HostPlan = DeployHostPlan | IdleHostPlan;

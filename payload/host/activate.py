@@ -1,6 +1,6 @@
 """Switches the release, restarts the daemon if anything that it was started from has changed, and waits for health."""
 import os, time
-import competitors, files, health, host_keys, ports, release, services, state
+import competitors, files, health, host_keys, ports, release, runtime_switch, services, state
 from journal import Failed, say
 
 
@@ -72,10 +72,16 @@ def activate(run, spec):
         return
     before, good = release.current(), state.load()["good"]
     fallback = next((one for one in (good, before) if one and one != digest and release.intact(one)), None)
-    if bring_up(run, "service", digest, content, spec, service, False):
+    if runtime_switch.is_pending() and not run.step("venv", runtime_switch.switch):
+        return
+    has_new_venv = runtime_switch.is_unconfirmed()
+    if bring_up(run, "service", digest, content, spec, service, has_new_venv):
         state.update(good=digest)
+        runtime_switch.confirm()
         run.step("old releases", release.prune, {digest, before, good})
         run.step("old tokens", release.forget_tokens, content)
+    elif has_new_venv and run.step("rollback venv", runtime_switch.switch_back):
+        roll_back(run, digest if before == digest else fallback or digest, spec, service)
     elif before != digest and fallback:
         roll_back(run, fallback, spec, service)
     run.more["release"] = release.current() or ""

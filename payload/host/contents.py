@@ -67,9 +67,14 @@ def put_text(path, text, mode, earlier):
     Like files.put. A file with the text of an earlier agent version gets the new text for the service's next start. This
     does not count as a change, so the running process is not restarted.
     """
-    is_earlier = files.text_of(path) == earlier
+    is_earlier = files.text_of(path) in versions(earlier)
     result = files.put(path, text, mode)
     return None if is_earlier else result
+
+
+def versions(earlier: "str | tuple | None") -> tuple:
+    """The texts of earlier agent versions: none, one or several."""
+    return (earlier,) if isinstance(earlier, str) else earlier or ()
 
 
 def complete(spec):
@@ -95,7 +100,7 @@ def alteration(path, text, mode="0644", owner="root", earlier=None):
     drift = {"what": path, "want": "as written"}
     if have["kind"] != "file":
         return dict(drift, **{"is": have["kind"]})
-    if have["digest"] not in [files.sha(one.encode()) for one in (text, earlier) if one is not None]:
+    if have["digest"] not in [files.sha(one.encode()) for one in (text, *versions(earlier))]:
         return dict(drift, **{"is": "edited", "detail": edits(files.text_of(path), text)})
     if (have["mode"], have["owner"]) != (mode, owner):
         return {"what": path + " mode", "want": "%s %s" % (mode, owner), "is": "%(mode)s %(owner)s" % have}

@@ -3,7 +3,7 @@ Everything that a probe reports. It runs from memory, only reads, and leaves no 
 probe, so modules of the standard library that only changes need are imported where they are used.
 """
 import os, sys
-import competitors, contents, doubled, files, firewall, forwarder_status, health, host_keys, inspection, machine, needrestart, ports, release, service_systemd, services, stage, state, support, tailnet, tools, transfers, unmanaged, venv, work
+import competitors, contents, doubled, files, firewall, forwarder_status, health, host_keys, inspection, linger, machine, needrestart, ports, release, runtime, service_systemd, services, stage, state, support, tailnet, tools, transfers, unmanaged, venv, work
 from journal import now
 from packages import which
 from paths import BASE, LOG_DIR, MARK, PYTHON, SERVICE, START_SCRIPTS, UNIT
@@ -146,6 +146,7 @@ def collect(request, modules, packed):
         imports(facts, request)
     except Exception as error:
         facts["error"] = "imports: %s" % error
+    guarded(facts, "jobs", lambda: dict(runtime.fact(request), linger=linger.fact(request["user"])))
     guarded(facts, "source", lambda: inspection.commit(request["source"] or request["aiServicePath"]))
     # Also on a host that is to leave.
     if request.get("tailnet") or state.load()["tailnet"]:

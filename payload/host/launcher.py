@@ -1,9 +1,14 @@
 """`current/run`, which every supervisor starts. It execs the daemon that release.json describes."""
-from paths import BASE, PYTHON
+from paths import BASE, PYTHON, SECRET_ENV, VENV, VENV_RECORD
 
 # Prefixes of container variables that the daemon gets: GPUs, their libraries, and the container's ID, which the daemon
 # looks up. All other variables belong to the container's owner and are dropped.
-ABOUT_MACHINE = ("CUDA_", "LD_LIBRARY_PATH", "NVIDIA_", "RUNPOD_POD_ID", "VAST_CONTAINERLABEL")
+ABOUT_MACHINE = (
+    "CUDA_", "CUDNN_", "HIP_", "HSA_", "LD_LIBRARY_PATH", "NCCL_", "NVIDIA_", "PYTORCH_CUDA_", "ROCM_", "ROCR_", "RUNPOD_POD_ID",
+    "TORCH_CUDA_", "VAST_CONTAINERLABEL",
+)
+# Names with one of these words are dropped despite their prefix, such as NVIDIA_API_KEY.
+SECRET_WORDS = ("AUTH", "CREDENTIAL", "KEY", "PASS", "SECRET", "TOKEN")
 # Daemons from before 21 January 2026 refuse this flag, so it is only used if the checkout's sources contain it.
 NEWER_FLAG = "--ignore-supervisor"
 # The daemon's cache of its peers' tailnet addresses. With a path forwarder, 8770 is closed there, but the leader would
@@ -19,8 +24,7 @@ hard = resource.getrlimit(resource.RLIMIT_NOFILE)[1]
 resource.setrlimit(resource.RLIMIT_NOFILE, (hard if 0 <= hard < 65536 else 65536, hard))
 os.chdir(launch['workingDirectory'])
 """ % PYTHON
-TEXT = BEGINNING + """\
-machine = {name: value for name, value in os.environ.items() if name.startswith(%r)}
+COMMAND_LINE = """\
 import glob
 sources = glob.glob('scripts/p2p_orchestrator.py') + glob.glob('scripts/p2p/**/*.py', recursive=True)
 known = any(%r in open(path, 'rb').read() for path in sources)
@@ -38,7 +42,31 @@ if %r in launch['environment'].get('PATH', '').split(':'):
     except (AttributeError, KeyError, OSError, TypeError, ValueError):
         # There are none, or the daemon could not read them either.
         pass
-os.execve(argv[0], argv, {**machine, **launch['environment']})
-""" % (ABOUT_MACHINE, NEWER_FLAG.encode(), NEWER_FLAG, BASE + "/no-tailscale", REGISTRY)
+""" % (NEWER_FLAG.encode(), NEWER_FLAG, BASE + "/no-tailscale", REGISTRY)
+TEXT = BEGINNING.replace("    launch = json.load(stream)['launch']", "    release = json.load(stream)\nlaunch = release['launch']") + COMMAND_LINE + """\
+try:
+    with open(%(record)r) as stream:
+        image = json.load(stream)['environment']
+except (KeyError, OSError, ValueError):
+    image = {}
+machine = {name: value for name, value in os.environ.items() if name.startswith(%(allowed)r) and not any(word in name for word in %(secret)r)}
+# A container may get other GPUs at its next start, so its own variables override the recorded ones, except for search paths.
+environment = {**image, **machine, **{name: image[name] for name in image if name == 'LD_LIBRARY_PATH'}, **launch['environment']}
+if 'PATH' in image:
+    ours, venv, system = environment['PATH'].partition(%(bin)r)
+    environment['PATH'] = ':'.join(dict.fromkeys((ours + venv + image['PATH'] + ':' + system).strip(':').split(':')))
+for path in release.get('secrets', {}):
+    if path.startswith(%(secrets)r):
+        with open(path, 'rb') as stream:
+            environment.update(json.load(stream))
+os.execve(argv[0], argv, environment)
+""" % {
+    "record": VENV + VENV_RECORD, "allowed": ABOUT_MACHINE, "secret": SECRET_WORDS, "bin": VENV + "/bin:", "secrets": SECRET_ENV,
+}
+# The second version knew only the variables that its supervisor had.
+FORMAT_2 = BEGINNING + """\
+machine = {name: value for name, value in os.environ.items() if name.startswith(('CUDA_', 'LD_LIBRARY_PATH', 'NVIDIA_', 'RUNPOD_POD_ID', 'VAST_CONTAINERLABEL'))}
+""" + COMMAND_LINE + "os.execve(argv[0], argv, {**machine, **launch['environment']})\n"
 # The first version of the agent passed on the supervisor's whole environment.
 FORMAT_1 = BEGINNING + "os.execve(launch['argv'][0], launch['argv'], {**os.environ, **launch['environment']})\n"
+EARLIER = (FORMAT_1, FORMAT_2)

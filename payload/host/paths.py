@@ -8,6 +8,12 @@ RELEASES = BASE + "/releases"
 CURRENT = BASE + "/current"
 VENV = BASE + "/venv"
 PYTHON = VENV + "/bin/python"
+# A venv that `prepare` has built and `activate` switches to, and the one before, until the daemon is healthy on the new one.
+NEXT_VENV = VENV + ".next"
+PREVIOUS_VENV = VENV + ".previous"
+# Below a venv: what it was built from, and the image's variables.
+VENV_RECORD = "/p2p-fleet.json"
+SECRET_ENV = "/etc/ringrift/secret-env-"
 CACHE = BASE + "/cache"
 # Where the daemon keeps compiled modules (PYTHONPYCACHEPREFIX).
 BYTECODE = CACHE + "/pycache"

@@ -1,6 +1,6 @@
 """The `prepare` phase: everything that does not restart the daemon."""
 import os
-import competitors, contents, doubled, firewall, host_keys, machine, needrestart, secrets_files, services, source, state, support, tailnet, tools, transfers, venv
+import competitors, contents, doubled, firewall, host_keys, linger, machine, needrestart, runtime_build, secrets_files, services, source, state, support, tailnet, tools, transfers, venv
 from journal import Failed
 
 
@@ -26,8 +26,9 @@ def prepare(run, spec):
     if spec["source"]:
         run.step("source", source.converge, spec["source"], spec["aptMirror"])
     python, mirror = spec["python"], spec["aptMirror"]
-    if not venv_works(python) and run.step("venv", venv.create, python, mirror):
-        venv.converge(run, python, mirror)
+    run.step("lingering", linger.converge, python["user"])
+    if not runtime_build.converge(run, python, spec["aiServicePath"], mirror, venv_works):
+        return
     here = spec["manager"], spec["startScript"]
     undos = support.before_change(spec["services"], *here)
     touched = put_files(run, spec)

@@ -2,8 +2,8 @@
 import json, os, shutil, stat
 import contents, files, inspection, state, venv
 from journal import Failed
-from launcher import FORMAT_1, NEWER_FLAG, TEXT
-from paths import BASE, CURRENT, LOG_DIR, PYTHON, RELEASES
+from launcher import EARLIER, NEWER_FLAG, TEXT
+from paths import BASE, CURRENT, LOG_DIR, PYTHON, RELEASES, SECRET_ENV
 
 # Each token has its own file, so that a rotation never changes a file that a running daemon may read.
 TOKENS = "/etc/ringrift/cluster-token"
@@ -49,7 +49,7 @@ def gives_its_name(digest):
 
 def altered(digest):
     """Changed files of the release, except release.json, whose text only the controller knows."""
-    found = [contents.alteration("%s/%s/run" % (RELEASES, digest), TEXT, "0755", earlier=FORMAT_1)]
+    found = [contents.alteration("%s/%s/run" % (RELEASES, digest), TEXT, "0755", earlier=EARLIER)]
     found += [closed(folder) for folder in folders(digest)]
     return [one for one in found if one]
 
@@ -86,8 +86,12 @@ def runs(digest, pid):
     if len(argv) < 2 or argv[0] != PYTHON or argv[1].startswith("-") or not environ:
         return None
     # Other characters than ASCII depend on the host's locale.
-    wanted = {"%s=%s" % item for item in launch["environment"].items()}
+    wanted = {"%s=%s" % item for item in launch["environment"].items() if item[0] != "PATH"}
     given = set(environ.decode("utf-8", "replace").split("\0"))
+    # The launcher adds the image's folders.
+    folders = {folder for one in given if one.startswith("PATH=") for folder in one[5:].split(":")}
+    if not folders.issuperset(filter(None, launch["environment"].get("PATH", "").split(":"))):
+        return False
     argv, asked = ([word for word in words if word != NEWER_FLAG] for words in (argv, launch["argv"]))
     # A starter comes before the daemon's own command line, and has replaced itself by now.
     asked = asked[max((at for at, word in enumerate(asked) if word == PYTHON), default=0):]
@@ -116,17 +120,16 @@ def token_of(digest):
 
 
 def tokens_in_use():
-    """Paths of the token files that the current release uses."""
-    here = current()
-    secrets = (load(here) or {}).get("secrets") if here else None
-    return [path for path in secrets or {} if path.startswith(TOKENS)]
+    """Paths of the secret files that the current release uses, and the one that a rollback would start."""
+    releases = [load(digest) or {} for digest in {current(), state.load()["good"]} if digest]
+    return [path for one in releases for path in one.get("secrets") or {} if path.startswith((TOKENS, SECRET_ENV))]
 
 
 def forget_tokens(content):
     """Removes token files that neither the current release nor the last secrets phase uses."""
     memory = state.load()
     keep = set(content["secrets"]) | set(memory.get("wantedSecrets", memory["secrets"]))
-    gone = [path for path in sorted(memory["secrets"]) if path.startswith(TOKENS) and path not in keep]
+    gone = [path for path in sorted(memory["secrets"]) if path.startswith((TOKENS, SECRET_ENV)) and path not in keep]
     for path in gone:
         files.remove_tree(path)
         memory["secrets"].pop(path)
@@ -139,7 +142,7 @@ def forget_tokens(content):
 def store(digest, release):
     folder = "%s/%s" % (RELEASES, digest)
     if intact(digest):
-        contents.put_text(folder + "/run", TEXT, "0755", FORMAT_1)
+        contents.put_text(folder + "/run", TEXT, "0755", EARLIER)
         return None
     before = "edited" if os.path.isdir(folder) else "absent"
     files.make_dirs(RELEASES)

@@ -2,7 +2,7 @@
 import glob, json, os, re, sys
 import files, imported, packages, state
 from journal import Failed
-from paths import BYTECODE, CACHE, PYTHON, VENV
+from paths import BYTECODE, CACHE, PYTHON
 from shell import account, environment, last_words, run
 
 ASK = (
@@ -100,17 +100,9 @@ def own_bytecode(user):
     return BYTECODE
 
 
-def create(spec, mirror):
-    """Makes the venv, again if it is broken or the plan names another interpreter."""
-    base = resolve(spec["interpreter"])
-    about = ask(base)
-    if not about:
-        raise Failed("%s does not run" % (base or spec["interpreter"]))
-    wanted = {key: about[key] for key in ("path", "version", "lib", "system")}
-    if state.load().get("venv") == wanted and ask(PYTHON):
-        return None
-    before = "present" if os.path.lexists(VENV) else "absent"
-    make = [base, "-IBm", "venv", "--clear", "--without-pip"] + ["--system-site-packages"] * about["system"] + [VENV]
+def create(folder, base, about, mirror):
+    """Makes an empty venv on the interpreter `base`, of which `ask` has said `about`."""
+    make = [base, "-IBm", "venv", "--clear", "--without-pip"] + ["--system-site-packages"] * about["system"] + [folder]
     code, output = run(make)
     if code and "No module named" in output:
         packages.install(["python3-venv"], mirror)
@@ -121,9 +113,7 @@ def create(spec, mirror):
         # A venv sees only its own and the system's packages; a .pth file adds those of the plan's venv.
         places = sorted({about["lib"], about["plat"]})
         lines = ["import site; site.addsitedir(%r)\n" % place for place in places]
-        files.write(ask(PYTHON)["lib"] + "/plan-interpreter.pth", "".join(lines).encode())
-    state.update(venv=wanted)
-    return before, "%s on %s" % (about["version"], about["path"])
+        files.write(ask(folder + "/bin/python")["lib"] + "/plan-interpreter.pth", "".join(lines).encode())
 
 
 def is_unchanged(spec: dict) -> bool:
@@ -173,30 +163,30 @@ def bundled_wheel():
     return None
 
 
-def pip_command(spec, mirror):
+def pip_command(spec, mirror, python=PYTHON):
     """
     Finds pip: the interpreter's, the bundled one, the index's or the package manager's. It runs from its wheel
     where possible, because installing pip takes longer than installing our packages.
     """
-    if run([PYTHON, "-IBm", "pip", "--version"], quiet=True)[0] == 0:
-        return [PYTHON, "-m", "pip"]
+    if run([python, "-IBm", "pip", "--version"], quiet=True)[0] == 0:
+        return [python, "-m", "pip"]
     wheel = bundled_wheel()
     try:
-        wheel = wheel or pip_wheel(spec["index"], ask(PYTHON)["version"])
+        wheel = wheel or pip_wheel(spec["index"], ask(python)["version"])
     except (OSError, ValueError) as error:
         raise Failed("cannot get pip from the package index: %s" % error)
     if not wheel:
         packages.install(["python3-pip"] if spec["index"]["kind"] == "default" else ["python3-venv"], mirror)
         wheel = bundled_wheel()
     if wheel:
-        return [PYTHON, wheel + "/pip"]
-    if run([PYTHON, "-IBm", "pip", "--version"])[0]:
+        return [python, wheel + "/pip"]
+    if run([python, "-IBm", "pip", "--version"])[0]:
         raise Failed("neither the interpreter nor the package index nor the package manager has pip")
-    return [PYTHON, "-m", "pip"]
+    return [python, "-m", "pip"]
 
 
-def pip(spec, requirements, mirror):
-    """Installs packages into the venv, also if others that it sees have them: those may be broken."""
+def pip_install(spec: dict, mirror: "str | None", python: str) -> list:
+    """pip's command line for a venv's interpreter, without the packages."""
     index, options = spec["index"], []
     if index["kind"] == "index":
         options = ["--index-url", index["url"]]
@@ -205,11 +195,16 @@ def pip(spec, requirements, mirror):
             options += ["--trusted-host", urllib.parse.urlsplit(index["url"]).hostname]
     elif index["kind"] == "wheelhouse":
         options = ["--no-index", "--find-links", index["path"]]
-    command = pip_command(spec, mirror) + ["install", "--no-cache-dir", "--no-input", "--no-warn-script-location"]
-    command += ["--disable-pip-version-check", "--ignore-installed", "--retries", "1", "--timeout", "15"]
+    command = pip_command(spec, mirror, python) + ["install", "--no-input", "--no-warn-script-location"]
+    return command + ["--disable-pip-version-check", "--retries", "1", "--timeout", "15"] + options
+
+
+def pip(spec, requirements, mirror, python=PYTHON):
+    """Installs packages into the venv, also if others that it sees have them: those may be broken."""
+    command = pip_install(spec, mirror, python) + ["--no-cache-dir", "--ignore-installed"]
     clean = environment(TMPDIR=CACHE, PIP_NO_PYTHON_VERSION_WARNING="1")
     files.make_dirs(CACHE)
-    code, output = run(command + options + list(requirements), timeout=400, env=clean)
+    code, output = run(command + list(requirements), timeout=400, env=clean)
     if code:
         raise Failed("pip: " + last_words(output))
 

@@ -403,6 +403,7 @@ if (obstacle !== null) {
         python: { ...prepare.python, interpreter: "/srv/venv/bin/python" },
       };
       expect(run("prepare", spec).ok).toBe(true);
+      expect(run("activate", activate).ok).toBe(true);
       const where = "import psutil, aiohttp; print(psutil.__file__, aiohttp.__file__)";
       expect(
         box.sh(`/opt/ringrift-p2p/venv/bin/python -Bc '${where}'`).replace(/3\.\d+/g, "3"),
@@ -411,6 +412,7 @@ if (obstacle !== null) {
       );
       expect(statuses(run("prepare", spec))).toEqual(["ok"]);
       expect(box.sh("ls /srv/venv/lib/python3.*/site-packages")).toBe("psutil.py\n");
+      expect([run("prepare", prepare).ok, run("activate", activate).ok]).toEqual([true, true]);
       box.sh("rm -r /srv/venv");
     });
 

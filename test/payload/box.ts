@@ -6,7 +6,7 @@ import { type RemoteScript } from "../../payload/remoteText";
 import { canRun } from "./tools";
 
 const ROOT = join(__dirname, "..", "..");
-const WHEELS = join(ROOT, ".cache", "test-wheels");
+const WHEELS = join(ROOT, ".cache", "test-wheels-2");
 
 /**
  * A temporary host: this machine's files under an overlay, with its own processes and loopback, without systemd and
@@ -42,7 +42,7 @@ rm -rf usr/lib/python3/dist-packages/pip* usr/lib/python3.*/ensurepip usr/share/
 rm -rf etc/ringrift opt/ringrift-p2p; rm -f root/onstart.sh
 printf '#!/bin/bash\\nsleep 1\\n' > root/onstart.sh; chmod 755 root/onstart.sh
 # Before this, a command would run on the machine's own files.
-exec chroot . sh -c 'echo ready; exec sleep infinity'`;
+exec chroot . env -i PATH=/usr/bin:/bin sh -c 'echo ready; exec sleep infinity'`;
     const args = ["-m", "-p", "-f", "-n", "--propagation", "private", "--kill-child", "bash", "-c"];
     const daemon = join(__dirname, "fixtures", "daemon");
     const outer = spawn("unshare", [...args, script, dir, WHEELS, daemon], {
@@ -106,7 +106,7 @@ function fetchWheels(): boolean {
   mkdirSync(WHEELS, { recursive: true });
   const download = ["-m", "pip", "download", "-q", "--no-deps", "-d", WHEELS, "supervisor", "pip"];
   if (!canRun("python3", download)) return false;
-  const stand = ["psutil=psutil", "PyYAML=yaml", "aiohttp=aiohttp", "pydantic=pydantic"];
+  const stand = ["psutil=psutil", "PyYAML=yaml", "aiohttp=aiohttp", "pydantic=pydantic=2.0"];
   const script = join(__dirname, "fixtures", "makeWheels.py");
   execFileSync("python3", [script, WHEELS, ...stand, "aiohttp_socks=aiohttp_socks"]);
   return true;

@@ -69,7 +69,7 @@ describe("renderPrepare", () => {
       psutil: "psutil",
       yaml: "PyYAML",
       aiohttp: "aiohttp",
-      pydantic: "pydantic",
+      pydantic: "pydantic>=2",
       "supervisor.supervisord": "supervisor",
     });
     expect(wanted).toEqual({ aiohttp_socks: "aiohttp-socks" });

@@ -1,0 +1,17 @@
+import { type Host } from "../fleet";
+
+/**
+ * Whether the host has a GPU and its daemon accepts training jobs. As in the daemon, the variable overrides the
+ * inventory's key, and without either every node but the coordinator trains.
+ */
+export function trainsOnGpu(
+  host: Pick<Host, "hasGpu" | "trainingEnabled">,
+  isCoordinator: boolean,
+  environment: Readonly<Record<string, string>>,
+): boolean {
+  if (!host.hasGpu) return false;
+  const explicit = (environment["RINGRIFT_TRAINING_ENABLED"] ?? "").toLowerCase();
+  if (["0", "false", "no"].includes(explicit)) return false;
+  if (["1", "true", "yes"].includes(explicit)) return true;
+  return host.trainingEnabled ?? !isCoordinator;
+}

@@ -1,0 +1,129 @@
+"""
+Finds the Python, search paths and GPU variables of a container's image. Every image keeps them in
+other places, so several are merged. Files are parsed and never run.
+"""
+
+from __future__ import annotations
+
+import os
+
+import files
+import inspection
+from launcher import ABOUT_MACHINE, SECRET_WORDS
+from paths import BASE
+from shell import PATH
+
+SYSTEM = PATH.split(":")
+# Distributions add these to the PATH of logins; they say nothing about an image.
+IGNORED = ("/usr/games", "/usr/local/games", "/snap/bin")
+# RunPod and Vast.ai copy the container's variables into the first two, for logins.
+FILES = ("/etc/rp_environment", "/etc/environment", "/etc/profile.d/*.sh")
+# Environments that images activate only in interactive shells.
+USUAL_PREFIXES = ("/venv/main", "/opt/conda", "/opt/venv")
+# A child of process 1 that started within this time is the container's command.
+START_SECONDS = 10
+
+
+def is_allowed(name: str) -> bool:
+    return name.startswith(ABOUT_MACHINE) and not any(word in name for word in SECRET_WORDS)
+
+
+def process_variables(pid: int) -> dict[str, str]:
+    """Empty for a process that overwrites them with its title, as sshd does."""
+    text = (inspection.quiet_read(f"/proc/{pid}/environ") or b"").decode("utf-8", "replace")
+    pairs = (entry.partition("=") for entry in text.split("\0"))
+    return {name: value for name, equals, value in pairs if equals and name.isidentifier()}
+
+
+def container_processes() -> list[int]:
+    """The container's supervisord, the command that its init process started, and process 1."""
+    began = inspection.stat_of(1)[1] or 0
+    supervisors, children = [], []
+    for pid, argv in inspection.processes():
+        if any(BASE in word for word in argv):
+            continue
+        parent, started = inspection.stat_of(pid)
+        if "supervisord" in [os.path.basename(word) for word in argv[:3]]:
+            supervisors.append(pid)
+        elif parent == 1 and started - began < START_SECONDS and not inspection.service_of(pid):
+            children.append(pid)
+    return sorted(supervisors)[:1] + sorted(children)[:1] + [1]
+
+
+def parse(text: str) -> dict[str, str]:
+    """Unindented assignments; indented ones depend on a condition."""
+    variables: dict[str, str] = {}
+    for line in text.splitlines():
+        name, equals, value = line[7 if line.startswith("export ") else 0 :].partition("=")
+        if not equals or not name.isidentifier():
+            continue
+        value = value.strip()
+        if len(value) > 1 and value[0] == value[-1] and value[0] in "'\"":
+            value = value[1:-1]
+        known = dict({"PATH": PATH, "LD_LIBRARY_PATH": ""}, **variables)
+        for other in sorted(known, key=len, reverse=True) if "$" in value else []:
+            value = value.replace(f"${{{other}}}", known[other]).replace(f"${other}", known[other])
+        if not any(character in value for character in "$`\0"):
+            variables[name] = value
+    return variables
+
+
+def sources() -> list[dict[str, str]]:
+    """Sets of variables, the most authoritative first. The last is the login's."""
+    found = [process_variables(pid) for pid in container_processes()]
+    for path in [path for pattern in FILES for path in sorted(files.matching(pattern))]:
+        found.append(parse((inspection.quiet_read(path) or b"").decode("utf-8", "replace")))
+    return [*found, dict(os.environ)]
+
+
+def folders_of(value: str) -> list[str]:
+    folders = [os.path.normpath(folder) for folder in value.split(":") if folder.startswith("/")]
+    return [folder for folder in folders if folder not in IGNORED and not folder.startswith(BASE)]
+
+
+def search_path(found: list[dict[str, str]]) -> list[str]:
+    """The image's folders, before or after the system's as in their source."""
+    before: list[str] = []
+    after: list[str] = []
+    for variables in found:
+        prefixes = [variables.get(name) for name in ("VIRTUAL_ENV", "CONDA_PREFIX")]
+        active = [f"{prefix}/bin" for prefix in prefixes if prefix]
+        is_after = False
+        for folder in folders_of(":".join([*active, variables.get("PATH", "")])):
+            is_after = is_after or folder in ("/usr/bin", "/bin")
+            if folder not in SYSTEM:
+                (after if is_after else before).append(folder)
+    if python_in(before) is None:
+        before[:0] = [f"{prefix}/bin" for prefix in USUAL_PREFIXES if has_torch(prefix)][:1]
+    return list(dict.fromkeys(before + SYSTEM + after))
+
+
+def has_torch(prefix: str) -> bool:
+    sites = files.matching(f"{prefix}/lib/python3*/site-packages")
+    return any(os.path.exists(f"{site}/{name}") for site in sites for name in ("torch", "torch.py"))
+
+
+def python_in(folders: list[str]) -> str | None:
+    paths = [f"{folder}/python3" for folder in folders]
+    return next((path for path in paths if os.path.isfile(path) and os.access(path, os.X_OK)), None)
+
+
+def merge(found: list[dict[str, str]]) -> dict[str, str]:
+    """The allowed variables; PATH only if it has more than the system's folders."""
+    merged = {
+        name: value
+        for variables in reversed(found)
+        for name, value in variables.items()
+        if is_allowed(name) and name != "LD_LIBRARY_PATH"
+    }
+    libraries = folders_of(":".join(variables.get("LD_LIBRARY_PATH", "") for variables in found))
+    if libraries:
+        merged["LD_LIBRARY_PATH"] = ":".join(dict.fromkeys(libraries))
+    folders = search_path(found)
+    if folders != SYSTEM:
+        merged["PATH"] = ":".join(folders)
+    return merged
+
+
+def environment() -> dict[str, str]:
+    return merge(sources())

@@ -1,0 +1,60 @@
+"""
+When a user's last login ends, logind deletes that user's shared memory (RemoveIPC), which the data
+loaders of running jobs need. A lingering user never counts as logged out.
+"""
+
+from __future__ import annotations
+
+import os
+
+import files
+import inspection
+import state
+from shell import must, run
+
+FOLDER = "/var/lib/systemd/linger"
+# Without this module logind does not learn of logins.
+PAM_MODULES = ("/lib/*/security", "/usr/lib/*/security", "/usr/lib*/security")
+
+
+def is_needed(user: str) -> bool:
+    if user == "root" or inspection.init() != "systemd":
+        return False
+    return any(files.matching(folder + "/pam_systemd.so") for folder in PAM_MODULES)
+
+
+def is_enabled(user: str) -> bool:
+    return os.path.exists(f"{FOLDER}/{user}")
+
+
+def fact(user: str) -> dict[str, str] | None:
+    if not is_needed(user) or is_enabled(user):
+        return None
+    return {"what": f"lingering of {user}", "want": "enabled", "is": "disabled"}
+
+
+def has_logind() -> bool:
+    return bool(run(["loginctl", "list-users"], quiet=True, timeout=30)[0] == 0)
+
+
+def converge(user: str) -> tuple[str, str] | None:
+    if fact(user) is None:
+        return None
+    state.update(lingering=sorted({user, *state.load().get("lingering", [])}))
+    if has_logind():
+        must(["loginctl", "enable-linger", user], timeout=60)
+    else:
+        # logind reads the folder when it starts.
+        files.make_dirs(FOLDER)
+        files.write(f"{FOLDER}/{user}", b"")
+    return "disabled", "enabled"
+
+
+def undo() -> tuple[str, str] | None:
+    """Only for users whose lingering we enabled."""
+    users = [user for user in state.load().get("lingering", []) if is_enabled(user)]
+    for user in users:
+        # It fails without logind, and for a user who was deleted.
+        run(["loginctl", "disable-linger", user], timeout=60)
+        files.remove_tree(f"{FOLDER}/{user}")
+    return ("enabled", "disabled") if users else None

@@ -1,0 +1,93 @@
+"""Reads `p2p:requirements`, and explains why pip could not install them."""
+
+from __future__ import annotations
+
+import os
+import re
+
+import distributions
+import files
+from journal import Failed
+from shell import last_words
+
+TYPE_CHECKING = False
+if TYPE_CHECKING:
+    from typing import Any
+
+INCLUDES = ("--requirement", "--constraint", "-r", "-c")
+# Errors of pip that name a package, the most useful first.
+NAMING_ERRORS = (
+    "Cannot install",
+    "No matching distribution",
+    "Invalid requirement",
+    "Failed building",
+    "Failed to build",
+    "Could not build",
+    "requires a different Python",
+)
+
+
+class Requirements:
+    """`file`: None for a list. `lines`: without comments, and with those of included files."""
+
+    def __init__(self, file: str | None, lines: list[str]) -> None:
+        self.file = file
+        self.lines = lines
+
+    def digest(self) -> str | None:
+        return str(files.digest_of(sorted(self.lines))) if self.lines else None
+
+    def shown(self) -> list[str]:
+        """The lines for records and previews: without hashes, and without logins in URLs."""
+        return [without_login(line.partition(" --hash")[0].strip()) for line in self.lines]
+
+
+def names(lines: list[str]) -> list[str]:
+    return [distributions.name_of(line) for line in lines if line[0].isalnum()]
+
+
+def without_login(text: str) -> str:
+    return re.sub(r"://[^/\s]*@", "://****@", text) if "@" in text else text
+
+
+def read(setting: dict[str, Any] | None, ai_service: str) -> Requirements:
+    if not setting or "list" in setting:
+        return Requirements(None, list(setting["list"]) if setting else [])
+    paths = [f"{folder}/{setting['file']}" for folder in (ai_service, os.path.dirname(ai_service))]
+    path = next(filter(os.path.isfile, paths), None)
+    if path is None:
+        raise Failed(f"p2p:requirements: there is no file {paths[0]}")
+    return Requirements(path, lines_of(path, ()))
+
+
+def lines_of(path: str, parents: tuple[str, ...]) -> list[str]:
+    if os.path.realpath(path) in parents:
+        raise Failed(f"p2p:requirements: {path} includes itself")
+    if not os.path.isfile(path):
+        raise Failed(f"p2p:requirements: there is no file {path}")
+    text = files.text_of(path).lstrip("\ufeff").replace("\r\n", "\n").replace("\t", " ")
+    code = "\n".join((" " + line).partition(" #")[0].strip() for line in text.splitlines())
+    lines = []
+    for line in filter(None, code.replace("\\\n", " ").splitlines()):
+        option = next((option for option in INCLUDES if line.startswith(option)), None)
+        if option is None or "://" in line:
+            lines.append(line)
+            continue
+        other = os.path.join(os.path.dirname(path), line[len(option) :].strip(" ='\""))
+        included = lines_of(other, (*parents, os.path.realpath(path)))
+        is_constraint = option in ("-c", "--constraint")
+        lines += [f"-c {one}" if is_constraint else one for one in included]
+    return lines
+
+
+def explain(output: str) -> str:
+    """pip's error, with the package that it was working on if the error names none."""
+    lines = [line.strip() for line in without_login(output).splitlines()]
+    for words in NAMING_ERRORS:
+        for line in lines:
+            if line.startswith("ERROR:") and words in line:
+                return line[:400]
+    steps = ("Collecting ", "Processing ", "Obtaining ", "Installing collected packages: ")
+    current = [line[len(step) :] for line in lines for step in steps if line.startswith(step)]
+    error = str(last_words("\n".join(lines)))
+    return f"{current[-1].partition(' (from ')[0][:200]}: {error}" if current else error

@@ -1,0 +1,168 @@
+"""
+What the daemon and its jobs run on: an interpreter, packages, and the variables of a container's
+image. A venv records what it was built from, so that a probe can compare it without running pip.
+"""
+
+from __future__ import annotations
+
+import json
+import os
+
+import contents
+import distributions
+import files
+import image
+import inspection
+import requirements
+import state
+import venv
+from journal import Failed
+from paths import NEXT_VENV, PREVIOUS_VENV, PYTHON, VENV, VENV_RECORD
+
+TYPE_CHECKING = False
+if TYPE_CHECKING:
+    from typing import Any
+
+OLDEST_PYTHON = (3, 10)
+# payload/jobWarnings.ts has the same text.
+NO_TORCH = (
+    "has a GPU and training enabled, but its Python has no torch: "
+    "add it to p2p:requirements, or set venv_activate"
+)
+
+
+class Wanted:
+    """A spec with what this host contributes: the interpreter's path and the image's variables."""
+
+    def __init__(self, spec: dict[str, Any], ai_service: str) -> None:
+        is_container = spec.get("container") or inspection.init() != "systemd"
+        self.ai_service = ai_service
+        self.environment = image.environment() if is_container else {}
+        interpreter = spec["interpreter"]
+        if not interpreter.startswith("/"):
+            folders = image.folders_of(self.environment.get("PATH", ""))
+            interpreter = image.python_in(folders) or venv.resolve(interpreter) or interpreter
+        self.interpreter: str = interpreter
+        self.spec: dict[str, Any] = dict(spec, interpreter=interpreter)
+
+    def requirements(self) -> requirements.Requirements:
+        return requirements.read(self.spec.get("requirements"), self.ai_service)
+
+
+def load(folder: str) -> dict[str, Any]:
+    """A venv's record. The state describes the venv in use, also one of an earlier version."""
+    record: dict[str, Any] = {"environment": {}, "digest": None, "lines": [], "versions": {}}
+    try:
+        record.update(json.loads(files.text_of(folder + VENV_RECORD)))
+    except (TypeError, ValueError):
+        record["interpreter"] = None
+    if folder == VENV:
+        memory = state.load()
+        record.update(base=memory.get("venv", {}), searchPath=memory["searchPath"])
+    return record
+
+
+def save(folder: str, record: dict[str, Any]) -> None:
+    files.write(folder + VENV_RECORD, json.dumps(record, sort_keys=True).encode())
+    if folder == VENV:
+        state.update(venv=record["base"], searchPath=record["searchPath"])
+
+
+def is_pending() -> bool:
+    """True until the daemon is healthy on a venv that was built for it."""
+    return os.path.exists(NEXT_VENV + VENV_RECORD) or os.path.isdir(PREVIOUS_VENV)
+
+
+def is_too_old(version: str) -> bool:
+    return distributions.numbers(version) < OLDEST_PYTHON
+
+
+def drift(what: str, want: str, found: str, **more: str) -> dict[str, str]:
+    return {"what": what, "want": want, "is": found, **more}
+
+
+def interpreter_changes(wanted: Wanted, record: dict[str, Any]) -> list[dict[str, str]]:
+    base = record["base"]
+    if not base:
+        return [drift("python", wanted.interpreter, "unknown")]
+    if wanted.interpreter not in (record.get("interpreter"), base["path"]):
+        # It may be a script that starts the recorded one, as pyenv's are.
+        about = venv.ask(wanted.interpreter)
+        if not about or about["path"] != base["path"]:
+            return [drift("python", wanted.interpreter, base["path"])]
+    if is_too_old(base["version"]):
+        return [drift("python", "3.10 or newer", base["version"])]
+    return []
+
+
+def daemon_variables() -> dict[str, str]:
+    command = [PYTHON, "scripts/p2p_orchestrator.py"]
+    pids = [pid for pid, argv in inspection.processes() if argv[:2] == command]
+    return image.process_variables(min(pids)) if pids else {}
+
+
+def variable_changes(wanted: Wanted, record: dict[str, Any]) -> list[dict[str, str]]:
+    found, recorded = wanted.environment, record["environment"]
+    names = sorted(name for name in {*found, *recorded} if found.get(name) != recorded.get(name))
+    # A container that got other GPUs at its start has passed their variables to the daemon already.
+    running = daemon_variables() if names else {}
+    return [
+        drift(f"image's {name}", found.get(name, "unset"), recorded.get(name, "unset"))
+        for name in names
+        if name not in found or name not in recorded or found[name] != running.get(name)
+    ]
+
+
+def outdated(spec: dict[str, Any], versions: dict[str, str | None]) -> dict[str, str]:
+    """Module -> requirement, of the daemon's packages that are older than it needs."""
+    result = {}
+    for module, requirement in spec["required"].items():
+        minimum = distributions.numbers(requirement.partition(">=")[2])
+        if distributions.numbers(versions.get(distributions.name_of(requirement)) or "") < minimum:
+            result[module] = requirement
+    return result
+
+
+def package_changes(wanted: Wanted, record: dict[str, Any]) -> list[dict[str, str]]:
+    spec = wanted.spec
+    places = record["searchPath"] or venv.check(PYTHON, [], spec["user"], "find")[1]
+    versions = distributions.versions(places)
+    changes = []
+    for module, requirement in outdated(spec, versions).items():
+        name = distributions.name_of(requirement)
+        # One that is missing is installed into the venv in use.
+        if name in versions or not venv.missing(PYTHON, [module], spec["user"], "find"):
+            changes.append(drift(name, requirement, versions.get(name) or "of unknown version"))
+    try:
+        asked = wanted.requirements()
+    except Failed as error:
+        return [*changes, drift("requirements", "readable", str(error))]
+    if asked.digest() != record["digest"]:
+        detail = contents.edits("\n".join(record["lines"]), "\n".join(asked.shown()))
+        found = "edited" if record["digest"] else "not installed"
+        changes.append(drift("requirements", "installed", found, detail=detail))
+    for name, version in sorted(record["versions"].items()):
+        if versions.get(name) != version:
+            changes.append(drift(f"package {name}", version, versions.get(name) or "absent"))
+    return changes
+
+
+def changes(wanted: Wanted) -> list[dict[str, str]]:
+    """How the venv in use differs from the wanted one."""
+    record = load(VENV)
+    found = interpreter_changes(wanted, record)
+    return found + package_changes(wanted, record) + variable_changes(wanted, record)
+
+
+def has_torch(python: str, user: str) -> bool:
+    return not venv.missing(python, ["torch"], user, "find")
+
+
+def fact(request: dict[str, Any]) -> dict[str, Any]:
+    if not os.path.exists(PYTHON):
+        return {"changes": [], "isPending": False, "hasTorch": None}
+    spec = request.get("python")
+    found = changes(Wanted(spec, request["aiServicePath"])) if spec else []
+    is_asked = request.get("trains") and not found
+    torch = has_torch(PYTHON, request["user"]) if is_asked else None
+    return {"changes": found[:32], "isPending": is_pending(), "hasTorch": torch}
