@@ -1,5 +1,7 @@
 """Stand-in for selfplay: plays one random game of Nim. Usage: play_game.py OUTPUT SECONDS."""
 
+from __future__ import annotations
+
 import json
 import random
 import sys

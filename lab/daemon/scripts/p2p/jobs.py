@@ -1,5 +1,7 @@
 """The jobs of this node: games and training, each a child process of the daemon."""
 
+from __future__ import annotations
+
 import asyncio
 import logging
 import sys
@@ -12,10 +14,8 @@ from aiohttp import web
 from scripts.p2p import knobs
 from scripts.p2p.members import Members
 from scripts.p2p.processes import run_command
-from scripts.p2p.settings import AI_SERVICE
-from scripts.p2p.settings import Settings
-from scripts.p2p.transfers import fetch_training_data
-from scripts.p2p.transfers import is_usable
+from scripts.p2p.settings import AI_SERVICE, Settings
+from scripts.p2p.transfers import fetch_training_data, is_usable
 
 LOG = logging.getLogger("p2p")
 

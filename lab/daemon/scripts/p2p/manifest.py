@@ -1,5 +1,7 @@
 """The list of files that this node offers for syncing."""
 
+from __future__ import annotations
+
 import time
 from typing import Any
 

@@ -1,5 +1,7 @@
 """Child processes of the daemon."""
 
+from __future__ import annotations
+
 import asyncio
 from pathlib import Path
 

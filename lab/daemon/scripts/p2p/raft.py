@@ -1,10 +1,11 @@
 """Raft, as far as it does harm: a node without partners elects itself."""
 
+from __future__ import annotations
+
 import logging
 import time
 
-from scripts.p2p import environment
-from scripts.p2p import knobs
+from scripts.p2p import environment, knobs
 from scripts.p2p.hosts_file import HostsFile
 from scripts.p2p.libraries import is_installed
 

@@ -1,15 +1,14 @@
 """The recovery and healing loops, which log in to missing nodes and replace their daemons."""
 
+from __future__ import annotations
+
 import asyncio
 import logging
 from typing import Any
 
 from scripts.p2p import environment
-from scripts.p2p.deployer import replacement
-from scripts.p2p.deployer import ssh_command
-from scripts.p2p.hosts_file import DEFAULT_PATH
-from scripts.p2p.hosts_file import HostsFile
-from scripts.p2p.hosts_file import read_hosts_file
+from scripts.p2p.deployer import replacement, ssh_command
+from scripts.p2p.hosts_file import DEFAULT_PATH, HostsFile, read_hosts_file
 from scripts.p2p.libraries import is_installed
 from scripts.p2p.members import Members
 from scripts.p2p.processes import run_command

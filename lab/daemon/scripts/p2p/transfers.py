@@ -1,11 +1,12 @@
 """The rsync calls that training depends on, with the real daemon's arguments."""
 
+from __future__ import annotations
+
 import logging
 import os
 from pathlib import Path
 
-from scripts.p2p.hosts_file import DEFAULT_PATH
-from scripts.p2p.hosts_file import HostsFile
+from scripts.p2p.hosts_file import DEFAULT_PATH, HostsFile
 from scripts.p2p.processes import run_command
 
 LOG = logging.getLogger("p2p")

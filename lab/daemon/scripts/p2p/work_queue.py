@@ -1,12 +1,12 @@
 """The leader's work queue. It lives in memory, and is empty until somebody adds work."""
 
+from __future__ import annotations
+
 import asyncio
 import logging
 import uuid
 from collections import Counter
-from dataclasses import asdict
-from dataclasses import dataclass
-from dataclasses import field
+from dataclasses import asdict, dataclass, field
 from typing import Any
 
 from aiohttp import web

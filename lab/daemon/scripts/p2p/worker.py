@@ -1,5 +1,7 @@
 """The worker's side of the work queue: claim an item, run it, report the result."""
 
+from __future__ import annotations
+
 import asyncio
 import logging
 from typing import Any
@@ -7,8 +9,7 @@ from typing import Any
 from scripts.p2p import knobs
 from scripts.p2p.address import Address
 from scripts.p2p.client import Client
-from scripts.p2p.jobs import JobError
-from scripts.p2p.jobs import Jobs
+from scripts.p2p.jobs import JobError, Jobs
 from scripts.p2p.members import Members
 from scripts.p2p.settings import Settings
 
