@@ -35,7 +35,7 @@ export function labOptions(options: UpOptions): LabOptions {
     machines,
     checkout: checkout === undefined ? undefined : findAiService(checkout),
     requirements: checkout === undefined ? listed : withDaemonPackages(listed),
-    paths: options.paths ?? false,
+    paths: options.paths ?? inventory === undefined,
     diskSize: options.disk === undefined ? undefined : positive("--disk", options.disk),
     with: options.with === undefined ? undefined : parseServices(options.with),
   };

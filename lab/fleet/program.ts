@@ -146,9 +146,9 @@ function secretCommands(
     "p2p:cloudflareSecret": cloudflareSecret(lab.directory),
     "p2p:fleetSecret": lab.record.paths === true ? lab.directory.fleetSecret() : null,
   };
-  const settings = readFileSync(join(cwd, "Pulumi.lab.yaml"), "utf8");
+  const settings = parseDocument(readFileSync(join(cwd, "Pulumi.lab.yaml"), "utf8"));
   return Object.entries(files).flatMap(([key, file]) => {
-    if (file === null || settings.includes(key)) return [];
+    if (file === null || settings.hasIn(["config", key])) return [];
     const set = [pulumi, "config", "set", "--secret", key, "--stack", "lab"];
     const argv = ["sh", "-c", 'file=$1; shift; exec "$@" < "$file"', "sh", file];
     return [{ argv: lab.argv([...argv, ...set, "--non-interactive"]), env, cwd }];

@@ -27,7 +27,8 @@ const OWN_DAEMON = "--checkout";
 
 onLab(title, () => {
   const folder = mkdtempSync(join(tmpdir(), "installed-lab-"));
-  const hosts = ["h1", "h2"];
+  const voters = ["h1", "h2"];
+  const hosts = [...voters, "c1"];
   const lab = (name = "", ...args: string[]) =>
     installed(folder, "bin/fleet.js", [
       "lab",
@@ -44,12 +45,35 @@ onLab(title, () => {
 
   let files: readonly string[];
 
-  it("boots hosts and converges them", async () => {
-    const { inventory, machines } = smallLab(folder, { hosts, voters: hosts });
+  it("boots hosts, converges them, and ends with one leader that has a container's model", async () => {
+    const { inventory, machines } = smallLab(folder, { hosts, voters });
     files = ["--inventory", inventory, "--machines", machines];
-    const up = await lab("up", "--engine", "embedded", ...files);
+    // The lab's own fleet has paths by default.
+    const up = await lab("up", "--engine", "embedded", "--paths", ...files);
     expect(up).toMatchObject({ code: 0 });
     for (const host of hosts) expect(up.stdout).toMatch(new RegExp(`│ ${host} .* healthy `));
+
+    const closing =
+      /^Leader: h1,.*\nModel: the container c1 trained (\S+), .*\nSHA-256 on both: (\w{64})\n$/m;
+    expect(up.stdout).toMatch(closing);
+    const [, model = "", sha256 = ""] = closing.exec(up.stdout) ?? [];
+    const file = `ringrift/ai-service/${model}`;
+    const { stdout } = await lab("ssh", "h1", `sha256sum ${file}; head -n 1 ${file}`);
+    expect(stdout).toContain(sha256);
+    expect(stdout).toContain('"host": "c1"');
+  });
+
+  it("takes the daemon's port without killing the forwarder, which has it at other addresses", async () => {
+    const forwarder = async () =>
+      (await lab("ssh", "c1", "ss -Hltnp 'sport = :8770 and not src 127.0.0.1'")).stdout.match(
+        /pid=\d+/g,
+      );
+    const before = await forwarder();
+    expect(before).not.toBeNull();
+    expect(await lab("break", "c1", "port-taken")).toMatchObject({ code: 0 });
+    expect((await lab("status")).stdout).toMatch(/│ c1 .* foreign /);
+    expect(await forwarder()).toEqual(before);
+    expect(await lab("heal", "c1")).toMatchObject({ code: 0 });
   });
 
   const [, shown = ""] = readFileSync(join(projectRoot(), "README.md"), "utf8").split(

@@ -112,6 +112,15 @@ describe("a team's requirements", () => {
 describe("the options of fleet lab up", () => {
   const OLD_LAB = { with: [] };
 
+  it.each([
+    [{}, true],
+    [{ paths: false }, false],
+    [{ inventory: "mine.yaml" }, false],
+    [{ inventory: "mine.yaml", paths: true }, true],
+  ])("%j boot a lab with paths: %s", (options, paths) => {
+    expect(labOptions({ converge: true, ...options }).paths).toBe(paths);
+  });
+
   it("fit a lab of an older version if none is given", () => {
     expect(mismatch({ converge: true }, OLD_LAB)).toBeNull();
   });
