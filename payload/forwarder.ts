@@ -32,6 +32,7 @@ export const FORWARDER_MODULES = [
   "relay_hub",
   "relay_link",
   "broker_link",
+  "resumption",
   "nats_link",
   "redis_link",
   "rabbitmq_link",

@@ -19,6 +19,9 @@ class BrokerLink(ReconnectingLink):
         super().__init__(fleet, relay)
         self.wire = self._broker = self._reader = self._answers = None
         self._heard = 0.0
+        self.is_logged_in = False
+        # Whether this node closed the last connection, and not the broker or the network.
+        self.was_dropped = False
 
     async def log_in(self, broker):
         """Makes this node's mailbox, too. @raises Failed"""
@@ -35,20 +38,25 @@ class BrokerLink(ReconnectingLink):
     # --- for the carrier and the sweep ---------------------------------------------------
 
     def is_congested(self):
-        return self.problem is not None or self.wire.congested
+        return not self.is_logged_in or self.wire.congested
 
     def sweep(self, silence):
         if self.wire is None:
             return
         quiet = time.monotonic() - self._heard
         if self.fleet.secrets.brokers.get(self.relay) != self._broker:
-            self.wire.abort("there is a new address or login")
+            self.drop("there is a new address or login")
         elif quiet > silence:
-            self.wire.abort("nothing was heard for %g s" % silence)
-        elif quiet > silence / 4 and self.problem is None:
+            self.drop("nothing was heard for %g s" % silence)
+        elif quiet > silence / 4 and self.is_logged_in:
             self.ping()
 
     # --- for subclasses ------------------------------------------------------------------
+
+    def drop(self, reason: str) -> None:
+        """Closes the connection from this side."""
+        self.was_dropped = True
+        self.wire.abort(reason)
 
     async def secure(self, broker):
         """@raises Failed"""
@@ -92,10 +100,12 @@ class BrokerLink(ReconnectingLink):
         wire = await fleet.dialler.open(Way("relay", broker.host, broker.port, False, None), Wire, seconds)
         self._reader, self._answers = self.Reader(), asyncio.Queue()
         self.wire, self._broker, self._heard = wire, broker, time.monotonic()
+        self.was_dropped = False
         ended = wire.pump(Endless(), None, tee=self._take)
         ended.add_done_callback(lambda _: self._answers.put_nowait(None))
         try:
             await asyncio.wait_for(self.log_in(broker), seconds)
+            self.is_logged_in = True
             self.connected(broker.kind)
             wire.drained = self.carrier.flush
             # What came right behind the login's last answer.
@@ -107,7 +117,7 @@ class BrokerLink(ReconnectingLink):
             raise Failed("no login within %g s" % seconds)
         finally:
             wire.abort("not used any more")
-            self.wire = None
+            self.wire, self.is_logged_in = None, False
 
     def _take(self, data):
         if self.wire is None:
@@ -116,12 +126,12 @@ class BrokerLink(ReconnectingLink):
         self._heard = time.monotonic()
         try:
             for message in self._reader.take(data):
-                if self.problem is None:
+                if self.is_logged_in:
                     self._receive(message)
                 else:
                     self._answers.put_nowait(message)
         except ValueError as mistake:
-            self.wire.abort(str(mistake))
+            self.drop(str(mistake))
 
     def _receive(self, message):
         if message is not None:
