@@ -1,0 +1,63 @@
+/** Runs the Python code of hosts on 3.8, the oldest version that they may have. */
+
+import { spawnSync } from "node:child_process";
+import { readdirSync } from "node:fs";
+import { delimiter, dirname, join } from "node:path";
+import { projectRoot } from "../../lab/fleet/projectRoot";
+import { MODULES } from "../../payload/agent";
+import { FORWARDER_MODULES } from "../../payload/forwarder";
+import { findPython38 } from "./python38";
+
+const python = findPython38();
+const title = python
+  ? "Python 3.8"
+  : "Python 3.8 (skipped here: no python3.8, pyenv or micromamba provides it)";
+
+/** Folders below `top` with a file whose name matches. */
+function foldersWith(top: string, pattern: RegExp): string[] {
+  const files = readdirSync(join(projectRoot(), top), { recursive: true, encoding: "utf8" });
+  return [
+    ...new Set(files.filter((file) => pattern.test(file)).map((file) => join(top, dirname(file)))),
+  ];
+}
+
+function run(folder: string, args: readonly string[], env: NodeJS.ProcessEnv = {}) {
+  const PATH = [dirname(python ?? ""), process.env["PATH"]].join(delimiter);
+  return spawnSync(python ?? "", ["-B", ...args], {
+    cwd: join(projectRoot(), folder),
+    env: { ...process.env, PATH, ...env },
+    encoding: "utf8",
+  });
+}
+
+(python ? describe : describe.skip)(title, () => {
+  it.each(foldersWith("test", /\bpython\/test_\w+\.py$/))("passes the tests in %s", (folder) => {
+    const { status, stderr } = run(folder, ["-m", "unittest", "discover", "-s", "."]);
+    expect(stderr).toMatch(/\nOK( \(skipped=\d+\))?\n$/);
+    expect(status).toBe(0);
+  });
+
+  it.each([
+    // boot is the script that loads the others.
+    ["payload/host", MODULES.filter((name) => name !== "boot")],
+    ["payload/forwarder", FORWARDER_MODULES],
+    // It imports all of the exporter's other modules.
+    ["payload/exporter", ["exporter"]],
+  ])("loads every module of %s", (folder, modules) => {
+    const PYTHONPATH = join(projectRoot(), "payload/host");
+    const { status, stderr } = run(folder, ["-c", `import ${modules.join(", ")}`], { PYTHONPATH });
+    expect({ status, stderr }).toEqual({ status: 0, stderr: "" });
+  });
+
+  // Scripts cannot be imported: they would act on this machine.
+  it("compiles every file, including the scripts", () => {
+    const script = [
+      "import pathlib",
+      "paths = list(pathlib.Path().rglob('*.py'))",
+      "print(len([compile(path.read_bytes(), str(path), 'exec') for path in paths]))",
+    ].join("\n");
+    const { stdout, stderr } = run("payload", ["-c", script]);
+    expect(stderr).toBe("");
+    expect(Number(stdout)).toBeGreaterThan(MODULES.length + FORWARDER_MODULES.length);
+  });
+});
