@@ -1,14 +1,16 @@
 /**
  * Adds up jest's results and prints a summary.
  *
- * Failed files run once more, alone (docs/decisions/0025-once-more-alone.md): the later result counts, and tests that
- * failed only the first time are listed as flaky.
+ * Failed files run once more, alone (docs/decisions/0025-once-more-alone.md): a test that passes only then is listed as
+ * flaky, and is not counted as passed.
  */
 const fs = require("node:fs");
+const path = require("node:path");
 const { stripVTControlCharacters } = require("node:util");
 
 /** Of a flaky test's message: the next run may not fail, so this is all that is left of it. */
 const REASON_LINES = 8;
+const SLOWEST_FILES = 15;
 
 /**
  * @param suite one file's part of jest's result
@@ -22,11 +24,38 @@ function failures(suite) {
 }
 
 /** @returns the first lines of why a test failed, indented, without colours */
-function reasonOf(suite, name) {
-  const test = suite.assertionResults.find((one) => one.fullName === name);
+function reasonOf(suite, test) {
   const text = stripVTControlCharacters(test?.failureMessages?.[0] ?? suite.message ?? "");
   const lines = text.split("\n").filter((line) => line.trim() !== "");
-  return lines.slice(0, REASON_LINES).map((line) => `\n    ${line.slice(0, 300)}`);
+  return lines
+    .slice(0, REASON_LINES)
+    .map((line) => `\n    ${line.slice(0, 300)}`)
+    .join("");
+}
+
+/**
+ * @param first a file's result
+ * @param second its result in the second try
+ * @returns the file's tests with their final status, which may be "flaky"
+ */
+function merged(first, second) {
+  const before = first.assertionResults;
+  // Names can repeat, or contain random values.
+  const isSameList = before.length === second.assertionResults.length;
+  const tests = second.assertionResults.map((test, index) => {
+    const earlier = isSameList
+      ? before[index]
+      : before.find((one) => one.fullName === test.fullName);
+    if (test.status === "passed" && earlier?.status !== "passed")
+      return { ...test, status: "flaky", reason: reasonOf(first, earlier) };
+    // Skipping a test does not undo its failure.
+    return earlier?.status === "failed" ? earlier : test;
+  });
+  // For example in afterAll.
+  const failedOutsideTests = tests.every((test) => !["flaky", "failed"].includes(test.status));
+  if (first.status === "failed" && second.status !== "failed" && failedOutsideTests)
+    tests.push({ fullName: `${first.name} as a whole`, status: "flaky", reason: reasonOf(first) });
+  return { ...second, assertionResults: tests };
 }
 
 /**
@@ -34,31 +63,37 @@ function reasonOf(suite, name) {
  * @returns the counts, and a line for every test that failed, was flaky, or was skipped
  */
 function tally(results) {
-  const last = new Map();
-  const flaky = [];
+  const byFile = new Map();
   for (const suite of results.flatMap((result) => result.testResults)) {
-    const before = last.get(suite.name);
-    const once = before ? failures(before).filter((name) => !failures(suite).includes(name)) : [];
-    flaky.push(...once.map((name) => ({ name, reason: reasonOf(before, name).join("") })));
-    last.set(suite.name, suite);
+    const first = byFile.get(suite.name);
+    byFile.set(suite.name, first ? merged(first, suite) : suite);
   }
-  const suites = [...last.values()];
+  const suites = [...byFile.values()];
   const tests = suites.flatMap((suite) => suite.assertionResults);
   const failed = suites.flatMap(failures);
+  const flaky = tests.filter((test) => test.status === "flaky");
   const skipped = tests.filter((test) => ["pending", "todo"].includes(test.status));
   return {
     passed: tests.filter((test) => test.status === "passed").length,
     failed: failed.length,
+    flaky: flaky.length,
     skipped: skipped.length,
     lines: [
       ...skipped.map((test) => `skipped: ${test.fullName}`),
-      ...flaky.map(
-        ({ name, reason }) =>
-          `flaky: ${name} (failed beside others, passed alone: to be fixed)${reason}`,
-      ),
+      ...flaky.map((test) => `flaky: ${test.fullName}${test.reason}`),
       ...failed.map((name) => `failed: ${name}`),
     ],
   };
+}
+
+/** @returns a line for each of the slowest files, with its seconds */
+function slowest(results) {
+  return results
+    .flatMap((result) => result.testResults)
+    .map(({ name, startTime, endTime }) => ({ name, seconds: (endTime - startTime) / 1000 }))
+    .sort((a, b) => b.seconds - a.seconds)
+    .slice(0, SLOWEST_FILES)
+    .map(({ name, seconds }) => `${seconds.toFixed().padStart(6)} s  ${path.relative(".", name)}`);
 }
 
 /** @returns the files with failed tests */
@@ -68,14 +103,18 @@ function failedFiles(result) {
     .map((suite) => suite.name);
 }
 
-const [first, ...rest] = process.argv.slice(2);
-const read = (file) => JSON.parse(fs.readFileSync(file, "utf8"));
-if (first === "--failed-files") {
-  for (const file of rest.map(read).flatMap(failedFiles)) console.log(file);
+const args = process.argv.slice(2);
+const results = args
+  .filter((file) => !file.startsWith("--") && fs.existsSync(file))
+  .map((file) => JSON.parse(fs.readFileSync(file, "utf8")));
+if (args[0] === "--failed-files") {
+  for (const file of results.flatMap(failedFiles)) console.log(file);
+} else if (args[0] === "--slowest") {
+  for (const line of slowest(results)) console.log(line);
 } else {
-  const results = [first, ...rest].filter((file) => file && fs.existsSync(file)).map(read);
-  const { passed, failed, skipped, lines } = tally(results);
+  const { passed, failed, flaky, skipped, lines } = tally(results);
   for (const line of lines) console.log(line);
+  if (flaky > 0) console.log(`${flaky} flaky (passed only on the second try; not counted below)`);
   console.log(`${passed} passed, ${failed} failed, ${skipped} skipped`);
-  process.exitCode = failed > 0 || passed === 0 ? 1 : 0;
+  process.exitCode = failed > 0 || passed + flaky === 0 ? 1 : 0;
 }

@@ -12,6 +12,9 @@ const suite = (name: string, tests: Record<string, Status>, status = "passed") =
   assertionResults: Object.entries(tests).map(([fullName, status]) => ({ fullName, status })),
 });
 
+const flakyCount = (count: number) =>
+  `${count} flaky (passed only on the second try; not counted below)`;
+
 describe("D the summary of a full run", () => {
   const count = join(__dirname, "..", "..", "scripts", "count.js");
   const folder = mkdtempSync(join(tmpdir(), "count-"));
@@ -42,7 +45,7 @@ describe("D the summary of a full run", () => {
     expect(counted([first], "--failed-files")).toEqual({ code: 0, lines: ["/a"] });
   });
 
-  it("uses the later result of a file that was run again, and names flaky tests", () => {
+  it("names tests that pass only on the second try, and does not count them as passed", () => {
     const first = [
       suite("/a", { one: "failed", two: "failed", three: "passed" }),
       suite("/b", { four: "passed" }),
@@ -50,19 +53,11 @@ describe("D the summary of a full run", () => {
     const again = (two: Status) => [suite("/a", { one: "passed", two, three: "passed" })];
     expect(counted([first, again("failed")])).toEqual({
       code: 1,
-      lines: [
-        "flaky: one (failed beside others, passed alone: to be fixed)",
-        "failed: two",
-        "3 passed, 1 failed, 0 skipped",
-      ],
+      lines: ["flaky: one", "failed: two", flakyCount(1), "2 passed, 1 failed, 0 skipped"],
     });
     expect(counted([first, again("passed")])).toEqual({
       code: 0,
-      lines: [
-        "flaky: one (failed beside others, passed alone: to be fixed)",
-        "flaky: two (failed beside others, passed alone: to be fixed)",
-        "4 passed, 0 failed, 0 skipped",
-      ],
+      lines: ["flaky: one", "flaky: two", flakyCount(2), "2 passed, 0 failed, 0 skipped"],
     });
   });
 
@@ -72,10 +67,58 @@ describe("D the summary of a full run", () => {
     const withReason = first.assertionResults.map((test) => ({ ...test, failureMessages }));
     const runs = [[{ ...first, assertionResults: withReason }], [suite("/a", { one: "passed" })]];
     expect(counted(runs).lines).toEqual([
-      "flaky: one (failed beside others, passed alone: to be fixed)",
+      "flaky: one",
       "    Error: exit code 255",
       "        at up (a.ts:1)",
+      flakyCount(1),
+      "0 passed, 0 failed, 0 skipped",
+    ]);
+    expect(counted(runs).code).toBe(0);
+  });
+
+  it("does not count a flaky test whose name has changed", () => {
+    const runs = [
+      [suite("/a", { "seed 1": "failed", "port 1": "passed" })],
+      [suite("/a", { "seed 2": "passed", "port 2": "passed" })],
+    ];
+    expect(counted(runs).lines).toEqual([
+      "flaky: seed 2",
+      flakyCount(1),
       "1 passed, 0 failed, 0 skipped",
+    ]);
+  });
+
+  it("reports a file as flaky that failed outside its tests only once", () => {
+    const again = [suite("/a", { one: "passed" })];
+    expect(counted([[suite("/a", {}, "failed")], again]).lines).toEqual([
+      "flaky: one",
+      flakyCount(1),
+      "0 passed, 0 failed, 0 skipped",
+    ]);
+    expect(counted([[suite("/a", { one: "passed" }, "failed")], again]).lines).toEqual([
+      "flaky: /a as a whole",
+      flakyCount(1),
+      "1 passed, 0 failed, 0 skipped",
+    ]);
+  });
+
+  it("keeps the failure of a test that the second try skipped", () => {
+    const runs = [[suite("/a", { one: "failed" })], [suite("/a", { one: "pending" })]];
+    expect(counted(runs)).toEqual({
+      code: 1,
+      lines: ["failed: one", "0 passed, 1 failed, 0 skipped"],
+    });
+  });
+
+  it("lists the slowest files first", () => {
+    const timed = (name: string, endTime: number) => ({
+      ...suite(name, {}),
+      startTime: 1000,
+      endTime,
+    });
+    expect(counted([[timed("a", 3000)], [timed("b", 91_000)]], "--slowest").lines).toEqual([
+      "    90 s  b",
+      "     2 s  a",
     ]);
   });
 
