@@ -9,17 +9,20 @@ import { type EngineName, findRealCli } from "./engine";
 import { observe, type Run } from "./observe";
 import { compareOnLab } from "./onLab";
 import { loadPrograms } from "./program";
+import { sample, seed } from "./sample";
 
 /** Timeout for one program; generous, because a busy machine must not fail the test. */
 const timeout = 600_000;
 const only = process.env["CONFORMANCE_ONLY"]?.split(",");
-const programs = loadPrograms().filter(({ name }) => only === undefined || only.includes(name));
+const programs = only
+  ? loadPrograms().filter(({ name }) => only.includes(name))
+  : sample(loadPrograms(), 4);
 
 const why = whyNoLab(machineFacts());
 /** Only on request (CONFORMANCE_ONLY=lab): it creates and destroys a small fleet twice. */
 const onLab = why === null && only?.includes("lab") ? it : it.skip;
 
-describe("the real CLI and the embedded engine", () => {
+describe(`the real CLI and the embedded engine (seed ${seed})`, () => {
   const runs = new Map<string, Promise<Run>>();
   const comparisons: Comparison[] = [];
 

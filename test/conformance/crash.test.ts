@@ -6,17 +6,17 @@ import { type Finished, findRealCli, Project } from "./engine";
 import { processesOf, type RunProcess, waitUntilGone } from "./processes";
 import { everyObject, existingObjects, readJournal } from "./provider/cloud";
 import { randomNumbers } from "./random";
+import { sample, seed } from "./sample";
 import { normaliseState } from "./state";
 
 const timeout = 600_000;
 /** Timeout in milliseconds for processes to exit after their engine has died. */
 const noticed = 300_000;
 const up = ["up", "--yes", "--skip-preview", "--non-interactive", "--stack", "test"];
-const kills = Number(process.env["CONFORMANCE_KILLS"] ?? 6);
-const seed = Number(process.env["CONFORMANCE_SEED"] ?? Date.now() % 1_000_000);
+const kills = Number(process.env["CONFORMANCE_KILLS"] ?? 3);
 
 /** Where the engine kills itself: PULUMI_ENGINE_CRASH_AT=<boundary>:<n>[:<method>]. */
-const boundaries = [
+const allBoundaries = [
   "before-call:1:update",
   "after-call:1:update",
   "before-call:1:create",
@@ -31,6 +31,7 @@ const boundaries = [
   "before-save:4",
   "after-save:4",
 ];
+const boundaries = sample(allBoundaries, 2);
 
 /** A project with the program's first step deployed, and its own state and fake cloud. */
 async function prepare(): Promise<Project> {

@@ -1,0 +1,14 @@
+/** `npm test` runs a seeded sample of the long lists; `npm run test:soak` runs all of them. */
+
+import { randomNumbers } from "./random";
+
+export const seed = Number(process.env["CONFORMANCE_SEED"] ?? Date.now() % 1_000_000);
+
+/** @returns `count` items in their original order, or all with CONFORMANCE_ALL */
+export function sample<T>(items: readonly T[], count: number): T[] {
+  const chosen = [...items];
+  if (process.env["CONFORMANCE_ALL"]) return chosen;
+  const random = randomNumbers(seed);
+  while (chosen.length > count) chosen.splice(Math.floor(random() * chosen.length), 1);
+  return chosen;
+}

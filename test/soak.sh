@@ -1,0 +1,38 @@
+#!/usr/bin/env bash
+# The long variants of the tests. Takes hours.
+#   KILLS=N        random kills of the engines (default 100)
+#   FAULT_KILLS=N  random kills during a run on a lab (default 20)
+set -uo pipefail
+cd "$(dirname "$0")/.." || exit 1
+
+export CONFORMANCE_ALL=1               # every program on both engines, every crash point
+export CONFORMANCE_KILLS=${KILLS:-100}
+export FAULT_KILLS=${FAULT_KILLS:-20}  # also every fault, and every kind of host
+export TAILNET_LOCKOUT=1               # waits for the hosts' own timers
+export MONITORING_LONG=1
+export RELAY_LONG=1
+export PROVISIONING_AT_ONCE=20         # containers that start in the same second
+export TUNNEL_CUTS=all
+status=0
+
+long=(
+  test/conformance/
+  test/e2e/tunnelResources
+  test/e2e/faults
+  test/e2e/converge
+  test/e2e/support
+  test/e2e/token
+  test/e2e/tailnetLife
+  test/e2e/provisioning
+  test/e2e/monitoring
+  test/e2e/relay
+  test/features/relay/redisDrops.test.ts
+)
+npx jest --runInBand --testTimeout=7200000 --testPathPatterns "${long[@]}" || status=1
+
+# 10,000 idle connections, a body of 2 GiB, and every cut between nine hosts.
+PATHS_IDLE=10000 PATHS_BODY_MEBIBYTES=2048 PATHS_LONG=1 \
+  npx jest --runInBand --testTimeout=1800000 \
+  --testPathPatterns test/features/paths/bounds.test.ts test/e2e/paths || status=1
+
+exit "$status"
