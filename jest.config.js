@@ -1,3 +1,5 @@
+const { filesOf } = require("./test/groups");
+
 /** swc only removes the types, which is fast; `npm run types` checks them. */
 const transform = {
   "\\.ts$|/node_modules/ky/.+\\.js$": [
@@ -26,6 +28,21 @@ const slow = [
   "test/payload/agent.test.ts",
 ];
 
+/** They start no programs, but compute for too long for `npm run test:quick`. */
+const heavy = [
+  "test/components/rollout.test.ts",
+  "test/components/stateSize.test.ts",
+  "test/components/tunnels/tunnels.test.ts",
+  "test/engine/crypto.test.ts",
+  "test/features/tailnet/mergePolicy.test.ts",
+  "test/hosts/properties.test.ts",
+];
+
+/** Limits the unit tests to one group of test/groups.js. */
+const group = process.env.TEST_GROUP;
+const unitFiles = group ? filesOf(group, `${__dirname}/test`) : ["**/*.test.ts"];
+const notUnit = [...slow, ...alone, ...(group === "quick" ? heavy : [])];
+
 const common = {
   testEnvironment: "<rootDir>/test/environment.js",
   transform,
@@ -43,11 +60,8 @@ module.exports = {
     {
       ...common,
       displayName: "unit",
-      testMatch: ["<rootDir>/test/**/*.test.ts"],
-      testPathIgnorePatterns: [
-        "/node_modules/",
-        ...[...slow, ...alone].map((path) => `<rootDir>/${path}`),
-      ],
+      testMatch: unitFiles.map((name) => `<rootDir>/test/${name}`),
+      testPathIgnorePatterns: ["/node_modules/", ...notUnit.map((path) => `<rootDir>/${path}`)],
     },
     {
       ...common,

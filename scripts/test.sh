@@ -3,58 +3,116 @@
 #   scripts/test.sh           everything that this machine can run
 #   scripts/test.sh unit      only what needs no lab
 #   scripts/test.sh e2e       only what boots hosts or drives an engine for minutes
+#
+# Each phase pairs work that mostly waits with work that mostly computes, to keep two cores busy:
+#   1. unit tests with servers, beside the Go builds
+#   2. end-to-end tests, beside the other unit tests
+#   3. tests that measure, and the second try of failed files, with nothing beside them
 set -uo pipefail
 cd "$(dirname "$0")/.." || exit 1
 . scripts/common.sh
 
 part=${1:-all}
+case $part in
+  all | unit | e2e) ;;
+  *) echo "usage: $0 [unit|e2e]" >&2 && exit 2 ;;
+esac
 ensure_node_modules
 ensure_debian_packages
 mkdir -p .cache
-rm -f .cache/results-*.json
+rm -f .cache/results-*.json .cache/phases.txt
+trap 'exit 130' INT
+# A second try has to repeat the same random choices.
+seed=$((RANDOM * 30 + RANDOM % 30))
+export CONFORMANCE_SEED=${CONFORMANCE_SEED:-$seed} FAULT_SEED=${FAULT_SEED:-$seed}
 status=0
 results=()
 
-# One project of jest.config.js: its name, how many files at a time, further options. Where at most three files fail,
-# they are run once more, alone: what fails only beside others is named as flaky and does not count as failed
-# (docs/decisions/0025-once-more-alone.md).
-run() {
-  local project=$1 workers=$2 result=.cache/results-$1.json more=.cache/results-$1.once-more.json failed
-  local options=(--selectProjects="$project" --json "${@:3}")
+# timed NAME COMMAND...
+timed() {
+  local name=$1 start=$SECONDS code
+  shift
+  "$@"
+  code=$?
+  printf '%6d s  %s (from second %d)\n' $((SECONDS - start)) "$name" "$start" >>.cache/phases.txt
+  return "$code"
+}
+
+# Tests ask nobody but package registries. Less garbage collection makes the Go compiler faster.
+build() {
+  FLEET_PULUMI_DOWNLOAD=off GOGC=400 GOMEMLIMIT=1500MiB \
+    node bin/fleet.js lab setup --with tailnet,pulumi,monitoring >.cache/setup.txt 2>&1 </dev/null
+}
+
+# run_jest NAME OPTION...: NAME is a project of jest.config.js, or a group of its unit tests (test/groups.js).
+run_jest() {
+  local name=$1
+  shift
+  case $name in
+    servers | compute) TEST_GROUP=$name npx jest --json --selectProjects=unit "$@" ;;
+    e2e) npx jest --json --selectProjects=e2e --testTimeout=900000 "$@" ;;
+    alone) npx jest --json --selectProjects=alone --testTimeout=600000 "$@" ;;
+    unit) npx jest --json --selectProjects=unit "$@" ;;
+  esac
+}
+
+# run NAME OPTION...
+run() { timed "$1" run_jest "$@" --outputFile=".cache/results-$1.json"; }
+
+# settle NAME EXIT_CODE: if at most three files have failed, they run once more, alone. A test that passes only then is
+# reported as flaky (docs/decisions/0025-once-more-alone.md).
+settle() {
+  local name=$1 result=.cache/results-$1.json more=.cache/results-$1.once-more.json failed
   results+=("$result")
-  npx jest "${options[@]}" --maxWorkers="$workers" --outputFile="$result" && return
+  [ "$2" != 0 ] || return 0
   mapfile -t failed < <(node scripts/count.js --failed-files "$result")
   if [ "${#failed[@]}" = 0 ] || [ "${#failed[@]}" -gt 3 ]; then
+    say "$name: jest ended with exit code $2 and ${#failed[@]} failed files; no second try"
     status=1
     return
   fi
   say "once more, alone: ${failed[*]#"$PWD/"}"
   results+=("$more")
-  npx jest "${options[@]}" --runInBand --outputFile="$more" --runTestsByPath "${failed[@]}" || status=1
+  timed "$name, second try" run_jest "$name" --runInBand --outputFile="$more" --runTestsByPath "${failed[@]}" || status=1
 }
 
-# Built beside the unit tests, so that no test waits for a compiler; without a lab its tests are skipped by name.
-if [ "$part" != unit ]; then
-  say "in the background: the lab's tailnet, its monitors and the real Pulumi CLI (minutes, once; .cache/setup.txt)"
-  # Tests ask nobody but package registries.
-  FLEET_PULUMI_DOWNLOAD=off node bin/fleet.js lab setup --with tailnet,pulumi,monitoring >.cache/setup.txt 2>&1 </dev/null &
-  setup=$!
-fi
-# Two at a time: the machine has two cores, and what is measured in a test is never a second. A file that boots hosts
-# waits for them half of its time, so three of those at a time are what keeps two cores busy.
-if [ "$part" != e2e ]; then
+if [ "$part" = unit ]; then
   say "unit and component tests"
-  run unit 2
-fi
-if [ "$part" != unit ]; then
-  if ! wait "$setup"; then
+  run unit --maxWorkers=2
+  settle unit $?
+else
+  say "in the background: the lab's tailnet, its monitors and the real Pulumi CLI (minutes, once; .cache/setup.txt)"
+  timed builds build &
+  builds=$!
+  if [ "$part" = all ]; then
+    say "unit tests with servers"
+    run servers --maxWorkers=2
+    servers_code=$?
+    say "in the background: the other unit tests"
+    # With a memory limit, jest uses a worker that it can replace, even if there is only one.
+    run compute --maxWorkers=1 --workerIdleMemoryLimit=1GB --testTimeout=600000 &
+    compute=$!
+  fi
+  if ! wait "$builds"; then
     tail -n 5 .cache/setup.txt
     say "not all of it could be built here; tests that need the rest are skipped by name, or build it themselves"
   fi
   say "end-to-end tests: the engine's conformance and the lab (three at a time, each with a lab of its own)"
-  run e2e 3 --testTimeout=900000
-  say "what measures itself"
-  run alone 1 --testTimeout=600000
+  run e2e --maxWorkers=3
+  e2e_code=$?
+  if [ "$part" = all ]; then
+    wait "$compute"
+    settle compute $?
+    settle servers "$servers_code"
+  fi
+  settle e2e "$e2e_code"
+  say "tests that measure"
+  run alone --maxWorkers=1
+  settle alone $?
 fi
+say "slowest files"
+node scripts/count.js --slowest "${results[@]}"
+say "phases, $SECONDS s in all"
+cat .cache/phases.txt
 node scripts/count.js "${results[@]}" || status=1
 exit "$status"

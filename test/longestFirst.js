@@ -4,9 +4,8 @@
  */
 const Sequencer = require("@jest/test-sequencer").default;
 
-/** Ordered by duration on two cores; files that are not listed take less than a minute. */
+/** Ordered by duration on two cores; files that are not listed start after these. */
 const LONG = [
-  "conformance/conformance",
   "e2e/tailnet",
   "e2e/converge",
   "e2e/tunnels",
@@ -26,7 +25,6 @@ const LONG = [
   "e2e/provisioningLife",
   "e2e/stalls",
   "e2e/support",
-  "conformance/crash",
   "e2e/monitoring",
   "e2e/twoScreens",
   "e2e/forwarderFaults",
@@ -35,6 +33,8 @@ const LONG = [
   "e2e/volume",
   "e2e/pathsMesh",
   "e2e/token",
+  "conformance/conformance",
+  "conformance/crash",
   // Unit tests that mostly wait, so they run well in parallel with CPU-bound ones.
   "engine/providers/command/hang",
   "package/gitUrl",
@@ -49,7 +49,9 @@ const LONG = [
 /** @param {string} path */
 function rankOf(path) {
   const rank = LONG.findIndex((name) => path.endsWith(`/test/${name}.test.ts`));
-  return rank === -1 ? LONG.length : rank;
+  if (rank !== -1) return rank;
+  // A new end-to-end file may well take minutes, so it must not start last.
+  return path.includes("/test/e2e/") ? LONG.length : LONG.length + 1;
 }
 
 module.exports = class LongestFirst extends Sequencer {
