@@ -14,6 +14,7 @@ import {
 import { planOptionsOf } from "../settings/planOptions";
 import { secretsInClear } from "../settings/secrets";
 import { strayNames } from "../settings/strayNames";
+import { checkSecretEnv } from "../features/jobs/secretEnv";
 import { type Division, divisionOf, shardFaults } from "../features/shard/parts";
 import { readPartSettings } from "../features/shard/settings";
 import { planTunnels } from "../features/tunnels/plan";
@@ -86,9 +87,13 @@ export function subjectOf(
     reportFaults: (plan) => {
       const stray = plan && strayNames(settings, plan);
       const faults = plan ? shardFaults(plan, settings, name) : [];
-      for (const text of [...missing, ...inClear, ...(stray?.mistakes ?? []), ...faults])
-        process.stderr.write(`${file}: ${text}\n`);
-      return missing.length > 0 || stray?.matchesNone === true;
+      // Names and patterns are readable, unless the whole mapping was encrypted as one value.
+      const secrets = values.get("secretEnv");
+      const env = plan && secrets?.startsWith("{") ? checkSecretEnv(secrets, plan) : undefined;
+      const refused = [...missing, ...(env?.mistakes ?? [])];
+      const notes = [...inClear, ...(stray?.mistakes ?? []), ...faults, ...(env?.warnings ?? [])];
+      for (const text of [...refused, ...notes]) process.stderr.write(`${file}: ${text}\n`);
+      return refused.length > 0 || stray?.matchesNone === true;
     },
     ...(settings.shard ? { divide: (plan) => divisionOf(plan, settings, name) } : {}),
   };

@@ -1,7 +1,7 @@
 /** Reads `p2p:secretEnv`, and selects a host's variables. Pure. No message contains a value. */
 
 import { matchesLimit, uselessPatterns } from "../../converge/limit";
-import { type DeployHostPlan } from "../../hosts/plan/types";
+import { type DeployHostPlan, type FleetPlan } from "../../hosts/plan/types";
 import { expectedName, expectedValue } from "../../hosts/variables";
 
 export interface SecretVariable {
@@ -107,4 +107,19 @@ export function strayPatterns(
   return uselessPatterns(patterns, names).map(
     (pattern) => `${KEY}: ${JSON.stringify(pattern)} matches no host`,
   );
+}
+
+export interface CheckedSecretEnv extends SecretEnv {
+  readonly warnings: readonly string[];
+}
+
+/** Reads the setting, and compares it with the plan. */
+export function checkSecretEnv(text: string, plan: FleetPlan): CheckedSecretEnv {
+  const { variables, mistakes } = readSecretEnv(text);
+  const deployed = [...plan.hosts.values()].filter((host) => host.action === "deploy");
+  return {
+    variables,
+    mistakes: [...mistakes, ...conflictsIn(variables, deployed)],
+    warnings: strayPatterns(variables, [...plan.hosts.keys()]),
+  };
 }

@@ -1,0 +1,147 @@
+"""Finding an image's environment, and reading packages and requirements."""
+
+import os
+import pwd
+import tempfile
+import unittest
+from pathlib import Path
+from unittest import mock
+
+from private import ROOT
+
+# isort: split
+import contents
+import distributions
+import files
+import image
+import launcher
+import linger
+import requirements
+import runtime
+import runtime_switch
+from journal import Failed
+from shell import PATH
+
+ME = pwd.getpwuid(os.geteuid()).pw_name
+
+
+def tree(texts):
+    folder = tempfile.mkdtemp(dir=ROOT)
+    for name, text in texts.items():
+        Path(folder, name).parent.mkdir(parents=True, exist_ok=True)
+        Path(folder, name).write_text(text)
+    return folder
+
+
+class Image(unittest.TestCase):
+    def setUp(self):
+        patch = mock.patch.object(image, "USUAL_PREFIXES", ())
+        patch.start()
+        self.addCleanup(patch.stop)
+
+    def test_a_plain_system_adds_nothing(self):
+        found = [{"PATH": "/usr/bin:/bin:/usr/games:/snap/bin:.", "HOME": "/root"}]
+        self.assertEqual(image.merge(found), {})
+
+    def test_the_first_source_wins_and_search_paths_are_joined(self):
+        container = {"CUDA_HOME": "/a", "PATH": "/a/bin:/bin:/z", "LD_LIBRARY_PATH": "/a/lib:"}
+        login = {"CUDA_HOME": "/b", "CONDA_PREFIX": "/b", "LD_LIBRARY_PATH": "/b/lib:/a/lib"}
+        self.assertEqual(
+            image.merge([container, login]),
+            {
+                "CUDA_HOME": "/a",
+                "LD_LIBRARY_PATH": "/a/lib:/b/lib",
+                "PATH": f"/a/bin:/b/bin:{PATH}:/z",
+            },
+        )
+
+    def test_secrets_stay_out(self):
+        names = "NVIDIA_API_KEY RUNPOD_API_KEY HF_TOKEN LD_PRELOAD PYTHONPATH NCCL_DEBUG".split()
+        self.assertEqual(image.merge([dict.fromkeys(names, "x")]), {"NCCL_DEBUG": "x"})
+
+    def test_files_are_parsed_without_a_shell(self):
+        text = (
+            """export A="a b"\nB=c d=e\n# C=1\n  D=1\nE=$(id)\nPATH=/a:$PATH\nPATH="/b:${PATH}"\n"""
+        )
+        self.assertEqual(image.parse(text), {"A": "a b", "B": "c d=e", "PATH": f"/b:/a:{PATH}"})
+
+    def test_an_environment_that_no_source_names_counts_if_it_has_torch(self):
+        empty = tree({"lib/python3.11/site-packages/other.py": ""})
+        full = tree({"lib/python3.11/site-packages/torch/__init__.py": ""})
+        with mock.patch.object(image, "USUAL_PREFIXES", (empty, full)):
+            self.assertEqual(image.merge([]), {"PATH": f"{full}/bin:{PATH}"})
+
+    def test_a_daemon_that_has_the_containers_new_gpus_needs_no_restart(self):
+        wanted = mock.Mock(environment={"NVIDIA_VISIBLE_DEVICES": "new"})
+        record = {"environment": {"NVIDIA_VISIBLE_DEVICES": "old"}}
+        for value, count in ("new", 0), ("old", 1):
+            running = {"NVIDIA_VISIBLE_DEVICES": value}
+            with mock.patch.object(runtime, "daemon_variables", return_value=running):
+                self.assertEqual(len(runtime.variable_changes(wanted, record)), count)
+
+
+class Packages(unittest.TestCase):
+    def test_the_first_place_decides_the_version(self):
+        first = tree({"Py_YAML-6.0.dist-info/METADATA": ""})
+        second = tree(
+            {
+                "py.yaml-5.0.dist-info/METADATA": "",
+                "pydantic.egg-info/PKG-INFO": "Name: pydantic\nVersion: 1.8.2\n\nVersion: 3\n",
+            }
+        )
+        versions = distributions.versions([first, "/nowhere", second])
+        self.assertEqual(versions, {"py-yaml": "6.0", "pydantic": "1.8.2"})
+
+    def test_versions_are_compared_as_numbers(self):
+        spec = {"required": {"pydantic": "pydantic>=2", "yaml": "PyYAML"}}
+        for version, is_old in ("1.10.4", True), (None, True), ("2.0b1", False), ("10.0", False):
+            self.assertEqual(bool(runtime.outdated(spec, {"pydantic": version})), is_old)
+        self.assertEqual([runtime.is_too_old(one) for one in ("3.9.18", "3.10.0")], [True, False])
+
+
+class Requirements(unittest.TestCase):
+    def test_includes_are_followed_and_logins_hidden(self):
+        root = tree(
+            {
+                "all.txt": "A.b==1 \\\n  --hash=sha256:0 # why\r\n-r sub/more.txt\n-c pins.txt\n",
+                "sub/more.txt": "--extra-index-url https://me:planted@example.com/simple\n",
+                "pins.txt": "c<2\n",
+            }
+        )
+        found = requirements.read({"file": "all.txt"}, root + "/ai-service")
+        self.assertEqual(
+            found.shown(),
+            ["A.b==1", "--extra-index-url https://****@example.com/simple", "-c c<2"],
+        )
+        self.assertEqual(requirements.names(found.lines), ["a-b"])
+
+    def test_a_file_that_includes_itself_is_an_error(self):
+        with self.assertRaisesRegex(Failed, "includes itself"):
+            requirements.read({"file": "a.txt"}, tree({"a.txt": "-r ./a.txt"}))
+
+    def test_a_failed_build_names_its_package(self):
+        output = (
+            "Collecting a\nCollecting b>=2 (from -r x (line 2))\nerror: metadata-failed\nhint\n"
+        )
+        self.assertEqual(requirements.explain(output), "b>=2: error: metadata-failed")
+
+
+class Host(unittest.TestCase):
+    def test_the_second_versions_launcher_is_recognized(self):
+        released = "173db7a4918f506c8fe17fae93cbe205caba5ea249cc67c877cc36d324ba2028"
+        self.assertEqual(files.sha(launcher.FORMAT_2.replace(ROOT, "").encode()), released)
+        path = tree({"run": launcher.FORMAT_2}) + "/run"
+        os.chmod(path, 0o755)
+        self.assertIsNone(contents.alteration(path, launcher.TEXT, "0755", ME, launcher.EARLIER))
+
+    def test_folders_are_exchanged_also_without_the_system_call(self):
+        first, second = tree({"a": ""}), tree({"b": ""})
+        with mock.patch("ctypes.CDLL", side_effect=OSError):
+            runtime_switch.exchange(first, second)
+        self.assertEqual([os.listdir(first), os.listdir(second)], [["b"], ["a"]])
+
+    def test_lingering_that_was_enabled_before_us_stays(self):
+        folder = tree({"ubuntu": ""})
+        with mock.patch.multiple(linger, FOLDER=folder, is_needed=lambda user: True):
+            self.assertEqual([linger.converge("ubuntu"), linger.undo()], [None, None])
+        self.assertEqual(os.listdir(folder), ["ubuntu"])
