@@ -47,7 +47,9 @@ def container_processes() -> list[int]:
             supervisors.append(pid)
         elif parent == 1 and started - began < START_SECONDS and not inspection.service_of(pid):
             children.append(pid)
-    return sorted(supervisors)[:1] + sorted(children)[:1] + [1]
+    # systemd-nspawn's stub may still show the variables of whoever started the container.
+    is_stub = b"stubinit" in (inspection.quiet_read("/proc/1/comm") or b"")
+    return sorted(supervisors)[:1] + sorted(children)[:1] + ([] if is_stub else [1])
 
 
 def parse(text: str) -> dict[str, str]:

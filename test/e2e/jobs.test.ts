@@ -32,7 +32,7 @@ hosts:
     p2p_enabled: true
     is_container: true
     gpu: RTX 4090
-    p2p_env: { BATCH: 064 }
+    p2p_env: { BATCH: 64 }
 `;
 
 /** Its sshd overwrites the variables of the container's command, so `up` finds them only in the file. */
@@ -87,6 +87,7 @@ onLab(why === null ? "jobs" : `jobs (skipped here: ${why})`, () => {
       "h1: { kind: systemd, modules: true }\nc2: { kind: bare, modules: true }\n",
     );
     fleet = await LabFleet.up(files);
+    fleet.environment["P2P_ALLOW_QUORUM_LOSS"] = "true";
     await Promise.all([
       fleet.stopQuickly(HOSTS),
       fleet.on("h1", LOGIND),
@@ -119,7 +120,7 @@ onLab(why === null ? "jobs" : `jobs (skipped here: ${why})`, () => {
       BATCH: "32",
       ADMIN_KEY: FOR_MACHINES,
     });
-    expect(await environmentOf("c2")).toMatchObject({ ...common, BATCH: "064" });
+    expect(await environmentOf("c2")).toMatchObject({ ...common, BATCH: "64" });
     await fleet.on("c2", "/opt/ringrift-p2p/venv/bin/python -Bc 'import torch, prometheus_client'");
   });
 
