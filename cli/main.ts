@@ -10,6 +10,7 @@ import { execCommand } from "./exec";
 import { importCommand } from "./import";
 import { initCommand } from "./init";
 import { labCommand } from "./lab";
+import { leaderCommand } from "./leader";
 import { logsCommand } from "./logs";
 import { orphansCommand } from "./orphans";
 import { outputsCommand } from "./outputs";
@@ -35,6 +36,7 @@ export function fleetCommand(): Command {
     .addCommand(convergeCommand("preview"))
     .addCommand(convergeCommand("up"))
     .addCommand(statusCommand())
+    .addCommand(leaderCommand())
     .addCommand(silenceCommand())
     .addCommand(sshCommand())
     .addCommand(logsCommand())

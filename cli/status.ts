@@ -18,15 +18,19 @@ import { renderStatus } from "./status/text";
 import { printJson, tableWidth } from "./terminal";
 import { UsageError } from "./usageError";
 
-interface StatusOptions {
-  readonly json?: boolean;
-  readonly html?: string;
-  readonly watch?: boolean;
-  readonly every: string;
+/** Options of the probe, which `fleet leader` shares. */
+export interface LookOptions {
   readonly controller?: string;
   readonly stack?: string;
   readonly parallel: string;
   readonly seconds?: string;
+}
+
+interface StatusOptions extends LookOptions {
+  readonly json?: boolean;
+  readonly html?: string;
+  readonly watch?: boolean;
+  readonly every: string;
   readonly history?: string;
   readonly days: string;
 }
@@ -52,7 +56,7 @@ export function statusCommand(): Command {
       "after",
       notes(
         "For a healthy node, the time is the start of its daemon. For others, it is the first of the successive probes that found this state; results are stored in ~/.cache/p2p-fleet.",
-        "Exit codes: 0 every node is HEALTHY, 1 some are not, or a tunnel's name is open to everybody, 2 wrong usage, 3 the voters have no quorum.",
+        "Exit codes: 0 every node is HEALTHY, 1 some are not, there is no leader or more than one, or a tunnel's name is open to everybody, 2 wrong usage, 3 the voters have no quorum.",
         "Example: fleet status --watch --html /srv/www/fleet.html",
       ),
     )
@@ -86,7 +90,7 @@ interface Look {
   readonly tellMistakes: () => void;
 }
 
-async function look(given: string | undefined, options: StatusOptions): Promise<Look> {
+export async function look(given: string | undefined, options: LookOptions): Promise<Look> {
   const subject = subjectOf(given, options);
   const { file, planOptions, probeSeconds, guardedNames, reportFaults, divide } = subject;
   const inventory = loadInventory(readInventory(file), file, planOptions);
@@ -109,9 +113,10 @@ async function look(given: string | undefined, options: StatusOptions): Promise<
   return { status: { ...looked, hosts, tunnels }, tellMistakes };
 }
 
-/** A stack's hosts, and the voters: without these nobody knows whether there is a quorum. */
-function withVoters(part: FleetPlan, { hosts, voters }: FleetPlan): FleetPlan {
-  const isSeen = (name: string) => part.hosts.has(name) || voters.declared.includes(name);
+/** A stack's hosts, the voters and the leader: without these nobody knows whether there is a quorum, or who leads. */
+function withVoters(part: FleetPlan, { hosts, voters, coordinator }: FleetPlan): FleetPlan {
+  const isSeen = (name: string) =>
+    part.hosts.has(name) || voters.declared.includes(name) || name === coordinator;
   return { ...part, hosts: new Map([...hosts].filter(([name]) => isSeen(name))) };
 }
 

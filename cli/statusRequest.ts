@@ -1,5 +1,6 @@
 /** The probe of `fleet status`: only the daemon's state. Compares nothing, so no release is rendered. */
 
+import { FORMER_LEADERS } from "../features/leader/part";
 import { type DeployHostPlan } from "../hosts/plan/types";
 import { factsRequest } from "../payload/compare";
 import { reachableFromItself, renderAbsent, startScriptOf } from "../payload/render";
@@ -14,5 +15,7 @@ export function requestOf(host: DeployHostPlan): FactsRequest {
     ...{ manager: supervisor, startScript: startScriptOf(host, supervisor) },
     ...{ address: reachableFromItself(listen), port },
     trains: host.trains ?? false,
+    // No content has this digest, so the probe returns the text.
+    files: host.coordinator ? [{ path: FORMER_LEADERS, digest: "none", staged: false }] : [],
   };
 }

@@ -2,6 +2,7 @@
 
 import { type Feature } from "./feature";
 import { jobsFeature } from "./jobs/feature";
+import { leaderFeature } from "./leader/feature";
 import { monitoringFeature } from "./monitoring/feature";
 import { pathsFeature } from "./paths/feature";
 import { provisioningFeature } from "./provisioning/feature";
@@ -16,6 +17,7 @@ export const FEATURES: readonly Feature[] = [
   tailnetFeature,
   tunnelsFeature,
   pathsFeature,
+  leaderFeature,
   relayFeature,
   transfersFeature,
   jobsFeature,

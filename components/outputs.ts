@@ -10,6 +10,7 @@ import { type Recap } from "../health/report";
 import { type TailnetFact } from "../payload/facts";
 import { type Machine } from "../payload/machine";
 import { type TailnetMemory } from "../features/tailnet/plannedKeys";
+import { type LeaderMemory } from "../features/leader/memory";
 import { type LeftNumber } from "../features/paths/numbers";
 import { isMapped, type KnownAddresses, type Route, routesTo } from "../features/paths/routes";
 import { type TunnelMemory } from "../features/tunnels/memory";
@@ -78,6 +79,8 @@ export interface FleetOutputs {
   };
   /** Numbers that no new node may have yet, because daemons remember who had them. */
   readonly leftNumbers: readonly LeftNumber[];
+  /** The leader and its term, for the next run; left out in a stack without the voters. */
+  readonly leader?: LeaderMemory;
   /** Left out where it is 1. */
   readonly stateFormat?: 2;
   /** Hosts that could not be probed, and since when. */

@@ -2,6 +2,7 @@
 
 import * as pulumi from "@pulumi/pulumi";
 import { type Debt } from "../health/outcome";
+import { type LeaderMemory, memoryFromNodeConf } from "../features/leader/memory";
 import { NO_MEMORY, type TailnetMemory } from "../features/tailnet/plannedKeys";
 import { type KnownNumbers, type LeftNumber } from "../features/paths/numbers";
 import { type Machine } from "../payload/machine";
@@ -14,7 +15,13 @@ import { type TunnelMemory } from "../features/tunnels/memory";
  */
 export type StateFormat = 1 | 2;
 
-export interface PreviousRun extends KnownNumbers {
+/** What all stacks of a fleet take from the one with the voters. */
+export interface FleetMemory extends KnownNumbers {
+  /** undefined until the stack has had a leader. */
+  readonly leader?: LeaderMemory;
+}
+
+export interface PreviousRun extends FleetMemory {
   readonly debt: Readonly<Record<string, Debt>>;
   /** Digest of the release that was last seen healthy, by host. */
   readonly releases: Readonly<Record<string, string>>;
@@ -61,15 +68,20 @@ export async function previousRun(): Promise<PreviousRun> {
   };
 }
 
-/** Node numbers in the outputs of a stack's last run. */
-export async function knownNumbers(stack: pulumi.StackReference): Promise<KnownNumbers> {
-  const [discovery, left] = await Promise.all([
+/** Node numbers and the leader in the outputs of a stack's last run. */
+export async function knownNumbers(stack: pulumi.StackReference): Promise<FleetMemory> {
+  const [discovery, left, leader, nodeConf] = await Promise.all([
     stack.getOutputDetails("p2pDiscovery"),
     stack.getOutputDetails("leftNumbers"),
+    stack.getOutputDetails("leader"),
+    stack.getOutputDetails("nodeConf"),
   ]);
   const { nodes = {} } = (discovery.value ?? {}) as { nodes?: Record<string, { number: number }> };
   return {
     numbers: Object.fromEntries(Object.entries(nodes).map(([host, { number }]) => [host, number])),
     leftNumbers: (left.value ?? []) as LeftNumber[],
+    leader:
+      (leader.value as LeaderMemory | undefined) ??
+      memoryFromNodeConf((nodeConf.value ?? {}) as Record<string, string>),
   };
 }

@@ -4,52 +4,16 @@ import * as pulumi from "@pulumi/pulumi";
 import pLimit from "p-limit";
 import { hold, type Work } from "../converge/work";
 import { orderRestarts, type Restart, type Turn } from "../converge/waves";
+import { newLeaderNotReady, oldLeaderStays } from "../features/leader/handover";
 import { isAlive, isSilent } from "../health/quorum";
-import { type ActivateSpec, type PrepareSpec, type SecretsSpec } from "../payload/spec";
-import { type Facts } from "../payload/facts";
-import { type JoinSpec } from "../payload/tailnetJoin";
 import { confirmReachable, mayCutOff } from "./disarm";
 import { type Ending } from "./hosts/ending";
-import { HostParent, P2pHost, type Step } from "./hosts/p2pHost";
+import { HostParent, P2pHost } from "./hosts/p2pHost";
 import { type StateFormat } from "./previousRun";
+import { type Task, type TaskResult } from "./task";
 import { VoterWatch, type VoterWatchOptions } from "./voterWatch";
-import { type Connection } from "../hosts/plan/types";
 
-/** One host with all decisions about it. */
-export interface Task {
-  readonly name: string;
-  readonly connection: Connection;
-  readonly isVoter: boolean;
-  readonly prepare: Step<PrepareSpec>;
-  readonly secrets: Step<SecretsSpec> | undefined;
-  /** undefined: no tailnet, or the host is leaving. */
-  readonly join?: Step<JoinSpec> & { readonly key: pulumi.Output<string> | null };
-  readonly activate: Step<ActivateSpec>;
-  /**
-   * Its daemon runs and has to change together with all others, because it will require another token or lose the
-   * forwarder that connects it: changed and unchanged daemons could not reach each other.
-   */
-  readonly together?: "token" | "paths";
-  /** The probe's facts; undefined if the host could not be probed. */
-  readonly facts: Facts | undefined;
-  /** Its daemon runs, and `activate` only changes files beside it. @default false */
-  readonly keepsRunning?: boolean;
-  /** Texts by digest that `prepare` needs, staged with the agent, because its input only has their digests. */
-  readonly contents: ReadonlyMap<string, string>;
-  /** What the host does not get in this run, and why; everything else is applied. @default nothing */
-  readonly waits?: string;
-  /** Warnings for the user, shown beside the host's name. */
-  readonly warnings: readonly string[];
-}
-
-/** How a host's commands ended; `activate` may have been postponed. */
-export interface TaskResult {
-  readonly prepare: Ending;
-  readonly secrets: Ending;
-  readonly join: Ending;
-  readonly activate: Ending;
-  readonly activateWork: Work;
-}
+export { type Task, type TaskResult } from "./task";
 
 export interface RolloutOptions extends VoterWatchOptions {
   readonly maxParallel: number;
@@ -94,14 +58,20 @@ class Rollout {
   private readonly voters: VoterWatch;
   /** Why every host whose turn has not come is held. */
   private stopped: string | undefined;
+  /** The run replaces a leader that is down. */
+  private readonly isFailover: boolean;
 
   constructor(
     private readonly tasks: readonly Task[],
     private readonly options: RolloutOptions,
   ) {
+    this.isFailover =
+      tasks.some(
+        ({ handover, activate }) => handover === "to" && activate.work.kind === "needed",
+      ) && !tasks.some(({ handover }) => handover === "from");
     this.voters = new VoterWatch(
       tasks.filter((task) => task.isVoter),
-      options,
+      { ...options, allowQuorumLoss: options.allowQuorumLoss || this.isFailover },
     );
   }
 
@@ -166,7 +136,11 @@ class Rollout {
     return activate;
   }
 
-  private async runWaves(acting: readonly Registered[]): Promise<void> {
+  private async runWaves(all: readonly Registered[]): Promise<void> {
+    const next = all.find(({ task }) => task.handover === "to");
+    // An old leader that changes together with all others stops leading there.
+    const old = all.filter(({ task }) => task.handover === "from" && task.together === undefined);
+    const acting = all.filter((entry) => entry !== next && !old.includes(entry));
     const switching = acting.filter(({ task }) => task.together === "token");
     const leaving = acting.filter(({ task }) => task.together === "paths");
     await this.switchToken(switching);
@@ -193,7 +167,30 @@ class Rollout {
       const [ending] = await take("canary", rest.splice(0, 1), 1);
       isProven = ending !== "held" || this.stopped !== undefined;
     }
+    await this.handOver(old, next);
     await Promise.all([take("voter", voter, 1), take("worker", rest, this.options.maxParallel)]);
+  }
+
+  /** Moves the leader. The old one stops only if the new one is prepared; the new one starts only after that. */
+  private async handOver(old: readonly Registered[], next: Registered | undefined): Promise<void> {
+    const isReady = !next || (await this.whyHeld(next, "starting")) === undefined;
+    for (const entry of old) {
+      if (isReady) await this.takeTurn(entry, this.turnOf(entry));
+      else await this.activate(entry, hold(newLeaderNotReady(next.task.name)));
+    }
+    if (!next) return;
+    const stuck = this.tasks.find(({ name, handover }) => {
+      const ending = this.results.get(name)?.activate;
+      return handover === "from" && !(ending?.kind === "verdict" && ending.verdict.ok);
+    });
+    if (isReady && stuck) await this.activate(next, hold(oldLeaderStays(stuck.name)));
+    else await this.takeTurn(next, next.task.together ?? this.turnOf(next));
+  }
+
+  private turnOf(entry: Registered): Turn {
+    const { isAlive: isUp, isVoter } = toRestart(entry, this.options.declared);
+    if (!isUp) return "starting";
+    return isVoter ? "voter" : "worker";
   }
 
   /**
@@ -258,8 +255,12 @@ class Rollout {
     if (failureOf(secrets) !== undefined) return "its secret files could not be written";
     if (turn !== "voter") return undefined;
     const refusal = await this.voters.whyRefused(entry.task.name);
-    if (refusal === undefined || !this.options.allowQuorumLoss) return refusal;
-    void pulumi.log.warn(`allowed by p2p:allowQuorumLoss: ${refusal}`, entry.host.messages);
+    // A dead leader usually takes the last spare vote with it, and the quorum is of no use without a leader.
+    if (refusal === undefined || !(this.options.allowQuorumLoss || this.isFailover)) return refusal;
+    const text = this.options.allowQuorumLoss
+      ? `allowed by p2p:allowQuorumLoss: ${refusal}`
+      : "restarted to replace a leader that is down, although the voters have no quorum meanwhile";
+    void pulumi.log.warn(text, entry.host.messages);
     return undefined;
   }
 }

@@ -18,6 +18,7 @@ import {
   type RunStart,
 } from "./feature";
 import { TOKEN_MISSING } from "./fleetToken";
+import { judgeLeader } from "./leader/recap";
 import { outcomesOf } from "./outcomes";
 import { type FleetOutputs, planOutputs } from "./outputs";
 import { type PreviousRun } from "./previousRun";
@@ -60,16 +61,24 @@ function outcomesOfRun(
 }
 
 /** Prints the recap. @returns the stack's outputs */
-export function report(
-  { config, plan, inventory, previous, now }: RunStart,
+export async function report(
+  start: RunStart,
   features: Features,
   end: FleetEnd,
 ): Promise<CommonOutputs> {
+  const { config, plan, inventory, previous, now } = start;
   const { outcomes, tasks } = end;
   const debt = debtsOf(outcomes, previous.debt, now);
-  const judgement = judgeRun(outcomes, config, features.exposure());
+  const { leader, reason } = await judgeLeader(start, end);
+  const judgement = judgeRun(outcomes, config, features.exposure(), reason);
   const recap = makeRecap({
-    ...{ outcomes, debts: debt, previous: previous.debt, judgement, voters: plan.voters },
+    outcomes,
+    debts: debt,
+    previous: previous.debt,
+    judgement,
+    voters: plan.voters,
+    leader,
+    notices: features.notices(),
   });
   writeRecap(recap);
   return features.outputs(end, {
@@ -87,9 +96,14 @@ function judgeRun(
   outcomes: readonly Outcome[],
   { policy }: FleetConfig,
   exposure: Exposure | null,
+  leaderProblem: string | undefined,
 ): Judgement {
   const judged = judge(outcomes, policy);
-  const judgement = exposure ? worsen(judged, exposure) : judged;
+  const exposed = exposure ? worsen(judged, exposure) : judged;
+  const judgement: Judgement =
+    leaderProblem === undefined
+      ? exposed
+      : { light: "red", reasons: [...exposed.reasons, leaderProblem] };
   if (judged.light === "red")
     void pulumi.log.error(`beyond p2p:policy: ${judged.reasons.join("; ")}`);
   // Not in a preview. The exit code would also keep the engine from deleting removed resources.

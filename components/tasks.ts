@@ -61,6 +61,7 @@ export function makeTask(
     },
     ...(join && joining ? { join: { spec: join, work: joining, key: null } } : {}),
     activate: { spec: goal.activate, work: isBlocked(facts, takeover) ?? activate },
+    target: goal.target,
     facts,
     keepsRunning,
     together: togetherWith(goal, facts, atOnce),

@@ -18,6 +18,7 @@ export function renderMarkdown(whole: Recap): string {
     `**Fleet: ${recap.light}**${recap.reasons.length > 0 ? ` (${recap.reasons.join("; ")})` : ""}`,
     "",
     `Voters: ${declared} declared, ${effective} effective, quorum ${quorum}, margin ${margin}.`,
+    ...(recap.leader ? ["", `Leader: ${cell(recap.leader.text)}.`] : []),
     ...table(
       ["Outcome", "Hosts", "", "Detail"],
       recap.groups.map(({ kind, detail, hosts }) => [
@@ -41,7 +42,10 @@ export function renderMarkdown(whole: Recap): string {
     ),
     ...table(
       ["Note", "Hosts"],
-      recap.notes.map(({ note, hosts }) => [note, list(hosts)]),
+      [
+        ...recap.notes.map(({ note, hosts }) => [note, list(hosts)]),
+        ...(recap.notices ?? []).map((notice) => [notice, "the fleet"]),
+      ],
     ),
     ...(retry === null ? [] : ["", "To try again:", "", "```bash", retry, "```"]),
   ];

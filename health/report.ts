@@ -2,9 +2,15 @@
 
 import { type VoterPlan } from "../hosts/plan/types";
 import { groupBy } from "./groupBy";
+import { type Leadership } from "./leadership";
 import { type Debt, type Outcome, type OutcomeKind } from "./outcome";
 import { type Judgement } from "./policy";
 import { limitFor } from "./retry";
+
+export interface RecapLeader extends Pick<Leadership, "state" | "planned" | "leaders"> {
+  /** The state in words; in a preview, with what `up` would change. */
+  readonly text: string;
+}
 
 export interface Recap {
   readonly light: Judgement["light"];
@@ -15,6 +21,8 @@ export interface Recap {
     readonly quorum: number;
     readonly margin: number;
   };
+  /** null where no daemon is meant to run; missing in the recap of an older version. */
+  readonly leader?: RecapLeader | null;
   /** Hosts by outcome, worst first; `detail` is what changed, why it failed, or why it is pending. */
   readonly groups: readonly {
     readonly kind: OutcomeKind;
@@ -27,6 +35,8 @@ export interface Recap {
     readonly well: number;
   }[];
   readonly notes: readonly { readonly note: string; readonly hosts: readonly string[] }[];
+  /** Notes about the whole fleet; missing in the recap of an older version. */
+  readonly notices?: readonly string[];
   /** Pending hosts, since when and why; oldest first. */
   readonly debts: readonly ({ readonly hosts: readonly string[] } & Debt)[];
   /** Hosts that were pending before this run and no longer are; oldest first. */
@@ -35,7 +45,7 @@ export interface Recap {
   readonly retry: string | null;
 }
 
-export interface RecapInput {
+export interface RecapInput extends Pick<Recap, "leader" | "notices"> {
   readonly outcomes: readonly Outcome[];
   readonly debts: Readonly<Record<string, Debt>>;
   /** Pending hosts before this run. @default none */
@@ -64,7 +74,8 @@ const WELL: readonly OutcomeKind[] = ["healthy", "changed"];
 const PAID: readonly OutcomeKind[] = ["healthy", "changed", "absent"];
 const NO_NODE: readonly OutcomeKind[] = ["skipped", "refused", "absent"];
 
-export function makeRecap({ outcomes, debts, previous, judgement, voters }: RecapInput): Recap {
+export function makeRecap(input: RecapInput): Recap {
+  const { outcomes, debts, previous, judgement, voters, leader, notices } = input;
   const { light, reasons } = judgement;
   const { declared, effective, quorum, margin } = voters;
   const names = (members: readonly { readonly host: string }[]) =>
@@ -89,6 +100,7 @@ export function makeRecap({ outcomes, debts, previous, judgement, voters }: Reca
     light,
     reasons,
     voters: { declared: declared.length, effective: effective.length, quorum, margin },
+    leader,
     groups: groups.sort(
       (a, b) => ORDER.indexOf(a.kind) - ORDER.indexOf(b.kind) || compare(a.detail, b.detail),
     ),
@@ -109,6 +121,7 @@ export function makeRecap({ outcomes, debts, previous, judgement, voters }: Reca
         hosts: names(members),
       }),
     ).sort((a, b) => compare(a.note, b.note)),
+    notices,
     debts: groupBy(
       pending,
       ({ since, why }) => `${since} ${why}`,

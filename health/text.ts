@@ -31,6 +31,7 @@ export function renderText(whole: Recap, width: number, retryWith?: RetryWith): 
       "",
       "  ",
     ),
+    ...(recap.leader ? wrap(`Leader: ${recap.leader.text}`, width, "", "  ") : []),
     ...groupsOf(recap, width, indent),
     ...section(
       "Pending",
@@ -42,14 +43,19 @@ export function renderText(whole: Recap, width: number, retryWith?: RetryWith): 
       recap.paid.map(({ hosts, since }) => `${named(hosts)}, pending since ${minute(since)}`),
       width,
     ),
-    ...section(
-      "Notes",
-      recap.notes.map(({ note, hosts }) => `${named(hosts)}: ${note}`),
-      width,
-    ),
+    ...notesOf(recap, width),
     ...(retry === null ? [] : ["To try again:", `  ${retry}`]),
   ];
   return `${lines.join("\n")}\n`;
+}
+
+/** Notices come last, and are never left out to shorten the list. */
+function notesOf({ notes, notices = [] }: Recap, width: number): string[] {
+  const entries = notes.map(({ note, hosts }) => `${named(hosts)}: ${note}`);
+  return [
+    ...(entries.length === 0 && notices.length > 0 ? ["Notes:"] : section("Notes", entries, width)),
+    ...notices.flatMap((notice) => wrap(notice, width, "  ", "    ")),
+  ];
 }
 
 function groupsOf({ groups }: Recap, width: number, indent: number): string[] {

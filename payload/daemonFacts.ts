@@ -19,6 +19,8 @@ export const daemonStatus = z.object({
   nodeId: text(128).nullable(),
   role: text(32).nullable(),
   leaderId: text(128).nullable(),
+  /** The leader that it really uses: itself if `preferred_leader` names it. */
+  effectiveLeaderId: text(128).nullable().optional(),
   version: text(128).nullable(),
   alivePeers: count.nullable(),
   voters: list(text(128), 256),
@@ -26,7 +28,7 @@ export const daemonStatus = z.object({
   votersAlive: count.nullable(),
   /** Node ids it believes alive, itself not among them. */
   alive: list(text(128), 1024),
-  /** Seconds since it last exchanged a heartbeat with a voter that it believes alive. */
+  /** Seconds since it last exchanged a heartbeat with a voter, or its leader, that it believes alive. */
   heard: record(z.number().nonnegative(), 256),
   error: text(300).nullable(),
 });

@@ -5,10 +5,14 @@ import { type DeployHostPlan, type FleetPlan } from "../../hosts/plan/types";
 import { type Bound, boundOf } from "../../health/exposure";
 import { pathsOf, type PathsStatus } from "../../health/paths";
 import { ISOLATED, isolatedNodes } from "../../health/isolation";
+import { isBroken, judgeLeadership, type Leadership } from "../../health/leadership";
+import { formerLeaderWarning } from "../../health/leadershipText";
 import { isAlive } from "../../health/quorum";
 import { type NodeStatus, stateOf } from "../../health/state";
 import { type Facts } from "../../payload/facts";
+import { jobWarnings } from "../../payload/jobWarnings";
 import { type ProbeOptions, type ProbeResult } from "../../probe/types";
+import { formerLeadersOn } from "../../features/leader/part";
 import { type UnmanagedNode, unmanagedIn } from "../../features/provisioning/unmanaged";
 import { type OpenNames } from "../../features/tunnels/openNames";
 import { probeProgress } from "../progress";
@@ -25,6 +29,11 @@ export interface HostStatus extends NodeStatus {
   readonly paths: PathsStatus | null;
 }
 
+export interface LeaderStatus extends Leadership {
+  /** About former leaders that would lead again. */
+  readonly warnings: readonly string[];
+}
+
 export interface FleetStatus {
   readonly hosts: readonly HostStatus[];
   readonly voters: {
@@ -33,6 +42,8 @@ export interface FleetStatus {
     readonly quorum: number;
     readonly margin: number;
   };
+  /** Left out where no host is deployed. */
+  readonly leader?: LeaderStatus;
   /** Nodes that joined by themselves, each with an inventory entry. */
   readonly unmanaged?: readonly UnmanagedNode[];
   /** Whether tunnels' names are open to everyone; null if no names have access control. */
@@ -41,8 +52,9 @@ export interface FleetStatus {
 
 export type HostsStatus = Omit<FleetStatus, "tunnels">;
 
-export function exitCodeOf({ hosts, voters, tunnels }: FleetStatus): number {
+export function exitCodeOf({ hosts, voters, leader, tunnels }: FleetStatus): number {
   if (voters.alive < voters.quorum) return 3;
+  if (leader && isBroken(leader)) return 1;
   if (tunnels && tunnels.open.length > 0) return 1;
   return hosts.every(({ state }) => state === "HEALTHY") ? 0 : 1;
 }
@@ -74,8 +86,9 @@ export async function lookAtFleet(
 export function judgeFleet(
   deployed: readonly DeployHostPlan[],
   probes: ReadonlyMap<string, ProbeResult>,
-  { voters }: Pick<FleetPlan, "voters">,
+  plan: Pick<FleetPlan, "voters" | "coordinator" | "hosts">,
 ): HostsStatus {
+  const { voters } = plan;
   const found = [...probes].map(([name, probe]): [string, Facts | undefined] => [
     name,
     ("facts" in probe ? probe.facts : null) ?? undefined,
@@ -93,7 +106,9 @@ export function judgeFleet(
     const shown = state.state === "HEALTHY" && isolated.has(name) ? ALONE : state;
     const started = shown.state === "HEALTHY" ? facts?.service?.startedAt : undefined;
     const since = started ? new Date(started * 1000).toISOString() : null;
-    return [{ host: name, provider, voter, since, listens, paths, ...shown }];
+    const warnings = facts ? jobWarnings(host, facts) : [];
+    const detail = [shown.detail, ...warnings].filter((text) => text !== "").join("; ");
+    return [{ host: name, provider, voter, since, listens, paths, state: shown.state, detail }];
   });
   const alive = voters.effective.filter((name) => {
     const probe = probes.get(name);
@@ -103,7 +118,18 @@ export function judgeFleet(
   return {
     hosts,
     voters: { declared: declared.length, alive, quorum, margin: alive - quorum },
+    ...(found.length === 0 ? {} : { leader: leaderStatus(new Map(found), plan) }),
   };
+}
+
+function leaderStatus(
+  facts: ReadonlyMap<string, Facts | undefined>,
+  { coordinator: planned, hosts }: Pick<FleetPlan, "coordinator" | "hosts">,
+): LeaderStatus {
+  const former = planned === null ? [] : formerLeadersOn(facts.get(planned));
+  const unchecked = former.filter((host) => hosts.has(host) && !facts.get(host));
+  const warnings = unchecked.map((host) => formerLeaderWarning(host, false));
+  return { ...judgeLeadership({ planned, facts }), warnings };
 }
 
 const ALONE: NodeStatus = { state: "ISOLATED", detail: ISOLATED };

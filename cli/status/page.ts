@@ -1,5 +1,7 @@
 /** `fleet status --html`: a page without scripts and external resources. Pure. */
 
+import { isBroken } from "../../health/leadership";
+import { describeLeadership } from "../../health/leadershipText";
 import { minute } from "../../health/text";
 import { describePaths } from "../../health/paths";
 import { type FleetStatus, type HostStatus } from "./look";
@@ -54,7 +56,7 @@ ${refresh === undefined ? "" : `<meta http-equiv="refresh" content="${refresh}">
 <body>
 <h1 class="${healthy === hosts.length ? "well" : "ill"}">${title}</h1>
 <p class="${hasQuorum ? "" : "ill"}">${quorum}${hasQuorum ? "" : ": no quorum"}</p>
-<p>As of ${time(at.toISOString())}</p>
+${leaderParagraphs(status)}<p>As of ${time(at.toISOString())}</p>
 <h2>By provider</h2>
 ${table(["Provider", "Healthy", "Not healthy"], byProvider(hosts).map(providerRow))}
 <h2>Hosts</h2>
@@ -62,6 +64,14 @@ ${hostTable(hosts)}
 </body>
 </html>
 `;
+}
+
+function leaderParagraphs({ leader }: FleetStatus): string {
+  if (!leader) return "";
+  const state = `<p class="${isBroken(leader) ? "ill" : ""}">Leader: ${escape(describeLeadership(leader))}</p>\n`;
+  return (
+    state + leader.warnings.map((warning) => `<p class="ill">${escape(warning)}</p>\n`).join("")
+  );
 }
 
 function table(names: readonly string[], rows: readonly (readonly string[])[]): string {

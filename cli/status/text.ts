@@ -1,6 +1,8 @@
 /** `fleet status` as text for a terminal. */
 
 import { hostList } from "../../health/hostList";
+import { isBroken } from "../../health/leadership";
+import { describeLeadership } from "../../health/leadershipText";
 import { describePaths, lastOf, type PathsStatus } from "../../health/paths";
 import { describeRelayed } from "../../health/relayed";
 import { minute } from "../../health/text";
@@ -8,7 +10,7 @@ import { describeUnmanaged } from "../../features/provisioning/unmanaged";
 import { type OpenNames } from "../../features/tunnels/openNames";
 import { foldColumns, renderTable } from "../table";
 import { colour } from "../terminal";
-import { type FleetStatus, type HostStatus } from "./look";
+import { type FleetStatus, type HostStatus, type LeaderStatus } from "./look";
 import { byProvider, type Trouble } from "./providers";
 
 /** Number of names in one line; the table has all of them. */
@@ -18,7 +20,7 @@ const SHOWN_HOSTS = 6;
 const FOLDED = [1, 3];
 
 export function renderStatus(status: FleetStatus, width: number): string {
-  const { hosts, voters, tunnels, unmanaged = [] } = status;
+  const { hosts, voters, leader, tunnels, unmanaged = [] } = status;
   const paint = (state: string): string =>
     state === "HEALTHY" ? colour.green(state) : colour.red(state);
   const withPaths = hosts.some(({ paths }) => paths !== null);
@@ -48,12 +50,21 @@ export function renderStatus(status: FleetStatus, width: number): string {
     renderProviders(hosts, width),
     "",
     `voters   ${alive} of ${declared} alive, quorum ${quorum}, margin ${margin}`,
+    ...(leader ? leaderLines(leader) : []),
     ...(withPaths ? [`paths    ${thinPaths(hosts)}`] : []),
     ...relayedLine(hosts),
     ...(tunnels ? [`tunnels  ${describeTunnels(tunnels)}`] : []),
     ...unmanaged.map((node) => `\n${describeUnmanaged(node)}`),
     "",
   ].join("\n");
+}
+
+export function leaderLines(leader: LeaderStatus): string[] {
+  const text = describeLeadership(leader);
+  return [
+    `leader   ${isBroken(leader) ? colour.red(text) : text}`,
+    ...leader.warnings.map((warning) => `         ${warning}`),
+  ];
 }
 
 /** A summary: for each provider the number of healthy nodes, and the problems of the others. */

@@ -4,6 +4,7 @@ import * as pulumi from "@pulumi/pulumi";
 import { type FleetConfig } from "../../config";
 import { type Inventory } from "../../hosts/inventory";
 import { type DeployHostPlan, type FleetPlan } from "../../hosts/plan/types";
+import { assignLeader } from "../../features/leader/memory";
 import { certificatesOf } from "../../features/paths/certificates";
 import { renderNodes } from "../../features/paths/nodes";
 import { reusedNumbers } from "../../features/paths/numbers";
@@ -36,7 +37,7 @@ export async function openPaths(
   config: FleetConfig,
   plan: FleetPlan,
   { fleet }: Pick<Inventory, "fleet">,
-  previous: Pick<PreviousRun, "numbers" | "leftNumbers">,
+  previous: Pick<PreviousRun, "numbers" | "leftNumbers" | "leader">,
   now: string,
 ): Promise<FleetPaths> {
   const { paths: settings, fleetSecret, joinAccess } = config;
@@ -49,7 +50,9 @@ export async function openPaths(
     joins: config.tailnet !== null,
     broker: brokerOf(config.relay),
   };
-  const [nodes, learning] = [renderNodes(plan, known), renderNodes(plan, known, true)];
+  const { term } = assignLeader(plan.coordinator, previous.leader);
+  const nodes = renderNodes(plan, known, false, term);
+  const learning = renderNodes(plan, known, true, term);
   const secret = await secretOf(fleetSecret, "p2p fleet secret");
   const { digest } = await keyedSecret(fleetSecret, "p2p fleet certificates");
   const certificates = { text: certificatesOf(secret.text), digest };

@@ -1,9 +1,9 @@
 /** What the stack with the voters gives the others. */
 
 import type * as pulumi from "@pulumi/pulumi";
-import { type KnownNumbers } from "../../features/paths/numbers";
 import { type SettingsSource } from "../../settings/fleetSettings";
 import { type SecretName } from "../../settings/secrets";
+import { type FleetMemory } from "../previousRun";
 
 /** The secret output `shared` of the stack with the voters. */
 export interface Shared {
@@ -20,5 +20,5 @@ export interface FromVoters {
   readonly settings: SettingsSource;
   readonly secrets: Readonly<Partial<Record<SecretName, pulumi.Output<string>>>>;
   readonly accessToken: string | null;
-  readonly numbers: KnownNumbers;
+  readonly numbers: FleetMemory;
 }

@@ -9,7 +9,7 @@ import { isMapped, knownAddresses, type KnownAddresses } from "./routes";
 interface NodeEntry {
   readonly number: number;
   readonly port: number;
-  /** Voters and relays: their paths are probed all the time, those of other nodes only after a failure. */
+  /** Voters, relays and the leader: their paths are probed all the time, those of other nodes only after a failure. */
   readonly watch?: true;
   readonly methods?: readonly string[];
   /** Name and tag of the device in the tailnet; forwarders find it by them. */
@@ -25,9 +25,15 @@ interface NodeEntry {
 
 /**
  * @param learn for hosts that only know the shared entry: they get the list of nodes from there
+ * @param term of the plan's leader; without it the list names no leader
  * @returns JSON with sorted names: the same plan gives the same bytes
  */
-export function renderNodes(plan: FleetPlan, known: KnownAddresses, learn = false): string {
+export function renderNodes(
+  plan: FleetPlan,
+  known: KnownAddresses,
+  learn = false,
+  term?: number,
+): string {
   const deployed = [...plan.hosts.values()].filter((host) => host.action === "deploy");
   const alike = alikeDevices(plan);
   const relays = [...new Set(deployed.flatMap(({ mailboxes }) => mailboxes))].sort();
@@ -45,6 +51,9 @@ export function renderNodes(plan: FleetPlan, known: KnownAddresses, learn = fals
       (method) => method !== "none" && (method !== "relay" || relays.length > 0),
     ),
     ...(known.entry === null ? {} : { entry: known.entry }),
+    ...(term === undefined || plan.coordinator === null
+      ? {}
+      : { leader: { node: plan.coordinator, term } }),
     ...(learn ? { learn } : {}),
     ...(Object.keys(brokers).length === 0 ? {} : { brokers }),
   };
@@ -57,7 +66,7 @@ function nodeEntry(host: DeployHostPlan, known: KnownAddresses, device: boolean)
   return {
     number: host.number,
     port: host.port,
-    ...(host.voter || host.relayHub ? { watch: true } : {}),
+    ...(host.voter || host.relayHub || host.coordinator ? { watch: true } : {}),
     ...(host.methods === null ? {} : { methods: host.methods }),
     ...(device ? { device: deviceName(host.name), deviceTag: `tag:${host.authKey.class}` } : {}),
     ...(tailscale === null ? {} : { tailscale }),

@@ -10,6 +10,7 @@ from connection_limit import ConnectionLimit, room
 from http1 import read_response, write_head
 from identity import ANYBODY, NODES, Gate
 from inbound import Inbound
+from leadership import Leadership
 from listeners import Listeners
 from outbound import Outbound
 from peer import Peer
@@ -48,6 +49,7 @@ class Fleet:
         self.door = Inbound(self)
         self.hub, self.relay_pages, self.relays = Hub(self), RelayPages(self), Relays(self)
         self.admin = Admin(self)
+        self.leadership = Leadership(state, self.events)
         self.peers = {}
         self.probes = {}
         self.listeners = Listeners(self)
@@ -142,8 +144,15 @@ class Fleet:
         self._look_at_settings()
         if self.settings:
             self._look_at_secrets()
+            self._look_at_leader()
             await self.listeners.bind()
             await self._ask_entry()
+
+    def _look_at_leader(self) -> None:
+        self.leadership.check(self.settings.node, self.settings.leader)
+        others = [name for name, peer in self.peers.items() if not peer.node.watched and name != ENTRY]
+        for name in self.leadership.peers_to_ask(others):
+            self.peers[name].wanted.set()
 
     def _look_at_settings(self):
         now = [stamp(self.own), stamp(self.nodes)]

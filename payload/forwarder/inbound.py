@@ -115,7 +115,7 @@ class Inbound(RequestServer):
         if request.target == METRICS:
             body, kind = fleet.admin.metrics(), METRICS_TYPE
         elif request.target == PING:
-            body = json.dumps({"node": fleet.settings.node, "daemon": fleet.daemon}).encode()
+            body = json.dumps({"node": fleet.settings.node, "daemon": fleet.daemon, **fleet.leadership.for_ping()}).encode()
         else:
             body = fleet.nodes_text
         return reply(wire, request, kind, body, [answer_line(who.key, fleet.name, who.nonce, 200, None, fleet.gate.time(now))])

@@ -133,6 +133,7 @@ class Prober:
             _, body, milliseconds = await ask(peer, key)
             peer.good(key, milliseconds)
             peer.say_daemon(_daemon(body))
+            peer.fleet.leadership.hear(body, peer.node.watched)
         except Failed as failure:
             peer.probe_missed(key, str(failure))
         except KeyError:

@@ -3,6 +3,7 @@ import json, stat, os, values
 from tailnet_devices import place
 from urllib.parse import urlsplit
 from brokers import KINDS as BROKERS
+from leader_record import assignment_in
 from values import NAME, WORD, Mistake
 
 KINDS = ("tailscale", "cloudflare", "direct", "relay")
@@ -107,6 +108,7 @@ def parse(own, fleet, devices=()):
     if fleet.get("entry"):
         result.entry = _url_way(fleet["entry"], "entry")
     result.learns = values.flag(fleet.get("learn", False), "learn")
+    result.leader = assignment_in(fleet)
     nodes = fleet.get("nodes")
     if not isinstance(nodes, dict):
         raise Mistake("the fleet's nodes: `nodes` is missing")

@@ -47,10 +47,11 @@ def status_fact(address, port, timeout=8):
     peers = said.get("peers") if isinstance(said.get("peers"), dict) else {}
     alive = {name: True for name, peer in peers.items() if isinstance(peer, dict) and peer.get("is_alive")}
     voters = names(said.get("voter_node_ids"))
-    ages = {name: number(peers[name].get("seconds_since_heartbeat")) for name in alive if name in voters}
+    ages = {name: number(peers[name].get("seconds_since_heartbeat")) for name in alive if name in voters or name == said.get("leader_id")}
     mine = said.get("self") if isinstance(said.get("self"), dict) else {}
     return {
         "nodeId": text(said.get("node_id")), "role": text(said.get("role")), "leaderId": text(said.get("leader_id")),
+        "effectiveLeaderId": text(said.get("effective_leader_id")),
         "version": text(mine.get("version")), "alivePeers": whole(said.get("alive_peers")), "voters": voters,
         "votersAlive": whole(said.get("voters_alive")), "alive": names(alive), "heard": {name: age for name, age in ages.items() if age is not None}, "error": error or (None if status == 200 else "status %d" % status),
     }

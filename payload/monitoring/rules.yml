@@ -166,12 +166,25 @@ groups:
         labels: { severity: warning }
         annotations:
           summary: "@QUORUM@ of @VOTERS@ voters answer: one more failure loses the quorum"
+
+  - name: leader
+    rules:
+      # The last leader, if its host is up but this monitor has no news of its daemon.
+      - record: p2p:leader_unseen
+        expr: >-
+          (last_over_time(p2p_daemon_is_leader[1h]) == 1 unless on (node) p2p_daemon_answers)
+          and on (node) (p2p_exporter_up == 0 or label_replace(p2p_monitor_sees{node="@OTHER@"} == 1, "node", "$1", "seen", "(.+)"))
       - alert: NoLeader
-        expr: sum(p2p_daemon_knows_leader) == 0 unless on () p2p:blind == 1
-        for: 1m
+        # Followers name a dead leader for minutes, so their word counts only for a leader that is out of sight.
+        expr: >-
+          sum(p2p_daemon_is_leader) == 0
+          unless on () (p2p:leader_unseen and on () sum(p2p_daemon_knows_leader) > 0)
+          unless on () p2p:blind == 1
+        # The time that daemons need after their start.
+        for: 2m
         labels: { severity: critical }
         annotations:
-          summary: no daemon knows a leader
+          summary: no daemon leads
       - alert: SeveralLeaders
         expr: sum(p2p_daemon_is_leader) > 1
         for: 1m

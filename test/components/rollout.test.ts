@@ -455,3 +455,50 @@ describe("rollOut", () => {
     ]);
   });
 });
+
+describe("a move of the leader", () => {
+  const activations = (registered: readonly Registered[]) =>
+    dialled(registered).flatMap((name) => /^(.*)-activate$/.exec(name)?.[1] ?? []);
+  const move = () => [
+    live("a-new", { handover: "to" }),
+    live("b"),
+    live("c"),
+    live("z-old", { handover: "from" }),
+  ];
+
+  it("stops the old leader after the canary, and then starts the new one", async () => {
+    const registered = await startMocks(answers([]));
+    await rollOut(move(), options());
+    expect(activations(registered)).toEqual(["b", "z-old", "a-new", "c"]);
+  });
+
+  it("holds the new leader if the old one fails to stop", async () => {
+    const registered = await startMocks(answers(["z-old-activate"]));
+    const results = await rollOut(move(), options());
+    expect(activations(registered)).toEqual(["b", "z-old"]);
+    expect(results.get("a-new")?.activateWork).toMatchObject({
+      why: "held: the old leader z-old has to stop first",
+    });
+  });
+
+  it("leaves the old leader alone if the new one could not be prepared", async () => {
+    const registered = await startMocks(answers(["a-new-prepare"]));
+    await rollOut(move(), options());
+    expect(activations(registered)).toEqual(["b", "c"]);
+  });
+
+  it("restarts the last two voters if the old leader is the third, and dead", async () => {
+    const registered = await startMocks(answers([]));
+    const alive = new Map([
+      ["v2", facts("v2", ["v3"])],
+      ["v3", facts("v3", ["v2"])],
+    ]);
+    const voters = [
+      task("v1", WAITING, { isVoter: true }),
+      live("v2", { isVoter: true }),
+      live("v3", { isVoter: true, handover: "to" }),
+    ];
+    await rollOut(voters, options({ probe: () => Promise.resolve(alive) }));
+    expect(activations(registered)).toEqual(["v3", "v2"]);
+  });
+});

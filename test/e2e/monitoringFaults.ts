@@ -23,6 +23,7 @@ export const LOOK =
 /** Makes a daemon lead regardless of the current leader, or reverts that. */
 export const setLeader = (isLeader: boolean): string =>
   `sed -i 's/"RINGRIFT_IS_COORDINATOR": "${!isLeader}"/"RINGRIFT_IS_COORDINATOR": "${isLeader}"/' /opt/ringrift-p2p/current/release.json
+  sed -i "/$(cat /etc/ringrift/node-id)/s/^${isLeader ? "#" : ""}preferred_leader:/${isLeader ? "" : "#"}preferred_leader:/" ~/ringrift/ai-service/config/distributed_hosts.yaml
   systemctl restart ringrift-p2p-node; ${LOOK}`;
 
 /** Hosts of a lab share this machine's clock, so only Python's clock is changed, for the services of one host. */

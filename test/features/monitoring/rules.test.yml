@@ -386,7 +386,6 @@ tests:
       - { series: 'p2p_daemon_answers{job="node",node="h2",role="voter"}', values: 1x40 0x200 }
       # Only the other monitor reaches this one.
       - { series: 'p2p_monitor_voter_answers{job="node",node="h1",seen="h3"}', values: 1x200 }
-      - { series: 'p2p_daemon_knows_leader{job="node",node="h1"}', values: 1x40 0x200 }
     alert_rule_test:
       - alertname: QuorumMarginZero
         eval_time: 8m
@@ -407,12 +406,39 @@ tests:
                 summary: "2 of 5 voters answer, and 3 are needed",
                 runbook_url: "https://example.com/r#quorumlost",
               }
+
+  - name: the leader dies, and its followers still name it
+    interval: 15s
+    input_series:
+      - *ready
+      - *h1
+      - *h2
+      - { series: 'p2p_daemon_is_leader{job="node",node="h3"}', values: 1x20 stale }
+      - { series: 'p2p_daemon_answers{job="node",node="h3"}', values: 1x20 stale }
+      - &follows { series: 'p2p_daemon_is_leader{job="node",node="h2"}', values: 0x60 }
+      - &knows { series: 'p2p_daemon_knows_leader{job="node",node="h2"}', values: 1x60 }
+    alert_rule_test:
+      - { alertname: NoLeader, eval_time: 7m, exp_alerts: [] }
       - alertname: NoLeader
-        eval_time: 14m
+        eval_time: 8m
         exp_alerts:
           - exp_labels: { severity: critical }
             exp_annotations:
-              { summary: no daemon knows a leader, runbook_url: "https://example.com/r#noleader" }
+              { summary: no daemon leads, runbook_url: "https://example.com/r#noleader" }
+
+  - name: only the other monitor reaches the leader
+    interval: 15s
+    input_series:
+      - *ready
+      - *h1
+      - *h2
+      - *follows
+      - *knows
+      - { series: 'p2p_daemon_is_leader{job="node",node="h3"}', values: 1x20 stale }
+      - { series: 'p2p_daemon_answers{job="node",node="h3"}', values: 1x20 stale }
+      - { series: 'p2p_monitor_sees{job="node",node="h1",seen="h3"}', values: 1x60 }
+    alert_rule_test:
+      - { alertname: NoLeader, eval_time: 14m, exp_alerts: [] }
 
   - name: an exporter that ends takes nobody's vote
     interval: 15s

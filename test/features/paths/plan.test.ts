@@ -273,7 +273,10 @@ describe("D the files of a host", () => {
 
   it("include a program with all its modules, each after its imports", () => {
     const files = readdirSync(join(__dirname, "..", "..", "..", "payload", "forwarder"));
-    const modules = files.filter((name) => /^[a-z][a-z0-9_]*\.py$/.test(name));
+    // The leader's starter shares a module with the forwarder, but is a program of its own.
+    const modules = files.filter(
+      (name) => /^[a-z][a-z0-9_]*\.py$/.test(name) && name !== "leader_start.py",
+    );
     expect(FORWARDER_MODULES.map((name) => `${name}.py`).sort()).toEqual(modules.sort());
     const late = FORWARDER_MODULES.flatMap((name, index) =>
       [

@@ -1,0 +1,48 @@
+/** `fleet leader`: shows who leads, or edits the inventory so that another host does. */
+
+import { Command } from "commander";
+import { notes } from "./helpText";
+import { inventoryOption, stackOption } from "./stackSettings";
+import { type LookOptions } from "./status";
+import { UsageError } from "./usageError";
+
+export interface LeaderOptions extends LookOptions {
+  readonly file?: string;
+  readonly write?: boolean;
+  readonly json?: boolean;
+}
+
+export function leaderCommand(): Command {
+  return new Command("leader")
+    .description("Show who leads and who follows whom, or choose another leader.")
+    .argument("[name]", "the host that is to lead; shows the edit of the inventory as a diff")
+    .option("--write", "change the file; comments, order and quotes stay")
+    .option("--json", "print JSON (docs/json.md)")
+    .addOption(inventoryOption())
+    .addOption(stackOption())
+    .option("--controller <host>", "the host on which this runs")
+    .option("--parallel <n>", "scripts at the same time", "64")
+    .option(
+      "--seconds <n>",
+      "longest probe of a host that answers slowly (default: p2p:probeSeconds)",
+    )
+    .addHelpText(
+      "after",
+      notes(
+        "With a name, no host is contacted, so it also works while the leader is down. The next up makes the move, and restarts every daemon once.",
+        "Exit codes without a name: 0 there is one leader, or the daemons have just started, 1 there is none, more than one, or it is unknown, 2 wrong usage.",
+        "Exit codes with a name: 0 the edit was shown or made, or none is needed, 1 the file cannot be used or edited safely, 2 wrong usage, or that host cannot lead.",
+        "Example: fleet leader hub-b --write && fleet up",
+      ),
+    )
+    .action(async (name: string | undefined, options: LeaderOptions) => {
+      if (name !== undefined) {
+        const { chooseLeader } = await import("./leader/choose");
+        return chooseLeader(name, options);
+      }
+      if (options.write)
+        throw new UsageError("--write needs the name of a host", "fleet leader NAME --write");
+      const { showLeader } = await import("./leader/show");
+      await showLeader(options);
+    });
+}

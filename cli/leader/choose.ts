@@ -1,0 +1,58 @@
+/** `fleet leader NAME`: proposes, or makes, the edit with which that host leads. */
+
+import { textDiff } from "../../components/diff";
+import { loadInventory } from "../../hosts/inventory";
+import { whyCannotLead } from "../../hosts/rules/preferredLeader";
+import { planOrErrors, readInventory } from "../inventoryFile";
+import { type LeaderOptions } from "../leader";
+import { subjectOf } from "../stackSettings";
+import { printJson } from "../terminal";
+import { replaceFile } from "../trust/replaceFile";
+import { UsageError } from "../usageError";
+import { changesFor, type LeaderChange, withLeader } from "./edit";
+
+export function chooseLeader(name: string, options: LeaderOptions): void {
+  const { file, planOptions } = subjectOf(options.file, options);
+  if (options.write && file === "-")
+    throw new UsageError("--write cannot change standard input: name a file");
+  const text = readInventory(file);
+  const inventory = planOrErrors(text, file, planOptions);
+  if (!inventory) return;
+  const { fleet, plan } = inventory;
+  const obstacle = whyCannotLead(name, fleet, plan);
+  if (obstacle) throw new UsageError(`${name} cannot lead: ${obstacle.reason}`, obstacle.remedy);
+
+  const changes = changesFor(name, fleet);
+  const edited = withLeader(text, name, fleet);
+  if (edited === undefined || loadInventory(edited, file, planOptions).plan?.coordinator !== name)
+    return refuse(file, changes);
+  const written = options.write === true && edited !== text;
+  if (written) replaceFile(file, text, edited);
+
+  const diff = textDiff(file, text, edited);
+  const from = plan.coordinator;
+  if (options.json) return printJson({ file, from, to: name, changes, diff, written });
+  // Only the diff goes to standard output, so that `git apply` can read it.
+  process.stdout.write(diff);
+  process.stderr.write(`${summary(file, from, name, diff !== "", written)}\n`);
+}
+
+function summary(
+  file: string,
+  from: string | null,
+  to: string,
+  differs: boolean,
+  written: boolean,
+): string {
+  if (!differs) return `${file} already chooses ${to} as the leader`;
+  if (!written) return `${file} is unchanged; --write makes this edit`;
+  if (from === to) return `${file} is changed; ${to} stays the leader`;
+  const move = from === null ? `makes ${to} the leader` : `moves the leader from ${from} to ${to}`;
+  return `${file} is changed; the next up ${move}, and restarts every daemon once`;
+}
+
+function refuse(file: string, changes: readonly LeaderChange[]): void {
+  const lines = changes.map(({ key, after }) => `  ${key}: ${after}\n`);
+  process.stderr.write(`fleet: ${file} cannot be edited safely; set by hand:\n${lines.join("")}`);
+  process.exitCode = 1;
+}

@@ -1,0 +1,44 @@
+/** `fleet leader` without a name: who leads, and who follows whom. */
+
+import { judgeLeadership } from "../../health/leadership";
+import { type LeaderOptions } from "../leader";
+import { look } from "../status";
+import { type HostStatus, type LeaderStatus } from "../status/look";
+import { leaderLines } from "../status/text";
+import { renderTable } from "../table";
+import { colour, printJson, tableWidth } from "../terminal";
+
+export async function showLeader(options: LeaderOptions): Promise<void> {
+  const { status, tellMistakes } = await look(options.file, options);
+  const { hosts, leader = withoutHosts() } = status;
+  if (options.json) printJson(leader);
+  else process.stdout.write(renderLeader(leader, hosts, tableWidth()));
+  tellMistakes();
+  process.exitCode = leader.state === "one" || leader.state === "waiting" ? 0 : 1;
+}
+
+function withoutHosts(): LeaderStatus {
+  return { ...judgeLeadership({ planned: null, facts: new Map() }), warnings: [] };
+}
+
+export function renderLeader(
+  leader: LeaderStatus,
+  hosts: readonly Pick<HostStatus, "host" | "state" | "detail">[],
+  width: number,
+): string {
+  const follows = new Map(
+    leader.followers.flatMap((group) => group.hosts.map((host) => [host, group.leader] as const)),
+  );
+  const rows = hosts.map(({ host, state, detail }) => {
+    const named = follows.get(host);
+    if (named !== undefined) return [host, "follower", named ?? "nobody", remark(named, leader)];
+    const problem = state === "HEALTHY" ? "" : [state, detail].filter(Boolean).join(": ");
+    return [host, leader.leaders.includes(host) ? "leader" : "unknown", "-", problem];
+  });
+  const header = ["HOST", "ROLE", "FOLLOWS", "DETAIL"].map((text) => colour.bold(text));
+  return [...leaderLines(leader), "", renderTable([header, ...rows], width), ""].join("\n");
+}
+
+function remark(named: string | null, { leaders }: LeaderStatus): string {
+  return named === null || leaders.includes(named) ? "" : `${named} is not seen to lead`;
+}

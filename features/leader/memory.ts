@@ -1,0 +1,54 @@
+/** What a stack remembers about leadership from one run to the next. Pure. */
+
+export interface FormerLeader {
+  readonly host: string;
+  /** Its release and its forwarder can give up the flag without a run. */
+  readonly stepsDown: boolean;
+}
+
+/** The stack's output `leader`. */
+export interface LeaderMemory {
+  /** The host that the inventory chooses; null without a coordinator. */
+  readonly node: string | null;
+  /** Rises with each move. */
+  readonly term: number;
+  /** Whether `node` can give up the flag without a run. */
+  readonly stepsDown: boolean;
+  /** Former leaders that no run has taken the flag from yet. */
+  readonly pending: readonly FormerLeader[];
+  /** `pending` at the start of the last move. It stays until the next move, so that it can be stored on a host. */
+  readonly movedFrom: readonly FormerLeader[];
+}
+
+const NO_LEADER = { node: null, term: 0, stepsDown: false, pending: [], movedFrom: [] };
+
+/** The memory of a stack from before the output existed, from its hosts' node.conf. */
+export function memoryFromNodeConf(
+  nodeConf: Readonly<Record<string, string>>,
+): LeaderMemory | undefined {
+  const node = Object.keys(nodeConf).find((host) => hasFlag(nodeConf[host] ?? ""));
+  return node === undefined ? undefined : { ...NO_LEADER, node, term: 1 };
+}
+
+/** True for the node.conf of a host with the coordinator flag. */
+export function hasFlag(nodeConf: string): boolean {
+  return /^IS_COORDINATOR="true"$/m.test(nodeConf);
+}
+
+/** The memory at the start of a run in which `planned` is to lead. */
+export function assignLeader(
+  planned: string | null,
+  previous: LeaderMemory = NO_LEADER,
+): LeaderMemory {
+  const { node, term, stepsDown } = previous;
+  if (node === planned) return previous;
+  const earlier = [...previous.pending, ...(node === null ? [] : [{ host: node, stepsDown }])];
+  const pending = earlier.filter(({ host }) => host !== planned);
+  return {
+    node: planned,
+    term: term + 1,
+    stepsDown: earlier.find(({ host }) => host === planned)?.stepsDown ?? false,
+    pending,
+    movedFrom: pending,
+  };
+}

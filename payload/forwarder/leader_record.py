@@ -1,0 +1,108 @@
+"""What a host knows about the leader. The forwarder keeps this record, and the starter reads it.
+
+A run assigns a leader and a term in the list of nodes. The assignment is confirmed once that
+host's daemon runs with the coordinator flag. Only a confirmed leader deposes another, so a move
+that stops halfway leaves the old leader in place.
+"""
+
+from __future__ import annotations
+
+import json
+import os
+from typing import NamedTuple
+
+RECORD_FILE = "leader.json"
+# Holds the daemon's process ID, and is locked for as long as it runs with the flag.
+LOCK_FILE = "leader.lock"
+MAX_TERM = 1 << 53
+MAX_NAME = 128
+
+
+class Assignment(NamedTuple):
+    node: str
+    term: int
+
+
+class Record(NamedTuple):
+    leader: Assignment
+    confirmed: bool
+    # The assignment in this host's own list of nodes when the record was made.
+    deployed: Assignment
+
+    def deposes(self, node: str) -> bool:
+        return self.confirmed and self.leader.node != node
+
+
+def parse_assignment(value: object) -> Assignment | None:
+    """Returns None for anything but an object with a node and a term."""
+    if not isinstance(value, dict):
+        return None
+    node, term = value.get("node"), value.get("term")
+    if not isinstance(node, str) or not 0 < len(node) <= MAX_NAME:
+        return None
+    if not isinstance(term, int) or isinstance(term, bool) or not 0 < term < MAX_TERM:
+        return None
+    return Assignment(node, term)
+
+
+def assignment_in(document: object) -> Assignment | None:
+    """Returns the leader of a list of nodes, a ping's answer or a stored record."""
+    return parse_assignment(document.get("leader")) if isinstance(document, dict) else None
+
+
+def after_deployment(record: Record | None, deployed: Assignment, own_name: str) -> Record:
+    """Returns the record once the host's list of nodes has this assignment."""
+    if record is None:
+        return Record(deployed, False, deployed)
+    if record.deployed == deployed:
+        return record
+    known = record.leader
+    if known.node == deployed.node:
+        return Record(
+            known._replace(term=max(known.term, deployed.term)), record.confirmed, deployed
+        )
+    # A deposed leader stays deposed unless it is itself chosen again.
+    if record.deposes(own_name) and record.deployed.node == own_name != deployed.node:
+        return record._replace(deployed=deployed)
+    # A stack with new or restored state counts from too low a term. Terms never fall here.
+    return Record(deployed._replace(term=max(deployed.term, known.term + 1)), False, deployed)
+
+
+def after_hearing(record: Record, heard: Assignment, confirmed: bool, own_name: str) -> Record:
+    """Returns the record after a peer has told of this leader."""
+    known = record.leader
+    if heard == known:
+        return record._replace(confirmed=record.confirmed or confirmed)
+    is_credible = confirmed or heard.node in (known.node, own_name)
+    if heard.term <= known.term or not is_credible:
+        return record
+    was_confirmed = record.confirmed and heard.node == known.node
+    return Record(heard, confirmed or was_confirmed, record.deployed)
+
+
+def read_json(path: str) -> object:
+    """Returns None if the file is missing or damaged."""
+    try:
+        with open(path, encoding="utf-8") as stream:
+            return json.load(stream)
+    except (OSError, ValueError):
+        return None
+
+
+def load(state: str) -> Record | None:
+    stored = read_json(os.path.join(state, RECORD_FILE))
+    if not isinstance(stored, dict):
+        return None
+    leader, deployed = assignment_in(stored), parse_assignment(stored.get("deployed"))
+    if leader is None or deployed is None:
+        return None
+    return Record(leader, stored.get("confirmed") is True, deployed)
+
+
+def encode(record: Record) -> bytes:
+    stored = {
+        "leader": record.leader._asdict(),
+        "confirmed": record.confirmed,
+        "deployed": record.deployed._asdict(),
+    }
+    return json.dumps(stored).encode() + b"\n"

@@ -1,0 +1,92 @@
+"""Starts the daemon of the host with the coordinator flag, without the flag if it was replaced.
+
+Arguments: NODE NODES_FILE STATE_FOLDER INVENTORY_COPY COMMAND...
+INVENTORY_COPY is empty where the stack does not manage that file.
+"""
+
+from __future__ import annotations
+
+import fcntl
+import json
+import os
+import re
+import shutil
+import sys
+import time
+
+import leader_record
+
+PREFERRED_LEADER = re.compile(r"""^(preferred_leader:)[ \t]+["']?[\w.-]+["']?""", re.MULTILINE)
+LOCK_ATTEMPTS = 20
+
+
+def successor(node: str, nodes_file: str, state: str) -> str | None:
+    """Returns the leader that has replaced this node, if any."""
+    record = leader_record.load(state)
+    deployed = leader_record.assignment_in(leader_record.read_json(nodes_file))
+    if record is None or deployed is None:
+        return None
+    # A run may have moved the leader back a moment ago, before the forwarder has noticed.
+    record = leader_record.after_deployment(record, deployed, node)
+    return record.leader.node if record.deposes(node) else None
+
+
+def with_leader(text: str, leader: str) -> str:
+    """Returns an inventory whose `preferred_leader` names this leader."""
+    edited, count = PREFERRED_LEADER.subn(lambda key: f"{key[1]} {json.dumps(leader)}", text)
+    if count > 0:
+        return edited
+    # Flow style, JSON or an alias. The daemon's interpreter has this module.
+    import yaml
+
+    return str(yaml.safe_dump({**yaml.safe_load(text), "preferred_leader": leader}))
+
+
+def correct_copy(path: str, leader: str) -> None:
+    """A daemon that `preferred_leader` names leads even without the flag."""
+    with open(path, encoding="utf-8", newline="") as stream:
+        text = stream.read()
+    corrected = with_leader(text, leader)
+    if corrected == text:
+        return
+    with open(path + ".new", "w", encoding="utf-8", newline="") as stream:
+        stream.write(corrected)
+    shutil.copymode(path, path + ".new")
+    os.replace(path + ".new", path)
+
+
+def hold_lock(state: str) -> None:
+    """Tells the forwarder which process has the flag. The lock survives exec, but not fork."""
+    descriptor = os.open(
+        os.path.join(state, leader_record.LOCK_FILE), os.O_RDWR | os.O_CREAT, 0o644
+    )
+    os.set_inheritable(descriptor, True)
+    # The second byte keeps other starters out. The first is locked last, once the ID is written.
+    fcntl.lockf(descriptor, fcntl.LOCK_EX | fcntl.LOCK_NB, 1, 1)
+    os.write(descriptor, f"{os.getpid():<16}\n".encode())
+    for _ in range(LOCK_ATTEMPTS):
+        try:
+            fcntl.lockf(descriptor, fcntl.LOCK_EX | fcntl.LOCK_NB, 1, 0)
+        except OSError:
+            # The forwarder is testing the lock.
+            time.sleep(0.1)
+        else:
+            return
+    raise OSError("the leader's lock is taken")
+
+
+def main(argv: list[str]) -> None:
+    node, nodes_file, state, copy, *command = argv
+    leader = successor(node, nodes_file, state)
+    try:
+        if leader is None:
+            hold_lock(state)
+        else:
+            print(f"p2p-fleet: {leader} leads now; starting as a follower", file=sys.stderr)
+            os.environ["RINGRIFT_IS_COORDINATOR"] = "false"
+            if copy:
+                correct_copy(copy, leader)
+    except Exception as error:
+        print(f"p2p-fleet: {type(error).__name__}: {error}", file=sys.stderr)
+    sys.stderr.flush()
+    os.execv(command[0], command)

@@ -1,0 +1,92 @@
+import { randomBytes } from "node:crypto";
+import { mkdtempSync, rmSync } from "node:fs";
+import { tmpdir } from "node:os";
+import { join } from "node:path";
+import { type LeaderStatus } from "../../cli/status/look";
+import { machineFacts, whyNoLab } from "../../lab/fleet/machineCheck";
+import { until } from "../../lab/fleet/until";
+import { LabFleet } from "./labFleet";
+import { smallLab } from "./smallLab";
+
+// Three voters with path forwarders, on systemd (h1, h2) and on our own supervisord (c2). The stand-in behaves as if
+// the Raft library were installed.
+
+const why = whyNoLab(machineFacts());
+const title = why === null ? "the leader" : `the leader (skipped here: ${why})`;
+jest.setTimeout(900_000);
+
+const HOSTS = ["h1", "h2", "c2"];
+const KNOBS = "RINGRIFT_STANDIN_ASSUME_INSTALLED=pysyncobj,paramiko";
+
+const oneLine = (text: string) => text.replace(/[\s│]+/g, " ");
+
+(why === null ? describe : describe.skip)(title, () => {
+  const folder = mkdtempSync(join(tmpdir(), "leader-"));
+  let fleet: LabFleet;
+
+  const leader = (...args: string[]) =>
+    fleet.command("leader", "--file", fleet.lab.inventory, ...args);
+  const look = async () => JSON.parse((await leader("--json")).stdout) as LeaderStatus;
+
+  /** Waits until all three daemons answer and agree on this leader. */
+  async function expectOnly(name: string): Promise<void> {
+    const followers = [{ leader: name, hosts: HOSTS.filter((host) => host !== name).sort() }];
+    const agree = async () =>
+      JSON.stringify((await look()).followers) === JSON.stringify(followers);
+    await until(agree, 240_000, 2_000);
+    expect(await look()).toMatchObject({ state: "one", leaders: [name], followers, silent: [] });
+  }
+
+  beforeAll(async () => {
+    fleet = await LabFleet.up(smallLab(folder, { hosts: HOSTS, voters: HOSTS }));
+    await fleet.stopQuickly(HOSTS);
+    for (const host of HOSTS) {
+      const checkout = String(fleet.get(["hosts", host, "ringrift_path"]));
+      await fleet.on(host, `echo ${KNOBS} >> ${checkout}/.env.local`);
+    }
+    fleet.edit(["hosts", "c2", "p2p_public_host"], fleet.lab.machine("c2").address);
+    await fleet.setSecret("p2p:fleetSecret", randomBytes(32).toString("hex"));
+    fleet.configure("p2p:paths", { enabled: true });
+  });
+  afterAll(async () => {
+    await (fleet as LabFleet | undefined)?.lab.down();
+    rmSync(folder, { recursive: true });
+  });
+
+  it("is the only one, and the recap names it", async () => {
+    expect(await fleet.mustUp()).toMatch(/Leader: (waiting for )?h1/);
+    await expectOnly("h1");
+  });
+
+  it("moves with one edit and one run, the old one first", async () => {
+    expect((await leader("c2", "--write")).code).toBe(0);
+    const { stdout, stderr } = await fleet.pulumi("preview");
+    expect(oneLine(stdout + stderr)).toContain("Leader: h1 now; up makes c2 the leader");
+    await fleet.mustUp();
+    await expectOnly("c2");
+    const started = await fleet.startTimes(["h1", "c2"]);
+    expect(started["h1"]).toBeLessThan(started["c2"]!);
+  });
+
+  it("moves back while the old one is dead", async () => {
+    await fleet.lab.break("c2", "off");
+    expect(await until(async () => (await look()).state === "none", 240_000, 2_000)).toBe(true);
+    await leader("h1", "--write");
+    const { stdout, stderr } = await fleet.up();
+    expect(oneLine(stdout + stderr)).toMatch(/Leader: (waiting for )?h1/);
+    expect(oneLine(stdout + stderr)).toContain("c2, the old leader, still has its flag");
+  });
+
+  it("stays the only one when the old one returns with its flag, without a run", async () => {
+    await fleet.lab.heal("c2");
+    await expectOnly("h1");
+    const release = await fleet.on("c2", "cat /opt/ringrift-p2p/current/release.json");
+    expect(release).toContain('"RINGRIFT_IS_COORDINATOR": "true"');
+  });
+
+  it("leaves nothing to do after the next run", async () => {
+    expect(oneLine(await fleet.mustUp())).not.toContain("the old leader");
+    expect((await fleet.outputs())["leader"]).toMatchObject({ node: "h1", term: 3, pending: [] });
+    expect(await fleet.steps()).toEqual([]);
+  });
+});
