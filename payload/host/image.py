@@ -35,12 +35,20 @@ def process_variables(pid: int) -> dict[str, str]:
     return {name: value for name, equals, value in pairs if equals and name.isidentifier()}
 
 
+def owner_of(pid: int) -> int | None:
+    try:
+        return os.stat(f"/proc/{pid}").st_uid
+    except OSError:
+        return None
+
+
 def container_processes() -> list[int]:
     """The container's supervisord, the command that its init process started, and process 1."""
     began = inspection.stat_of(1)[1] or 0
     supervisors, children = [], []
     for pid, argv in inspection.processes():
-        if any(BASE in word for word in argv):
+        # Another user's process must not choose the Python that root runs.
+        if any(BASE in word for word in argv) or owner_of(pid) not in (0, owner_of(1)):
             continue
         parent, started = inspection.stat_of(pid)
         if "supervisord" in [os.path.basename(word) for word in argv[:3]]:

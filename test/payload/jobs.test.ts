@@ -236,6 +236,20 @@ CUDA_VISIBLE_DEVICES=1\nNVIDIA_API_KEY=owners\nHF_TOKEN=owners\n`;
     expect([environment()["STORE_KEY"], holders()]).toEqual([undefined, ""]);
   });
 
+  it("does not install again what the daemon's user has in their home", () => {
+    box.sh(`useradd -m worker; site=$(su worker -c '/usr/bin/python3 -m site --user-site')
+python3 -m zipfile -e /tmp/wheels/torch-2.9-*.whl $site`);
+    const { prepare } = specsOf({ requirements: { list: ["torch", "tqdm"] } });
+    const python = { ...prepare.python, interpreter: "/usr/bin/python3", user: "worker" };
+    expect(run("prepare", { ...prepare, python })).toMatchObject({ ok: true, notes: [] });
+    const installed = box.sh(`ls ${VENV}.next/lib/*/site-packages`);
+    expect(installed).toContain("tqdm");
+    expect(installed).not.toMatch(/torch|\.pth/);
+    // The next run removes a venv that is no longer wanted.
+    up({ requirements: { list: ["tqdm==5.0"] } });
+    expect(box.sh(`ls -d ${VENV}*`)).toBe(`${VENV}\n`);
+  });
+
   it("refuses a Python older than 3.10, and keeps the daemon", () => {
     const before = [pid(), contentOfVenv()];
     box.sh(

@@ -59,6 +59,16 @@ class Image(unittest.TestCase):
         names = "NVIDIA_API_KEY RUNPOD_API_KEY HF_TOKEN LD_PRELOAD PYTHONPATH NCCL_DEBUG".split()
         self.assertEqual(image.merge([dict.fromkeys(names, "x")]), {"NCCL_DEBUG": "x"})
 
+    def test_only_the_containers_own_processes_are_sources(self):
+        processes = [(2, ["sshd"]), (3, ["supervisord"]), (4, ["python3", "/bin/supervisord"])]
+        owners = {1: 0, 2: 0, 3: 1000, 4: 0}
+        fakes = {"processes": lambda: processes, "stat_of": lambda pid: (1, 0)}
+        with mock.patch.multiple("inspection", **fakes):
+            with mock.patch.object(image, "owner_of", owners.get):
+                for name, expected in (b"tini", [4, 2, 1]), (b"(sd-stubinit)", [4, 2]):
+                    with mock.patch("inspection.quiet_read", return_value=name):
+                        self.assertEqual(image.container_processes(), expected)
+
     def test_files_are_parsed_without_a_shell(self):
         text = (
             """export A="a b"\nB=c d=e\n# C=1\n  D=1\nE=$(id)\nPATH=/a:$PATH\nPATH="/b:${PATH}"\n"""
