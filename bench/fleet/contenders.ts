@@ -8,6 +8,7 @@ import { programCommands } from "../../lab/fleet/program";
 import { projectRoot } from "../../lab/fleet/projectRoot";
 import { run } from "../../lab/fleet/run";
 import { type BenchLab } from "./hosts";
+import { OURS } from "./result";
 import { readWanted } from "./wanted";
 
 export interface Command {
@@ -116,21 +117,20 @@ export function ansible(bench: BenchLab, bin: string): Contender {
 }
 
 /**
- * @param cli path of the real Pulumi CLI; null for the embedded engine
+ * @param cli path of the Pulumi CLI
  * @param flags of `up`
  */
 export function ours(
   { lab, names }: BenchLab,
-  name: string,
-  cli: string | null,
+  cli: string,
   flags: readonly string[] = [],
 ): Required<Contender> {
-  // As docs/operations.md says; the embedded engine has no such setting.
+  // As `fleet up` does.
   const saving = names.length < 100 ? {} : { PULUMI_SKIP_CHECKPOINTS: "true" };
   const commands = (...words: string[]): readonly Command[] => {
     chooseLabEngine(lab.directory, cli);
     return programCommands(lab, words).map((one) => ({ ...one, env: { ...one.env, ...saving } }));
   };
   const apply = () => commands("up", "--yes", "--skip-preview", "--suppress-outputs", ...flags);
-  return { name, look: () => commands("preview", "--suppress-outputs"), apply, roll: apply };
+  return { name: OURS, look: () => commands("preview", "--suppress-outputs"), apply, roll: apply };
 }

@@ -1,13 +1,13 @@
 /**
- * Measures this project beside what people would use instead, on lab hosts that all have to become the same: plain ssh
- * (which only logs in), pyinfra and Ansible, each as people who know it would set it up. All take turns on the same hosts.
+ * Compares p2p-fleet on the Pulumi CLI with plain ssh (which only logs in), pyinfra and Ansible, each set up as an
+ * experienced user would. All apply the same configuration, and take turns on the same lab hosts.
  *
  *   npm run bench -- fleet [HOSTS ...] [--rounds N] [--without Ansible,...] [--only "first run,..."] [--containers]
  *
  * Default: 10, 50 and 100 hosts with systemd, then 50 and 200 containers; 3 rounds. What takes more than 200 s is done once.
  * Containers have no service manager, so more of them fit on a machine; only plain ssh and this project look at those.
  *
- * Writes its results into docs/performance.md, in the place of older ones of the same kind, and draws the picture anew.
+ * Writes its results into docs/performance.md, replacing older ones of the same kind, and redraws the picture.
  */
 
 import { mkdtempSync, readFileSync, rmSync, writeFileSync } from "node:fs";
@@ -96,23 +96,23 @@ async function compare(
   say(`${count} hosts: booting them`);
   const bench = await startLab(folder, count, containers ? "bare" : "systemd");
   try {
-    const own = [ours(bench, "this project", null), ours(bench, "this project (real CLI)", cli)];
+    const own = ours(bench, cli);
     // Containers wait for their daemons longer than they work.
     const flags = containers ? ["--parallel", "32"] : [];
-    const converge = () => measure(bench.lab, ours(bench, "", null, flags).apply());
+    const converge = () => measure(bench.lab, ours(bench, cli, flags).apply());
     await converge();
     const report = async (scenarios: readonly Scenario[], contenders: readonly Contender[]) => {
       for (const scenario of scenarios.filter(isWanted))
         await writeReport(await rounds(bench, contenders, scenario, times));
     };
-    if (containers) return await report(CONTAINERS, [plainSsh(bench), ...own]);
+    if (containers) return await report(CONTAINERS, [plainSsh(bench), own]);
     await copyWanted(bench);
     if (isWanted(SETTING)) {
       await swapVoter(bench);
       await converge();
       await copyWanted(bench);
     }
-    const all = [plainSsh(bench), pyinfra(bench, tools), ansible(bench, tools), ...own];
+    const all = [plainSsh(bench), pyinfra(bench, tools), ansible(bench, tools), own];
     const contenders = all.filter(({ name }) => !without.includes(name));
     await report(SCENARIOS, contenders);
     if (!isWanted(DEAD)) return;

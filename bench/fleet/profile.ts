@@ -7,13 +7,13 @@ export const PROFILE = "## Where the time of a preview goes";
 
 const HEAD = `${PROFILE}
 
-Medians of the runs with nothing to change. The start is that of the engine and the program, with reading the inventory and the state. The probe is one login and one command on each host. The rest is comparing, registering resources, and the outputs.
+Medians of the runs with nothing to change. "Start" is starting Pulumi and the program, and reading the inventory and the state. "Probe" is one login and one command on each host. "Rest" is comparing, registering resources and writing the outputs.
 
-| hosts | | start | probe | rest |
-| --- | --- | ---: | ---: | ---: |`;
+| hosts | start | probe | rest |
+| --- | ---: | ---: | ---: |`;
 
 /** Empty for another tool or scenario. */
-function linesOf({ hosts, scenario, contender, runs }: Result): string[] {
+function linesOf({ hosts, scenario, runs }: Result): string[] {
   const parts = runs.flatMap(({ seconds, probe }) =>
     probe
       ? [{ start: probe.began, probe: probe.ended - probe.began, rest: seconds - probe.ended }]
@@ -24,13 +24,13 @@ function linesOf({ hosts, scenario, contender, runs }: Result): string[] {
   const cells = (["start", "probe", "rest"] as const).map(
     (key) => `${median(parts.map((part) => part[key])).toFixed(1)} s`,
   );
-  return [`| ${hosts} ${kind} | ${contender} | ${cells.join(" | ")} |`];
+  return [`| ${hosts} ${kind} | ${cells.join(" | ")} |`];
 }
 
 /** @param before the section so far, whose other rows stay */
 export function profileOf(before: string, results: readonly Result[]): string {
   const lines = [...(before.match(/^\| \d.*/gm) ?? []), ...results.flatMap(linesOf)];
-  const keyOf = (line: string): string => line.split(/ *\| */, 3).join();
+  const keyOf = (line: string): string => line.split(/ *\| */, 2).join();
   const rows = [...new Map(lines.map((line) => [keyOf(line), line])).values()];
   rows.sort((a, b) => parseInt(a.slice(1)) - parseInt(b.slice(1)));
   return rows.length === 0 ? "" : [HEAD, ...rows].join("\n");

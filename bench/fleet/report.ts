@@ -1,10 +1,10 @@
-/** docs/performance.md and its picture. What the page says of other scenarios, numbers of hosts and tools stays. */
+/** docs/performance.md and its picture. Results of other scenarios, fleet sizes and tools are kept. */
 
 import { availableParallelism } from "node:os";
 import { median } from "../median";
 import { type Measured } from "./measure";
 import { PROFILE, profileOf } from "./profile";
-import { type Result } from "./result";
+import { OURS, type Result } from "./result";
 
 /** A line of a table, as it is written there. */
 interface Row extends Omit<Result, "runs"> {
@@ -18,9 +18,9 @@ interface Row extends Omit<Result, "runs"> {
 
 const EARLIER = " (earlier run)";
 const FAILED = ", which failed";
-const ORDER = ["plain ssh", "pyinfra", "Ansible", "this project"];
+const ORDER = ["plain ssh", "pyinfra", "Ansible", OURS];
 const HEADER =
-  "| | median | from–to | of the quickest | processor here | on each host | memory here |";
+  "| scenario | tool | median | range | ratio | controller CPU | CPU per host | controller memory |";
 const ON = `on ${availableParallelism()} cores`;
 
 const secondsOf = ({ runs }: Result): number => median(runs.map((run) => run.seconds));
@@ -49,24 +49,24 @@ function rowOf({ hosts, scenario, contender, runs }: Result, floor: number): Row
 function rowsOf(page: string): Row[] {
   let [scenario, hosts] = ["", 0];
   return page.split("\n").flatMap((line) => {
-    const [, title] = /^## (.*)$/.exec(line) ?? [];
-    if (title !== undefined) scenario = title.charAt(0).toLowerCase() + title.slice(1);
-    hosts = Number(/^(\d+) hosts:$/.exec(line)?.[1] ?? hosts);
+    hosts = Number(/^## (\d+) hosts$/.exec(line)?.[1] ?? hosts);
     const cells = line.split("|").map((cell) => cell.trim());
-    const [, contender = "", seconds = "", spread = "", ratio = "", ...costs] = cells;
+    const [, title = "", contender = "", seconds = "", spread = "", ratio = "", ...costs] = cells;
     const [processor = "", onHosts = "", memory = ""] = costs;
-    return seconds.endsWith(" s")
-      ? [{ scenario, hosts, contender, seconds, spread, ratio, processor, onHosts, memory }]
-      : [];
+    if (!seconds.endsWith(" s")) return [];
+    scenario = title || scenario;
+    return [{ scenario, hosts, contender, seconds, spread, ratio, processor, onHosts, memory }];
   });
 }
 
+/** Each scenario is named in its first row only. */
 function table(rows: readonly Row[]): string {
-  const lines = rows.map(
-    ({ contender, seconds, spread, ratio, processor, onHosts, memory }) =>
-      `| ${[contender, seconds, spread, ratio, processor, onHosts, memory].join(" | ")} |`,
-  );
-  return [HEADER, "| --- | ---: | ---: | ---: | ---: | ---: | ---: |", ...lines].join("\n");
+  const lines = rows.map((row, index) => {
+    const { scenario, contender, seconds, spread, ratio, processor, onHosts, memory } = row;
+    const title = scenario === rows[index - 1]?.scenario ? "" : scenario;
+    return `| ${[title, contender, seconds, spread, ratio, processor, onHosts, memory].join(" | ")} |`;
+  });
+  return [HEADER, "| --- | --- | ---: | ---: | ---: | ---: | ---: | ---: |", ...lines].join("\n");
 }
 
 function unique<T>(values: readonly T[]): T[] {
@@ -80,26 +80,30 @@ function picture(rows: readonly Row[]): string {
     const y = index * 22 + 4;
     const width = Math.max(1, Math.round((parseFloat(seconds) / most) * 330));
     const label = `${contender}, ${hosts} hosts`;
-    const fill = contender.startsWith("this project") ? "#2f81f7" : "#8b949e";
+    const fill = contender.startsWith(OURS) ? "#2f81f7" : "#8b949e";
     return `<text x="210" y="${y + 13}" text-anchor="end">${label}</text><rect x="218" y="${y}" width="${width}" height="16" fill="${fill}"/><text x="${226 + width}" y="${y + 13}">${seconds}</text>`;
   });
   const height = rows.length * 22 + 8;
   return `<svg xmlns="http://www.w3.org/2000/svg" viewBox="0 0 620 ${height}" font-family="sans-serif" font-size="12"><style>text{fill:#1f2328}@media(prefers-color-scheme:dark){text{fill:#e6edf3}}</style>${bars.join("")}</svg>\n`;
 }
 
-/** The page's rows with the new ones in the place of those that they replace; other rows of their table are marked. */
+/** Replaces rows with new measurements. Other rows of the same scenario and size are marked as earlier. */
 function merge(known: readonly Row[], measured: readonly Row[]): Row[] {
-  const tableOf = ({ scenario, hosts }: Row): string => [scenario, hosts].join();
+  const groupOf = ({ scenario, hosts }: Row): string => [scenario, hosts].join();
   const nameOf = ({ contender }: Row): string => contender.replace(EARLIER, "");
-  const keyOf = (row: Row): string => [tableOf(row), nameOf(row).replace(FAILED, "")].join();
-  const tables = new Set(measured.map(tableOf));
+  const keyOf = (row: Row): string => [groupOf(row), nameOf(row).replace(FAILED, "")].join();
+  const groups = new Set(measured.map(groupOf));
   const marked = known.map((row) =>
-    tables.has(tableOf(row)) ? { ...row, contender: nameOf(row) + EARLIER } : row,
+    groups.has(groupOf(row)) ? { ...row, contender: nameOf(row) + EARLIER } : row,
   );
   const rows = new Map([...marked, ...measured].map((row) => [keyOf(row), row]));
   const place = ({ contender }: Row): number =>
     ORDER.findIndex((name) => contender.startsWith(name));
-  return [...rows.values()].sort((a, b) => a.hosts - b.hosts || place(a) - place(b));
+  const scenarios = unique([...rows.values()].map(({ scenario }) => scenario));
+  const rank = ({ scenario }: Row): number => scenarios.indexOf(scenario);
+  return [...rows.values()].sort(
+    (a, b) => a.hosts - b.hosts || rank(a) - rank(b) || place(a) - place(b),
+  );
 }
 
 /**
@@ -116,27 +120,32 @@ export function reportOf(
     rowsOf(tables),
     results.map((result) => rowOf(result, floor)),
   );
-  const parts = unique(all.map(({ scenario }) => scenario)).flatMap((scenario) => [
-    `## ${scenario.charAt(0).toUpperCase()}${scenario.slice(1)}`,
-    ...unique(all.map(({ hosts }) => hosts)).flatMap((hosts) => {
-      const these = all.filter((one) => one.hosts === hosts && one.scenario === scenario);
-      return these.length > 0 ? [`${hosts} hosts:`, table(these)] : [];
-    }),
+  const parts = unique(all.map(({ hosts }) => hosts)).flatMap((hosts) => [
+    `## ${hosts} hosts`,
+    table(all.filter((row) => row.hosts === hosts)),
   ]);
   const others = median(results.flatMap(({ runs }) => runs.map((run) => run.others)));
   const busy =
     others < 0.05
       ? ""
-      : `\n\n**Other programs took ${Math.round(others * 100)} % of the cores meanwhile, so all times are too long**; how the tools compare with each other is what counts.`;
+      : `\n\n**Other programs used ${Math.round(others * 100)} % of the cores, so all times are too long.** Compare the ratios instead.`;
   const head = `# Performance
 
-\`npm run bench -- fleet\` writes this page: hosts of the lab ${ON}, which the controller and all hosts share. They run systemd; of containers without it, more fit on one machine. All tools make the same of a host, take turns on the same hosts, and look at 50 at a time or more. Plain ssh only logs in and runs \`true\`. Memory is that of all processes of the controller together. The daemons of real hosts do not take the controller's cores, so these call each other less often and stop at once, and a run begins when they are quiet. From 100 hosts on, the real CLI [saves its state once](operations.md#size-of-the-state-and-duration-of-a-run), at the end.
+Run times of p2p-fleet on the Pulumi CLI, beside plain ssh, pyinfra and Ansible. \`npm run bench -- fleet\` measures them and writes this page.
 
-The setting that changes on all hosts is one of the voters, so every daemon restarts. All tools restart one worker first, then voters one at a time and workers eight at a time, and wait until each answers. This project also checks the quorum around each voter, and restarts workers meanwhile. In "a file and the daemon", a file was edited and the daemon stopped, so all start at once.
+![Seconds to check all hosts when there is nothing to change](performance.svg)
 
-The rows of a table are from one run. A row marked as earlier keeps the ratio of its own run. Different tables may come from machines of different speed. "On each host" is processor time, the login and the host's daemon included.${busy}
+## Method
 
-![Seconds to look at all hosts when there is nothing to change](performance.svg)`;
+- The controller and all lab hosts run on one machine, ${ON}. Hosts run systemd; the "containers" scenarios use lighter containers without it.
+- All tools apply the same configuration, take turns on the same hosts, and check at least 50 at a time. Plain ssh only logs in and runs \`true\`.
+- Real daemons do not use the controller's cores. So the lab's daemons call each other less often and stop at once, and a run starts when they are idle.
+- From 100 hosts on, Pulumi [saves its state once](operations.md#size-of-the-state-and-duration-of-a-run), at the end.
+- "One setting" replaces a voter, so every daemon restarts. All tools restart one worker first, then voters one at a time and workers eight at a time, and wait until each answers. p2p-fleet also checks the quorum around each voter, and restarts workers meanwhile.
+- In "a file and the daemon", a file was edited and the daemon stopped, so all daemons can start at once.
+- The ratio compares a median with the fastest one of the same scenario and benchmark run. A row marked as earlier keeps the ratio of its own run. Different scenarios and sizes may come from machines of different speed.
+- "CPU per host" includes the login and the host's daemon. Memory is the sum of the controller's processes.
+- The figures for p2p-fleet were measured with the SDK's debug messages suppressed, as under \`fleet up\`.${busy}`;
   return {
     page: [head, ...parts, profileOf(profile, results)].join("\n\n"),
     picture: picture(all.filter(({ scenario }) => scenario === "nothing to change")),

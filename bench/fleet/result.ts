@@ -1,5 +1,8 @@
 import { type Measured } from "./measure";
 
+/** Our name among the contenders. */
+export const OURS = "p2p-fleet";
+
 /** All runs of one tool in one scenario. */
 export interface Result {
   readonly hosts: number;

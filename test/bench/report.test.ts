@@ -14,23 +14,23 @@ describe("the page of the fleet benchmark", () => {
     const first = reportOf("", [result("plain ssh", [4, 9, 5]), result("Ansible", [400])]).page;
     const again = (page: string) => reportOf(page, [result("plain ssh", [2, 1, 3])]).page;
     expect(rowsOf(again(again(first)))).toEqual([
-      "| plain ssh | 2.0 s | 1.0–3.0 | 1.0 | 1.0 s | 0.10 s | 1 MB |",
-      "| Ansible (earlier run) | 400.0 s | one run | 80.0 | 1.0 s | 0.10 s | 1 MB |",
+      "| nothing to change | plain ssh | 2.0 s | 1.0–3.0 | 1.0 | 1.0 s | 0.10 s | 1 MB |",
+      "|  | Ansible (earlier run) | 400.0 s | one run | 80.0 | 1.0 s | 0.10 s | 1 MB |",
     ]);
     const both = [result("plain ssh", [2]), result("Ansible", [100], { failed: true })];
     expect(rowsOf(reportOf(again(first), both).page).slice(1)).toEqual([
-      "| Ansible, which failed | 100.0 s | one run | 50.0 | 1.0 s | 0.10 s | 1 MB |",
+      "|  | Ansible, which failed | 100.0 s | one run | 50.0 | 1.0 s | 0.10 s | 1 MB |",
     ]);
   });
 
   it("divides a preview into its parts, and keeps those of other fleets", () => {
     const preview = (page: string, hosts: number, ended: number) =>
-      reportOf(page, [result("this project", [10], { probe: { began: 1, ended } }, hosts)]).page;
+      reportOf(page, [result("p2p-fleet", [10], { probe: { began: 1, ended } }, hosts)]).page;
     expect(rowsOf(preview(preview(preview("", 100, 5), 50, 4), 100, 8))).toEqual([
-      "| this project | 10.0 s | one run | 1.0 | 1.0 s | 0.10 s | 1 MB |",
-      "| this project | 10.0 s | one run | 1.0 | 1.0 s | 0.05 s | 1 MB |",
-      "| 50 with systemd | this project | 1.0 s | 3.0 s | 6.0 s |",
-      "| 100 with systemd | this project | 1.0 s | 7.0 s | 2.0 s |",
+      "| nothing to change | p2p-fleet | 10.0 s | one run | 1.0 | 1.0 s | 0.10 s | 1 MB |",
+      "| nothing to change | p2p-fleet | 10.0 s | one run | 1.0 | 1.0 s | 0.05 s | 1 MB |",
+      "| 50 with systemd | 1.0 s | 3.0 s | 6.0 s |",
+      "| 100 with systemd | 1.0 s | 7.0 s | 2.0 s |",
     ]);
   });
 });
