@@ -14,7 +14,7 @@ config:
   inventory:
     type: string
     default: distributed_hosts.yaml
-    description: Path of the inventory, relative to this folder.
+    description: Path of the inventory, relative to the folder of Pulumi.yaml.
   controller:
     type: string
     default: ""
@@ -25,12 +25,12 @@ config:
   probeParallel:
     type: integer
     default: 64
-    description: Hosts that are probed, and scripts that run, at the same time.
+    description: Maximum number of concurrent probes and scripts.
   probeSeconds:
     type: integer
     default: 120
     description: >-
-      Longest probe of a host that answers slowly. One that does not respond is given up after 10 s.
+      Time limit for probing a slow host. A host that does not respond at all times out after 10 s.
   limit:
     type: string
     default: ""
@@ -49,8 +49,8 @@ config:
     type: object
     default: {}
     description: >-
-      How many hosts may be unreachable or failed before the run ends with an exit code. Keys: maxUnreachable
-      (34%), maxFailed (0), workers (as for all), voters (as for all).
+      How many hosts may be unreachable or failed before the run fails. Keys: maxUnreachable (34%), maxFailed
+      (0), workers (as for all), voters (as for all).
   healthSeconds:
     type: integer
     default: 120
@@ -69,12 +69,20 @@ config:
   state:
     type: string
     default: present
-    description: absent removes everything of ours from every host.
+    description: absent uninstalls our software from every host.
   source:
     type: object
     default: {}
     description: >-
       {repository, commit} that the hosts' checkouts are converged to; local changes are never overwritten.
+  env:
+    type: object
+    default: {}
+    description: "Environment variables of every daemon and its jobs: docs/jobs.md."
+  requirements:
+    default: ""
+    description: >-
+      Python packages for jobs: a requirements file in the checkout, or a list (docs/jobs.md).
   packageIndex:
     type: string
     default: ""
@@ -87,6 +95,10 @@ config:
     type: string
     default: without-ssh
     description: "The daemon's copy of the inventory: without-ssh, whole or none."
+  transfers:
+    default: "on"
+    description: >-
+      Nodes fetch models and training data from each other, through the forwarders (docs/transfers.md).
   requireAuth:
     type: boolean
     default: false
@@ -95,20 +107,20 @@ config:
   firewall:
     default: "on"
     description: >-
-      Who may reach the daemons besides the fleet itself: on, off (no rule of ours), or {allow, hosts}
+      Who may reach the daemons besides the fleet itself: on, off (no rules), or {allow, hosts}
       (docs/security.md). Keys: enabled (true), allow (none), hosts (none).
   mirror:
     type: string
     default: ""
-    description: Base URL that hosts download tools from, by the vendors' own paths.
+    description: Base URL of a mirror for tool downloads, with the same paths as the vendors' sites.
   tailnet:
     type: object
     default: {}
     description: >-
-      Every host joined to a tailnet: docs/tailnet.md. Keys: enabled (true), version (needed), sha256
-      (needed), loginServer (Tailscale's), keyMinutes (30), policy.manage (true), policy.base (what is there),
+      Joins every host to a tailnet: docs/tailnet.md. Keys: enabled (true), version (needed), sha256 (needed),
+      loginServer (Tailscale's), keyMinutes (30), policy.manage (true), policy.base (the current policy),
       policy.existing (refuse), policy.owners ([autogroup:admin]), policy.ssh.from (nobody), policy.ssh.users
-      ([autogroup:nonroot, root]), classes (none), dns (left alone).
+      ([autogroup:nonroot, root]), classes (none), dns (not managed).
   cloudflare:
     type: object
     default: {}
@@ -121,21 +133,21 @@ config:
     type: object
     default: {}
     description: >-
-      Every node at one loopback address, over whatever path works: docs/paths.md. Keys: enabled (auto),
+      Forwarders that fail over between the paths to each node: docs/paths.md. Keys: enabled (auto),
       inboundPort (8779), adminPort (8778), socks (127.0.0.1:1055), caFile (the system's), probeSeconds (5),
       standbySeconds (10), timeoutSeconds (3), misses (2), returns (3), settleSeconds (60).
   selfProvisioning:
     type: object
     default: {}
     description: >-
-      Rented machines that become nodes by themselves: docs/rentals.md. Keys: enabled (true), vast (off),
-      runpod (off), vultr (off), hetzner (off), lambda (off), aws (off), generation (1).
+      Lets rented machines join without a run: docs/rentals.md. Keys: enabled (true), vast (off), runpod
+      (off), vultr (off), hetzner (off), lambda (off), aws (off), generation (1).
   relay:
     default: "off"
     description: >-
-      on: nodes that nobody can reach are reached over relay-capable hosts (docs/relay.md). Keys: enabled
-      (true), kind (own), nats (your own server at p2p:relayUrl), redis (your own server at p2p:relayUrl),
-      rabbitmq (your own server at p2p:relayUrl), port (8776).
+      on: nodes without inbound connectivity get their traffic through relay hosts (docs/relay.md). Keys:
+      enabled (true), kind (own), nats (your own server at p2p:relayUrl), redis (your own server at
+      p2p:relayUrl), rabbitmq (your own server at p2p:relayUrl), port (8776).
   monitoring:
     type: object
     default: {}
@@ -147,4 +159,5 @@ config:
     type: object
     default: {}
     description: >-
-      One fleet over several stacks: docs/scale.md. Keys: enabled (true), stacks (none), voters (this stack).
+      Splits the fleet over several stacks: docs/scale.md. Keys: enabled (true), stacks (none), voters (this
+      stack).

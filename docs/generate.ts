@@ -21,7 +21,7 @@ import { groupTable, settingsTable, withConfigSection } from "./pages/settings";
 const FILES: Readonly<Record<string, (current: string) => string>> = {
   // Pulumi.yaml comes first, because docs/public.md is generated from it.
   "Pulumi.yaml": withConfigSection,
-  "README.md": withTables,
+  "docs/settings.md": withTables,
   "docs/tailnet.md": withTables,
   "docs/tunnels.md": withTables,
   "docs/paths.md": withTables,

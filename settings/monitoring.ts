@@ -51,11 +51,11 @@ export const monitoring = feature({
     )
     .meta({
       description:
-        "One or two hosts that monitor the others. The first one sends messages; the second one does while the first fails.",
+        "One or two hosts that monitor the others. The first one sends messages; the second one takes over if the first fails.",
       unset: "the leader, and a voter of another provider",
     }),
   port: count(8777, 65_535, "a TCP port").meta({
-    description: "Where exporters answer the monitors, only where `p2p:paths` are off.",
+    description: "Port of the exporters; used only if `p2p:paths` is off.",
   }),
   retention: mapping({
     days: count(30, 3650).meta({ description: "How long Prometheus keeps its samples." }),
@@ -76,7 +76,7 @@ export const monitoring = feature({
         .default({}),
     )
     .meta({
-      description: "Further integrations in Alertmanager's own words, such as `pagerduty_configs`.",
+      description: "Additional integrations in Alertmanager's syntax, such as `pagerduty_configs`.",
       unset: "none",
     }),
 });

@@ -11,17 +11,18 @@ const automatic = z.union([z.boolean(), z.literal("auto")], "true, false or auto
 
 export const paths = mapping({
   enabled: z.preprocess(orAbsent, automatic).meta({
-    description: "`auto`: on where `p2p:fleetSecret` and the tailnet or tunnels are.",
+    description:
+      "`auto`: on if `p2p:fleetSecret` is set and the tailnet, tunnels or the relay are on.",
   }),
   inboundPort: port(8779).meta({
-    description: "Where a forwarder accepts connections from other hosts.",
+    description: "Port on which a forwarder accepts connections from other hosts.",
   }),
-  adminPort: port(8778).meta({ description: "Where it reports its state, on loopback." }),
+  adminPort: port(8778).meta({ description: "Loopback port of its status API." }),
   socks: text(/^[^\s:]+:\d{1,5}$/, "host:port")
     .prefault("127.0.0.1:1055")
     .meta({ description: "The tailnet's SOCKS5 proxy where there is no TUN device." }),
   caFile: optional(text(/^\//, FILE)).meta({
-    description: "File on the hosts with further certificates that tunnels may have.",
+    description: "File on the hosts with additional CA certificates for tunnels.",
     unset: "the system's",
   }),
   probeSeconds: seconds(5, 0.1, 600).meta({

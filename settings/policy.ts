@@ -17,7 +17,7 @@ const role = {
     unset: "`34%`",
   }),
   maxFailed: share.optional().meta({
-    description: "Hosts on which something failed, likewise.",
+    description: "Hosts that failed: a count or a share.",
     unset: "`0`",
   }),
 };
@@ -26,8 +26,8 @@ const own = mapping(role).prefault({});
 
 export const policy = mapping({
   ...role,
-  workers: own.meta({ description: "Both for workers alone.", unset: "as for all" }),
-  voters: own.meta({ description: "Both for voters alone.", unset: "as for all" }),
+  workers: own.meta({ description: "Overrides both limits for workers.", unset: "as for all" }),
+  voters: own.meta({ description: "Overrides both limits for voters.", unset: "as for all" }),
 })
   .transform(({ workers, voters, ...all }): FleetPolicy => {
     const of = (bounds: Partial<Policy>): Policy => ({

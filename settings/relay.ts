@@ -37,7 +37,7 @@ const keys = {
   enabled: flag(true).meta({ description: "`false` turns it off without deleting the settings." }),
   kind: choice("own", "nats", "redis", "rabbitmq").meta({
     description:
-      "`own`: the path forwarders of relay-capable hosts pass the streams on. `nats`, `redis`, `rabbitmq`: such a server does.",
+      "`own`: the forwarders of relay-capable hosts relay the traffic. `nats`, `redis`, `rabbitmq`: a broker of that kind does.",
   }),
   nats: optional(nats).meta({
     description:
@@ -50,11 +50,11 @@ const keys = {
     unset: "your own server at `p2p:relayUrl`",
   }),
   rabbitmq: debian(RABBITMQ, "3.10.8-1.1+deb12u1, 3.8 or newer").meta({
-    description: "With `kind: rabbitmq`: the same of `rabbitmq-server`.",
+    description: "With `kind: rabbitmq`: `{version}` of Debian's `rabbitmq-server` package.",
     unset: "your own server at `p2p:relayUrl`",
   }),
   port: count(8776, 65_535, "a TCP port").meta({
-    description: "Where a server that the stack runs accepts connections.",
+    description: "Port of the brokers that the stack runs.",
   }),
 };
 

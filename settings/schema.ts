@@ -1,6 +1,6 @@
 /**
  * Every setting `p2p:<key>` except secrets (see secrets.ts). The program reads its configuration with this schema. `npm
- * run docs` generates the `config:` section of Pulumi.yaml and the tables in README.md and docs/ from it. A feature's
+ * run docs` generates the `config:` section of Pulumi.yaml and the tables in docs/ from it. A feature's
  * settings have their own file, which exports `feature({...})`, and a line here.
  */
 
@@ -49,7 +49,7 @@ export const SETTINGS = z.object({
   inventory: z
     .string()
     .default("distributed_hosts.yaml")
-    .meta({ description: "Path of the inventory, relative to this folder." }),
+    .meta({ description: "Path of the inventory, relative to the folder of Pulumi.yaml." }),
   controller: z.string().optional().meta({
     description:
       "The host on which the program runs; only that one may have `ssh_host: localhost`.",
@@ -58,11 +58,11 @@ export const SETTINGS = z.object({
     description: "Probe every host first. `off` shows and changes nothing on any host.",
   }),
   probeParallel: count(64, 1024).meta({
-    description: "Hosts that are probed, and scripts that run, at the same time.",
+    description: "Maximum number of concurrent probes and scripts.",
   }),
   probeSeconds: count(LONGEST / 1000, 3600).meta({
     description:
-      "Longest probe of a host that answers slowly. One that does not respond is given up after 10 s.",
+      "Time limit for probing a slow host. A host that does not respond at all times out after 10 s.",
   }),
   limit: patterns.meta({
     description:
@@ -77,8 +77,7 @@ export const SETTINGS = z.object({
       "Restart voters even if that breaks the quorum. `P2P_ALLOW_QUORUM_LOSS` sets it for one run.",
   }),
   policy: policy.meta({
-    description:
-      "How many hosts may be unreachable or failed before the run ends with an exit code.",
+    description: "How many hosts may be unreachable or failed before the run fails.",
     unset: "`34%`, `0`",
   }),
   healthSeconds: count(120, 800).meta({
@@ -93,7 +92,7 @@ export const SETTINGS = z.object({
       "Disable old units, cron lines and starters of the daemon (recorded, and restored on leaving), and log a machine's own tailscaled in again.",
   }),
   state: choice("present", "absent").meta({
-    description: "`absent` removes everything of ours from every host.",
+    description: "`absent` uninstalls our software from every host.",
   }),
   source: source.meta({
     description:
@@ -132,16 +131,17 @@ export const SETTINGS = z.object({
   }),
   firewall: firewall.meta({
     description:
-      "Who may reach the daemons besides the fleet itself: `on`, `off` (no rule of ours), or `{allow, hosts}` ([docs/security.md](docs/security.md)).",
+      "Who may reach the daemons besides the fleet itself: `on`, `off` (no rules), or `{allow, hosts}` ([docs/security.md](docs/security.md)).",
   }),
   mirror: optional(
     url("the base URL of a mirror", HTTP).transform((base) => base.replace(/\/+$/, "")),
   ).meta({
-    description: "Base URL that hosts download tools from, by the vendors' own paths.",
+    description:
+      "Base URL of a mirror for tool downloads, with the same paths as the vendors' sites.",
     unset: "the vendors",
   }),
   tailnet: tailnet.meta({
-    description: "Every host joined to a tailnet: [docs/tailnet.md](docs/tailnet.md).",
+    description: "Joins every host to a tailnet: [docs/tailnet.md](docs/tailnet.md).",
     unset: "off",
   }),
   cloudflare: cloudflare.meta({
@@ -150,17 +150,16 @@ export const SETTINGS = z.object({
   }),
   paths: paths.meta({
     description:
-      "Every node at one loopback address, over whatever path works: [docs/paths.md](docs/paths.md).",
+      "Forwarders that fail over between the paths to each node: [docs/paths.md](docs/paths.md).",
     unset: "auto",
   }),
   selfProvisioning: selfProvisioning.meta({
-    description:
-      "Rented machines that become nodes by themselves: [docs/rentals.md](docs/rentals.md).",
+    description: "Lets rented machines join without a run: [docs/rentals.md](docs/rentals.md).",
     unset: "off",
   }),
   relay: relay.meta({
     description:
-      "`on`: nodes that nobody can reach are reached over relay-capable hosts ([docs/relay.md](docs/relay.md)).",
+      "`on`: nodes without inbound connectivity get their traffic through relay hosts ([docs/relay.md](docs/relay.md)).",
   }),
   monitoring: monitoring.meta({
     description:
@@ -168,7 +167,7 @@ export const SETTINGS = z.object({
     unset: "off",
   }),
   shard: shard.meta({
-    description: "One fleet over several stacks: [docs/scale.md](docs/scale.md).",
+    description: "Splits the fleet over several stacks: [docs/scale.md](docs/scale.md).",
     unset: "one stack",
   }),
 });

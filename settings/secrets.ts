@@ -2,10 +2,11 @@
 
 export const SECRET_MEANINGS = {
   clusterToken: "The daemon's cluster token; written to every host with mode 0600.",
-  cloudflareSecret: "What the tunnels' secrets are derived from; needed with `cloudflare`.",
+  cloudflareSecret:
+    "Secret from which the tunnels' secrets are derived; required with `cloudflare`.",
   discordWebhook: "Incoming webhook of the Discord channel that gets alerts.",
   fleetSecret:
-    "By which path forwarders authenticate each other; with it, `paths` are on where there are several.",
+    "Shared secret of the forwarders. Setting it enables `paths` if the tailnet, tunnels or the relay are on.",
   joinAccess:
     "Service token for the entry of a mesh whose tunnels are not this stack's: [docs/paths.md](docs/paths.md).",
   receiverSecret:
@@ -14,9 +15,10 @@ export const SECRET_MEANINGS = {
     "Secret variables of the daemons and their jobs, for all hosts or by pattern: [docs/jobs.md](docs/jobs.md).",
   slackWebhook: "Incoming webhook of the Slack channel that gets alerts.",
   relaySecret:
-    "What the nodes' logins at relays are derived from; needed where the stack runs these (`relay.nats`, `relay.redis`, `relay.rabbitmq`).",
-  relayUrl: "Your own broker, with user and password, such as `tls://fleet:…@nats.example.com`.",
-  tailnetAuthKey: "A ready auth key, for teams without access to Tailscale's API.",
+    "Secret from which the nodes' broker logins are derived; required if the stack runs the brokers (`relay.nats`, `relay.redis`, `relay.rabbitmq`).",
+  relayUrl:
+    "URL of your own broker, with user and password, such as `tls://fleet:…@nats.example.com`.",
+  tailnetAuthKey: "An existing auth key, for teams without access to Tailscale's API.",
   watchdogUrl:
     "A dead man's switch outside the fleet: the monitors report there every 30 to 60 seconds.",
 } as const;

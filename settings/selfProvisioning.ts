@@ -12,7 +12,7 @@ const machines = (provider: string) =>
     )
     .transform((keys) => keys ?? null)
     .meta({
-      description: `Inventory keys that machines of ${provider} have, such as \`ringrift_path\`, or \`{}\`. The rest is what the file's other hosts of that provider have in common.`,
+      description: `Inventory keys for machines at ${provider}, such as \`ringrift_path\`, or \`{}\`. Other keys default to the values that the provider's hosts share.`,
       unset: "off",
     });
 
@@ -23,5 +23,5 @@ export const selfProvisioning = feature({
   hetzner: machines("Hetzner"),
   lambda: machines("Lambda"),
   aws: machines("AWS"),
-  generation: count(1, 999_999).meta({ description: "A higher one revokes every start key." }),
+  generation: count(1, 999_999).meta({ description: "Increase it to revoke every start key." }),
 });

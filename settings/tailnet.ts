@@ -23,7 +23,7 @@ export const tailnet = feature({
     unset: "Tailscale's",
   }),
   keyMinutes: count(30, 1440).meta({
-    description: "How long the single-use key of a host that joins now is valid.",
+    description: "Lifetime of the single-use key with which a host joins.",
   }),
   policy: mapping({
     manage: flag(true).meta({
@@ -32,7 +32,7 @@ export const tailnet = feature({
     }),
     base: optional(text(/./, "a path")).meta({
       description: "Path of your own policy file (HuJSON) that ours is merged into.",
-      unset: "what is there",
+      unset: "the current policy",
     }),
     existing: choice("refuse", "adopt", "overwrite").meta({
       description:
@@ -79,7 +79,7 @@ export const tailnet = feature({
     .meta({
       description:
         "`magicDns`, `nameservers`, `searchPaths`, `overrideLocalDns`. The next `up` reverts an edit in the console.",
-      unset: "left alone",
+      unset: "not managed",
     }),
 });
 

@@ -66,12 +66,12 @@ describe("readConfig", () => {
     expect(read({ ...empty, ...objects, mirror: "" })).toEqual(defaults);
   });
 
-  it("has every setting in README.md, and those that the engine checks in Pulumi.yaml", () => {
+  it("has every setting in docs/settings.md, and those that the engine checks in Pulumi.yaml", () => {
     const root = join(__dirname, "..");
-    const readme = readFileSync(join(root, "README.md"), "utf8");
+    const page = readFileSync(join(root, "docs", "settings.md"), "utf8");
     const project = readFileSync(join(root, "Pulumi.yaml"), "utf8");
     const settings = Object.keys(read({}));
-    expect(settings.filter((key) => !readme.includes(`\n| \`${key}\``))).toEqual([]);
+    expect(settings.filter((key) => !page.includes(`\n| \`${key}\``))).toEqual([]);
     // Secrets are strings and have no default.
     const unchecked = settings.filter((key) => !project.includes(`\n  ${key}:\n`));
     expect(unchecked.sort()).toEqual([...SECRETS].sort());

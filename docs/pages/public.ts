@@ -15,7 +15,7 @@ print ([json.md](json.md)) keep working within a major version; everything else 
 ${surface.commands.map(renderCommand).join("\n")}
 ## Settings
 
-\`p2p:<key>\` of the stack; the README says what each means.
+\`p2p:<key>\` of the stack; [settings.md](settings.md) describes them.
 
 | Setting | Type |
 | --- | --- |

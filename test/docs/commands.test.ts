@@ -103,13 +103,16 @@ const RUN_BY: Readonly<Record<string, { readonly test?: string; readonly why?: s
   "npm run format": { why: "changes the checkout; npm run lint checks the result" },
   "npm run bench": { why: "needs a machine without other load" },
   ...Object.fromEntries(
-    ["run docs", "run lint", "run types", "test"].map((part) => [
+    ["run docs", "run lint", "run lint:scripts", "run types", "test"].map((part) => [
       `npm ${part}`,
       { why: ".ci/run runs it for every change" },
     ]),
   ),
   ...Object.fromEntries(
-    ["run test:unit", "run test:soak"].map((part) => [`npm ${part}`, { why: "runs these tests" }]),
+    ["run test:quick", "run test:unit", "run test:soak"].map((part) => [
+      `npm ${part}`,
+      { why: "runs these tests" },
+    ]),
   ),
 };
 
