@@ -117,17 +117,17 @@ config:
     type: object
     default: {}
     description: >-
-      Joins every host to a tailnet: docs/tailnet.md. Keys: enabled (true), version (needed), sha256 (needed),
-      loginServer (Tailscale's), keyMinutes (30), policy.manage (true), policy.base (the current policy),
-      policy.existing (refuse), policy.owners ([autogroup:admin]), policy.ssh.from (nobody), policy.ssh.users
-      ([autogroup:nonroot, root]), classes (none), dns (not managed).
+      Joins every host to a tailnet: docs/tailnet.md. Keys: enabled (true), version (required), sha256
+      (required), loginServer (Tailscale's), keyMinutes (30), policy.manage (true), policy.base (the current
+      policy), policy.existing (refuse), policy.owners ([autogroup:admin]), policy.ssh.from (nobody),
+      policy.ssh.users ([autogroup:nonroot, root]), classes (none), dns (not managed).
   cloudflare:
     type: object
     default: {}
     description: >-
-      A tunnel and a DNS name for every node: docs/tunnels.md. Keys: enabled (true), accountId (needed), zone
-      (needed), zoneId (looked up), cloudflared (needed), hostname ({node}.{zone}), entry (p2p), access
-      (true), accessGeneration (1), accessOverlap (true), accessDuration (8760h), paths (p2p), protocol
+      A tunnel and a DNS name for every node: docs/tunnels.md. Keys: enabled (true), accountId (required),
+      zone (required), zoneId (looked up), cloudflared (required), hostname ({node}.{zone}), entry (p2p),
+      access (true), accessGeneration (1), accessOverlap (true), accessDuration (8760h), paths (p2p), protocol
       (auto), tokenGeneration (1), adopt (none), adoptEntry (none).
   paths:
     type: object
@@ -153,8 +153,9 @@ config:
     default: {}
     description: >-
       Prometheus and Alertmanager on two hosts, an exporter on every one: docs/monitoring.md. Keys: enabled
-      (true), prometheus (needed), alertmanager (needed), hosts (the leader, and a voter of another provider),
-      port (8777), retention.days (30), retention.size (2GB), runbook (docs/runbook.md), receiver (none).
+      (true), prometheus (required), alertmanager (required), hosts (the leader, and a voter of another
+      provider), port (8777), retention.days (30), retention.size (2GB), runbook (docs/runbook.md), receiver
+      (none).
   shard:
     type: object
     default: {}

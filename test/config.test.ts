@@ -30,6 +30,7 @@ describe("readConfig", () => {
       allowQuorumLoss: false,
       policy: { workers: policy, voters: policy },
       takeover: false,
+      transfers: true,
       state: "present",
       source: null,
       packageIndex: { kind: "default" },

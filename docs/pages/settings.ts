@@ -36,7 +36,7 @@ function typeOf({ type, anyOf = [] }: Documented): string | undefined {
 
 function fallbackOf({ default: value, unset }: Documented, isRequired: boolean): string {
   if (unset !== undefined) return unset;
-  if (value === undefined) return isRequired ? "needed" : "none";
+  if (value === undefined) return isRequired ? "required" : "none";
   return `\`${Array.isArray(value) ? `[${value.join(", ")}]` : String(value)}\``;
 }
 
@@ -52,10 +52,15 @@ function rowsOf(group: Documented, above = ""): Row[] {
   });
 }
 
+/** Descriptions link to pages from the project's folder, but the tables are in docs/. */
+function linked(description: string): string {
+  return description.replace(/\[docs\/([^\]]+)\]\(docs\//g, "[$1](");
+}
+
 function tableOf(rows: readonly Row[]): string {
   return table(
     ["key", "default", "meaning"],
-    rows.map(({ key, fallback, description }) => [`\`${key}\``, fallback, description]),
+    rows.map(({ key, fallback, description }) => [`\`${key}\``, fallback, linked(description)]),
   );
 }
 
