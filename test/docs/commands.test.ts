@@ -1,6 +1,6 @@
 /** Every command in the docs exists. test/e2e checks those of `pulumi` against the real CLI. */
 
-import { mkdtempSync, readFileSync, rmSync, writeFileSync } from "node:fs";
+import { mkdirSync, mkdtempSync, readFileSync, rmSync, writeFileSync } from "node:fs";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { scripts } from "../../package.json";
@@ -81,7 +81,7 @@ describe("the documented commands", () => {
 /** Prefix of a command → the test that runs it as documented, or the reason why there is none. */
 const RUN_BY: Readonly<Record<string, { readonly test?: string; readonly why?: string }>> = {
   ...Object.fromEntries(
-    ["check", "ci check", "import", "init", "plan", "sync"].map((part) => [
+    ["check", "ci check", "import", "init", "leader", "plan", "sync"].map((part) => [
       `fleet ${part}`,
       { test: "test/docs/commands.test.ts" },
     ]),
@@ -135,6 +135,23 @@ describe("the documented commands that contact nobody", () => {
   it.each(["init", "check", "plan", "import", "ci check"])("fleet %s", (part) => {
     const names = { FILE: "hosts.ini", FOLDER: "another" };
     expect(faults(commandsToRun("fleet", part, names))).toEqual([]);
+  });
+
+  // Without a name, the command asks the hosts.
+  it("fleet leader, with the name of a host", () => {
+    const project = join(folder, "leaders");
+    const [, inventory = ""] =
+      /^```yaml\n([\s\S]*?)^```$/m.exec(readFileSync(join(root, "README.md"), "utf8")) ?? [];
+    mkdirSync(project);
+    writeFileSync(join(project, "distributed_hosts.yaml"), inventory);
+    const moves = commandsToRun("fleet", "leader", { "hub-b": "hub-2", NAME: "hub-3" }).filter(
+      ([, , name]) => name?.startsWith("hub-"),
+    );
+    expect(moves.length).toBeGreaterThan(1);
+    for (const [, ...words] of moves) expect(fleet(words, "", project)).toMatchObject({ code: 0 });
+    expect(readFileSync(join(project, "distributed_hosts.yaml"), "utf8")).toContain(
+      "preferred_leader: hub-3",
+    );
   });
 
   it("fleet sync, with a list instead of the API's answer", () => {
