@@ -118,7 +118,9 @@ function stateOf(
     (node) => facts.get(node)?.service?.state === "running" || isStarting(node, observation),
   );
   const isNewFleet = running.length > 0 && running.every((node) => isStarting(node, observation));
-  if (isNewFleet || isStarting(planned, observation)) return "waiting";
+  const leaderService = planned === null ? undefined : facts.get(planned)?.service?.state;
+  const hasEnded = leaderService === "failed" || leaderService === "stopped";
+  if ((isNewFleet && !hasEnded) || isStarting(planned, observation)) return "waiting";
   return isLeaderless(reports, observation) ? "none" : "unknown";
 }
 

@@ -20,7 +20,12 @@ export function chooseLeader(name: string, options: LeaderOptions): void {
   if (!inventory) return;
   const { fleet, plan } = inventory;
   const obstacle = whyCannotLead(name, fleet, plan);
-  if (obstacle) throw new UsageError(`${name} cannot lead: ${obstacle.reason}`, obstacle.remedy);
+  if (obstacle) {
+    // Only the stack's settings tell whether the tailnet or a tunnel leads to a voter.
+    const needsStack = options.stack === undefined && obstacle.reason.includes("unroutable");
+    const hint = needsStack ? `give --stack, or ${obstacle.remedy}` : obstacle.remedy;
+    throw new UsageError(`${name} cannot lead: ${obstacle.reason}`, hint);
+  }
 
   const changes = changesFor(name, fleet);
   const edited = withLeader(text, name, fleet);

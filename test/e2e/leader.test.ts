@@ -24,8 +24,7 @@ const oneLine = (text: string) => text.replace(/[\s│]+/g, " ");
   const folder = mkdtempSync(join(tmpdir(), "leader-"));
   let fleet: LabFleet;
 
-  const leader = (...args: string[]) =>
-    fleet.command("leader", "--file", fleet.lab.inventory, ...args);
+  const leader = (...args: string[]) => fleet.command("leader", "--stack", "lab", ...args);
   const look = async () => JSON.parse((await leader("--json")).stdout) as LeaderStatus;
 
   /** Waits until all three daemons answer and agree on this leader. */
@@ -45,6 +44,7 @@ const oneLine = (text: string) => text.replace(/[\s│]+/g, " ");
       await fleet.on(host, `echo ${KNOBS} >> ${checkout}/.env.local`);
     }
     fleet.edit(["hosts", "c2", "p2p_public_host"], fleet.lab.machine("c2").address);
+    fleet.edit(["hosts", "c2", "p2p_public_port"], 8779);
     await fleet.setSecret("p2p:fleetSecret", randomBytes(32).toString("hex"));
     fleet.configure("p2p:paths", { enabled: true });
   });
@@ -59,7 +59,7 @@ const oneLine = (text: string) => text.replace(/[\s│]+/g, " ");
   });
 
   it("moves with one edit and one run, the old one first", async () => {
-    expect((await leader("c2", "--write")).code).toBe(0);
+    expect(await leader("c2", "--write")).toMatchObject({ code: 0 });
     const { stdout, stderr } = await fleet.pulumi("preview");
     expect(oneLine(stdout + stderr)).toContain("Leader: h1 now; up makes c2 the leader");
     await fleet.mustUp();
@@ -69,8 +69,9 @@ const oneLine = (text: string) => text.replace(/[\s│]+/g, " ");
   });
 
   it("moves back while the old one is dead", async () => {
+    expect((await look()).leaders).toEqual(["c2"]);
     await fleet.lab.break("c2", "off");
-    expect(await until(async () => (await look()).state === "none", 240_000, 2_000)).toBe(true);
+    expect(await until(async () => (await look()).leaders.length === 0, 240_000, 2_000)).toBe(true);
     await leader("h1", "--write");
     const { stdout, stderr } = await fleet.up();
     expect(oneLine(stdout + stderr)).toMatch(/Leader: (waiting for )?h1/);

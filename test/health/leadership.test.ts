@@ -82,7 +82,8 @@ describe("leadership", () => {
     expect(judge({ a: undefined, b: young, c: daemon("c") }).state).toBe("none");
   });
 
-  it("does not wait for a leader in a crash loop", () => {
+  it("does not wait for a leader that has ended, or is in a crash loop", () => {
+    expect(judge({ a: stopped("a"), b: daemon("b", { uptime: 10 }) }).state).toBe("none");
     const facts = daemon("a", { uptime: 1 });
     const crashing = { ...facts, service: { ...facts.service, restarts: 9 }, health: null };
     expect(judge({ a: crashing as Facts, b: daemon("b") }).state).toBe("none");
