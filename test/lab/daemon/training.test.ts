@@ -94,6 +94,22 @@ it.each([
   expect(a.stdout()).not.toContain(other);
 });
 
+it("tries to restart the old unit of a silent peer, whatever is switched off", async () => {
+  const ssh = fakeSsh();
+  const env = {
+    ...LEADS,
+    PATH: ssh.PATH,
+    RINGRIFT_CLUSTER_HEALING_ENABLED: "0",
+    RINGRIFT_REMOTE_P2P_RECOVERY_ENABLED: "0",
+    RINGRIFT_P2P_PEER_TIMEOUT: "1",
+    RINGRIFT_STANDIN_UNIT_RESTART_SECONDS: "0.2",
+  };
+  const b = await node("b", B, { RINGRIFT_STANDIN_CRASH_AFTER_SECONDS: "15" });
+  const a = await node("a", A, env, b.at);
+  await logged(a, /restart of the unit on b/);
+  expect(ssh.calls()).toContain(" sudo systemctl restart ringrift-p2p");
+});
+
 it("writes games below a doubled folder, which the manifest lists only through a link", async () => {
   const a = await node("a", A, { RINGRIFT_STANDIN_MANIFEST_SECONDS: "0" });
   const manifest = async () =>

@@ -20,7 +20,7 @@ from scripts.p2p.leadership import Leadership
 from scripts.p2p.members import Members
 from scripts.p2p.registry import Registry
 from scripts.p2p.relay_queue import RelayQueue
-from scripts.p2p.restarters import run_healing, run_recovery
+from scripts.p2p.restarters import run_healing, run_recovery, run_unit_restarts
 from scripts.p2p.settings import Settings, state_file
 from scripts.p2p.side_port import start_side_port
 from scripts.p2p.state_file import save_state
@@ -157,6 +157,7 @@ async def run(settings: Settings, guard: Guard) -> None:
         run_deployer(settings.hosts_file, members),
         run_recovery(settings, members),
         run_healing(settings, members),
+        run_unit_restarts(members),
         keep_tailnet_address(members),
         keep_registry(settings.registry),
         run_worker(settings, members, client, jobs),

@@ -21,6 +21,7 @@ KNOBS: dict[str, tuple[str, str]] = {
     "REGISTRY_SECONDS": ("120", "time between two looks for nodes on the tailnet"),
     "BIND_BACKOFF_SECONDS": ("2", "first wait between the five attempts to bind"),
     "DEPLOY_SECONDS": ("300", "time between two rounds of the leader's deployer"),
+    "UNIT_RESTART_SECONDS": ("120", "time between two rounds of unit restarts"),
     "CLAIM_SECONDS": ("10", "time between two requests for work"),
     "JOBS_SECONDS": ("60", "time between two rounds in which the leader starts selfplay"),
     "GAME_SECONDS": ("0", "how long a game takes"),

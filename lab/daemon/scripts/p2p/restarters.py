@@ -1,4 +1,4 @@
-"""The recovery and healing loops, which log in to missing nodes and replace their daemons."""
+"""The loops that log in to missing nodes to restart their daemons."""
 
 from __future__ import annotations
 
@@ -6,7 +6,7 @@ import asyncio
 import logging
 from typing import Any
 
-from scripts.p2p import environment
+from scripts.p2p import environment, knobs
 from scripts.p2p.deployer import replacement, ssh_command
 from scripts.p2p.hosts_file import DEFAULT_PATH, HostsFile, read_hosts_file
 from scripts.p2p.libraries import is_installed
@@ -63,3 +63,14 @@ async def run_healing(settings: Settings, members: Members) -> None:
             address = host.get("tailscale_ip")
             if address and host.get("status") not in ("stopped", "terminated", "disabled"):
                 await restart("ClusterHealing", name, host, str(address))
+
+
+async def run_unit_restarts(members: Members) -> None:
+    """Runs on the leader, and has no switch. Restarts the old unit at a silent peer's address."""
+    while True:
+        await asyncio.sleep(knobs.seconds("UNIT_RESTART_SECONDS"))
+        for peer in list(members.peers.values()) if members.is_leader() else []:
+            if not members.is_alive(peer):
+                command = ["ssh", peer.host, "sudo systemctl restart ringrift-p2p"]
+                error = await run_command(command, LOGIN_SECONDS)
+                LOG.info("restart of the unit on %s: %s", peer.node_id, error or "done")
