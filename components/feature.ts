@@ -7,7 +7,6 @@ import { type KnownAddresses } from "../features/paths/routes";
 import { type Facts } from "../payload/facts";
 import { type Machine } from "../payload/machine";
 import { type HostPart } from "../payload/spec";
-import { type JoinSpec } from "../payload/tailnetJoin";
 import { type FleetOutputs } from "./outputs";
 import { type PreviousRun } from "./previousRun";
 import { type Task, type TaskResult } from "./rollout";
@@ -33,9 +32,10 @@ export interface RunEnd {
   mayStillRun(node: string): boolean;
 }
 
-/** DNS names without access control, now or until this run. */
-export interface Exposure {
-  readonly light: "yellow" | "red";
+/** Something about the whole fleet that the recap has to say. */
+export interface Notice {
+  /** The best light that the run can still get; a green notice is only a note. */
+  readonly light: "green" | "yellow" | "red";
   readonly reason: string;
 }
 
@@ -50,11 +50,7 @@ export interface FeatureRun {
   readonly staged?: ReadonlyMap<string, string>;
   /** Files, services and environment for a host. @param facts undefined before a host is probed for the first time */
   part?(host: DeployHostPlan, facts: Machine | undefined): HostPart | undefined;
-  /** The wanted state of the host's device in the tailnet. */
-  join?(host: DeployHostPlan): JoinSpec;
-  /** Why a host does not get its part in this run; undefined if it does. */
-  whyWaiting?(node: string): string | undefined;
-  /** Changes the options depending on what all features add to hosts. */
+  /** Changes the options from which all hosts' goals are made. */
   extend?(options: GoalOptions): GoalOptions;
   /**
    * Called when all hosts have been probed.
@@ -68,12 +64,7 @@ export interface FeatureRun {
   register?(tasks: readonly Task[]): Promise<readonly Task[]>;
   /** Removes what only the last run needed. */
   finish?(end: RunEnd): Promise<void>;
-  /** What opens the names of all tunnels, for the fleet's other stacks. */
-  accessToken?(): string | null;
-  /** null: every name has access control. */
-  exposure?(): Exposure | null;
-  /** Notes about the whole fleet for every recap; they do not change its light. */
-  notices?(): readonly string[];
+  notices?(): readonly Notice[];
   /** Further addresses of hosts, besides those of the inventory. */
   addresses?(end: RunEnd): Partial<KnownAddresses>;
   /** Additional or changed stack outputs, including state for the next run. */
@@ -100,13 +91,10 @@ export class Features {
   /** Functions that are called for every host. */
   forHosts() {
     const { runs } = this;
-    const joining = runs.find((run) => run.join !== undefined);
     return {
       staged: new Map(runs.flatMap(({ staged }) => [...(staged ?? [])])),
       parts: (host: DeployHostPlan, facts: Machine | undefined) =>
         runs.flatMap((run) => run.part?.(host, facts) ?? []),
-      waits: (node: string) => first(runs, (run) => run.whyWaiting?.(node)),
-      ...(joining?.join ? { join: joining.join.bind(joining) } : {}),
     };
   }
 
@@ -127,12 +115,7 @@ export class Features {
     for (const run of this.runs) await run.finish?.(end);
   }
 
-  exposure(): Exposure | null {
-    const found = this.runs.flatMap((run) => run.exposure?.() ?? []);
-    return found.find(({ light }) => light === "red") ?? found[0] ?? null;
-  }
-
-  notices(): string[] {
+  notices(): Notice[] {
     return this.runs.flatMap((run) => run.notices?.() ?? []);
   }
 
@@ -146,12 +129,4 @@ export class Features {
     for (const run of this.runs) outputs = { ...outputs, ...(await run.outputs?.(end, outputs)) };
     return outputs;
   }
-}
-
-function first<T, R>(list: readonly T[], find: (item: T) => R | undefined): R | undefined {
-  for (const item of list) {
-    const found = find(item);
-    if (found !== undefined) return found;
-  }
-  return undefined;
 }

@@ -12,8 +12,8 @@ import { type FleetPlan } from "../hosts/plan/types";
 import { machineOf } from "../payload/machine";
 import {
   type CommonOutputs,
-  type Exposure,
   type Features,
+  type Notice,
   type RunEnd,
   type RunStart,
 } from "./feature";
@@ -70,7 +70,9 @@ export async function report(
   const { outcomes, tasks } = end;
   const debt = debtsOf(outcomes, previous.debt, now);
   const { leader, reason } = await judgeLeader(start, end);
-  const judgement = judgeRun(outcomes, config, features.exposure(), reason);
+  const notices = features.notices();
+  const problems: Notice[] = reason === undefined ? [] : [{ light: "red", reason }];
+  const judgement = judgeRun(outcomes, config, [...notices, ...problems]);
   const recap = makeRecap({
     outcomes,
     debts: debt,
@@ -78,7 +80,7 @@ export async function report(
     judgement,
     voters: plan.voters,
     leader,
-    notices: features.notices(),
+    notices: notices.flatMap(({ light, reason }) => (light === "green" ? [reason] : [])),
   });
   writeRecap(recap);
   return features.outputs(end, {
@@ -95,15 +97,13 @@ export async function report(
 function judgeRun(
   outcomes: readonly Outcome[],
   { policy }: FleetConfig,
-  exposure: Exposure | null,
-  leaderProblem: string | undefined,
+  notices: readonly Notice[],
 ): Judgement {
   const judged = judge(outcomes, policy);
-  const exposed = exposure ? worsen(judged, exposure) : judged;
-  const judgement: Judgement =
-    leaderProblem === undefined
-      ? exposed
-      : { light: "red", reasons: [...exposed.reasons, leaderProblem] };
+  const judgement = notices.reduce(
+    (sum, { light, reason }) => (light === "green" ? sum : worsen(sum, { light, reason })),
+    judged,
+  );
   if (judged.light === "red")
     void pulumi.log.error(`beyond p2p:policy: ${judged.reasons.join("; ")}`);
   // Not in a preview. The exit code would also keep the engine from deleting removed resources.

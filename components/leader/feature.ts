@@ -26,7 +26,7 @@ export const leaderFeature: Feature = (start) => {
       notices = noticesOf(start, former, end);
       return Promise.resolve();
     },
-    notices: () => notices,
+    notices: () => notices.map((reason) => ({ light: "green", reason })),
     outputs: (end) => Promise.resolve(keepsMemory ? { leader: remember(start, memory, end) } : {}),
   });
 };

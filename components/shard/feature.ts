@@ -7,6 +7,7 @@ import { isShared, SHARED_SECRETS } from "../../features/shard/settings";
 import { SETTINGS } from "../../settings/schema";
 import { type CommonOutputs, type Feature, type FeatureRun } from "../feature";
 import { textOf } from "../secretText";
+import { accessTokenOf } from "../tunnels/feature";
 import { type Shared } from "./types";
 
 export const shardFeature: Feature = ({ config, plan, part }, before = []) => {
@@ -32,7 +33,6 @@ async function share(config: FleetConfig, features: readonly FeatureRun[]): Prom
     const secret = config[name];
     return secret ? [[name, await textOf(secret)]] : [];
   });
-  const accessTokens = features.flatMap((feature) => feature.accessToken?.() ?? []);
   return {
     settings: Object.fromEntries(
       names.flatMap((name) => {
@@ -41,6 +41,6 @@ async function share(config: FleetConfig, features: readonly FeatureRun[]): Prom
       }),
     ),
     secrets: Object.fromEntries((await Promise.all(secrets)).flat()) as Shared["secrets"],
-    accessToken: accessTokens[0] ?? null,
+    accessToken: accessTokenOf(features),
   };
 }

@@ -20,7 +20,7 @@ export const tailnetFeature: Feature = async ({ config, plan, previous, now }) =
     finish,
     lapses: tailnet.lapses(),
     part: (host, facts) => tailnet.part(host, facts),
-    join: (host) => tailnet.join(host),
+    extend: (options) => ({ ...options, join: (host) => tailnet.join(host) }),
     register: (tasks) => tailnet.register(tasks),
     addresses: (end) => ({ devices: deviceAddresses(devicesOf(end, previous.devices)) }),
     async outputs(end, { hosts, p2pDiscovery }) {

@@ -8,7 +8,9 @@ import { type Feature, type FeatureRun } from "../feature";
 export const transfersFeature: Feature = ({ config }): Promise<FeatureRun> => {
   if (!carriesTransfers(config)) {
     const notice = config.state === "present" ? transfersNotice(config) : undefined;
-    return Promise.resolve({ notices: () => (notice === undefined ? [] : [notice]) });
+    return Promise.resolve({
+      notices: () => (notice === undefined ? [] : [{ light: "green", reason: notice }]),
+    });
   }
   const program = sshProgram();
   return Promise.resolve({

@@ -1,9 +1,19 @@
 /** A Cloudflare tunnel and a DNS name for every node. */
 
-import { type Feature } from "../feature";
+import { type Feature, type FeatureRun } from "../feature";
 import { openFleetTunnels } from "./fleetTunnels";
 
-export const tunnelsFeature: Feature = async ({ config, plan, part, previous }) => {
+interface TunnelsRun extends FeatureRun {
+  accessToken(): string | null;
+}
+
+/** What opens the names of all tunnels, for the fleet's other stacks; null without Access. */
+export function accessTokenOf(runs: readonly FeatureRun[]): string | null {
+  return runs.find((run): run is TunnelsRun => "accessToken" in run)?.accessToken() ?? null;
+}
+
+export const tunnelsFeature: Feature = async (start): Promise<TunnelsRun> => {
+  const { config, plan, part, previous } = start;
   const tunnels = await openFleetTunnels(config, { plan, part }, previous.tunnels);
   const end = tunnels.access?.expiresAt;
   const lapses: Readonly<Record<string, string>> =
@@ -11,11 +21,11 @@ export const tunnelsFeature: Feature = async ({ config, plan, part, previous }) 
   return {
     lapses,
     part: (host) => tunnels.part(host),
-    whyWaiting: (node) => tunnels.whyWaiting(node),
+    extend: (options) => ({ ...options, waits: (node) => tunnels.whyWaiting(node) }),
     publish: (seen) => tunnels.publish(seen),
     finish: ({ mayStillRun }) => tunnels.close(mayStillRun),
     accessToken: () => tunnels.access?.secret()?.content ?? null,
-    exposure: () => tunnels.exposure(),
+    notices: () => [tunnels.exposure()].filter((notice) => notice !== null),
     addresses: () => tunnels.urls(),
     outputs() {
       const memory = tunnels.memory();

@@ -12,7 +12,7 @@ import { recordComment, type Survey } from "../../features/tunnels/survey";
 import { contentDigest } from "../../features/tunnels/token";
 import { type Guards } from "./access";
 import { AccessGuard } from "./accessGuard";
-import { type Exposure } from "../feature";
+import { type Notice } from "../feature";
 import { messageOf, report, type TunnelOwnership } from "./ownership";
 import { type TunnelsArgs } from "./types";
 
@@ -29,7 +29,7 @@ export interface TunnelAccessControl {
   /** Whether the name may be published. */
   guards(hostname: string): boolean;
   secret(): Secret | null;
-  exposure(): Exposure | null;
+  exposure(): Notice | null;
   memory(): TunnelMemory["access"];
 }
 
@@ -179,7 +179,7 @@ export class FleetAccess implements TunnelAccessControl {
     return content === null ? null : { content, digest: contentDigest(this.args.secret, content) };
   }
 
-  exposure(): Exposure | null {
+  exposure(): Notice | null {
     const { exposed } = this;
     if (exposed.length === 0) return null;
     const list = exposed.join(", ");

@@ -8,7 +8,7 @@ import { type CloudflareApi } from "../../features/tunnels/api";
 import { type TunnelMemory } from "../../features/tunnels/memory";
 import { type Secret } from "../../features/tunnels/part";
 import { type TunnelPlan } from "../../features/tunnels/plan";
-import { type Exposure } from "../feature";
+import { type Notice } from "../feature";
 import { type OtherStacks } from "./otherStacks";
 
 export interface TunnelsArgs {
@@ -44,7 +44,7 @@ export interface FleetTunnels {
    */
   close(mayRun: (node: string) => boolean): Promise<void>;
   /** null: no open name was found. */
-  exposure(): Exposure | null;
+  exposure(): Notice | null;
   urls(): { readonly nodes: Readonly<Record<string, string>>; readonly entry: string | null };
   /** State for the next run; null without tunnels. */
   memory(): TunnelMemory | null;

@@ -56,11 +56,11 @@ describe("Features", () => {
       {} as RunStart,
     );
 
-  it("reports the worst open problem", async () => {
-    const open = (light: "yellow" | "red") => ({ exposure: () => ({ light, reason: light }) });
-    const features = await begin({}, open("yellow"), { exposure: () => null }, open("red"));
-    expect(features.exposure()).toEqual({ light: "red", reason: "red" });
-    expect((await begin({})).exposure()).toBeNull();
+  it("collects the notices of all features", async () => {
+    const saying = (light: "yellow" | "red") => ({ notices: () => [{ light, reason: light }] });
+    const features = await begin({}, saying("yellow"), { notices: () => [] }, saying("red"));
+    expect(features.notices().map(({ light }) => light)).toEqual(["yellow", "red"]);
+    expect((await begin({})).notices()).toEqual([]);
   });
 
   it("passes tasks between features, after all have received the facts", async () => {
