@@ -17,7 +17,7 @@ const LINTERS = {
     program: "actionlint",
     install: async (GOBIN: string): Promise<void> => {
       const module = `github.com/rhysd/actionlint/cmd/actionlint@v${ACTIONLINT}`;
-      const env = { ...process.env, GOBIN, GOFLAGS: "", CGO_ENABLED: "0" };
+      const env = { ...process.env, GOBIN, GOFLAGS: "-trimpath", CGO_ENABLED: "0" };
       await runChecked("actionlint", [await ensureGo(silent), "install", module], { env });
     },
   },

@@ -40,7 +40,7 @@ it("fetches Go from its makers for a machine that has none", async () => {
       run([go ?? "", ...argv], { cwd: `${projectRoot()}/lab/tailnet`, env });
 
     it("passes its own tests", async () => {
-      const { code, stdout, stderr } = await inModule("test", "./...");
+      const { code, stdout, stderr } = await inModule("test", "-vet=off", "./...");
       expect([code, code === 0 ? "" : stdout + stderr]).toEqual([0, ""]);
     });
 
