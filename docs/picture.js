@@ -3,7 +3,7 @@
  *
  * usage: COMMAND | node docs/picture.js 'typed command' > picture.svg
  *
- * The README's picture, without the line that names the lab's folder:
+ * The picture in lab.md, without the line that names the lab's folder:
  * npm run --silent lab | tail -n +2 | node docs/picture.js 'npm run lab' > docs/lab.svg
  */
 

@@ -32,8 +32,6 @@ anchors, aliases and merge keys (\`<<\`); a byte order mark and any line ends ar
 error, and a value that it reads differently from what people expect is a warning ([below](#what-needs-quotes)). The file may
 have up to 5 MB; [findings.md](findings.md) has the other limits. \`fleet check\` prints all mistakes, \`fleet plan\` what would be
 done with every host.
-With eight findings for every host, \`fleet check\` takes 1.1 s of processor time for 500 hosts, and 5 s and 250 MB for 5,000;
-with one finding for each of 500 hosts it takes 0.8 s (\`/usr/bin/time\`, Node 20, two busy cores).
 
 Values are read as they are written, by the type of their key: \`vast_instance_id: 007\` is the text \`007\`, and
 \`gpu: no\` is the text \`no\`; a warning says that the daemon reads a number and a boolean there. Null and an empty text mean the same as an absent key. Keys marked **New key.** are this
@@ -58,8 +56,8 @@ If the daemon reads a host's name as a number, a boolean or a date, that node do
 
 ${keyTable(Object.entries(FLEET_SCHEMA))}
 
-\`sync_routing\`, \`auto_sync\` and \`consolidation\` belong to the daemon; only their lists of host names are
-checked, for names without a host. The daemon's other keys are ignored here, without a finding:
+\`sync_routing\`, \`auto_sync\` and \`consolidation\` belong to the daemon; their lists of host names are only
+checked for unknown hosts. The daemon's other keys are ignored here, without a finding:
 ${codeList(FOREIGN_FLEET_KEYS)}. Any other key is ignored and reported: as \`misspelt-key\` if it is similar to a known one,
 else as \`unknown-key\`.
 
@@ -75,11 +73,11 @@ ${schemaTable(HOST_SCHEMA)}
 
 Booleans are \`true\` or \`false\`. \`yes\`, \`no\`, \`on\` and \`off\` are understood, with a warning, because readers of YAML 1.1 and
 1.2 disagree about them. Ports and numbers are decimal without leading zeros: \`22:30\` or
-\`022\` would be another number to PyYAML.
+\`022\` would be a different number to PyYAML.
 
 These keys belong to the daemon and other tools; they are ignored here, without a finding: ${codeList(FOREIGN_HOST_KEYS)}.
 
-## What is done with a host
+## Deploy, skip or refuse
 
 | Case | Action |
 | --- | --- |
@@ -91,8 +89,8 @@ These keys belong to the daemon and other tools; they are ignored here, without 
 | \`ssh_host\` is the loopback, and \`p2p:controller\` names another host or none | skip |
 | Otherwise, if \`status\` is ${codeList(ACTIVE_WORDS)} or absent | deploy |
 
-The first matching row applies. Upper and lower case, and blanks around a status, make no difference. A host with any other
-status is refused. \`status: retired\` also removes everything of ours from the host. A skipped host can still be a jump host.
+The first matching row applies. A status is case-insensitive, and surrounding blanks are ignored. A host with any other
+status is refused. \`status: retired\` also uninstalls our software from the host. A skipped host can still be a jump host.
 
 ## Voters
 
@@ -104,7 +102,7 @@ stack makes count too.
 The margin is the number of effective voters minus the quorum: at 0 the loss of one more voter ends the quorum, below 0 there
 is none. Every other declared voter is rejected with its reason:
 
-| Reason | Because |
+| Reason | Meaning |
 | --- | --- |
 | \`no such host\` | no host of the file has the name |
 | \`refused: …\` | the host has errors |
@@ -122,5 +120,10 @@ A host's direct address is \`p2p_public_host\`, else \`ssh_host\`. Neither is of
 tailnet address, an address that several hosts have in \`ssh_host\` (a gateway), or where the host is a container or in relay
 mode. \`ssh_host\` is also not offered where it is a private address, a gateway name of Vast.ai or RunPod, or behind
 \`ssh_jump\`; a fleet within one private network sets \`p2p_public_host\`.
+
+## Speed
+
+With eight findings for every host, \`fleet check\` takes 1.1 s of processor time for 500 hosts, and 5 s and 250 MB for 5,000;
+with one finding for each of 500 hosts it takes 0.8 s (\`/usr/bin/time\`, Node 20, two busy cores).
 `;
 }
