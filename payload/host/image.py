@@ -9,6 +9,7 @@ import os
 
 import files
 import inspection
+import state
 from launcher import ABOUT_MACHINE, SECRET_WORDS
 from paths import BASE
 from shell import PATH
@@ -79,11 +80,16 @@ def parse(text: str) -> dict[str, str]:
 
 
 def sources() -> list[dict[str, str]]:
-    """Sets of variables, the most authoritative first. The last is the login's."""
+    """Sets of variables, the most authoritative first."""
     found = [process_variables(pid) for pid in container_processes()]
     for path in [path for pattern in FILES for path in sorted(files.matching(pattern))]:
         found.append(parse((inspection.quiet_read(path) or b"").decode("utf-8", "replace")))
-    return [*found, dict(os.environ)]
+    return [*found, dict(os.environ), state.load().get("startEnvironment", {})]
+
+
+def remember_start() -> None:
+    """In a container's start script, whose variables a later login may not have."""
+    state.update(startEnvironment=merge([dict(os.environ)]))
 
 
 def folders_of(value: str) -> list[str]:

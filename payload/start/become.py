@@ -82,6 +82,13 @@ def init(agent):
     return inspection.init()
 
 
+def remember_environment() -> None:
+    """After `init`, which makes the agent's modules importable."""
+    import image
+
+    image.remember_start()
+
+
 def become(bundle, name):
     nodes = json.loads(bundle["contents"][bundle["nodes"]])["nodes"]
     if name in nodes and os.path.exists("/opt/ringrift-p2p/current"):
@@ -92,6 +99,7 @@ def become(bundle, name):
     staged = {"digest": agent["digest"], "contents": {sha(text): pack(text) for text in contents.values()}}
     run("stage", commands["stage"], "%s\n%s\n" % (agent["packed"], json.dumps(staged)))
     told = specs(bundle, init(agent["digest"]), contents, [(bundle["placeholder"]["name"], name), (bundle["placeholder"]["loopback"], loopback(number))])
+    remember_environment()
     armed = []
     for phase in ("prepare", "secrets", "activate"):
         armed += run(phase, commands[phase], json.dumps(told[phase])).get("armed") or []

@@ -69,6 +69,13 @@ class Image(unittest.TestCase):
                     with mock.patch("inspection.quiet_read", return_value=name):
                         self.assertEqual(image.container_processes(), expected)
 
+    def test_the_start_scripts_variables_outlast_a_login_without_them(self):
+        self.addCleanup(image.state.update, startEnvironment={})
+        with mock.patch.dict(os.environ, NCCL_PLANTED="1", HF_TOKEN="owners"):
+            image.remember_start()
+        self.assertEqual(image.environment()["NCCL_PLANTED"], "1")
+        self.assertNotIn("owners", files.text_of(image.state.FILE))
+
     def test_files_are_parsed_without_a_shell(self):
         text = (
             """export A="a b"\nB=c d=e\n# C=1\n  D=1\nE=$(id)\nPATH=/a:$PATH\nPATH="/b:${PATH}"\n"""
