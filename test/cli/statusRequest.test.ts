@@ -10,7 +10,7 @@ describe("the probe of fleet status", () => {
   ])("asks about the same daemon as the program (%s), and compares nothing", (_, host) => {
     const options = { inventory: null, clusterToken: null };
     const whole = factsRequest(renderPrepare(host, options), renderActivate(host, options), null);
-    const nothing = { files: [], imports: [], service: null, release: null };
+    const nothing = { files: [], imports: [], service: null, release: null, python: undefined };
     expect(requestOf(host)).toEqual({ ...whole, ...nothing });
   });
 });

@@ -176,6 +176,7 @@ const CONTAINER = {
     "nebius-backbone-a": "100.64.0.20",
     "vultr-a100-a": "100.64.0.40",
   },
+  trains: true,
   voter: false,
   coordinator: false,
   authKey: {

@@ -1,4 +1,4 @@
-/** An upgrade from the first version restarts neither daemons nor connectors, because they are started in the same way. */
+/** Since the first version, connectors are started in the same way, and daemons differ by three switches only. */
 
 import { tailnetPart } from "../../features/tailnet/part";
 import { tunnelPart } from "../../features/tunnels/part";
@@ -19,6 +19,12 @@ const TOOL = {
   version: "1.0.0",
   sha256: { x86_64: "a".repeat(64), aarch64: "b".repeat(64) },
   mirror: null,
+};
+/** Without them every node leads, and restarts others; that is worth one restart. */
+const SWITCHES = {
+  RINGRIFT_CLUSTER_HEALING_ENABLED: "false",
+  RINGRIFT_RAFT_ENABLED: "false",
+  RINGRIFT_REMOTE_P2P_RECOVERY_ENABLED: "false",
 };
 const SECRET = { content: "", digest: "d1" };
 
@@ -43,8 +49,10 @@ it.each(["v1", "vast-1"] as const)("%s is started as by the first version", (nam
   const { release } = renderActivate(host, options);
   const { services } = renderPrepare(host, options);
   const before = first[name];
-  expect({ ...release.launch.environment }).toEqual(before.release.launch.environment);
-  expect(startDigest(release)).toBe(startDigest(before.release as unknown as Release));
+  const environment = { ...before.release.launch.environment, ...SWITCHES };
+  const expected = { ...before.release, launch: { ...before.release.launch, environment } };
+  expect({ ...release.launch.environment }).toEqual(environment);
+  expect(startDigest(release)).toBe(startDigest(expected as unknown as Release));
   expect(Object.fromEntries(services.map((one) => [one.name, one.digest]))).toEqual(
     before.services,
   );
