@@ -2,15 +2,9 @@
 
 import { Command } from "commander";
 import { notes } from "./helpText";
+import { type LeaderOptions } from "./leader/options";
 import { inventoryOption, stackOption } from "./stackSettings";
-import { type LookOptions } from "./status";
 import { UsageError } from "./usageError";
-
-export interface LeaderOptions extends LookOptions {
-  readonly file?: string;
-  readonly write?: boolean;
-  readonly json?: boolean;
-}
 
 export function leaderCommand(): Command {
   return new Command("leader")

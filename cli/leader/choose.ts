@@ -4,12 +4,12 @@ import { textDiff } from "../../components/diff";
 import { loadInventory } from "../../hosts/inventory";
 import { whyCannotLead } from "../../hosts/rules/preferredLeader";
 import { planOrErrors, readInventory } from "../inventoryFile";
-import { type LeaderOptions } from "../leader";
 import { subjectOf } from "../stackSettings";
 import { printJson } from "../terminal";
 import { replaceFile } from "../trust/replaceFile";
 import { UsageError } from "../usageError";
 import { changesFor, type LeaderChange, withLeader } from "./edit";
+import { type LeaderOptions } from "./options";
 
 export function chooseLeader(name: string, options: LeaderOptions): void {
   const { file, planOptions } = subjectOf(options.file, options);

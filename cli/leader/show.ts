@@ -1,12 +1,12 @@
 /** `fleet leader` without a name: who leads, and who follows whom. */
 
 import { judgeLeadership } from "../../health/leadership";
-import { type LeaderOptions } from "../leader";
 import { look } from "../status";
 import { type HostStatus, type LeaderStatus } from "../status/look";
 import { leaderLines } from "../status/text";
 import { renderTable } from "../table";
 import { colour, printJson, tableWidth } from "../terminal";
+import { type LeaderOptions } from "./options";
 
 export async function showLeader(options: LeaderOptions): Promise<void> {
   const { status, tellMistakes } = await look(options.file, options);
