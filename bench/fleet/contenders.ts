@@ -5,7 +5,7 @@ import { join } from "node:path";
 import { stringify } from "yaml";
 import { chooseLabEngine } from "../../lab/fleet/labEngine";
 import { programCommands } from "../../lab/fleet/program";
-import { projectRoot } from "../../lab/fleet/projectRoot";
+import { projectRoot } from "../../cli/projectRoot";
 import { run } from "../../lab/fleet/run";
 import { type BenchLab } from "./hosts";
 import { OURS } from "./result";

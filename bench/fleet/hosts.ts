@@ -5,7 +5,7 @@ import { join } from "node:path";
 import { parse, parseDocument, stringify } from "yaml";
 import { Lab } from "../../lab/fleet/lab";
 import { stackConfig } from "../../lab/fleet/program";
-import { projectRoot } from "../../lab/fleet/projectRoot";
+import { projectRoot } from "../../cli/projectRoot";
 
 export interface BenchLab {
   readonly lab: Lab;

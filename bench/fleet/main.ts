@@ -16,7 +16,7 @@ import { join } from "node:path";
 import { parseArgs } from "node:util";
 import { format } from "prettier";
 import { silent } from "../../lab/fleet/progress";
-import { projectRoot } from "../../lab/fleet/projectRoot";
+import { projectRoot } from "../../cli/projectRoot";
 import { ensurePulumi } from "../../lab/fleet/pulumiCli";
 import { ansible, type Contender, installTools, ours, plainSsh, pyinfra } from "./contenders";
 import { type BenchLab, startLab, swapVoter } from "./hosts";

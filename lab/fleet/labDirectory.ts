@@ -14,7 +14,7 @@ import { join } from "node:path";
 import { type Machine } from "../hosts/machine";
 import { LabError } from "./labError";
 import { identify, isRunning, parseIdentity, type ProcessIdentity } from "./processes";
-import { projectRoot } from "./projectRoot";
+import { projectRoot } from "../../cli/projectRoot";
 import { type LabService } from "./services";
 
 /** Directory of all labs; on a tmpfs, so that a reboot of the machine empties it. */

@@ -2,7 +2,7 @@ import { existsSync, readFileSync, writeFileSync } from "node:fs";
 import { dirname, join } from "node:path";
 import { pathForRealCli } from "../../engine/launch/plugins";
 import { type LabDirectory } from "./labDirectory";
-import { projectRoot } from "./projectRoot";
+import { projectRoot } from "../../cli/projectRoot";
 
 /** The engine that runs the Pulumi program on a lab. */
 export interface LabEngine {

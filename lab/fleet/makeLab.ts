@@ -17,7 +17,7 @@ import { prepareMachine } from "./machineCheck";
 import { type LabOptions } from "./options";
 import { startPackageIndex } from "./packageIndex";
 import { type Progress, silent } from "./progress";
-import { projectRoot } from "./projectRoot";
+import { projectRoot } from "../../cli/projectRoot";
 import { fillTeamWheels, type TeamWheels } from "./requirements";
 import { assertIsolated } from "./isolation";
 import { startTailnet } from "./tailnet";

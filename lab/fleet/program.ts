@@ -17,7 +17,7 @@ import { type Lab } from "./lab";
 import { type LabRecord } from "./labDirectory";
 import { labEngine } from "./labEngine";
 import { LabError } from "./labError";
-import { projectRoot } from "./projectRoot";
+import { projectRoot } from "../../cli/projectRoot";
 import { tailnetSettings } from "./tailnet";
 
 /**

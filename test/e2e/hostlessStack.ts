@@ -15,7 +15,7 @@ import { join } from "node:path";
 import { stringify } from "yaml";
 import { pathForRealCli } from "../../engine/launch/plugins";
 import { silent } from "../../lab/fleet/progress";
-import { projectRoot } from "../../lab/fleet/projectRoot";
+import { projectRoot } from "../../cli/projectRoot";
 import { ensurePulumi } from "../../lab/fleet/pulumiCli";
 import { run, type RunResult } from "../../lab/fleet/run";
 import { eventually } from "../eventually";

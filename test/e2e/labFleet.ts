@@ -10,7 +10,7 @@ import { chooseLabEngine } from "../../lab/fleet/labEngine";
 import { type LabOptions } from "../../lab/fleet/options";
 import { programCommands } from "../../lab/fleet/program";
 import { silent } from "../../lab/fleet/progress";
-import { projectRoot } from "../../lab/fleet/projectRoot";
+import { projectRoot } from "../../cli/projectRoot";
 import { ensurePulumi } from "../../lab/fleet/pulumiCli";
 import { run, type RunResult } from "../../lab/fleet/run";
 import { until } from "../../lab/fleet/until";

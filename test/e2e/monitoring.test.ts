@@ -3,7 +3,7 @@ import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { setTimeout as sleep } from "node:timers/promises";
 import { machineFacts, whyNoLab } from "../../lab/fleet/machineCheck";
-import { projectRoot } from "../../lab/fleet/projectRoot";
+import { projectRoot } from "../../cli/projectRoot";
 import { until } from "../../lab/fleet/until";
 import { type LabFleet } from "./labFleet";
 import {

@@ -13,7 +13,7 @@ import { stringify } from "yaml";
 import { makeGoals } from "../../components/goals";
 import { readConfig } from "../../config";
 import { loadInventory } from "../../hosts/inventory";
-import { projectRoot } from "../../lab/fleet/projectRoot";
+import { projectRoot } from "../../cli/projectRoot";
 import { pulumiEnv } from "../../lab/fleet/program";
 import { run, type RunResult } from "../../lab/fleet/run";
 import { type Facts } from "../../payload/facts";

@@ -2,7 +2,7 @@ import { mkdirSync, mkdtempSync, readFileSync, rmSync, writeFileSync } from "nod
 import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { machineFacts, whyNoLab } from "../../lab/fleet/machineCheck";
-import { projectRoot } from "../../lab/fleet/projectRoot";
+import { projectRoot } from "../../cli/projectRoot";
 import { runChecked } from "../../lab/fleet/run";
 import { until } from "../../lab/fleet/until";
 import { hasOfficialPlugin, LabFleet } from "./labFleet";

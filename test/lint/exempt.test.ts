@@ -1,6 +1,6 @@
 import { existsSync } from "node:fs";
 import { join } from "node:path";
-import { projectRoot } from "../../lab/fleet/projectRoot";
+import { projectRoot } from "../../cli/projectRoot";
 import { exemptFiles, languageOf } from "./files";
 
 it("exempts only Python files and shell scripts that exist", () => {

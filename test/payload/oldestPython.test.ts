@@ -3,7 +3,7 @@
 import { spawnSync } from "node:child_process";
 import { readdirSync } from "node:fs";
 import { delimiter, dirname, join } from "node:path";
-import { projectRoot } from "../../lab/fleet/projectRoot";
+import { projectRoot } from "../../cli/projectRoot";
 import { MODULES } from "../../payload/agent";
 import { FORWARDER_MODULES } from "../../payload/forwarder";
 import { findPython38 } from "./python38";

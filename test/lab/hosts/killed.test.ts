@@ -9,7 +9,7 @@ import { LabDirectory } from "../../../lab/fleet/labDirectory";
 import { machineFacts, whyNoLab } from "../../../lab/fleet/machineCheck";
 import { cleanOrphans } from "../../../lab/fleet/makeLab";
 import { silent } from "../../../lab/fleet/progress";
-import { projectRoot } from "../../../lab/fleet/projectRoot";
+import { projectRoot } from "../../../cli/projectRoot";
 import { until } from "../../../lab/fleet/until";
 import { pinned, tracesOf, unpin } from "./traces";
 

@@ -1,1 +1,0 @@
-export { projectRoot } from "../../cli/projectRoot";
