@@ -63,9 +63,9 @@ export async function endLab(directory: LabDirectory): Promise<void> {
   const init = directory.init();
   const guards = directory.guards();
   if (init !== null) kill(init);
-  const gone = (): boolean => !directory.exists() && !guards.some(isRunning);
-  if (guards.length > 0 && (await until(gone, 60_000))) return;
-  // The cleanup processes were killed too, so the cleanup runs here.
+  const gone = (): boolean => !guards.some(isRunning);
+  if (guards.length > 0 && (await until(gone, 60_000)) && !directory.exists()) return;
+  // The cleanup processes were killed too, or their script has moved, so the cleanup runs here.
   const script = join(projectRoot(), "scripts", "lab-clean.sh");
   await run(["bash", script, directory.path, directory.id]);
   if (directory.exists()) {
