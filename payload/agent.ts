@@ -80,7 +80,7 @@ let cached: PackedAgent | undefined;
 /** Reads and packs the agent; once per process. */
 export function packAgent(): PackedAgent {
   if (cached) return cached;
-  const modules = MODULES.map((name) => [name, readSource(`host/${name}.py`)]);
+  const modules = MODULES.map((name) => [name, readSource(`payload/host/${name}.py`)]);
   modules.push([START_FILE, startFile()]);
   const [[, boot] = [], ...others] = modules;
   const bytes = deflateSync(`${boot}\0${JSON.stringify(others)}`, { level: 9 });

@@ -19,7 +19,7 @@ sys.modules["@LAST@"].main(sys.argv[1:])
 export function onePythonFile(title: string, paths: readonly string[]): string {
   const modules = paths.map((path): [string, string] => [
     path.replace(/^.*\/|\.py$/g, ""),
-    readSource(path),
+    readSource(`payload/${path}`),
   ]);
   const last = modules.at(-1)?.[0] ?? "";
   const lines = modules.map((module) => `# ${JSON.stringify(module)}`);

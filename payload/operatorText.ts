@@ -55,7 +55,7 @@ export function logsText(lines: number, follows: boolean): string {
 
 /** Makes new SSH host keys, and prints their public halves; the old ones come back unless `keepHostKeysText` is run. */
 export function renewHostKeysText(): string {
-  return asRoot(readSource("templates/renew-host-keys.sh"));
+  return asRoot(readSource("payload/templates/renew-host-keys.sh"));
 }
 
 export function keepHostKeysText(): string {

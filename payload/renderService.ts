@@ -9,17 +9,17 @@ import {
 } from "./spec";
 
 const TEMPLATES: Record<ServiceManager, string> = {
-  systemd: "templates/unit.service",
-  supervisord: "templates/program.conf",
-  own: "templates/program.conf",
-  launchd: "templates/job.plist",
+  systemd: "payload/templates/unit.service",
+  supervisord: "payload/templates/program.conf",
+  own: "payload/templates/program.conf",
+  launchd: "payload/templates/job.plist",
 };
 
 const SUPPORT_TEMPLATES: Record<ServiceManager, string> = {
-  systemd: "templates/support.service",
-  supervisord: "templates/support.conf",
-  own: "templates/support.conf",
-  launchd: "templates/support.plist",
+  systemd: "payload/templates/support.service",
+  supervisord: "payload/templates/support.conf",
+  own: "payload/templates/support.conf",
+  launchd: "payload/templates/support.plist",
 };
 
 /** Valid names of units and supervisord sections. */

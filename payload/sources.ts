@@ -1,17 +1,15 @@
 import { existsSync, readFileSync } from "node:fs";
 import { dirname, join } from "node:path";
 
-/** Finds this folder's files, also from a bundle, which is in another folder of the project. */
-function payloadDir(): string {
-  if (existsSync(join(__dirname, "host", "main.py"))) return __dirname;
+/** The package's folder, also from a bundle, which is in another folder of it. */
+function packageDir(): string {
   for (let dir = __dirname; dir !== dirname(dir); dir = dirname(dir)) {
-    const candidate = join(dir, "payload");
-    if (existsSync(join(candidate, "host", "main.py"))) return candidate;
+    if (existsSync(join(dir, "payload", "host", "main.py"))) return dir;
   }
   throw new Error(`payload/host/main.py was not found above ${__dirname}`);
 }
 
-/** Text of a file under payload/, such as `templates/unit.service`. */
+/** Text of a file of the package, such as `payload/templates/unit.service`. */
 export function readSource(path: string): string {
-  return readFileSync(join(payloadDir(), path), "utf8");
+  return readFileSync(join(packageDir(), path), "utf8");
 }

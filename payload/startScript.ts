@@ -104,7 +104,7 @@ function zipped(text: string): string {
 
 function userDataText(provider: StartProvider, keys: Readonly<Record<string, string>>): string {
   const quoted = Object.entries(keys).map(([name, value]) => `${name}='${value}'\n`);
-  return fill("templates/user-data.sh", {
+  return fill("payload/templates/user-data.sh", {
     provider,
     id: STARTS[provider].id,
     keys: quoted.join(""),
@@ -113,7 +113,7 @@ function userDataText(provider: StartProvider, keys: Readonly<Record<string, str
 
 function tailnetText(provider: StartProvider, options: StartScriptOptions): string {
   const { version, sha256, mirror, loginServer } = options;
-  return fill("templates/start.sh", {
+  return fill("payload/templates/start.sh", {
     provider,
     id: STARTS[provider].id,
     version,
@@ -129,7 +129,7 @@ const IS_NODE =
   '[ "$(cat /etc/ringrift/node-id 2>&1)" != "$node" ] || { echo "$node is a node, and systemd runs it"; exit; }';
 
 function nodeText(provider: StartProvider, { entry, port, caFile }: FleetEntryPoints): string {
-  return fill("templates/node.sh", {
+  return fill("payload/templates/node.sh", {
     provider,
     id: STARTS[provider].id,
     entry: entry ?? "",
@@ -137,7 +137,7 @@ function nodeText(provider: StartProvider, { entry, port, caFile }: FleetEntryPo
     authority: caFile ?? "",
     done: hasKeysInside(provider) ? IS_NODE : ":",
     // People read it in the sources.
-    ask: readSource("start/ask.py")
+    ask: readSource("payload/start/ask.py")
       .replace(/^#.*\n/gm, "")
       .trim(),
   });

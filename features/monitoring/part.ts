@@ -87,7 +87,7 @@ export function monitorTexts(
     [FILES.rules]: options.rules,
     [FILES.targets]: options.targets,
     [FILES.alertmanager]: alertmanagerConfig(options),
-    [FILES.messages]: readSource("monitoring/messages.tmpl"),
+    [FILES.messages]: readSource("payload/monitoring/messages.tmpl"),
   };
 }
 

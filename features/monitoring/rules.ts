@@ -58,7 +58,7 @@ function fillIn(text: string, { self, other, forwarded, voters }: RulesOptions):
 
 export function renderRules(options: RulesOptions): string {
   const { other, standsBy, voters, runbook, lapses } = options;
-  const { groups } = parse(fillIn(readSource("monitoring/rules.yml"), options)) as {
+  const { groups } = parse(fillIn(readSource("payload/monitoring/rules.yml"), options)) as {
     groups: Group[];
   };
   const isWanted: Readonly<Record<string, boolean>> = {

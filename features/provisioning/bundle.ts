@@ -41,6 +41,6 @@ export function renderBundle(options: BundleOptions): string {
       disarm: phaseText("disarm"),
     },
     agent: packAgent(),
-    program: readSource("start/become.py"),
+    program: readSource("payload/start/become.py"),
   })}\n`;
 }

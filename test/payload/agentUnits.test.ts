@@ -25,7 +25,9 @@ describe("the agent's modules", () => {
   it("import only modules that are loaded before them", () => {
     const late = MODULES.flatMap((name, index) => {
       const imported = [
-        ...readSource(`host/${name}.py`).matchAll(/^(?:import|from) (.+?)(?: import .*)?$/gm),
+        ...readSource(`payload/host/${name}.py`).matchAll(
+          /^(?:import|from) (.+?)(?: import .*)?$/gm,
+        ),
       ];
       return imported
         .flatMap((match) => (match[1] ?? "").split(", "))
@@ -36,7 +38,7 @@ describe("the agent's modules", () => {
   });
 
   it("use the same paths as the renderer", () => {
-    const paths = readSource("host/paths.py");
+    const paths = readSource("payload/host/paths.py");
     expect(paths).toContain(`BASE = "${names.BASE}"\n`);
     expect(paths).toContain(`LOG_DIR = "${names.LOG_DIR}"\n`);
     expect(paths).toContain(`SERVICE = "${names.SERVICE}"\n`);
@@ -47,14 +49,14 @@ describe("the agent's modules", () => {
     const scripts = rented.map(({ startScript }) => startScript);
     const volumes = [...new Set(rented.flatMap((container) => container.volumes))];
     const list = (words: readonly string[]) => `[${words.map((word) => `"${word}"`).join(", ")}]`;
-    expect(readSource("host/paths.py")).toContain(`START_SCRIPTS = ${list(scripts)}\n`);
-    expect(readSource("host/volume.py")).toContain(`PLACES = ${list(volumes)}\n`);
+    expect(readSource("payload/host/paths.py")).toContain(`START_SCRIPTS = ${list(scripts)}\n`);
+    expect(readSource("payload/host/volume.py")).toContain(`PLACES = ${list(volumes)}\n`);
   });
 });
 
 describe("D remote commands", () => {
   it("identify the agent by the digest of its modules", () => {
-    const modules = MODULES.map((name) => [name, readSource(`host/${name}.py`)]);
+    const modules = MODULES.map((name) => [name, readSource(`payload/host/${name}.py`)]);
     expect(packAgent().digest).toBe(shortDigest([...modules, ["start.sh", startFile()]]));
     expect(phaseText("activate")).toContain(
       `sh /opt/ringrift-p2p/agent/${packAgent().digest}/start.sh activate||`,

@@ -59,7 +59,7 @@ describe("new SSH host keys", () => {
     sh(`ssh-keygen -q -t ed25519 -N "" -f ${key}`);
     const old = readFileSync(`${key}.pub`, "utf8");
     const env = { ...process.env, KEYS: folder, PATIENCE: "0.5", SSHD_PID: join(folder, "none") };
-    const script = readSource("templates/renew-host-keys.sh");
+    const script = readSource("payload/templates/renew-host-keys.sh");
     const { status, stdout } = spawnSync("sh", ["-c", script], { env, encoding: "utf8" });
     expect(status).toBe(0);
     expect(stdout).toMatch(/^ssh-ed25519 /);

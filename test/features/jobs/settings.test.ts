@@ -174,6 +174,6 @@ describe("p2p:secretEnv", () => {
     if (!first || !second) throw new Error("no releases");
     expect(startDigest(first.release)).not.toBe(startDigest(second.release));
     expect(JSON.stringify(briefOf(first))).not.toContain("planted");
-    expect(readSource("host/paths.py")).toContain(`SECRET_ENV = "${SECRET_ENV}"\n`);
+    expect(readSource("payload/host/paths.py")).toContain(`SECRET_ENV = "${SECRET_ENV}"\n`);
   });
 });

@@ -280,7 +280,7 @@ describe("D the files of a host", () => {
     expect(FORWARDER_MODULES.map((name) => `${name}.py`).sort()).toEqual(modules.sort());
     const late = FORWARDER_MODULES.flatMap((name, index) =>
       [
-        ...readSource(`forwarder/${name}.py`).matchAll(
+        ...readSource(`payload/forwarder/${name}.py`).matchAll(
           /^\s*(?:import|from) (.+?)(?: import .*)?$/gm,
         ),
       ]
