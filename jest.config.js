@@ -35,7 +35,7 @@ const heavy = [
   "test/components/stateSize.test.ts",
   "test/components/tunnels/tunnels.test.ts",
   "test/engine/crypto.test.ts",
-  "test/features/tailnet/mergePolicy.test.ts",
+  "test/components/tailnet/mergePolicy.test.ts",
   "test/hosts/properties.test.ts",
 ];
 

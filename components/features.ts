@@ -8,7 +8,7 @@ import { pathsFeature } from "./paths/feature";
 import { provisioningFeature } from "./provisioning/feature";
 import { relayFeature } from "./relay/feature";
 import { shardFeature } from "./shard/feature";
-import { tailnetFeature } from "./tailnet/feature";
+import { tailnetFeature } from "./tailnet/resources/feature";
 import { transfersFeature } from "./transfers/feature";
 import { tunnelsFeature } from "./tunnels/feature";
 

@@ -15,8 +15,8 @@ import {
   type PrepareSpec,
   type SecretsSpec,
 } from "../payload/spec";
-import { type JoinSpec } from "../payload/tailnetJoin";
-import { withNetworking } from "../features/tailnet/part";
+import { type JoinSpec } from "./tailnet/join";
+import { withNetworking } from "./tailnet/part";
 import { renderVoterFile } from "../payload/voterFile";
 import { type ProbeResult, type ProbeTarget } from "../probe/types";
 import { type FleetConfig } from "../config";

@@ -9,7 +9,7 @@ import { type Debt } from "../health/outcome";
 import { type Recap } from "../health/report";
 import { type TailnetFact } from "../payload/facts";
 import { type Machine } from "../payload/machine";
-import { type TailnetMemory } from "../features/tailnet/plannedKeys";
+import { type TailnetMemory } from "./tailnet/plannedKeys";
 import { type LeaderMemory } from "../features/leader/memory";
 import { type LeftNumber } from "../features/paths/numbers";
 import { isMapped, type KnownAddresses, type Route, routesTo } from "../features/paths/routes";

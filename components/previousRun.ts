@@ -3,7 +3,7 @@
 import * as pulumi from "@pulumi/pulumi";
 import { type Debt } from "../health/outcome";
 import { type LeaderMemory, memoryFromNodeConf } from "../features/leader/memory";
-import { NO_MEMORY, type TailnetMemory } from "../features/tailnet/plannedKeys";
+import { NO_MEMORY, type TailnetMemory } from "./tailnet/plannedKeys";
 import { type KnownNumbers, type LeftNumber } from "../features/paths/numbers";
 import { type Machine } from "../payload/machine";
 import { type DeviceOutput, type HostOutput } from "./outputs";

@@ -5,7 +5,7 @@ import { type Work } from "../converge/work";
 import { type Connection } from "../hosts/plan/types";
 import { type Facts } from "../payload/facts";
 import { type ActivateSpec, type PrepareSpec, type SecretsSpec } from "../payload/spec";
-import { type JoinSpec } from "../payload/tailnetJoin";
+import { type JoinSpec } from "./tailnet/join";
 import { type ProbeTarget } from "../probe/types";
 import { type Ending } from "./hosts/ending";
 import { type Step } from "./hosts/p2pHost";

@@ -15,7 +15,7 @@ import {
   type JoinSpec,
   leavingHold,
   restartWarnings,
-} from "../payload/tailnetJoin";
+} from "./tailnet/join";
 import { whyNoTool } from "../payload/toolSource";
 import { type ProbeResult } from "../probe/types";
 import { type FleetConfig } from "../config";

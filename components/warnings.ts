@@ -8,7 +8,7 @@ import { type Competitor, type Facts } from "../payload/facts";
 import { jobWarnings } from "../payload/jobWarnings";
 import { oldDaemonNote } from "../payload/oldDaemon";
 import { type ActivatePresent, type ActivateSpec, type PrepareSpec } from "../payload/spec";
-import { tailnetNotes } from "../payload/tailnetJoin";
+import { tailnetNotes } from "./tailnet/join";
 
 /** The specs for a host. */
 export interface HostSpecs {

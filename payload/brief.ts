@@ -14,7 +14,7 @@ import {
   type RenderedService,
   type SecretsSpec,
 } from "./spec";
-import { type JoinSpec } from "./tailnetJoin";
+import { type JoinSpec } from "../components/tailnet/join";
 
 /** Longer lists keep only their ranges. */
 const MOST_ADDRESSES = 20;

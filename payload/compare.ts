@@ -23,7 +23,7 @@ import {
   type SecretFile,
   type SecretsSpec,
 } from "./spec";
-import { compareLeaving } from "./tailnetJoin";
+import { compareLeaving } from "../components/tailnet/join";
 
 export { type Drift } from "./drift";
 

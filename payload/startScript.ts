@@ -5,7 +5,7 @@
 import { gzipSync } from "node:zlib";
 import { type ProviderName, PROVIDERS } from "../hosts/providers";
 import { readSource } from "./sources";
-import { type TailnetPartOptions, VENDOR } from "../features/tailnet/part";
+import { type TailnetPartOptions, VENDOR } from "../components/tailnet/part";
 
 export interface StartScriptOptions extends TailnetPartOptions {
   /** null: Tailscale's own. */

@@ -5,7 +5,7 @@ import { type PlanOptions } from "../hosts/plan/planFleet";
 import { type CloudflareSettings } from "./cloudflare";
 import { type PathsSettings } from "./paths";
 import { brokerOf, type RelaySettings } from "./relay";
-import { type TailnetSettings } from "./tailnet";
+import { type TailnetSettings } from "../components/tailnet/settings";
 
 export function planOptionsOf(config: {
   readonly controller?: string | undefined;

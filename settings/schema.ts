@@ -17,7 +17,7 @@ import { policy } from "./policy";
 import { relay } from "./relay";
 import { selfProvisioning } from "./selfProvisioning";
 import { shard } from "./shard";
-import { tailnet } from "./tailnet";
+import { tailnet } from "../components/tailnet/settings";
 
 const url = (expected: string, protocols = /./) =>
   z.string(expected).refine((value) => URL.canParse(value) && protocols.test(value), expected);

@@ -3,10 +3,10 @@
 import { type Fleet } from "../../hosts/fleet";
 import { type FleetPlan } from "../../hosts/plan/types";
 import { type FleetSettings } from "../../settings/fleetSettings";
-import { TailnetApi } from "../../features/tailnet/api";
-import { apiAccess, SETTINGS } from "../../features/tailnet/credentials";
-import { VOTER_TAG } from "../../features/tailnet/policy";
-import { fleetTags } from "../../features/tailnet/tags";
+import { TailnetApi } from "../../components/tailnet/api";
+import { apiAccess, SETTINGS } from "../../components/tailnet/credentials";
+import { VOTER_TAG } from "../../components/tailnet/policy";
+import { fleetTags } from "../../components/tailnet/tags";
 import { CloudflareApi } from "../../features/tunnels/api";
 import { CLOUDFLARE_SETTINGS, cloudflareCredentials } from "../../features/tunnels/credentials";
 import { START_PROVIDERS } from "../../payload/startScript";

@@ -1,7 +1,7 @@
 /** Objects in the tailnet that no host uses. Pure. */
 
 import { deviceName } from "../../hosts/plan/deviceName";
-import { type AuthKey, type Device } from "../../features/tailnet/api";
+import { type AuthKey, type Device } from "../../components/tailnet/api";
 import { fromApi, matchDevices, type SeenDevice } from "../sync/match";
 import { type StartProvider } from "../../payload/startScript";
 import { isOld, type Orphan } from "./orphan";

@@ -5,7 +5,7 @@ import { type Connection } from "../../hosts/plan/types";
 import { briefOf, joinDetails } from "../../payload/brief";
 import { type Phase, phaseText } from "../../payload/remoteText";
 import { type ActivateSpec, type PrepareSpec, type SecretsSpec } from "../../payload/spec";
-import { type JoinSpec } from "../../payload/tailnetJoin";
+import { type JoinSpec } from "../tailnet/join";
 import { type Ending, endingOf } from "./ending";
 import { connectionInputs } from "./connection";
 

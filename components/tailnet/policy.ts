@@ -1,119 +1,95 @@
-/** Decides about the tailnet's policy in a run: collects the files and API responses that the decision needs. */
+/**
+ * The fleet's part of the tailnet's policy, generated from the plan: owners of its tags, allowed connections, and
+ * matching tests.
+ */
 
-import { isUtf8 } from "node:buffer";
-import { readFileSync } from "node:fs";
-import { type FleetConfig } from "../../config";
 import { type FleetPlan } from "../../hosts/plan/types";
-import { type TailnetSettings } from "../../settings/tailnet";
-import { type TailnetApi } from "../../features/tailnet/api";
-import { decidePolicy, type PolicyDecision } from "../../features/tailnet/decidePolicy";
-import { PolicyTextError } from "../../features/tailnet/hujson";
-import { type PolicyPart } from "../../features/tailnet/mergePolicy";
-import { type TailnetMemory } from "../../features/tailnet/plannedKeys";
-import { policyPart } from "../../features/tailnet/policy";
-import { resultOf, type Survey } from "../../features/tailnet/survey";
-import { fleetTags } from "../../features/tailnet/tags";
-import { type TailnetArgs } from "./tailnet";
+import { type OwnedEntry, type PolicyPart } from "./mergePolicy";
+import { deployedHosts, fleetTags } from "./tags";
 
-export interface PolicyContext {
-  readonly settings: TailnetSettings;
-  readonly plan: FleetPlan;
-  readonly previous: TailnetMemory;
-  /** Tags that hosts' devices had in the last run, by host. */
-  readonly deviceTags: Readonly<Record<string, readonly string[]>>;
+/** Effective voters have this tag besides that of their class. */
+export const VOTER_TAG = "tag:p2p-voters";
+/**
+ * No device has this tag: in the tests it stands for devices outside the fleet. With a policy that allows everything,
+ * these tests fail.
+ */
+export const OUTSIDE_TAG = "tag:p2p-outside";
+
+const SSH_PORT = 22;
+
+export interface PolicyOptions {
+  /** Who may assign the fleet's tags to devices. @default ["autogroup:admin"] */
+  readonly owners: readonly string[];
+  /** Who may reach SSH on the fleet's hosts over the tailnet; empty: no one. */
+  readonly sshFrom: readonly string[];
+  /** Login names for Tailscale SSH. */
+  readonly sshUsers: readonly string[];
+  /** TCP ports besides those between nodes. */
+  readonly morePorts: readonly number[];
+  /** Tags of key classes that no host in the plan has yet. */
+  readonly moreTags: readonly string[];
 }
 
-export interface TailnetContext extends PolicyContext {
-  readonly config: FleetConfig;
-  /** Time of the run; also the nonce of new resources. */
-  readonly now: string;
-}
-
-/** @returns null if the policy is managed elsewhere, or cannot be read */
-export async function policyDecision(
-  context: PolicyContext,
-  survey: Survey,
-  api: TailnetApi | null,
-): Promise<PolicyDecision | null> {
-  const decision = decide(context, survey);
-  if (decision?.kind !== "write" || api === null) return decision;
-  // A resource that fails ends the run for every host, so the policy is validated first.
-  const verdict = await resultOf(api.policyVerdict(decision.text));
-  const fault = "value" in verdict ? verdict.value.fault : undefined;
-  const why = "why" in verdict ? verdict.why : fault && `the Tailscale API says: ${fault}`;
-  if (why === undefined) {
-    const warnings = "value" in verdict ? verdict.value.warnings : [];
-    const notes = warnings.map((text) => `the Tailscale API warns of the policy: ${text}`);
-    return { ...decision, notes: [...decision.notes, ...notes] };
-  }
+export function policyPart(plan: FleetPlan, options: PolicyOptions): PolicyPart {
+  const tags = fleetTags(plan, options.moreTags);
+  const ports = portsOf(plan, options.morePorts);
   return {
-    kind: "held",
-    why: `the tailnet's policy cannot be written, and is left unchanged: ${why}`,
+    tagOwners: Object.fromEntries([...tags, OUTSIDE_TAG].map((tag) => [tag, options.owners])),
+    grants: tags.length === 0 ? [] : [...daemonGrants(tags, ports), ...sshGrants(tags, options)],
+    ssh: tags.length === 0 || options.sshFrom.length === 0 ? [] : [sshRule(tags, options)],
+    tests: tags.length === 0 ? [] : policyTests(plan, tags, ports),
+    sshTests: tags.map((tag) => ({
+      why: `${tag} has no SSH session anywhere`,
+      value: { src: tag, dst: tags, deny: ["root"] },
+    })),
   };
 }
 
-function decide(context: PolicyContext, survey: Survey): PolicyDecision | null {
-  const { settings, previous } = context;
-  const { manage, base: path, existing } = settings.policy;
-  if (!manage || "why" in survey.policy) return null;
-  const orphaned = tagsOfRefused(context);
-  if (orphaned !== undefined) return { kind: "held", why: orphaned };
-  try {
-    const base = path === null ? null : { text: readBase(path), path };
-    const live = survey.policy.value;
-    return decidePolicy({ live, base, part: partOf(context), existing, last: previous.policy });
-  } catch (error) {
-    if (error instanceof PolicyTextError || isFileError(error))
-      return { kind: "held", why: `${error.message}; the tailnet's policy is left unchanged` };
-    throw error;
-  }
+/** For each TCP port, the tags of the hosts that use it. */
+type Ports = ReadonlyMap<number, readonly string[]>;
+
+function portsOf(plan: FleetPlan, more: readonly number[]): Ports {
+  const ports = new Map<number, Set<string>>();
+  for (const host of deployedHosts(plan))
+    for (const port of [host.networkPort, ...more])
+      ports.set(port, new Set([...(ports.get(port) ?? []), ...host.authKey.tags]));
+  const sorted = [...ports].sort(([a], [b]) => a - b);
+  return new Map(sorted.map(([port, tags]) => [port, [...tags].sort()]));
 }
 
-/**
- * A refused host is left unchanged. Tags that only such hosts have would be removed from the policy, and their devices
- * would be cut off.
- */
-function tagsOfRefused({ plan, deviceTags, previous }: PolicyContext): string | undefined {
-  if (previous.policy === null) return undefined;
-  const wanted = new Set(fleetTags(plan));
-  const hosts = [...plan.hosts.values()].filter(
-    ({ name, action }) =>
-      action === "refused" && (deviceTags[name] ?? []).some((tag) => !wanted.has(tag)),
-  );
-  if (hosts.length === 0) return undefined;
-  const names = hosts.map(({ name }) => name).join(", ");
-  return `the inventory has errors at ${names}, and no other host has their tags: the tailnet's policy is left unchanged until the file is corrected`;
+function daemonGrants(tags: readonly string[], ports: Ports): OwnedEntry[] {
+  return [...ports].map(([port, to]) => ({
+    why: `every node reaches the daemons on ${port}`,
+    value: { src: tags, dst: to, ip: [`tcp:${port}`] },
+  }));
 }
 
-/** Windows editors may put a byte order mark before the text, which HuJSON does not allow. */
-function readBase(path: string): string {
-  const bytes = readFileSync(path);
-  if (!isUtf8(bytes)) throw new PolicyTextError(`${path} is not UTF-8 text`);
-  return bytes.toString("utf8").replace(/^\uFEFF/, "");
+function sshGrants(tags: readonly string[], { sshFrom }: PolicyOptions): OwnedEntry[] {
+  if (sshFrom.length === 0) return [];
+  const why = "who may log in to the hosts";
+  return [{ why, value: { src: sshFrom, dst: tags, ip: [`tcp:${SSH_PORT}`] } }];
 }
 
-function isFileError(error: unknown): error is Error {
-  return error instanceof Error && "code" in error;
+function sshRule(tags: readonly string[], { sshFrom, sshUsers }: PolicyOptions): OwnedEntry {
+  const value = { action: "accept", src: sshFrom, dst: tags, users: sshUsers };
+  return { why: "the same for hosts with Tailscale SSH", value };
 }
 
-function partOf({ settings, plan }: PolicyContext): PolicyPart {
-  return policyPart(plan, {
-    ...settings.policy,
-    morePorts: [],
-    moreTags: Object.keys(settings.classes).map((name) => `tag:${name}`),
-  });
-}
-
-/** Arguments for the policy's resource. */
-export function policyArgs(
-  { settings, previous }: PolicyContext,
-  survey: Survey,
-  decision: PolicyDecision | null,
-): TailnetArgs["policy"] {
-  if (decision?.kind === "write") return decision;
-  const live = "value" in survey.policy ? survey.policy.value : "{}";
-  if (decision?.kind === "in-order") return { kind: "keep", text: live };
-  // Nothing to write, or the policy could not be read: the resource keeps its inputs.
-  const stays = settings.policy.manage && previous.policy !== null;
-  return stays ? { kind: "keep", text: live } : null;
+/** One test for every tag, and one for devices outside the fleet. */
+function policyTests(plan: FleetPlan, tags: readonly string[], ports: Ports): OwnedEntry[] {
+  const voters = deployedHosts(plan).filter((host) => host.voter);
+  const voterPorts = [...new Set(voters.map((host) => host.networkPort))].sort((a, b) => a - b);
+  const accept = voterPorts.map((port) => `${VOTER_TAG}:${port}`);
+  const ssh = tags.map((tag) => `${tag}:${SSH_PORT}`);
+  const daemons = [...ports].flatMap(([port, to]) => to.map((tag) => `${tag}:${port}`));
+  return [
+    ...tags.map((tag) => ({
+      why: `${tag} reaches every voter's daemon and no SSH`,
+      value: { src: tag, proto: "tcp", ...(accept.length > 0 ? { accept } : {}), deny: ssh },
+    })),
+    {
+      why: "a node outside the fleet reaches nothing of it",
+      value: { src: OUTSIDE_TAG, proto: "tcp", deny: [...daemons, ...ssh].sort() },
+    },
+  ];
 }

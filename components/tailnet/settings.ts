@@ -1,30 +1,96 @@
-import * as pulumi from "@pulumi/pulumi";
-import { TailnetApi } from "../../features/tailnet/api";
-import { apiAccess, type Setting, SETTINGS } from "../../features/tailnet/credentials";
-import { textOf } from "../secretText";
+/** `p2p:tailnet`: every host joined to a tailnet. */
 
-/** The provider's own settings, so that both use the same account. */
-async function providerSettings(): Promise<Partial<Record<Setting, string>>> {
-  const config = new pulumi.Config("tailscale");
-  const entries = SETTINGS.map(async (setting) => {
-    const value = config.getSecret(setting);
-    return value === undefined ? [] : [[setting, await textOf(value)]];
-  });
-  return Object.fromEntries((await Promise.all(entries)).flat()) as Partial<
-    Record<Setting, string>
-  >;
-}
+import * as z from "zod";
+import {
+  choice,
+  count,
+  feature,
+  flag,
+  mapping,
+  optional,
+  orAbsent,
+  text,
+  texts,
+} from "../../settings/kinds";
 
-/** Access to the API with the provider's credentials; null without any. */
-export async function tailnetApi(): Promise<TailnetApi | null> {
-  const settings = await providerSettings();
-  try {
-    const access = apiAccess(settings);
-    return access && new TailnetApi(access);
-  } catch (error) {
-    // Such as a missing file of a `file:` value, or an invalid base URL.
-    throw new pulumi.RunError(
-      `tailscale: its settings cannot be used: ${(error as Error).message}`,
-    );
-  }
-}
+const checksum = optional(text(/^[0-9a-f]{64}$/, "64 hexadecimal digits"));
+const ONE_CHECKSUM = "the archive's checksum for x86_64 or aarch64";
+
+const keyClass = mapping({ days: count(90, 90), ephemeral: flag(false) });
+
+export const tailnet = feature({
+  version: text(/^\d+\.\d+\.\d+$/, "a version such as 1.102.2").meta({
+    description: "Version of tailscale and tailscaled.",
+  }),
+  sha256: mapping({ x86_64: checksum, aarch64: checksum }, ONE_CHECKSUM)
+    .refine((sums) => sums.x86_64 !== null || sums.aarch64 !== null, ONE_CHECKSUM)
+    .meta({
+      description:
+        "Checksum of the vendor's static archive by machine type. Hosts download it from the vendor, or below `p2p:mirror`.",
+    }),
+  loginServer: optional(text(/^https?:\/\/[^\s/]+$/, "a URL without a path")).meta({
+    description: "URL of another control server.",
+    unset: "Tailscale's",
+  }),
+  keyMinutes: count(30, 1440).meta({
+    description: "Lifetime of the single-use key with which a host joins.",
+  }),
+  policy: mapping({
+    manage: flag(true).meta({
+      description:
+        "`false`: the policy is managed elsewhere. The run warns of rules that open containers' loopback.",
+    }),
+    base: optional(text(/./, "a path")).meta({
+      description: "Path of your own policy file (HuJSON) that ours is merged into.",
+      unset: "the current policy",
+    }),
+    existing: choice("refuse", "adopt", "overwrite").meta({
+      description:
+        "A policy that this stack did not write: `refuse` writes nothing, `adopt` merges into it, `overwrite` replaces it with `base`.",
+    }),
+    owners: texts(["autogroup:admin"]).meta({
+      description: "Who may give the fleet's tags to a device.",
+    }),
+    ssh: mapping({
+      from: texts([]).meta({
+        description: "Who reaches SSH on the hosts over the tailnet.",
+        unset: "nobody",
+      }),
+      users: texts(["autogroup:nonroot", "root"]).meta({
+        description: "Login names for Tailscale SSH.",
+      }),
+    }).prefault({}),
+  })
+    .prefault({})
+    .transform(({ ssh, ...policy }) => ({ ...policy, sshFrom: ssh.from, sshUsers: ssh.users })),
+  classes: z
+    .preprocess(
+      orAbsent,
+      z
+        .record(
+          z.string().regex(/^[a-z][a-z0-9-]*$/, "names of lower case letters, digits and hyphens"),
+          keyClass,
+          "a mapping",
+        )
+        .prefault({}),
+    )
+    .meta({
+      description: "Key classes for start scripts, `<name>: {days: 90, ephemeral: false}`.",
+      unset: "none",
+    }),
+  dns: mapping({
+    magicDns: flag(true),
+    nameservers: texts([]),
+    searchPaths: texts([]),
+    overrideLocalDns: flag(false),
+  })
+    .optional()
+    .transform((dns) => dns ?? null)
+    .meta({
+      description:
+        "`magicDns`, `nameservers`, `searchPaths`, `overrideLocalDns`. The next `up` reverts an edit in the console.",
+      unset: "not managed",
+    }),
+});
+
+export type TailnetSettings = NonNullable<z.output<typeof tailnet>>;

@@ -13,7 +13,7 @@ import { deviceOrphans, keyOrphans, type TailnetScope } from "../../cli/orphans/
 import { LAB_ACCOUNT_ID, LAB_ZONE } from "../../lab/cloudflare/names";
 import { commandsToRun } from "../docs/commandsToRun";
 import { readCloudflare } from "../settings/readers";
-import { type Device } from "../../features/tailnet/api";
+import { type Device } from "../../components/tailnet/api";
 import { CloudflareApi } from "../../features/tunnels/api";
 import { recordComment } from "../../features/tunnels/survey";
 import { ownerMark, tunnelSecret } from "../../features/tunnels/token";

@@ -5,7 +5,7 @@ import { generateKeyPairSync } from "node:crypto";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
 import * as pulumi from "@pulumi/pulumi";
-import { tailnetPart } from "../../features/tailnet/part";
+import { tailnetPart } from "../../components/tailnet/part";
 import { tunnelPart } from "../../features/tunnels/part";
 import { planFirewall } from "../../hosts/plan/firewall";
 import { inventoryOf } from "../../bench/syntheticInventory";

@@ -1,5 +1,5 @@
 import { specValues } from "../../cli/ci/specValues";
-import { tailnetPart } from "../../features/tailnet/part";
+import { tailnetPart } from "../../components/tailnet/part";
 import { briefOf } from "../../payload/brief";
 import { sha256, shortened } from "../../payload/digest";
 import { renderAbsent, renderActivate, renderPrepare } from "../../payload/render";

@@ -1,6 +1,6 @@
 /** Since the first version, connectors are started in the same way, and daemons differ by three switches only. */
 
-import { tailnetPart } from "../../features/tailnet/part";
+import { tailnetPart } from "../../components/tailnet/part";
 import { tunnelPart } from "../../features/tunnels/part";
 import { loadInventory } from "../../hosts/inventory";
 import { renderActivate, renderPrepare } from "../../payload/render";

@@ -1,5 +1,5 @@
 import { type PrepareSpec } from "../../payload/spec";
-import { tailnetPart } from "../../features/tailnet/part";
+import { tailnetPart } from "../../components/tailnet/part";
 import { whyNoTool } from "../../payload/toolSource";
 import { planOf } from "./plans";
 

@@ -6,7 +6,7 @@ import { monitoring } from "../../settings/monitoring";
 import { activePaths, paths, type PathsSettings, type PathsConditions } from "../../settings/paths";
 import { type Fail, readSetting } from "../../settings/readSetting";
 import { relay } from "../../settings/relay";
-import { tailnet } from "../../settings/tailnet";
+import { tailnet } from "../../components/tailnet/settings";
 
 export const readCloudflare = (raw: unknown, fail: Fail) =>
   readSetting(cloudflare, "cloudflare", raw, fail) ?? null;

@@ -7,7 +7,7 @@ import {
   secretsOf,
   strayPatterns,
 } from "../../../features/jobs/secretEnv";
-import { tailnetPart } from "../../../features/tailnet/part";
+import { tailnetPart } from "../../../components/tailnet/part";
 import { formatFinding } from "../../../hosts/finding";
 import { loadInventory } from "../../../hosts/inventory";
 import { type PlanOptions } from "../../../hosts/plan/planFleet";

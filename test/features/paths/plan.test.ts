@@ -17,7 +17,7 @@ import { CLUSTER_TOKEN, RELEASE_FILE } from "../../../payload/names";
 import { renderActivate, renderPrepare, renderSecrets } from "../../../payload/render";
 import { readSource } from "../../../payload/sources";
 import { readPaths } from "../../settings/readers";
-import { policyPart } from "../../../features/tailnet/policy";
+import { policyPart } from "../../../components/tailnet/policy";
 import { planTunnels } from "../../../features/tunnels/plan";
 
 const HOSTS: Record<string, string> = {

@@ -39,7 +39,7 @@ describe("the program's folder in a lab", () => {
     const now = links();
     expect(now).toMatchObject({
       "index.ts": join(projectRoot(), "index.ts"),
-      features: join(projectRoot(), "features"),
+      components: join(projectRoot(), "components"),
     });
     expect(Object.keys(now)).toContain("node_modules");
     expect(Object.keys(now)).not.toContain("gone");

@@ -1,7 +1,7 @@
-import { BASE_POLICY } from "../../../features/tailnet/basePolicy";
-import { decidePolicy, type PolicyQuestion } from "../../../features/tailnet/decidePolicy";
-import { mergePolicy } from "../../../features/tailnet/mergePolicy";
-import { policyPart } from "../../../features/tailnet/policy";
+import { BASE_POLICY } from "../../../components/tailnet/basePolicy";
+import { decidePolicy, type PolicyQuestion } from "../../../components/tailnet/decidePolicy";
+import { mergePolicy } from "../../../components/tailnet/mergePolicy";
+import { policyPart } from "../../../components/tailnet/policy";
 import { fleetOf, OPTIONS } from "./plan";
 
 const PART = policyPart(

@@ -1,14 +1,14 @@
 import fc from "fast-check";
 import * as jsonc from "jsonc-parser";
 import { applyEdits, format, parse } from "jsonc-parser";
-import { canonical, formatDigest, PolicyTextError } from "../../../features/tailnet/hujson";
+import { canonical, formatDigest, PolicyTextError } from "../../../components/tailnet/hujson";
 import {
   foreignPart,
   isOurs,
   mergePolicy,
   otherOwners,
-} from "../../../features/tailnet/mergePolicy";
-import { policyPart } from "../../../features/tailnet/policy";
+} from "../../../components/tailnet/mergePolicy";
+import { policyPart } from "../../../components/tailnet/policy";
 import { fleetOf, OPTIONS } from "./plan";
 
 const NO_SSH_TESTS = { sshTests: [], tests: [] };

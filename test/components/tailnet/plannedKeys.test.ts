@@ -4,8 +4,8 @@ import {
   NO_MEMORY,
   ownerWarnings,
   whyNoKey,
-} from "../../../features/tailnet/plannedKeys";
-import { type Survey } from "../../../features/tailnet/survey";
+} from "../../../components/tailnet/plannedKeys";
+import { type Survey } from "../../../components/tailnet/survey";
 
 const OWNED = '{"tagOwners": {"tag:vast-nodes": ["autogroup:admin"]}}';
 const SEEN: Survey = {

@@ -1,8 +1,8 @@
 /** Joins every host to a tailnet. */
 
-import { type Feature, type RunEnd } from "../feature";
-import { deviceAddresses, deviceOutput, type DeviceOutput, withDevices } from "../outputs";
-import { type PreviousRun } from "../previousRun";
+import { type Feature, type RunEnd } from "../../feature";
+import { deviceAddresses, deviceOutput, type DeviceOutput, withDevices } from "../../outputs";
+import { type PreviousRun } from "../../previousRun";
 import { deleteLeftDevices } from "./devices";
 import { TailnetRun } from "./run";
 

@@ -1,11 +1,11 @@
 /** The wanted state of a device in the tailnet, and how a probe's facts differ from it. */
 
-import { isTailnetIPv4, isTailnetIPv6 } from "../hosts/fields";
-import { type Connection } from "../hosts/plan/types";
-import { type Drift } from "./drift";
-import { type Facts } from "./facts";
-import { TAILSCALED } from "./names";
-import { type PrepareSpec } from "./spec";
+import { isTailnetIPv4, isTailnetIPv6 } from "../../hosts/fields";
+import { type Connection } from "../../hosts/plan/types";
+import { type Drift } from "../../payload/drift";
+import { type Facts } from "../../payload/facts";
+import { TAILSCALED } from "../../payload/names";
+import { type PrepareSpec } from "../../payload/spec";
 
 /** Input of `join`, besides the key. */
 export interface JoinSpec {

@@ -1,8 +1,8 @@
 import { createServer, type IncomingMessage, type Server } from "node:http";
 import { type AddressInfo } from "node:net";
-import { TailnetApi } from "../../../features/tailnet/api";
-import { type ApiAccess, apiAccess } from "../../../features/tailnet/credentials";
-import { surveyTailnet } from "../../../features/tailnet/survey";
+import { TailnetApi } from "../../../components/tailnet/api";
+import { type ApiAccess, apiAccess } from "../../../components/tailnet/credentials";
+import { surveyTailnet } from "../../../components/tailnet/survey";
 
 interface Seen {
   readonly request: string;

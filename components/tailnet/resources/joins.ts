@@ -1,8 +1,8 @@
 /** Decides which hosts' joins need an auth key, and postpones those that cannot get one. Pure. */
 
-import { hold } from "../../converge/work";
-import { needsKey } from "../../payload/tailnetJoin";
-import { type Task } from "../rollout";
+import { hold } from "../../../converge/work";
+import { needsKey } from "../join";
+import { type Task } from "../../rollout";
 
 export type JoiningTask = Task & { readonly join: NonNullable<Task["join"]> };
 

@@ -1,10 +1,10 @@
 /** Deletes the devices of hosts that left the tailnet in this run, and reports those that cannot be deleted. */
 
 import * as pulumi from "@pulumi/pulumi";
-import { isLeaving } from "../../payload/tailnetJoin";
-import { type TailnetApi } from "../../features/tailnet/api";
-import { TailnetApiError } from "../../features/tailnet/http";
-import { type Task, type TaskResult } from "../rollout";
+import { isLeaving } from "../join";
+import { type TailnetApi } from "../api";
+import { TailnetApiError } from "../http";
+import { type Task, type TaskResult } from "../../rollout";
 import { tailnetApi } from "./settings";
 
 /** Also called without a tailnet, because turning it off makes hosts leave. */

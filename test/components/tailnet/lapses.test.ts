@@ -1,4 +1,4 @@
-import { lapsesOf, type WantedKey } from "../../../features/tailnet/classKeys";
+import { lapsesOf, type WantedKey } from "../../../components/tailnet/classKeys";
 
 it("reads the expiry of each class's newest key from its name", () => {
   const key = (name: string, generation: string, isNewest: boolean): WantedKey => ({

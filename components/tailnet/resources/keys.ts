@@ -1,10 +1,10 @@
 /** The auth keys of a run: new ones, and those of earlier runs that are kept. */
 
 import * as pulumi from "@pulumi/pulumi";
-import { keyName, keysOf, type WantedKey } from "../../features/tailnet/classKeys";
-import { type TailnetMemory } from "../../features/tailnet/plannedKeys";
-import { type Survey } from "../../features/tailnet/survey";
-import { valueOf } from "../hosts/ending";
+import { keyName, keysOf, type WantedKey } from "../classKeys";
+import { type TailnetMemory } from "../plannedKeys";
+import { type Survey } from "../survey";
+import { valueOf } from "../../hosts/ending";
 import { type JoinKey, type Tailnet, type TailnetKey } from "./tailnet";
 import { type PolicyContext } from "./policy";
 

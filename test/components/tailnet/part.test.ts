@@ -11,9 +11,9 @@ import {
   needsKey,
   restartWarnings,
   tailnetNotes,
-} from "../../../payload/tailnetJoin";
+} from "../../../components/tailnet/join";
 import { type PrepareSpec } from "../../../payload/spec";
-import { stateDirectory, tailnetPart, withNetworking } from "../../../features/tailnet/part";
+import { stateDirectory, tailnetPart, withNetworking } from "../../../components/tailnet/part";
 import { planOf } from "../../payload/plans";
 
 const SUMS = { x86_64: "a".repeat(64), aarch64: "b".repeat(64) };

@@ -1,21 +1,21 @@
 /** Warnings about the tailnet: limits, keys, devices, DNS settings, and ports that the policy opens. */
 
-import { type DeployHostPlan } from "../../hosts/plan/types";
-import { type Facts } from "../../payload/facts";
-import { networkingOf } from "../../features/tailnet/part";
-import { type TailnetApi } from "../../features/tailnet/api";
-import { type AskedKey, goneWarnings, limitWarnings } from "../../features/tailnet/classKeys";
-import { type PolicyDecision } from "../../features/tailnet/decidePolicy";
-import { dnsDifferences, type DnsPlan } from "../../features/tailnet/dns";
-import { bypassingRules, exposures } from "../../features/tailnet/exposure";
-import { expiryWarnings } from "../../features/tailnet/expiry";
-import { PolicyTextError } from "../../features/tailnet/hujson";
-import { clientWarnings, ownerWarnings, policyAhead } from "../../features/tailnet/plannedKeys";
-import { sharedDeviceWarnings } from "../../features/tailnet/sharedDevices";
-import { otherTailnetWarnings } from "../../features/tailnet/otherTailnets";
-import { type Survey } from "../../features/tailnet/survey";
-import { deployedHosts } from "../../features/tailnet/tags";
-import { type Task } from "../rollout";
+import { type DeployHostPlan } from "../../../hosts/plan/types";
+import { type Facts } from "../../../payload/facts";
+import { networkingOf } from "../part";
+import { type TailnetApi } from "../api";
+import { type AskedKey, goneWarnings, limitWarnings } from "../classKeys";
+import { type PolicyDecision } from "../decidePolicy";
+import { dnsDifferences, type DnsPlan } from "../dns";
+import { bypassingRules, exposures } from "../exposure";
+import { expiryWarnings } from "../expiry";
+import { PolicyTextError } from "../hujson";
+import { clientWarnings, ownerWarnings, policyAhead } from "../plannedKeys";
+import { sharedDeviceWarnings } from "../sharedDevices";
+import { otherTailnetWarnings } from "../otherTailnets";
+import { type Survey } from "../survey";
+import { deployedHosts } from "../tags";
+import { type Task } from "../../rollout";
 import { isJoining } from "./joins";
 import { type TailnetContext } from "./policy";
 

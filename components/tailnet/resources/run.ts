@@ -4,30 +4,20 @@
  */
 
 import * as pulumi from "@pulumi/pulumi";
-import { deviceName } from "../../hosts/plan/deviceName";
-import { type DeployHostPlan } from "../../hosts/plan/types";
-import { type Machine } from "../../payload/machine";
-import { type HostPart } from "../../payload/spec";
-import { type JoinSpec } from "../../payload/tailnetJoin";
-import { tailnetPart } from "../../features/tailnet/part";
-import { type TailnetApi } from "../../features/tailnet/api";
-import {
-  type AskedKey,
-  askedKeys,
-  lapsesOf,
-  type WantedKey,
-} from "../../features/tailnet/classKeys";
-import { type PolicyDecision } from "../../features/tailnet/decidePolicy";
-import { type DnsPlan, keptDnsNote, planDns } from "../../features/tailnet/dns";
-import {
-  madeAtApi,
-  NO_MEMORY,
-  type TailnetMemory,
-  whyNoKey,
-} from "../../features/tailnet/plannedKeys";
-import { type Survey, surveyTailnet } from "../../features/tailnet/survey";
-import { valueOf } from "../hosts/ending";
-import { type Task } from "../rollout";
+import { deviceName } from "../../../hosts/plan/deviceName";
+import { type DeployHostPlan } from "../../../hosts/plan/types";
+import { type Machine } from "../../../payload/machine";
+import { type HostPart } from "../../../payload/spec";
+import { type JoinSpec } from "../join";
+import { tailnetPart } from "../part";
+import { type TailnetApi } from "../api";
+import { type AskedKey, askedKeys, lapsesOf, type WantedKey } from "../classKeys";
+import { type PolicyDecision } from "../decidePolicy";
+import { type DnsPlan, keptDnsNote, planDns } from "../dns";
+import { madeAtApi, NO_MEMORY, type TailnetMemory, whyNoKey } from "../plannedKeys";
+import { type Survey, surveyTailnet } from "../survey";
+import { valueOf } from "../../hosts/ending";
+import { type Task } from "../../rollout";
 import { type JoinKey, Tailnet } from "./tailnet";
 import { isJoining, waitingFor } from "./joins";
 import { tagsToGive, TailnetKeys, wantedKeys } from "./keys";

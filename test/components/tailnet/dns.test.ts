@@ -4,7 +4,7 @@ import {
   keptDnsNote,
   type LiveDns,
   planDns,
-} from "../../../features/tailnet/dns";
+} from "../../../components/tailnet/dns";
 
 const WISH: DnsSettings = {
   magicDns: true,

@@ -1,4 +1,4 @@
-import { bypassingRules, exposures } from "../../../features/tailnet/exposure";
+import { bypassingRules, exposures } from "../../../components/tailnet/exposure";
 import { type DeployHostPlan } from "../../../hosts/plan/types";
 import { planOf } from "../../payload/plans";
 

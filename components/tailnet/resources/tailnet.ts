@@ -1,9 +1,9 @@
 import * as pulumi from "@pulumi/pulumi";
 import type * as tailscale from "@pulumi/tailscale";
-import { keyName, type WantedKey } from "../../features/tailnet/classKeys";
-import { type PolicyDecision } from "../../features/tailnet/decidePolicy";
-import { type DnsPlan } from "../../features/tailnet/dns";
-import { keyDescription, stamped } from "../../features/tailnet/plannedKeys";
+import { keyName, type WantedKey } from "../classKeys";
+import { type PolicyDecision } from "../decidePolicy";
+import { type DnsPlan } from "../dns";
+import { keyDescription, stamped } from "../plannedKeys";
 
 /** Loaded only if needed, because it takes half a second. */
 export type TailscaleSdk = typeof tailscale;

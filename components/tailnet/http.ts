@@ -1,7 +1,7 @@
 /** Requests to the Tailscale API: credentials, time limit, and explanations of errors. */
 
 import * as z from "zod";
-import { type HttpRequest, sendRequest } from "../../components/http";
+import { type HttpRequest, sendRequest } from "../http";
 import { type ApiAccess } from "./credentials";
 
 /** A message of one sentence, without credentials. */

@@ -5,7 +5,7 @@ import {
   keyName,
   keysOf,
   limitWarnings,
-} from "../../../features/tailnet/classKeys";
+} from "../../../components/tailnet/classKeys";
 
 const CLASS = { class: "vast-nodes", tags: ["tag:vast-nodes"], days: 90, ephemeral: false };
 const known = (generation: string, expires: string | null = null, id: string | null = null) => ({

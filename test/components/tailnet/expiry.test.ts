@@ -1,6 +1,6 @@
 import { type Facts } from "../../../payload/facts";
-import { type Device } from "../../../features/tailnet/api";
-import { expiryWarnings } from "../../../features/tailnet/expiry";
+import { type Device } from "../../../components/tailnet/api";
+import { expiryWarnings } from "../../../components/tailnet/expiry";
 
 const NOW = new Date("2026-11-22T07:00:00Z");
 const factsOf = (nodeId: string) => ({ tailnet: { nodeId } }) as unknown as Facts;

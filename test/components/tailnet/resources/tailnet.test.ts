@@ -1,12 +1,16 @@
 import * as pulumi from "@pulumi/pulumi";
 import * as sdk from "@pulumi/tailscale";
-import { type JoinKey, Tailnet, type TailnetArgs } from "../../../components/tailnet/tailnet";
-import { TailnetKeys, wantedKeys } from "../../../components/tailnet/keys";
-import { type TailnetSettings } from "../../../settings/tailnet";
-import { type WantedKey } from "../../../features/tailnet/classKeys";
-import { NO_MEMORY, type TailnetMemory } from "../../../features/tailnet/plannedKeys";
-import { keyDescription, stamped } from "../../../features/tailnet/plannedKeys";
-import { type Survey } from "../../../features/tailnet/survey";
+import {
+  type JoinKey,
+  Tailnet,
+  type TailnetArgs,
+} from "../../../../components/tailnet/resources/tailnet";
+import { TailnetKeys, wantedKeys } from "../../../../components/tailnet/resources/keys";
+import { type TailnetSettings } from "../../../../components/tailnet/settings";
+import { type WantedKey } from "../../../../components/tailnet/classKeys";
+import { NO_MEMORY, type TailnetMemory } from "../../../../components/tailnet/plannedKeys";
+import { keyDescription, stamped } from "../../../../components/tailnet/plannedKeys";
+import { type Survey } from "../../../../components/tailnet/survey";
 
 const NOW = "2026-11-22T07:00:00.000Z";
 const MEMORY = { foreign: "f", base: null };

@@ -1,6 +1,6 @@
 import { type Facts } from "../../../payload/facts";
-import { type Device } from "../../../features/tailnet/api";
-import { otherTailnetWarnings } from "../../../features/tailnet/otherTailnets";
+import { type Device } from "../../../components/tailnet/api";
+import { otherTailnetWarnings } from "../../../components/tailnet/otherTailnets";
 
 const device = (nodeId: string, name: string): Device => ({
   ...{ id: `1${nodeId}`, nodeId, name, hostname: "", addresses: [], tags: [] },

@@ -1,5 +1,5 @@
 import { type Facts } from "../../../payload/facts";
-import { sharedDeviceWarnings } from "../../../features/tailnet/sharedDevices";
+import { sharedDeviceWarnings } from "../../../components/tailnet/sharedDevices";
 
 const joined = (nodeId: string | null, backend = "Running") =>
   ({ tailnet: { nodeId, backend } }) as Facts;

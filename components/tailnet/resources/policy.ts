@@ -1,0 +1,119 @@
+/** Decides about the tailnet's policy in a run: collects the files and API responses that the decision needs. */
+
+import { isUtf8 } from "node:buffer";
+import { readFileSync } from "node:fs";
+import { type FleetConfig } from "../../../config";
+import { type FleetPlan } from "../../../hosts/plan/types";
+import { type TailnetSettings } from "../settings";
+import { type TailnetApi } from "../api";
+import { decidePolicy, type PolicyDecision } from "../decidePolicy";
+import { PolicyTextError } from "../hujson";
+import { type PolicyPart } from "../mergePolicy";
+import { type TailnetMemory } from "../plannedKeys";
+import { policyPart } from "../policy";
+import { resultOf, type Survey } from "../survey";
+import { fleetTags } from "../tags";
+import { type TailnetArgs } from "./tailnet";
+
+export interface PolicyContext {
+  readonly settings: TailnetSettings;
+  readonly plan: FleetPlan;
+  readonly previous: TailnetMemory;
+  /** Tags that hosts' devices had in the last run, by host. */
+  readonly deviceTags: Readonly<Record<string, readonly string[]>>;
+}
+
+export interface TailnetContext extends PolicyContext {
+  readonly config: FleetConfig;
+  /** Time of the run; also the nonce of new resources. */
+  readonly now: string;
+}
+
+/** @returns null if the policy is managed elsewhere, or cannot be read */
+export async function policyDecision(
+  context: PolicyContext,
+  survey: Survey,
+  api: TailnetApi | null,
+): Promise<PolicyDecision | null> {
+  const decision = decide(context, survey);
+  if (decision?.kind !== "write" || api === null) return decision;
+  // A resource that fails ends the run for every host, so the policy is validated first.
+  const verdict = await resultOf(api.policyVerdict(decision.text));
+  const fault = "value" in verdict ? verdict.value.fault : undefined;
+  const why = "why" in verdict ? verdict.why : fault && `the Tailscale API says: ${fault}`;
+  if (why === undefined) {
+    const warnings = "value" in verdict ? verdict.value.warnings : [];
+    const notes = warnings.map((text) => `the Tailscale API warns of the policy: ${text}`);
+    return { ...decision, notes: [...decision.notes, ...notes] };
+  }
+  return {
+    kind: "held",
+    why: `the tailnet's policy cannot be written, and is left unchanged: ${why}`,
+  };
+}
+
+function decide(context: PolicyContext, survey: Survey): PolicyDecision | null {
+  const { settings, previous } = context;
+  const { manage, base: path, existing } = settings.policy;
+  if (!manage || "why" in survey.policy) return null;
+  const orphaned = tagsOfRefused(context);
+  if (orphaned !== undefined) return { kind: "held", why: orphaned };
+  try {
+    const base = path === null ? null : { text: readBase(path), path };
+    const live = survey.policy.value;
+    return decidePolicy({ live, base, part: partOf(context), existing, last: previous.policy });
+  } catch (error) {
+    if (error instanceof PolicyTextError || isFileError(error))
+      return { kind: "held", why: `${error.message}; the tailnet's policy is left unchanged` };
+    throw error;
+  }
+}
+
+/**
+ * A refused host is left unchanged. Tags that only such hosts have would be removed from the policy, and their devices
+ * would be cut off.
+ */
+function tagsOfRefused({ plan, deviceTags, previous }: PolicyContext): string | undefined {
+  if (previous.policy === null) return undefined;
+  const wanted = new Set(fleetTags(plan));
+  const hosts = [...plan.hosts.values()].filter(
+    ({ name, action }) =>
+      action === "refused" && (deviceTags[name] ?? []).some((tag) => !wanted.has(tag)),
+  );
+  if (hosts.length === 0) return undefined;
+  const names = hosts.map(({ name }) => name).join(", ");
+  return `the inventory has errors at ${names}, and no other host has their tags: the tailnet's policy is left unchanged until the file is corrected`;
+}
+
+/** Windows editors may put a byte order mark before the text, which HuJSON does not allow. */
+function readBase(path: string): string {
+  const bytes = readFileSync(path);
+  if (!isUtf8(bytes)) throw new PolicyTextError(`${path} is not UTF-8 text`);
+  return bytes.toString("utf8").replace(/^\uFEFF/, "");
+}
+
+function isFileError(error: unknown): error is Error {
+  return error instanceof Error && "code" in error;
+}
+
+function partOf({ settings, plan }: PolicyContext): PolicyPart {
+  return policyPart(plan, {
+    ...settings.policy,
+    morePorts: [],
+    moreTags: Object.keys(settings.classes).map((name) => `tag:${name}`),
+  });
+}
+
+/** Arguments for the policy's resource. */
+export function policyArgs(
+  { settings, previous }: PolicyContext,
+  survey: Survey,
+  decision: PolicyDecision | null,
+): TailnetArgs["policy"] {
+  if (decision?.kind === "write") return decision;
+  const live = "value" in survey.policy ? survey.policy.value : "{}";
+  if (decision?.kind === "in-order") return { kind: "keep", text: live };
+  // Nothing to write, or the policy could not be read: the resource keeps its inputs.
+  const stays = settings.policy.manage && previous.policy !== null;
+  return stays ? { kind: "keep", text: live } : null;
+}
