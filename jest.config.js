@@ -33,7 +33,7 @@ const slow = [
 const heavy = [
   "test/components/rollout.test.ts",
   "test/components/stateSize.test.ts",
-  "test/components/tunnels/tunnels.test.ts",
+  "test/components/tunnels/resources/tunnels.test.ts",
   "test/engine/crypto.test.ts",
   "test/components/tailnet/mergePolicy.test.ts",
   "test/hosts/properties.test.ts",

@@ -17,7 +17,7 @@ import { strayNames } from "../settings/strayNames";
 import { checkSecretEnv } from "../features/jobs/secretEnv";
 import { type Division, divisionOf, shardFaults } from "../features/shard/parts";
 import { readPartSettings } from "../features/shard/settings";
-import { planTunnels } from "../features/tunnels/plan";
+import { planTunnels } from "../components/tunnels/plan";
 import { DEFAULT_INVENTORY } from "./inventoryFile";
 import { readStackFiles } from "./stackFiles";
 import { UsageError } from "./usageError";

@@ -5,7 +5,7 @@ import { setTimeout as sleep } from "node:timers/promises";
 import { Command } from "commander";
 import { loadInventory } from "../hosts/inventory";
 import { type FleetPlan } from "../hosts/plan/types";
-import { findOpenNames } from "../features/tunnels/openNames";
+import { findOpenNames } from "../components/tunnels/openNames";
 import { notes } from "./helpText";
 import { INVENTORY_ARGUMENT, readInventory, printErrors } from "./inventoryFile";
 import { positive } from "./positive";

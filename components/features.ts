@@ -10,7 +10,7 @@ import { relayFeature } from "./relay/feature";
 import { shardFeature } from "./shard/feature";
 import { tailnetFeature } from "./tailnet/resources/feature";
 import { transfersFeature } from "./transfers/feature";
-import { tunnelsFeature } from "./tunnels/feature";
+import { tunnelsFeature } from "./tunnels/resources/feature";
 
 /** In the order of their calls, and of their files and services on a host. */
 export const FEATURES: readonly Feature[] = [

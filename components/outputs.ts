@@ -13,7 +13,7 @@ import { type TailnetMemory } from "./tailnet/plannedKeys";
 import { type LeaderMemory } from "../features/leader/memory";
 import { type LeftNumber } from "../features/paths/numbers";
 import { isMapped, type KnownAddresses, type Route, routesTo } from "../features/paths/routes";
-import { type TunnelMemory } from "../features/tunnels/memory";
+import { type TunnelMemory } from "./tunnels/memory";
 
 export interface HostOutput {
   readonly action: "deploy" | "skip" | "refused";

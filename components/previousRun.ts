@@ -7,7 +7,7 @@ import { NO_MEMORY, type TailnetMemory } from "./tailnet/plannedKeys";
 import { type KnownNumbers, type LeftNumber } from "../features/paths/numbers";
 import { type Machine } from "../payload/machine";
 import { type DeviceOutput, type HostOutput } from "./outputs";
-import { type TunnelMemory } from "../features/tunnels/memory";
+import { type TunnelMemory } from "./tunnels/memory";
 
 /**
  * What the stack's state looks like: 1 has a component for each host, 2 one for all of them, which makes runs faster. A

@@ -2,7 +2,7 @@
 
 import { type FirewallSettings } from "../hosts/plan/firewall";
 import { type PlanOptions } from "../hosts/plan/planFleet";
-import { type CloudflareSettings } from "./cloudflare";
+import { type CloudflareSettings } from "../components/tunnels/settings";
 import { type PathsSettings } from "./paths";
 import { brokerOf, type RelaySettings } from "./relay";
 import { type TailnetSettings } from "../components/tailnet/settings";

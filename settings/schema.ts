@@ -7,7 +7,7 @@
 import * as z from "zod";
 import { type PackageIndex } from "../payload/spec";
 import { LONGEST } from "../probe/limits";
-import { cloudflare } from "./cloudflare";
+import { cloudflare } from "../components/tunnels/settings";
 import { firewall } from "./firewall";
 import { env, requirements } from "./jobs";
 import { choice, count, flag, isEmpty, mapping, onOff, optional, patterns, text } from "./kinds";

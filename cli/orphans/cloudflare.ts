@@ -1,11 +1,15 @@
 /** Objects at Cloudflare that no host uses. */
 
-import { type CloudflareSettings } from "../../settings/cloudflare";
-import { type AccessKind, type CloudflareApi, type FoundTunnel } from "../../features/tunnels/api";
-import { ENTRY_KEY, nodeKey } from "../../features/tunnels/memory";
+import { type CloudflareSettings } from "../../components/tunnels/settings";
+import {
+  type AccessKind,
+  type CloudflareApi,
+  type FoundTunnel,
+} from "../../components/tunnels/api";
+import { ENTRY_KEY, nodeKey } from "../../components/tunnels/memory";
 import { tunnelHostname } from "../../hosts/plan/tunnelNames";
-import { recordComment, type Survey, surveyAccount } from "../../features/tunnels/survey";
-import { ownerMark, secretInToken, tunnelSecret } from "../../features/tunnels/token";
+import { recordComment, type Survey, surveyAccount } from "../../components/tunnels/survey";
+import { ownerMark, secretInToken, tunnelSecret } from "../../components/tunnels/token";
 import { isOld, type Orphan, type OrphanKind } from "./orphan";
 
 export interface CloudflareScope {

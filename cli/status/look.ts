@@ -14,7 +14,7 @@ import { jobWarnings } from "../../payload/jobWarnings";
 import { type ProbeOptions, type ProbeResult } from "../../probe/types";
 import { formerLeadersOn } from "../../features/leader/part";
 import { type UnmanagedNode, unmanagedIn } from "../../features/provisioning/unmanaged";
-import { type OpenNames } from "../../features/tunnels/openNames";
+import { type OpenNames } from "../../components/tunnels/openNames";
 import { probeProgress } from "../progress";
 
 export interface HostStatus extends NodeStatus {

@@ -7,7 +7,7 @@ import { describePaths, lastOf, type PathsStatus } from "../../health/paths";
 import { describeRelayed } from "../../health/relayed";
 import { minute } from "../../health/text";
 import { describeUnmanaged } from "../../features/provisioning/unmanaged";
-import { type OpenNames } from "../../features/tunnels/openNames";
+import { type OpenNames } from "../../components/tunnels/openNames";
 import { foldColumns, renderTable } from "../table";
 import { colour } from "../terminal";
 import { type FleetStatus, type HostStatus, type LeaderStatus } from "./look";

@@ -13,8 +13,8 @@ import { type KnownAddresses } from "../../features/paths/routes";
 import { type HostPart } from "../../payload/spec";
 import { RELAY_LOGINS } from "../../features/relay/part";
 import { brokerOf } from "../../settings/relay";
-import { ACCESS_TOKEN } from "../../features/tunnels/part";
-import { planTunnels } from "../../features/tunnels/plan";
+import { ACCESS_TOKEN } from "../tunnels/part";
+import { planTunnels } from "../tunnels/plan";
 import { type PreviousRun } from "../previousRun";
 import { keyedSecret } from "../secretText";
 

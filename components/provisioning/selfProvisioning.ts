@@ -10,7 +10,7 @@ import { FOREIGN_TAILSCALED, type Machine } from "../../payload/machine";
 import { BASE } from "../../payload/names";
 import { type HostPart, type SecretFile } from "../../payload/spec";
 import { START_PROVIDERS, type StartProvider } from "../../payload/startScript";
-import { ACCESS_TOKEN } from "../../features/tunnels/part";
+import { ACCESS_TOKEN } from "../tunnels/part";
 import { type ContainerInit, INITS, renderBundle } from "../../features/provisioning/bundle";
 import { planPlaceholder } from "../../features/provisioning/placeholder";
 import { startKey } from "../../features/provisioning/startKey";

@@ -7,7 +7,7 @@ import { isShared, SHARED_SECRETS } from "../../features/shard/settings";
 import { SETTINGS } from "../../settings/schema";
 import { type CommonOutputs, type Feature, type FeatureRun } from "../feature";
 import { textOf } from "../secretText";
-import { accessTokenOf } from "../tunnels/feature";
+import { accessTokenOf } from "../tunnels/resources/feature";
 import { type Shared } from "./types";
 
 export const shardFeature: Feature = ({ config, plan, part }, before = []) => {

@@ -1,151 +1,61 @@
-import * as cloudflare from "@pulumi/cloudflare";
-import * as pulumi from "@pulumi/pulumi";
-import { type Groups } from "../../features/tunnels/access";
-import { type Kind, type KnownObjects, type Role } from "../../features/tunnels/stateEntries";
-import { valueOf } from "../hosts/ending";
+/** Distributes names over Access applications, and decides which service tokens stay valid. */
 
-export interface TunnelAccessArgs {
-  readonly accountId: string;
-  /** Name of the zone, used in the objects' names. */
-  readonly zone: string;
-  /** Suffix of every name. It identifies this stack's objects if others have tunnels in the zone. */
-  readonly mark: string;
-  /** Lifetime of a service token, such as `8760h`. */
-  readonly duration: string;
-  readonly objects: KnownObjects;
-}
+/** Cloudflare's limit of domains for one application. */
+export const DOMAINS_PER_APPLICATION = 5;
 
-export interface ServiceToken {
-  readonly clientId: string;
-  readonly clientSecret: string;
-  /** Expiry time, RFC 3339. */
-  readonly expiresAt: string;
-}
-
-/** By name: what has to exist before it is published, so that it is protected first. */
-export type Guards = ReadonlyMap<string, pulumi.Resource>;
-
-/** How long hosts wait for Access. What comes later is applied in the next run. */
-const LONGEST_WAIT_MS = 60_000;
-
-const TYPE = "p2p:components:TunnelAccess";
-
-/** Identifies one of its resources: `access-policy`, `access-app-1`, `access-token-1`. */
-export const roleOf = (kind: Kind, base: string): Role => ({ kind, parent: TYPE, base });
+/** Number of an application → its names. */
+export type Groups = Readonly<Record<string, readonly string[]>>;
 
 /**
- * Access control for the fleet's names: only requests with a service token of the fleet are allowed. The current token
- * is created first, because hosts need it. Policy and applications follow when it is known which older tokens have to
- * stay valid.
+ * Five names for each application. A name stays in its application, and a new one takes the first free place, so that
+ * adding or removing a host changes one application only.
  */
-export class TunnelAccess extends pulumi.ComponentResource {
-  private readonly tokens = new Map<number, cloudflare.ZeroTrustAccessServiceToken>();
-  private policy: cloudflare.ZeroTrustAccessPolicy | undefined;
-  private applications: Readonly<Record<string, cloudflare.ZeroTrustAccessApplication>> = {};
-
-  constructor(
-    private readonly args: TunnelAccessArgs,
-    opts?: pulumi.ComponentResourceOptions,
-  ) {
-    super(TYPE, "access", {}, opts);
-    this.registerOutputs({});
+export function groupNames(names: readonly string[], previous: Groups): Record<string, string[]> {
+  const wanted = new Set(names);
+  const placed = new Set<string>();
+  const groups = new Map<number, string[]>();
+  const numbered = Object.entries(previous)
+    .filter(([key]) => /^[1-9]\d{0,3}$/.test(key))
+    .sort(([a], [b]) => Number(a) - Number(b));
+  for (const [key, members] of numbered) {
+    const kept = [...new Set(members)]
+      .filter((name) => wanted.has(name) && !placed.has(name))
+      .slice(0, DOMAINS_PER_APPLICATION);
+    for (const name of kept) placed.add(name);
+    if (kept.length > 0) groups.set(Number(key), kept);
   }
-
-  /** Registers one generation's token, once. */
-  private token(generation: number): cloudflare.ZeroTrustAccessServiceToken {
-    const known = this.tokens.get(generation);
-    if (known) return known;
-    const { accountId, duration, objects } = this.args;
-    const token = new cloudflare.ZeroTrustAccessServiceToken(
-      objects.registration(roleOf("serviceToken", `access-token-${generation}`)).name,
-      { accountId, name: this.nameOf(generation), duration },
-      { parent: this },
-    );
-    this.tokens.set(generation, token);
-    return token;
+  let number = 1;
+  for (const name of [...wanted].filter((candidate) => !placed.has(candidate)).sort()) {
+    while ((groups.get(number)?.length ?? 0) >= DOMAINS_PER_APPLICATION) number += 1;
+    groups.set(number, [...(groups.get(number) ?? []), name]);
   }
+  return Object.fromEntries(
+    [...groups].sort(([a], [b]) => a - b).map(([key, members]) => [String(key), members.sort()]),
+  );
+}
 
-  /** Name at Cloudflare: of the policy, or of a numbered token or application. */
-  nameOf(number?: number | string): string {
-    const { zone, mark } = this.args;
-    return ["p2p", zone, ...(number === undefined ? [] : [number]), mark].join(" ");
-  }
+export interface TokenStanding {
+  /** Generations of valid service tokens, ascending. */
+  readonly generations: readonly number[];
+  /** Hosts without the current token, sorted: old tokens stay valid for them. */
+  readonly missing: readonly string[];
+}
 
-  /** IDs of the resources that this run has registered, as far as they are known in time. */
-  async ids(): Promise<{
-    readonly tokens: ReadonlyMap<number, string>;
-    readonly policy: string | undefined;
-    readonly applications: ReadonlyMap<string, string>;
-  }> {
-    const idsOf = async <K>(resources: Iterable<[K, pulumi.CustomResource]>) => {
-      const known = new Map<K, string>();
-      for (const [key, resource] of resources) {
-        const id = await valueOf(resource.id, LONGEST_WAIT_MS);
-        if (id !== undefined) known.set(key, id);
-      }
-      return known;
-    };
-    return {
-      tokens: await idsOf(this.tokens),
-      policy: this.policy && (await valueOf(this.policy.id, LONGEST_WAIT_MS)),
-      applications: await idsOf(Object.entries(this.applications)),
-    };
-  }
-
-  /** undefined in the preview of a new one, and if it was not created in time. */
-  async serviceToken(generation: number): Promise<ServiceToken | undefined> {
-    const { clientId, clientSecret, expiresAt } = this.token(generation);
-    const values = await Promise.all([
-      valueOf(clientId, LONGEST_WAIT_MS),
-      valueOf(clientSecret, LONGEST_WAIT_MS),
-      valueOf(expiresAt, LONGEST_WAIT_MS),
-    ]);
-    const [id, secret, end] = values;
-    if (id === undefined || secret === undefined) return undefined;
-    return { clientId: id, clientSecret: secret, expiresAt: end ?? "" };
-  }
-
-  /**
-   * Allows the tokens at the names.
-   * @param generations tokens that are allowed
-   * @returns each name's application
-   */
-  guard(generations: readonly number[], groups: Groups): Guards {
-    const { accountId, objects } = this.args;
-    const policy = new cloudflare.ZeroTrustAccessPolicy(
-      objects.registration(roleOf("policy", "access-policy")).name,
-      {
-        accountId,
-        name: this.nameOf(),
-        // The only decision that accepts service tokens.
-        decision: "non_identity",
-        includes: generations.map((generation) => ({
-          serviceToken: { tokenId: this.token(generation).id },
-        })),
-      },
-      { parent: this },
-    );
-    this.policy = policy;
-    this.applications = Object.fromEntries(
-      Object.entries(groups).map(([number, names]) => [
-        number,
-        new cloudflare.ZeroTrustAccessApplication(
-          objects.registration(roleOf("application", `access-app-${number}`)).name,
-          {
-            accountId,
-            name: this.nameOf(number),
-            type: "self_hosted",
-            destinations: names.map((uri) => ({ type: "public", uri })),
-            policies: [{ id: policy.id, precedence: 1 }],
-          },
-          { parent: this },
-        ),
-      ]),
-    );
-    return new Map(
-      Object.entries(this.applications).flatMap(([number, application]) =>
-        (groups[number] ?? []).map((name) => [name, application] as const),
-      ),
-    );
-  }
+/**
+ * Old tokens stay valid until every host has the current one; the next run removes them.
+ *
+ * @param previous generations that were valid after the last finished run
+ * @param hosts every host that gets the token; true if the probe found the current one there
+ */
+export function standingTokens(
+  wanted: number,
+  previous: readonly number[],
+  hosts: ReadonlyMap<string, boolean>,
+  overlap: boolean,
+): TokenStanding {
+  const old = [...new Set(previous)].filter((generation) => generation !== wanted);
+  const missing = [...hosts].flatMap(([name, hasIt]) => (hasIt ? [] : [name])).sort();
+  if (old.length === 0 || !overlap) return { generations: [wanted], missing: [] };
+  if (missing.length === 0) return { generations: [wanted], missing };
+  return { generations: [...old, wanted].sort((a, b) => a - b), missing };
 }

@@ -1,33 +1,93 @@
 /** Warns when the fleet comes near Cloudflare's limits. */
 
-import * as pulumi from "@pulumi/pulumi";
-import { applicationsFor, limitWarnings } from "../../features/tunnels/limits";
-import { type Survey, type Wanted } from "../../features/tunnels/survey";
-import { type TunnelsArgs } from "./types";
+import { MAX_REPLICAS } from "../../hosts/plan/planFleet";
+import { DOMAINS_PER_APPLICATION } from "./access";
+import { type RecordUsage } from "./api";
 
-export function warnOfLimits(
-  { settings, plan, previous, tunnels, others }: TunnelsArgs,
-  wanted: readonly Wanted[],
-  survey: Survey | undefined,
-): void {
-  const { nodes, entry } = tunnels;
-  const elsewhere = others?.tunnels.nodes.size ?? 0;
-  const names = nodes.size + elsewhere + (entry ? 1 : 0);
-  const hasAccess = settings.access !== null && others?.accessToken === undefined;
-  const warnings = limitWarnings({
-    nodes: nodes.size,
-    elsewhere,
-    voters: plan.voters.effective.length,
-    hasEntry: entry !== null,
-    applications: hasAccess ? applicationsFor(names) : 0,
-    serviceTokens: hasAccess ? 1 + (previous?.access?.tokens.length ?? 0) : 0,
-    guarded: settings.access ? wanted.map(({ hostname }) => hostname) : [],
-    toMake: wanted.filter(({ known }) => known.tunnel === null).length,
-    usage: survey?.usage ?? null,
-  });
-  for (const warning of warnings) void pulumi.log.warn(`p2p:cloudflare: ${warning}`);
-  if (entry && entry.passedOver.length > 0)
-    void pulumi.log.warn(
-      `p2p:cloudflare: the entry leads to port ${entry.port}, and ${entry.passedOver.join(", ")} listen elsewhere: they do not serve it`,
-    );
+/**
+ * Limits of the account (developers.cloudflare.com/cloudflare-one/account-limits) and of the API
+ * (developers.cloudflare.com/api/limits).
+ */
+const LIMITS = {
+  tunnels: 1000,
+  applications: 500,
+  serviceTokens: 50,
+  /** Length of a name in an application. */
+  nameLength: 63,
+  /** Requests of one user in five minutes; more are refused for five minutes. */
+  calls: 1200,
+} as const;
+
+/** Requests to create one node's tunnel: tunnel and record, each created and imported, and the rules. */
+const CALLS_TO_MAKE = 5;
+
+export interface TunnelCounts {
+  readonly nodes: number;
+  /** Nodes of the fleet's other stacks. @default none */
+  readonly elsewhere?: number;
+  /** Effective voters that could serve the entry, before the limit. */
+  readonly voters: number;
+  readonly hasEntry: boolean;
+  /** Number of Access applications; 0 without Access. */
+  readonly applications: number;
+  readonly serviceTokens: number;
+  /** Names that Access protects. */
+  readonly guarded: readonly string[];
+  /** Number of tunnels to create, including the entry's. */
+  readonly toMake: number;
+  /** The zone's records and its quota (developers.cloudflare.com/dns/manage-dns-records); null: unknown. */
+  readonly usage: RecordUsage | null;
+}
+
+/** A warning for each limit that is exceeded, or of which the fleet uses nine tenths. */
+export function limitWarnings(counts: TunnelCounts): string[] {
+  const {
+    nodes,
+    elsewhere = 0,
+    voters,
+    hasEntry,
+    applications,
+    serviceTokens,
+    guarded,
+    toMake,
+    usage,
+  } = counts;
+  const tunnels = nodes + (hasEntry ? 1 : 0);
+  // Every run reads the rules of each existing tunnel.
+  const calls = toMake * CALLS_TO_MAKE + (tunnels - toMake) + applications + serviceTokens;
+  const tooLong = guarded.filter((name) => name.length > LIMITS.nameLength);
+  return [
+    ...tooLong.map(
+      (name) =>
+        `${name} has ${name.length} characters, and an Access application takes ${LIMITS.nameLength}: choose a shorter one with p2p_url`,
+    ),
+    ...near(tunnels + elsewhere, LIMITS.tunnels, "tunnels in an account"),
+    ...near(applications, LIMITS.applications, "Access applications in an account"),
+    ...near(serviceTokens, LIMITS.serviceTokens, "Access service tokens in an account"),
+    ...(usage === null || usage.record_quota === null
+      ? []
+      : near(usage.record_usage + toMake, usage.record_quota, "DNS records in the zone")),
+    ...(hasEntry && voters > MAX_REPLICAS
+      ? [
+          `${voters} voters could serve the entry, and a tunnel takes ${MAX_REPLICAS} connectors: ${voters - MAX_REPLICAS} of them do not`,
+        ]
+      : []),
+    ...(calls > LIMITS.calls
+      ? [
+          `this run takes some ${calls} calls, and Cloudflare allows ${LIMITS.calls} in five minutes: add hosts in several runs, or expect this run to wait and a second one to be needed`,
+        ]
+      : []),
+  ];
+}
+
+function near(count: number, limit: number, what: string): string[] {
+  if (count > limit) return [`${count} of ${what}: Cloudflare allows ${limit}`];
+  return count >= limit * 0.9
+    ? [`${count} of ${what}, of the ${limit} that Cloudflare allows`]
+    : [];
+}
+
+/** Number of applications that the names need. */
+export function applicationsFor(names: number): number {
+  return Math.ceil(names / DOMAINS_PER_APPLICATION);
 }

@@ -14,9 +14,9 @@ import { LAB_ACCOUNT_ID, LAB_ZONE } from "../../lab/cloudflare/names";
 import { commandsToRun } from "../docs/commandsToRun";
 import { readCloudflare } from "../settings/readers";
 import { type Device } from "../../components/tailnet/api";
-import { CloudflareApi } from "../../features/tunnels/api";
-import { recordComment } from "../../features/tunnels/survey";
-import { ownerMark, tunnelSecret } from "../../features/tunnels/token";
+import { CloudflareApi } from "../../components/tunnels/api";
+import { recordComment } from "../../components/tunnels/survey";
+import { ownerMark, tunnelSecret } from "../../components/tunnels/token";
 import { ACCOUNT, API_TOKEN, Loopback, RECORDS } from "../lab/cloudflare/loopback";
 import { root } from "./run";
 

@@ -6,7 +6,7 @@ import { tmpdir } from "node:os";
 import { join } from "node:path";
 import * as pulumi from "@pulumi/pulumi";
 import { tailnetPart } from "../../components/tailnet/part";
-import { tunnelPart } from "../../features/tunnels/part";
+import { tunnelPart } from "../../components/tunnels/part";
 import { planFirewall } from "../../hosts/plan/firewall";
 import { inventoryOf } from "../../bench/syntheticInventory";
 import { planOutputs } from "../../components/outputs";

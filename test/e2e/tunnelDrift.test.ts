@@ -1,5 +1,5 @@
 import { LAB_ACCOUNT_ID, LAB_ZONE } from "../../lab/cloudflare/names";
-import { tunnelSecret, tunnelToken } from "../../features/tunnels/token";
+import { tunnelSecret, tunnelToken } from "../../components/tunnels/token";
 import { eventually } from "../eventually";
 import { ACCOUNT, RECORDS } from "../lab/cloudflare/loopback";
 import { CloudflareStack, STACK_SECRET } from "./cloudflareStack";

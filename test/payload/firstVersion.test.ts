@@ -1,7 +1,7 @@
 /** Since the first version, connectors are started in the same way, and daemons differ by three switches only. */
 
 import { tailnetPart } from "../../components/tailnet/part";
-import { tunnelPart } from "../../features/tunnels/part";
+import { tunnelPart } from "../../components/tunnels/part";
 import { loadInventory } from "../../hosts/inventory";
 import { renderActivate, renderPrepare } from "../../payload/render";
 import { startDigest } from "../../payload/restart";

@@ -1,6 +1,6 @@
 /** Reads one group of settings, as the program does. */
 
-import { cloudflare } from "../../settings/cloudflare";
+import { cloudflare } from "../../components/tunnels/settings";
 import { firewall } from "../../settings/firewall";
 import { monitoring } from "../../settings/monitoring";
 import { activePaths, paths, type PathsSettings, type PathsConditions } from "../../settings/paths";

@@ -18,7 +18,7 @@ import { renderActivate, renderPrepare, renderSecrets } from "../../../payload/r
 import { readSource } from "../../../payload/sources";
 import { readPaths } from "../../settings/readers";
 import { policyPart } from "../../../components/tailnet/policy";
-import { planTunnels } from "../../../features/tunnels/plan";
+import { planTunnels } from "../../../components/tunnels/plan";
 
 const HOSTS: Record<string, string> = {
   h1: "{ssh_host: 192.0.2.1, role: coordinator, p2p_number: 1, tailscale_ip: 100.64.0.1}",

@@ -1,0 +1,58 @@
+/** Disconnects tunnels' connectors before the engine deletes the tunnels, because no resource does it. */
+
+import * as pulumi from "@pulumi/pulumi";
+import { CloudflareApi } from "../api";
+import { CloudflareError } from "../http";
+import { CLOUDFLARE_SETTINGS, cloudflareCredentials } from "../credentials";
+import { textOf } from "../../secretText";
+import { messageOf, report } from "./ownership";
+
+/** API access with the Cloudflare provider's credentials; null without any. */
+export async function cloudflareApi(): Promise<CloudflareApi | null> {
+  const config = new pulumi.Config("cloudflare");
+  const text = async (key: string, variable: string): Promise<string | undefined> => {
+    const secret = config.getSecret(key);
+    return secret === undefined ? process.env[variable] || undefined : textOf(secret);
+  };
+  const settings = Object.entries(CLOUDFLARE_SETTINGS).map(
+    async ([key, variable]) => [key, await text(key, variable)] as const,
+  );
+  const credentials = cloudflareCredentials(Object.fromEntries(await Promise.all(settings)));
+  return credentials && new CloudflareApi(credentials);
+}
+
+/**
+ * Disconnects connectors with an old secret, and those that died with their machine, which prevent the deletion of a
+ * tunnel for minutes.
+ * @returns tunnels without such connections
+ */
+export async function dropConnections(
+  api: CloudflareApi,
+  accountId: string,
+  tunnels: readonly string[],
+): Promise<ReadonlySet<string>> {
+  const closed = new Set<string>();
+  let outage: string | undefined;
+  await Promise.all(
+    tunnels.map(async (id) => {
+      try {
+        await api.dropConnections(accountId, id);
+        closed.add(id);
+      } catch (error) {
+        // A deleted tunnel has no connections.
+        if (error instanceof CloudflareError && error.status === 404) return;
+        const why = messageOf(error);
+        if (error instanceof CloudflareError && error.status === 0) {
+          outage = why;
+          return;
+        }
+        void pulumi.log.warn(
+          `connections of the tunnel ${id} could not be closed (${why}); if deleting it fails with code 1022, stop its connector or run cloudflared tunnel cleanup ${id}, then pulumi up`,
+        );
+      }
+    }),
+  );
+  // The engine would get no response either, and has no time limit, so the next run deletes the tunnels.
+  if (outage !== undefined) report(outage);
+  return closed;
+}

@@ -1,0 +1,52 @@
+/** Cloudflare's objects in the engine's state, and how an entry is removed without a call to the provider. */
+
+import * as pulumi from "@pulumi/pulumi";
+import {
+  forgottenName,
+  type KnownObjects,
+  readEntries,
+  type StateEntries,
+  type StateEntry,
+} from "../stateEntries";
+
+/**
+ * Read from the state itself. The stack's outputs are only those of finished runs, and importing an object that is
+ * already in the state would end with its deletion.
+ */
+export async function stateEntries(): Promise<StateEntries> {
+  const stackName = `${pulumi.getOrganization()}/${pulumi.getProject()}/${pulumi.getStack()}`;
+  const answer = (await pulumi.runtime.invoke("pulumi:pulumi:readStackResourceOutputs", {
+    stackName,
+  })) as { outputs?: Parameters<typeof readEntries>[0] };
+  return readEntries(answer.outputs ?? {});
+}
+
+class Forgotten extends pulumi.CustomResource {}
+
+/**
+ * Removes entries whose objects were deleted at Cloudflare, because the provider would fail to delete them (404). They
+ * are marked as retained, so that the first run that does not register them removes them without a call. That is the
+ * next run that finds a deleted object, because removing them alone would show as a change.
+ * @param passedOn entries whose objects another stack has now
+ */
+export async function forget(
+  objects: KnownObjects,
+  forgotten: readonly StateEntry[],
+  passedOn: readonly StateEntry[] = [],
+): Promise<void> {
+  const gone = [...new Set([...objects.gone(), ...passedOn])];
+  const taken = new Set(forgotten.map(({ name }) => name));
+  for (const entry of gone) {
+    // A host that comes back from another stack and leaves again has the same tunnel.
+    let name = forgottenName(entry);
+    while (taken.has(name)) name += " again";
+    await register(entry.type, name, [entry.urn]);
+  }
+  if (gone.length === 0) for (const { type, name } of forgotten) await register(type, name);
+}
+
+async function register(type: string, name: string, aliases: string[] = []): Promise<void> {
+  const { version } = (await import("@pulumi/cloudflare/package.json")) as { version: string };
+  const options = { aliases, ignoreChanges: ["*"], retainOnDelete: true, version };
+  new Forgotten(type, name, {}, options);
+}

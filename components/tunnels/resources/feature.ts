@@ -1,0 +1,35 @@
+/** A Cloudflare tunnel and a DNS name for every node. */
+
+import { type Feature, type FeatureRun } from "../../feature";
+import { openFleetTunnels } from "./fleetTunnels";
+
+interface TunnelsRun extends FeatureRun {
+  accessToken(): string | null;
+}
+
+/** What opens the names of all tunnels, for the fleet's other stacks; null without Access. */
+export function accessTokenOf(runs: readonly FeatureRun[]): string | null {
+  return runs.find((run): run is TunnelsRun => "accessToken" in run)?.accessToken() ?? null;
+}
+
+export const tunnelsFeature: Feature = async (start): Promise<TunnelsRun> => {
+  const { config, plan, part, previous } = start;
+  const tunnels = await openFleetTunnels(config, { plan, part }, previous.tunnels);
+  const end = tunnels.access?.expiresAt;
+  const lapses: Readonly<Record<string, string>> =
+    end === undefined ? {} : { "the fleet's service token at Cloudflare": end };
+  return {
+    lapses,
+    part: (host) => tunnels.part(host),
+    extend: (options) => ({ ...options, waits: (node) => tunnels.whyWaiting(node) }),
+    publish: (seen) => tunnels.publish(seen),
+    finish: ({ mayStillRun }) => tunnels.close(mayStillRun),
+    accessToken: () => tunnels.access?.secret()?.content ?? null,
+    notices: () => [tunnels.exposure()].filter((notice) => notice !== null),
+    addresses: () => tunnels.urls(),
+    outputs() {
+      const memory = tunnels.memory();
+      return Promise.resolve(memory ? { tunnels: memory } : {});
+    },
+  };
+};

@@ -1,0 +1,195 @@
+/**
+ * Access for all names of the fleet: creates its token before hosts are changed, and the rest before names are
+ * published.
+ */
+
+import * as pulumi from "@pulumi/pulumi";
+import { type Facts } from "../../../payload/facts";
+import { type Secret } from "../part";
+import { type CloudflareApi } from "../api";
+import { type TunnelMemory } from "../memory";
+import { recordComment, type Survey } from "../survey";
+import { contentDigest } from "../token";
+import { type Guards } from "./access";
+import { AccessGuard } from "./accessGuard";
+import { type Notice } from "../../feature";
+import { messageOf, report, type TunnelOwnership } from "./ownership";
+import { type TunnelsArgs } from "./types";
+
+/** What opens the fleet's names, and whether they are guarded. */
+export interface TunnelAccessControl {
+  readonly isOn: boolean;
+  readonly expiresAt: string | undefined;
+  open(): Promise<void>;
+  apply(
+    names: readonly string[],
+    nodes: readonly string[],
+    seen: ReadonlyMap<string, Facts | undefined>,
+  ): Promise<Guards>;
+  /** Whether the name may be published. */
+  guards(hostname: string): boolean;
+  secret(): Secret | null;
+  exposure(): Notice | null;
+  memory(): TunnelMemory["access"];
+}
+
+/** Stands for the hosts of other stacks, which this one does not see. */
+const ELSEWHERE = "hosts of other stacks (docs/scale.md)";
+
+export class FleetAccess implements TunnelAccessControl {
+  /** Whether Access is in the wanted state. */
+  private isGuarded = true;
+  private guard: AccessGuard | undefined;
+
+  constructor(
+    private readonly args: TunnelsArgs,
+    private readonly ownership: TunnelOwnership,
+  ) {}
+
+  guards(): boolean {
+    return this.isGuarded;
+  }
+
+  get isOn(): boolean {
+    return this.guard !== undefined;
+  }
+
+  /** When the fleet's service token expires (ISO 8601); undefined if that is not known yet. */
+  get expiresAt(): string | undefined {
+    return this.guard?.expiresAt;
+  }
+
+  /** Without the API, only a token of an earlier run can be valid. */
+  async open(): Promise<void> {
+    const { settings, previous } = this.args;
+    const { survey, objects, outage, accessMark: mark } = this.ownership;
+    const memory = previous?.access ?? null;
+    if (!settings.access || (outage !== undefined && memory === null)) return;
+    const { accountId, zone } = settings;
+    this.guard = new AccessGuard({
+      ...{ accountId, zone, objects, mark },
+      ...{ settings: settings.access, previous: memory, found: survey?.access ?? null },
+    });
+    for (const line of this.guard.drift.lines) void pulumi.log.warn(`p2p:cloudflare: ${line}`);
+    const { exposed } = this;
+    if (exposed.length > 0)
+      void pulumi.log.error(
+        `p2p:cloudflare: open to everybody who knows the name: ${exposed.join(", ")}`,
+      );
+    await this.guard.createToken();
+  }
+
+  /**
+   * @param names to protect
+   * @param nodes that get the token
+   * @param seen facts by host; undefined if a host could not be probed
+   */
+  async apply(
+    names: readonly string[],
+    nodes: readonly string[],
+    seen: ReadonlyMap<string, Facts | undefined>,
+  ): Promise<Guards> {
+    const { guard } = this;
+    if (!guard) return new Map();
+    // One name with another owner's application would make Cloudflare refuse the whole application.
+    const all = [...names, ...this.namesElsewhere(names)];
+    const own = all.filter((name) => this.ownership.foreignGuard(name) === undefined);
+    const others = this.args.others?.tunnels.nodes.size ? [ELSEWHERE] : [];
+    const given = new Map([...nodes, ...others].map((node) => [node, seen.get(node)]));
+    const apply = () => guard.applyPolicy(own, this.secret()?.digest, given);
+    const { api } = this.args;
+    const { survey } = this.ownership;
+    if (pulumi.runtime.isDryRun() || !api || !survey) return apply();
+    own.push(...(await this.takeDown(api, survey, all)));
+    try {
+      await guard.deleteLeftovers(api);
+    } catch (error) {
+      report(messageOf(error));
+    }
+    const guards = apply();
+    try {
+      this.isGuarded = await guard.restore(api);
+      if (!this.isGuarded)
+        report("Access is not set up yet: new names are not published in this run");
+    } catch (error) {
+      this.isGuarded = false;
+      report(messageOf(error));
+    }
+    await guard.sweep(api);
+    return guards;
+  }
+
+  /**
+   * Takes leaving names out of service: the engine deletes them at the end of the run, and Access guards them no longer from here
+   * on. Without the proxy they lead nowhere.
+   * @returns names that are still served
+   */
+  private async takeDown(
+    api: CloudflareApi,
+    { zoneId, records }: Survey,
+    staying: readonly string[],
+  ): Promise<string[]> {
+    const left = Object.values(this.args.previous?.tunnels ?? {});
+    const leaving = left.filter(({ hostname }) => !staying.includes(hostname));
+    const served = await Promise.all(
+      leaving.map(async ({ hostname, record }) => {
+        const found = records.find(({ id }) => id === record);
+        if (!found || found.proxied === false) return [];
+        try {
+          await api.editRecord(zoneId, found.id, { proxied: false });
+          return [];
+        } catch (error) {
+          report(messageOf(error));
+          return [hostname];
+        }
+      }),
+    );
+    return served.flat();
+  }
+
+  /** Names that others than the fleet reach now. */
+  private get exposed(): string[] {
+    const records = this.ownership.survey?.records ?? [];
+    const isDown = (hostname: string): boolean =>
+      records.some(({ name, proxied }) => name.toLowerCase() === hostname && proxied === false);
+    return (this.guard?.drift.open ?? []).filter((name) => !isDown(name));
+  }
+
+  /** Names of other stacks' tunnels: those that are planned, and those that are still published. */
+  private namesElsewhere(own: readonly string[]): string[] {
+    const { others, previous, secret } = this.args;
+    if (!others) return [];
+    const known = new Set([
+      ...own,
+      ...Object.values(previous?.tunnels ?? {}).map(({ hostname }) => hostname),
+    ]);
+    const records = this.ownership.survey?.records;
+    const isPublished = (name: string) =>
+      !records || records.some(({ comment }) => comment === recordComment(secret, name));
+    const guarded = Object.values(previous?.access?.groups ?? {}).flat();
+    const planned = [...others.tunnels.nodes.values()].map(({ hostname }) => hostname);
+    return [
+      ...new Set([...planned, ...guarded.filter((name) => !known.has(name) && isPublished(name))]),
+    ];
+  }
+
+  /** Content of the hosts' file; null if the token is not known yet. */
+  secret(): Secret | null {
+    const content = this.guard?.content() ?? null;
+    return content === null ? null : { content, digest: contentDigest(this.args.secret, content) };
+  }
+
+  exposure(): Notice | null {
+    const { exposed } = this;
+    if (exposed.length === 0) return null;
+    const list = exposed.join(", ");
+    return this.isGuarded && !pulumi.runtime.isDryRun()
+      ? { light: "yellow", reason: `open to everybody until this run: ${list}` }
+      : { light: "red", reason: `open to everybody who knows the name: ${list}` };
+  }
+
+  /** State for the next run. */
+  memory(): TunnelMemory["access"] {
+    return this.guard?.memory() ?? null;
+  }
+}

@@ -1,0 +1,49 @@
+/** The tunnels of a run; also used when there are none. */
+
+import { type FleetConfig } from "../../../config";
+import { type FleetPlan } from "../../../hosts/plan/types";
+import { type TunnelMemory } from "../memory";
+import { NO_TUNNELS, planTunnels } from "../plan";
+import { textOf } from "../../secretText";
+import { otherStacks } from "./otherStacks";
+import { leaveCloudflare } from "./leaveCloudflare";
+import { cloudflareApi } from "./connections";
+import { type FleetTunnels } from "./types";
+
+/** Resolves once every tunnel's ID is known, or has failed. */
+export async function openFleetTunnels(
+  config: FleetConfig,
+  { plan, part }: { readonly plan: FleetPlan; readonly part: FleetPlan },
+  previous: TunnelMemory | null,
+): Promise<FleetTunnels> {
+  const { cloudflare: settings, cloudflareSecret, mirror, state } = config;
+  if (!settings || !cloudflareSecret) return withoutTunnels(previous);
+  const secret = await textOf(cloudflareSecret);
+  // The package takes a second to load, so it is loaded only if there are tunnels.
+  const { openTunnels } = await import("./tunnels");
+  return openTunnels({
+    // Path forwarders accept only nodes of the fleet, and use every URL path.
+    settings: config.paths ? { ...settings, paths: "all" } : settings,
+    plan: part,
+    tunnels: state === "present" ? planTunnels(part, settings) : NO_TUNNELS,
+    others: otherStacks(config, settings, plan, part),
+    previous,
+    secret,
+    mirror,
+    api: await cloudflareApi(),
+  });
+}
+
+function withoutTunnels(previous: TunnelMemory | null): FleetTunnels {
+  return {
+    part: () => undefined,
+    whyWaiting: () => undefined,
+    publish: () => Promise.resolve(),
+    exposure: () => null,
+    urls: () => ({ nodes: {}, entry: null }),
+    memory: () => null,
+    async close() {
+      if (previous) await leaveCloudflare(previous);
+    },
+  };
+}

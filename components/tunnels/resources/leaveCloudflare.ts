@@ -1,0 +1,26 @@
+/** For a stack without tunnels: prepares the remaining ones for their deletion by the engine. */
+
+import * as pulumi from "@pulumi/pulumi";
+import { type TunnelMemory } from "../memory";
+import { KnownObjects } from "../stateEntries";
+import { existing, surveyAccount } from "../survey";
+import { forget, stateEntries } from "./engineState";
+import { cloudflareApi, dropConnections } from "./connections";
+import { messageOf, report } from "./ownership";
+
+export async function leaveCloudflare(left: TunnelMemory): Promise<void> {
+  const api = await cloudflareApi();
+  if (!api) return;
+  const { accountId, zoneId, tunnels, access } = left;
+  const request = { accountId, zone: "", zoneId, rulesOf: [], withAccess: access !== null };
+  try {
+    const found = existing(await surveyAccount(api, request));
+    await forget(new KnownObjects((await stateEntries()).known, found), []);
+  } catch (error) {
+    report(messageOf(error));
+    return;
+  }
+  if (pulumi.runtime.isDryRun()) return;
+  const ids = Object.values(tunnels).map(({ id }) => id);
+  await dropConnections(api, accountId, ids);
+}

@@ -1,0 +1,33 @@
+/** Warns when the fleet comes near Cloudflare's limits. */
+
+import * as pulumi from "@pulumi/pulumi";
+import { applicationsFor, limitWarnings } from "../limits";
+import { type Survey, type Wanted } from "../survey";
+import { type TunnelsArgs } from "./types";
+
+export function warnOfLimits(
+  { settings, plan, previous, tunnels, others }: TunnelsArgs,
+  wanted: readonly Wanted[],
+  survey: Survey | undefined,
+): void {
+  const { nodes, entry } = tunnels;
+  const elsewhere = others?.tunnels.nodes.size ?? 0;
+  const names = nodes.size + elsewhere + (entry ? 1 : 0);
+  const hasAccess = settings.access !== null && others?.accessToken === undefined;
+  const warnings = limitWarnings({
+    nodes: nodes.size,
+    elsewhere,
+    voters: plan.voters.effective.length,
+    hasEntry: entry !== null,
+    applications: hasAccess ? applicationsFor(names) : 0,
+    serviceTokens: hasAccess ? 1 + (previous?.access?.tokens.length ?? 0) : 0,
+    guarded: settings.access ? wanted.map(({ hostname }) => hostname) : [],
+    toMake: wanted.filter(({ known }) => known.tunnel === null).length,
+    usage: survey?.usage ?? null,
+  });
+  for (const warning of warnings) void pulumi.log.warn(`p2p:cloudflare: ${warning}`);
+  if (entry && entry.passedOver.length > 0)
+    void pulumi.log.warn(
+      `p2p:cloudflare: the entry leads to port ${entry.port}, and ${entry.passedOver.join(", ")} listen elsewhere: they do not serve it`,
+    );
+}

@@ -1,0 +1,176 @@
+/** Decides which tunnels exist, and which of them may be registered: those without another owner. */
+
+import * as pulumi from "@pulumi/pulumi";
+import { adoptionOf } from "../settings";
+import { adoptableRecord, checkAdoptableTunnel } from "../make";
+import { ENTRY_KEY, nodeKey, nodeOfKey } from "../memory";
+import {
+  KnownObjects,
+  type Registration,
+  type Role,
+  type StateEntries,
+  type StateEntry,
+} from "../stateEntries";
+import {
+  existing,
+  foreignApplication,
+  provesOwnership,
+  type Survey,
+  surveyAccount,
+  type Wanted,
+  whyForeign,
+} from "../survey";
+import { ownerMark } from "../token";
+import { type TunnelsArgs } from "./types";
+
+export class TunnelOwnership {
+  /** undefined if the account could not be read. */
+  survey: Survey | undefined;
+  /** Why Cloudflare cannot be used now; undefined if it can. */
+  outage: string | undefined;
+  objects: KnownObjects;
+
+  constructor(
+    private readonly args: TunnelsArgs,
+    private readonly entries: StateEntries,
+  ) {
+    this.objects = new KnownObjects(entries.known, existing(undefined));
+  }
+
+  /** Entries whose object an earlier run found deleted. */
+  get forgotten(): readonly StateEntry[] {
+    return this.entries.forgotten;
+  }
+
+  wanted(): Wanted[] {
+    const { settings, tunnels } = this.args;
+    const goal = (key: string, hostname: string, adoption: Wanted["adoption"]): Wanted => {
+      const { record } = this.args.previous?.tunnels[key] ?? {};
+      return {
+        ...{ key, hostname, adoption },
+        known: {
+          tunnel: this.tunnelRegistration(key, adoption.tunnel).id,
+          record: this.recordRegistration(key, adoption.record).id ?? record ?? null,
+        },
+      };
+    };
+    return [
+      ...[...tunnels.nodes.values()].map(({ node, hostname }) =>
+        goal(nodeKey(node), hostname, adoptionOf(settings, node)),
+      ),
+      ...(tunnels.entry ? [goal(ENTRY_KEY, tunnels.entry.hostname, settings.adoptEntry)] : []),
+    ];
+  }
+
+  /** How the tunnel is registered; its ID comes from the state, or from the last finished run. */
+  tunnelRegistration(key: string, adopted: string | null = null): Registration {
+    const registration = this.registration("tunnel", key, adopted);
+    const { id = null } = this.args.previous?.tunnels[key] ?? {};
+    return registration.isInState ? { ...registration, id: registration.id ?? id } : registration;
+  }
+
+  recordRegistration(key: string, adopted: string | null = null): Registration {
+    return this.registration("record", key, adopted);
+  }
+
+  /** The secret with which the engine created the tunnel; undefined for an imported one. */
+  secretInState(key: string): string | undefined {
+    const secret = this.objects.output(roleOf("tunnel", key), "tunnelSecret");
+    return typeof secret === "string" ? secret : undefined;
+  }
+
+  private registration(
+    kind: "tunnel" | "record",
+    key: string,
+    adopted: string | null,
+  ): Registration {
+    return this.objects.registration(roleOf(kind, key), adopted);
+  }
+
+  /** Reads the account; an outage is reported once for the fleet. */
+  async look(): Promise<void> {
+    this.outage = await this.surveyOrOutage();
+    this.objects = new KnownObjects(this.entries.known, existing(this.survey));
+    if (this.outage !== undefined) report(this.outage);
+  }
+
+  /** Suffix that identifies our Access objects. */
+  get accessMark(): string {
+    const { settings, secret } = this.args;
+    return ownerMark(secret, `access ${settings.zone}`);
+  }
+
+  /** Name of another owner's Access application for a name that ours has to protect. */
+  foreignGuard(hostname: string): string | undefined {
+    if (!this.args.settings.access || !this.survey) return undefined;
+    const { accessMark, objects } = this;
+    // One that is in the state is ours, even if it was renamed.
+    return foreignApplication(
+      this.survey,
+      hostname,
+      ({ id, name }) => name.endsWith(` ${accessMark}`) || objects.has("application", id),
+    )?.name;
+  }
+
+  private async surveyOrOutage(): Promise<string | undefined> {
+    const { api, settings, previous } = this.args;
+    if (!api) return "there is no API token for Cloudflare: set cloudflare:apiToken (a secret)";
+    const { accountId, zone, zoneId } = settings;
+    try {
+      this.survey = await surveyAccount(api, {
+        ...{ accountId, zone, zoneId },
+        rulesOf: Object.values(previous?.tunnels ?? {}).map(({ id }) => id),
+        withAccess: settings.access !== null || (previous?.access ?? null) !== null,
+      });
+      return undefined;
+    } catch (error) {
+      return messageOf(error);
+    }
+  }
+
+  /** Why the tunnel is not registered, or, if it is in the state, registered unchanged. */
+  async whyNot(wanted: Wanted): Promise<string | undefined> {
+    const { api, settings, secret } = this.args;
+    const { survey, outage } = this;
+    if (outage !== undefined) return outage;
+    if (!survey || !api) return "it could not be checked";
+    const { key, hostname, adoption } = wanted;
+    const { accountId, tokenGeneration: generation } = settings;
+    try {
+      const why = await whyForeign(wanted, survey, secret, (tunnel) =>
+        provesOwnership(api, accountId, tunnel, { secret, key, generation }),
+      );
+      if (why !== undefined) return why;
+      const guard = this.foreignGuard(hostname);
+      if (guard !== undefined)
+        return `the Access application ${guard} decides who reaches ${hostname}, and is not ours: take the name out of it, or choose another name with p2p_url`;
+      if (adoption.tunnel !== null)
+        await checkAdoptableTunnel(api, accountId, survey, adoption.tunnel);
+      if (adoption.record !== null) adoptableRecord(survey, adoption.record, hostname);
+      return undefined;
+    } catch (error) {
+      return messageOf(error);
+    }
+  }
+}
+
+function roleOf(kind: "tunnel" | "record", key: string): Role {
+  const node = nodeOfKey(key);
+  const parent = `p2p:components:${node === undefined ? "EntryTunnel" : "NodeTunnel"}`;
+  return { kind, parent, base: `${node ?? "entry"}-${kind}` };
+}
+
+/** Reports an error, which also keeps the engine from deleting what could not be checked; in a preview a warning. */
+export function report(problem: string): void {
+  const text = `p2p:cloudflare: ${problem}`;
+  if (pulumi.runtime.isDryRun()) {
+    void pulumi.log.warn(text);
+    return;
+  }
+  void pulumi.log.error(text);
+  process.exitCode = 1;
+}
+
+export function messageOf(error: unknown): string {
+  return error instanceof Error ? error.message : String(error);
+}

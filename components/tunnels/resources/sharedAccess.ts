@@ -1,0 +1,63 @@
+/** Access in a stack without the voters: the service token is the other stack's, and so is the guard of every name. */
+
+import * as pulumi from "@pulumi/pulumi";
+import { type Secret } from "../part";
+import { guardedNames } from "../survey";
+import { contentDigest } from "../token";
+import { type Guards } from "./access";
+import { FleetAccess, type TunnelAccessControl } from "./fleetAccess";
+import { type TunnelOwnership } from "./ownership";
+import { type TunnelsArgs } from "./types";
+
+/** Of this stack, or what the stack with the voters shares. */
+export function accessControl(args: TunnelsArgs, ownership: TunnelOwnership): TunnelAccessControl {
+  const token = args.others?.accessToken;
+  return token === undefined
+    ? new FleetAccess(args, ownership)
+    : new SharedAccess(args, ownership, token);
+}
+
+class SharedAccess implements TunnelAccessControl {
+  readonly expiresAt = undefined;
+
+  constructor(
+    private readonly args: TunnelsArgs,
+    private readonly ownership: TunnelOwnership,
+    private readonly content: string | null,
+  ) {}
+
+  get isOn(): boolean {
+    return this.args.settings.access !== null;
+  }
+
+  open(): Promise<void> {
+    return Promise.resolve();
+  }
+
+  apply(names: readonly string[]): Promise<Guards> {
+    const open = names.filter((name) => !this.guards(name));
+    if (open.length > 0 && this.ownership.survey)
+      void pulumi.log.warn(
+        `p2p:cloudflare: not published before the stack with the voters guards them: ${open.join(", ")}; run up there, then here`,
+      );
+    return Promise.resolve(new Map());
+  }
+
+  guards(hostname: string): boolean {
+    const { survey, accessMark } = this.ownership;
+    return !this.isOn || (survey !== undefined && guardedNames(survey, accessMark).has(hostname));
+  }
+
+  secret(): Secret | null {
+    const { content } = this;
+    return content === null ? null : { content, digest: contentDigest(this.args.secret, content) };
+  }
+
+  exposure(): null {
+    return null;
+  }
+
+  memory(): null {
+    return null;
+  }
+}

@@ -1,0 +1,101 @@
+/**
+ * In `up`, creates tunnels and records through the API before they are registered; in a preview, reports the existing
+ * ones.
+ */
+
+import * as pulumi from "@pulumi/pulumi";
+import { type CloudflareApi } from "../api";
+import { tunnelDrift } from "../drift";
+import { ingressRules } from "../ingress";
+import { type MadeTunnel, makeRecord, makeTunnel, wantedRecord } from "../make";
+import { type Registration } from "../stateEntries";
+import { recordComment, type Survey, type Wanted } from "../survey";
+import { contentDigest, tunnelSecret } from "../token";
+import { messageOf, report, type TunnelOwnership } from "./ownership";
+import { type TunnelsArgs } from "./types";
+
+export class TunnelMaker {
+  constructor(
+    private readonly args: TunnelsArgs,
+    private readonly ownership: TunnelOwnership,
+  ) {}
+
+  /** What was deleted or changed at Cloudflare since the last finished run. */
+  drift(): string[] {
+    return Object.keys(this.args.previous?.tunnels ?? {}).flatMap((key) => this.driftOf(key));
+  }
+
+  private driftOf(key: string): string[] {
+    const { previous, settings, secret } = this.args;
+    const { survey } = this.ownership;
+    const left = previous?.tunnels[key];
+    if (!left || !survey) return [];
+    const comment = recordComment(secret, left.hostname);
+    return tunnelDrift({ ...left, paths: left.paths ?? settings.paths, comment }, survey);
+  }
+
+  /**
+   * Creates or updates the tunnel with its rules; undefined in a preview.
+   * @throws CloudflareError
+   */
+  async tunnel(wanted: Wanted, port: number): Promise<MadeTunnel | undefined> {
+    const { maker } = this;
+    if (!maker) return undefined;
+    const { accountId, paths } = this.args.settings;
+    const { key, hostname } = wanted;
+    const made = await makeTunnel(maker.api, maker.survey, {
+      ...{ accountId, wanted, secret: this.secretOf(key), hasSecret: this.hasSecret(key) },
+    });
+    if (this.driftOf(key).some((line) => line.startsWith("the rules ")))
+      await maker.api.putRules(accountId, made.id, ingressRules(hostname, port, paths));
+    return made;
+  }
+
+  /**
+   * How the tunnel's record is registered; `up` creates or updates it first. null: the name is not published.
+   * @param tunnel `wanted` is null if everything stays unchanged
+   * @param isGuarded whether a new name may be published
+   */
+  async record(
+    key: string,
+    tunnel: { id: string | undefined; hostname: string; wanted: Wanted | null },
+    isGuarded: boolean,
+  ): Promise<Registration | null> {
+    const { id, hostname, wanted } = tunnel;
+    const registration = this.ownership.recordRegistration(key, wanted?.adoption.record);
+    const { maker } = this;
+    if (wanted && maker && id !== undefined && (isGuarded || registration.isInState)) {
+      const goal = wantedRecord(hostname, id, recordComment(this.args.secret, hostname));
+      try {
+        return { ...registration, id: await makeRecord(maker.api, maker.survey, wanted, goal) };
+      } catch (error) {
+        report(messageOf(error));
+      }
+    } else if (wanted && !maker && pulumi.runtime.isDryRun()) return registration;
+    const known = this.args.previous?.tunnels[key]?.record ?? null;
+    return registration.isInState ? { ...registration, id: registration.id ?? known } : null;
+  }
+
+  /** Whether the tunnel had the current secret after the last run, and no connector with another one. */
+  hasSecret(key: string): boolean {
+    const { previous, secret } = this.args;
+    const made = this.ownership.secretInState(key);
+    const left = previous?.tunnels[key]?.secret ?? (made && contentDigest(secret, made));
+    return left === this.secretDigest(key);
+  }
+
+  secretDigest(key: string): string {
+    return contentDigest(this.args.secret, this.secretOf(key));
+  }
+
+  private secretOf(key: string): string {
+    return tunnelSecret(this.args.secret, key, this.args.settings.tokenGeneration);
+  }
+
+  /** What requests to the API need; undefined in a preview, and while Cloudflare cannot be used. */
+  private get maker(): { api: CloudflareApi; survey: Survey } | undefined {
+    const { api } = this.args;
+    const { survey } = this.ownership;
+    return api && survey && !pulumi.runtime.isDryRun() ? { api, survey } : undefined;
+  }
+}

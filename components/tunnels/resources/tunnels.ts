@@ -1,0 +1,297 @@
+/** The fleet's tunnels: registered before the hosts are changed, published after the hosts have been probed. */
+
+import * as pulumi from "@pulumi/pulumi";
+import { type DeployHostPlan } from "../../../hosts/plan/types";
+import { type Facts } from "../../../payload/facts";
+import { type HostPart } from "../../../payload/spec";
+import { type Secret, TUNNEL_TOKEN, tunnelPart } from "../part";
+import { ingressRules } from "../ingress";
+import { type MadeTunnel } from "../make";
+import { ENTRY_KEY, nodeKey, nodeOfKey, type TunnelMemory } from "../memory";
+import { type Registration } from "../stateEntries";
+import { recordComment, type Wanted } from "../survey";
+import { contentDigest, tunnelSecret, tunnelToken } from "../token";
+import { forget, stateEntries } from "./engineState";
+import { EntryTunnel } from "./entryTunnel";
+import { type TunnelAccessControl } from "./fleetAccess";
+import { NodeTunnel } from "./nodeTunnel";
+import { type Tunnel } from "./tunnel";
+import { dropConnections } from "./connections";
+import { warnOfLimits } from "./limits";
+import { TunnelMaker } from "./tunnelMaker";
+import { urlsOf } from "./otherStacks";
+import { messageOf, report, TunnelOwnership } from "./ownership";
+import { type FleetTunnels, type TunnelsArgs } from "./types";
+import { accessControl } from "./sharedAccess";
+
+interface Registered {
+  readonly tunnel: Tunnel;
+  /** undefined in the preview of a new one. */
+  readonly id: string | undefined;
+  readonly hostname: string;
+  readonly port: number;
+  /** null if the tunnel stays unchanged. */
+  readonly wanted: Wanted | null;
+  /** Whether connectors with an older secret may be connected. */
+  mayHaveOld: boolean;
+  /** Whether another stack may have left it, with its connector running. */
+  readonly mayBeTakenOver?: boolean;
+  /** The DNS record's ID; set once it is published. */
+  record: string | null;
+}
+
+/** Resolves once every tunnel's ID is known, or has failed. */
+export async function openTunnels(args: TunnelsArgs): Promise<FleetTunnels> {
+  const tunnels = new Tunnels(args, new TunnelOwnership(args, await stateEntries()));
+  await tunnels.open();
+  return tunnels;
+}
+
+class Tunnels implements FleetTunnels {
+  private readonly registered = new Map<string, Registered>();
+  /** Why a tunnel is not registered, by key. */
+  private readonly refused = new Map<string, string>();
+  readonly access: TunnelAccessControl;
+  private readonly maker: TunnelMaker;
+
+  constructor(
+    private readonly args: TunnelsArgs,
+    private readonly ownership: TunnelOwnership,
+  ) {
+    this.maker = new TunnelMaker(args, ownership);
+    this.access = accessControl(args, ownership);
+  }
+
+  private get zoneId(): string | undefined {
+    const { settings, previous } = this.args;
+    return this.ownership.survey?.zoneId ?? settings.zoneId ?? previous?.zoneId;
+  }
+
+  async open(): Promise<void> {
+    const { ownership } = this;
+    await ownership.look();
+    const wanted = ownership.wanted();
+    warnOfLimits(this.args, wanted, ownership.survey);
+    for (const line of this.maker.drift()) void pulumi.log.warn(`p2p:cloudflare: ${line}`);
+    // Creates one new tunnel first, so that an error that affects all of them is reported once.
+    const firstNew = wanted.find(({ known }) => known.tunnel === null);
+    if (firstNew) await this.register(firstNew, true);
+    const isAnyKept = await this.keepRefused();
+    await Promise.all(wanted.filter((one) => one !== firstNew).map((one) => this.register(one)));
+    if (this.registered.size > 0 || isAnyKept) await this.access.open();
+  }
+
+  /** The host's connectors and their secrets; undefined for a host without a tunnel. */
+  part(host: DeployHostPlan): HostPart | undefined {
+    const own = this.registered.get(nodeKey(host.name));
+    if (!own || this.whyWaiting(host.name) !== undefined) return undefined;
+    const { settings, mirror, tunnels } = this.args;
+    const servesEntry = tunnels.entry?.nodes.includes(host.name) === true;
+    const entry = servesEntry ? this.registered.get(ENTRY_KEY) : undefined;
+    const isPreview = pulumi.runtime.isDryRun();
+    const access = this.access.secret();
+    return tunnelPart({
+      version: settings.cloudflared.version,
+      sha256: settings.cloudflared.sha256,
+      mirror,
+      protocol: settings.protocol,
+      user: host.connection.user,
+      container: host.container,
+      token: this.tokenOf(nodeKey(host.name), own),
+      // In `up`, a value that is still unknown was lost; it must not be written as an empty one.
+      entryToken:
+        entry && (entry.id !== undefined || isPreview) ? this.tokenOf(ENTRY_KEY, entry) : undefined,
+      accessToken: this.access.isOn && (access || isPreview) ? access : undefined,
+    });
+  }
+
+  /** Why a host has to wait for its tunnel; undefined if it does not. */
+  whyWaiting(node: string): string | undefined {
+    const refused = this.refused.get(nodeKey(node));
+    return refused === undefined ? undefined : `tunnel: ${refused}`;
+  }
+
+  /**
+   * Registers access control, then the names.
+   * @param seen facts by host; undefined if a host could not be probed
+   */
+  async publish(seen: ReadonlyMap<string, Facts | undefined>): Promise<void> {
+    const nodes = [...this.registered.keys()].flatMap((key) => nodeOfKey(key) ?? []);
+    const names = [...this.registered.values()].map(({ hostname }) => hostname);
+    const guards = await this.access.apply(names, nodes, seen);
+    await Promise.all(
+      [...this.registered].map(async ([key, entry]) => {
+        const { id, hostname, wanted } = entry;
+        const registration = await this.maker.record(
+          key,
+          { id, hostname, wanted },
+          this.access.guards(hostname),
+        );
+        const digest = seen.get(nodeOfKey(key) ?? "")?.secrets[TUNNEL_TOKEN]?.digest;
+        // Its connector knows the secret: it stays connected.
+        if (entry.mayBeTakenOver && digest && digest === this.tokenOf(key, entry)?.digest)
+          entry.mayHaveOld = false;
+        entry.record = registration?.id ?? null;
+        entry.tunnel.publish(guards.get(hostname), registration);
+      }),
+    );
+  }
+
+  /**
+   * Keeps tunnels of the last run whose connector may still run, disconnects those that are deleted now, and removes
+   * deleted ones from the state.
+   * @param mayRun whether a connector may run on a node that no longer has a tunnel
+   */
+  async close(mayRun: (node: string) => boolean): Promise<void> {
+    const { previous, api, settings, others } = this.args;
+    const isPassedOn = (node: string): boolean => others?.has(node) === true;
+    const rest = Object.entries(previous?.tunnels ?? {}).filter(
+      ([key]) =>
+        !this.registered.has(key) &&
+        !isPassedOn(nodeOfKey(key) ?? "") &&
+        this.ownership.tunnelRegistration(key).isInState,
+    );
+    const running = new Set(
+      rest.map(([key]) => nodeOfKey(key)).filter((node) => node !== undefined && mayRun(node)),
+    );
+    const closing: string[] = [];
+    for (const [key, { id, hostname, port }] of rest) {
+      const isKept = key === ENTRY_KEY ? running.size > 0 : running.has(nodeOfKey(key));
+      if (!isKept) {
+        closing.push(id);
+        continue;
+      }
+      // Its name is already removed, so it needs no access control.
+      const tunnel = this.keep(key, hostname, port);
+      void pulumi.log.warn("its connector may still be running: the tunnel is kept", tunnel);
+    }
+    const { objects, forgotten } = this.ownership;
+    await forget(objects, forgotten, others ? objects.passedOn(isPassedOn) : []);
+    if (pulumi.runtime.isDryRun() || !api) return;
+    const rotated = [...this.registered.values()].filter(({ mayHaveOld }) => mayHaveOld);
+    await dropConnections(api, settings.accountId, closing);
+    // All reachable hosts have the new secret by now, and their connectors reconnect with it.
+    const ids = rotated.flatMap(({ id }) => id ?? []);
+    const closed = await dropConnections(api, settings.accountId, ids);
+    for (const entry of rotated) entry.mayHaveOld = !closed.has(entry.id ?? "");
+  }
+
+  /** URLs of the entry and of all nodes whose tunnel exists or will be created. */
+  urls(): { readonly nodes: Readonly<Record<string, string>>; readonly entry: string | null } {
+    const { tunnels, others } = this.args;
+    return urlsOf(tunnels, others, (key) => this.registered.has(key));
+  }
+
+  exposure(): ReturnType<FleetTunnels["exposure"]> {
+    return this.access.exposure();
+  }
+
+  /** State for the next run. */
+  memory(): TunnelMemory | null {
+    const { zoneId } = this;
+    const { settings, previous } = this.args;
+    if (zoneId === undefined) return previous;
+    const tunnels = [...this.registered].flatMap(([key, entry]) => {
+      const { id, record, hostname, port, mayHaveOld } = entry;
+      if (id === undefined) return [];
+      const secret = mayHaveOld ? {} : { secret: this.maker.secretDigest(key) };
+      return [[key, { id, record, hostname, port, paths: settings.paths, ...secret }] as const];
+    });
+    return {
+      accountId: settings.accountId,
+      zoneId,
+      tunnels: Object.fromEntries(tunnels.sort(([a], [b]) => (a < b ? -1 : 1))),
+      access: this.access.memory(),
+    };
+  }
+
+  /**
+   * @param isFirstNew its error counts for all others that still have to be created
+   */
+  private async register(wanted: Wanted, isFirstNew = false): Promise<void> {
+    const { key, hostname, adoption } = wanted;
+    const { nodes, entry } = this.args.tunnels;
+    const node = nodeOfKey(key);
+    const port = node === undefined ? entry?.port : nodes.get(node)?.port;
+    if (port === undefined) return;
+    const registration = this.ownership.tunnelRegistration(key, adoption.tunnel);
+    let why = await this.ownership.whyNot(wanted);
+    let made: MadeTunnel | undefined;
+    try {
+      if (why === undefined) made = await this.maker.tunnel(wanted, port);
+    } catch (error) {
+      why = messageOf(error);
+      if (isFirstNew) this.ownership.outage = why;
+      report(why);
+    }
+    if (why !== undefined && !registration.isInState) {
+      this.refused.set(key, why);
+      return;
+    }
+    // Without it the engine would delete the last run's tunnel.
+    if (why !== undefined && this.ownership.outage === undefined)
+      void pulumi.log.warn(`tunnel of ${hostname}: ${why}`);
+    const id = made?.id ?? registration.id;
+    this.registered.set(key, {
+      tunnel: this.component(key, hostname, port, { ...registration, id }, false),
+      ...{ id: id ?? undefined, hostname, port, record: null },
+      wanted: why === undefined ? wanted : null,
+      mayHaveOld: made?.mayHaveOld ?? !this.maker.hasSecret(key),
+      mayBeTakenOver: this.args.others !== undefined && !registration.isInState,
+    });
+  }
+
+  /**
+   * A refused host is left unchanged, and so is its tunnel with its name; also the entry, if no other host serves it.
+   * @returns whether there is any
+   */
+  private async keepRefused(): Promise<boolean> {
+    const { previous, plan, tunnels } = this.args;
+    const known = Object.entries(previous?.tunnels ?? {});
+    const refused = known.filter(
+      ([key]) => plan.hosts.get(nodeOfKey(key) ?? "")?.action === "refused",
+    );
+    const isAny = refused.length > 0;
+    const entry = known.filter(([key]) => key === ENTRY_KEY && isAny && tunnels.entry === null);
+    for (const [key, { hostname, port }] of [...refused, ...entry]) this.keep(key, hostname, port);
+    return isAny;
+  }
+
+  private keep(key: string, hostname: string, port: number): Tunnel {
+    const registration = this.ownership.tunnelRegistration(key);
+    const tunnel = this.component(key, hostname, port, registration, true);
+    this.registered.set(key, {
+      ...{ tunnel, id: registration.id ?? undefined, hostname, port, record: null, wanted: null },
+      mayHaveOld: !this.maker.hasSecret(key),
+    });
+    return tunnel;
+  }
+
+  private component(
+    key: string,
+    hostname: string,
+    port: number,
+    registration: Registration,
+    isKept: boolean,
+  ): Tunnel {
+    const { settings, secret } = this.args;
+    const node = nodeOfKey(key);
+    const args = {
+      ...{ accountId: settings.accountId, zoneId: this.zoneId ?? "", hostname },
+      secret: tunnelSecret(secret, key, settings.tokenGeneration),
+      rules: ingressRules(hostname, port, settings.paths),
+      comment: recordComment(secret, hostname),
+      registration,
+      isKept,
+    };
+    return node === undefined ? new EntryTunnel(args) : new NodeTunnel(node, args);
+  }
+
+  private tokenOf(key: string, { id }: Registered): Secret | null {
+    if (id === undefined) return null;
+    const { settings, secret } = this.args;
+    const own = tunnelSecret(secret, key, settings.tokenGeneration);
+    const content = tunnelToken(settings.accountId, id, own);
+    return { content, digest: contentDigest(secret, content) };
+  }
+}

@@ -1,0 +1,51 @@
+/** What a run's tunnels are made from, and what the program uses of them. */
+
+import { type DeployHostPlan, type FleetPlan } from "../../../hosts/plan/types";
+import { type Facts } from "../../../payload/facts";
+import { type HostPart } from "../../../payload/spec";
+import { type CloudflareSettings } from "../settings";
+import { type CloudflareApi } from "../api";
+import { type TunnelMemory } from "../memory";
+import { type Secret } from "../part";
+import { type TunnelPlan } from "../plan";
+import { type Notice } from "../../feature";
+import { type OtherStacks } from "./otherStacks";
+
+export interface TunnelsArgs {
+  readonly settings: CloudflareSettings;
+  readonly plan: FleetPlan;
+  /** The wanted tunnels; none if everything is taken down. */
+  readonly tunnels: TunnelPlan;
+  readonly previous: TunnelMemory | null;
+  /** The tunnels' secrets are derived from this one. */
+  readonly secret: string;
+  readonly mirror: string | null;
+  /** null without credentials for the API. */
+  readonly api: CloudflareApi | null;
+  /** @default this stack has the whole fleet */
+  readonly others?: OtherStacks | undefined;
+}
+
+export interface FleetTunnels {
+  /** The service token for all names; expiry in ISO 8601. */
+  readonly access?: { readonly expiresAt: string | undefined; secret(): Secret | null };
+  /** The host's part for its tunnels; undefined if it has none. */
+  part(host: DeployHostPlan): HostPart | undefined;
+  /** Why a host has to wait for its tunnel; undefined if it does not. */
+  whyWaiting(node: string): string | undefined;
+  /**
+   * Publishes the DNS names.
+   * @param seen facts by host; undefined if a host could not be probed
+   */
+  publish(seen: ReadonlyMap<string, Facts | undefined>): Promise<void>;
+  /**
+   * Cleans up what only the last run had.
+   * @param mayRun whether a connector may still run there
+   */
+  close(mayRun: (node: string) => boolean): Promise<void>;
+  /** null: no open name was found. */
+  exposure(): Notice | null;
+  urls(): { readonly nodes: Readonly<Record<string, string>>; readonly entry: string | null };
+  /** State for the next run; null without tunnels. */
+  memory(): TunnelMemory | null;
+}

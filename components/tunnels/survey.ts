@@ -1,0 +1,212 @@
+/** Reads existing objects at Cloudflare and determines their owners, before anything is registered. */
+
+import pLimit from "p-limit";
+import { type Adoption } from "./settings";
+import {
+  type AccessKind,
+  type AccessObjects,
+  type CloudflareApi,
+  type FoundApplication,
+  type FoundRecord,
+  type FoundTunnel,
+  type RecordUsage,
+} from "./api";
+import { CloudflareError } from "./http";
+import { type IngressRule } from "./ingress";
+import { type Existing } from "./stateEntries";
+import { ownerMark, secretInToken, tunnelSecret } from "./token";
+
+/** One tunnel that the fleet wants. */
+export interface Wanted {
+  /** Stable key: `node:<name>` or `entry`. */
+  readonly key: string;
+  /** Also the tunnel's name. */
+  readonly hostname: string;
+  readonly adoption: Adoption;
+  /** IDs from the engine's state or the last finished run; null if there are none. */
+  readonly known: { readonly tunnel: string | null; readonly record: string | null };
+}
+
+/** Comment that identifies our records: it contains a mark that only this stack can compute. */
+export function recordComment(secret: string, hostname: string): string {
+  return `p2p-fleet ${ownerMark(secret, hostname)}`;
+}
+
+export type FoundAccess = { readonly [K in AccessKind]: readonly AccessObjects[K][] };
+
+export interface Survey {
+  readonly zoneId: string;
+  readonly tunnels: readonly FoundTunnel[];
+  readonly records: readonly FoundRecord[];
+  /** By tunnel; missing if they could not be read. */
+  readonly rules: ReadonlyMap<string, readonly IngressRule[]>;
+  /** null if not needed. */
+  readonly access: FoundAccess | null;
+  /** null if Cloudflare does not report it. */
+  readonly usage: RecordUsage | null;
+}
+
+export interface SurveyRequest {
+  readonly accountId: string;
+  readonly zone: string;
+  readonly zoneId: string | null;
+  /** Tunnels whose rules are read, with one request each. */
+  readonly rulesOf: readonly string[];
+  readonly withAccess: boolean;
+}
+
+/** Concurrent requests. */
+const PARALLEL = 16;
+
+/** @throws CloudflareError in one sentence for everything that prevents the use of the API */
+export async function surveyAccount(api: CloudflareApi, request: SurveyRequest): Promise<Survey> {
+  const { accountId, zone, zoneId, rulesOf, withAccess } = request;
+  const id = zoneId ?? (await api.zoneId(zone));
+  if (id === undefined)
+    throw new CloudflareError(
+      `Cloudflare knows no zone ${zone} that the API token may read: add the zone, or correct p2p:cloudflare.zone`,
+      404,
+    );
+  const [tunnels, records, usage, access] = await Promise.all([
+    api.tunnels(accountId),
+    api.records(id),
+    api.recordUsage(id).catch(() => null),
+    withAccess ? readAccess(api, accountId) : null,
+  ]);
+  const standing = new Set(tunnels.map((tunnel) => tunnel.id));
+  const rules = await readRules(
+    api,
+    accountId,
+    rulesOf.filter((one) => standing.has(one)),
+  );
+  return { zoneId: id, tunnels, records, rules, access, usage };
+}
+
+async function readAccess(api: CloudflareApi, accountId: string): Promise<FoundAccess> {
+  const [apps, policies, serviceTokens] = await Promise.all([
+    api.access(accountId, "apps"),
+    api.access(accountId, "policies"),
+    api.access(accountId, "service_tokens"),
+  ]);
+  return { apps, policies, service_tokens: serviceTokens };
+}
+
+/** Stops at the first failed request, so that hosts do not wait for one time limit per tunnel. */
+async function readRules(
+  api: CloudflareApi,
+  accountId: string,
+  tunnels: readonly string[],
+): Promise<Map<string, readonly IngressRule[]>> {
+  const found = new Map<string, readonly IngressRule[]>();
+  const limit = pLimit(PARALLEL);
+  let hasFailed = false;
+  await Promise.all(
+    tunnels.map((tunnel) =>
+      limit(async () => {
+        if (hasFailed) return;
+        try {
+          found.set(tunnel, await api.rules(accountId, tunnel));
+        } catch {
+          hasFailed = true;
+        }
+      }),
+    ),
+  );
+  return found;
+}
+
+/** IDs of every object in the survey, by kind of resource. */
+export function existing(survey: Survey | undefined): Existing {
+  const { tunnels = null, records = null, access = null } = survey ?? {};
+  return {
+    tunnel: tunnels,
+    record: records,
+    application: access && access.apps,
+    policy: access && access.policies,
+    serviceToken: access && access.service_tokens,
+  };
+}
+
+/**
+ * Another owner's Access application for a name; Cloudflare allows only one.
+ * @param isOurs whether an application belongs to the fleet
+ */
+export function foreignApplication(
+  { access }: Survey,
+  hostname: string,
+  isOurs: (application: FoundApplication) => boolean,
+): FoundApplication | undefined {
+  return access?.apps.find(
+    (application) =>
+      !isOurs(application) &&
+      (application.destinations ?? []).some(({ uri = "" }) => uri.toLowerCase() === hostname),
+  );
+}
+
+/** Names that the fleet's own Access applications guard. @param mark ends the names of these */
+export function guardedNames({ access }: Survey, mark: string): ReadonlySet<string> {
+  const own = (access?.apps ?? []).filter(({ name }) => name.endsWith(` ${mark}`));
+  return new Set(
+    own.flatMap(({ destinations }) =>
+      (destinations ?? []).map(({ uri = "" }) => uri.toLowerCase()),
+    ),
+  );
+}
+
+/** The DNS record for a name. */
+function recordOf(survey: Survey, hostname: string): FoundRecord | undefined {
+  return survey.records.find(
+    ({ name, type }) => name.toLowerCase() === hostname && ["A", "AAAA", "CNAME"].includes(type),
+  );
+}
+
+/**
+ * Why a tunnel must not be registered: its name or its record belongs to another owner; undefined if it may. Objects
+ * that an interrupted run created are ours.
+ *
+ * @param ownsTunnel whether an unknown tunnel of that name is ours
+ */
+export async function whyForeign(
+  wanted: Wanted,
+  survey: Survey,
+  secret: string,
+  ownsTunnel: (tunnel: FoundTunnel) => Promise<boolean>,
+): Promise<string | undefined> {
+  const { key, hostname, adoption, known } = wanted;
+  const setting = key === "entry" ? "adoptEntry" : `adopt.${key.replace(/^node:/, "")}`;
+  const record = recordOf(survey, hostname);
+  const isOurRecord =
+    record === undefined ||
+    record.id === adoption.record ||
+    record.id === known.record ||
+    record.comment === recordComment(secret, hostname);
+  if (!isOurRecord)
+    return `the DNS record ${hostname} (${record.type} ${record.content}) is not ours and is left alone: delete it, choose another name with p2p_url, or take it over with p2p:cloudflare.${setting}.record: ${record.id}`;
+  const tunnel = survey.tunnels.find(({ name }) => name === hostname);
+  if (!tunnel || [known.tunnel, adoption.tunnel].includes(tunnel.id)) return undefined;
+  if (await ownsTunnel(tunnel)) return undefined;
+  return `the tunnel name ${hostname} is taken by a tunnel that is not ours and is left alone: delete it, choose another name with p2p_url, or take it over with p2p:cloudflare.${setting}.tunnel: ${tunnel.id}`;
+}
+
+/**
+ * True if the tunnel has the secret that this stack derives for it, which proves that it is ours. If the API token may
+ * not read it (as in previews), it is assumed to be ours; `up` checks it.
+ */
+export async function provesOwnership(
+  api: CloudflareApi,
+  account: string,
+  tunnel: FoundTunnel,
+  { secret, key, generation }: { secret: string; key: string; generation: number },
+): Promise<boolean> {
+  let token: string;
+  try {
+    token = await api.tunnelToken(account, tunnel.id);
+  } catch (error) {
+    return error instanceof CloudflareError && [401, 403].includes(error.status);
+  }
+  const found = secretInToken(token);
+  const own = [generation, generation - 1, generation + 1].map((one) =>
+    tunnelSecret(secret, key, one),
+  );
+  return found !== undefined && own.includes(found);
+}
