@@ -7,7 +7,7 @@
 
 import { gzipSync } from "node:zlib";
 import { planOutputs } from "../components/outputs";
-import { renderNodes } from "../features/paths/nodes";
+import { renderNodes } from "../components/paths/nodes";
 import { divisionOf } from "../features/shard/parts";
 import { loadInventory } from "../hosts/inventory";
 import { inventoryOf } from "./syntheticInventory";

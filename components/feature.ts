@@ -3,7 +3,7 @@
 import { type FleetConfig } from "../config";
 import { type Inventory } from "../hosts/inventory";
 import { type DeployHostPlan, type FleetPlan } from "../hosts/plan/types";
-import { type KnownAddresses } from "../features/paths/routes";
+import { type KnownAddresses } from "./paths/routes";
 import { type Facts } from "../payload/facts";
 import { type Machine } from "../payload/machine";
 import { type HostPart } from "../payload/spec";

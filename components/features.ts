@@ -4,7 +4,7 @@ import { type Feature } from "./feature";
 import { jobsFeature } from "./jobs/feature";
 import { leaderFeature } from "./leader/feature";
 import { monitoringFeature } from "./monitoring/feature";
-import { pathsFeature } from "./paths/feature";
+import { pathsFeature } from "./paths/resources/feature";
 import { provisioningFeature } from "./provisioning/feature";
 import { relayFeature } from "./relay/feature";
 import { shardFeature } from "./shard/feature";

@@ -11,8 +11,8 @@ import { type TailnetFact } from "../payload/facts";
 import { type Machine } from "../payload/machine";
 import { type TailnetMemory } from "./tailnet/plannedKeys";
 import { type LeaderMemory } from "../features/leader/memory";
-import { type LeftNumber } from "../features/paths/numbers";
-import { isMapped, type KnownAddresses, type Route, routesTo } from "../features/paths/routes";
+import { type LeftNumber } from "./paths/numbers";
+import { isMapped, type KnownAddresses, type Route, routesTo } from "./paths/routes";
 import { type TunnelMemory } from "./tunnels/memory";
 
 export interface HostOutput {

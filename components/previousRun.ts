@@ -4,7 +4,7 @@ import * as pulumi from "@pulumi/pulumi";
 import { type Debt } from "../health/outcome";
 import { type LeaderMemory, memoryFromNodeConf } from "../features/leader/memory";
 import { NO_MEMORY, type TailnetMemory } from "./tailnet/plannedKeys";
-import { type KnownNumbers, type LeftNumber } from "../features/paths/numbers";
+import { type KnownNumbers, type LeftNumber } from "./paths/numbers";
 import { type Machine } from "../payload/machine";
 import { type DeviceOutput, type HostOutput } from "./outputs";
 import { type TunnelMemory } from "./tunnels/memory";

@@ -3,7 +3,7 @@
 import { matchesLimit } from "../converge/limit";
 import { decideWork, factsOf, hold, type Work } from "../converge/work";
 import { compareActivate, comparePrepare, compareSecrets, type Drift } from "../payload/compare";
-import { FORWARDER_SERVICE } from "../features/paths/part";
+import { FORWARDER_SERVICE } from "./paths/part";
 import { restartsDaemon, SERVICE_RESTART } from "../payload/restart";
 import { type Facts } from "../payload/facts";
 import { requiredToken } from "../payload/render";

@@ -1,7 +1,7 @@
 /** The stack's settings, read once and checked. */
 
 import type * as z from "zod";
-import { activePaths, type PathsSettings } from "./paths";
+import { activePaths, type PathsSettings } from "../components/paths/settings";
 import { type Fail, readSetting, unknownSettings } from "./readSetting";
 import { brokerOf } from "./relay";
 import { SETTINGS } from "./schema";

@@ -12,7 +12,7 @@ import { firewall } from "./firewall";
 import { env, requirements } from "./jobs";
 import { choice, count, flag, isEmpty, mapping, onOff, optional, patterns, text } from "./kinds";
 import { monitoring } from "./monitoring";
-import { paths } from "./paths";
+import { paths } from "../components/paths/settings";
 import { policy } from "./policy";
 import { relay } from "./relay";
 import { selfProvisioning } from "./selfProvisioning";

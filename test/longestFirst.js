@@ -38,8 +38,8 @@ const LONG = [
   // Unit tests that mostly wait, so they run well in parallel with CPU-bound ones.
   "engine/providers/command/hang",
   "package/gitUrl",
-  "features/paths/failover",
-  "features/paths/settings",
+  "components/paths/failover",
+  "components/paths/forwarderSettings",
   "cli/workflowLint",
   "package/package",
   "features/provisioning/become",

@@ -33,6 +33,6 @@ npx jest --runInBand --testTimeout=7200000 --testPathPatterns "${long[@]}" || st
 # 10,000 idle connections, a body of 2 GiB, and every cut between nine hosts.
 PATHS_IDLE=10000 PATHS_BODY_MEBIBYTES=2048 PATHS_LONG=1 \
   npx jest --runInBand --testTimeout=1800000 \
-  --testPathPatterns test/features/paths/bounds.test.ts test/e2e/paths || status=1
+  --testPathPatterns test/components/paths/bounds.test.ts test/e2e/paths || status=1
 
 exit "$status"

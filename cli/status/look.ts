@@ -3,7 +3,7 @@
 import { type Inventory } from "../../hosts/inventory";
 import { type DeployHostPlan, type FleetPlan } from "../../hosts/plan/types";
 import { type Bound, boundOf } from "../../health/exposure";
-import { pathsOf, type PathsStatus } from "../../health/paths";
+import { pathsOf, type PathsStatus } from "../../components/paths/health";
 import { ISOLATED, isolatedNodes } from "../../health/isolation";
 import { isBroken, judgeLeadership, type Leadership } from "../../health/leadership";
 import { formerLeaderWarning } from "../../health/leadershipText";

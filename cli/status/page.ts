@@ -3,7 +3,7 @@
 import { isBroken } from "../../health/leadership";
 import { describeLeadership } from "../../health/leadershipText";
 import { minute } from "../../health/text";
-import { describePaths } from "../../health/paths";
+import { describePaths } from "../../components/paths/health";
 import { type FleetStatus, type HostStatus } from "./look";
 import { byNumber, byProvider, type ProviderStatus } from "./providers";
 

@@ -3,7 +3,7 @@
 import { hostList } from "../../health/hostList";
 import { isBroken } from "../../health/leadership";
 import { describeLeadership } from "../../health/leadershipText";
-import { describePaths, lastOf, type PathsStatus } from "../../health/paths";
+import { describePaths, lastOf, type PathsStatus } from "../../components/paths/health";
 import { describeRelayed } from "../../health/relayed";
 import { minute } from "../../health/text";
 import { describeUnmanaged } from "../../features/provisioning/unmanaged";

@@ -3,7 +3,7 @@
 import * as pulumi from "@pulumi/pulumi";
 import { ConfigError } from "../../config";
 import { type DeployHostPlan } from "../../hosts/plan/types";
-import { FLEET_SECRET, NODES } from "../../features/paths/part";
+import { FLEET_SECRET, NODES } from "../paths/part";
 import { sha256 } from "../../payload/digest";
 import { EMPTY_PART } from "../../payload/hostPart";
 import { FOREIGN_TAILSCALED, type Machine } from "../../payload/machine";

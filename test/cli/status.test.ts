@@ -6,7 +6,7 @@ import { renderPage } from "../../cli/status/page";
 import { byProvider } from "../../cli/status/providers";
 import { withSince } from "../../cli/status/since";
 import { renderStatus } from "../../cli/status/text";
-import { pathsOf } from "../../health/paths";
+import { pathsOf } from "../../components/paths/health";
 import { type Facts } from "../../payload/facts";
 import { fleet } from "./run";
 

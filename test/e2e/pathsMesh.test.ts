@@ -5,7 +5,7 @@ import * as path from "node:path";
 import { loopbackAddress } from "../../hosts/plan/number";
 import { checkout, cleanUp, temporaryFolder } from "../lab/daemon/standIn";
 import { ensurePython } from "../lab/daemon/venv";
-import { FORWARDER, SECRET } from "../features/paths/forwarders";
+import { FORWARDER, SECRET } from "../components/paths/forwarders";
 import { quickest } from "./quickest";
 
 // Five stand-in daemons and five forwarders at their default settings, each pair in a network namespace of its own,

@@ -6,7 +6,7 @@ import { machineFacts, whyNoLab } from "../../lab/fleet/machineCheck";
 import { LAB_ADDRESS, MIRROR } from "../../lab/fleet/network";
 import { silent } from "../../lab/fleet/progress";
 import { type Kind, ownServer } from "../features/relay/brokerServers";
-import { cleanUp } from "../features/paths/forwarders";
+import { cleanUp } from "../components/paths/forwarders";
 import { Cuts } from "./cuts";
 import { LabFleet } from "./labFleet";
 import { addContainer, MeshLab } from "./meshLab";

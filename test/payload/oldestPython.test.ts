@@ -5,7 +5,7 @@ import { readdirSync } from "node:fs";
 import { delimiter, dirname, join } from "node:path";
 import { projectRoot } from "../../cli/projectRoot";
 import { MODULES } from "../../payload/agent";
-import { FORWARDER_MODULES } from "../../payload/forwarder";
+import { FORWARDER_MODULES } from "../../components/paths/forwarder";
 import { findPython38 } from "./python38";
 
 const python = findPython38();

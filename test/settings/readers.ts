@@ -3,7 +3,12 @@
 import { cloudflare } from "../../components/tunnels/settings";
 import { firewall } from "../../settings/firewall";
 import { monitoring } from "../../settings/monitoring";
-import { activePaths, paths, type PathsSettings, type PathsConditions } from "../../settings/paths";
+import {
+  activePaths,
+  paths,
+  type PathsSettings,
+  type PathsConditions,
+} from "../../components/paths/settings";
 import { type Fail, readSetting } from "../../settings/readSetting";
 import { relay } from "../../settings/relay";
 import { tailnet } from "../../components/tailnet/settings";

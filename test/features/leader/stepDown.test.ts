@@ -15,7 +15,7 @@ import {
   freeNumber,
   freePort,
   type NodeEntry,
-} from "../paths/forwarders";
+} from "../../components/paths/forwarders";
 
 jest.setTimeout(180_000);
 afterEach(cleanUp);

@@ -1,7 +1,7 @@
 import { spawnSync } from "node:child_process";
 import { join } from "node:path";
 import fc from "fast-check";
-import { pathsOf } from "../../../health/paths";
+import { pathsOf } from "../../../components/paths/health";
 import { exporterProgram } from "../../../payload/exporter";
 import { type Facts } from "../../../payload/facts";
 

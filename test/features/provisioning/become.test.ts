@@ -2,7 +2,7 @@ import { execFileSync } from "node:child_process";
 import { join } from "node:path";
 import * as pulumi from "@pulumi/pulumi";
 import { Features, type RunStart } from "../../../components/feature";
-import { pathsFeature } from "../../../components/paths/feature";
+import { pathsFeature } from "../../../components/paths/resources/feature";
 import { selfProvisioning } from "../../../components/provisioning/selfProvisioning";
 import { makeGoals, presentGoal, type HostGoal, type GoalOptions } from "../../../components/goals";
 import { type FleetConfig, readConfig } from "../../../config";

@@ -14,7 +14,7 @@ import {
   freePort,
   SECRET,
   temporaryFolder,
-} from "../paths/forwarders";
+} from "../../components/paths/forwarders";
 
 // A voter's forwarder behind the shared entry, and the program with which a container's start script sends its request.
 const ASK = join(__dirname, "..", "..", "..", "payload", "start", "ask.py");

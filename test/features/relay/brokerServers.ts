@@ -11,7 +11,7 @@ import { silent } from "../../../lab/fleet/progress";
 import { projectRoot } from "../../../cli/projectRoot";
 import { run } from "../../../lab/fleet/run";
 import { eventually } from "../../eventually";
-import { atTheEnd, freePort, temporaryFolder } from "../paths/forwarders";
+import { atTheEnd, freePort, temporaryFolder } from "../../components/paths/forwarders";
 
 export type Kind = Kinds["kind"];
 

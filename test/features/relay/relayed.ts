@@ -17,7 +17,7 @@ import {
   link,
   type Link,
   type NodeEntry,
-} from "../paths/forwarders";
+} from "../../components/paths/forwarders";
 
 export interface Member {
   readonly name: string;

@@ -15,7 +15,7 @@ import {
   type Link,
   pair,
   temporaryFolder,
-} from "../paths/forwarders";
+} from "../../components/paths/forwarders";
 import { isAt, relayed } from "../relay/relayed";
 
 const MODEL = randomBytes(6 << 20);

@@ -1,5 +1,5 @@
-import { type PathsConditions } from "../../settings/paths";
-import { readPaths } from "./readers";
+import { type PathsConditions } from "../../../components/paths/settings";
+import { readPaths } from "../../settings/readers";
 
 const KEYS =
   "enabled, inboundPort, adminPort, socks, caFile, probeSeconds, standbySeconds, timeoutSeconds, misses, returns, settleSeconds";

@@ -1,10 +1,10 @@
 import * as pulumi from "@pulumi/pulumi";
-import { certificatesOf } from "../../../features/paths/certificates";
-import { openPaths } from "../../../components/paths/fleetPaths";
-import { type FleetConfig } from "../../../config";
-import { loadInventory } from "../../../hosts/inventory";
-import { sha256 } from "../../../payload/digest";
-import { readPaths } from "../../settings/readers";
+import { certificatesOf } from "../../../../components/paths/certificates";
+import { openPaths } from "../../../../components/paths/resources/fleetPaths";
+import { type FleetConfig } from "../../../../config";
+import { loadInventory } from "../../../../hosts/inventory";
+import { sha256 } from "../../../../payload/digest";
+import { readPaths } from "../../../settings/readers";
 
 const ENTRY = `
 p2p_voters: [h1]

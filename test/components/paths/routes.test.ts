@@ -2,7 +2,7 @@ import { loadInventory } from "../../../hosts/inventory";
 import { type PlanOptions } from "../../../hosts/plan/planFleet";
 import { type DeployHostPlan } from "../../../hosts/plan/types";
 import { planOutputs } from "../../../components/outputs";
-import { renderNodes } from "../../../features/paths/nodes";
+import { renderNodes } from "../../../components/paths/nodes";
 
 const paths = { inboundPort: 8779 };
 const TEXT = `

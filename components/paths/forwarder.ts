@@ -1,4 +1,4 @@
-import { onePythonFile } from "./onePythonFile";
+import { onePythonFile } from "../../payload/onePythonFile";
 
 /** The path forwarder's modules in the order they are loaded: each imports only those above it. */
 export const FORWARDER_MODULES = [

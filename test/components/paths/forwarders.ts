@@ -7,7 +7,7 @@ import * as https from "node:https";
 import * as net from "node:net";
 import * as os from "node:os";
 import * as path from "node:path";
-import { certificatesOf } from "../../../features/paths/certificates";
+import { certificatesOf } from "../../../components/paths/certificates";
 import { loopbackAddress } from "../../../hosts/plan/number";
 import { eventually } from "../../eventually";
 

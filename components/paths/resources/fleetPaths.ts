@@ -1,22 +1,22 @@
 /** The paths of a run; also used when paths are off. */
 
 import * as pulumi from "@pulumi/pulumi";
-import { type FleetConfig } from "../../config";
-import { type Inventory } from "../../hosts/inventory";
-import { type DeployHostPlan, type FleetPlan } from "../../hosts/plan/types";
-import { assignLeader } from "../../features/leader/memory";
-import { certificatesOf } from "../../features/paths/certificates";
-import { renderNodes } from "../../features/paths/nodes";
-import { reusedNumbers } from "../../features/paths/numbers";
-import { forwarderContents, forwarderPart } from "../../features/paths/part";
-import { type KnownAddresses } from "../../features/paths/routes";
-import { type HostPart } from "../../payload/spec";
-import { RELAY_LOGINS } from "../../features/relay/part";
-import { brokerOf } from "../../settings/relay";
-import { ACCESS_TOKEN } from "../tunnels/part";
-import { planTunnels } from "../tunnels/plan";
-import { type PreviousRun } from "../previousRun";
-import { keyedSecret } from "../secretText";
+import { type FleetConfig } from "../../../config";
+import { type Inventory } from "../../../hosts/inventory";
+import { type DeployHostPlan, type FleetPlan } from "../../../hosts/plan/types";
+import { assignLeader } from "../../../features/leader/memory";
+import { certificatesOf } from "../certificates";
+import { renderNodes } from "../nodes";
+import { reusedNumbers } from "../numbers";
+import { forwarderContents, forwarderPart } from "../part";
+import { type KnownAddresses } from "../routes";
+import { type HostPart } from "../../../payload/spec";
+import { RELAY_LOGINS } from "../../../features/relay/part";
+import { brokerOf } from "../../../settings/relay";
+import { ACCESS_TOKEN } from "../../tunnels/part";
+import { planTunnels } from "../../tunnels/plan";
+import { type PreviousRun } from "../../previousRun";
+import { keyedSecret } from "../../secretText";
 
 export interface FleetPaths {
   /** The host's part for its paths; undefined if they are off. */

@@ -2,11 +2,11 @@
 
 import { type DeployHostPlan } from "../../hosts/plan/types";
 import { sha256 } from "../../payload/digest";
-import { forwarderProgram } from "../../payload/forwarder";
+import { forwarderProgram } from "./forwarder";
 import { EMPTY_PART } from "../../payload/hostPart";
 import { BASE, CLUSTER_TOKEN, RELEASE_FILE, VENV_PYTHON } from "../../payload/names";
 import { type HostPart, type ManagedFile } from "../../payload/spec";
-import { type PathsSettings } from "../../settings/paths";
+import { type PathsSettings } from "./settings";
 
 const FOLDER = `${BASE}/paths`;
 export const FORWARDER_SERVICE = "forwarder";

@@ -2,7 +2,7 @@ import { readdirSync } from "node:fs";
 import { join } from "node:path";
 import { loadInventory } from "../../../hosts/inventory";
 import { type DeployHostPlan, type FleetPlan } from "../../../hosts/plan/types";
-import { renderNodes } from "../../../features/paths/nodes";
+import { renderNodes } from "../../../components/paths/nodes";
 import {
   FLEET_CERTIFICATES,
   FLEET_SECRET,
@@ -10,9 +10,9 @@ import {
   forwarderPart,
   NODES,
   type PartOptions,
-} from "../../../features/paths/part";
+} from "../../../components/paths/part";
 import { sha256 } from "../../../payload/digest";
-import { forwarderProgram, FORWARDER_MODULES } from "../../../payload/forwarder";
+import { forwarderProgram, FORWARDER_MODULES } from "../../../components/paths/forwarder";
 import { CLUSTER_TOKEN, RELEASE_FILE } from "../../../payload/names";
 import { renderActivate, renderPrepare, renderSecrets } from "../../../payload/render";
 import { readSource } from "../../../payload/sources";

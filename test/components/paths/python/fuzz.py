@@ -1,5 +1,5 @@
 """Two forwarders between a client and an origin that both send malformed HTTP, generated from a seed.
-python3 test/features/paths/python/fuzz.py SEED SECONDS: runs longer than test_fuzz.py.
+python3 test/components/paths/python/fuzz.py SEED SECONDS: runs longer than test_fuzz.py.
 
 Every request has its own number, and requests that must not arrive contain `/smuggled`. The origin parses strictly: a
 request that is ambiguous, or was not meant to arrive, is a finding. So is an answer that is ambiguous, or belongs to
