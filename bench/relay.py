@@ -3,7 +3,7 @@
     python3 bench/relay.py [--seconds 9] [--mebibytes 768]
 
 One node asks others that differ only in the path that leads to them. Every forwarder is a process of its own. Brokers are
-Debian's, as the tests unpack them (test/features/relay); those that are not there are left out.
+Debian's, as the tests unpack them (test/components/relay); those that are not there are left out.
 """
 import argparse
 import glob
@@ -56,7 +56,7 @@ def broker_command(kind, root, folder, port):
         "RABBITMQ_CONFIG_FILE": write(os.path.join(folder, "rabbitmq.conf"), config),
         "ERL_EPMD_PORT": str(port + 10), "RABBITMQ_DIST_PORT": str(port + 11),
     }
-    return ["sh", os.path.join(ROOT, "payload", "relay", "rabbitmq.sh"), root], environment
+    return ["sh", os.path.join(ROOT, "components", "relay", "rabbitmq.sh"), root], environment
 
 
 def certificate(folder):

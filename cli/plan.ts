@@ -10,7 +10,7 @@ import {
   type HostPlan,
 } from "../hosts/plan/types";
 import { type Division } from "../features/shard/parts";
-import { describeRelayed } from "../health/relayed";
+import { describeRelayed } from "../components/relay/relayed";
 import { notes } from "./helpText";
 import { INVENTORY_ARGUMENT, readInventory, printErrors } from "./inventoryFile";
 import { stackOption, subjectOf } from "./stackSettings";

@@ -6,7 +6,7 @@ import { leaderFeature } from "./leader/feature";
 import { monitoringFeature } from "./monitoring/feature";
 import { pathsFeature } from "./paths/resources/feature";
 import { provisioningFeature } from "./provisioning/feature";
-import { relayFeature } from "./relay/feature";
+import { relayFeature } from "./relay/resources/feature";
 import { shardFeature } from "./shard/feature";
 import { tailnetFeature } from "./tailnet/resources/feature";
 import { transfersFeature } from "./transfers/feature";

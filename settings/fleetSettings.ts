@@ -3,7 +3,7 @@
 import type * as z from "zod";
 import { activePaths, type PathsSettings } from "../components/paths/settings";
 import { type Fail, readSetting, unknownSettings } from "./readSetting";
-import { brokerOf } from "./relay";
+import { brokerOf } from "../components/relay/settings";
 import { SETTINGS } from "./schema";
 import { SECRETS, type SecretName } from "./secrets";
 

@@ -4,7 +4,7 @@ import { type FirewallSettings } from "../hosts/plan/firewall";
 import { type PlanOptions } from "../hosts/plan/planFleet";
 import { type CloudflareSettings } from "../components/tunnels/settings";
 import { type PathsSettings } from "../components/paths/settings";
-import { brokerOf, type RelaySettings } from "./relay";
+import { brokerOf, type RelaySettings } from "../components/relay/settings";
 import { type TailnetSettings } from "../components/tailnet/settings";
 
 export function planOptionsOf(config: {

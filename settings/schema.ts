@@ -14,7 +14,7 @@ import { choice, count, flag, isEmpty, mapping, onOff, optional, patterns, text 
 import { monitoring } from "./monitoring";
 import { paths } from "../components/paths/settings";
 import { policy } from "./policy";
-import { relay } from "./relay";
+import { relay } from "../components/relay/settings";
 import { selfProvisioning } from "./selfProvisioning";
 import { shard } from "./shard";
 import { tailnet } from "../components/tailnet/settings";

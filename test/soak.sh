@@ -26,7 +26,7 @@ long=(
   test/e2e/provisioning
   test/e2e/monitoring
   test/e2e/relay
-  test/features/relay/redisDrops.test.ts
+  test/components/relay/redisDrops.test.ts
 )
 npx jest --runInBand --testTimeout=7200000 --testPathPatterns "${long[@]}" || status=1
 

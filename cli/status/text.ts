@@ -4,7 +4,7 @@ import { hostList } from "../../health/hostList";
 import { isBroken } from "../../health/leadership";
 import { describeLeadership } from "../../health/leadershipText";
 import { describePaths, lastOf, type PathsStatus } from "../../components/paths/health";
-import { describeRelayed } from "../../health/relayed";
+import { describeRelayed } from "../../components/relay/relayed";
 import { minute } from "../../health/text";
 import { describeUnmanaged } from "../../features/provisioning/unmanaged";
 import { type OpenNames } from "../../components/tunnels/openNames";

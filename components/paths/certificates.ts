@@ -1,4 +1,4 @@
-import { certificateOf } from "../../features/relay/logins";
+import { certificateOf } from "../relay/logins";
 
 /**
  * Certificates and keys for the direct path, derived from the fleet's secret.

@@ -5,7 +5,7 @@ import { brokerFolder, fillBrokerCache, natsPin, packedVersion } from "../../lab
 import { machineFacts, whyNoLab } from "../../lab/fleet/machineCheck";
 import { LAB_ADDRESS, MIRROR } from "../../lab/fleet/network";
 import { silent } from "../../lab/fleet/progress";
-import { type Kind, ownServer } from "../features/relay/brokerServers";
+import { type Kind, ownServer } from "../components/relay/brokerServers";
 import { cleanUp } from "../components/paths/forwarders";
 import { Cuts } from "./cuts";
 import { LabFleet } from "./labFleet";
@@ -34,7 +34,7 @@ const MOST_MEMORY = 160;
 /** Options of curl for a load that ends by itself. */
 const LOAD = ["--parallel", "--parallel-immediate", "--parallel-max", "100", "-m", "15"];
 const KINDS: readonly Kind[] = ["nats", "redis", "rabbitmq"];
-/** Each additional kind takes one to two minutes; test/features/relay/brokers.test.ts tests all of them on loopback. */
+/** Each additional kind takes one to two minutes; test/components/relay/brokers.test.ts tests all of them on loopback. */
 const USERS: readonly Kind[] = process.env["RELAY_LONG"] ? KINDS : ["redis"];
 onLab(title, () => {
   let fleet: LabFleet;

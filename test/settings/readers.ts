@@ -10,7 +10,7 @@ import {
   type PathsConditions,
 } from "../../components/paths/settings";
 import { type Fail, readSetting } from "../../settings/readSetting";
-import { relay } from "../../settings/relay";
+import { relay } from "../../components/relay/settings";
 import { tailnet } from "../../components/tailnet/settings";
 
 export const readCloudflare = (raw: unknown, fail: Fail) =>

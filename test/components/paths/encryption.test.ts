@@ -1,6 +1,6 @@
 import * as net from "node:net";
 import { eventually } from "../../eventually";
-import { isAt, relayed } from "../../features/relay/relayed";
+import { isAt, relayed } from "../relay/relayed";
 import { ask, cleanUp, atTheEnd, freePort, pair, SECRET } from "./forwarders";
 
 // The direct path leads over public networks. Here, something on the way records every byte, or answers by itself.

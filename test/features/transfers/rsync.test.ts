@@ -16,7 +16,7 @@ import {
   pair,
   temporaryFolder,
 } from "../../components/paths/forwarders";
-import { isAt, relayed } from "../relay/relayed";
+import { isAt, relayed } from "../../components/relay/relayed";
 
 const MODEL = randomBytes(6 << 20);
 const MODEL_PATH = "~/ringrift/ai-service/models/candidate.pth";

@@ -4,7 +4,7 @@ import { type DeployHostPlan } from "../../hosts/plan/types";
 import { type Broker } from "../../hosts/plan/mailboxes";
 import { EMPTY_PART } from "../../payload/hostPart";
 import { type HostPart, type ReservedPort, type SecretFile } from "../../payload/spec";
-import { type RelaySettings } from "../../settings/relay";
+import { type RelaySettings } from "./settings";
 import { natsProgram } from "./nats";
 import { rabbitProgram } from "./rabbitmq";
 import { redisProgram } from "./redis";

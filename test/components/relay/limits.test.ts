@@ -1,5 +1,5 @@
 import * as net from "node:net";
-import { cleanUp } from "../../components/paths/forwarders";
+import { cleanUp } from "../paths/forwarders";
 import { type Kind } from "./brokerServers";
 import { isAt, type Member, relayed, type RelayedOptions } from "./relayed";
 import { stackBroker, stackServer } from "./stackServers";

@@ -11,7 +11,7 @@ import { silent } from "../../../lab/fleet/progress";
 import { projectRoot } from "../../../cli/projectRoot";
 import { run } from "../../../lab/fleet/run";
 import { eventually } from "../../eventually";
-import { atTheEnd, freePort, temporaryFolder } from "../../components/paths/forwarders";
+import { atTheEnd, freePort, temporaryFolder } from "../paths/forwarders";
 
 export type Kind = Kinds["kind"];
 
@@ -40,7 +40,7 @@ interface Launch {
 }
 
 const root = (...path: string[]): string => join(brokerFolder(), "root", ...path);
-const script = (name: string): string => join(projectRoot(), "payload/relay", name);
+const script = (name: string): string => join(projectRoot(), "components/relay", name);
 const LAUNCHES: Readonly<Record<Kind, (file: string, usersFile: string) => Promise<Launch>>> = {
   nats: async (file, usersFile) => ({
     argv: ["sh", script("nats.sh"), root("usr/sbin/nats-server"), file, usersFile],

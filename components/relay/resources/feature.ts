@@ -2,17 +2,17 @@
 
 import { createHmac } from "node:crypto";
 import * as pulumi from "@pulumi/pulumi";
-import { hostPort } from "../../hosts/plan/addresses";
-import { planFirewall } from "../../hosts/plan/firewall";
-import { brokerName } from "../../hosts/plan/mailboxes";
-import { type DeployHostPlan, type FleetPlan } from "../../hosts/plan/types";
-import { certificateOf, loginAt, passwordAt } from "../../features/relay/logins";
-import { type KeyedText, loginsPart, serverPart } from "../../features/relay/part";
-import { whyUnusableUrl } from "../../features/relay/url";
-import { joinParts } from "../../payload/hostPart";
-import { brokerOf } from "../../settings/relay";
-import { type Feature, type FeatureRun } from "../feature";
-import { textOf } from "../secretText";
+import { hostPort } from "../../../hosts/plan/addresses";
+import { planFirewall } from "../../../hosts/plan/firewall";
+import { brokerName } from "../../../hosts/plan/mailboxes";
+import { type DeployHostPlan, type FleetPlan } from "../../../hosts/plan/types";
+import { certificateOf, loginAt, passwordAt } from "../logins";
+import { type KeyedText, loginsPart, serverPart } from "../part";
+import { whyUnusableUrl } from "../url";
+import { joinParts } from "../../../payload/hostPart";
+import { brokerOf } from "../settings";
+import { type Feature, type FeatureRun } from "../../feature";
+import { textOf } from "../../secretText";
 
 /** Ends the program without a stack trace. */
 export class RelayError extends pulumi.RunError {}

@@ -1,6 +1,6 @@
 import { X509Certificate } from "node:crypto";
-import { CERTIFICATE_NAME } from "../../../features/relay/certificate";
-import { certificateOf, loginAt, passwordAt } from "../../../features/relay/logins";
+import { CERTIFICATE_NAME } from "../../../components/relay/certificate";
+import { certificateOf, loginAt, passwordAt } from "../../../components/relay/logins";
 
 it("creates the same certificate in every run, and a different one for each relay and secret", () => {
   const { certificate, key } = certificateOf("a secret", "h1");

@@ -1,5 +1,5 @@
 import { eventually } from "../../eventually";
-import { cleanUp } from "../../components/paths/forwarders";
+import { cleanUp } from "../paths/forwarders";
 import { type Broker, type Kind, ownServer } from "./brokerServers";
 import { isAt, type Member, relayed } from "./relayed";
 

@@ -4,7 +4,7 @@ import { basename } from "node:path";
 import { BASE, MANAGED, toolPath, VENV_PYTHON } from "../../payload/names";
 import { readSource } from "../../payload/sources";
 import { type Tool, type ToolSource } from "../../payload/spec";
-import { type NatsArchive } from "../../settings/relay";
+import { type NatsArchive } from "./settings";
 import {
   LARGEST,
   mailboxWord,
@@ -31,7 +31,7 @@ export function natsProgram(
   const greets = `import socket; socket.create_connection(("127.0.0.1", ${port}), 3).recv(4) == b"INFO" or exit(1)`;
   return {
     ...{ tool: natsTool(archive, mirror), environment: {} },
-    files: [programFile(START, readSource("payload/relay/nats.sh"))],
+    files: [programFile(START, readSource("components/relay/nats.sh"))],
     argv: [START, toolPath("nats-server"), configFile, usersFile],
     secrets: { [configFile]: renderNats(options, basename(usersFile)) },
     users: { [usersFile]: renderNatsUsers(users) },

@@ -1,6 +1,6 @@
 import { createHash, randomBytes } from "node:crypto";
 import { eventually } from "../../eventually";
-import { cleanUp, raw } from "../../components/paths/forwarders";
+import { cleanUp, raw } from "../paths/forwarders";
 import { isAt, type Member, relayed } from "./relayed";
 
 jest.setTimeout(180_000);

@@ -1,5 +1,5 @@
-import { readSettings } from "../../settings/fleetSettings";
-import { readRelay } from "./readers";
+import { readSettings } from "../../../settings/fleetSettings";
+import { readRelay } from "../../settings/readers";
 
 function read(raw: unknown) {
   const mistakes: string[] = [];

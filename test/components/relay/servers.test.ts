@@ -1,10 +1,10 @@
 import { createHash, randomBytes } from "node:crypto";
 import { writeFileSync } from "node:fs";
 import { join } from "node:path";
-import { certificateOf, passwordAt } from "../../../features/relay/logins";
+import { certificateOf, passwordAt } from "../../../components/relay/logins";
 import { run } from "../../../lab/fleet/run";
 import { eventually } from "../../eventually";
-import { cleanUp, temporaryFolder } from "../../components/paths/forwarders";
+import { cleanUp, temporaryFolder } from "../paths/forwarders";
 import { type Kind } from "./brokerServers";
 import { isAt, type Member, relayed } from "./relayed";
 import { SECRET, stackBroker, stackServer, type StackServer } from "./stackServers";

@@ -2,11 +2,11 @@
 
 import { writeFileSync } from "node:fs";
 import { join } from "node:path";
-import { certificateOf, loginAt, passwordAt } from "../../../features/relay/logins";
-import { natsProgram } from "../../../features/relay/nats";
-import { type Program, type ProgramOptions } from "../../../features/relay/program";
-import { rabbitProgram } from "../../../features/relay/rabbitmq";
-import { redisProgram } from "../../../features/relay/redis";
+import { certificateOf, loginAt, passwordAt } from "../../../components/relay/logins";
+import { natsProgram } from "../../../components/relay/nats";
+import { type Program, type ProgramOptions } from "../../../components/relay/program";
+import { rabbitProgram } from "../../../components/relay/rabbitmq";
+import { redisProgram } from "../../../components/relay/redis";
 import { type Broker, brokerServer, type Kind } from "./brokerServers";
 
 export const SECRET = "a secret of the stack";

@@ -1,5 +1,5 @@
 import { eventually } from "../../eventually";
-import { cleanUp } from "../../components/paths/forwarders";
+import { cleanUp } from "../paths/forwarders";
 import { isAt, type Member, relayed } from "./relayed";
 
 jest.setTimeout(180_000);

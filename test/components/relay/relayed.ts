@@ -17,7 +17,7 @@ import {
   link,
   type Link,
   type NodeEntry,
-} from "../../components/paths/forwarders";
+} from "../paths/forwarders";
 
 export interface Member {
   readonly name: string;

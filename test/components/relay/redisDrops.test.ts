@@ -1,8 +1,8 @@
 import { createHash, randomBytes } from "node:crypto";
 import { setTimeout as sleep } from "node:timers/promises";
-import { loginAt } from "../../../features/relay/logins";
+import { loginAt } from "../../../components/relay/logins";
 import { eventually } from "../../eventually";
-import { cleanUp, link, type Link } from "../../components/paths/forwarders";
+import { cleanUp, link, type Link } from "../paths/forwarders";
 import { isAt, type Member, relayed } from "./relayed";
 import { SECRET, stackServer } from "./stackServers";
 

@@ -1,4 +1,4 @@
-import { whyUnusableUrl } from "../../../features/relay/url";
+import { whyUnusableUrl } from "../../../components/relay/url";
 
 const PASSWORD = "pl4nted";
 

@@ -48,7 +48,7 @@ export function rabbitProgram(
       ERL_EPMD_PORT: String(NAMES_PORT),
     },
     files: [
-      programFile(START, readSource("payload/relay/rabbitmq.sh")),
+      programFile(START, readSource("components/relay/rabbitmq.sh")),
       // Creates the folder that it writes to, because it may not run as root.
       programFile(`${DATA}/README`, "What RabbitMQ writes while it runs.\n", "0644", owner),
     ],

@@ -1,9 +1,9 @@
 import * as pulumi from "@pulumi/pulumi";
-import { relayFeature } from "../../components/relay/feature";
-import { readConfig } from "../../config";
-import { loadInventory } from "../../hosts/inventory";
-import { type HostPart, type PackagesSource } from "../../payload/spec";
-import { planOptionsOf } from "../../settings/planOptions";
+import { relayFeature } from "../../../../components/relay/resources/feature";
+import { readConfig } from "../../../../config";
+import { loadInventory } from "../../../../hosts/inventory";
+import { type HostPart, type PackagesSource } from "../../../../payload/spec";
+import { planOptionsOf } from "../../../../settings/planOptions";
 
 const HOSTS = `
 p2p_voters: [v1, v2]
