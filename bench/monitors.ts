@@ -31,10 +31,10 @@ import {
   DISCORD_WEBHOOK,
   renderAlertmanager,
   SLACK_WEBHOOK,
-} from "../features/monitoring/alertmanager";
-import { chooseMonitors } from "../features/monitoring/monitors";
-import { renderPrometheus, renderTargets } from "../features/monitoring/prometheus";
-import { renderRules } from "../features/monitoring/rules";
+} from "../components/monitoring/alertmanager";
+import { chooseMonitors } from "../components/monitoring/monitors";
+import { renderPrometheus, renderTargets } from "../components/monitoring/prometheus";
+import { renderRules } from "../components/monitoring/rules";
 import { inventoryOf } from "./syntheticInventory";
 
 /** Seconds between two scrapes, and in 30 days. */
@@ -133,7 +133,7 @@ function writeConfiguration(folder: string, count: number, ports: Ports): void {
     routes.replaceAll(SLACK_WEBHOOK, "webhook").replaceAll(DISCORD_WEBHOOK, "webhook"),
   );
   writeFileSync(join(folder, "webhook"), `http://127.0.0.1:${ports.nodes}/\n`);
-  cpSync(join(projectRoot(), "payload/monitoring/messages.tmpl"), join(folder, "messages.tmpl"));
+  cpSync(join(projectRoot(), "components/monitoring/messages.tmpl"), join(folder, "messages.tmpl"));
 }
 
 function startAlertmanager(folder: string, cache: string, port: number): ChildProcess {

@@ -3,7 +3,7 @@
 import { type Feature } from "./feature";
 import { jobsFeature } from "./jobs/feature";
 import { leaderFeature } from "./leader/feature";
-import { monitoringFeature } from "./monitoring/feature";
+import { monitoringFeature } from "./monitoring/resources/feature";
 import { pathsFeature } from "./paths/resources/feature";
 import { provisioningFeature } from "./provisioning/feature";
 import { relayFeature } from "./relay/resources/feature";

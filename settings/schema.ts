@@ -11,7 +11,7 @@ import { cloudflare } from "../components/tunnels/settings";
 import { firewall } from "./firewall";
 import { env, requirements } from "./jobs";
 import { choice, count, flag, isEmpty, mapping, onOff, optional, patterns, text } from "./kinds";
-import { monitoring } from "./monitoring";
+import { monitoring } from "../components/monitoring/settings";
 import { paths } from "../components/paths/settings";
 import { policy } from "./policy";
 import { relay } from "../components/relay/settings";

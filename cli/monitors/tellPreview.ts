@@ -1,11 +1,11 @@
 /** Sends the result of a scheduled preview to the monitors as an alert, because exporters cannot see changes at an API. */
 
-import { ALERTMANAGER_PORT } from "../../features/monitoring/prometheus";
+import { ALERTMANAGER_PORT } from "../../components/monitoring/prometheus";
 import { clean } from "../../payload/untrusted";
 import { readSettings } from "../../settings/fleetSettings";
 import { readStackFiles } from "../stackFiles";
 import { findMonitors } from "./find";
-import { withMonitor } from "./request";
+import { withMonitor } from "../../components/monitoring/request";
 
 /** Previews run daily; the alert must not end because one is late. */
 const LASTS_MS = 30 * 3_600_000;

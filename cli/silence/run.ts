@@ -2,10 +2,10 @@
 
 import { userInfo } from "node:os";
 import { type DeployHostPlan } from "../../hosts/plan/types";
-import { ALERTMANAGER_PORT } from "../../features/monitoring/prometheus";
+import { ALERTMANAGER_PORT } from "../../components/monitoring/prometheus";
 import { clean } from "../../payload/untrusted";
 import { findMonitors } from "../monitors/find";
-import { type AskMonitor, withMonitor } from "../monitors/request";
+import { type AskMonitor, withMonitor } from "../../components/monitoring/request";
 import { type InventoryOptions } from "../remote/target";
 import { renderTable } from "../table";
 import { colour, printJson, tableWidth } from "../terminal";

@@ -2,10 +2,10 @@
 
 import * as z from "zod";
 import { minute } from "../../health/text";
-import { PROMETHEUS_PORT } from "../../features/monitoring/prometheus";
+import { PROMETHEUS_PORT } from "../../components/monitoring/prometheus";
 import { clean, record, text } from "../../payload/untrusted";
 import { findMonitors } from "../monitors/find";
-import { type AskMonitor, withMonitor } from "../monitors/request";
+import { type AskMonitor, withMonitor } from "../../components/monitoring/request";
 import { type InventoryOptions } from "../remote/target";
 import { renderTable } from "../table";
 import { colour, printJson, tableWidth } from "../terminal";

@@ -2,7 +2,7 @@
 
 import { cloudflare } from "../../components/tunnels/settings";
 import { firewall } from "../../settings/firewall";
-import { monitoring } from "../../settings/monitoring";
+import { monitoring } from "../../components/monitoring/settings";
 import {
   activePaths,
   paths,

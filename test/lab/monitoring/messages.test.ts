@@ -9,7 +9,7 @@ import { machineFacts, whyNoLab } from "../../../lab/fleet/machineCheck";
 import { fillMonitoringCache, monitoringArchive } from "../../../lab/fleet/monitoringCache";
 import { silent } from "../../../lab/fleet/progress";
 import { until } from "../../../lab/fleet/until";
-import { renderAlertmanager } from "../../../features/monitoring/alertmanager";
+import { renderAlertmanager } from "../../../components/monitoring/alertmanager";
 
 // The real Alertmanager with the stack's routes, and a fake receiver on loopback for Slack and Discord, whose own handling
 // of messages is not covered. Delays are shortened.
@@ -111,7 +111,7 @@ class Chats {
         writeFileSync(join(folder, `${chat}-webhook`), `http://127.0.0.1:${port}/${chat}\n`);
       writeFileSync(
         join(folder, "messages.tmpl"),
-        readFileSync("payload/monitoring/messages.tmpl", "utf8"),
+        readFileSync("components/monitoring/messages.tmpl", "utf8"),
       );
       const rendered = renderAlertmanager({
         ...{ slack: true, discord: true, watchdog: false, paired: true, receiver: {} },

@@ -8,11 +8,11 @@ import { silent } from "../../../lab/fleet/progress";
 import {
   type AlertmanagerOptions,
   renderAlertmanager,
-} from "../../../features/monitoring/alertmanager";
-import { renderPrometheus, renderTargets } from "../../../features/monitoring/prometheus";
-import { renderRules } from "../../../features/monitoring/rules";
+} from "../../../components/monitoring/alertmanager";
+import { renderPrometheus, renderTargets } from "../../../components/monitoring/prometheus";
+import { renderRules } from "../../../components/monitoring/rules";
 import { type FleetPlan } from "../../../hosts/plan/types";
-import { PAIR } from "../../features/monitoring/pair";
+import { PAIR } from "../../components/monitoring/pair";
 import { planOf } from "../../payload/plans";
 
 // Checks the generated configuration of Prometheus and Alertmanager with their own tools.
@@ -39,8 +39,8 @@ const ALL: AlertmanagerOptions = {
     beforeAll(async () => {
       bin = join(await fillMonitoringCache(silent), "bin");
       folder = mkdtempSync(join(tmpdir(), "monitoring-"));
-      cpSync("test/features/monitoring/rules.test.yml", join(folder, "rules.test.yml"));
-      cpSync("payload/monitoring/messages.tmpl", join(folder, "messages.tmpl"));
+      cpSync("test/components/monitoring/rules.test.yml", join(folder, "rules.test.yml"));
+      cpSync("components/monitoring/messages.tmpl", join(folder, "messages.tmpl"));
       write("rules.yml", renderRules(PAIR));
     });
 

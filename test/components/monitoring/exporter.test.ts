@@ -2,7 +2,7 @@ import { spawnSync } from "node:child_process";
 import { join } from "node:path";
 import fc from "fast-check";
 import { pathsOf } from "../../../components/paths/health";
-import { exporterProgram } from "../../../payload/exporter";
+import { exporterProgram } from "../../../components/monitoring/exporter";
 import { type Facts } from "../../../payload/facts";
 
 const folder = join(__dirname, "python");

@@ -1,4 +1,4 @@
-/** The rules of one monitor, from payload/monitoring/rules.yml. Pure. */
+/** The rules of one monitor, from components/monitoring/rules.yml. Pure. */
 
 import { parse, stringify } from "yaml";
 import { type FleetPlan } from "../../hosts/plan/types";
@@ -58,7 +58,7 @@ function fillIn(text: string, { self, other, forwarded, voters }: RulesOptions):
 
 export function renderRules(options: RulesOptions): string {
   const { other, standsBy, voters, runbook, lapses } = options;
-  const { groups } = parse(fillIn(readSource("payload/monitoring/rules.yml"), options)) as {
+  const { groups } = parse(fillIn(readSource("components/monitoring/rules.yml"), options)) as {
     groups: Group[];
   };
   const isWanted: Readonly<Record<string, boolean>> = {

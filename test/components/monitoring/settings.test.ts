@@ -1,4 +1,4 @@
-import { readMonitoring } from "./readers";
+import { readMonitoring } from "../../settings/readers";
 
 const SUM = "a".repeat(64);
 const PINS = {

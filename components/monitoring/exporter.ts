@@ -1,4 +1,4 @@
-import { onePythonFile } from "./onePythonFile";
+import { onePythonFile } from "../../payload/onePythonFile";
 
 /** The exporter uses the agent's modules, so that both report the same about a host. */
 const SHARED = [

@@ -2,7 +2,7 @@
 
 import { type DeployHostPlan } from "../../hosts/plan/types";
 import { sha256 } from "../../payload/digest";
-import { exporterProgram } from "../../payload/exporter";
+import { exporterProgram } from "./exporter";
 import { EMPTY_PART } from "../../payload/hostPart";
 import { BASE, toolPath, VENV_PYTHON } from "../../payload/names";
 import { readSource } from "../../payload/sources";
@@ -14,7 +14,7 @@ import {
   type Tool,
   type ToolSource,
 } from "../../payload/spec";
-import { isAtLeast, type MonitoringSettings, type PinnedArchive } from "../../settings/monitoring";
+import { isAtLeast, type MonitoringSettings, type PinnedArchive } from "./settings";
 import { DISCORD_WEBHOOK, renderAlertmanager, SLACK_WEBHOOK, WATCHDOG_URL } from "./alertmanager";
 import { ALERTMANAGER_PORT, PROMETHEUS_PORT, renderPrometheus } from "./prometheus";
 import { pageEnvironment, type Reach, reservedPorts } from "./reach";
@@ -87,7 +87,7 @@ export function monitorTexts(
     [FILES.rules]: options.rules,
     [FILES.targets]: options.targets,
     [FILES.alertmanager]: alertmanagerConfig(options),
-    [FILES.messages]: readSource("payload/monitoring/messages.tmpl"),
+    [FILES.messages]: readSource("components/monitoring/messages.tmpl"),
   };
 }
 

@@ -5,7 +5,7 @@ import { sourcesOfHosts } from "../../hosts/plan/firewall";
 import { type DeployHostPlan, type FleetPlan } from "../../hosts/plan/types";
 import { type ReservedPort } from "../../payload/spec";
 import { type FleetSettings } from "../../settings/fleetSettings";
-import { type MonitoringSettings } from "../../settings/monitoring";
+import { type MonitoringSettings } from "./settings";
 import { type Monitors } from "./monitors";
 
 /** A monitor's own host answers at `ownPort` of its loopback: no path leads from a node to itself. */

@@ -1,7 +1,7 @@
 import { readFileSync } from "node:fs";
 import { join } from "node:path";
 import { parse } from "yaml";
-import { renderRules } from "../../../features/monitoring/rules";
+import { renderRules } from "../../../components/monitoring/rules";
 import { PAIR } from "./pair";
 
 interface Rules {

@@ -1,4 +1,4 @@
-import { ask, cleanUp, pair, type Pair } from "../../components/paths/forwarders";
+import { ask, cleanUp, pair, type Pair } from "../paths/forwarders";
 
 const PATH = "/.p2p/metrics";
 let mesh: Pair;

@@ -1,12 +1,12 @@
 import * as pulumi from "@pulumi/pulumi";
-import { type FeatureRun, type RunStart } from "../../../components/feature";
-import { monitoringFeature } from "../../../components/monitoring/feature";
-import { type FleetConfig } from "../../../config";
-import { loadInventory } from "../../../hosts/inventory";
-import { type Facts } from "../../../payload/facts";
-import { renderSupport } from "../../../payload/renderService";
-import { sha256 } from "../../../payload/digest";
-import { readMonitoring, readPaths } from "../../settings/readers";
+import { type FeatureRun, type RunStart } from "../../../../components/feature";
+import { monitoringFeature } from "../../../../components/monitoring/resources/feature";
+import { type FleetConfig } from "../../../../config";
+import { loadInventory } from "../../../../hosts/inventory";
+import { type Facts } from "../../../../payload/facts";
+import { renderSupport } from "../../../../payload/renderService";
+import { sha256 } from "../../../../payload/digest";
+import { readMonitoring, readPaths } from "../../../settings/readers";
 
 const HOSTS = `
 p2p_voters: [h1, h2, h3]

@@ -1,28 +1,18 @@
 /** The exporter on every host, and Prometheus with Alertmanager on two of them. */
 
 import * as pulumi from "@pulumi/pulumi";
-import { type FleetConfig } from "../../config";
-import {
-  DISCORD_WEBHOOK,
-  RECEIVER_SECRET,
-  SLACK_WEBHOOK,
-  WATCHDOG_URL,
-} from "../../features/monitoring/alertmanager";
-import { chooseMonitors, unusableMonitors } from "../../features/monitoring/monitors";
-import {
-  exporterPart,
-  type MonitorOptions,
-  monitorPart,
-  monitorTexts,
-} from "../../features/monitoring/part";
-import { renderTargets } from "../../features/monitoring/prometheus";
-import { monitoringNotes, reachOf } from "../../features/monitoring/reach";
-import { renderRules } from "../../features/monitoring/rules";
-import { exporterProgram } from "../../payload/exporter";
-import { sha256 } from "../../payload/digest";
-import { joinParts } from "../../payload/hostPart";
-import { type Feature } from "../feature";
-import { keyedSecret } from "../secretText";
+import { type FleetConfig } from "../../../config";
+import { DISCORD_WEBHOOK, RECEIVER_SECRET, SLACK_WEBHOOK, WATCHDOG_URL } from "../alertmanager";
+import { chooseMonitors, unusableMonitors } from "../monitors";
+import { exporterPart, type MonitorOptions, monitorPart, monitorTexts } from "../part";
+import { renderTargets } from "../prometheus";
+import { monitoringNotes, reachOf } from "../reach";
+import { renderRules } from "../rules";
+import { exporterProgram } from "../exporter";
+import { sha256 } from "../../../payload/digest";
+import { joinParts } from "../../../payload/hostPart";
+import { type Feature } from "../../feature";
+import { keyedSecret } from "../../secretText";
 
 type Lapses = Readonly<Record<string, string>>;
 

@@ -1,4 +1,4 @@
-# Recording and alerting rules of a monitor. features/monitoring/rules.ts replaces the names between @, leaves out groups that the
+# Recording and alerting rules of a monitor. components/monitoring/rules.ts replaces the names between @, leaves out groups that the
 # fleet does not need, and adds to every alert a link to its section in docs/runbook.md.
 groups:
   - name: counts
