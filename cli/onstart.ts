@@ -9,10 +9,10 @@ import {
   renderStartScript,
   START_PROVIDERS,
   type StartProvider,
-} from "../payload/startScript";
+} from "../components/rentals/startScript";
 import { entryHostname } from "../hosts/plan/tunnelNames";
 import { PROVIDERS } from "../hosts/providers";
-import { briefKey } from "../features/provisioning/startKey";
+import { briefKey } from "../components/rentals/startKey";
 import { parsePulumi, readStackConfig, settingsIn, type StackConfig } from "./stackConfig";
 import { runPulumi } from "./stack/pulumi";
 import { UsageError } from "./usageError";

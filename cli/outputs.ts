@@ -5,7 +5,7 @@ import { stringify } from "yaml";
 import { renderNodeConf } from "../hosts/plan/nodeConf";
 import { type Recap } from "../health/report";
 import { renderText } from "../health/text";
-import { START_PROVIDERS, type StartProvider } from "../payload/startScript";
+import { START_PROVIDERS, type StartProvider } from "../components/rentals/startScript";
 import { notes } from "./helpText";
 import { startScript, startVariables } from "./onstart";
 import { readOutputs, type StackOutputs } from "./stackOutputs";

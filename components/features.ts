@@ -5,7 +5,7 @@ import { jobsFeature } from "./jobs/feature";
 import { leaderFeature } from "./leader/feature";
 import { monitoringFeature } from "./monitoring/resources/feature";
 import { pathsFeature } from "./paths/resources/feature";
-import { provisioningFeature } from "./provisioning/feature";
+import { provisioningFeature } from "./rentals/resources/feature";
 import { relayFeature } from "./relay/resources/feature";
 import { shardFeature } from "./shard/feature";
 import { tailnetFeature } from "./tailnet/resources/feature";

@@ -15,7 +15,7 @@ import { monitoring } from "../components/monitoring/settings";
 import { paths } from "../components/paths/settings";
 import { policy } from "./policy";
 import { relay } from "../components/relay/settings";
-import { selfProvisioning } from "./selfProvisioning";
+import { selfProvisioning } from "../components/rentals/settings";
 import { shard } from "./shard";
 import { tailnet } from "../components/tailnet/settings";
 

@@ -42,7 +42,7 @@ const LONG = [
   "components/paths/forwarderSettings",
   "cli/workflowLint",
   "package/package",
-  "features/provisioning/become",
+  "components/rentals/become",
   "probe/probe",
 ];
 

@@ -9,7 +9,7 @@ import { VOTER_TAG } from "../../components/tailnet/policy";
 import { fleetTags } from "../../components/tailnet/tags";
 import { CloudflareApi } from "../../components/tunnels/api";
 import { CLOUDFLARE_SETTINGS, cloudflareCredentials } from "../../components/tunnels/credentials";
-import { START_PROVIDERS } from "../../payload/startScript";
+import { START_PROVIDERS } from "../../components/rentals/startScript";
 import { cloudflareOrphans, removeFromCloudflare } from "./cloudflare";
 import { type Orphan } from "./orphan";
 import { type StackKnowledge } from "./stack";

@@ -3,7 +3,7 @@
 import { deviceName } from "../../hosts/plan/deviceName";
 import { type AuthKey, type Device } from "../../components/tailnet/api";
 import { fromApi, matchDevices, type SeenDevice } from "../sync/match";
-import { type StartProvider } from "../../payload/startScript";
+import { type StartProvider } from "../../components/rentals/startScript";
 import { isOld, type Orphan } from "./orphan";
 
 export interface TailnetScope {

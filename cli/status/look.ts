@@ -13,7 +13,7 @@ import { type Facts } from "../../payload/facts";
 import { jobWarnings } from "../../payload/jobWarnings";
 import { type ProbeOptions, type ProbeResult } from "../../probe/types";
 import { formerLeadersOn } from "../../features/leader/part";
-import { type UnmanagedNode, unmanagedIn } from "../../features/provisioning/unmanaged";
+import { type UnmanagedNode, unmanagedIn } from "../../components/rentals/unmanaged";
 import { type OpenNames } from "../../components/tunnels/openNames";
 import { probeProgress } from "../progress";
 

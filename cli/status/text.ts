@@ -6,7 +6,7 @@ import { describeLeadership } from "../../health/leadershipText";
 import { describePaths, lastOf, type PathsStatus } from "../../components/paths/health";
 import { describeRelayed } from "../../components/relay/relayed";
 import { minute } from "../../health/text";
-import { describeUnmanaged } from "../../features/provisioning/unmanaged";
+import { describeUnmanaged } from "../../components/rentals/unmanaged";
 import { type OpenNames } from "../../components/tunnels/openNames";
 import { foldColumns, renderTable } from "../table";
 import { colour } from "../terminal";

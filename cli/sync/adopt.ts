@@ -6,7 +6,7 @@ import { deviceName } from "../../hosts/plan/deviceName";
 import { isTailnetIPv4 } from "../../hosts/fields";
 import { type HostEntry } from "../newHosts";
 import { type SeenDevice } from "./match";
-import { newEntry } from "../../features/provisioning/newEntry";
+import { newEntry } from "../../components/rentals/newEntry";
 
 /**
  * The host has its device's name, and is reached over the tailnet. It is disabled until somebody enables it.

@@ -6,7 +6,7 @@ import { type HostEntry } from "../newHosts";
 import { type Instance } from "./instance";
 import { matchInstances } from "./matchInstances";
 import { isAt, movedTo } from "./movedTo";
-import { newEntry } from "../../features/provisioning/newEntry";
+import { newEntry } from "../../components/rentals/newEntry";
 import { type InstanceList } from "./readList";
 import { markHost, type MarkedStatus, type StatusValues, unmarkHost } from "./statusMark";
 

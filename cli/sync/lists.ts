@@ -1,7 +1,7 @@
 /** The format of each provider's list of machines. */
 
 import { isIP } from "node:net";
-import { LAMBDA_USER } from "../../features/provisioning/newEntry";
+import { LAMBDA_USER } from "../../components/rentals/newEntry";
 import { type ProviderName } from "../../hosts/providers";
 import {
   at,

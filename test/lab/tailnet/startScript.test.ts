@@ -4,7 +4,7 @@ import { basename, join } from "node:path";
 import { silent } from "../../../lab/fleet/progress";
 import { fillTailnetCache, labTailscaleVersion } from "../../../lab/fleet/tailnetCache";
 import { until } from "../../../lab/fleet/until";
-import { renderStartScript, STARTS } from "../../../payload/startScript";
+import { renderStartScript, STARTS } from "../../../components/rentals/startScript";
 import { Box } from "../../payload/box";
 
 const URL = "http://127.0.0.1:8081";

@@ -4,7 +4,7 @@
  */
 
 import { createHmac } from "node:crypto";
-import { type StartProvider } from "../../payload/startScript";
+import { type StartProvider } from "./startScript";
 
 /** Days between two changes of the key, and the number of such periods until it expires. */
 const [SPAN, SPANS] = [30, 3];

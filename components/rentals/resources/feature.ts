@@ -1,8 +1,8 @@
 /** Rented containers that join by themselves: the bundles that voters serve them, and a message about each new node. */
 
 import * as pulumi from "@pulumi/pulumi";
-import { describeUnmanaged, unmanagedNodes } from "../../features/provisioning/unmanaged";
-import { type Feature } from "../feature";
+import { describeUnmanaged, unmanagedNodes } from "../unmanaged";
+import { type Feature } from "../../feature";
 import { selfProvisioning } from "./selfProvisioning";
 
 export const provisioningFeature: Feature = (start) => {

@@ -2,7 +2,7 @@ import { execFileSync, spawn } from "node:child_process";
 import { writeFileSync } from "node:fs";
 import * as http from "node:http";
 import { join } from "node:path";
-import { briefKey, startKey, type StartKeyOptions } from "../../../features/provisioning/startKey";
+import { briefKey, startKey, type StartKeyOptions } from "../../../components/rentals/startKey";
 import {
   cleanUp,
   daemon,
@@ -14,7 +14,7 @@ import {
   freePort,
   SECRET,
   temporaryFolder,
-} from "../../components/paths/forwarders";
+} from "../paths/forwarders";
 
 // A voter's forwarder behind the shared entry, and the program with which a container's start script sends its request.
 const ASK = join(__dirname, "..", "..", "..", "payload", "start", "ask.py");

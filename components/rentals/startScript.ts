@@ -3,9 +3,9 @@
  */
 
 import { gzipSync } from "node:zlib";
-import { type ProviderName, PROVIDERS } from "../hosts/providers";
-import { readSource } from "./sources";
-import { type TailnetPartOptions, VENDOR } from "../components/tailnet/part";
+import { type ProviderName, PROVIDERS } from "../../hosts/providers";
+import { readSource } from "../../payload/sources";
+import { type TailnetPartOptions, VENDOR } from "../tailnet/part";
 
 export interface StartScriptOptions extends TailnetPartOptions {
   /** null: Tailscale's own. */

@@ -3,7 +3,7 @@ import { mkdirSync, mkdtempSync, rmSync, writeFileSync } from "node:fs";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { parse } from "yaml";
-import { describeUnmanaged, unmanagedNodes } from "../../../features/provisioning/unmanaged";
+import { describeUnmanaged, unmanagedNodes } from "../../../components/rentals/unmanaged";
 import { loadInventory } from "../../../hosts/inventory";
 
 const FILE = `hosts:

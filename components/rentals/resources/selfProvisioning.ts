@@ -1,22 +1,22 @@
 /** `p2p:selfProvisioning`: the bundles that voters send to rented containers, and the containers' start keys. */
 
 import * as pulumi from "@pulumi/pulumi";
-import { ConfigError } from "../../config";
-import { type DeployHostPlan } from "../../hosts/plan/types";
-import { FLEET_SECRET, NODES } from "../paths/part";
-import { sha256 } from "../../payload/digest";
-import { EMPTY_PART } from "../../payload/hostPart";
-import { FOREIGN_TAILSCALED, type Machine } from "../../payload/machine";
-import { BASE } from "../../payload/names";
-import { type HostPart, type SecretFile } from "../../payload/spec";
-import { START_PROVIDERS, type StartProvider } from "../../payload/startScript";
-import { ACCESS_TOKEN } from "../tunnels/part";
-import { type ContainerInit, INITS, renderBundle } from "../../features/provisioning/bundle";
-import { planPlaceholder } from "../../features/provisioning/placeholder";
-import { startKey } from "../../features/provisioning/startKey";
-import { planOptionsOf } from "../../settings/planOptions";
-import { type RunStart } from "../feature";
-import { presentGoal, type GoalOptions } from "../goals";
+import { ConfigError } from "../../../config";
+import { type DeployHostPlan } from "../../../hosts/plan/types";
+import { FLEET_SECRET, NODES } from "../../paths/part";
+import { sha256 } from "../../../payload/digest";
+import { EMPTY_PART } from "../../../payload/hostPart";
+import { FOREIGN_TAILSCALED, type Machine } from "../../../payload/machine";
+import { BASE } from "../../../payload/names";
+import { type HostPart, type SecretFile } from "../../../payload/spec";
+import { START_PROVIDERS, type StartProvider } from "../startScript";
+import { ACCESS_TOKEN } from "../../tunnels/part";
+import { type ContainerInit, INITS, renderBundle } from "../bundle";
+import { planPlaceholder } from "../placeholder";
+import { startKey } from "../startKey";
+import { planOptionsOf } from "../../../settings/planOptions";
+import { type RunStart } from "../../feature";
+import { presentGoal, type GoalOptions } from "../../goals";
 
 export interface SelfProvisioning {
   /** The given options, with the bundles for the voters. */

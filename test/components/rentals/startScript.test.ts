@@ -1,7 +1,11 @@
 import { execFileSync } from "node:child_process";
 import { randomBytes } from "node:crypto";
 import { gunzipSync } from "node:zlib";
-import { type FleetEntryPoints, renderStartScript, STARTS } from "../../../payload/startScript";
+import {
+  type FleetEntryPoints,
+  renderStartScript,
+  STARTS,
+} from "../../../components/rentals/startScript";
 
 const SUM = "0123456789abcdef".repeat(4);
 /** Longer values than most teams have. */

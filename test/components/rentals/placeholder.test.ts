@@ -1,5 +1,5 @@
 import { loadInventory } from "../../../hosts/inventory";
-import { planPlaceholder } from "../../../features/provisioning/placeholder";
+import { planPlaceholder } from "../../../components/rentals/placeholder";
 
 const FILE = `p2p_voters: [h1]
 hosts:
