@@ -1,8 +1,8 @@
 /** The stack's configuration as the program uses it; all mistakes are reported in one message. */
 
 import * as pulumi from "@pulumi/pulumi";
-import { type FromVoters } from "./components/shard/types";
-import { readPartSettings } from "./features/shard/settings";
+import { type FromVoters } from "./components/shard/resources/types";
+import { readPartSettings } from "./components/shard/sharedSettings";
 import { type FleetSettings, readSettings } from "./settings/fleetSettings";
 import { type SecretName, secretsInClear } from "./settings/secrets";
 

@@ -4,7 +4,7 @@ import { isAbsolute } from "node:path";
 import { getRootDirectory, RunError } from "@pulumi/pulumi";
 import { convergeFleet } from "./components/fleet";
 import { endWithEngine, limitEnd } from "./components/runEnd";
-import { readStackConfig } from "./components/shard/fromVoters";
+import { readStackConfig } from "./components/shard/resources/fromVoters";
 
 export = async () => {
   // Relative paths in settings and inventory start at the folder of Pulumi.yaml, wherever `main` is. Without an engine

@@ -8,7 +8,7 @@
 import { gzipSync } from "node:zlib";
 import { planOutputs } from "../components/outputs";
 import { renderNodes } from "../components/paths/nodes";
-import { divisionOf } from "../features/shard/parts";
+import { divisionOf } from "../components/shard/parts";
 import { loadInventory } from "../hosts/inventory";
 import { inventoryOf } from "./syntheticInventory";
 

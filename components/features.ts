@@ -7,7 +7,7 @@ import { monitoringFeature } from "./monitoring/resources/feature";
 import { pathsFeature } from "./paths/resources/feature";
 import { provisioningFeature } from "./rentals/resources/feature";
 import { relayFeature } from "./relay/resources/feature";
-import { shardFeature } from "./shard/feature";
+import { shardFeature } from "./shard/resources/feature";
 import { tailnetFeature } from "./tailnet/resources/feature";
 import { transfersFeature } from "./transfers/feature";
 import { tunnelsFeature } from "./tunnels/resources/feature";

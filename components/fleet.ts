@@ -13,7 +13,7 @@ import { planFirewall } from "../hosts/plan/firewall";
 import { type FleetPlan } from "../hosts/plan/types";
 import { withRelayModes } from "../hosts/relayMode";
 import { type ProbeResult } from "../probe/types";
-import { partOf } from "../features/shard/parts";
+import { partOf } from "./shard/parts";
 import { carriesTransfers } from "../features/transfers/mode";
 import { planOptionsOf } from "../settings/planOptions";
 import { strayNames } from "../settings/strayNames";

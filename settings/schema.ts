@@ -16,7 +16,7 @@ import { paths } from "../components/paths/settings";
 import { policy } from "./policy";
 import { relay } from "../components/relay/settings";
 import { selfProvisioning } from "../components/rentals/settings";
-import { shard } from "./shard";
+import { shard } from "../components/shard/settings";
 import { tailnet } from "../components/tailnet/settings";
 
 const url = (expected: string, protocols = /./) =>

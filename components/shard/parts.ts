@@ -4,7 +4,7 @@ import { createHash } from "node:crypto";
 import { matchesLimit, uselessPatterns } from "../../converge/limit";
 import { type FleetPlan } from "../../hosts/plan/types";
 import { type FleetSettings } from "../../settings/fleetSettings";
-import { chooseMonitors } from "../../components/monitoring/monitors";
+import { chooseMonitors } from "../monitoring/monitors";
 
 export type PartSettings = Pick<FleetSettings, "shard" | "monitoring" | "controller">;
 

@@ -1,11 +1,11 @@
 /** What a stack without the voters takes from the one with them (`p2p:shard.voters`), by a StackReference. */
 
 import * as pulumi from "@pulumi/pulumi";
-import { ConfigError, type FleetConfig, readConfig } from "../../config";
-import { SHARED_SECRETS } from "../../features/shard/settings";
-import { readSettings } from "../../settings/fleetSettings";
-import { knownNumbers } from "../previousRun";
-import { textOf } from "../secretText";
+import { ConfigError, type FleetConfig, readConfig } from "../../../config";
+import { SHARED_SECRETS } from "../sharedSettings";
+import { readSettings } from "../../../settings/fleetSettings";
+import { knownNumbers } from "../../previousRun";
+import { textOf } from "../../secretText";
 import { type FromVoters, type Shared } from "./types";
 
 /** @throws ConfigError with every mistake at once */

@@ -1,4 +1,4 @@
-import { readPartSettings } from "../../../features/shard/settings";
+import { readPartSettings } from "../../../components/shard/sharedSettings";
 import { readSettings, type SettingsSource } from "../../../settings/fleetSettings";
 
 const source = (values: Readonly<Record<string, unknown>>): SettingsSource => ({

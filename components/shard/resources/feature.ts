@@ -1,13 +1,13 @@
 /** A fleet over several stacks: what the one with the voters shares, and what the others leave to it. */
 
 import * as pulumi from "@pulumi/pulumi";
-import { type FleetConfig } from "../../config";
-import { shardFaults } from "../../features/shard/parts";
-import { isShared, SHARED_SECRETS } from "../../features/shard/settings";
-import { SETTINGS } from "../../settings/schema";
-import { type CommonOutputs, type Feature, type FeatureRun } from "../feature";
-import { textOf } from "../secretText";
-import { accessTokenOf } from "../tunnels/resources/feature";
+import { type FleetConfig } from "../../../config";
+import { shardFaults } from "../parts";
+import { isShared, SHARED_SECRETS } from "../sharedSettings";
+import { SETTINGS } from "../../../settings/schema";
+import { type CommonOutputs, type Feature, type FeatureRun } from "../../feature";
+import { textOf } from "../../secretText";
+import { accessTokenOf } from "../../tunnels/resources/feature";
 import { type Shared } from "./types";
 
 export const shardFeature: Feature = ({ config, plan, part }, before = []) => {

@@ -1,9 +1,9 @@
 /** What the stack with the voters gives the others. */
 
 import type * as pulumi from "@pulumi/pulumi";
-import { type SettingsSource } from "../../settings/fleetSettings";
-import { type SecretName } from "../../settings/secrets";
-import { type FleetMemory } from "../previousRun";
+import { type SettingsSource } from "../../../settings/fleetSettings";
+import { type SecretName } from "../../../settings/secrets";
+import { type FleetMemory } from "../../previousRun";
 
 /** The secret output `shared` of the stack with the voters. */
 export interface Shared {

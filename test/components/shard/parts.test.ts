@@ -1,6 +1,6 @@
-import { divisionOf, partOf, shardFaults, stacksOfHosts } from "../../../features/shard/parts";
+import { divisionOf, partOf, shardFaults, stacksOfHosts } from "../../../components/shard/parts";
 import { type FleetPlan } from "../../../hosts/plan/types";
-import { type ShardSettings } from "../../../settings/shard";
+import { type ShardSettings } from "../../../components/shard/settings";
 import { planOf } from "../../payload/plans";
 
 const HOSTS = Array.from({ length: 300 }, (_, index) => `gpu-${index}`);
