@@ -26,7 +26,7 @@ const slow = [
   "test/lab/monitoring/",
   "test/lab/cloudflare/hosts.test.ts",
   "test/payload/agent.test.ts",
-  "test/payload/jobs.test.ts",
+  "test/components/jobs/host.test.ts",
 ];
 
 /** They start no programs, but compute for too long for `npm run test:quick`. */

@@ -14,7 +14,7 @@ import {
 import { planOptionsOf } from "../settings/planOptions";
 import { secretsInClear } from "../settings/secrets";
 import { strayNames } from "../settings/strayNames";
-import { checkSecretEnv } from "../features/jobs/secretEnv";
+import { checkSecretEnv } from "../components/jobs/secretEnv";
 import { type Division, divisionOf, shardFaults } from "../components/shard/parts";
 import { readPartSettings } from "../components/shard/sharedSettings";
 import { planTunnels } from "../components/tunnels/plan";

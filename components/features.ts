@@ -1,7 +1,7 @@
 /** All features. A new one is a folder and a line here. */
 
 import { type Feature } from "./feature";
-import { jobsFeature } from "./jobs/feature";
+import { jobsFeature } from "./jobs/resources/feature";
 import { leaderFeature } from "./leader/feature";
 import { monitoringFeature } from "./monitoring/resources/feature";
 import { pathsFeature } from "./paths/resources/feature";

@@ -5,7 +5,7 @@ import { refusalOf } from "../health/work";
 import { isLoopback } from "../hosts/fleet";
 import { isYielded } from "../payload/compare";
 import { type Competitor, type Facts } from "../payload/facts";
-import { jobWarnings } from "../payload/jobWarnings";
+import { jobWarnings } from "./jobs/warnings";
 import { oldDaemonNote } from "../payload/oldDaemon";
 import { type ActivatePresent, type ActivateSpec, type PrepareSpec } from "../payload/spec";
 import { tailnetNotes } from "./tailnet/join";

@@ -1,5 +1,5 @@
 import { packAgent } from "./agent";
-import { compareLinger, compareVenv } from "./compareJobs";
+import { compareLinger, compareVenv } from "../components/jobs/compare";
 import { canonicalJson, sha256 } from "./digest";
 import { compareDoubled, compareTransfers } from "./compareData";
 import {

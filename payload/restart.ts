@@ -1,6 +1,6 @@
 /** Whether a run restarts a daemon that is running, or only changes files beside it. */
 
-import { compareVenv } from "./compareJobs";
+import { compareVenv } from "../components/jobs/compare";
 import { sha256, shortDigest } from "./digest";
 import { type Facts } from "./facts";
 import { type ActivateSpec, type Release } from "./spec";

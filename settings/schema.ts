@@ -9,7 +9,7 @@ import { type PackageIndex } from "../payload/spec";
 import { LONGEST } from "../probe/limits";
 import { cloudflare } from "../components/tunnels/settings";
 import { firewall } from "./firewall";
-import { env, requirements } from "./jobs";
+import { env, requirements } from "../components/jobs/settings";
 import { choice, count, flag, isEmpty, mapping, onOff, optional, patterns, text } from "./kinds";
 import { monitoring } from "../components/monitoring/settings";
 import { paths } from "../components/paths/settings";

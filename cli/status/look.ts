@@ -10,7 +10,7 @@ import { formerLeaderWarning } from "../../health/leadershipText";
 import { isAlive } from "../../health/quorum";
 import { type NodeStatus, stateOf } from "../../health/state";
 import { type Facts } from "../../payload/facts";
-import { jobWarnings } from "../../payload/jobWarnings";
+import { jobWarnings } from "../../components/jobs/warnings";
 import { type ProbeOptions, type ProbeResult } from "../../probe/types";
 import { formerLeadersOn } from "../../features/leader/part";
 import { type UnmanagedNode, unmanagedIn } from "../../components/rentals/unmanaged";

@@ -1,12 +1,12 @@
 import { readFileSync } from "node:fs";
 import { join } from "node:path";
-import { secretEnvPart } from "../../../features/jobs/part";
+import { secretEnvPart } from "../../../components/jobs/part";
 import {
   conflictsIn,
   readSecretEnv,
   secretsOf,
   strayPatterns,
-} from "../../../features/jobs/secretEnv";
+} from "../../../components/jobs/secretEnv";
 import { tailnetPart } from "../../../components/tailnet/part";
 import { formatFinding } from "../../../hosts/finding";
 import { loadInventory } from "../../../hosts/inventory";

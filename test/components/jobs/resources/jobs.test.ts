@@ -1,9 +1,9 @@
 import * as pulumi from "@pulumi/pulumi";
-import { type RunStart } from "../../components/feature";
-import { jobsFeature } from "../../components/jobs/feature";
-import { readConfig } from "../../config";
-import { planPlaceholder } from "../../components/rentals/placeholder";
-import { loadInventory } from "../../hosts/inventory";
+import { type RunStart } from "../../../../components/feature";
+import { jobsFeature } from "../../../../components/jobs/resources/feature";
+import { readConfig } from "../../../../config";
+import { planPlaceholder } from "../../../../components/rentals/placeholder";
+import { loadInventory } from "../../../../hosts/inventory";
 
 const INVENTORY = `p2p_voters: [vast-1]
 hosts:

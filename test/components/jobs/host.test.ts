@@ -2,21 +2,21 @@
 
 import { readFileSync } from "node:fs";
 import { join } from "node:path";
-import { secretEnvPart } from "../../features/jobs/part";
-import { compareActivate, comparePrepare, factsRequest } from "../../payload/compare";
-import { type Facts } from "../../payload/facts";
-import { jobWarnings, NO_TORCH } from "../../payload/jobWarnings";
-import { type Phase, phaseText, probeScript, stageScript } from "../../payload/remoteText";
+import { secretEnvPart } from "../../../components/jobs/part";
+import { compareActivate, comparePrepare, factsRequest } from "../../../payload/compare";
+import { type Facts } from "../../../payload/facts";
+import { jobWarnings, NO_TORCH } from "../../../components/jobs/warnings";
+import { type Phase, phaseText, probeScript, stageScript } from "../../../payload/remoteText";
 import {
   renderActivate,
   type RenderOptions,
   renderPrepare,
   renderSecrets,
-} from "../../payload/render";
-import { restartsDaemon } from "../../payload/restart";
-import { parseFacts, parseVerdict, type Verdict } from "../../payload/verdict";
-import { Box } from "./box";
-import { planOf } from "./plans";
+} from "../../../payload/render";
+import { restartsDaemon } from "../../../payload/restart";
+import { parseFacts, parseVerdict, type Verdict } from "../../../payload/verdict";
+import { Box } from "../../payload/box";
+import { planOf } from "../../payload/plans";
 
 // The tests end on their own; this limit only allows for a busy machine.
 jest.setTimeout(900_000);
@@ -116,7 +116,7 @@ const obstacle = Box.obstacle();
       "torch=torch=2.9 tqdm=tqdm=4.0 tqdm=tqdm=5.0 cma=cma=3.0=tqdm<5 pydantic=pydantic=1.10";
     box.sh(
       `python3 - /tmp/wheels ${wheels.replace(/\S+/g, "'$&'")}`,
-      readFileSync(join(__dirname, "fixtures", "makeWheels.py"), "utf8"),
+      readFileSync(join(__dirname, "..", "..", "payload", "fixtures", "makeWheels.py"), "utf8"),
     );
     box.sh("rm -rf /etc/environment /etc/profile.d /opt/conda /opt/venv /venv");
     box.exec(stageScript());
