@@ -2,7 +2,7 @@
 
 import { type Feature } from "./feature";
 import { jobsFeature } from "./jobs/resources/feature";
-import { leaderFeature } from "./leader/feature";
+import { leaderFeature } from "./leader/resources/feature";
 import { monitoringFeature } from "./monitoring/resources/feature";
 import { pathsFeature } from "./paths/resources/feature";
 import { provisioningFeature } from "./rentals/resources/feature";

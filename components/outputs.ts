@@ -10,7 +10,7 @@ import { type Recap } from "../health/report";
 import { type TailnetFact } from "../payload/facts";
 import { type Machine } from "../payload/machine";
 import { type TailnetMemory } from "./tailnet/plannedKeys";
-import { type LeaderMemory } from "../features/leader/memory";
+import { type LeaderMemory } from "./leader/memory";
 import { type LeftNumber } from "./paths/numbers";
 import { isMapped, type KnownAddresses, type Route, routesTo } from "./paths/routes";
 import { type TunnelMemory } from "./tunnels/memory";

@@ -2,7 +2,7 @@
 
 import * as pulumi from "@pulumi/pulumi";
 import { type Debt } from "../health/outcome";
-import { type LeaderMemory, memoryFromNodeConf } from "../features/leader/memory";
+import { type LeaderMemory, memoryFromNodeConf } from "./leader/memory";
 import { NO_MEMORY, type TailnetMemory } from "./tailnet/plannedKeys";
 import { type KnownNumbers, type LeftNumber } from "./paths/numbers";
 import { type Machine } from "../payload/machine";

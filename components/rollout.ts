@@ -4,7 +4,7 @@ import * as pulumi from "@pulumi/pulumi";
 import pLimit from "p-limit";
 import { hold, type Work } from "../converge/work";
 import { orderRestarts, type Restart, type Turn } from "../converge/waves";
-import { newLeaderNotReady, oldLeaderStays } from "../features/leader/handover";
+import { newLeaderNotReady, oldLeaderStays } from "./leader/handover";
 import { isAlive, isSilent } from "../health/quorum";
 import { confirmReachable, mayCutOff } from "./disarm";
 import { type Ending } from "./hosts/ending";

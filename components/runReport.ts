@@ -18,7 +18,7 @@ import {
   type RunStart,
 } from "./feature";
 import { TOKEN_MISSING } from "./fleetToken";
-import { judgeLeader } from "./leader/recap";
+import { judgeLeader } from "./leader/resources/recap";
 import { outcomesOf } from "./outcomes";
 import { type FleetOutputs, planOutputs } from "./outputs";
 import { type PreviousRun } from "./previousRun";

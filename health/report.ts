@@ -2,7 +2,7 @@
 
 import { type VoterPlan } from "../hosts/plan/types";
 import { groupBy } from "./groupBy";
-import { type Leadership } from "./leadership";
+import { type Leadership } from "../components/leader/leadership";
 import { type Debt, type Outcome, type OutcomeKind } from "./outcome";
 import { type Judgement } from "./policy";
 import { limitFor } from "./retry";

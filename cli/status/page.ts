@@ -1,7 +1,7 @@
 /** `fleet status --html`: a page without scripts and external resources. Pure. */
 
-import { isBroken } from "../../health/leadership";
-import { describeLeadership } from "../../health/leadershipText";
+import { isBroken } from "../../components/leader/leadership";
+import { describeLeadership } from "../../components/leader/leadershipText";
 import { minute } from "../../health/text";
 import { describePaths } from "../../components/paths/health";
 import { type FleetStatus, type HostStatus } from "./look";

@@ -1,8 +1,8 @@
 /** `fleet status` as text for a terminal. */
 
 import { hostList } from "../../health/hostList";
-import { isBroken } from "../../health/leadership";
-import { describeLeadership } from "../../health/leadershipText";
+import { isBroken } from "../../components/leader/leadership";
+import { describeLeadership } from "../../components/leader/leadershipText";
 import { describePaths, lastOf, type PathsStatus } from "../../components/paths/health";
 import { describeRelayed } from "../../components/relay/relayed";
 import { minute } from "../../health/text";

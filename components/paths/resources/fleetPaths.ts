@@ -4,7 +4,7 @@ import * as pulumi from "@pulumi/pulumi";
 import { type FleetConfig } from "../../../config";
 import { type Inventory } from "../../../hosts/inventory";
 import { type DeployHostPlan, type FleetPlan } from "../../../hosts/plan/types";
-import { assignLeader } from "../../../features/leader/memory";
+import { assignLeader } from "../../leader/memory";
 import { certificatesOf } from "../certificates";
 import { renderNodes } from "../nodes";
 import { reusedNumbers } from "../numbers";

@@ -7,7 +7,7 @@ import { EMPTY_PART } from "../../payload/hostPart";
 import { BASE, VENV_PYTHON } from "../../payload/names";
 import { onePythonFile } from "../../payload/onePythonFile";
 import { type HostPart, type ManagedFile } from "../../payload/spec";
-import { NODES } from "../../components/paths/part";
+import { NODES } from "../paths/part";
 import { type LeaderMemory } from "./memory";
 
 const STARTER = `${BASE}/paths/leader-start.py`;

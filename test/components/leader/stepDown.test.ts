@@ -5,7 +5,7 @@ import { once } from "node:events";
 import { readFileSync, writeFileSync } from "node:fs";
 import { join } from "node:path";
 import { parse } from "yaml";
-import { starterProgram } from "../../../features/leader/part";
+import { starterProgram } from "../../../components/leader/part";
 import { eventually } from "../../eventually";
 import {
   atTheEnd,
@@ -15,7 +15,7 @@ import {
   freeNumber,
   freePort,
   type NodeEntry,
-} from "../../components/paths/forwarders";
+} from "../paths/forwarders";
 
 jest.setTimeout(180_000);
 afterEach(cleanUp);

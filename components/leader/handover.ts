@@ -1,7 +1,7 @@
 /** Whether a run moves the leader, and which hosts must wait for each other. Pure. */
 
 import { type Work } from "../../converge/work";
-import { leads, leadsUnseen } from "../../health/leadership";
+import { leads, leadsUnseen } from "./leadership";
 import { isAlive, isSilent } from "../../health/quorum";
 import { type Facts } from "../../payload/facts";
 import { NODE_CONF } from "../../payload/names";

@@ -1,6 +1,6 @@
 import { hold, type Work } from "../../../converge/work";
-import { planHandover } from "../../../features/leader/handover";
-import { assignLeader, memoryFromNodeConf } from "../../../features/leader/memory";
+import { planHandover } from "../../../components/leader/handover";
+import { assignLeader, memoryFromNodeConf } from "../../../components/leader/memory";
 import { type Facts } from "../../../payload/facts";
 import { daemon, stopped } from "./daemons";
 

@@ -1,8 +1,8 @@
-import { exitCodeOf } from "../../cli/status/look";
-import { judgeLeadership } from "../../health/leadership";
-import { describeLeadership } from "../../health/leadershipText";
-import { type Facts } from "../../payload/facts";
-import { daemon, stopped } from "../features/leader/daemons";
+import { exitCodeOf } from "../../../cli/status/look";
+import { judgeLeadership } from "../../../components/leader/leadership";
+import { describeLeadership } from "../../../components/leader/leadershipText";
+import { type Facts } from "../../../payload/facts";
+import { daemon, stopped } from "./daemons";
 
 function judge(
   hosts: Record<string, Facts | undefined>,

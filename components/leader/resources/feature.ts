@@ -1,13 +1,13 @@
 /** Exactly one leader: its part on the hosts, the order of a move, and what the stack remembers. */
 
-import { hold, type Work } from "../../converge/work";
-import { type Handover, isFlagged, planHandover } from "../../features/leader/handover";
-import { assignLeader, type FormerLeader, type LeaderMemory } from "../../features/leader/memory";
-import { leaderPart, starterProgram } from "../../features/leader/part";
-import { formerLeaderWarning } from "../../health/leadershipText";
-import { sha256 } from "../../payload/digest";
-import { type Feature, type RunEnd, type RunStart } from "../feature";
-import { type Task } from "../task";
+import { hold, type Work } from "../../../converge/work";
+import { type Handover, isFlagged, planHandover } from "../handover";
+import { assignLeader, type FormerLeader, type LeaderMemory } from "../memory";
+import { leaderPart, starterProgram } from "../part";
+import { formerLeaderWarning } from "../leadershipText";
+import { sha256 } from "../../../payload/digest";
+import { type Feature, type RunEnd, type RunStart } from "../../feature";
+import { type Task } from "../../task";
 import { isActivated } from "./recap";
 
 export const leaderFeature: Feature = (start) => {

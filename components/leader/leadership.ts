@@ -1,7 +1,7 @@
 /** Who leads and who follows whom: the one judgement behind the recap, `fleet status` and `fleet leader`. Pure. */
 
-import { type Facts } from "../payload/facts";
-import { isAlive } from "./quorum";
+import { type Facts } from "../../payload/facts";
+import { isAlive } from "../../health/quorum";
 
 /** Seconds that daemons get after their start to agree on a leader. */
 export const GRACE_SECONDS = 120;

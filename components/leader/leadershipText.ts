@@ -1,6 +1,6 @@
 /** The judgement of leadership in words. */
 
-import { hostList } from "./hostList";
+import { hostList } from "../../health/hostList";
 import { type Leadership } from "./leadership";
 
 const SHOWN_HOSTS = 6;
