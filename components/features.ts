@@ -9,7 +9,7 @@ import { provisioningFeature } from "./rentals/resources/feature";
 import { relayFeature } from "./relay/resources/feature";
 import { shardFeature } from "./shard/resources/feature";
 import { tailnetFeature } from "./tailnet/resources/feature";
-import { transfersFeature } from "./transfers/feature";
+import { transfersFeature } from "./transfers/resources/feature";
 import { tunnelsFeature } from "./tunnels/resources/feature";
 
 /** In the order of their calls, and of their files and services on a host. */

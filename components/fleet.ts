@@ -14,7 +14,7 @@ import { type FleetPlan } from "../hosts/plan/types";
 import { withRelayModes } from "../hosts/relayMode";
 import { type ProbeResult } from "../probe/types";
 import { partOf } from "./shard/parts";
-import { carriesTransfers } from "../features/transfers/mode";
+import { carriesTransfers } from "./transfers/mode";
 import { planOptionsOf } from "../settings/planOptions";
 import { strayNames } from "../settings/strayNames";
 import { type CommonOutputs, type Feature, Features, type RunStart } from "./feature";

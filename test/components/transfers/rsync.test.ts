@@ -4,7 +4,7 @@ import { execFile } from "node:child_process";
 import { createHash, randomBytes } from "node:crypto";
 import * as fs from "node:fs";
 import { dirname, join } from "node:path";
-import { sshProgram } from "../../../features/transfers/part";
+import { sshProgram } from "../../../components/transfers/part";
 import { eventually } from "../../eventually";
 import {
   ask,
@@ -15,8 +15,8 @@ import {
   type Link,
   pair,
   temporaryFolder,
-} from "../../components/paths/forwarders";
-import { isAt, relayed } from "../../components/relay/relayed";
+} from "../paths/forwarders";
+import { isAt, relayed } from "../relay/relayed";
 
 const MODEL = randomBytes(6 << 20);
 const MODEL_PATH = "~/ringrift/ai-service/models/candidate.pth";

@@ -1,4 +1,4 @@
-import { carriesTransfers, transfersNotice } from "../../../features/transfers/mode";
+import { carriesTransfers, transfersNotice } from "../../../components/transfers/mode";
 import { readSettings } from "../../../settings/fleetSettings";
 
 const PATHS = { fleetSecret: "", paths: '{"enabled":true}' };

@@ -1,9 +1,9 @@
 /** Models and training data move between nodes by rsync, through the path forwarders. */
 
-import { carriesTransfers, transfersNotice } from "../../features/transfers/mode";
-import { sshProgram, transfersPart } from "../../features/transfers/part";
-import { sha256 } from "../../payload/digest";
-import { type Feature, type FeatureRun } from "../feature";
+import { carriesTransfers, transfersNotice } from "../mode";
+import { sshProgram, transfersPart } from "../part";
+import { sha256 } from "../../../payload/digest";
+import { type Feature, type FeatureRun } from "../../feature";
 
 export const transfersFeature: Feature = ({ config }): Promise<FeatureRun> => {
   if (!carriesTransfers(config)) {
