@@ -25,7 +25,7 @@ const slow = [
   "test/lab/daemon/",
   "test/lab/monitoring/",
   "test/lab/cloudflare/hosts.test.ts",
-  "test/payload/agent.test.ts",
+  "test/components/host/agent.test.ts",
   "test/components/jobs/host.test.ts",
 ];
 

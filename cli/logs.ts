@@ -30,7 +30,7 @@ export function logsCommand(): Command {
     .action(async (pattern: string, { lines, follow = false, ...options }: LogsOptions) => {
       const count = positive("--lines", lines);
       const { findTarget, findTargets } = await import("./remote/target");
-      const { logsText } = await import("../payload/operatorText");
+      const { logsText } = await import("../components/host/operatorText");
       const command = logsText(count, follow);
       if (/[*?,]/.test(pattern)) {
         const targets = findTargets(pattern.split(/[\s,]+/).filter(Boolean), options);

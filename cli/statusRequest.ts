@@ -2,9 +2,9 @@
 
 import { FORMER_LEADERS } from "../components/leader/part";
 import { type DeployHostPlan } from "../hosts/plan/types";
-import { factsRequest } from "../payload/compare";
-import { reachableFromItself, renderAbsent, startScriptOf } from "../payload/render";
-import { type FactsRequest } from "../payload/spec";
+import { factsRequest } from "../components/host/compare";
+import { reachableFromItself, renderAbsent, startScriptOf } from "../components/host/render";
+import { type FactsRequest } from "../components/host/spec";
 
 export function requestOf(host: DeployHostPlan): FactsRequest {
   const { name, aiServicePath, interpreter, connection, supervisor, listen, port } = host;

@@ -4,11 +4,11 @@
  */
 
 import { type Connection } from "../hosts/plan/types";
-import { phaseText } from "../payload/remoteText";
-import { type PrepareSpec } from "../payload/spec";
-import { parseVerdict } from "../payload/verdict";
+import { phaseText } from "./host/remoteText";
+import { type PrepareSpec } from "./host/spec";
+import { parseVerdict } from "./host/verdict";
 import { runOnHost } from "../probe/probe";
-import { type Ending } from "./hosts/ending";
+import { type Ending } from "./host/resources/ending";
 
 /** Time limit for new connections in milliseconds, shorter than the host's timer (payload/host/undo.py). */
 const PATIENCE_MS = 75_000;

@@ -2,11 +2,11 @@
 
 import { factsOf } from "../converge/work";
 import { type DeployHostPlan, type FleetPlan, type HostPlan } from "../hosts/plan/types";
-import { factsRequest } from "../payload/compare";
-import { sha256 } from "../payload/digest";
-import { type Facts } from "../payload/facts";
-import { type Machine } from "../payload/machine";
-import { renderAbsent, renderActivate, renderPrepare, renderSecrets } from "../payload/render";
+import { factsRequest } from "./host/compare";
+import { sha256 } from "./host/digest";
+import { type Facts } from "./host/facts";
+import { type Machine } from "./host/machine";
+import { renderAbsent, renderActivate, renderPrepare, renderSecrets } from "./host/render";
 import {
   type ActivateSpec,
   type FirewallSpec,
@@ -14,10 +14,10 @@ import {
   type ManagedFile,
   type PrepareSpec,
   type SecretsSpec,
-} from "../payload/spec";
+} from "./host/spec";
 import { type JoinSpec } from "./tailnet/join";
 import { withNetworking } from "./tailnet/part";
-import { renderVoterFile } from "../payload/voterFile";
+import { renderVoterFile } from "./host/voterFile";
 import { type ProbeResult, type ProbeTarget } from "../probe/types";
 import { type FleetConfig } from "../config";
 

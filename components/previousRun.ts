@@ -5,7 +5,7 @@ import { type Debt } from "../health/outcome";
 import { type LeaderMemory, memoryFromNodeConf } from "./leader/memory";
 import { NO_MEMORY, type TailnetMemory } from "./tailnet/plannedKeys";
 import { type KnownNumbers, type LeftNumber } from "./paths/numbers";
-import { type Machine } from "../payload/machine";
+import { type Machine } from "./host/machine";
 import { type DeviceOutput, type HostOutput } from "./outputs";
 import { type TunnelMemory } from "./tunnels/memory";
 

@@ -9,7 +9,7 @@ import { judge, type Judgement, worsen } from "../health/policy";
 import { makeRecap } from "../health/report";
 import { versionNotes } from "../health/versions";
 import { type FleetPlan } from "../hosts/plan/types";
-import { machineOf } from "../payload/machine";
+import { machineOf } from "./host/machine";
 import {
   type CommonOutputs,
   type Features,

@@ -3,12 +3,12 @@
 import type * as pulumi from "@pulumi/pulumi";
 import { type Work } from "../converge/work";
 import { type Connection } from "../hosts/plan/types";
-import { type Facts } from "../payload/facts";
-import { type ActivateSpec, type PrepareSpec, type SecretsSpec } from "../payload/spec";
+import { type Facts } from "./host/facts";
+import { type ActivateSpec, type PrepareSpec, type SecretsSpec } from "./host/spec";
 import { type JoinSpec } from "./tailnet/join";
 import { type ProbeTarget } from "../probe/types";
-import { type Ending } from "./hosts/ending";
-import { type Step } from "./hosts/p2pHost";
+import { type Ending } from "./host/resources/ending";
+import { type Step } from "./host/resources/p2pHost";
 
 /** One host with all decisions about it. */
 export interface Task {

@@ -2,12 +2,12 @@
 
 import { matchesLimit } from "../converge/limit";
 import { decideWork, factsOf, hold, type Work } from "../converge/work";
-import { compareActivate, comparePrepare, compareSecrets, type Drift } from "../payload/compare";
+import { compareActivate, comparePrepare, compareSecrets, type Drift } from "./host/compare";
 import { FORWARDER_SERVICE } from "./paths/part";
-import { restartsDaemon, SERVICE_RESTART } from "../payload/restart";
-import { type Facts } from "../payload/facts";
-import { requiredToken } from "../payload/render";
-import { type ActivateSpec } from "../payload/spec";
+import { restartsDaemon, SERVICE_RESTART } from "./host/restart";
+import { type Facts } from "./host/facts";
+import { requiredToken } from "./host/render";
+import { type ActivateSpec } from "./host/spec";
 import {
   compareJoin,
   isOverTailnet,
@@ -16,7 +16,7 @@ import {
   leavingHold,
   restartWarnings,
 } from "./tailnet/join";
-import { whyNoTool } from "../payload/toolSource";
+import { whyNoTool } from "./host/toolSource";
 import { type ProbeResult } from "../probe/types";
 import { type FleetConfig } from "../config";
 import { type Task } from "./rollout";

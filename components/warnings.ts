@@ -3,11 +3,11 @@
 import { type Work } from "../converge/work";
 import { refusalOf } from "../health/work";
 import { isLoopback } from "../hosts/fleet";
-import { isYielded } from "../payload/compare";
-import { type Competitor, type Facts } from "../payload/facts";
+import { isYielded } from "./host/compare";
+import { type Competitor, type Facts } from "./host/facts";
 import { jobWarnings } from "./jobs/warnings";
-import { oldDaemonNote } from "../payload/oldDaemon";
-import { type ActivatePresent, type ActivateSpec, type PrepareSpec } from "../payload/spec";
+import { oldDaemonNote } from "./host/oldDaemon";
+import { type ActivatePresent, type ActivateSpec, type PrepareSpec } from "./host/spec";
 import { tailnetNotes } from "./tailnet/join";
 
 /** The specs for a host. */

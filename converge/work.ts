@@ -1,8 +1,8 @@
 /** Whether a command has work to do on a host. The probe decides this, not Pulumi's state. */
 
 import { groupBy } from "../health/groupBy";
-import { type Drift } from "../payload/compare";
-import { type Facts } from "../payload/facts";
+import { type Drift } from "../components/host/compare";
+import { type Facts } from "../components/host/facts";
 import { type ProbeResult } from "../probe/types";
 
 export type Work =

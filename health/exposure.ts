@@ -2,7 +2,7 @@
 
 import { isLoopback } from "../hosts/fleet";
 import { isNodeAddress } from "../hosts/plan/number";
-import { type Facts } from "../payload/facts";
+import { type Facts } from "../components/host/facts";
 
 export type Bound = "not bound" | "loopback" | "all, firewalled" | "all, exposed";
 

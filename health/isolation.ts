@@ -1,6 +1,6 @@
 /** Daemons that run and have no peer, in a fleet where others run too. */
 
-import { type Facts } from "../payload/facts";
+import { type Facts } from "../components/host/facts";
 import { type Outcome } from "./outcome";
 import { isAlive } from "./quorum";
 

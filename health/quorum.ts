@@ -1,6 +1,6 @@
 /** The voters' live quorum. The daemon's `voter_quorum_ok` is always true, so it is counted here. */
 
-import { type Facts } from "../payload/facts";
+import { type Facts } from "../components/host/facts";
 
 /** True when the node's daemon runs and answers; busy (`healthy: false`) is not down. */
 export function isAlive(node: string, facts: Facts | undefined): boolean {

@@ -2,7 +2,7 @@
 
 import { type StackValidationPolicy } from "@pulumi/policy";
 import { hostList } from "../health/hostList";
-import { SERVICE_RESTART } from "../payload/restart";
+import { SERVICE_RESTART } from "../components/host/restart";
 import { type FleetCommand, fleetCommands } from "./hostCommand";
 
 const EVERYWHERE: ReadonlySet<string> = new Set(["0.0.0.0/0", "::/0"]);

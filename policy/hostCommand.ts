@@ -1,7 +1,7 @@
 /** Reads a host's resources from their inputs. */
 
 import { type PolicyResource, type ResourceValidationArgs } from "@pulumi/policy";
-import { type ActivateSpec, type PrepareSpec } from "../payload/spec";
+import { type ActivateSpec, type PrepareSpec } from "../components/host/spec";
 
 export type Properties = ResourceValidationArgs["props"];
 

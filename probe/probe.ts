@@ -2,9 +2,9 @@
 
 import { type Client } from "ssh2";
 import { type Connection } from "../hosts/plan/types";
-import { briefProbeScript, probeScript } from "../payload/remoteText";
-import { clean } from "../payload/untrusted";
-import { parseFacts } from "../payload/verdict";
+import { briefProbeScript, probeScript } from "../components/host/remoteText";
+import { clean } from "../components/host/untrusted";
+import { parseFacts } from "../components/host/verdict";
 import { Budget, budgetOf } from "./budget";
 import { withLogin } from "./dial";
 import { execute, NoAnswer, type RemoteCommand, type RemoteResult } from "./exec";

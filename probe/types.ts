@@ -1,8 +1,8 @@
 /** Result of a probe. */
 
 import { type Connection } from "../hosts/plan/types";
-import { type Facts } from "../payload/facts";
-import { type FactsRequest } from "../payload/spec";
+import { type Facts } from "../components/host/facts";
+import { type FactsRequest } from "../components/host/spec";
 
 export interface ProbeTarget {
   readonly name: string;

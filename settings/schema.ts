@@ -5,7 +5,7 @@
  */
 
 import * as z from "zod";
-import { type PackageIndex } from "../payload/spec";
+import { type PackageIndex } from "../components/host/spec";
 import { LONGEST } from "../probe/limits";
 import { cloudflare } from "../components/tunnels/settings";
 import { firewall } from "./firewall";

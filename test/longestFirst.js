@@ -29,7 +29,7 @@ const LONG = [
   "e2e/twoScreens",
   "e2e/forwarderFaults",
   "e2e/tunnelDrift",
-  "payload/agent",
+  "components/host/agent",
   "e2e/volume",
   "e2e/pathsMesh",
   "e2e/token",

@@ -1,6 +1,6 @@
 /** What changes on a host: settings with their old and new value, lines of files, and what somebody changed there. */
 
-import { type ActivateSpec, type PrepareSpec } from "../../payload/spec";
+import { type ActivateSpec, type PrepareSpec } from "../../components/host/spec";
 import { shownLine, shownValue } from "./hideSecrets";
 import { specValues, type Value } from "./specValues";
 

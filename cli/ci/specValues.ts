@@ -1,13 +1,13 @@
 /** What a host is asked for, as named values that can be compared one by one. */
 
-import { sha256, shortened } from "../../payload/digest";
+import { sha256, shortened } from "../../components/host/digest";
 import {
   type ActivateSpec,
   type FirewallSpec,
   type ManagedFile,
   type PrepareSpec,
   type RenderedService,
-} from "../../payload/spec";
+} from "../../components/host/spec";
 
 /** A list is compared item by item; of a file there is only a digest. */
 export type Value = string | readonly string[] | { readonly digest: string };

@@ -1,8 +1,8 @@
 /** Runs one command on one host. Its output is streamed, and it ends with the connection. */
 
 import { type Client } from "ssh2";
-import { boundToLogin } from "../../payload/operatorText";
-import { clean } from "../../payload/untrusted";
+import { boundToLogin } from "../../components/host/operatorText";
+import { clean } from "../../components/host/untrusted";
 import { Budget } from "../../probe/budget";
 import { type DialContext, withLogin } from "../../probe/dial";
 import { DialFailure, seconds, Untrusted } from "../../probe/failure";

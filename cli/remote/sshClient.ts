@@ -3,7 +3,7 @@
 import { mkdtempSync, rmSync, writeFileSync } from "node:fs";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
-import { boundToLogin } from "../../payload/operatorText";
+import { boundToLogin } from "../../components/host/operatorText";
 import { foreground } from "../foreground";
 import { UsageError } from "../usageError";
 import { renderSshFiles } from "./sshConfig";

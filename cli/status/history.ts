@@ -3,7 +3,7 @@
 import * as z from "zod";
 import { minute } from "../../health/text";
 import { PROMETHEUS_PORT } from "../../components/monitoring/prometheus";
-import { clean, record, text } from "../../payload/untrusted";
+import { clean, record, text } from "../../components/host/untrusted";
 import { findMonitors } from "../monitors/find";
 import { type AskMonitor, withMonitor } from "../../components/monitoring/request";
 import { type InventoryOptions } from "../remote/target";

@@ -9,7 +9,7 @@ import { isBroken, judgeLeadership, type Leadership } from "../../components/lea
 import { formerLeaderWarning } from "../../components/leader/leadershipText";
 import { isAlive } from "../../health/quorum";
 import { type NodeStatus, stateOf } from "../../health/state";
-import { type Facts } from "../../payload/facts";
+import { type Facts } from "../../components/host/facts";
 import { jobWarnings } from "../../components/jobs/warnings";
 import { type ProbeOptions, type ProbeResult } from "../../probe/types";
 import { formerLeadersOn } from "../../components/leader/part";

@@ -4,7 +4,7 @@
  */
 
 import { setTimeout } from "node:timers/promises";
-import { keepHostKeysText, renewHostKeysText } from "../../payload/operatorText";
+import { keepHostKeysText, renewHostKeysText } from "../../components/host/operatorText";
 import { makeDialContext } from "../../probe/dial";
 import { fingerprint, parseHostKey } from "../../probe/hostKey";
 import { readInventory } from "../inventoryFile";

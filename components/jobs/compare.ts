@@ -1,8 +1,8 @@
 /** Drift of what jobs run on: the venv's interpreter and packages, the image's variables, and logind's settings. */
 
-import { asDrift } from "../../payload/compareParts";
-import { type Drift } from "../../payload/drift";
-import { type Facts } from "../../payload/facts";
+import { asDrift } from "../host/compareParts";
+import { type Drift } from "../host/drift";
+import { type Facts } from "../host/facts";
 
 const UNFINISHED: Drift = { what: "venv", want: "in use", is: "a new one is waiting" };
 

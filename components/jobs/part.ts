@@ -1,9 +1,9 @@
 /** The file from which a daemon gets its secret variables when it starts. */
 
 import { createHmac } from "node:crypto";
-import { EMPTY_PART } from "../../payload/hostPart";
-import { secretEnvPath } from "../../payload/names";
-import { type HostPart } from "../../payload/spec";
+import { EMPTY_PART } from "../host/hostPart";
+import { secretEnvPath } from "../host/names";
+import { type HostPart } from "../host/spec";
 
 /** @returns undefined for a host without secret variables */
 export function secretEnvPart(

@@ -3,7 +3,7 @@
 import * as z from "zod";
 import { hasControlCharacter } from "../../hosts/fields";
 import { expectedName, expectedValue } from "../../hosts/variables";
-import { type Requirements } from "../../payload/spec";
+import { type Requirements } from "../host/spec";
 
 const name = z.string().superRefine((text, context) => {
   const expected = expectedName(text);

@@ -1,5 +1,5 @@
 import { type DeployHostPlan } from "../../hosts/plan/types";
-import { type Facts } from "../../payload/facts";
+import { type Facts } from "../host/facts";
 
 /** `prepare` reports the same text about a venv that it has just built: host/runtime.py. */
 export const NO_TORCH =

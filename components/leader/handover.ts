@@ -3,8 +3,8 @@
 import { type Work } from "../../converge/work";
 import { leads, leadsUnseen } from "./leadership";
 import { isAlive, isSilent } from "../../health/quorum";
-import { type Facts } from "../../payload/facts";
-import { NODE_CONF } from "../../payload/names";
+import { type Facts } from "../host/facts";
+import { NODE_CONF } from "../host/names";
 import { hasFlag } from "./memory";
 
 export interface HandoverHost {

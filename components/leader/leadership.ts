@@ -1,6 +1,6 @@
 /** Who leads and who follows whom: the one judgement behind the recap, `fleet status` and `fleet leader`. Pure. */
 
-import { type Facts } from "../../payload/facts";
+import { type Facts } from "../host/facts";
 import { isAlive } from "../../health/quorum";
 
 /** Seconds that daemons get after their start to agree on a leader. */

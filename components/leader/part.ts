@@ -1,12 +1,12 @@
 /** What leadership adds to a host: the leader's name, and what a replaced leader needs to step down. Pure. */
 
 import { type DeployHostPlan } from "../../hosts/plan/types";
-import { sha256 } from "../../payload/digest";
-import { type Facts } from "../../payload/facts";
-import { EMPTY_PART } from "../../payload/hostPart";
-import { BASE, VENV_PYTHON } from "../../payload/names";
-import { onePythonFile } from "../../payload/onePythonFile";
-import { type HostPart, type ManagedFile } from "../../payload/spec";
+import { sha256 } from "../host/digest";
+import { type Facts } from "../host/facts";
+import { EMPTY_PART } from "../host/hostPart";
+import { BASE, VENV_PYTHON } from "../host/names";
+import { onePythonFile } from "../host/onePythonFile";
+import { type HostPart, type ManagedFile } from "../host/spec";
 import { NODES } from "../paths/part";
 import { type LeaderMemory } from "./memory";
 

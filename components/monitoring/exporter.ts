@@ -1,4 +1,4 @@
-import { onePythonFile } from "../../payload/onePythonFile";
+import { onePythonFile } from "../host/onePythonFile";
 
 /** The exporter uses the agent's modules, so that both report the same about a host. */
 const SHARED = [

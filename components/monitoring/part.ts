@@ -1,11 +1,11 @@
 /** Files and services for monitoring: the exporter on every host, Prometheus and Alertmanager on the monitors. */
 
 import { type DeployHostPlan } from "../../hosts/plan/types";
-import { sha256 } from "../../payload/digest";
+import { sha256 } from "../host/digest";
 import { exporterProgram } from "./exporter";
-import { EMPTY_PART } from "../../payload/hostPart";
-import { BASE, toolPath, VENV_PYTHON } from "../../payload/names";
-import { readSource } from "../../payload/sources";
+import { EMPTY_PART } from "../host/hostPart";
+import { BASE, toolPath, VENV_PYTHON } from "../host/names";
+import { readSource } from "../host/sources";
 import {
   type HostPart,
   type ManagedFile,
@@ -13,7 +13,7 @@ import {
   type SupportService,
   type Tool,
   type ToolSource,
-} from "../../payload/spec";
+} from "../host/spec";
 import { isAtLeast, type MonitoringSettings, type PinnedArchive } from "./settings";
 import { DISCORD_WEBHOOK, renderAlertmanager, SLACK_WEBHOOK, WATCHDOG_URL } from "./alertmanager";
 import { ALERTMANAGER_PORT, PROMETHEUS_PORT, renderPrometheus } from "./prometheus";

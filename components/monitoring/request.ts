@@ -5,7 +5,7 @@ import { type Duplex } from "node:stream";
 import { text as textOf } from "node:stream/consumers";
 import { type Client } from "ssh2";
 import { type DeployHostPlan } from "../../hosts/plan/types";
-import { clean } from "../../payload/untrusted";
+import { clean } from "../host/untrusted";
 import { Budget } from "../../probe/budget";
 import { makeDialContext, withLogin } from "../../probe/dial";
 import { DEADLINE } from "../../probe/limits";

@@ -2,7 +2,7 @@
 
 import { parse, stringify } from "yaml";
 import { type FleetPlan } from "../../hosts/plan/types";
-import { readSource } from "../../payload/sources";
+import { readSource } from "../host/sources";
 
 export interface RulesOptions {
   /** Node ids of this monitor and of the other one. */

@@ -1,4 +1,4 @@
-import { onePythonFile } from "../../payload/onePythonFile";
+import { onePythonFile } from "../host/onePythonFile";
 
 /** The path forwarder's modules in the order they are loaded: each imports only those above it. */
 export const FORWARDER_MODULES = [

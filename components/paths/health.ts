@@ -1,6 +1,6 @@
 /** How a host reaches the voters and relays, and how far it is from reaching too few voters. */
 
-import { type Facts } from "../../payload/facts";
+import { type Facts } from "../host/facts";
 
 export interface PathsStatus {
   /** Peers by the path that is taken to them now. */

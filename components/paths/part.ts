@@ -1,11 +1,11 @@
 /** Files and services for paths: the forwarder, its settings, the list of nodes, the fleet's secret. */
 
 import { type DeployHostPlan } from "../../hosts/plan/types";
-import { sha256 } from "../../payload/digest";
+import { sha256 } from "../host/digest";
 import { forwarderProgram } from "./forwarder";
-import { EMPTY_PART } from "../../payload/hostPart";
-import { BASE, CLUSTER_TOKEN, RELEASE_FILE, VENV_PYTHON } from "../../payload/names";
-import { type HostPart, type ManagedFile } from "../../payload/spec";
+import { EMPTY_PART } from "../host/hostPart";
+import { BASE, CLUSTER_TOKEN, RELEASE_FILE, VENV_PYTHON } from "../host/names";
+import { type HostPart, type ManagedFile } from "../host/spec";
 import { type PathsSettings } from "./settings";
 
 const FOLDER = `${BASE}/paths`;

@@ -1,9 +1,9 @@
 /** A NATS server as a relay: its configuration, with a user for each node. Pure. */
 
 import { basename } from "node:path";
-import { BASE, MANAGED, toolPath, VENV_PYTHON } from "../../payload/names";
-import { readSource } from "../../payload/sources";
-import { type Tool, type ToolSource } from "../../payload/spec";
+import { BASE, MANAGED, toolPath, VENV_PYTHON } from "../host/names";
+import { readSource } from "../host/sources";
+import { type Tool, type ToolSource } from "../host/spec";
 import { type NatsArchive } from "./settings";
 import {
   LARGEST,

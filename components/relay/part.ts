@@ -2,8 +2,8 @@
 
 import { type DeployHostPlan } from "../../hosts/plan/types";
 import { type Broker } from "../../hosts/plan/mailboxes";
-import { EMPTY_PART } from "../../payload/hostPart";
-import { type HostPart, type ReservedPort, type SecretFile } from "../../payload/spec";
+import { EMPTY_PART } from "../host/hostPart";
+import { type HostPart, type ReservedPort, type SecretFile } from "../host/spec";
 import { type RelaySettings } from "./settings";
 import { natsProgram } from "./nats";
 import { rabbitProgram } from "./rabbitmq";

@@ -1,13 +1,8 @@
 /** What servers of all kinds have in common, as the stack runs them on relays. */
 
-import { sha256 } from "../../payload/digest";
-import { BASE, VENV_PYTHON } from "../../payload/names";
-import {
-  type ManagedFile,
-  type PackagesSource,
-  type Readiness,
-  type Tool,
-} from "../../payload/spec";
+import { sha256 } from "../host/digest";
+import { BASE, VENV_PYTHON } from "../host/names";
+import { type ManagedFile, type PackagesSource, type Readiness, type Tool } from "../host/spec";
 import { CERTIFICATE_NAME } from "./certificate";
 
 /** Bytes of the largest message: forwarders send frames of 60 KB, with names. */

@@ -1,8 +1,8 @@
 /** A RabbitMQ server as a relay: its configuration, and the definitions with a user for each node. Pure. */
 
 import { createHash } from "node:crypto";
-import { BASE, MANAGED } from "../../payload/names";
-import { readSource } from "../../payload/sources";
+import { BASE, MANAGED } from "../host/names";
+import { readSource } from "../host/sources";
 import {
   answersWith,
   debianTool,

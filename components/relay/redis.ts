@@ -1,7 +1,7 @@
 /** A Redis server as a relay: its configuration, with a user for each node. Pure. */
 
 import { createHash } from "node:crypto";
-import { MANAGED, toolPath } from "../../payload/names";
+import { MANAGED, toolPath } from "../host/names";
 import {
   answersWith,
   debianTool,

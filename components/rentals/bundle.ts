@@ -1,9 +1,9 @@
 /** The bundle that voters send to machines that join by themselves. It contains no secrets; the voter adds them. */
 
-import { packAgent } from "../../payload/agent";
-import { phaseText, stageScript } from "../../payload/remoteText";
-import { readSource } from "../../payload/sources";
-import { type ActivatePresent, type PreparePresent, type SecretsSpec } from "../../payload/spec";
+import { packAgent } from "../host/agent";
+import { phaseText, stageScript } from "../host/remoteText";
+import { readSource } from "../host/sources";
+import { type ActivatePresent, type PreparePresent, type SecretsSpec } from "../host/spec";
 
 /** Possible supervisors of a container, which uses the first one that it has. */
 export const INITS = ["none", "supervisord", "systemd"] as const;

@@ -4,7 +4,7 @@
 
 import { gzipSync } from "node:zlib";
 import { type ProviderName, PROVIDERS } from "../../hosts/providers";
-import { readSource } from "../../payload/sources";
+import { readSource } from "../host/sources";
 import { type TailnetPartOptions, VENDOR } from "../tailnet/part";
 
 export interface StartScriptOptions extends TailnetPartOptions {
@@ -104,7 +104,7 @@ function zipped(text: string): string {
 
 function userDataText(provider: StartProvider, keys: Readonly<Record<string, string>>): string {
   const quoted = Object.entries(keys).map(([name, value]) => `${name}='${value}'\n`);
-  return fill("payload/templates/user-data.sh", {
+  return fill("components/host/templates/user-data.sh", {
     provider,
     id: STARTS[provider].id,
     keys: quoted.join(""),
@@ -113,7 +113,7 @@ function userDataText(provider: StartProvider, keys: Readonly<Record<string, str
 
 function tailnetText(provider: StartProvider, options: StartScriptOptions): string {
   const { version, sha256, mirror, loginServer } = options;
-  return fill("payload/templates/start.sh", {
+  return fill("components/host/templates/start.sh", {
     provider,
     id: STARTS[provider].id,
     version,
@@ -129,7 +129,7 @@ const IS_NODE =
   '[ "$(cat /etc/ringrift/node-id 2>&1)" != "$node" ] || { echo "$node is a node, and systemd runs it"; exit; }';
 
 function nodeText(provider: StartProvider, { entry, port, caFile }: FleetEntryPoints): string {
-  return fill("payload/templates/node.sh", {
+  return fill("components/host/templates/node.sh", {
     provider,
     id: STARTS[provider].id,
     entry: entry ?? "",

@@ -3,7 +3,7 @@
  * again. Pure.
  */
 
-import { type Facts } from "../../payload/facts";
+import { type Facts } from "../host/facts";
 import { type Device } from "./api";
 
 const DAY_MS = 86_400_000;

@@ -2,10 +2,10 @@
 
 import { isTailnetIPv4, isTailnetIPv6 } from "../../hosts/fields";
 import { type Connection } from "../../hosts/plan/types";
-import { type Drift } from "../../payload/drift";
-import { type Facts } from "../../payload/facts";
-import { TAILSCALED } from "../../payload/names";
-import { type PrepareSpec } from "../../payload/spec";
+import { type Drift } from "../host/drift";
+import { type Facts } from "../host/facts";
+import { TAILSCALED } from "../host/names";
+import { type PrepareSpec } from "../host/spec";
 
 /** Input of `join`, besides the key. */
 export interface JoinSpec {

@@ -1,6 +1,6 @@
 /** Warnings about hosts in another tailnet than that of the credentials. Pure. */
 
-import { type Facts } from "../../payload/facts";
+import { type Facts } from "../host/facts";
 import { type Device } from "./api";
 
 /** The tailnet in a MagicDNS name. */

@@ -2,10 +2,10 @@
 
 import { type DeployHostPlan, type Networking } from "../../hosts/plan/types";
 import { VOLUME } from "../../hosts/providers";
-import { isForeign, type Machine } from "../../payload/machine";
-import { EMPTY_PART, SOCKS_CLIENT } from "../../payload/hostPart";
-import { BASE, TAILSCALED, toolPath } from "../../payload/names";
-import { type HostPart, type Tool } from "../../payload/spec";
+import { isForeign, type Machine } from "../host/machine";
+import { EMPTY_PART, SOCKS_CLIENT } from "../host/hostPart";
+import { BASE, TAILSCALED, toolPath } from "../host/names";
+import { type HostPart, type Tool } from "../host/spec";
 
 /** tailscaled's default, so that `tailscale status` works without options. */
 export const TAILNET_SOCKET = "/run/tailscale/tailscaled.sock";

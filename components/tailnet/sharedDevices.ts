@@ -1,6 +1,6 @@
 /** Warnings about hosts that are one device in the tailnet, because one machine's disk is a copy of another's. Pure. */
 
-import { type Facts } from "../../payload/facts";
+import { type Facts } from "../host/facts";
 
 /**
  * One warning for each such device. Our own tailscaled gets a new device automatically; one that the system installed

@@ -1,11 +1,11 @@
 /** What a host gets for transfers: the daemon's `ssh`, and the folders that other nodes may read. */
 
 import { type DeployHostPlan } from "../../hosts/plan/types";
-import { sha256 } from "../../payload/digest";
-import { EMPTY_PART } from "../../payload/hostPart";
-import { BASE, VENV_PYTHON } from "../../payload/names";
-import { onePythonFile } from "../../payload/onePythonFile";
-import { type HostPart } from "../../payload/spec";
+import { sha256 } from "../host/digest";
+import { EMPTY_PART } from "../host/hostPart";
+import { BASE, VENV_PYTHON } from "../host/names";
+import { onePythonFile } from "../host/onePythonFile";
+import { type HostPart } from "../host/spec";
 
 /** Below the forwarder's folder, where the program finds the list of nodes. */
 const BIN = `${BASE}/paths/bin`;

@@ -1,13 +1,13 @@
 /** Files and services for tunnels: cloudflared, its connectors, and their secret files. */
 
-import { toolPath } from "../../payload/names";
+import { toolPath } from "../host/names";
 import {
   type HostPart,
   type SecretFile,
   type SupportService,
   type Tool,
   type ToolSource,
-} from "../../payload/spec";
+} from "../host/spec";
 
 /** The node's own tunnel. */
 export const TUNNEL_TOKEN = "/etc/ringrift/tunnel-token";

@@ -6,12 +6,12 @@ import { join } from "node:path";
 import { describeChanges } from "../../cli/ci/changes";
 import { readSteps } from "../../cli/ci/events";
 import { describeDrift } from "../../converge/work";
-import { briefOf } from "../../payload/brief";
-import { type Drift } from "../../payload/drift";
+import { briefOf } from "../../components/host/brief";
+import { type Drift } from "../../components/host/drift";
 import { lineDiff } from "../../components/diff";
-import { renderActivate, renderPrepare, type RenderOptions } from "../../payload/render";
-import { type ActivateSpec, type PrepareSpec } from "../../payload/spec";
-import { planOf } from "../payload/plans";
+import { renderActivate, renderPrepare, type RenderOptions } from "../../components/host/render";
+import { type ActivateSpec, type PrepareSpec } from "../../components/host/spec";
+import { planOf } from "../components/host/plans";
 
 const OPTIONS: RenderOptions = { inventory: "hosts: {}\n", clusterToken: null };
 const HOST = "urn:pulumi:prod::p2p::p2p:components:P2pHost$command:remote:Command::";

@@ -7,7 +7,7 @@ import { byProvider } from "../../cli/status/providers";
 import { withSince } from "../../cli/status/since";
 import { renderStatus } from "../../cli/status/text";
 import { pathsOf } from "../../components/paths/health";
-import { type Facts } from "../../payload/facts";
+import { type Facts } from "../../components/host/facts";
 import { fleet } from "./run";
 
 type Paths = NonNullable<Facts["paths"]>;

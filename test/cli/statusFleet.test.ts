@@ -6,9 +6,9 @@ import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { stringify } from "yaml";
 import { run, type RunResult } from "../../lab/fleet/run";
-import { type Facts } from "../../payload/facts";
-import { type ActivatePresent, type PreparePresent } from "../../payload/spec";
-import { factsInOrder } from "../payload/facts";
+import { type Facts } from "../../components/host/facts";
+import { type ActivatePresent, type PreparePresent } from "../../components/host/spec";
+import { factsInOrder } from "../components/host/facts";
 import { answer, makeKeys, pinOf, startServer, type TestServer } from "../probe/sshServer";
 import { root } from "./run";
 

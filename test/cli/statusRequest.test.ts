@@ -1,7 +1,7 @@
 import { requestOf } from "../../cli/statusRequest";
-import { factsRequest } from "../../payload/compare";
-import { renderActivate, renderPrepare } from "../../payload/render";
-import { planOf } from "../payload/plans";
+import { factsRequest } from "../../components/host/compare";
+import { renderActivate, renderPrepare } from "../../components/host/render";
+import { planOf } from "../components/host/plans";
 
 describe("the probe of fleet status", () => {
   it.each([

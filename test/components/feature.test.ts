@@ -5,7 +5,7 @@ import { type Feature, Features, type RunStart } from "../../components/feature"
 import { FEATURES } from "../../components/features";
 import { motdFeature } from "./motd/feature";
 import { quietly } from "./mocks";
-import { sha256, shortened } from "../../payload/digest";
+import { sha256, shortened } from "../../components/host/digest";
 import { preview } from "./preview";
 
 describe("a new feature", () => {

@@ -2,12 +2,12 @@ import * as pulumi from "@pulumi/pulumi";
 import { mistakeOf, tokenHolders, tokenNotes, tokenOf } from "../../components/fleetToken";
 import { type HostGoal } from "../../components/goals";
 import { decideToken } from "../../converge/token";
-import { type Facts } from "../../payload/facts";
-import { clusterTokenPath } from "../../payload/names";
-import { renderActivate, renderPrepare } from "../../payload/render";
+import { type Facts } from "../../components/host/facts";
+import { clusterTokenPath } from "../../components/host/names";
+import { renderActivate, renderPrepare } from "../../components/host/render";
 import { type ProbeResult } from "../../probe/types";
-import { factsInOrder } from "../payload/facts";
-import { planOf } from "../payload/plans";
+import { factsInOrder } from "./host/facts";
+import { planOf } from "./host/plans";
 
 const PATHS: NonNullable<Facts["paths"]> = {
   ...{

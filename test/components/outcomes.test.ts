@@ -1,10 +1,10 @@
 import { outcomesOf } from "../../components/outcomes";
-import { type Ending } from "../../components/hosts/ending";
+import { type Ending } from "../../components/host/resources/ending";
 import { type Task, type TaskResult } from "../../components/rollout";
 import { type FleetPlan } from "../../hosts/plan/types";
-import { parseVerdict } from "../../payload/verdict";
-import { renderAbsent } from "../../payload/render";
-import { planOf } from "../payload/plans";
+import { parseVerdict } from "../../components/host/verdict";
+import { renderAbsent } from "../../components/host/render";
+import { planOf } from "./host/plans";
 import { CONNECTION } from "./mocks";
 
 const ended = (phase: string, more: object): Ending => {

@@ -1,9 +1,9 @@
 import * as pulumi from "@pulumi/pulumi";
-import { missingContents } from "../../components/hosts/stage";
+import { missingContents } from "../../components/host/resources/stage";
 import { rollOut, type RolloutOptions, type Task } from "../../components/rollout";
 import { type Work } from "../../converge/work";
-import { type Facts } from "../../payload/facts";
-import { type Verdict } from "../../payload/verdict";
+import { type Facts } from "../../components/host/facts";
+import { type Verdict } from "../../components/host/verdict";
 import {
   type Answer,
   isSecret,

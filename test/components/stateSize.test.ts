@@ -14,7 +14,7 @@ import { rollOut, type Task } from "../../components/rollout";
 import { makeGoals, type HostGoal } from "../../components/goals";
 import { readConfig } from "../../config";
 import { type Work } from "../../converge/work";
-import { readSource } from "../../payload/sources";
+import { readSource } from "../../components/host/sources";
 import { loadInventory } from "../../hosts/inventory";
 import { isSecret, type Registered, startMocks, unwrapSecret } from "./mocks";
 

@@ -4,8 +4,8 @@ import { correctedGoal, makeGoals, type GoalOptions } from "../../components/goa
 import { makeTask } from "../../components/tasks";
 import { readConfig } from "../../config";
 import { loadInventory } from "../../hosts/inventory";
-import { isForeign, machineOf } from "../../payload/machine";
-import { factsInOrder } from "../payload/facts";
+import { isForeign, machineOf } from "../../components/host/machine";
+import { factsInOrder } from "./host/facts";
 
 const { plan } = loadInventory(inventoryOf(4), "hosts.yaml");
 if (!plan) throw new Error("no plan");

@@ -1,7 +1,7 @@
 import * as pulumi from "@pulumi/pulumi";
 import { rollOut, type RolloutOptions, type Task } from "../../components/rollout";
 import { type Work } from "../../converge/work";
-import { type Facts } from "../../payload/facts";
+import { type Facts } from "../../components/host/facts";
 import { type Answer, type Registered, startMocks, quietly, CONNECTION } from "./mocks";
 
 const NEEDED: Work = { kind: "needed", drift: [], nonce: "2026-01-01T00:00:00.000Z" };

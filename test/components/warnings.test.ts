@@ -1,9 +1,9 @@
 import { joinWarnings, notesOf } from "../../components/warnings";
-import { type Facts } from "../../payload/facts";
-import { renderActivate, renderPrepare } from "../../payload/render";
-import { type FirewallSpec } from "../../payload/spec";
-import { factsInOrder } from "../payload/facts";
-import { planOf } from "../payload/plans";
+import { type Facts } from "../../components/host/facts";
+import { renderActivate, renderPrepare } from "../../components/host/render";
+import { type FirewallSpec } from "../../components/host/spec";
+import { factsInOrder } from "./host/facts";
+import { planOf } from "./host/plans";
 
 const FIREWALL: FirewallSpec = { ports: [8770], interfaces: ["lo"], ipv4: [], ipv6: [] };
 const specs = (listen: string, firewall: FirewallSpec | null) => {

@@ -1,5 +1,5 @@
 import { decideWork, describeDrift, factsOf } from "../../converge/work";
-import { type Facts } from "../../payload/facts";
+import { type Facts } from "../../components/host/facts";
 import { type ProbeResult } from "../../probe/types";
 
 const degraded = (reason: string, facts: Partial<Facts> | null): ProbeResult => ({

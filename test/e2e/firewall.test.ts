@@ -4,9 +4,9 @@ import { notesOf } from "../../components/warnings";
 import { Lab } from "../../lab/fleet/lab";
 import { machineFacts, whyNoLab } from "../../lab/fleet/machineCheck";
 import { until } from "../../lab/fleet/until";
-import { comparePrepare } from "../../payload/compare";
-import { renderAbsent } from "../../payload/render";
-import { type FirewallSpec } from "../../payload/spec";
+import { comparePrepare } from "../../components/host/compare";
+import { renderAbsent } from "../../components/host/render";
+import { type FirewallSpec } from "../../components/host/spec";
 import { AgentOnLab } from "./agentOnLab";
 import { inside, listen, openPorts, wishFor } from "./firewallLab";
 

@@ -3,15 +3,15 @@
 import { readFileSync } from "node:fs";
 import { join } from "node:path";
 import { type Lab } from "../../lab/fleet/lab";
-import { factsRequest } from "../../payload/compare";
-import { renderActivate, renderPrepare } from "../../payload/render";
+import { factsRequest } from "../../components/host/compare";
+import { renderActivate, renderPrepare } from "../../components/host/render";
 import {
   type FactsRequest,
   type FirewallSpec,
   type PreparePresent,
   type ActivateSpec,
-} from "../../payload/spec";
-import { planOf } from "../payload/plans";
+} from "../../components/host/spec";
+import { planOf } from "../components/host/plans";
 
 const INDEX = { kind: "index", url: "http://10.77.0.1:8080/simple/" } as const;
 const text = (name: string): string => readFileSync(join(__dirname, name), "utf8");

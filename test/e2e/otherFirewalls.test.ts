@@ -6,9 +6,9 @@ import { stringify } from "yaml";
 import { notesOf } from "../../components/warnings";
 import { Lab } from "../../lab/fleet/lab";
 import { machineFacts, whyNoLab } from "../../lab/fleet/machineCheck";
-import { comparePrepare } from "../../payload/compare";
-import { renderAbsent } from "../../payload/render";
-import { type FirewallSpec } from "../../payload/spec";
+import { comparePrepare } from "../../components/host/compare";
+import { renderAbsent } from "../../components/host/render";
+import { type FirewallSpec } from "../../components/host/spec";
 import { AgentOnLab } from "./agentOnLab";
 import { inside, listen, openPorts, wishFor } from "./firewallLab";
 

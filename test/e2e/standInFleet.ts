@@ -16,8 +16,8 @@ import { loadInventory } from "../../hosts/inventory";
 import { projectRoot } from "../../cli/projectRoot";
 import { pulumiEnv } from "../../lab/fleet/program";
 import { run, type RunResult } from "../../lab/fleet/run";
-import { type Facts } from "../../payload/facts";
-import { factsInOrder } from "../payload/facts";
+import { type Facts } from "../../components/host/facts";
+import { factsInOrder } from "../components/host/facts";
 import { makeKeys, pinOf } from "../probe/sshServer";
 
 export interface Engine {

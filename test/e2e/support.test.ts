@@ -3,11 +3,20 @@ import { join } from "node:path";
 import { Lab } from "../../lab/fleet/lab";
 import { machineFacts, whyNoLab } from "../../lab/fleet/machineCheck";
 import { until } from "../../lab/fleet/until";
-import { comparePrepare, factsRequest } from "../../payload/compare";
-import { EMPTY_PART } from "../../payload/hostPart";
-import { renderAbsent, renderActivate, renderPrepare, renderSecrets } from "../../payload/render";
-import { type HostPart, type PreparePresent, type SupportService } from "../../payload/spec";
-import { planOf } from "../payload/plans";
+import { comparePrepare, factsRequest } from "../../components/host/compare";
+import { EMPTY_PART } from "../../components/host/hostPart";
+import {
+  renderAbsent,
+  renderActivate,
+  renderPrepare,
+  renderSecrets,
+} from "../../components/host/render";
+import {
+  type HostPart,
+  type PreparePresent,
+  type SupportService,
+} from "../../components/host/spec";
+import { planOf } from "../components/host/plans";
 import { AgentOnLab } from "./agentOnLab";
 
 // One conformance test for the services beside the daemon, on the three kinds of Linux hosts. The services are two web

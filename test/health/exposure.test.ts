@@ -1,5 +1,5 @@
 import { boundOf } from "../../health/exposure";
-import { type Facts } from "../../payload/facts";
+import { type Facts } from "../../components/host/facts";
 
 const firewall = (state: "intact" | "edited" | "absent"): Facts["firewall"] => ({
   able: true,

@@ -1,7 +1,7 @@
 import { isolatedNodes, withIsolated } from "../../health/isolation";
 import { type Outcome } from "../../health/outcome";
 import { judge } from "../../health/policy";
-import { type Facts } from "../../payload/facts";
+import { type Facts } from "../../components/host/facts";
 
 /** Facts of a running daemon. */
 function daemon(node: string, alive: readonly string[], uptimeSeconds = 300, error?: string) {

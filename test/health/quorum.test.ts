@@ -1,5 +1,5 @@
 import { hasMet, isSilent, votesOf, whyNotDown } from "../../health/quorum";
-import { type Facts } from "../../payload/facts";
+import { type Facts } from "../../components/host/facts";
 
 const state = (alive: string[], quorum: number) => ({ alive: new Set(alive), quorum });
 

@@ -1,5 +1,5 @@
 import { stateOf } from "../../health/state";
-import { type Facts } from "../../payload/facts";
+import { type Facts } from "../../components/host/facts";
 import { type ProbeResult } from "../../probe/types";
 
 const REASON = "u is neither root nor has passwordless sudo";

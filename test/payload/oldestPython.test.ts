@@ -4,7 +4,7 @@ import { spawnSync } from "node:child_process";
 import { readdirSync } from "node:fs";
 import { delimiter, dirname, join } from "node:path";
 import { projectRoot } from "../../cli/projectRoot";
-import { MODULES } from "../../payload/agent";
+import { MODULES } from "../../components/host/agent";
 import { FORWARDER_MODULES } from "../../components/paths/forwarder";
 import { findPython38 } from "./python38";
 

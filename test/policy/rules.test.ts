@@ -6,12 +6,12 @@ import {
   type StackValidationPolicy,
   unknownCheckingProxy,
 } from "@pulumi/policy";
-import { phaseText } from "../../payload/remoteText";
-import { renderActivate, renderPrepare, type RenderOptions } from "../../payload/render";
+import { phaseText } from "../../components/host/remoteText";
+import { renderActivate, renderPrepare, type RenderOptions } from "../../components/host/render";
 import { accessClosed, authKeyBounded } from "../../policy/accessRules";
 import { downloadPinned, hostKeyPinned, noSecretInText } from "../../policy/commandRules";
 import { daemonNotExposed, fewHostsAtOnce, votersHaveQuorum } from "../../policy/fleetRules";
-import { planOf } from "../payload/plans";
+import { planOf } from "../components/host/plans";
 
 type Props = Readonly<Record<string, unknown>>;
 interface Given {

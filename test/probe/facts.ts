@@ -1,7 +1,7 @@
-import { factsRequest } from "../../payload/compare";
-import { type Facts, NOTHING_FOUND } from "../../payload/facts";
-import { renderAbsent } from "../../payload/render";
-import { type FactsRequest } from "../../payload/spec";
+import { factsRequest } from "../../components/host/compare";
+import { type Facts, NOTHING_FOUND } from "../../components/host/facts";
+import { renderAbsent } from "../../components/host/render";
+import { type FactsRequest } from "../../components/host/spec";
 import { SOUND_HOST } from "../soundHost";
 
 const nothing = renderAbsent("gpu-1");

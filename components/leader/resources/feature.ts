@@ -5,7 +5,7 @@ import { type Handover, isFlagged, planHandover } from "../handover";
 import { assignLeader, type FormerLeader, type LeaderMemory } from "../memory";
 import { leaderPart, starterProgram } from "../part";
 import { formerLeaderWarning } from "../leadershipText";
-import { sha256 } from "../../../payload/digest";
+import { sha256 } from "../../host/digest";
 import { type Feature, type RunEnd, type RunStart } from "../../feature";
 import { type Task } from "../../task";
 import { isActivated } from "./recap";

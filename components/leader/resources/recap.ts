@@ -5,7 +5,7 @@ import { factsOf } from "../../../converge/work";
 import { isBroken, judgeLeadership, type Leadership, leads } from "../leadership";
 import { describeLeadership } from "../leadershipText";
 import { type RecapLeader } from "../../../health/report";
-import { type Facts } from "../../../payload/facts";
+import { type Facts } from "../../host/facts";
 import { probeFleet } from "../../../probe/probe";
 import { type RunEnd, type RunStart } from "../../feature";
 import { type Task, type TaskResult } from "../../task";

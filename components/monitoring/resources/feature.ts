@@ -9,8 +9,8 @@ import { renderTargets } from "../prometheus";
 import { monitoringNotes, reachOf } from "../reach";
 import { renderRules } from "../rules";
 import { exporterProgram } from "../exporter";
-import { sha256 } from "../../../payload/digest";
-import { joinParts } from "../../../payload/hostPart";
+import { sha256 } from "../../host/digest";
+import { joinParts } from "../../host/hostPart";
 import { type Feature } from "../../feature";
 import { keyedSecret } from "../../secretText";
 

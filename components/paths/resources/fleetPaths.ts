@@ -10,7 +10,7 @@ import { renderNodes } from "../nodes";
 import { reusedNumbers } from "../numbers";
 import { forwarderContents, forwarderPart } from "../part";
 import { type KnownAddresses } from "../routes";
-import { type HostPart } from "../../../payload/spec";
+import { type HostPart } from "../../host/spec";
 import { RELAY_LOGINS } from "../../relay/part";
 import { brokerOf } from "../../relay/settings";
 import { ACCESS_TOKEN } from "../../tunnels/part";

@@ -9,7 +9,7 @@ import { type DeployHostPlan, type FleetPlan } from "../../../hosts/plan/types";
 import { certificateOf, loginAt, passwordAt } from "../logins";
 import { type KeyedText, loginsPart, serverPart } from "../part";
 import { whyUnusableUrl } from "../url";
-import { joinParts } from "../../../payload/hostPart";
+import { joinParts } from "../../host/hostPart";
 import { brokerOf } from "../settings";
 import { type Feature, type FeatureRun } from "../../feature";
 import { textOf } from "../../secretText";

@@ -1,7 +1,7 @@
 /** Warnings about the tailnet: limits, keys, devices, DNS settings, and ports that the policy opens. */
 
 import { type DeployHostPlan } from "../../../hosts/plan/types";
-import { type Facts } from "../../../payload/facts";
+import { type Facts } from "../../host/facts";
 import { networkingOf } from "../part";
 import { type TailnetApi } from "../api";
 import { type AskedKey, goneWarnings, limitWarnings } from "../classKeys";

@@ -2,7 +2,7 @@
 
 import { carriesTransfers, transfersNotice } from "../mode";
 import { sshProgram, transfersPart } from "../part";
-import { sha256 } from "../../../payload/digest";
+import { sha256 } from "../../host/digest";
 import { type Feature, type FeatureRun } from "../../feature";
 
 export const transfersFeature: Feature = ({ config }): Promise<FeatureRun> => {

@@ -1,7 +1,7 @@
 /** The generations of the fleet's service token, and the names that they open. */
 
 import * as pulumi from "@pulumi/pulumi";
-import { type Facts } from "../../../payload/facts";
+import { type Facts } from "../../host/facts";
 import { ACCESS_TOKEN } from "../part";
 import { type AccessSettings } from "../settings";
 import { type Groups, groupNames, standingTokens } from "../access";

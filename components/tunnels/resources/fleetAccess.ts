@@ -4,7 +4,7 @@
  */
 
 import * as pulumi from "@pulumi/pulumi";
-import { type Facts } from "../../../payload/facts";
+import { type Facts } from "../../host/facts";
 import { type Secret } from "../part";
 import { type CloudflareApi } from "../api";
 import { type TunnelMemory } from "../memory";

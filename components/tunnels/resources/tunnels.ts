@@ -2,8 +2,8 @@
 
 import * as pulumi from "@pulumi/pulumi";
 import { type DeployHostPlan } from "../../../hosts/plan/types";
-import { type Facts } from "../../../payload/facts";
-import { type HostPart } from "../../../payload/spec";
+import { type Facts } from "../../host/facts";
+import { type HostPart } from "../../host/spec";
 import { type Secret, TUNNEL_TOKEN, tunnelPart } from "../part";
 import { ingressRules } from "../ingress";
 import { type MadeTunnel } from "../make";

@@ -1,8 +1,8 @@
 /** What a run's tunnels are made from, and what the program uses of them. */
 
 import { type DeployHostPlan, type FleetPlan } from "../../../hosts/plan/types";
-import { type Facts } from "../../../payload/facts";
-import { type HostPart } from "../../../payload/spec";
+import { type Facts } from "../../host/facts";
+import { type HostPart } from "../../host/spec";
 import { type CloudflareSettings } from "../settings";
 import { type CloudflareApi } from "../api";
 import { type TunnelMemory } from "../memory";

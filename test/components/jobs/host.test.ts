@@ -3,20 +3,25 @@
 import { readFileSync } from "node:fs";
 import { join } from "node:path";
 import { secretEnvPart } from "../../../components/jobs/part";
-import { compareActivate, comparePrepare, factsRequest } from "../../../payload/compare";
-import { type Facts } from "../../../payload/facts";
+import { compareActivate, comparePrepare, factsRequest } from "../../../components/host/compare";
+import { type Facts } from "../../../components/host/facts";
 import { jobWarnings, NO_TORCH } from "../../../components/jobs/warnings";
-import { type Phase, phaseText, probeScript, stageScript } from "../../../payload/remoteText";
+import {
+  type Phase,
+  phaseText,
+  probeScript,
+  stageScript,
+} from "../../../components/host/remoteText";
 import {
   renderActivate,
   type RenderOptions,
   renderPrepare,
   renderSecrets,
-} from "../../../payload/render";
-import { restartsDaemon } from "../../../payload/restart";
-import { parseFacts, parseVerdict, type Verdict } from "../../../payload/verdict";
-import { Box } from "../../payload/box";
-import { planOf } from "../../payload/plans";
+} from "../../../components/host/render";
+import { restartsDaemon } from "../../../components/host/restart";
+import { parseFacts, parseVerdict, type Verdict } from "../../../components/host/verdict";
+import { Box } from "../host/box";
+import { planOf } from "../host/plans";
 
 // The tests end on their own; this limit only allows for a busy machine.
 jest.setTimeout(900_000);
@@ -116,7 +121,7 @@ const obstacle = Box.obstacle();
       "torch=torch=2.9 tqdm=tqdm=4.0 tqdm=tqdm=5.0 cma=cma=3.0=tqdm<5 pydantic=pydantic=1.10";
     box.sh(
       `python3 - /tmp/wheels ${wheels.replace(/\S+/g, "'$&'")}`,
-      readFileSync(join(__dirname, "..", "..", "payload", "fixtures", "makeWheels.py"), "utf8"),
+      readFileSync(join(__dirname, "..", "host", "fixtures", "makeWheels.py"), "utf8"),
     );
     box.sh("rm -rf /etc/environment /etc/profile.d /opt/conda /opt/venv /venv");
     box.exec(stageScript());

@@ -13,11 +13,11 @@ import { loadInventory } from "../../../hosts/inventory";
 import { type PlanOptions } from "../../../hosts/plan/planFleet";
 import { type DeployHostPlan } from "../../../hosts/plan/types";
 import { isReserved } from "../../../hosts/variables";
-import { briefOf } from "../../../payload/brief";
-import { SECRET_ENV } from "../../../payload/names";
-import { renderActivate } from "../../../payload/render";
-import { startDigest } from "../../../payload/restart";
-import { readSource } from "../../../payload/sources";
+import { briefOf } from "../../../components/host/brief";
+import { SECRET_ENV } from "../../../components/host/names";
+import { renderActivate } from "../../../components/host/render";
+import { startDigest } from "../../../components/host/restart";
+import { readSource } from "../../../components/host/sources";
 import { readSettings } from "../../../settings/fleetSettings";
 
 function load(keys: string, options: PlanOptions = {}) {

@@ -1,7 +1,7 @@
 /** Facts of hosts, reduced to what leadership is judged by. */
 
-import { type Facts } from "../../../payload/facts";
-import { NODE_CONF } from "../../../payload/names";
+import { type Facts } from "../../../components/host/facts";
+import { NODE_CONF } from "../../../components/host/names";
 
 interface Daemon {
   readonly leader?: string;

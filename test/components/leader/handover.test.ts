@@ -1,7 +1,7 @@
 import { hold, type Work } from "../../../converge/work";
 import { planHandover } from "../../../components/leader/handover";
 import { assignLeader, memoryFromNodeConf } from "../../../components/leader/memory";
-import { type Facts } from "../../../payload/facts";
+import { type Facts } from "../../../components/host/facts";
 import { daemon, stopped } from "./daemons";
 
 const NEEDED: Work = { kind: "needed", drift: [], nonce: "n" };

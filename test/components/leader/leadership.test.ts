@@ -1,7 +1,7 @@
 import { exitCodeOf } from "../../../cli/status/look";
 import { judgeLeadership } from "../../../components/leader/leadership";
 import { describeLeadership } from "../../../components/leader/leadershipText";
-import { type Facts } from "../../../payload/facts";
+import { type Facts } from "../../../components/host/facts";
 import { daemon, stopped } from "./daemons";
 
 function judge(

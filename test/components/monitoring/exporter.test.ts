@@ -3,7 +3,7 @@ import { join } from "node:path";
 import fc from "fast-check";
 import { pathsOf } from "../../../components/paths/health";
 import { exporterProgram } from "../../../components/monitoring/exporter";
-import { type Facts } from "../../../payload/facts";
+import { type Facts } from "../../../components/host/facts";
 
 const folder = join(__dirname, "python");
 

@@ -2,9 +2,9 @@
 
 import { type Feature } from "../../../components/feature";
 import { type DeployHostPlan } from "../../../hosts/plan/types";
-import { sha256 } from "../../../payload/digest";
-import { EMPTY_PART } from "../../../payload/hostPart";
-import { type HostPart } from "../../../payload/spec";
+import { sha256 } from "../../../components/host/digest";
+import { EMPTY_PART } from "../../../components/host/hostPart";
+import { type HostPart } from "../../../components/host/spec";
 
 const PATH = "/etc/ringrift/motd";
 

@@ -1,5 +1,5 @@
 import { describePaths, type Electorate, pathsOf } from "../../../components/paths/health";
-import { type Facts } from "../../../payload/facts";
+import { type Facts } from "../../../components/host/facts";
 
 type Watched = NonNullable<Facts["paths"]>["watched"];
 const peer = (active: string | null, ...up: string[]): Watched[string] => ({

@@ -11,11 +11,11 @@ import {
   NODES,
   type PartOptions,
 } from "../../../components/paths/part";
-import { sha256 } from "../../../payload/digest";
+import { sha256 } from "../../../components/host/digest";
 import { forwarderProgram, FORWARDER_MODULES } from "../../../components/paths/forwarder";
-import { CLUSTER_TOKEN, RELEASE_FILE } from "../../../payload/names";
-import { renderActivate, renderPrepare, renderSecrets } from "../../../payload/render";
-import { readSource } from "../../../payload/sources";
+import { CLUSTER_TOKEN, RELEASE_FILE } from "../../../components/host/names";
+import { renderActivate, renderPrepare, renderSecrets } from "../../../components/host/render";
+import { readSource } from "../../../components/host/sources";
 import { readPaths } from "../../settings/readers";
 import { policyPart } from "../../../components/tailnet/policy";
 import { planTunnels } from "../../../components/tunnels/plan";

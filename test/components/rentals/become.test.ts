@@ -10,12 +10,12 @@ import { loadInventory } from "../../../hosts/inventory";
 import { inventoryCopy } from "../../../hosts/inventoryCopy";
 import { hashNumber } from "../../../hosts/plan/number";
 import { newEntry } from "../../../components/rentals/newEntry";
-import { compareActivate, comparePrepare, factsRequest } from "../../../payload/compare";
-import { probeScript } from "../../../payload/remoteText";
-import { parseFacts } from "../../../payload/verdict";
+import { compareActivate, comparePrepare, factsRequest } from "../../../components/host/compare";
+import { probeScript } from "../../../components/host/remoteText";
+import { parseFacts } from "../../../components/host/verdict";
 import { readPaths } from "../../settings/readers";
 import { planOptionsOf } from "../../../settings/planOptions";
-import { Box } from "../../payload/box";
+import { Box } from "../host/box";
 
 // Runs what a voter sends to a new node in an empty container. startKey.test.ts covers the transfer.
 const FLEET = `p2p_voters: [h1]

@@ -1,7 +1,7 @@
 import { divisionOf, partOf, shardFaults, stacksOfHosts } from "../../../components/shard/parts";
 import { type FleetPlan } from "../../../hosts/plan/types";
 import { type ShardSettings } from "../../../components/shard/settings";
-import { planOf } from "../../payload/plans";
+import { planOf } from "../host/plans";
 
 const HOSTS = Array.from({ length: 300 }, (_, index) => `gpu-${index}`);
 

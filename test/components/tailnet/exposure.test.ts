@@ -1,6 +1,6 @@
 import { bypassingRules, exposures } from "../../../components/tailnet/exposure";
 import { type DeployHostPlan } from "../../../hosts/plan/types";
-import { planOf } from "../../payload/plans";
+import { planOf } from "../host/plans";
 
 const container = (name: string, more: Partial<DeployHostPlan> = {}) =>
   planOf({

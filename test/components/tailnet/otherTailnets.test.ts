@@ -1,4 +1,4 @@
-import { type Facts } from "../../../payload/facts";
+import { type Facts } from "../../../components/host/facts";
 import { type Device } from "../../../components/tailnet/api";
 import { otherTailnetWarnings } from "../../../components/tailnet/otherTailnets";
 

@@ -1,5 +1,5 @@
 import { deviceName } from "../../../hosts/plan/deviceName";
-import { type Facts, type TailnetFact } from "../../../payload/facts";
+import { type Facts, type TailnetFact } from "../../../components/host/facts";
 import {
   compareJoin,
   compareLeaving,
@@ -12,9 +12,9 @@ import {
   restartWarnings,
   tailnetNotes,
 } from "../../../components/tailnet/join";
-import { type PrepareSpec } from "../../../payload/spec";
+import { type PrepareSpec } from "../../../components/host/spec";
 import { stateDirectory, tailnetPart, withNetworking } from "../../../components/tailnet/part";
-import { planOf } from "../../payload/plans";
+import { planOf } from "../host/plans";
 
 const SUMS = { x86_64: "a".repeat(64), aarch64: "b".repeat(64) };
 const OPTIONS = { version: "1.102.2", sha256: SUMS, mirror: null };

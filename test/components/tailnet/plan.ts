@@ -1,5 +1,5 @@
 import { type DeployHostPlan, type FleetPlan } from "../../../hosts/plan/types";
-import { planOf } from "../../payload/plans";
+import { planOf } from "../host/plans";
 
 /** A plan of deployed hosts: name → provider, whether it votes, and its port. */
 export function fleetOf(

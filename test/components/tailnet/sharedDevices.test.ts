@@ -1,4 +1,4 @@
-import { type Facts } from "../../../payload/facts";
+import { type Facts } from "../../../components/host/facts";
 import { sharedDeviceWarnings } from "../../../components/tailnet/sharedDevices";
 
 const joined = (nodeId: string | null, backend = "Running") =>

@@ -1,6 +1,6 @@
 import { type FleetPlan } from "../../../hosts/plan/types";
 import { planTunnels } from "../../../components/tunnels/plan";
-import { planOf } from "../../payload/plans";
+import { planOf } from "../host/plans";
 
 const NAMING = { zone: "example.com", hostname: "{node}.{zone}", entry: "p2p" };
 const elsewhere = { tailscale: null, cloudflare: "https://gpu.example.net", direct: null };

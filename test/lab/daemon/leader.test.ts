@@ -4,10 +4,10 @@ import { spawnSync } from "node:child_process";
 import { existsSync, mkdirSync, readFileSync, writeFileSync } from "node:fs";
 import { join } from "node:path";
 import { inventoryCopy } from "../../../hosts/inventoryCopy";
-import { renderPrepare } from "../../../payload/render";
-import { renderVoterFile } from "../../../payload/voterFile";
+import { renderPrepare } from "../../../components/host/render";
+import { renderVoterFile } from "../../../components/host/voterFile";
 import { eventually } from "../../eventually";
-import { planOf } from "../../payload/plans";
+import { planOf } from "../../components/host/plans";
 import { LEADS, type Node, node, program } from "./nodes";
 import {
   checkout,

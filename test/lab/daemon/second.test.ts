@@ -1,8 +1,8 @@
 import * as fs from "node:fs";
 import * as path from "node:path";
 
-import { renderActivate } from "../../../payload/render";
-import { planOf } from "../../payload/plans";
+import { renderActivate } from "../../../components/host/render";
+import { planOf } from "../../components/host/plans";
 import {
   checkout,
   cleanUp,

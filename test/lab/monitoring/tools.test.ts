@@ -13,7 +13,7 @@ import { renderPrometheus, renderTargets } from "../../../components/monitoring/
 import { renderRules } from "../../../components/monitoring/rules";
 import { type FleetPlan } from "../../../hosts/plan/types";
 import { PAIR } from "../../components/monitoring/pair";
-import { planOf } from "../../payload/plans";
+import { planOf } from "../../components/host/plans";
 
 // Checks the generated configuration of Prometheus and Alertmanager with their own tools.
 

@@ -5,7 +5,7 @@ import { silent } from "../../../lab/fleet/progress";
 import { fillTailnetCache, labTailscaleVersion } from "../../../lab/fleet/tailnetCache";
 import { until } from "../../../lab/fleet/until";
 import { renderStartScript, STARTS } from "../../../components/rentals/startScript";
-import { Box } from "../../payload/box";
+import { Box } from "../../components/host/box";
 
 const URL = "http://127.0.0.1:8081";
 const API_KEY = "tskey-api-1";

@@ -3,9 +3,9 @@ import { type FeatureRun, type RunStart } from "../../../../components/feature";
 import { monitoringFeature } from "../../../../components/monitoring/resources/feature";
 import { type FleetConfig } from "../../../../config";
 import { loadInventory } from "../../../../hosts/inventory";
-import { type Facts } from "../../../../payload/facts";
-import { renderSupport } from "../../../../payload/renderService";
-import { sha256 } from "../../../../payload/digest";
+import { type Facts } from "../../../../components/host/facts";
+import { renderSupport } from "../../../../components/host/renderService";
+import { sha256 } from "../../../../components/host/digest";
 import { readMonitoring, readPaths } from "../../../settings/readers";
 
 const HOSTS = `

@@ -3,7 +3,7 @@ import { certificatesOf } from "../../../../components/paths/certificates";
 import { openPaths } from "../../../../components/paths/resources/fleetPaths";
 import { type FleetConfig } from "../../../../config";
 import { loadInventory } from "../../../../hosts/inventory";
-import { sha256 } from "../../../../payload/digest";
+import { sha256 } from "../../../../components/host/digest";
 import { readPaths } from "../../../settings/readers";
 
 const ENTRY = `

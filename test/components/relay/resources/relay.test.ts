@@ -2,7 +2,7 @@ import * as pulumi from "@pulumi/pulumi";
 import { relayFeature } from "../../../../components/relay/resources/feature";
 import { readConfig } from "../../../../config";
 import { loadInventory } from "../../../../hosts/inventory";
-import { type HostPart, type PackagesSource } from "../../../../payload/spec";
+import { type HostPart, type PackagesSource } from "../../../../components/host/spec";
 import { planOptionsOf } from "../../../../settings/planOptions";
 
 const HOSTS = `

@@ -10,7 +10,7 @@ import { TYPES } from "../../../../components/tunnels/stateEntries";
 import { ownerMark, tunnelSecret } from "../../../../components/tunnels/token";
 import { type FleetPlan } from "../../../../hosts/plan/types";
 import { type CloudflareSettings } from "../../../../components/tunnels/settings";
-import { planOf } from "../../../payload/plans";
+import { planOf } from "../../host/plans";
 import { shortType, startCloudflareMocks } from "./cloudflareMocks";
 import { type FakeCloudflare, startFakeCloudflare } from "./fakeCloudflare";
 import { type Registered } from "../../mocks";

@@ -3,7 +3,7 @@ import { MockMonitor } from "@pulumi/pulumi/runtime/mocks";
 import { openTunnels } from "../../../../components/tunnels/resources/tunnels";
 import { type TunnelsArgs } from "../../../../components/tunnels/resources/types";
 import { type FleetPlan } from "../../../../hosts/plan/types";
-import { type Facts } from "../../../../payload/facts";
+import { type Facts } from "../../../../components/host/facts";
 import { ACCESS_TOKEN, ENTRY_TOKEN, TUNNEL_TOKEN } from "../../../../components/tunnels/part";
 import { type CloudflareSettings } from "../../../../components/tunnels/settings";
 import { ingressRules } from "../../../../components/tunnels/ingress";
@@ -18,7 +18,7 @@ import {
   tunnelSecret,
   tunnelToken,
 } from "../../../../components/tunnels/token";
-import { planOf } from "../../../payload/plans";
+import { planOf } from "../../host/plans";
 import { shortType, startCloudflareMocks } from "./cloudflareMocks";
 import { type FakeCloudflare, startFakeCloudflare } from "./fakeCloudflare";
 import { isSecret, type Registered, unwrapSecret } from "../../mocks";

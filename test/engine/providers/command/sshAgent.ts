@@ -2,7 +2,7 @@ import { mkdtempSync, rmSync } from "node:fs";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { type ParsedKey, utils } from "ssh2";
-import { serveAgent } from "../../../../components/hosts/sshAgent";
+import { serveAgent } from "../../../../components/host/resources/sshAgent";
 
 /** An SSH agent with at most one key. */
 export async function startAgent(privateKey?: string): Promise<{ path: string; stop(): void }> {

@@ -1,0 +1,107 @@
+/**
+ * The form in which a command has its spec as input: what a person compares in a preview, and what policies read.
+ * Pulumi's state keeps inputs twice for each host, so the whole spec is staged with the agent. Secrets are only there.
+ */
+
+import { sha256, shortened } from "./digest";
+import {
+  type ActivatePresent,
+  type ActivateSpec,
+  type FirewallSpec,
+  type ManagedFile,
+  type PreparePresent,
+  type PrepareSpec,
+  type RenderedService,
+  type SecretsSpec,
+} from "./spec";
+import { type JoinSpec } from "../tailnet/join";
+
+/** Longer lists keep only their ranges. */
+const MOST_ADDRESSES = 20;
+
+/** JSON, staged under the beginning of its digest. */
+export interface Details {
+  readonly digest: string;
+  readonly text: string;
+}
+
+export interface Brief {
+  readonly spec: object;
+  /** The whole spec; null: `spec` is the whole. */
+  readonly details: Details | null;
+}
+
+export function briefOf(spec: PrepareSpec | SecretsSpec | ActivateSpec): Brief {
+  if ("state" in spec && spec.state === "absent") return { spec, details: null };
+  const details = detailsOf(spec);
+  return { spec: { ...shortForm(spec), details: details.digest }, details };
+}
+
+/** @param nonce makes the command run again although the same is wanted */
+export function joinDetails(spec: JoinSpec, nonce: string): Details {
+  return detailsOf({ ...spec, nonce });
+}
+
+function detailsOf(spec: object): Details {
+  const text = JSON.stringify(spec);
+  return { digest: shortened(sha256(text)), text };
+}
+
+function shortForm(spec: PreparePresent | SecretsSpec | ActivatePresent) {
+  if ("release" in spec) return shortActivate(spec);
+  if ("python" in spec) return shortPrepare(spec);
+  return { ...spec, files: spec.files.map(shortFile) };
+}
+
+const shortFile = ({ path, digest }: Pick<ManagedFile, "path" | "digest">) => ({
+  path,
+  digest: shortened(digest),
+});
+
+function shortActivate({ state, node, digest, release, takeover }: ActivatePresent) {
+  const { service, files, ...rest } = withoutEmpty(release);
+  const short = { service: shortened(sha256(service)), files: files.map(shortFile) };
+  return { state, node, digest, release: { ...rest, ...short }, takeover };
+}
+
+/** Lists stay, also empty ones. */
+function withoutEmpty<T extends object>(value: T): T {
+  const items = Object.entries(value).filter(
+    ([, item]) => !["null", "{}"].includes(JSON.stringify(item)),
+  );
+  return Object.fromEntries(items) as T;
+}
+
+function shortPrepare(spec: PreparePresent) {
+  const { state, node, aptMirror, source, manager, firewall } = spec;
+  const { interpreter, required, wanted, index, requirements = null } = spec.python;
+  const python = withoutEmpty({ interpreter, required, wanted, index, requirements });
+  return {
+    ...withoutEmpty({ state, node, python, aptMirror, source, manager }),
+    files: spec.files.map(shortFile),
+    tools: spec.tools.map(({ name, version }) => ({ name, version })),
+    services: spec.services.map(shortService),
+    firewall: firewall && shortFirewall(firewall),
+    ...(spec.transfers ? { readableByNodes: spec.transfers.folders } : {}),
+  };
+}
+
+/** The digest stands for the rest. */
+function shortService({ name, argv, environment, digest }: RenderedService) {
+  return withoutEmpty({ name, argv: argv.slice(1), environment, digest });
+}
+
+function shortFirewall({ ports, interfaces, reserved, ...sources }: FirewallSpec) {
+  const others = reserved?.map(({ port, ...own }) => ({ port, ...shortSources(own) }));
+  return { ports, interfaces, ...shortSources(sources), ...(others ? { reserved: others } : {}) };
+}
+
+/** `more`: how many addresses are left out. */
+function shortSources({ ipv4, ipv6 }: Pick<FirewallSpec, "ipv4" | "ipv6">) {
+  const all = ipv4.length + ipv6.length;
+  if (all <= MOST_ADDRESSES) return { ipv4, ipv6 };
+  const ranges = { ipv4: ipv4.filter(isWide), ipv6: ipv6.filter(isWide) };
+  return { ...ranges, more: all - ranges.ipv4.length - ranges.ipv6.length };
+}
+
+const isWide = (source: string): boolean => source.includes("/");

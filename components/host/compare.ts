@@ -1,0 +1,290 @@
+import { packAgent } from "./agent";
+import { compareLinger, compareVenv } from "../jobs/compare";
+import { canonicalJson, sha256 } from "./digest";
+import { compareDoubled, compareTransfers } from "./compareData";
+import {
+  asDrift,
+  compareFirewall,
+  compareSupport,
+  compareTools,
+  compareUnit,
+} from "./compareParts";
+import { type Drift } from "./drift";
+import { type Facts, type FileFact } from "./facts";
+import { lineDiff } from "../diff";
+import { clusterTokenPath, VENV_PYTHON } from "./names";
+import { compareOldDaemon } from "./oldDaemon";
+import {
+  type ActivatePresent,
+  type ActivateSpec,
+  type FactsRequest,
+  type ManagedFile,
+  type PrepareSpec,
+  type SecretFile,
+  type SecretsSpec,
+} from "./spec";
+import { compareLeaving } from "../tailnet/join";
+
+export { type Drift } from "./drift";
+
+/** The facts that a probe has to collect so that they can be compared with the specs. */
+export function factsRequest(
+  prepare: PrepareSpec,
+  activate: ActivateSpec,
+  secrets: SecretsSpec | null,
+): FactsRequest {
+  const common = { node: prepare.node, agent: packAgent().digest };
+  if (prepare.state === "absent" || activate.state === "absent") {
+    return {
+      ...common,
+      aiServicePath: null,
+      interpreter: "python3",
+      imports: [],
+      user: "root",
+      files: [],
+      service: null,
+      secrets: [],
+      manager: null,
+      startScript: null,
+      release: null,
+      address: "127.0.0.1",
+      port: 8770,
+      source: null,
+      tools: [],
+      services: [],
+      firewall: null,
+    };
+  }
+  return {
+    ...common,
+    aiServicePath: prepare.aiServicePath,
+    interpreter: prepare.python.interpreter,
+    imports: [...Object.keys(prepare.python.required), ...Object.keys(prepare.python.wanted)],
+    python: prepare.python,
+    trains: prepare.python.trains ?? false,
+    user: prepare.python.user,
+    files: [...prepare.files, ...activate.release.files].map((file) => ({
+      path: file.path,
+      digest: file.digest,
+      staged: "staged" in file,
+    })),
+    service: sha256(activate.release.service),
+    secrets: secrets?.files.map((file) => file.path) ?? [],
+    manager: activate.release.manager,
+    startScript: activate.release.startScript,
+    release: activate.digest,
+    address: activate.health.address,
+    port: activate.health.port,
+    source: prepare.source?.path ?? null,
+    tools: prepare.tools.map(({ name }) => name),
+    firewall: prepare.firewall,
+    ...(prepare.transfers ? { transfers: prepare.transfers } : {}),
+    services: prepare.services.map(({ name, service, ready }) => ({
+      name,
+      service: sha256(service),
+      ready,
+    })),
+  };
+}
+
+/** Drift of what `prepare` manages; empty when it has nothing to do. */
+export function comparePrepare(spec: PrepareSpec, facts: Facts): Drift[] {
+  if (spec.state === "absent") return compareAbsent(facts);
+  const drift: Drift[] = [];
+  if (facts.python === null) {
+    return [{ what: "python3", want: "installed", is: "missing" }];
+  }
+  if (facts.runner !== VENV_PYTHON) {
+    drift.push({ what: "interpreter", want: VENV_PYTHON, is: facts.runner ?? "none" });
+  }
+  if (facts.isCopy)
+    drift.push({ what: "identity", want: "its own", is: "copied with another machine's disk" });
+  if (facts.needrestart) drift.push(asDrift(facts.needrestart));
+  const { hostKeys } = facts;
+  if (hostKeys !== null && hostKeys.fault !== null)
+    drift.push({ what: "ssh host keys", want: `kept in ${hostKeys.folder}`, is: hostKeys.fault });
+  for (const module of Object.keys(spec.python.required)) {
+    const error = facts.missing[module];
+    if (error !== undefined) drift.push({ what: `import ${module}`, want: "works", is: error });
+  }
+  drift.push(...compareVenv(facts), ...compareLinger(facts));
+  drift.push(...compareFiles(spec.files, facts));
+  drift.push(
+    ...compareDoubled(spec, facts),
+    ...compareTransfers(spec, facts),
+    ...compareLeaving(spec, facts),
+    ...compareTools(spec, facts),
+    ...compareSupport(spec, facts),
+    ...compareFirewall(spec, facts),
+    ...(spec.dropsSecrets ? leftoverSecrets([], facts) : []),
+  );
+  if (spec.source && facts.source?.commit !== spec.source.commit) {
+    drift.push({
+      what: "source",
+      want: spec.source.commit,
+      is: facts.source ? facts.source.commit : "no checkout",
+      ...(facts.source?.dirty ? { detail: "has local changes, which are kept" } : {}),
+    });
+  }
+  return drift;
+}
+
+/** Drift of what `activate` manages; empty when the wanted release runs, is healthy and starts at boot. */
+export function compareActivate(spec: ActivateSpec, facts: Facts): Drift[] {
+  if (spec.state === "absent") return compareAbsent(facts);
+  const { release } = spec;
+  const drift: Drift[] = [];
+  if (facts.release.current !== spec.digest) {
+    drift.push({ what: "release", want: spec.digest, is: facts.release.current ?? "none" });
+  } else if (!facts.release.intact) {
+    drift.push({
+      what: "release",
+      want: spec.digest,
+      is: "its files were changed",
+      ...edits(spec, facts),
+    });
+  } else if (facts.release.runs === false) {
+    drift.push({ what: "process", want: spec.digest, is: "started from another release" });
+  }
+  const service = { path: "service", digest: sha256(release.service), mode: "0644", owner: "root" };
+  const files = compareFiles([{ ...service, text: release.service }, ...release.files], facts);
+  // The path of the service's text depends on the host, so facts report it under this name.
+  const renamed = (what: string): string => what.replace(/^service(?= mode$|$)/, "service file");
+  drift.push(...files.map((item) => ({ ...item, what: renamed(item.what) })));
+  drift.push(...compareVenv(facts));
+  drift.push(...compareService(facts));
+  drift.push(...compareHealth(spec.node, facts));
+  if (spec.takeover) {
+    for (const { kind, id, dependents } of facts.competitors) {
+      const want = dependents?.length
+        ? `disabled, without stopping ${dependents.join(", ")}`
+        : "disabled";
+      drift.push({ what: `${kind} ${id}`, want, is: "competes for the daemon" });
+    }
+    if (facts.oldDaemon) drift.push(...compareOldDaemon(spec, facts.oldDaemon));
+  }
+  return drift;
+}
+
+/** Manual edits of a release's files. */
+function edits({ release }: ActivatePresent, facts: Facts): Pick<Drift, "detail"> {
+  const { altered, text } = facts.release;
+  const lines = altered.map(({ what, is, detail }) => detail ?? `${what}: ${is}`);
+  // In Python's notation with sorted keys, as on the host.
+  const written = JSON.stringify(JSON.parse(canonicalJson(release)), null, 1);
+  if (text !== null) lines.push(lineDiff(text.trimEnd(), written));
+  return lines.length === 0 ? {} : { detail: lines.join("\n") };
+}
+
+/**
+ * Drift of secret files; empty when all are unchanged and have the wanted content.
+ * @param required digest of the token that the host's release is to require: one of an earlier run may have to stay
+ */
+export function compareSecrets(
+  spec: SecretsSpec,
+  facts: Facts,
+  required: string | null = null,
+): Drift[] {
+  const stays = required === null ? [] : [clusterTokenPath(required)];
+  const wanted = [...stays, ...spec.files.map(({ path }) => path)];
+  return [
+    ...leftoverSecrets(wanted, facts),
+    ...spec.files.flatMap((file) => compareSecret(file, facts)),
+  ];
+}
+
+function leftoverSecrets(wanted: readonly string[], facts: Facts): Drift[] {
+  const rest = Object.keys(facts.secrets).filter((path) => !wanted.includes(path));
+  return rest.map((what): Drift => ({ what, want: "absent", is: "present" }));
+}
+
+function compareSecret(file: SecretFile, facts: Facts): Drift[] {
+  const found = facts.secrets[file.path];
+  if (found === undefined) return [{ what: file.path, want: "present", is: "absent" }];
+  if (found.digest !== file.digest) {
+    return [{ what: file.path, want: "current", is: found.digest === null ? "edited" : "older" }];
+  }
+  const want = `0600 ${file.owner}`;
+  const is = `${found.mode} ${found.owner}`;
+  return want === is ? [] : [{ what: `${file.path} mode`, want, is }];
+}
+
+function compareAbsent(facts: Facts): Drift[] {
+  return facts.traces.map((path) => ({ what: path, want: "absent", is: "present" }));
+}
+
+/** True for a file that we must not overwrite: it is not ours, or it was edited since we wrote it. */
+export function isYielded(file: ManagedFile, found: FileFact | undefined): boolean {
+  if (file.yields !== true || found === undefined || found.digest === file.digest) return false;
+  return found.digest === null || found.digest !== found.madeFrom;
+}
+
+function compareFiles(files: readonly ManagedFile[], facts: Facts): Drift[] {
+  return files.flatMap((file): Drift[] => {
+    const found = facts.files[file.path];
+    if (found === undefined) return [{ what: file.path, want: "present", is: "absent" }];
+    if (isYielded(file, found)) return [];
+    if (found.kind !== "file") return [{ what: file.path, want: "a file", is: `a ${found.kind}` }];
+    const drift: Drift[] = [];
+    if (found.digest !== file.digest) {
+      drift.push({ what: file.path, want: file.digest.slice(0, 12), ...difference(file, found) });
+    }
+    const want = `${file.mode} ${file.owner}`;
+    const is = `${found.mode} ${found.owner}`;
+    if (want !== is) drift.push({ what: `${file.path} mode`, want, is });
+    return drift;
+  });
+}
+
+function difference(file: ManagedFile, found: FileFact): Pick<Drift, "is" | "detail"> {
+  if (found.digest === null) return { is: "unreadable" };
+  const digest = found.digest.slice(0, 12);
+  if (found.digest === found.madeFrom) return { is: `older: ${digest}` };
+  const detail =
+    "staged" in file
+      ? found.edits
+      : found.text === undefined
+        ? undefined
+        : lineDiff(found.text, file.text);
+  return { is: `edited: ${digest}`, ...(detail === undefined ? {} : { detail }) };
+}
+
+function compareService(facts: Facts): Drift[] {
+  const { service } = facts;
+  if (service === null) return [{ what: "service", want: "running", is: "absent" }];
+  const drift: Drift[] = [];
+  if (service.state !== "running") {
+    const why = facts.lastError ?? service.detail;
+    drift.push({
+      what: "service",
+      want: "running",
+      is: `${service.state}${why ? `: ${why}` : ""}`,
+    });
+  }
+  // Without a start script there is nothing to repair: the report has a note instead of drift.
+  if (service.enabled === false && service.boot !== null) {
+    drift.push({ what: "start at boot", want: "enabled", is: `not enabled in ${service.boot}` });
+  }
+  drift.push(...compareUnit("service file", service));
+  return drift;
+}
+
+function compareHealth(node: string, facts: Facts): Drift[] {
+  const foreign = facts.port.find((owner) => !owner.ours);
+  if (foreign) {
+    return [{ what: "port", want: "ours", is: `blocked by ${foreign.name}` }];
+  }
+  if (facts.service?.state !== "running") return [];
+  const { health, status } = facts;
+  if (health === null || health.status !== 200) {
+    return [{ what: "/health", want: "200", is: health?.error ?? `status ${health?.status ?? 0}` }];
+  }
+  // `healthy: false` means busy (disk, memory, load), so only identity counts.
+  if (health.nodeId !== node) {
+    return [{ what: "/health node_id", want: node, is: health.nodeId ?? "none" }];
+  }
+  if (status !== null && status.nodeId !== node) {
+    return [{ what: "/status node_id", want: node, is: status.error ?? status.nodeId ?? "none" }];
+  }
+  return [];
+}

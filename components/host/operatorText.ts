@@ -1,0 +1,73 @@
+/** Commands that `fleet exec`, `fleet ssh` and `fleet logs` run on hosts, with sh, so that any login shell works. */
+
+import { LOG_DIR, SERVICE, supportName, UNIT_PATH } from "./names";
+import { readSource } from "./sources";
+
+/** One word for any login shell. */
+function quoted(text: string): string {
+  return `'${text.replaceAll("'", `'\\''`)}'`;
+}
+
+/**
+ * A command that ends with its connection. Without a terminal, sshd does not stop a login's processes when the client
+ * disconnects. So the command runs in its own process group, which is stopped once the login's sshd has ended.
+ * @param command for the login shell, as ssh takes it
+ */
+export function boundToLogin(command: string): string {
+  const script = [
+    `exec 3<&0`,
+    // macOS has no setsid; job control makes the process group there.
+    `leader=$(command -v setsid) || set -m`,
+    `$leader "\${SHELL:-/bin/sh}" -c "$1" <&3 3<&- & job=$!`,
+    `end() { kill -$1 -$job; [ "$(id -u)" = 0 ] || sudo -n kill -$1 -- -$job; }`,
+    `login=$PPID`,
+    // sshd may run as another user, whom we may not signal.
+    `lasts() { [ -d /proc/$login ] || kill -0 $login 2>/dev/null; }`,
+    `( while lasts; do sleep 1; done; end TERM; sleep 2; end KILL ) </dev/null >/dev/null 2>&1 3<&- & watch=$!`,
+    `exec 3<&-`,
+    `wait $job`,
+    `code=$?`,
+    // Processes that ignore SIGTERM get SIGKILL.
+    `if lasts; then kill $watch; else wait $watch; fi`,
+    `exit $code`,
+  ];
+  // One line, for a login shell such as csh.
+  return `exec sh -c ${quoted(script.join("; "))} sh ${quoted(command)}`;
+}
+
+/**
+ * Prints the newest log lines of the daemon and its support services: the journal where there are units, else the log files.
+ * @param lines at most, per source
+ * @param follows go on with new lines as they come
+ */
+export function logsText(lines: number, follows: boolean): string {
+  const units = `-u ${SERVICE} -u "${supportName("*")}"`;
+  const script = [
+    `set --`,
+    `if [ "$(id -u)" != 0 ] && sudo -n true 2>/dev/null; then set -- sudo -n; fi`,
+    `if [ -e ${UNIT_PATH} ]; then exec "$@" journalctl --no-pager --quiet --lines=${lines}${follows ? " --follow" : ""} ${units}; fi`,
+    `if [ -d ${LOG_DIR} ]; then exec "$@" tail -n ${lines}${follows ? " -F" : ""} ${LOG_DIR}/*.log; fi`,
+    `echo "there are no logs of the P2P daemon: fleet up has not set up this host" >&2`,
+    `exit 1`,
+  ];
+  return `exec sh -c ${quoted(script.join("; "))}`;
+}
+
+/** Makes new SSH host keys, and prints their public halves; the old ones come back unless `keepHostKeysText` is run. */
+export function renewHostKeysText(): string {
+  return asRoot(readSource("components/host/templates/renew-host-keys.sh"));
+}
+
+export function keepHostKeysText(): string {
+  return asRoot("rm -r /etc/ssh/before-renewal");
+}
+
+function asRoot(script: string): string {
+  const text = Buffer.from(script).toString("base64");
+  const steps = [
+    `set --`,
+    `[ "$(id -u)" = 0 ] || set -- sudo -n`,
+    `exec "$@" sh -c "$(echo ${text} | base64 -d)"`,
+  ];
+  return `exec sh -c ${quoted(steps.join("; "))}`;
+}

@@ -1,0 +1,101 @@
+/**
+ * Copies the host agent, and what the commands need, to hosts that have work. It is large or secret, so it is sent over
+ * SSH instead of being stored in every resource's state.
+ */
+
+import { nonceOf } from "../../../converge/work";
+import { packAgent } from "../agent";
+import { briefOf, joinDetails } from "../brief";
+import { briefStageScript, packContent, stageScript } from "../remoteText";
+import { parseVerdict } from "../verdict";
+import { makeDialContext, type DialContext } from "../../../probe/dialContext";
+import { runOnHost } from "../../../probe/probe";
+import { type Task } from "../../rollout";
+
+/** Milliseconds. Generous, because a host without Python gets Python first. */
+const STAGE_DEADLINE = 60_000;
+const STAGE_DEADLINE_WITHOUT_PYTHON = 320_000;
+
+/** Whether a run changes the host. */
+export function hasWork({ prepare, secrets, join, activate }: Task): boolean {
+  return [prepare, secrets, join, activate].some((step) => step?.work.kind === "needed");
+}
+
+/** True when one of the host's commands needs the agent and the probe did not find it there. */
+function needsAgent(task: Task): boolean {
+  return hasWork(task) && task.facts?.installedAgent !== packAgent().digest;
+}
+
+/** Contents by digest that the host's commands will need in this run. */
+export function missingContents(task: Task): ReadonlyMap<string, string> {
+  const { prepare, secrets, join, activate, contents, facts } = task;
+  const details = [
+    ...[prepare, secrets, activate].flatMap((step) =>
+      step?.work.kind === "needed" ? (briefOf(step.spec).details ?? []) : [],
+    ),
+    ...(join?.work.kind === "needed" ? [joinDetails(join.spec, nonceOf(join.work))] : []),
+  ];
+  const files = prepare.work.kind === "needed" && "files" in prepare.spec ? prepare.spec.files : [];
+  const differing = files.filter(({ path, digest }) => facts?.files[path]?.digest !== digest);
+  return new Map([
+    ...details.map(({ digest, text }) => [digest, text] as const),
+    ...differing.flatMap(({ digest }) => {
+      const text = contents.get(digest);
+      return text === undefined ? [] : [[digest, text] as const];
+    }),
+  ]);
+}
+
+/** @returns the tasks; if the agent could not be copied to a host, its work waits for the next run */
+export async function stageAll(tasks: readonly Task[]): Promise<Task[]> {
+  const board = makeDialContext();
+  const packed = new Map<string, string>();
+  const pack = (digest: string, text: string): string => {
+    const known = packed.get(digest) ?? packContent(text);
+    packed.set(digest, known);
+    return known;
+  };
+  const staged = await Promise.all(
+    tasks.map(async (task) => {
+      const missing = missingContents(task);
+      if (missing.size === 0 && !needsAgent(task)) return task;
+      const contents = Object.fromEntries(
+        [...missing].map(([digest, text]) => [digest, pack(digest, text)]),
+      );
+      const failure = await stage(task, contents, board);
+      return failure === undefined ? task : postpone(task, failure);
+    }),
+  );
+  await board.credentials.close();
+  return staged;
+}
+
+async function stage(
+  task: Task,
+  contents: Readonly<Record<string, string>>,
+  board: DialContext,
+): Promise<string | undefined> {
+  const deadline = task.facts?.python ? STAGE_DEADLINE : STAGE_DEADLINE_WITHOUT_PYTHON;
+  const script = needsAgent(task) ? stageScript(contents) : briefStageScript(contents);
+  const result = await runOnHost(task.connection, { ...script, deadline }, board);
+  if (!result.ok) return result.reason;
+  const verdict = parseVerdict(result.stdout);
+  if (!verdict.ok) return verdict.error;
+  return verdict.value.ok ? undefined : (verdict.value.error ?? "the agent could not be installed");
+}
+
+function postpone(task: Task, failure: string): Task {
+  const work = {
+    kind: "waiting",
+    cause: "unreachable",
+    why: `unreachable: the agent could not be copied: ${failure}`,
+  } as const;
+  return {
+    ...task,
+    prepare: { ...task.prepare, work },
+    secrets: task.secrets && { ...task.secrets, work },
+    ...(task.join ? { join: { ...task.join, work, key: null } } : {}),
+    activate: { ...task.activate, work },
+    warnings: [...task.warnings, work.why],
+  };
+}

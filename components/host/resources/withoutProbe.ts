@@ -1,0 +1,26 @@
+/** `p2p:probe: off`: replaces the probe's results with the last run's outcomes. */
+
+import { type ProbeResult } from "../../../probe/types";
+import { type PreviousRun } from "../../previousRun";
+import { type HostGoal } from "../../goals";
+
+/**
+ * A host whose release was healthy in the last run counts as up to date; every other one as unreachable, so that
+ * nothing is changed on a guess.
+ */
+export function resultsWithoutProbe(
+  goals: readonly HostGoal[],
+  previous: PreviousRun,
+): Map<string, ProbeResult> {
+  return new Map(
+    goals.map((goal): [string, ProbeResult] => {
+      const { activate } = goal;
+      const isCurrent =
+        activate.state === "present" && previous.releases[goal.name] === activate.digest;
+      const reason = isCurrent
+        ? "not probed (p2p:probe is off); its release was healthy in the last run"
+        : "not probed (p2p:probe is off); a release is waiting for it";
+      return [goal.name, { class: "unreachable", kind: "timed-out", reason, milliseconds: 0 }];
+    }),
+  );
+}

@@ -1,0 +1,104 @@
+import { spawnSync } from "node:child_process";
+import { mkdtempSync, readFileSync, rmSync, symlinkSync, writeFileSync } from "node:fs";
+import { tmpdir } from "node:os";
+import { join } from "node:path";
+import { PROVIDERS } from "../../../hosts/providers";
+import { shortDigest } from "../../../components/host/digest";
+import { MODULES, packAgent } from "../../../components/host/agent";
+import * as names from "../../../components/host/names";
+import { phaseText, stageScript, probeScript } from "../../../components/host/remoteText";
+import { factsRequest } from "../../../components/host/compare";
+import { renderAbsent } from "../../../components/host/render";
+import { startFile } from "../../../components/host/shell";
+import { readSource } from "../../../components/host/sources";
+
+describe("the agent's modules", () => {
+  it("pass their own tests", () => {
+    const done = spawnSync("python3", ["-m", "unittest", "discover", "-s", "."], {
+      cwd: join(__dirname, "..", "..", "payload", "python"),
+      encoding: "utf8",
+    });
+    expect(done.stderr).toMatch(/\nOK\n$/);
+    expect(done.status).toBe(0);
+  }, 120_000);
+
+  it("import only modules that are loaded before them", () => {
+    const late = MODULES.flatMap((name, index) => {
+      const imported = [
+        ...readSource(`payload/host/${name}.py`).matchAll(
+          /^(?:import|from) (.+?)(?: import .*)?$/gm,
+        ),
+      ];
+      return imported
+        .flatMap((match) => (match[1] ?? "").split(", "))
+        .filter((other) => MODULES.indexOf(other as (typeof MODULES)[number]) >= index)
+        .map((other) => `${name} imports ${other}`);
+    });
+    expect(late).toEqual([]);
+  });
+
+  it("use the same paths as the renderer", () => {
+    const paths = readSource("payload/host/paths.py");
+    expect(paths).toContain(`BASE = "${names.BASE}"\n`);
+    expect(paths).toContain(`LOG_DIR = "${names.LOG_DIR}"\n`);
+    expect(paths).toContain(`SERVICE = "${names.SERVICE}"\n`);
+  });
+
+  it("know every provider's start script and volumes", () => {
+    const rented = Object.values(PROVIDERS).flatMap(({ container }) => container ?? []);
+    const scripts = rented.map(({ startScript }) => startScript);
+    const volumes = [...new Set(rented.flatMap((container) => container.volumes))];
+    const list = (words: readonly string[]) => `[${words.map((word) => `"${word}"`).join(", ")}]`;
+    expect(readSource("payload/host/paths.py")).toContain(`START_SCRIPTS = ${list(scripts)}\n`);
+    expect(readSource("payload/host/volume.py")).toContain(`PLACES = ${list(volumes)}\n`);
+  });
+});
+
+describe("D remote commands", () => {
+  it("identify the agent by the digest of its modules", () => {
+    const modules = MODULES.map((name) => [name, readSource(`payload/host/${name}.py`)]);
+    expect(packAgent().digest).toBe(shortDigest([...modules, ["start.sh", startFile()]]));
+    expect(phaseText("activate")).toContain(
+      `sh /opt/ringrift-p2p/agent/${packAgent().digest}/start.sh activate||`,
+    );
+  });
+
+  it("stay small, because the state has them twice", () => {
+    for (const phase of ["prepare", "secrets", "activate", "disarm"] as const) {
+      expect(phaseText(phase).length).toBeLessThan(200);
+    }
+  });
+
+  it("return a verdict when there is no agent, no sudo or no Python", () => {
+    const absent = renderAbsent("h4");
+    const probe = probeScript(factsRequest(absent, absent, null));
+    for (const text of [phaseText("prepare"), stageScript().command, probe.command]) {
+      const syntax = spawnSync("sh", ["-n"], { input: text, encoding: "utf8" });
+      expect([syntax.status, syntax.stderr]).toEqual([0, ""]);
+    }
+  });
+
+  it("install Python without a restart by needrestart", () => {
+    const apt = `#!/bin/sh\necho "$NEEDRESTART_SUSPEND $NEEDRESTART_MODE $DEBIAN_FRONTEND" >> "$SEEN"\n`;
+    const folder = mkdtempSync(join(tmpdir(), "stage-"));
+    const seen = join(folder, "seen");
+    // Without Python and root privileges: only the commands that a host without Python runs.
+    for (const name of ["sh", "id", "env"]) {
+      const path = spawnSync("sh", ["-c", `command -v ${name}`], { encoding: "utf8" }).stdout;
+      symlinkSync(path.trim(), join(folder, name));
+    }
+    writeFileSync(join(folder, "apt-get"), apt, { mode: 0o755 });
+    writeFileSync(join(folder, "sudo"), '#!/bin/sh\nshift\nexec "$@"\n', { mode: 0o755 });
+    writeFileSync(join(folder, "true"), "#!/bin/sh\n", { mode: 0o755 });
+    const env = { PATH: folder, SEEN: seen };
+    const done = spawnSync("/bin/sh", ["-c", stageScript().command], { env, encoding: "utf8" });
+    expect(done.stdout).toContain("python3 is missing and could not be installed");
+    expect(readFileSync(seen, "utf8")).toBe("1 l noninteractive\n".repeat(2));
+    rmSync(folder, { recursive: true });
+  });
+
+  it("keep a node's name out of the shell", () => {
+    const absent = renderAbsent("$(id)");
+    expect(probeScript(factsRequest(absent, absent, null)).command).not.toContain("$(id)");
+  });
+});
