@@ -11,7 +11,7 @@ const transform = {
 /** Benchmarks, which run alone. */
 const alone = [
   "test/hosts/costly.test.ts",
-  "test/probe/cost.test.ts",
+  "test/components/host/probe/cost.test.ts",
   // Uses every core.
   "test/e2e/busy.test.ts",
 ];

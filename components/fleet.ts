@@ -12,7 +12,7 @@ import { inventoryCopy } from "../hosts/inventoryCopy";
 import { planFirewall } from "../hosts/plan/firewall";
 import { type FleetPlan } from "../hosts/plan/types";
 import { withRelayModes } from "../hosts/relayMode";
-import { type ProbeResult } from "../probe/types";
+import { type ProbeResult } from "./host/probe/types";
 import { partOf } from "./shard/parts";
 import { carriesTransfers } from "./transfers/mode";
 import { planOptionsOf } from "../settings/planOptions";

@@ -7,7 +7,7 @@ import { decideToken, type TokenDecision, type TokenHolder } from "../converge/t
 import { factsOf } from "../converge/work";
 import { isLoopback } from "../hosts/fleet";
 import { type FleetPlan } from "../hosts/plan/types";
-import { type ProbeResult } from "../probe/types";
+import { type ProbeResult } from "./host/probe/types";
 import { type Facts } from "./host/facts";
 import { clusterTokenPath } from "./host/names";
 import { type ActivateSpec } from "./host/spec";

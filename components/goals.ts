@@ -18,7 +18,7 @@ import {
 import { type JoinSpec } from "./tailnet/join";
 import { withNetworking } from "./tailnet/part";
 import { renderVoterFile } from "./host/voterFile";
-import { type ProbeResult, type ProbeTarget } from "../probe/types";
+import { type ProbeResult, type ProbeTarget } from "./host/probe/types";
 import { type FleetConfig } from "../config";
 
 /** A host with its wanted state, before it is probed. */

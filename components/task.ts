@@ -6,7 +6,7 @@ import { type Connection } from "../hosts/plan/types";
 import { type Facts } from "./host/facts";
 import { type ActivateSpec, type PrepareSpec, type SecretsSpec } from "./host/spec";
 import { type JoinSpec } from "./tailnet/join";
-import { type ProbeTarget } from "../probe/types";
+import { type ProbeTarget } from "./host/probe/types";
 import { type Ending } from "./host/resources/ending";
 import { type Step } from "./host/resources/p2pHost";
 

@@ -17,7 +17,7 @@ import {
   restartWarnings,
 } from "./tailnet/join";
 import { whyNoTool } from "./host/toolSource";
-import { type ProbeResult } from "../probe/types";
+import { type ProbeResult } from "./host/probe/types";
 import { type FleetConfig } from "../config";
 import { type Task } from "./rollout";
 import { joinWarnings, warningsOf } from "./warnings";

@@ -3,7 +3,7 @@
 import { groupBy } from "../health/groupBy";
 import { type Drift } from "../components/host/compare";
 import { type Facts } from "../components/host/facts";
-import { type ProbeResult } from "../probe/types";
+import { type ProbeResult } from "../components/host/probe/types";
 
 export type Work =
   /** No drift: the resource keeps its inputs. */

@@ -3,7 +3,7 @@
  * can have the same name.
  */
 
-import { type ProbeResult } from "../probe/types";
+import { type ProbeResult } from "../components/host/probe/types";
 import { isAlive } from "./quorum";
 import { refusalOf } from "./work";
 

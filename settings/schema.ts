@@ -6,7 +6,7 @@
 
 import * as z from "zod";
 import { type PackageIndex } from "../components/host/spec";
-import { LONGEST } from "../probe/limits";
+import { LONGEST } from "../components/host/probe/limits";
 import { cloudflare } from "../components/tunnels/settings";
 import { firewall } from "./firewall";
 import { env, requirements } from "../components/jobs/settings";

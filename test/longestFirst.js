@@ -43,7 +43,7 @@ const LONG = [
   "cli/workflowLint",
   "package/package",
   "components/rentals/become",
-  "probe/probe",
+  "components/host/probe/probe",
 ];
 
 /** @param {string} path */

@@ -6,7 +6,7 @@ import { groupBy } from "../../health/groupBy";
 import { hostList } from "../../health/hostList";
 import { type Outcome } from "../../health/outcome";
 import { judge, type Judgement } from "../../health/policy";
-import { makeDialContext } from "../../probe/dial";
+import { makeDialContext } from "../../components/host/probe/dial";
 import { probeProgress } from "../progress";
 import { colour, printJson } from "../terminal";
 import { HostOutput } from "./hostOutput";

@@ -3,10 +3,10 @@
 import { type Client } from "ssh2";
 import { boundToLogin } from "../../components/host/operatorText";
 import { clean } from "../../components/host/untrusted";
-import { Budget } from "../../probe/budget";
-import { type DialContext, withLogin } from "../../probe/dial";
-import { DialFailure, seconds, Untrusted } from "../../probe/failure";
-import { DEADLINE } from "../../probe/limits";
+import { Budget } from "../../components/host/probe/budget";
+import { type DialContext, withLogin } from "../../components/host/probe/dial";
+import { DialFailure, seconds, Untrusted } from "../../components/host/probe/failure";
+import { DEADLINE } from "../../components/host/probe/limits";
 import { type Target } from "./target";
 
 export type Stream = "stdout" | "stderr";

@@ -3,7 +3,7 @@
  */
 
 import { type Connection } from "../../hosts/plan/types";
-import { expandHome } from "../../probe/credentials";
+import { expandHome } from "../../components/host/probe/credentials";
 
 type Place = Omit<Connection, "jump">;
 

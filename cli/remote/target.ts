@@ -3,8 +3,8 @@
 import { matchesLimit, uselessPatterns } from "../../converge/limit";
 import { suggestFrom } from "../../hosts/suggestions";
 import { type Connection } from "../../hosts/plan/types";
-import { Untrusted } from "../../probe/failure";
-import { pinnedJumpKey, pinnedKey } from "../../probe/pins";
+import { Untrusted } from "../../components/host/probe/failure";
+import { pinnedJumpKey, pinnedKey } from "../../components/host/probe/pins";
 import { planOrErrors, readInventory } from "../inventoryFile";
 import { type Subject, subjectOf } from "../stackSettings";
 import { chooseHosts } from "../trust/choose";

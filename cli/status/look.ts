@@ -11,7 +11,7 @@ import { isAlive } from "../../health/quorum";
 import { type NodeStatus, stateOf } from "../../health/state";
 import { type Facts } from "../../components/host/facts";
 import { jobWarnings } from "../../components/jobs/warnings";
-import { type ProbeOptions, type ProbeResult } from "../../probe/types";
+import { type ProbeOptions, type ProbeResult } from "../../components/host/probe/types";
 import { formerLeadersOn } from "../../components/leader/part";
 import { type UnmanagedNode, unmanagedIn } from "../../components/rentals/unmanaged";
 import { type OpenNames } from "../../components/tunnels/openNames";
@@ -68,7 +68,7 @@ export async function lookAtFleet(
     (host): host is DeployHostPlan => host.action === "deploy",
   );
   // Imported late, so that `fleet check` starts faster without ssh2 and the host agent.
-  const { probeFleet } = await import("../../probe/probe");
+  const { probeFleet } = await import("../../components/host/probe/probe");
   const { requestOf } = await import("../statusRequest");
   const progress = probeProgress(deployed.length);
   const probes = await probeFleet(

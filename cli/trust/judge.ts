@@ -1,7 +1,12 @@
 /** Compares a host's key with the recorded one. */
 
-import { fingerprint, formatHostKey, type HostKey, parseHostKey } from "../../probe/hostKey";
-import { type ScanResult } from "../../probe/scan";
+import {
+  fingerprint,
+  formatHostKey,
+  type HostKey,
+  parseHostKey,
+} from "../../components/host/probe/hostKey";
+import { type ScanResult } from "../../components/host/probe/scan";
 
 export interface ShownKey {
   readonly type: string;

@@ -5,8 +5,8 @@
 
 import { setTimeout } from "node:timers/promises";
 import { keepHostKeysText, renewHostKeysText } from "../../components/host/operatorText";
-import { makeDialContext } from "../../probe/dial";
-import { fingerprint, parseHostKey } from "../../probe/hostKey";
+import { makeDialContext } from "../../components/host/probe/dial";
+import { fingerprint, parseHostKey } from "../../components/host/probe/hostKey";
 import { readInventory } from "../inventoryFile";
 import { runCommand, type Stream } from "../remote/runCommand";
 import { findTarget, type InventoryOptions, type Target } from "../remote/target";

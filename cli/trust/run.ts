@@ -1,8 +1,8 @@
 /** Scans the hosts, compares their keys, asks for confirmation and records them. */
 
 import { createInterface } from "node:readline/promises";
-import { parseHostKey } from "../../probe/hostKey";
-import { scanHostKeys, type ScanResult } from "../../probe/scan";
+import { parseHostKey } from "../../components/host/probe/hostKey";
+import { scanHostKeys, type ScanResult } from "../../components/host/probe/scan";
 import { planOrErrors, readInventory } from "../inventoryFile";
 import { probeProgress } from "../progress";
 import { subjectOf } from "../stackSettings";

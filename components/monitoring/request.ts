@@ -6,9 +6,9 @@ import { text as textOf } from "node:stream/consumers";
 import { type Client } from "ssh2";
 import { type DeployHostPlan } from "../../hosts/plan/types";
 import { clean } from "../host/untrusted";
-import { Budget } from "../../probe/budget";
-import { makeDialContext, withLogin } from "../../probe/dial";
-import { DEADLINE } from "../../probe/limits";
+import { Budget } from "../host/probe/budget";
+import { makeDialContext, withLogin } from "../host/probe/dial";
+import { DEADLINE } from "../host/probe/limits";
 
 /** Milliseconds for one answer. */
 const TIMEOUT = 30_000;

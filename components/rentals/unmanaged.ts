@@ -4,7 +4,7 @@ import { factsOf } from "../../converge/work";
 import { type Fleet } from "../../hosts/fleet";
 import { type ProviderName, PROVIDERS } from "../../hosts/providers";
 import { type Facts } from "../host/facts";
-import { type ProbeResult } from "../../probe/types";
+import { type ProbeResult } from "../host/probe/types";
 import { newEntry } from "./newEntry";
 
 export interface UnmanagedNode {

@@ -8,7 +8,13 @@ import { type ServerChannel } from "ssh2";
 import { HostOutput } from "../../cli/remote/hostOutput";
 import { run } from "../../lab/fleet/run";
 import { eventually } from "../eventually";
-import { type Keys, makeKeys, pinOf, startServer, type TestServer } from "../probe/sshServer";
+import {
+  type Keys,
+  makeKeys,
+  pinOf,
+  startServer,
+  type TestServer,
+} from "../components/host/probe/sshServer";
 import { root } from "./run";
 
 describe("commands on hosts", () => {

@@ -5,7 +5,7 @@ import { decideToken } from "../../converge/token";
 import { type Facts } from "../../components/host/facts";
 import { clusterTokenPath } from "../../components/host/names";
 import { renderActivate, renderPrepare } from "../../components/host/render";
-import { type ProbeResult } from "../../probe/types";
+import { type ProbeResult } from "../../components/host/probe/types";
 import { factsInOrder } from "./host/facts";
 import { planOf } from "./host/plans";
 

@@ -1,6 +1,6 @@
 import { decideWork, describeDrift, factsOf } from "../../converge/work";
 import { type Facts } from "../../components/host/facts";
-import { type ProbeResult } from "../../probe/types";
+import { type ProbeResult } from "../../components/host/probe/types";
 
 const degraded = (reason: string, facts: Partial<Facts> | null): ProbeResult => ({
   class: "degraded",

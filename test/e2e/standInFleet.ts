@@ -18,7 +18,7 @@ import { pulumiEnv } from "../../lab/fleet/program";
 import { run, type RunResult } from "../../lab/fleet/run";
 import { type Facts } from "../../components/host/facts";
 import { factsInOrder } from "../components/host/facts";
-import { makeKeys, pinOf } from "../probe/sshServer";
+import { makeKeys, pinOf } from "../components/host/probe/sshServer";
 
 export interface Engine {
   readonly name: string;

@@ -5,8 +5,8 @@ import { type FleetConfig } from "../../../config";
 import { factsOf } from "../../../converge/work";
 import { type FleetPlan } from "../../../hosts/plan/types";
 import { type Facts } from "../facts";
-import { probeFleet } from "../../../probe/probe";
-import { type ProbeResult } from "../../../probe/types";
+import { probeFleet } from "../probe/probe";
+import { type ProbeResult } from "../probe/types";
 import { correctedGoal, type HostGoal, type GoalOptions } from "../../goals";
 
 async function probe(

@@ -10,7 +10,7 @@ import { join } from "node:path";
 import * as pulumi from "@pulumi/pulumi";
 import { AgentProtocol, type ParsedKey } from "ssh2";
 import { shortDigest } from "../digest";
-import { expandHome, parsePrivateKey } from "../../../probe/credentials";
+import { expandHome, parsePrivateKey } from "../probe/credentials";
 
 /** The same in every run, where possible: a command's difference would name the connection too. */
 const FOLDER = "/tmp/p2p-fleet-agent";

@@ -8,8 +8,8 @@ import { packAgent } from "../agent";
 import { briefOf, joinDetails } from "../brief";
 import { briefStageScript, packContent, stageScript } from "../remoteText";
 import { parseVerdict } from "../verdict";
-import { makeDialContext, type DialContext } from "../../../probe/dialContext";
-import { runOnHost } from "../../../probe/probe";
+import { makeDialContext, type DialContext } from "../probe/dialContext";
+import { runOnHost } from "../probe/probe";
 import { type Task } from "../../rollout";
 
 /** Milliseconds. Generous, because a host without Python gets Python first. */

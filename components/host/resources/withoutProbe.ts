@@ -1,6 +1,6 @@
 /** `p2p:probe: off`: replaces the probe's results with the last run's outcomes. */
 
-import { type ProbeResult } from "../../../probe/types";
+import { type ProbeResult } from "../probe/types";
 import { type PreviousRun } from "../../previousRun";
 import { type HostGoal } from "../../goals";
 

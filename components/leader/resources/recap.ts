@@ -6,7 +6,7 @@ import { isBroken, judgeLeadership, type Leadership, leads } from "../leadership
 import { describeLeadership } from "../leadershipText";
 import { type RecapLeader } from "../../../health/report";
 import { type Facts } from "../../host/facts";
-import { probeFleet } from "../../../probe/probe";
+import { probeFleet } from "../../host/probe/probe";
 import { type RunEnd, type RunStart } from "../../feature";
 import { type Task, type TaskResult } from "../../task";
 

@@ -2,7 +2,7 @@
 
 import { type Duplex } from "node:stream";
 import { Client, type ServerHostKeyAlgorithm } from "ssh2";
-import { type Connection } from "../hosts/plan/types";
+import { type Connection } from "../../../hosts/plan/types";
 import { type Budget, budgetOf } from "./budget";
 import { DialFailure, seconds, Untrusted } from "./failure";
 import { algorithmsOf, type HostKey, hostKeyFromWire } from "./hostKey";

@@ -1,7 +1,7 @@
 /** One login over SSH: TCP, banner, key exchange, login; through a jump host, twice. */
 
 import { type Client } from "ssh2";
-import { type Connection } from "../hosts/plan/types";
+import { type Connection } from "../../../hosts/plan/types";
 import { type Budget } from "./budget";
 import { login } from "./login";
 import { pinnedKey } from "./pins";

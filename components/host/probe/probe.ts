@@ -1,10 +1,10 @@
 /** Probes hosts over SSH before anything is changed there. A host's failure is a result, never an exception. */
 
 import { type Client } from "ssh2";
-import { type Connection } from "../hosts/plan/types";
-import { briefProbeScript, probeScript } from "../components/host/remoteText";
-import { clean } from "../components/host/untrusted";
-import { parseFacts } from "../components/host/verdict";
+import { type Connection } from "../../../hosts/plan/types";
+import { briefProbeScript, probeScript } from "../remoteText";
+import { clean } from "../untrusted";
+import { parseFacts } from "../verdict";
 import { Budget, budgetOf } from "./budget";
 import { withLogin } from "./dial";
 import { execute, NoAnswer, type RemoteCommand, type RemoteResult } from "./exec";

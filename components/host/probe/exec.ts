@@ -1,7 +1,7 @@
 /** Runs one command over one SSH channel and returns its output, limited in size. */
 
 import { type Client, type ClientChannel } from "ssh2";
-import { clean } from "../components/host/untrusted";
+import { clean } from "../untrusted";
 import { type Budget } from "./budget";
 import { seconds } from "./failure";
 import { DEADLINE, OUTPUT_BYTES, SESSION_PAUSE, SESSION_TRIES } from "./limits";

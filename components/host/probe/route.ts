@@ -3,7 +3,7 @@
 import { setTimeout as sleep } from "node:timers/promises";
 import { type Duplex } from "node:stream";
 import { type Client } from "ssh2";
-import { type Connection, type Jump } from "../hosts/plan/types";
+import { type Connection, type Jump } from "../../../hosts/plan/types";
 import { type Budget } from "./budget";
 import { DialFailure } from "./failure";
 import { gatewayOf } from "./gateways";

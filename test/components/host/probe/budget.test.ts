@@ -1,4 +1,4 @@
-import { Budget } from "../../probe/budget";
+import { Budget } from "../../../../components/host/probe/budget";
 
 const late = (milliseconds: number) => new Error(`nothing within ${milliseconds} ms`);
 

@@ -2,7 +2,7 @@
 
 import { type Duplex } from "node:stream";
 import { type AuthHandlerMiddleware, Client, type ServerHostKeyAlgorithm } from "ssh2";
-import { clean } from "../components/host/untrusted";
+import { clean } from "../untrusted";
 import { type Budget } from "./budget";
 import { type Credential } from "./credentials";
 import { DialFailure, seconds } from "./failure";

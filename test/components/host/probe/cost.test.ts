@@ -1,8 +1,8 @@
 import { createRequire } from "node:module";
 import { join } from "node:path";
-import { measureProbe, startServers } from "../../bench/probeCost";
+import { measureProbe, startServers } from "../../../../bench/probeCost";
 
-const root = join(__dirname, "..", "..");
+const root = join(__dirname, "..", "..", "..", "..");
 const { bundle } = createRequire(join(root, "package.json"))("./scripts/bundle.js") as {
   bundle: (entry: string, external: string[]) => string;
 };

@@ -1,8 +1,8 @@
 /** Result of a probe. */
 
-import { type Connection } from "../hosts/plan/types";
-import { type Facts } from "../components/host/facts";
-import { type FactsRequest } from "../components/host/spec";
+import { type Connection } from "../../../hosts/plan/types";
+import { type Facts } from "../facts";
+import { type FactsRequest } from "../spec";
 
 export interface ProbeTarget {
   readonly name: string;

@@ -3,10 +3,10 @@ import { type Socket } from "node:net";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { type ServerChannel, utils } from "ssh2";
-import { type Connection } from "../../hosts/plan/types";
-import { fingerprint, parseHostKey } from "../../probe/hostKey";
-import { probeFleet, probeHost } from "../../probe/probe";
-import { type ProbeResult, type ProbeTarget } from "../../probe/types";
+import { type Connection } from "../../../../hosts/plan/types";
+import { fingerprint, parseHostKey } from "../../../../components/host/probe/hostKey";
+import { probeFleet, probeHost } from "../../../../components/host/probe/probe";
+import { type ProbeResult, type ProbeTarget } from "../../../../components/host/probe/types";
 import { FACTS, REQUEST } from "./facts";
 import {
   answer,
