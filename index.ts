@@ -2,8 +2,8 @@
 
 import { isAbsolute } from "node:path";
 import { getRootDirectory, RunError } from "@pulumi/pulumi";
-import { convergeFleet } from "./components/fleet";
-import { endWithEngine, limitEnd } from "./components/runEnd";
+import { convergeFleet } from "./components/fleet/resources/fleet";
+import { endWithEngine, limitEnd } from "./components/fleet/resources/runEnd";
 import { readStackConfig } from "./components/shard/resources/fromVoters";
 
 export = async () => {

@@ -31,8 +31,8 @@ const slow = [
 
 /** They start no programs, but compute for too long for `npm run test:quick`. */
 const heavy = [
-  "test/components/rollout.test.ts",
-  "test/components/stateSize.test.ts",
+  "test/components/fleet/resources/rollout.test.ts",
+  "test/components/fleet/resources/stateSize.test.ts",
   "test/components/tunnels/resources/tunnels.test.ts",
   "test/engine/crypto.test.ts",
   "test/components/tailnet/mergePolicy.test.ts",

@@ -6,7 +6,7 @@
  */
 
 import { gzipSync } from "node:zlib";
-import { planOutputs } from "../components/outputs";
+import { planOutputs } from "../components/fleet/resources/outputs";
 import { renderNodes } from "../components/paths/nodes";
 import { divisionOf } from "../components/shard/parts";
 import { loadInventory } from "../hosts/inventory";

@@ -2,7 +2,7 @@
 
 import { type Facts } from "../components/host/facts";
 import { type Outcome } from "./outcome";
-import { isAlive } from "./quorum";
+import { isAlive } from "../components/fleet/quorum";
 
 /** Seconds in which a daemon should have found its first peer: four heartbeats. */
 const JOINED_AFTER = 60;

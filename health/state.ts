@@ -4,7 +4,7 @@
  */
 
 import { type ProbeResult } from "../components/host/probe/types";
-import { isAlive } from "./quorum";
+import { isAlive } from "../components/fleet/quorum";
 import { refusalOf } from "./work";
 
 export type NodeState =

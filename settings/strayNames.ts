@@ -1,4 +1,4 @@
-import { uselessPatterns } from "../converge/limit";
+import { uselessPatterns } from "../components/fleet/limit";
 import { unknownHosts } from "../hosts/plan/firewall";
 import { type FleetPlan } from "../hosts/plan/types";
 import { type FleetSettings } from "./fleetSettings";

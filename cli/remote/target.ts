@@ -1,6 +1,6 @@
 /** Selects hosts of the inventory, with their connection settings. */
 
-import { matchesLimit, uselessPatterns } from "../../converge/limit";
+import { matchesLimit, uselessPatterns } from "../../components/fleet/limit";
 import { suggestFrom } from "../../hosts/suggestions";
 import { type Connection } from "../../hosts/plan/types";
 import { Untrusted } from "../../components/host/probe/failure";

@@ -7,7 +7,7 @@ import { pathsOf, type PathsStatus } from "../../components/paths/health";
 import { ISOLATED, isolatedNodes } from "../../health/isolation";
 import { isBroken, judgeLeadership, type Leadership } from "../../components/leader/leadership";
 import { formerLeaderWarning } from "../../components/leader/leadershipText";
-import { isAlive } from "../../health/quorum";
+import { isAlive } from "../../components/fleet/quorum";
 import { type NodeStatus, stateOf } from "../../health/state";
 import { type Facts } from "../../components/host/facts";
 import { jobWarnings } from "../../components/jobs/warnings";

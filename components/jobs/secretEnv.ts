@@ -1,6 +1,6 @@
 /** Reads `p2p:secretEnv`, and selects a host's variables. Pure. No message contains a value. */
 
-import { matchesLimit, uselessPatterns } from "../../converge/limit";
+import { matchesLimit, uselessPatterns } from "../fleet/limit";
 import { type DeployHostPlan, type FleetPlan } from "../../hosts/plan/types";
 import { expectedName, expectedValue } from "../../hosts/variables";
 

@@ -1,8 +1,8 @@
 /** Whether a run moves the leader, and which hosts must wait for each other. Pure. */
 
-import { type Work } from "../../converge/work";
+import { type Work } from "../fleet/work";
 import { leads, leadsUnseen } from "./leadership";
-import { isAlive, isSilent } from "../../health/quorum";
+import { isAlive, isSilent } from "../fleet/quorum";
 import { type Facts } from "../host/facts";
 import { NODE_CONF } from "../host/names";
 import { hasFlag } from "./memory";

@@ -1,7 +1,7 @@
 /** Who leads and who follows whom: the one judgement behind the recap, `fleet status` and `fleet leader`. Pure. */
 
 import { type Facts } from "../host/facts";
-import { isAlive } from "../../health/quorum";
+import { isAlive } from "../fleet/quorum";
 
 /** Seconds that daemons get after their start to agree on a leader. */
 export const GRACE_SECONDS = 120;

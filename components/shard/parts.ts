@@ -1,7 +1,7 @@
 /** Which stack has which host. Pure. */
 
 import { createHash } from "node:crypto";
-import { matchesLimit, uselessPatterns } from "../../converge/limit";
+import { matchesLimit, uselessPatterns } from "../fleet/limit";
 import { type FleetPlan } from "../../hosts/plan/types";
 import { type FleetSettings } from "../../settings/fleetSettings";
 import { chooseMonitors } from "../monitoring/monitors";

@@ -1,9 +1,9 @@
 import { writeFileSync } from "node:fs";
 import { join } from "node:path";
 import * as pulumi from "@pulumi/pulumi";
-import { type Feature } from "../../components/feature";
-import { convergeFleet } from "../../components/fleet";
-import { readConfig } from "../../config";
+import { type Feature } from "../../components/fleet/resources/feature";
+import { convergeFleet } from "../../components/fleet/resources/fleet";
+import { readConfig } from "../../components/fleet/resources/config";
 import { startStrictMocks } from "./mocks";
 
 const INVENTORY = `hosts:

@@ -1,6 +1,6 @@
 import { createHmac } from "node:crypto";
 import { join } from "node:path";
-import { TOKEN_MISSING } from "../../components/fleetToken";
+import { TOKEN_MISSING } from "../../components/fleet/resources/fleetToken";
 import { machineFacts, whyNoLab } from "../../lab/fleet/machineCheck";
 import { until } from "../../lab/fleet/until";
 import { LabFleet } from "./labFleet";

@@ -1,4 +1,4 @@
-import { matchesLimit } from "../../converge/limit";
+import { matchesLimit } from "../../components/fleet/limit";
 import { retryCommand } from "../../health/report";
 import { limitFor } from "../../health/retry";
 

@@ -1,7 +1,7 @@
 /** How a command ended, so that the program can decide what to register next. */
 
 import * as pulumi from "@pulumi/pulumi";
-import { type Work } from "../../../converge/work";
+import { type Work } from "../../fleet/work";
 import { parseVerdict, type Verdict } from "../verdict";
 
 export type Ending =

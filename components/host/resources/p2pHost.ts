@@ -1,6 +1,6 @@
 import * as command from "@pulumi/command";
 import * as pulumi from "@pulumi/pulumi";
-import { describeDrift, nonceOf, type Work } from "../../../converge/work";
+import { describeDrift, nonceOf, type Work } from "../../fleet/work";
 import { type Connection } from "../../../hosts/plan/types";
 import { briefOf, joinDetails } from "../brief";
 import { type Phase, phaseText } from "../remoteText";
@@ -105,7 +105,7 @@ export class P2pHost {
       {
         parent: this.parent,
         dependsOn: this.last,
-        // Only a command with work to do may change: see converge/work.ts.
+        // Only a command with work to do may change: see components/fleet/work.ts.
         ignoreChanges: work.kind === "needed" ? [] : ["*"],
         ...(phase === "join" ? { additionalSecretOutputs: ["stdin"] } : {}),
       },

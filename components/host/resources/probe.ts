@@ -1,13 +1,13 @@
 /** Probes the fleet, and once more those hosts of which something else has to be known than was assumed. */
 
 import { isDeepStrictEqual } from "node:util";
-import { type FleetConfig } from "../../../config";
-import { factsOf } from "../../../converge/work";
+import { type FleetConfig } from "../../fleet/resources/config";
+import { factsOf } from "../../fleet/work";
 import { type FleetPlan } from "../../../hosts/plan/types";
 import { type Facts } from "../facts";
 import { probeFleet } from "../probe/probe";
 import { type ProbeResult } from "../probe/types";
-import { correctedGoal, type HostGoal, type GoalOptions } from "../../goals";
+import { correctedGoal, type HostGoal, type GoalOptions } from "../../fleet/resources/goals";
 
 async function probe(
   goals: readonly HostGoal[],

@@ -3,14 +3,14 @@
  * SSH instead of being stored in every resource's state.
  */
 
-import { nonceOf } from "../../../converge/work";
+import { nonceOf } from "../../fleet/work";
 import { packAgent } from "../agent";
 import { briefOf, joinDetails } from "../brief";
 import { briefStageScript, packContent, stageScript } from "../remoteText";
 import { parseVerdict } from "../verdict";
 import { makeDialContext, type DialContext } from "../probe/dialContext";
 import { runOnHost } from "../probe/probe";
-import { type Task } from "../../rollout";
+import { type Task } from "../../fleet/resources/rollout";
 
 /** Milliseconds. Generous, because a host without Python gets Python first. */
 const STAGE_DEADLINE = 60_000;

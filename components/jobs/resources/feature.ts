@@ -1,11 +1,11 @@
 /** `p2p:secretEnv`: secret variables for the daemons and their jobs. */
 
 import * as pulumi from "@pulumi/pulumi";
-import { ConfigError } from "../../../config";
+import { ConfigError } from "../../fleet/resources/config";
 import { secretEnvPart } from "../part";
 import { checkSecretEnv, secretsOf } from "../secretEnv";
-import { type Feature } from "../../feature";
-import { textOf } from "../../secretText";
+import { type Feature } from "../../fleet/resources/feature";
+import { textOf } from "../../fleet/resources/secretText";
 
 export const jobsFeature: Feature = async ({ config, plan }) => {
   if (config.secretEnv === undefined) return {};

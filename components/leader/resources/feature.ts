@@ -1,13 +1,13 @@
 /** Exactly one leader: its part on the hosts, the order of a move, and what the stack remembers. */
 
-import { hold, type Work } from "../../../converge/work";
+import { hold, type Work } from "../../fleet/work";
 import { type Handover, isFlagged, planHandover } from "../handover";
 import { assignLeader, type FormerLeader, type LeaderMemory } from "../memory";
 import { leaderPart, starterProgram } from "../part";
 import { formerLeaderWarning } from "../leadershipText";
 import { sha256 } from "../../host/digest";
-import { type Feature, type RunEnd, type RunStart } from "../../feature";
-import { type Task } from "../../task";
+import { type Feature, type RunEnd, type RunStart } from "../../fleet/resources/feature";
+import { type Task } from "../../fleet/resources/task";
 import { isActivated } from "./recap";
 
 export const leaderFeature: Feature = (start) => {

@@ -1,14 +1,14 @@
 /** Leadership for the recap: as it is after `up`, or as a preview finds it. */
 
 import * as pulumi from "@pulumi/pulumi";
-import { factsOf } from "../../../converge/work";
+import { factsOf } from "../../fleet/work";
 import { isBroken, judgeLeadership, type Leadership, leads } from "../leadership";
 import { describeLeadership } from "../leadershipText";
 import { type RecapLeader } from "../../../health/report";
 import { type Facts } from "../../host/facts";
 import { probeFleet } from "../../host/probe/probe";
-import { type RunEnd, type RunStart } from "../../feature";
-import { type Task, type TaskResult } from "../../task";
+import { type RunEnd, type RunStart } from "../../fleet/resources/feature";
+import { type Task, type TaskResult } from "../../fleet/resources/task";
 
 /** Restarted followers that are asked again. Asking all of a large fleet would repeat the whole probe. */
 const SAMPLE = 8;

@@ -1,7 +1,7 @@
 /** The exporter on every host, and Prometheus with Alertmanager on two of them. */
 
 import * as pulumi from "@pulumi/pulumi";
-import { type FleetConfig } from "../../../config";
+import { type FleetConfig } from "../../fleet/resources/config";
 import { DISCORD_WEBHOOK, RECEIVER_SECRET, SLACK_WEBHOOK, WATCHDOG_URL } from "../alertmanager";
 import { chooseMonitors, unusableMonitors } from "../monitors";
 import { exporterPart, type MonitorOptions, monitorPart, monitorTexts } from "../part";
@@ -11,8 +11,8 @@ import { renderRules } from "../rules";
 import { exporterProgram } from "../exporter";
 import { sha256 } from "../../host/digest";
 import { joinParts } from "../../host/hostPart";
-import { type Feature } from "../../feature";
-import { keyedSecret } from "../../secretText";
+import { type Feature } from "../../fleet/resources/feature";
+import { keyedSecret } from "../../fleet/resources/secretText";
 
 type Lapses = Readonly<Record<string, string>>;
 

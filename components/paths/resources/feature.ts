@@ -1,7 +1,7 @@
 /** Path forwarders on every host, and node numbers. */
 
 import { rememberLeft } from "../numbers";
-import { type Feature } from "../../feature";
+import { type Feature } from "../../fleet/resources/feature";
 import { openPaths } from "./fleetPaths";
 
 export const pathsFeature: Feature = async ({ config, plan, inventory, previous, now }) => {

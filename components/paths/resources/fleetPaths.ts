@@ -1,7 +1,7 @@
 /** The paths of a run; also used when paths are off. */
 
 import * as pulumi from "@pulumi/pulumi";
-import { type FleetConfig } from "../../../config";
+import { type FleetConfig } from "../../fleet/resources/config";
 import { type Inventory } from "../../../hosts/inventory";
 import { type DeployHostPlan, type FleetPlan } from "../../../hosts/plan/types";
 import { assignLeader } from "../../leader/memory";
@@ -15,8 +15,8 @@ import { RELAY_LOGINS } from "../../relay/part";
 import { brokerOf } from "../../relay/settings";
 import { ACCESS_TOKEN } from "../../tunnels/part";
 import { planTunnels } from "../../tunnels/plan";
-import { type PreviousRun } from "../../previousRun";
-import { keyedSecret } from "../../secretText";
+import { type PreviousRun } from "../../fleet/resources/previousRun";
+import { keyedSecret } from "../../fleet/resources/secretText";
 
 export interface FleetPaths {
   /** The host's part for its paths; undefined if they are off. */

@@ -11,8 +11,8 @@ import { type KeyedText, loginsPart, serverPart } from "../part";
 import { whyUnusableUrl } from "../url";
 import { joinParts } from "../../host/hostPart";
 import { brokerOf } from "../settings";
-import { type Feature, type FeatureRun } from "../../feature";
-import { textOf } from "../../secretText";
+import { type Feature, type FeatureRun } from "../../fleet/resources/feature";
+import { textOf } from "../../fleet/resources/secretText";
 
 /** Ends the program without a stack trace. */
 export class RelayError extends pulumi.RunError {}

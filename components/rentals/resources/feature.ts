@@ -2,7 +2,7 @@
 
 import * as pulumi from "@pulumi/pulumi";
 import { describeUnmanaged, unmanagedNodes } from "../unmanaged";
-import { type Feature } from "../../feature";
+import { type Feature } from "../../fleet/resources/feature";
 import { selfProvisioning } from "./selfProvisioning";
 
 export const provisioningFeature: Feature = (start) => {

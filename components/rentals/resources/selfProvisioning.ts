@@ -1,7 +1,7 @@
 /** `p2p:selfProvisioning`: the bundles that voters send to rented containers, and the containers' start keys. */
 
 import * as pulumi from "@pulumi/pulumi";
-import { ConfigError } from "../../../config";
+import { ConfigError } from "../../fleet/resources/config";
 import { type DeployHostPlan } from "../../../hosts/plan/types";
 import { FLEET_SECRET, NODES } from "../../paths/part";
 import { sha256 } from "../../host/digest";
@@ -15,8 +15,8 @@ import { type ContainerInit, INITS, renderBundle } from "../bundle";
 import { planPlaceholder } from "../placeholder";
 import { startKey } from "../startKey";
 import { planOptionsOf } from "../../../settings/planOptions";
-import { type RunStart } from "../../feature";
-import { presentGoal, type GoalOptions } from "../../goals";
+import { type RunStart } from "../../fleet/resources/feature";
+import { presentGoal, type GoalOptions } from "../../fleet/resources/goals";
 
 export interface SelfProvisioning {
   /** The given options, with the bundles for the voters. */

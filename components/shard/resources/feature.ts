@@ -1,12 +1,12 @@
 /** A fleet over several stacks: what the one with the voters shares, and what the others leave to it. */
 
 import * as pulumi from "@pulumi/pulumi";
-import { type FleetConfig } from "../../../config";
+import { type FleetConfig } from "../../fleet/resources/config";
 import { shardFaults } from "../parts";
 import { isShared, SHARED_SECRETS } from "../sharedSettings";
 import { SETTINGS } from "../../../settings/schema";
-import { type CommonOutputs, type Feature, type FeatureRun } from "../../feature";
-import { textOf } from "../../secretText";
+import { type CommonOutputs, type Feature, type FeatureRun } from "../../fleet/resources/feature";
+import { textOf } from "../../fleet/resources/secretText";
 import { accessTokenOf } from "../../tunnels/resources/feature";
 import { type Shared } from "./types";
 

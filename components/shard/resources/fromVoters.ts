@@ -1,11 +1,11 @@
 /** What a stack without the voters takes from the one with them (`p2p:shard.voters`), by a StackReference. */
 
 import * as pulumi from "@pulumi/pulumi";
-import { ConfigError, type FleetConfig, readConfig } from "../../../config";
+import { ConfigError, type FleetConfig, readConfig } from "../../fleet/resources/config";
 import { SHARED_SECRETS } from "../sharedSettings";
 import { readSettings } from "../../../settings/fleetSettings";
-import { knownNumbers } from "../../previousRun";
-import { textOf } from "../../secretText";
+import { knownNumbers } from "../../fleet/resources/previousRun";
+import { textOf } from "../../fleet/resources/secretText";
 import { type FromVoters, type Shared } from "./types";
 
 /** @throws ConfigError with every mistake at once */

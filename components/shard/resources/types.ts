@@ -3,7 +3,7 @@
 import type * as pulumi from "@pulumi/pulumi";
 import { type SettingsSource } from "../../../settings/fleetSettings";
 import { type SecretName } from "../../../settings/secrets";
-import { type FleetMemory } from "../../previousRun";
+import { type FleetMemory } from "../../fleet/resources/previousRun";
 
 /** The secret output `shared` of the stack with the voters. */
 export interface Shared {

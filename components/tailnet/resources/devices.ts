@@ -4,7 +4,7 @@ import * as pulumi from "@pulumi/pulumi";
 import { isLeaving } from "../join";
 import { type TailnetApi } from "../api";
 import { TailnetApiError } from "../http";
-import { type Task, type TaskResult } from "../../rollout";
+import { type Task, type TaskResult } from "../../fleet/resources/rollout";
 import { tailnetApi } from "./settings";
 
 /** Also called without a tailnet, because turning it off makes hosts leave. */

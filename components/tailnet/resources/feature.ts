@@ -1,8 +1,13 @@
 /** Joins every host to a tailnet. */
 
-import { type Feature, type RunEnd } from "../../feature";
-import { deviceAddresses, deviceOutput, type DeviceOutput, withDevices } from "../../outputs";
-import { type PreviousRun } from "../../previousRun";
+import { type Feature, type RunEnd } from "../../fleet/resources/feature";
+import {
+  deviceAddresses,
+  deviceOutput,
+  type DeviceOutput,
+  withDevices,
+} from "../../fleet/resources/outputs";
+import { type PreviousRun } from "../../fleet/resources/previousRun";
 import { deleteLeftDevices } from "./devices";
 import { TailnetRun } from "./run";
 

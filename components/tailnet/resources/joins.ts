@@ -1,8 +1,8 @@
 /** Decides which hosts' joins need an auth key, and postpones those that cannot get one. Pure. */
 
-import { hold } from "../../../converge/work";
+import { hold } from "../../fleet/work";
 import { needsKey } from "../join";
-import { type Task } from "../../rollout";
+import { type Task } from "../../fleet/resources/rollout";
 
 export type JoiningTask = Task & { readonly join: NonNullable<Task["join"]> };
 

@@ -2,7 +2,7 @@
 
 import { isUtf8 } from "node:buffer";
 import { readFileSync } from "node:fs";
-import { type FleetConfig } from "../../../config";
+import { type FleetConfig } from "../../fleet/resources/config";
 import { type FleetPlan } from "../../../hosts/plan/types";
 import { type TailnetSettings } from "../settings";
 import { type TailnetApi } from "../api";

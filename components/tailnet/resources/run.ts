@@ -17,7 +17,7 @@ import { type DnsPlan, keptDnsNote, planDns } from "../dns";
 import { madeAtApi, NO_MEMORY, type TailnetMemory, whyNoKey } from "../plannedKeys";
 import { type Survey, surveyTailnet } from "../survey";
 import { valueOf } from "../../host/resources/ending";
-import { type Task } from "../../rollout";
+import { type Task } from "../../fleet/resources/rollout";
 import { type JoinKey, Tailnet } from "./tailnet";
 import { isJoining, waitingFor } from "./joins";
 import { tagsToGive, TailnetKeys, wantedKeys } from "./keys";

@@ -1,7 +1,7 @@
 import * as pulumi from "@pulumi/pulumi";
 import { TailnetApi } from "../api";
 import { apiAccess, type Setting, SETTINGS } from "../credentials";
-import { textOf } from "../../secretText";
+import { textOf } from "../../fleet/resources/secretText";
 
 /** The provider's own settings, so that both use the same account. */
 async function providerSettings(): Promise<Partial<Record<Setting, string>>> {

@@ -3,7 +3,7 @@
 import { carriesTransfers, transfersNotice } from "../mode";
 import { sshProgram, transfersPart } from "../part";
 import { sha256 } from "../../host/digest";
-import { type Feature, type FeatureRun } from "../../feature";
+import { type Feature, type FeatureRun } from "../../fleet/resources/feature";
 
 export const transfersFeature: Feature = ({ config }): Promise<FeatureRun> => {
   if (!carriesTransfers(config)) {

@@ -4,7 +4,7 @@ import * as pulumi from "@pulumi/pulumi";
 import { CloudflareApi } from "../api";
 import { CloudflareError } from "../http";
 import { CLOUDFLARE_SETTINGS, cloudflareCredentials } from "../credentials";
-import { textOf } from "../../secretText";
+import { textOf } from "../../fleet/resources/secretText";
 import { messageOf, report } from "./ownership";
 
 /** API access with the Cloudflare provider's credentials; null without any. */

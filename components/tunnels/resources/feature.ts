@@ -1,6 +1,6 @@
 /** A Cloudflare tunnel and a DNS name for every node. */
 
-import { type Feature, type FeatureRun } from "../../feature";
+import { type Feature, type FeatureRun } from "../../fleet/resources/feature";
 import { openFleetTunnels } from "./fleetTunnels";
 
 interface TunnelsRun extends FeatureRun {

@@ -12,7 +12,7 @@ import { recordComment, type Survey } from "../survey";
 import { contentDigest } from "../token";
 import { type Guards } from "./access";
 import { AccessGuard } from "./accessGuard";
-import { type Notice } from "../../feature";
+import { type Notice } from "../../fleet/resources/feature";
 import { messageOf, report, type TunnelOwnership } from "./ownership";
 import { type TunnelsArgs } from "./types";
 

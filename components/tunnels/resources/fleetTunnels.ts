@@ -1,10 +1,10 @@
 /** The tunnels of a run; also used when there are none. */
 
-import { type FleetConfig } from "../../../config";
+import { type FleetConfig } from "../../fleet/resources/config";
 import { type FleetPlan } from "../../../hosts/plan/types";
 import { type TunnelMemory } from "../memory";
 import { NO_TUNNELS, planTunnels } from "../plan";
-import { textOf } from "../../secretText";
+import { textOf } from "../../fleet/resources/secretText";
 import { otherStacks } from "./otherStacks";
 import { leaveCloudflare } from "./leaveCloudflare";
 import { cloudflareApi } from "./connections";

@@ -4,7 +4,7 @@ import { type FleetPlan } from "../../../hosts/plan/types";
 import { type CloudflareSettings } from "../settings";
 import { ENTRY_KEY, nodeKey } from "../memory";
 import { planTunnels, type TunnelPlan } from "../plan";
-import { type FleetConfig } from "../../../config";
+import { type FleetConfig } from "../../fleet/resources/config";
 
 export interface OtherStacks {
   /** What the other stacks have. */

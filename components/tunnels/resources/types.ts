@@ -8,7 +8,7 @@ import { type CloudflareApi } from "../api";
 import { type TunnelMemory } from "../memory";
 import { type Secret } from "../part";
 import { type TunnelPlan } from "../plan";
-import { type Notice } from "../../feature";
+import { type Notice } from "../../fleet/resources/feature";
 import { type OtherStacks } from "./otherStacks";
 
 export interface TunnelsArgs {

@@ -1,4 +1,4 @@
-import { notesOf } from "../../../components/warnings";
+import { notesOf } from "../../../components/fleet/resources/warnings";
 import { compareActivate } from "../../../components/host/compare";
 import { type Facts, type OldDaemon } from "../../../components/host/facts";
 import { type ActivatePresent } from "../../../components/host/spec";

@@ -1,11 +1,16 @@
 import { execFileSync } from "node:child_process";
 import { join } from "node:path";
 import * as pulumi from "@pulumi/pulumi";
-import { Features, type RunStart } from "../../../components/feature";
+import { Features, type RunStart } from "../../../components/fleet/resources/feature";
 import { pathsFeature } from "../../../components/paths/resources/feature";
 import { selfProvisioning } from "../../../components/rentals/resources/selfProvisioning";
-import { makeGoals, presentGoal, type HostGoal, type GoalOptions } from "../../../components/goals";
-import { type FleetConfig, readConfig } from "../../../config";
+import {
+  makeGoals,
+  presentGoal,
+  type HostGoal,
+  type GoalOptions,
+} from "../../../components/fleet/resources/goals";
+import { type FleetConfig, readConfig } from "../../../components/fleet/resources/config";
 import { loadInventory } from "../../../hosts/inventory";
 import { inventoryCopy } from "../../../hosts/inventoryCopy";
 import { hashNumber } from "../../../hosts/plan/number";

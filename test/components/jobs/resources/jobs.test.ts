@@ -1,7 +1,7 @@
 import * as pulumi from "@pulumi/pulumi";
-import { type RunStart } from "../../../../components/feature";
+import { type RunStart } from "../../../../components/fleet/resources/feature";
 import { jobsFeature } from "../../../../components/jobs/resources/feature";
-import { readConfig } from "../../../../config";
+import { readConfig } from "../../../../components/fleet/resources/config";
 import { planPlaceholder } from "../../../../components/rentals/placeholder";
 import { loadInventory } from "../../../../hosts/inventory";
 

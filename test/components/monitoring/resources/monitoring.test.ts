@@ -1,7 +1,7 @@
 import * as pulumi from "@pulumi/pulumi";
-import { type FeatureRun, type RunStart } from "../../../../components/feature";
+import { type FeatureRun, type RunStart } from "../../../../components/fleet/resources/feature";
 import { monitoringFeature } from "../../../../components/monitoring/resources/feature";
-import { type FleetConfig } from "../../../../config";
+import { type FleetConfig } from "../../../../components/fleet/resources/config";
 import { loadInventory } from "../../../../hosts/inventory";
 import { type Facts } from "../../../../components/host/facts";
 import { renderSupport } from "../../../../components/host/renderService";

@@ -1,7 +1,7 @@
 import * as pulumi from "@pulumi/pulumi";
 import { certificatesOf } from "../../../../components/paths/certificates";
 import { openPaths } from "../../../../components/paths/resources/fleetPaths";
-import { type FleetConfig } from "../../../../config";
+import { type FleetConfig } from "../../../../components/fleet/resources/config";
 import { loadInventory } from "../../../../hosts/inventory";
 import { sha256 } from "../../../../components/host/digest";
 import { readPaths } from "../../../settings/readers";

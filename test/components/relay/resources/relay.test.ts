@@ -1,6 +1,6 @@
 import * as pulumi from "@pulumi/pulumi";
 import { relayFeature } from "../../../../components/relay/resources/feature";
-import { readConfig } from "../../../../config";
+import { readConfig } from "../../../../components/fleet/resources/config";
 import { loadInventory } from "../../../../hosts/inventory";
 import { type HostPart, type PackagesSource } from "../../../../components/host/spec";
 import { planOptionsOf } from "../../../../settings/planOptions";

@@ -1,0 +1,93 @@
+/** The voters' live quorum. The daemon's `voter_quorum_ok` is always true, so it is counted here. */
+
+import { type Facts } from "../host/facts";
+
+/** True when the node's daemon runs and answers; busy (`healthy: false`) is not down. */
+export function isAlive(node: string, facts: Facts | undefined): boolean {
+  return (
+    facts?.service?.state === "running" &&
+    facts.health?.status === 200 &&
+    facts.health.nodeId === node
+  );
+}
+
+/** True when the other daemon counts the node as alive. */
+export function counts(other: Facts | undefined, node: string): boolean {
+  return other?.status?.alive.includes(node) ?? false;
+}
+
+/**
+ * True when the node has exchanged a heartbeat with the other since its daemon started. The other daemons' lists are
+ * not enough: for minutes they contain nodes that have left.
+ */
+export function hasMet(facts: Facts | undefined, other: string): boolean {
+  const uptime = facts?.health?.uptimeSeconds;
+  const heard = facts?.status?.heard[other];
+  if (typeof uptime !== "number" || heard === undefined) return counts(facts, other);
+  return heard <= uptime;
+}
+
+/**
+ * True when the daemon runs and has its port, but did not answer in time: it hangs, or the host is very busy. It does
+ * not count as a vote, but restarting it may take one away.
+ */
+export function isSilent(facts: Facts | undefined): boolean {
+  return (
+    facts?.service?.state === "running" &&
+    facts.port.some(({ ours }) => ours) &&
+    (facts.health === null || facts.health.status === 0)
+  );
+}
+
+export interface Votes {
+  /** Voters whose daemon is alive. */
+  readonly alive: ReadonlySet<string>;
+  /** Voters whose host was reached but whose daemon does not answer. */
+  readonly silent: ReadonlySet<string>;
+  /** Voters that could not be checked, but had recent contact with a live voter. */
+  readonly unknown: ReadonlySet<string>;
+}
+
+/** Seconds: four heartbeats. */
+const LATELY = 60;
+
+/** @param facts of the voters that could be probed */
+export function votesOf(voters: readonly string[], facts: ReadonlyMap<string, Facts>): Votes {
+  const alive = voters.filter((name) => isAlive(name, facts.get(name)));
+  const isHeardOf = (name: string) =>
+    alive.some((other) => (facts.get(other)?.status?.heard[name] ?? Infinity) <= LATELY);
+  return {
+    alive: new Set(alive),
+    silent: new Set(voters.filter((name) => !alive.includes(name) && isSilent(facts.get(name)))),
+    unknown: new Set(voters.filter((name) => !facts.has(name) && isHeardOf(name))),
+  };
+}
+
+export interface QuorumState {
+  /** Voters whose daemon is alive. */
+  readonly alive: ReadonlySet<string>;
+  /** Voters whose state is unknown: they may have a vote, but are not counted. @default none */
+  readonly doubtful?: ReadonlySet<string>;
+  /** floor(declared / 2) + 1 */
+  readonly quorum: number;
+}
+
+/**
+ * Whether a voter may be stopped now.
+ *
+ * @returns undefined if it may; else the reason, with the votes. Starting a voter that is down is always allowed, and
+ * so is every restart while there is no quorum.
+ */
+export function whyNotDown(voter: string, state: QuorumState): string | undefined {
+  const { alive, doubtful = new Set<string>(), quorum } = state;
+  const isDown = !alive.has(voter) && !doubtful.has(voter);
+  if (isDown || alive.size + doubtful.size < quorum) return undefined;
+  const staying = [...alive].filter((name) => name !== voter).length;
+  if (staying >= quorum) return undefined;
+  const names = (some: ReadonlySet<string>) => [...some].sort().join(", ") || "nobody";
+  const unsure = doubtful.size === 0 ? "" : `; not known: ${names(doubtful)}`;
+  return (
+    `restarting voter ${voter} would leave ${staying} of ${quorum} votes that the quorum needs ` +
+    `(alive: ${names(alive)}${unsure}); P2P_ALLOW_QUORUM_LOSS=true overrides this for one run`
+  );
+}

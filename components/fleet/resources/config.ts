@@ -1,0 +1,88 @@
+/** The stack's configuration as the program uses it; all mistakes are reported in one message. */
+
+import * as pulumi from "@pulumi/pulumi";
+import { type FromVoters } from "../../shard/resources/types";
+import { readPartSettings } from "../../shard/sharedSettings";
+import { type FleetSettings, readSettings } from "../../../settings/fleetSettings";
+import { type SecretName, secretsInClear } from "../../../settings/secrets";
+
+type Secret = pulumi.Output<string> | undefined;
+
+export interface FleetConfig extends FleetSettings, Readonly<Record<SecretName, Secret>> {
+  readonly clusterToken: Secret;
+  /** A ready-made key, for teams without access to the API. */
+  readonly tailnetAuthKey: Secret;
+  /** All tunnels' secrets are derived from this one; required with tunnels. */
+  readonly cloudflareSecret: Secret;
+  /** Path forwarders authenticate each other with it; required with paths. */
+  readonly fleetSecret: Secret;
+  /** JSON with `client_id` and `client_secret`: the service token for the entry of another stack's mesh. */
+  readonly joinAccess: Secret;
+  /** Incoming webhooks for alerts. */
+  readonly slackWebhook: Secret;
+  readonly discordWebhook: Secret;
+  /** URL of a dead man's switch outside the fleet. */
+  readonly watchdogUrl: Secret;
+  /** What logins at relays that the stack runs are derived from. */
+  readonly relaySecret: Secret;
+  /** The user's own broker, with its login. */
+  readonly relayUrl: Secret;
+  /** A secret that `p2p:monitoring.receiver` can read from a file. */
+  readonly receiverSecret: Secret;
+  /** JSON: secret variables of the daemons, for all hosts or by host pattern. */
+  readonly secretEnv: Secret;
+  /** Only in a stack without the voters: what the stack with them gives it. */
+  readonly fromVoters?: FromVoters;
+}
+
+const SECRET_IN_ENV =
+  "p2p:env: has an encrypted value, which previews and the state would show in clear; move it to p2p:secretEnv";
+
+/** A mistake in the configuration; ends the program without a stack trace. */
+export class ConfigError extends pulumi.RunError {}
+
+/**
+ * @param fromVoters in a stack without the voters
+ * @throws ConfigError with every mistake at once
+ */
+export function readConfig(
+  config = new pulumi.Config("p2p"),
+  fromVoters?: FromVoters,
+): FleetConfig {
+  const names = ownNames();
+  const own = { names, get: (name: string) => config.get(name) };
+  const read = fromVoters
+    ? readPartSettings(own, fromVoters.settings, fromVoters.stack)
+    : readSettings(own);
+  const secret = (name: SecretName) => fromVoters?.secrets[name] ?? config.getSecret(name);
+  const encrypted: unknown = JSON.parse(process.env["PULUMI_CONFIG_SECRET_KEYS"] || "[]");
+  const isEncrypted = (name: string): boolean =>
+    Array.isArray(encrypted) && encrypted.includes(`p2p:${name}`);
+  // Before other mistakes, whose messages quote values.
+  if (isEncrypted("env")) throw new ConfigError(SECRET_IN_ENV);
+  const mistakes = [...read.mistakes, ...read.missing];
+  if (mistakes.length > 0) throw new ConfigError(mistakes.join("\n"));
+  for (const warning of secretsInClear(names, isEncrypted)) void pulumi.log.warn(warning);
+  return {
+    ...read.settings,
+    clusterToken: secret("clusterToken"),
+    tailnetAuthKey: secret("tailnetAuthKey"),
+    cloudflareSecret: secret("cloudflareSecret"),
+    fleetSecret: secret("fleetSecret"),
+    joinAccess: secret("joinAccess"),
+    slackWebhook: secret("slackWebhook"),
+    discordWebhook: secret("discordWebhook"),
+    watchdogUrl: secret("watchdogUrl"),
+    relaySecret: secret("relaySecret"),
+    relayUrl: secret("relayUrl"),
+    receiverSecret: secret("receiverSecret"),
+    secretEnv: secret("secretEnv"),
+    ...(fromVoters ? { fromVoters } : {}),
+  };
+}
+
+/** Names of the stack's settings that are this program's. */
+function ownNames(): string[] {
+  const keys = Object.keys(pulumi.runtime.allConfig());
+  return keys.flatMap((key) => (key.startsWith("p2p:") ? [key.slice("p2p:".length)] : []));
+}

@@ -1,0 +1,77 @@
+/**
+ * After a command that may have cut off the controller: connects again, and stops the host's timer, which would
+ * otherwise undo the change.
+ */
+
+import { type Connection } from "../../../hosts/plan/types";
+import { phaseText } from "../../host/remoteText";
+import { type PrepareSpec } from "../../host/spec";
+import { parseVerdict } from "../../host/verdict";
+import { runOnHost } from "../../host/probe/probe";
+import { type Ending } from "../../host/resources/ending";
+
+/** Time limit for new connections in milliseconds, shorter than the host's timer (payload/host/undo.py). */
+const PATIENCE_MS = 75_000;
+const PAUSE_MS = 2_000;
+/** Time limit for one attempt in milliseconds. */
+const DIAL_MS = 15_000;
+
+export interface Guarded {
+  readonly name: string;
+  readonly connection: Connection;
+}
+
+/** True if the command may have started a timer although its result was lost. */
+export function mayCutOff(spec: PrepareSpec): boolean {
+  return (
+    spec.state === "present" &&
+    (spec.firewall !== null || spec.services.some((service) => service.cutsOff))
+  );
+}
+
+/**
+ * @param guarded false if no timer can be running, so that a lost command needs no new connection
+ * @param patience milliseconds
+ * @returns the unchanged ending after a successful connection, else a failure that says what the host undoes
+ */
+export async function confirmReachable(
+  host: Guarded,
+  ending: Ending,
+  guarded: boolean,
+  patience = PATIENCE_MS,
+): Promise<Ending> {
+  if (ending.kind === "not run" || ending.kind === "left out") return ending;
+  if (ending.kind === "lost" && !guarded) return ending;
+  const names = ending.kind === "verdict" ? (ending.verdict.armed ?? []) : ["*"];
+  if (names.length === 0) return ending;
+  const failure = await disarm(host, names, patience);
+  if (failure === undefined) return ending;
+  const what = names[0] === "*" ? "what it may have changed" : names.join(" and ");
+  const second = `the host reverts ${what}: ${failure}`;
+  if (ending.kind === "lost") return { kind: "lost", why: `${ending.why}; ${second}` };
+  const { error: first } = ending.verdict;
+  const error = first === undefined ? second : `${first}; ${second}`;
+  return { kind: "verdict", verdict: { ...ending.verdict, ok: false, outcome: "failed", error } };
+}
+
+/** @returns why the timers could not be stopped */
+async function disarm(
+  { name, connection }: Guarded,
+  names: readonly string[],
+  patience: number,
+): Promise<string | undefined> {
+  const end = performance.now() + patience;
+  const stdin = JSON.stringify({ node: name, names });
+  for (;;) {
+    const request = { command: phaseText("disarm"), stdin, deadline: DIAL_MS };
+    const answer = await runOnHost(connection, request);
+    if (answer.ok) {
+      const verdict = parseVerdict(answer.stdout);
+      if (!verdict.ok) return verdict.error;
+      return verdict.value.ok ? undefined : verdict.value.error;
+    }
+    if (performance.now() + PAUSE_MS >= end)
+      return `no new connection succeeded within ${Math.round(patience / 1000)} s: ${answer.reason}`;
+    await new Promise((resolve) => setTimeout(resolve, PAUSE_MS));
+  }
+}

@@ -1,0 +1,198 @@
+/** The program's steps: inventory, probe, rollout, outputs. The decisions are made in other files. */
+
+import { readFileSync } from "node:fs";
+import * as pulumi from "@pulumi/pulumi";
+import { type FleetConfig } from "./config";
+import { summarizeFindings } from "../../../health/findings";
+import { adviseOnSaves, MANY_HOSTS } from "../../../health/stateSaves";
+import { decodeInventory } from "../../../hosts/encoding";
+import { formatFinding } from "../../../hosts/finding";
+import { type Inventory, loadInventory } from "../../../hosts/inventory";
+import { inventoryCopy } from "../../../hosts/inventoryCopy";
+import { planFirewall } from "../../../hosts/plan/firewall";
+import { type FleetPlan } from "../../../hosts/plan/types";
+import { withRelayModes } from "../../../hosts/relayMode";
+import { type ProbeResult } from "../../host/probe/types";
+import { partOf } from "../../shard/parts";
+import { carriesTransfers } from "../../transfers/mode";
+import { planOptionsOf } from "../../../settings/planOptions";
+import { strayNames } from "../../../settings/strayNames";
+import { type CommonOutputs, type Feature, Features, type RunStart } from "./feature";
+import { FEATURES } from "./features";
+import { settleToken, tokenOf } from "./fleetToken";
+import { probeAgain, probeHosts } from "../../host/resources/probe";
+import { hasWork, stageAll } from "../../host/resources/stage";
+import { resultsWithoutProbe } from "../../host/resources/withoutProbe";
+import { previousRun } from "./previousRun";
+import { rollOut, type RolloutOptions, type Task } from "./rollout";
+import { endOfRun, report } from "./runReport";
+import { makeGoals, type HostGoal, type GoalOptions } from "./goals";
+import { keepHeapSmaller } from "./smallerHeap";
+import { makeTask } from "./tasks";
+
+/** Ends the program without a stack trace, with every error of the file at once. */
+export class InventoryRunError extends pulumi.RunError {}
+
+interface Start extends RunStart {
+  /** The inventory's text. */
+  readonly text: string;
+}
+
+/** Every host's goal, and what the probe found there. */
+interface Found {
+  readonly goals: readonly HostGoal[];
+  readonly probes: ReadonlyMap<string, ProbeResult>;
+  /** Whether daemons that will require another token restart together. */
+  readonly atOnce: boolean;
+  /** Hosts that do not have the cluster token yet. */
+  readonly missing: readonly string[];
+}
+
+/**
+ * One run.
+ * @returns the stack's outputs
+ */
+export async function convergeFleet(
+  config: FleetConfig,
+  all: readonly Feature[] = FEATURES,
+): Promise<CommonOutputs> {
+  const start = await beginRun(config);
+  const features = await Features.begin(all, start);
+  const options = features.extend(await goalOptions(start, features));
+  const found = await lookAtFleet(start, options);
+  const tasks = await makeTasks(start, features, found);
+  prepareForMany(tasks.filter(hasWork).length);
+  const results = await rollOut(tasks, rolloutOptions(start, found.goals));
+  const end = endOfRun(start, tasks, results, found.missing);
+  await features.finish(end);
+  return report(start, features, end);
+}
+
+/** Reads the inventory, makes the plan, and loads the last run's outputs. */
+async function beginRun(config: FleetConfig): Promise<Start> {
+  const text = readInventoryFile(config.inventory);
+  const inventory = loadInventory(text, config.inventory, planOptionsOf(config));
+  const plan = requirePlan(inventory);
+  reportFindings(inventory, config, plan);
+  const previous = { ...(await previousRun()), ...config.fromVoters?.numbers };
+  const part = partOf(plan, config, pulumi.getStack());
+  return { text, config, plan, part, inventory, previous, now: new Date().toISOString() };
+}
+
+/** The options for all hosts' goals. */
+async function goalOptions(start: Start, features: Features): Promise<GoalOptions> {
+  const { config, plan, text, previous } = start;
+  const token = await tokenOf(config);
+  const copy = withRelayModes(text, plan);
+  return {
+    ...features.forHosts(),
+    config,
+    inventory: inventoryCopy(copy, plan, {
+      copy: config.inventoryCopy,
+      isForwarded: config.paths !== null,
+      hasTransfers: carriesTransfers(config),
+    }),
+    token,
+    machines: previous.machines,
+    requiredToken: () => (config.requireAuth ? (token?.digest ?? null) : null),
+    firewall: (host) => planFirewall(host, plan, config.firewall),
+  };
+}
+
+/** Every host's goal, and what the probe found there. */
+async function lookAtFleet(
+  { config, plan, part, previous }: RunStart,
+  options: GoalOptions,
+): Promise<Found> {
+  const guesses = makeGoals(part, options);
+  if (!config.probe) {
+    return {
+      goals: guesses,
+      probes: resultsWithoutProbe(guesses, previous),
+      atOnce: false,
+      missing: [],
+    };
+  }
+  const began = Date.now();
+  const { goals, probes } = await probeHosts(guesses, plan, options);
+  const settled = settleToken(goals, probes, plan, options);
+  const seconds = ((Date.now() - began) / 1000).toFixed(1);
+  void pulumi.log.info(`probed ${goals.length} hosts in ${seconds} s`);
+  return { ...settled, probes };
+}
+
+/** The tasks of all hosts, with the agent staged where there is work. */
+async function makeTasks(
+  { config, now }: RunStart,
+  features: Features,
+  { goals, probes, atOnce }: Found,
+): Promise<readonly Task[]> {
+  const decided = goals.map((goal) =>
+    makeTask(goal, probes.get(goal.name) ?? NOT_LOOKED_AT, config, now, atOnce),
+  );
+  const registered = await features.register(decided);
+  return pulumi.runtime.isDryRun() ? registered : stageAll(registered);
+}
+
+/** @param changing hosts that the run will change */
+function prepareForMany(changing: number): void {
+  if (changing >= MANY_HOSTS) keepHeapSmaller();
+  // In an update it is too late for advice.
+  if (!pulumi.runtime.isDryRun()) return;
+  const advice = adviseOnSaves(changing, pulumi.getOrganization(), process.env);
+  if (advice !== undefined) void pulumi.log.info(advice);
+}
+
+function rolloutOptions(
+  { config, plan, previous }: RunStart,
+  goals: readonly HostGoal[],
+): RolloutOptions {
+  return {
+    maxParallel: config.maxParallel,
+    allowQuorumLoss: config.allowQuorumLoss,
+    stateFormat: previous.stateFormat,
+    quorum: plan.voters.quorum,
+    declared: plan.voters.declared,
+    voterReturnMilliseconds: config.voterReturnSeconds * 1000,
+    probe: probeAgain(goals, config),
+  };
+}
+
+const WHOLE_COPY =
+  "p2p:inventoryCopy: with whole, the daemon that leads can log in to every host, and every five minutes it replaces " +
+  "daemons that report themselves unhealthy (a disk that is 70 % full is enough) with its own copy; without-ssh prevents that";
+
+const NOT_LOOKED_AT: ProbeResult = {
+  class: "unreachable",
+  kind: "timed-out",
+  reason: "not probed",
+  milliseconds: 0,
+};
+
+function readInventoryFile(path: string): string {
+  try {
+    return decodeInventory(readFileSync(path));
+  } catch (error) {
+    throw new InventoryRunError(
+      `p2p:inventory: cannot read ${path}: ${(error as Error).message}; name the file with pulumi config set p2p:inventory <path>`,
+    );
+  }
+}
+
+function requirePlan({ plan, findings }: Inventory): FleetPlan {
+  if (plan) return plan;
+  const errors = findings.filter(({ severity }) => severity === "error").map(formatFinding);
+  throw new InventoryRunError(errors.join("\n"));
+}
+
+/** Reports errors and warnings of the file as diagnostics, equal ones once; `fleet check` shows all findings. */
+function reportFindings({ findings }: Inventory, config: FleetConfig, plan: FleetPlan): void {
+  const serious = findings.filter(({ severity }) => severity !== "info");
+  for (const line of summarizeFindings(serious, config.inventory)) void pulumi.log.warn(line);
+  const { mistakes, matchesNone } = strayNames(config, plan);
+  if (matchesNone) throw new InventoryRunError(mistakes.join("\n"));
+  for (const line of mistakes) void pulumi.log.warn(line);
+  if (config.inventoryCopy === "whole") void pulumi.log.warn(WHOLE_COPY);
+  if (!config.probe)
+    void pulumi.log.warn("p2p:probe is off: hosts are not probed, and drift is not detected");
+}

@@ -1,0 +1,131 @@
+/** The cluster token in a run: which token each daemon has to require, and the messages about it. */
+
+import * as pulumi from "@pulumi/pulumi";
+import { ConfigError, type FleetConfig } from "./config";
+import { matchesLimit } from "../limit";
+import { decideToken, type TokenDecision, type TokenHolder } from "../token";
+import { factsOf } from "../work";
+import { isLoopback } from "../../../hosts/fleet";
+import { type FleetPlan } from "../../../hosts/plan/types";
+import { type ProbeResult } from "../../host/probe/types";
+import { type Facts } from "../../host/facts";
+import { clusterTokenPath } from "../../host/names";
+import { type ActivateSpec } from "../../host/spec";
+import { keyedSecret } from "./secretText";
+import { type HostGoal, type GoalOptions, withTokens } from "./goals";
+import { listenOf } from "./warnings";
+
+/**
+ * The fleet's token; null: there is none.
+ * @throws ConfigError if it cannot be sent in a header; the message does not contain the token
+ */
+export async function tokenOf({ clusterToken }: Pick<FleetConfig, "clusterToken">) {
+  if (!clusterToken) return null;
+  const token = await keyedSecret(clusterToken, "p2p cluster token");
+  const mistake = mistakeOf(token.text);
+  if (mistake === undefined) return token;
+  throw new ConfigError(`p2p:clusterToken: ${mistake}. Make one with openssl rand -hex 32`);
+}
+
+/** Longer ones do not fit into the headers; shorter ones are easily guessed. */
+const [SHORTEST, LONGEST] = [8, 4096];
+
+/** The daemon compares it with a header's value, which has no leading or trailing blanks. */
+export function mistakeOf(token: string): string | undefined {
+  if (token.trim() === "") return "it is blank";
+  if (/^\s|\s$/.test(token)) return "it has a blank or a line break before or after it";
+  if (!/^[\x21-\x7e]+$/.test(token))
+    return "only visible ASCII characters without blanks can be sent";
+  if (token.length < SHORTEST)
+    return `it has fewer than ${SHORTEST} characters, and can be guessed`;
+  return token.length > LONGEST ? `it has more than ${LONGEST} characters` : undefined;
+}
+
+export interface SettledToken {
+  readonly goals: readonly HostGoal[];
+  /** Whether daemons that will require another token restart together. */
+  readonly atOnce: boolean;
+  /** Hosts that delay the change for all. */
+  readonly missing: readonly string[];
+}
+
+/** Note in the report for such a host. */
+export const TOKEN_MISSING =
+  "this host does not have the cluster token yet, so p2p:requireAuth waits for it";
+
+/** Adds the wanted token to every host's goal, if the whole fleet can have it. */
+export function settleToken(
+  goals: readonly HostGoal[],
+  probes: ReadonlyMap<string, ProbeResult>,
+  plan: FleetPlan,
+  options: GoalOptions,
+): SettledToken {
+  const { token, config } = options;
+  const wanted = config.requireAuth ? (token?.digest ?? null) : null;
+  const decision = decideToken(wanted, tokenHolders(goals, probes, token?.digest ?? "", config));
+  for (const note of tokenNotes(decision, config)) void pulumi.log.warn(note);
+  const atOnce = decision.change === "at once";
+  const { required, missing } = decision;
+  if ([...required.values()].every((digest) => digest === wanted))
+    return { goals, atOnce, missing };
+  const requiredToken = (node: string) => required.get(node) ?? null;
+  return {
+    goals: withTokens(goals, plan, probes, { ...options, requiredToken }),
+    atOnce,
+    missing,
+  };
+}
+
+/** Messages before the token is switched. */
+export function tokenNotes(
+  { change, missing, withoutForwarder }: TokenDecision,
+  { paths }: Pick<FleetConfig, "paths">,
+): string[] {
+  const waits =
+    missing.length === 0
+      ? []
+      : [`p2p:requireAuth waits for hosts that do not have the token yet: ${missing.join(", ")}`];
+  if (change !== "at once") return waits;
+  const [why, instead] =
+    paths === null
+      ? [
+          "p2p:paths is off",
+          ": to avoid it, set p2p:fleetSecret and p2p:paths.enabled and run up first",
+        ]
+      : [`there is no path forwarder on ${withoutForwarder.join(", ")}`, ""];
+  return [
+    ...waits,
+    `the cluster token is switched by all daemons at once, since ${why}: during that restart there is no quorum for some ` +
+      `seconds; with a forwarder on every host the daemons restart in waves, without an interruption${instead}`,
+  ];
+}
+
+/** For every deployed host: whether it can have the fleet's token, and which one it requires now. */
+export function tokenHolders(
+  goals: readonly HostGoal[],
+  probes: ReadonlyMap<string, ProbeResult>,
+  digest: string,
+  { limit }: Pick<FleetConfig, "limit">,
+): TokenHolder[] {
+  return goals
+    .filter((goal) => goal.activate.state === "present")
+    .map(({ name, activate }) => {
+      const probe = probes.get(name);
+      const facts = factsOf(probe);
+      const found = facts?.secrets[clusterTokenPath(digest)];
+      const isRunning = facts !== undefined && facts.release.current !== null;
+      return {
+        name,
+        canHave: facts !== undefined && (found?.digest === digest || matchesLimit(name, limit)),
+        requires: isRunning ? facts.release.requires : undefined,
+        addsToken: facts !== undefined && addsToken(activate, facts),
+      };
+    });
+}
+
+/** Its daemon is reached only through a forwarder that adds the token, before the run and after it. */
+function addsToken(spec: ActivateSpec, { paths, listening }: Facts): boolean {
+  if (spec.state !== "present" || paths?.lendsToken !== true) return false;
+  const open = listening.filter(({ port }) => port === spec.health.port);
+  return isLoopback(listenOf(spec)) && open.every(({ address }) => isLoopback(address));
+}

@@ -1,0 +1,184 @@
+/** The wanted state of every host, from the plan and what the features add. */
+
+import { factsOf } from "../work";
+import { type DeployHostPlan, type FleetPlan, type HostPlan } from "../../../hosts/plan/types";
+import { factsRequest } from "../../host/compare";
+import { sha256 } from "../../host/digest";
+import { type Facts } from "../../host/facts";
+import { type Machine } from "../../host/machine";
+import { renderAbsent, renderActivate, renderPrepare, renderSecrets } from "../../host/render";
+import {
+  type ActivateSpec,
+  type FirewallSpec,
+  type HostPart,
+  type ManagedFile,
+  type PrepareSpec,
+  type SecretsSpec,
+} from "../../host/spec";
+import { type JoinSpec } from "../../tailnet/join";
+import { withNetworking } from "../../tailnet/part";
+import { renderVoterFile } from "../../host/voterFile";
+import { type ProbeResult, type ProbeTarget } from "../../host/probe/types";
+import { type FleetConfig } from "./config";
+
+/** A host with its wanted state, before it is probed. */
+export interface HostGoal {
+  readonly name: string;
+  readonly target: ProbeTarget;
+  readonly isVoter: boolean;
+  readonly prepare: PrepareSpec;
+  readonly activate: ActivateSpec;
+  readonly secrets: SecretsSpec | undefined;
+  /** undefined: no tailnet, or the host is leaving. */
+  readonly join?: JoinSpec;
+  /** Texts by digest that have to be staged with the agent. */
+  readonly contents: ReadonlyMap<string, string>;
+  /** What the host does not get in this run, and why. @default nothing */
+  readonly waits?: string;
+}
+
+export interface GoalOptions {
+  readonly config: FleetConfig;
+  /** Text of the daemon's copy of the inventory; null: no copy. */
+  readonly inventory: string | null;
+  readonly token: { readonly text: string; readonly digest: string } | null;
+  /** Digest of the token that a host's daemon requires; null: none. @default none */
+  readonly requiredToken?: (node: string) => string | null;
+  /** Long texts by digest that parts of hosts refer to. @default none */
+  readonly staged?: ReadonlyMap<string, string>;
+  /** What features add to a host. @default nothing */
+  readonly parts?: (host: DeployHostPlan, facts: Machine | undefined) => readonly HostPart[];
+  /** What the last run found on a host, which is taken until it is probed. @default the plan's guess */
+  readonly machines?: Readonly<Record<string, Machine>>;
+  /** The wanted state of the host's device. @default no tailnet */
+  readonly join?: (host: DeployHostPlan) => JoinSpec;
+  /** Why a host does not get a part in this run. @default nothing */
+  readonly waits?: (node: string) => string | undefined;
+  /** Who may reach a host's daemon. @default no rules of ours */
+  readonly firewall?: (host: DeployHostPlan) => FirewallSpec | null;
+}
+
+/** Goals of all hosts that are deployed or leaving; the others are not changed. */
+export function makeGoals(plan: FleetPlan, options: GoalOptions): HostGoal[] {
+  return [...plan.hosts.values()].flatMap((host) => {
+    if (host.action === "deploy" && options.config.state === "present")
+      return [presentGoal(host, options)];
+    return host.connection && (host.action === "deploy" || isTakenDown(host))
+      ? [absentGoal(host, host.connection)]
+      : [];
+  });
+}
+
+/** Retired hosts without a pinned key were never deployed, so they are not contacted. */
+function isTakenDown(host: HostPlan): boolean {
+  return host.action !== "deploy" && host.leaving && typeof host.connection?.hostKey === "string";
+}
+
+/**
+ * The goal for a host whose supervisor differs from the plan's guess (a container that runs its own supervisord);
+ * undefined if the guess was right.
+ */
+export function correctedGoal(
+  goal: HostGoal,
+  host: HostPlan | undefined,
+  facts: Facts | undefined,
+  options: GoalOptions,
+): HostGoal | undefined {
+  if (!facts || host?.action !== "deploy" || goal.activate.state !== "present") return undefined;
+  const corrected = presentGoal(host, options, facts);
+  const specOf = ({ prepare, activate, secrets }: HostGoal) =>
+    JSON.stringify([prepare, activate, secrets]);
+  return specOf(corrected) === specOf(goal) ? undefined : corrected;
+}
+
+/** @param facts left out before the probe */
+export function presentGoal(
+  planned: DeployHostPlan,
+  {
+    config,
+    inventory,
+    token,
+    requiredToken: requiredOf,
+    parts: partsOf,
+    staged,
+    join: joinOf,
+    waits: whyWaiting,
+    firewall,
+    machines,
+  }: GoalOptions,
+  facts: (Machine & Partial<Pick<Facts, "secrets">>) | undefined = machines?.[planned.name],
+): HostGoal {
+  const host = joinOf ? withNetworking(planned, facts) : planned;
+  const join = joinOf?.(host);
+  const parts = partsOf?.(host, facts) ?? [];
+  const required = requiredOf?.(host.name) ?? null;
+  const render = {
+    init: facts?.init ?? null,
+    inventory,
+    parts,
+    firewall: firewall?.(host) ?? null,
+    peerAddress: (node: string) => host.peerAddresses[host.peers.indexOf(node)] ?? null,
+    clusterToken: required === null ? null : { digest: required, required: true },
+    index: config.packageIndex,
+    requirements: config.requirements,
+    aptMirror: config.aptMirror,
+    source: config.source,
+    takeover: config.takeover,
+    deadlineSeconds: config.healthSeconds,
+  };
+  const rendered = renderSecrets(host, token, parts);
+  // Without a secrets phase, `prepare` has to remove secret files of an earlier run.
+  const isLast = rendered.files.length === 0 && Object.keys(facts?.secrets ?? {}).length > 0;
+  const prepare = { ...renderPrepare(host, render), ...(isLast ? { dropsSecrets: true } : {}) };
+  const activate = renderActivate(host, render);
+  const secrets = rendered.files.length === 0 ? undefined : rendered;
+  const request = {
+    ...factsRequest(prepare, activate, secrets ?? null),
+    tailnet: join !== undefined,
+  };
+  const target = { name: host.name, connection: host.connection, request };
+  const texts = new Map(staged ?? []);
+  for (const text of [inventory, renderVoterFile(host)])
+    if (text !== null) texts.set(sha256(text), text);
+  const contents = new Map(prepare.files.flatMap((file) => stagedContent(file, texts)));
+  const waits = whyWaiting?.(host.name);
+  const goals = {
+    prepare,
+    activate,
+    secrets,
+    ...(join ? { join } : {}),
+    ...(waits === undefined ? {} : { waits }),
+  };
+  return { name: host.name, target, isVoter: host.voter, contents, ...goals };
+}
+
+function stagedContent(file: ManagedFile, texts: ReadonlyMap<string, string>): [string, string][] {
+  const text = "staged" in file ? texts.get(file.digest) : undefined;
+  return text === undefined ? [] : [[file.digest, text]];
+}
+
+function absentGoal(host: HostPlan, connection: ProbeTarget["connection"]): HostGoal {
+  const spec = renderAbsent(host.name);
+  const request = { ...factsRequest(spec, spec, null), tailnet: true };
+  const target = { name: host.name, connection, request };
+  const isVoter = host.action === "deploy" && host.voter;
+  const contents = new Map<string, string>();
+  return {
+    ...{ name: host.name, target, isVoter, contents },
+    ...{ prepare: spec, activate: spec, secrets: undefined },
+  };
+}
+
+/** The same goals with other required tokens. */
+export function withTokens(
+  goals: readonly HostGoal[],
+  plan: FleetPlan,
+  probes: ReadonlyMap<string, ProbeResult>,
+  options: GoalOptions,
+): HostGoal[] {
+  return goals.map((goal) => {
+    const host = plan.hosts.get(goal.name);
+    if (host?.action !== "deploy" || goal.activate.state !== "present") return goal;
+    return presentGoal(host, options, factsOf(probes.get(goal.name)));
+  });
+}

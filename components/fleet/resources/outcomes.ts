@@ -1,0 +1,93 @@
+/** Combines plan and results into one outcome for every host of the file. */
+
+import { type Work } from "../work";
+import { type FleetPlan, type HostPlan } from "../../../hosts/plan/types";
+import { type Outcome, type OutcomeKind } from "../../../health/outcome";
+import { failureOf, type Task, type TaskResult } from "./rollout";
+import { notesOf } from "./warnings";
+
+/**
+ * @param notesFor additional notes on a host
+ */
+export function outcomesOf(
+  plan: FleetPlan,
+  tasks: ReadonlyMap<string, Task>,
+  results: ReadonlyMap<string, TaskResult>,
+  notesFor: (host: string) => readonly string[],
+): Outcome[] {
+  return [...plan.hosts.values()].map((host) => {
+    const task = tasks.get(host.name);
+    const result = results.get(host.name);
+    const isVoter = host.action === "deploy" && host.voter;
+    const role = !task ? "none" : isVoter ? "voter" : "worker";
+    return {
+      host: host.name,
+      provider: host.provider,
+      role,
+      ...(task && result ? endOf(task, result, notesFor(host.name)) : { ...idle(host), notes: [] }),
+    };
+  });
+}
+
+function idle(host: HostPlan): { kind: OutcomeKind; detail: string } {
+  const kind = host.action === "refused" ? "refused" : "skipped";
+  return { kind, detail: host.reason };
+}
+
+function endOf(
+  task: Task,
+  result: TaskResult,
+  more: readonly string[],
+): Pick<Outcome, "kind" | "detail" | "notes"> {
+  const endings = [result.prepare, result.secrets, result.join, result.activate];
+  const verdicts = endings.flatMap((ending) => (ending.kind === "verdict" ? [ending.verdict] : []));
+  const asked = { prepare: task.prepare.spec, activate: task.activate.spec };
+  const notes = [
+    ...new Set([
+      ...notesOf(asked, task.facts),
+      ...more,
+      ...verdicts.flatMap((verdict) => verdict.notes).filter((note) => !isOver(note, result)),
+    ]),
+  ];
+  const failures = endings.map(failureOf).filter((failure) => failure !== undefined);
+  if (failures.length > 0) return { kind: "failed", detail: failures.join("; "), notes };
+  const blocked = verdicts.find(({ outcome }) => outcome === "blocked");
+  if (blocked) return { kind: "blocked", detail: blocked.error ?? "blocked", notes };
+  const works = [task.prepare, task.secrets, task.join].flatMap((step) =>
+    step ? [step.work] : [],
+  );
+  const waiting = [result.activateWork, ...works].find((work) => work.kind === "waiting");
+  if (waiting?.kind === "waiting") return { kind: waiting.cause, detail: waiting.why, notes };
+  if (task.waits !== undefined) return { kind: "held", detail: task.waits, notes };
+  const changed = verdicts.flatMap(({ steps }) =>
+    steps.filter(({ status }) => status === "changed"),
+  );
+  const expected = task.activate.spec.state === "absent" ? "absent" : "healthy";
+  if (verdicts.length > 0) {
+    const names = changed.map(({ name }) => withoutPaths(name, task)).join(", ");
+    // A host on which there was nothing to do may have been too busy to answer the probe.
+    const kind = changed.length > 0 && expected === "healthy" ? "changed" : expected;
+    return { kind, detail: names, notes };
+  }
+  const planned = driftOf([...works, task.activate.work], task);
+  return planned === ""
+    ? { kind: expected, detail: "", notes }
+    : { kind: "planned", detail: planned, notes };
+}
+
+/** True for a service that `prepare` left to the secrets phase, which has started it since. */
+function isOver(note: string, { secrets }: TaskResult): boolean {
+  return secrets.kind === "verdict" && secrets.verdict.ok && / waits for \//.test(note);
+}
+
+/** Removes host-specific paths, so that the same change on two hosts has the same text. */
+function withoutPaths(name: string, { prepare: { spec } }: Task): string {
+  if (spec.state === "absent") return name;
+  return name.replace(`${spec.aiServicePath}/`, "<ai-service>/");
+}
+
+/** The changes that `up` would make; the resources' diff has the old and new values. */
+function driftOf(works: readonly Work[], task: Task): string {
+  const drift = works.flatMap((work) => (work.kind === "needed" ? work.drift : []));
+  return [...new Set(drift.map(({ what }) => withoutPaths(what, task)))].join(", ");
+}

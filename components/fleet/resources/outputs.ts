@@ -1,0 +1,225 @@
+/** The stack's outputs. Those for the orchestrator come from the plan alone, so they are complete even if hosts fail. */
+
+import type * as pulumi from "@pulumi/pulumi";
+import { hostPort, peerAddress } from "../../../hosts/plan/addresses";
+import { renderNodeConf } from "../../../hosts/plan/nodeConf";
+import { type Inventory } from "../../../hosts/inventory";
+import { type DeployHostPlan, type FleetPlan } from "../../../hosts/plan/types";
+import { type Debt } from "../../../health/outcome";
+import { type Recap } from "../../../health/report";
+import { type TailnetFact } from "../../host/facts";
+import { type Machine } from "../../host/machine";
+import { type TailnetMemory } from "../../tailnet/plannedKeys";
+import { type LeaderMemory } from "../../leader/memory";
+import { type LeftNumber } from "../../paths/numbers";
+import { isMapped, type KnownAddresses, type Route, routesTo } from "../../paths/routes";
+import { type TunnelMemory } from "../../tunnels/memory";
+
+export interface HostOutput {
+  readonly action: "deploy" | "skip" | "refused";
+  readonly provider: string;
+  /** Outcome of the last run; docs/operations.md lists them. */
+  readonly state: string;
+  readonly detail: string;
+  /** Digest of the release that was last seen healthy; null where unknown. */
+  readonly release: string | null;
+  /** What was last found there, for the next run; null where nothing ever was. */
+  readonly machine: Machine | null;
+  /** The device in the tailnet; omitted without a tailnet. */
+  readonly tailnet?: DeviceOutput | null;
+}
+
+/** The device of a host as an output. */
+export interface DeviceOutput {
+  /** MagicDNS name. */
+  readonly name: string | null;
+  readonly addresses: readonly string[];
+  readonly tags: readonly string[];
+  /** null: the key does not expire, as for every tagged device. */
+  readonly keyExpiry: string | null;
+}
+
+export interface DiscoveryNode {
+  readonly number: number;
+  readonly loopback: string;
+  readonly tailscale_ip: string | null;
+  readonly p2p_url: string | null;
+  readonly direct: string | null;
+  /** Port of `direct` that is mapped to the forwarder; null if it is the same port. */
+  readonly direct_port: number | null;
+  /** The node's own order of paths; null: the fleet's. */
+  readonly methods: readonly string[] | null;
+  /** Paths to the node, in the order in which they are tried. */
+  readonly paths: readonly Route[];
+  readonly tailnet?: DeviceOutput | null;
+}
+
+export interface FleetOutputs {
+  /** Addresses that a new node gives as `--peers`: effective voters and relays. */
+  readonly peers: readonly string[];
+  /** Addresses tried first: effective voters. */
+  readonly seeds: readonly string[];
+  /** Declared voters (RINGRIFT_P2P_VOTERS). */
+  readonly voters: readonly string[];
+  readonly quorum: {
+    readonly declared: number;
+    readonly effective: number;
+    readonly required: number;
+    readonly margin: number;
+  };
+  readonly hosts: Readonly<Record<string, HostOutput>>;
+  /** Text of node.conf by host. */
+  readonly nodeConf: Readonly<Record<string, string>>;
+  /** In the shape of the inventory's `p2p_discovery`. */
+  readonly p2pDiscovery: {
+    readonly methods: readonly string[];
+    readonly cloudflare_endpoint: string | null;
+    readonly entry: readonly string[];
+    readonly nodes: Readonly<Record<string, DiscoveryNode>>;
+  };
+  /** Numbers that no new node may have yet, because daemons remember who had them. */
+  readonly leftNumbers: readonly LeftNumber[];
+  /** The leader and its term, for the next run; left out in a stack without the voters. */
+  readonly leader?: LeaderMemory;
+  /** Left out where it is 1. */
+  readonly stateFormat?: 2;
+  /** Hosts that could not be probed, and since when. */
+  readonly debt: Readonly<Record<string, Debt>>;
+  /** What happened, and what to do about it. */
+  readonly recap: Recap;
+  /** Our objects at Cloudflare, for the next run; left out where there are no tunnels. */
+  readonly tunnels?: TunnelMemory;
+  /** The recap as Markdown. */
+  readonly report: string;
+  /** State of keys and policy for the next run; left out where there is no tailnet. */
+  readonly tailnet?: TailnetMemory;
+  /** The newest auth key of each class, for start scripts. Secret. */
+  readonly startKeys?: pulumi.Output<Record<string, string>>;
+  /** By provider: the key with which a container requests its node configuration. Secret. */
+  readonly nodeKeys?: pulumi.Output<Record<string, string>>;
+}
+
+type PlanOutputs = Omit<
+  FleetOutputs,
+  | "hosts"
+  | "debt"
+  | "recap"
+  | "report"
+  | "tailnet"
+  | "startKeys"
+  | "nodeKeys"
+  | "tunnels"
+  | "leftNumbers"
+  | "stateFormat"
+>;
+
+/** @param known tunnels, existing or new ones, and devices */
+export function planOutputs(
+  plan: FleetPlan,
+  { fleet }: Pick<Inventory, "fleet">,
+  known: KnownAddresses,
+): PlanOutputs {
+  const deployed = [...plan.hosts.values()].filter((host) => host.action === "deploy");
+  const { declared, effective, quorum, margin } = plan.voters;
+  const addresses = (names: readonly string[]) => names.flatMap((name) => address(name, plan));
+  return {
+    peers: addresses([...new Set([...effective, ...plan.relays])].sort()),
+    seeds: addresses(effective),
+    voters: declared,
+    quorum: {
+      declared: declared.length,
+      effective: effective.length,
+      required: quorum,
+      margin,
+    },
+    nodeConf: nodeConfs(plan),
+    p2pDiscovery: {
+      methods: plan.methods,
+      cloudflare_endpoint: known.entry ?? fleet?.cloudflareEndpoint ?? null,
+      entry: plan.entry,
+      nodes: Object.fromEntries(
+        deployed.map((host) => [host.name, discoveryNode(host, plan, known)]),
+      ),
+    },
+  };
+}
+
+/** Addresses of a new node, which will be on the tailnet, or have a forwarder, like the others. */
+function address(name: string, plan: FleetPlan): string[] {
+  const host = plan.hosts.get(name);
+  if (host?.action !== "deploy") return [];
+  if (host.forwarded) return [hostPort(host.loopback, host.port)];
+  const { tailscale } = host.addresses;
+  const newcomer = { addresses: { ...host.addresses, tailscale }, port: host.port };
+  const text = peerAddress(newcomer, host, plan.methods);
+  return [text ?? hostPort(host.loopback, host.port)];
+}
+
+/**
+ * @param previous the last run's output, for a host that could not be probed
+ */
+export function deviceOutput(
+  found: (DeviceOutput & Partial<Pick<TailnetFact, "backend">>) | null | undefined,
+  previous: DeviceOutput | null,
+): DeviceOutput | null {
+  if (found === undefined || found?.backend === null) return previous;
+  if (found === null || found.addresses.length === 0) return null;
+  const { name, addresses, tags, keyExpiry } = found;
+  return { name, addresses, tags, keyExpiry };
+}
+
+/**
+ * The plan's discovery data with the devices that were found. Addresses stay those of the file (`fleet sync tailscale`
+ * updates them).
+ */
+export function withDevices(
+  discovery: FleetOutputs["p2pDiscovery"],
+  devices: Readonly<Record<string, DeviceOutput | null>>,
+): FleetOutputs["p2pDiscovery"] {
+  const nodes = Object.entries(discovery.nodes).map(([name, node]) => [
+    name,
+    { ...node, tailnet: devices[name] ?? null },
+  ]);
+  return {
+    ...discovery,
+    nodes: Object.fromEntries(nodes) as FleetOutputs["p2pDiscovery"]["nodes"],
+  };
+}
+
+/** The tailnet address of each device; IPv4 first, as tailscale lists them. */
+export function deviceAddresses(
+  devices: Readonly<Record<string, DeviceOutput | null>>,
+): Record<string, string> {
+  return Object.fromEntries(
+    Object.entries(devices).flatMap(([name, device]) => {
+      const address = device?.addresses[0];
+      return address === undefined ? [] : [[name, address]];
+    }),
+  );
+}
+
+function discoveryNode(
+  host: DeployHostPlan,
+  { methods }: FleetPlan,
+  known: KnownAddresses,
+): DiscoveryNode {
+  return {
+    number: host.number,
+    loopback: host.loopback,
+    tailscale_ip: host.addresses.tailscale,
+    p2p_url: known.nodes[host.name] ?? host.addresses.cloudflare,
+    direct: host.addresses.direct,
+    direct_port: host.addresses.direct !== null && isMapped(host) ? host.directPort : null,
+    methods: host.methods,
+    paths: routesTo(host, methods, known),
+  };
+}
+
+/** node.conf of every deployed host. */
+function nodeConfs(plan: FleetPlan): Record<string, string> {
+  return Object.fromEntries(
+    [...plan.hosts.values()].flatMap((host) =>
+      host.action === "deploy" ? [[host.name, renderNodeConf(host.nodeConf)]] : [],
+    ),
+  );
+}

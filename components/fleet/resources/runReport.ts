@@ -1,0 +1,153 @@
+/** The result of a run: the outcome of every host, the recap and the stack's outputs. */
+
+import * as pulumi from "@pulumi/pulumi";
+import { type FleetConfig } from "./config";
+import { isolatedNodes, withIsolated } from "../../../health/isolation";
+import { renderMarkdown } from "../../../health/markdown";
+import { debtsOf, type Outcome } from "../../../health/outcome";
+import { judge, type Judgement, worsen } from "../../../health/policy";
+import { makeRecap } from "../../../health/report";
+import { versionNotes } from "../../../health/versions";
+import { type FleetPlan } from "../../../hosts/plan/types";
+import { machineOf } from "../../host/machine";
+import {
+  type CommonOutputs,
+  type Features,
+  type Notice,
+  type RunEnd,
+  type RunStart,
+} from "./feature";
+import { TOKEN_MISSING } from "./fleetToken";
+import { judgeLeader } from "../../leader/resources/recap";
+import { outcomesOf } from "./outcomes";
+import { type FleetOutputs, planOutputs } from "./outputs";
+import { type PreviousRun } from "./previousRun";
+import { writeRecap } from "./recapOutput";
+import { type Task, type TaskResult } from "./rollout";
+
+export interface FleetEnd extends RunEnd {
+  readonly outcomes: readonly Outcome[];
+}
+
+/**
+ * @param missing hosts that do not have the cluster token yet
+ */
+export function endOfRun(
+  start: RunStart,
+  list: readonly Task[],
+  results: ReadonlyMap<string, TaskResult>,
+  missing: readonly string[],
+): FleetEnd {
+  const tasks = new Map(list.map((task) => [task.name, task]));
+  const outcomes = outcomesOfRun(start, tasks, results, missing);
+  return { tasks, results, outcomes, mayStillRun: mayHold(start.plan, start.config, outcomes) };
+}
+
+function outcomesOfRun(
+  { config, part }: RunStart,
+  tasks: ReadonlyMap<string, Task>,
+  results: ReadonlyMap<string, TaskResult>,
+  missing: readonly string[],
+): Outcome[] {
+  const checkouts = new Map([...tasks].map(([name, { facts }]) => [name, facts?.source ?? null]));
+  const versions = config.source === null ? versionNotes(checkouts) : new Map<string, string>();
+  const ended = outcomesOf(part, tasks, results, (host) =>
+    [versions.get(host), missing.includes(host) ? TOKEN_MISSING : undefined].filter(
+      (note) => note !== undefined,
+    ),
+  );
+  const seen = new Map([...tasks].map(([name, { facts }]) => [name, facts]));
+  return withIsolated(ended, isolatedNodes(seen));
+}
+
+/** Prints the recap. @returns the stack's outputs */
+export async function report(
+  start: RunStart,
+  features: Features,
+  end: FleetEnd,
+): Promise<CommonOutputs> {
+  const { config, plan, inventory, previous, now } = start;
+  const { outcomes, tasks } = end;
+  const debt = debtsOf(outcomes, previous.debt, now);
+  const { leader, reason } = await judgeLeader(start, end);
+  const notices = features.notices();
+  const problems: Notice[] = reason === undefined ? [] : [{ light: "red", reason }];
+  const judgement = judgeRun(outcomes, config, [...notices, ...problems]);
+  const recap = makeRecap({
+    outcomes,
+    debts: debt,
+    previous: previous.debt,
+    judgement,
+    voters: plan.voters,
+    leader,
+    notices: notices.flatMap(({ light, reason }) => (light === "green" ? [reason] : [])),
+  });
+  writeRecap(recap);
+  return features.outputs(end, {
+    ...planOutputs(plan, inventory, features.addresses(end)),
+    ...(previous.stateFormat === 2 ? { stateFormat: 2 } : {}),
+    hosts: hostOutputs(plan, outcomes, tasks, previous.machines),
+    debt,
+    recap,
+    report: renderMarkdown(recap),
+  });
+}
+
+/** Sets the exit code of a run that failed the policy. */
+function judgeRun(
+  outcomes: readonly Outcome[],
+  { policy }: FleetConfig,
+  notices: readonly Notice[],
+): Judgement {
+  const judged = judge(outcomes, policy);
+  const judgement = notices.reduce(
+    (sum, { light, reason }) => (light === "green" ? sum : worsen(sum, { light, reason })),
+    judged,
+  );
+  if (judged.light === "red")
+    void pulumi.log.error(`beyond p2p:policy: ${judged.reasons.join("; ")}`);
+  // Not in a preview. The exit code would also keep the engine from deleting removed resources.
+  if (judgement.light === "red" && !pulumi.runtime.isDryRun()) process.exitCode = 1;
+  return judgement;
+}
+
+/** Whether our software may still run on a leaving host, because no probe has found it clean yet. */
+function mayHold(plan: FleetPlan, { state }: FleetConfig, outcomes: readonly Outcome[]) {
+  const kinds = new Map(outcomes.map(({ host, kind }) => [host, kind]));
+  return (node: string): boolean => {
+    const host = plan.hosts.get(node);
+    const isLeft =
+      host?.action === "deploy" ? state === "absent" : host?.action === "skip" && host.leaving;
+    return (
+      isLeft === true && !["absent", "planned", "skipped"].includes(kinds.get(node) ?? "skipped")
+    );
+  };
+}
+
+function hostOutputs(
+  plan: FleetPlan,
+  outcomes: readonly Outcome[],
+  tasks: ReadonlyMap<string, Task>,
+  machines: PreviousRun["machines"],
+): FleetOutputs["hosts"] {
+  return Object.fromEntries(
+    outcomes.map(({ host, provider, kind, detail }) => {
+      const planned = plan.hosts.get(host);
+      const task = tasks.get(host);
+      const isWell = kind === "healthy" || kind === "changed";
+      const release = task?.activate.spec;
+      return [
+        host,
+        {
+          action: planned?.action ?? "refused",
+          provider,
+          // "changed" and "healthy" are one state, so that a second run makes no difference.
+          state: isWell ? "healthy" : kind,
+          detail: isWell ? "" : detail,
+          release: isWell && release?.state === "present" ? release.digest : null,
+          machine: task?.facts ? machineOf(task.facts) : (machines[host] ?? null),
+        },
+      ];
+    }),
+  );
+}

@@ -1,0 +1,51 @@
+/** What a run does on one host, and how it ended. */
+
+import type * as pulumi from "@pulumi/pulumi";
+import { type Work } from "../work";
+import { type Connection } from "../../../hosts/plan/types";
+import { type Facts } from "../../host/facts";
+import { type ActivateSpec, type PrepareSpec, type SecretsSpec } from "../../host/spec";
+import { type JoinSpec } from "../../tailnet/join";
+import { type ProbeTarget } from "../../host/probe/types";
+import { type Ending } from "../../host/resources/ending";
+import { type Step } from "../../host/resources/p2pHost";
+
+/** One host with all decisions about it. */
+export interface Task {
+  readonly name: string;
+  readonly connection: Connection;
+  readonly isVoter: boolean;
+  readonly prepare: Step<PrepareSpec>;
+  readonly secrets: Step<SecretsSpec> | undefined;
+  /** undefined: no tailnet, or the host is leaving. */
+  readonly join?: Step<JoinSpec> & { readonly key: pulumi.Output<string> | null };
+  readonly activate: Step<ActivateSpec>;
+  /**
+   * Its daemon runs and has to change together with all others, because it will require another token or lose the
+   * forwarder that connects it: changed and unchanged daemons could not reach each other.
+   */
+  readonly together?: "token" | "paths";
+  /** Its part in a move of the leader: `from` has to stop leading before `to` starts. @default none */
+  readonly handover?: "from" | "to";
+  /** How the host is probed again after the run. @default it is not */
+  readonly target?: ProbeTarget;
+  /** The probe's facts; undefined if the host could not be probed. */
+  readonly facts: Facts | undefined;
+  /** Its daemon runs, and `activate` only changes files beside it. @default false */
+  readonly keepsRunning?: boolean;
+  /** Texts by digest that `prepare` needs, staged with the agent, because its input only has their digests. */
+  readonly contents: ReadonlyMap<string, string>;
+  /** What the host does not get in this run, and why; everything else is applied. @default nothing */
+  readonly waits?: string;
+  /** Warnings for the user, shown beside the host's name. */
+  readonly warnings: readonly string[];
+}
+
+/** How a host's commands ended; `activate` may have been postponed. */
+export interface TaskResult {
+  readonly prepare: Ending;
+  readonly secrets: Ending;
+  readonly join: Ending;
+  readonly activate: Ending;
+  readonly activateWork: Work;
+}

@@ -1,0 +1,129 @@
+/** Compares every host with its goal, which makes its task. */
+
+import { matchesLimit } from "../limit";
+import { decideWork, factsOf, hold, type Work } from "../work";
+import { compareActivate, comparePrepare, compareSecrets, type Drift } from "../../host/compare";
+import { FORWARDER_SERVICE } from "../../paths/part";
+import { restartsDaemon, SERVICE_RESTART } from "../../host/restart";
+import { type Facts } from "../../host/facts";
+import { requiredToken } from "../../host/render";
+import { type ActivateSpec } from "../../host/spec";
+import {
+  compareJoin,
+  isOverTailnet,
+  joinHold,
+  type JoinSpec,
+  leavingHold,
+  restartWarnings,
+} from "../../tailnet/join";
+import { whyNoTool } from "../../host/toolSource";
+import { type ProbeResult } from "../../host/probe/types";
+import { type FleetConfig } from "./config";
+import { type Task } from "./rollout";
+import { joinWarnings, warningsOf } from "./warnings";
+import { type HostGoal } from "./goals";
+
+/**
+ * Compares a goal with the probe's result.
+ * @param nonce differs from run to run
+ * @param atOnce daemons that will require another token change together
+ */
+export function makeTask(
+  goal: HostGoal,
+  probe: ProbeResult,
+  { limit, takeover }: Pick<FleetConfig, "limit" | "takeover">,
+  nonce: string,
+  atOnce = false,
+): Task {
+  const isLimited = !matchesLimit(goal.name, limit);
+  const facts = factsOf(probe);
+  const stop = facts && whyNotHere(goal, facts);
+  const decide = (compare: (facts: Facts) => readonly Drift[]): Work => {
+    const work = decideWork(probe, isLimited, compare, nonce);
+    return stop !== undefined && work.kind === "needed" ? hold(stop) : work;
+  };
+  const prepare = decide((found) => comparePrepare(goal.prepare, found));
+  const keepsRunning = facts !== undefined && !restartsDaemon(goal.activate, facts);
+  const activate = decide((found) => {
+    const drift = compareActivate(goal.activate, found);
+    return drift.length === 0 || keepsRunning ? drift : [...drift, ...restartDrift(goal, found)];
+  });
+  const { secrets, join } = goal;
+  const joining = join && decideJoin(join, goal, decide, facts, takeover);
+  return {
+    name: goal.name,
+    connection: goal.target.connection,
+    isVoter: goal.isVoter,
+    prepare: { spec: goal.prepare, work: prepare },
+    secrets: secrets && {
+      spec: secrets,
+      work: decide((found) => compareSecrets(secrets, found, tokenOf(goal.activate))),
+    },
+    ...(join && joining ? { join: { spec: join, work: joining, key: null } } : {}),
+    activate: { spec: goal.activate, work: isBlocked(facts, takeover) ?? activate },
+    target: goal.target,
+    facts,
+    keepsRunning,
+    together: togetherWith(goal, facts, atOnce),
+    contents: goal.contents,
+    ...(goal.waits === undefined ? {} : { waits: goal.waits }),
+    warnings: [
+      ...warningsOf([prepare, activate], goal, facts),
+      ...(joining && facts ? joinWarnings(joining, facts) : []),
+      ...(prepare.kind === "needed" && facts
+        ? restartWarnings(prepare.drift, goal.target.connection, facts)
+        : []),
+      ...(goal.waits === undefined ? [] : [goal.waits]),
+    ],
+  };
+}
+
+/** Names the restart of a daemon that runs; one that is down is reported as such. */
+function restartDrift({ activate }: HostGoal, { service }: Facts): Drift[] {
+  return activate.state === "present" && service?.state === "running"
+    ? [{ what: SERVICE_RESTART, want: "none", is: "needed" }]
+    : [];
+}
+
+/** Why a reachable host is not changed at all; undefined if it is. */
+function whyNotHere({ prepare, target }: HostGoal, facts: Facts): string | undefined {
+  return whyNoTool(prepare, facts) ?? leavingHold(prepare, target.connection, facts);
+}
+
+function tokenOf(spec: ActivateSpec): string | null {
+  return spec.state === "present" ? requiredToken(spec.release) : null;
+}
+
+/** Changes that a running daemon can only make together with all others; undefined: none. */
+function togetherWith(
+  { prepare, activate }: HostGoal,
+  facts: Facts | undefined,
+  atOnce: boolean,
+): Task["together"] {
+  if (activate.state !== "present" || prepare.state !== "present") return undefined;
+  if (!facts || facts.release.current === null) return undefined;
+  if (atOnce && facts.release.requires !== tokenOf(activate)) return "token";
+  const keepsForwarder = prepare.services.some(({ name }) => name === FORWARDER_SERVICE);
+  return facts.paths !== null && !keepsForwarder ? "paths" : undefined;
+}
+
+function decideJoin(
+  spec: JoinSpec,
+  { target: { connection } }: HostGoal,
+  decide: (compare: (facts: Facts) => readonly Drift[]) => Work,
+  facts: Facts | undefined,
+  takeover: boolean,
+): Work {
+  const work = decide((found) => compareJoin(spec, found));
+  if (work.kind !== "needed" || !facts) return work;
+  const overTailnet = isOverTailnet(connection, facts);
+  const why = joinHold(spec, facts, { overTailnet, takeover });
+  return why === undefined ? work : hold(`tailnet: ${why}`);
+}
+
+/** Another process holds the port, so `activate` would fail, unless we may take over. */
+function isBlocked(facts: Facts | undefined, takeover: boolean): Work | undefined {
+  const owner = facts?.port.find((candidate) => !candidate.ours);
+  if (!owner || takeover) return undefined;
+  return { kind: "waiting", cause: "blocked", why: `blocked by ${owner.name}` };
+}

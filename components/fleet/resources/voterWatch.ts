@@ -1,0 +1,89 @@
+/** Watches the live voters during a rollout: whether one may be restarted now, and whether it has returned. */
+
+import { counts, hasMet, isAlive, votesOf, whyNotDown } from "../quorum";
+import { type Facts } from "../../host/facts";
+
+export interface VoterWatchOptions {
+  readonly allowQuorumLoss: boolean;
+  /** floor(declared / 2) + 1 */
+  readonly quorum: number;
+  readonly voterReturnMilliseconds: number;
+  /** Probes voters again, just before and after a restart. */
+  readonly probe: (names: readonly string[]) => Promise<ReadonlyMap<string, Facts>>;
+}
+
+const POLL_MS = 1000;
+/** How long a voter may be silent before it counts as down. */
+const PATIENCE_MS = 30_000;
+
+export class VoterWatch {
+  private readonly names: readonly string[];
+  /**
+   * Voters that the run's own probe did not reach. Dialling a dead host takes seconds before and after every restart,
+   * so they are dialled again only if their vote could change the answer.
+   */
+  private readonly gone: Set<string>;
+
+  /**
+   * @param voters with the probe's facts; undefined if there are none
+   */
+  constructor(
+    voters: readonly { readonly name: string; readonly facts: Facts | undefined }[],
+    private readonly options: VoterWatchOptions,
+  ) {
+    this.names = voters.map(({ name }) => name);
+    this.gone = new Set(voters.flatMap(({ name, facts }) => (facts ? [] : [name])));
+  }
+
+  /**
+   * Checks the voters just before one is stopped. A busy host answers late, so if the decision depends on a voter that
+   * does not answer or cannot be reached, it is probed again for a while before it counts as down.
+   * @returns undefined if the voter may be stopped
+   */
+  async whyRefused(name: string): Promise<string | undefined> {
+    const { allowQuorumLoss, quorum, voterReturnMilliseconds } = this.options;
+    const end =
+      performance.now() + (allowQuorumLoss ? 0 : Math.min(PATIENCE_MS, voterReturnMilliseconds));
+    let skipsGone = this.gone.size > 0;
+    for (;;) {
+      const facts = await this.look(skipsGone);
+      const { alive, silent, unknown } = votesOf(this.names, facts);
+      const isOver = performance.now() >= end;
+      const doubtful = new Set([...unknown, ...(isOver ? [] : silent)]);
+      const refusal = whyNotDown(name, { alive, doubtful, quorum });
+      if (refusal === undefined) return undefined;
+      if (skipsGone) {
+        // A voter that returned after the probe counts again.
+        skipsGone = false;
+        continue;
+      }
+      if (doubtful.size === 0 || isOver) return refusal;
+      await pause();
+    }
+  }
+
+  /** Waits until the node has exchanged heartbeats with every other live voter since its start, and each counts it as alive. */
+  async isCounted(name: string): Promise<boolean> {
+    const end = performance.now() + this.options.voterReturnMilliseconds;
+    for (;;) {
+      const facts = await this.look(true);
+      const others = this.names.filter(
+        (other) => other !== name && isAlive(other, facts.get(other)),
+      );
+      const found = facts.get(name);
+      const isBack = (other: string) => hasMet(found, other) && counts(facts.get(other), name);
+      if (isAlive(name, found) && others.every(isBack)) return true;
+      if (performance.now() >= end) return false;
+      await pause();
+    }
+  }
+
+  private async look(skipsGone: boolean): Promise<ReadonlyMap<string, Facts>> {
+    const asked = skipsGone ? this.names.filter((name) => !this.gone.has(name)) : this.names;
+    const facts = await this.options.probe(asked);
+    for (const name of facts.keys()) this.gone.delete(name);
+    return facts;
+  }
+}
+
+const pause = (): Promise<void> => new Promise((resolve) => setTimeout(resolve, POLL_MS));

@@ -1,0 +1,108 @@
+/** Warnings and notes about a host. Pure. */
+
+import { type Work } from "../work";
+import { refusalOf } from "../../../health/work";
+import { isLoopback } from "../../../hosts/fleet";
+import { isYielded } from "../../host/compare";
+import { type Competitor, type Facts } from "../../host/facts";
+import { jobWarnings } from "../../jobs/warnings";
+import { oldDaemonNote } from "../../host/oldDaemon";
+import { type ActivatePresent, type ActivateSpec, type PrepareSpec } from "../../host/spec";
+import { tailnetNotes } from "../../tailnet/join";
+
+/** The specs for a host. */
+export interface HostSpecs {
+  readonly prepare: PrepareSpec;
+  readonly activate: ActivateSpec;
+}
+
+/** Why work on a host waits, and notes about one that is up to date. */
+export function warningsOf(
+  works: readonly Work[],
+  asked: HostSpecs,
+  facts: Facts | undefined,
+): string[] {
+  const waiting = works.flatMap((work) =>
+    work.kind === "waiting" ? [`${work.why}; left unchanged, the next up retries it`] : [],
+  );
+  return [...new Set([...waiting, ...notesOf(asked, facts)])];
+}
+
+/** Notes about a host that is up to date. */
+export function notesOf(asked: HostSpecs, facts: Facts | undefined): string[] {
+  if (!facts) return [];
+  const { service, competitors } = facts;
+  return [
+    ...(service !== null && service.boot === null && service.state !== "absent"
+      ? ["not started at boot: there is no start script"]
+      : []),
+    ...foreignFileNotes(asked, facts),
+    ...oldDaemonNotes(asked, facts),
+    ...competitors.map(({ kind, id }) => `competes for the daemon: ${kind} ${id}`),
+    ...competitors.flatMap(dependentsNote),
+    ...firewallNotes(asked, facts),
+    ...(asked.prepare.state === "present" ? jobWarnings(asked.prepare.python, facts) : []),
+    ...[refusalOf(facts)].filter((note) => note !== null),
+  ];
+}
+
+function dependentsNote({ id, dependents = [] }: Competitor): string[] {
+  if (dependents.length === 0) return [];
+  return [`units that depend on ${id} keep running after a takeover: ${dependents.join(", ")}`];
+}
+
+/** With a takeover, the differences are what `up` will change. */
+function oldDaemonNotes({ activate }: HostSpecs, { oldDaemon }: Facts): string[] {
+  if (oldDaemon === null || activate.state !== "present" || activate.takeover) return [];
+  return [oldDaemonNote(activate, oldDaemon)];
+}
+
+function foreignFileNotes({ prepare }: HostSpecs, { files }: Facts): string[] {
+  if (prepare.state !== "present") return [];
+  return prepare.files
+    .filter((file) => isYielded(file, files[file.path]))
+    .map(({ path }) => {
+      const name = path.replace(`${prepare.aiServicePath}/`, "");
+      return `${name} was edited by hand and is kept; a leader gets its lease only if the voters' addresses are in it (docs/host.md)`;
+    });
+}
+
+function firewallNotes({ prepare, activate }: HostSpecs, { firewall }: Facts): string[] {
+  if (firewall === null || prepare.state !== "present" || activate.state !== "present") return [];
+  if (firewall.able)
+    return firewall.managers.map(
+      (name) =>
+        `${name} is active too: it must let in the same addresses as p2p:firewall, because our rules only block`,
+    );
+  const listen = listenOf(activate);
+  if (isLoopback(listen))
+    return [
+      "no firewall of ours: this container may not have one (CAP_NET_ADMIN is missing); its daemon is reached over " +
+        "the loopback alone, that is over the tailnet in userspace mode, its tunnel or the path forwarder; the daemon's " +
+        "health port (its own + 2) stays open, and tells whoever reaches the container its name, role and uptime",
+    ];
+  // The plan assumed that the port is closed. Where no rules are wanted, a finding of the inventory reports the open port.
+  const port = activate.health.port;
+  return prepare.firewall === null
+    ? []
+    : [`exposed: port ${port} listens on ${listen}, and this container may not have a firewall`];
+}
+
+/** The diff of `join` is secret as a whole, so its changes are listed here. */
+export function joinWarnings(work: Work, facts: Facts): string[] {
+  const { tailnet } = facts;
+  // A first join overwrites no settings, except those of a tailscaled that the system installed.
+  const isReported = tailnet !== null && (tailnet.joined || !tailnet.ours);
+  const drift = work.kind === "needed" && isReported ? work.drift : [];
+  return [
+    ...(work.kind === "waiting" && work.cause === "held" ? [work.why] : []),
+    ...drift.map(({ what, want, is }) => `${what}: ${want} → ${is}`),
+    ...tailnetNotes(facts),
+  ];
+}
+
+/** The address that the daemon listens on. */
+export function listenOf({ release }: Pick<ActivatePresent, "release">): string {
+  const { argv } = release.launch;
+  return argv[argv.indexOf("--host") + 1] ?? "";
+}

@@ -1,0 +1,110 @@
+/** Whether a command has work to do on a host. The probe decides this, not Pulumi's state. */
+
+import { groupBy } from "../../health/groupBy";
+import { type Drift } from "../host/compare";
+import { type Facts } from "../host/facts";
+import { type ProbeResult } from "../host/probe/types";
+
+export type Work =
+  /** No drift: the resource keeps its inputs. */
+  | { readonly kind: "in-order" }
+  /** There is drift. `nonce` gives the resource new inputs even if the same drift occurs again. */
+  | { readonly kind: "needed"; readonly drift: readonly Drift[]; readonly nonce: string }
+  /** It must not or cannot be done now. No connection is made, and the next run retries it. */
+  | { readonly kind: "waiting"; readonly cause: WaitingCause; readonly why: string };
+
+export type WaitingCause = "unreachable" | "untrusted" | "held" | "limited" | "blocked";
+
+/**
+ * @param isLimited the host is outside `p2p:limit`
+ * @param nonce text that differs from run to run, such as the time of the probe
+ */
+export function decideWork(
+  probe: ProbeResult,
+  isLimited: boolean,
+  compare: (facts: Facts) => readonly Drift[],
+  nonce: string,
+): Work {
+  const unusable = whyUnusable(probe);
+  if (unusable) return { kind: "waiting", ...unusable };
+  const facts = factsOf(probe);
+  const drift = facts ? compare(facts) : [];
+  if (drift.length === 0) return { kind: "in-order" };
+  if (isLimited) return { kind: "waiting", cause: "limited", why: "held: outside p2p:limit" };
+  return { kind: "needed", drift, nonce };
+}
+
+/** Empty where there is no work. */
+export function nonceOf(work: Work): string {
+  return work.kind === "needed" ? work.nonce : "";
+}
+
+export function hold(why: string): Work {
+  return { kind: "waiting", cause: "held", why: `held: ${why}` };
+}
+
+/** Why nothing can be done on the host; undefined if it can. */
+function whyUnusable(probe: ProbeResult): { cause: WaitingCause; why: string } | undefined {
+  switch (probe.class) {
+    case "ready":
+      return undefined;
+    case "degraded":
+      // If there are facts, work can begin: `prepare` installs what is missing, such as Python.
+      return factsOf(probe)
+        ? undefined
+        : { cause: "unreachable", why: `degraded: ${probe.reason}` };
+    case "slow":
+      return { cause: "unreachable", why: `slow: ${probe.reason}` };
+    case "untrusted":
+      return { cause: "untrusted", why: `untrusted: ${probe.reason}` };
+    case "unreachable":
+      return { cause: "unreachable", why: `unreachable: ${probe.reason}` };
+  }
+}
+
+/** Facts that can be compared. Without root, firewall rules, secrets and port owners are invisible and would look like drift. */
+export function factsOf(probe: ProbeResult | undefined): Facts | undefined {
+  if (probe?.class === "ready") return probe.facts;
+  const facts = probe?.class === "degraded" ? probe.facts : null;
+  // Without Python this is not known yet.
+  return facts && (facts.elevated || facts.python === null) ? facts : undefined;
+}
+
+/** Longest list of edited lines that a preview shows of one command, in characters. */
+const MOST_DETAIL = 2000;
+/** The same in the input of an `up`: the state contains it twice. */
+const MOST_STORED = 200;
+
+/**
+ * `service: "running → failed: …"`, as preview shows it; with the edited lines, as far as they fit.
+ * @param isStored in an input of an `up`, which has what is wanted besides: a thing that is missing is only named `absent`
+ */
+export function describeDrift(
+  drift: readonly Drift[],
+  isStored = false,
+): Record<string, string | string[]> {
+  let left = isStored ? MOST_STORED : MOST_DETAIL;
+  const fitting = (detail: string): string[] => {
+    const lines = detail.split("\n").map((line) => shortened(line, 200));
+    const shown = lines.filter((line) => (left -= line.length + 4) >= 0);
+    const dropped = lines.length - shown.length;
+    return dropped === 0 ? shown : [...shown, `… ${dropped} more lines`];
+  };
+  return Object.fromEntries(
+    groupBy(
+      drift,
+      ({ what }) => what,
+      ([{ what }], faults) => {
+        const [first = "", ...rest] = faults.flatMap(({ want, is, detail }) => [
+          isStored && is === "absent" ? is : `${want} → ${is}`,
+          ...(detail === undefined ? [] : fitting(detail)),
+        ]);
+        return [what, rest.length === 0 ? first : [first, ...rest]];
+      },
+    ),
+  );
+}
+
+function shortened(line: string, length: number): string {
+  return line.length <= length ? line : `${line.slice(0, length - 1)}…`;
+}

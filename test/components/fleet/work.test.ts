@@ -1,0 +1,67 @@
+import { decideWork, describeDrift, factsOf } from "../../../components/fleet/work";
+import { type Facts } from "../../../components/host/facts";
+import { type ProbeResult } from "../../../components/host/probe/types";
+
+const degraded = (reason: string, facts: Partial<Facts> | null): ProbeResult => ({
+  class: "degraded",
+  facts: facts as Facts | null,
+  reason,
+  milliseconds: 1,
+});
+const decide = (probe: ProbeResult) =>
+  decideWork(probe, false, () => [{ what: "firewall", want: "rules", is: "absent" }], "now");
+
+describe("D a degraded host", () => {
+  it("is changed when the run can install what is missing", () => {
+    const probe = degraded("python3 is missing", { python: null, elevated: false });
+    expect(factsOf(probe)).toEqual({ python: null, elevated: false });
+    expect(decide(probe)).toMatchObject({ kind: "needed" });
+  });
+
+  it("is left unchanged without root: unknown facts are not drift", () => {
+    const python = {} as Facts["python"];
+    const probe = degraded("u is neither root nor has passwordless sudo", {
+      python,
+      elevated: false,
+    });
+    expect(factsOf(probe)).toBeUndefined();
+    expect(decide(probe)).toEqual({
+      kind: "waiting",
+      cause: "unreachable",
+      why: "degraded: u is neither root nor has passwordless sudo",
+    });
+  });
+
+  it("is left unchanged when it returned no facts", () => {
+    expect(decide(degraded("logged in, but gave no answer within 10 s", null))).toMatchObject({
+      cause: "unreachable",
+    });
+  });
+});
+
+describe("the drift that a preview shows", () => {
+  it("has everything about one file, also where two things are wrong with it", () => {
+    const what = "service file";
+    const edited = { what, want: "present", is: "edited", detail: "-# by hand" };
+    const unread = { what, want: "read", is: "changed since systemd has read it" };
+    expect(describeDrift([edited, unread, { what: "firewall", want: "on", is: "off" }])).toEqual({
+      "service file": [
+        "present → edited",
+        "-# by hand",
+        "read → changed since systemd has read it",
+      ],
+      firewall: "on → off",
+    });
+  });
+
+  it("is shorter in an input of an update, which has what is wanted besides", () => {
+    const edited = { what: "service file", want: "present", is: "edited", detail: "-by hand\n" };
+    const detail = edited.detail + `+${"x".repeat(199)}`;
+    const missing = { what: "tailscale", want: "1.102.2", is: "absent" };
+    expect(describeDrift([{ ...edited, detail }, missing], true)).toEqual({
+      "service file": ["present → edited", "-by hand", "… 1 more lines"],
+      tailscale: "absent",
+    });
+    expect(describeDrift([missing])).toEqual({ tailscale: "1.102.2 → absent" });
+  });
+});
