@@ -1,7 +1,7 @@
 /** Reads a stack's settings from Pulumi; without a name, those of the selected stack. */
 
 import * as z from "zod";
-import { type FleetSettings, readSettings } from "../settings/fleetSettings";
+import { type FleetSettings, readSettings } from "../components/fleet/settings/fleetSettings";
 import { runPulumi } from "./stack/pulumi";
 import { UsageError } from "./usageError";
 

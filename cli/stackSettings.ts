@@ -10,10 +10,10 @@ import {
   type ReadSettings,
   readSettings,
   type SettingsSource,
-} from "../settings/fleetSettings";
-import { planOptionsOf } from "../settings/planOptions";
-import { secretsInClear } from "../settings/secrets";
-import { strayNames } from "../settings/strayNames";
+} from "../components/fleet/settings/fleetSettings";
+import { planOptionsOf } from "../components/fleet/settings/planOptions";
+import { secretsInClear } from "../components/fleet/settings/secrets";
+import { strayNames } from "../components/fleet/settings/strayNames";
 import { checkSecretEnv } from "../components/jobs/secretEnv";
 import { type Division, divisionOf, shardFaults } from "../components/shard/parts";
 import { readPartSettings } from "../components/shard/sharedSettings";

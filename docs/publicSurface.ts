@@ -5,7 +5,7 @@ import { readFileSync } from "node:fs";
 import { join } from "node:path";
 import { parse } from "yaml";
 import { fleetCommand } from "../cli/main";
-import { SECRETS } from "../settings/secrets";
+import { SECRETS } from "../components/fleet/settings/secrets";
 
 export interface CommandShape {
   /** With its parent commands: `fleet lab up`. */

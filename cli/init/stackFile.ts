@@ -1,7 +1,7 @@
 /** Creates a stack's settings file that lists every setting with its meaning and default, commented out. */
 
 import { parse, stringify } from "yaml";
-import { SECRETS } from "../../settings/secrets";
+import { SECRETS } from "../../components/fleet/settings/secrets";
 import { DEFAULT_INVENTORY } from "../inventoryFile";
 
 interface ConfigKey {

@@ -2,7 +2,7 @@
 
 import { ALERTMANAGER_PORT } from "../../components/monitoring/prometheus";
 import { clean } from "../../components/host/untrusted";
-import { readSettings } from "../../settings/fleetSettings";
+import { readSettings } from "../../components/fleet/settings/fleetSettings";
 import { readStackFiles } from "../stackFiles";
 import { findMonitors } from "./find";
 import { withMonitor } from "../../components/monitoring/request";

@@ -1,6 +1,6 @@
 /** Finds objects that no host uses, and removes ours. */
 
-import { planOptionsOf } from "../../settings/planOptions";
+import { planOptionsOf } from "../../components/fleet/settings/planOptions";
 import { planOrErrors, readInventory } from "../inventoryFile";
 import { settingsIn } from "../stackConfig";
 import { renderTable } from "../table";

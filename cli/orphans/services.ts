@@ -2,7 +2,7 @@
 
 import { type Fleet } from "../../hosts/fleet";
 import { type FleetPlan } from "../../hosts/plan/types";
-import { type FleetSettings } from "../../settings/fleetSettings";
+import { type FleetSettings } from "../../components/fleet/settings/fleetSettings";
 import { TailnetApi } from "../../components/tailnet/api";
 import { apiAccess, SETTINGS } from "../../components/tailnet/credentials";
 import { VOTER_TAG } from "../../components/tailnet/policy";

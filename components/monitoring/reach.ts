@@ -4,7 +4,7 @@ import { hostPort } from "../../hosts/plan/addresses";
 import { sourcesOfHosts } from "../../hosts/plan/firewall";
 import { type DeployHostPlan, type FleetPlan } from "../../hosts/plan/types";
 import { type ReservedPort } from "../host/spec";
-import { type FleetSettings } from "../../settings/fleetSettings";
+import { type FleetSettings } from "../fleet/settings/fleetSettings";
 import { type MonitoringSettings } from "./settings";
 import { type Monitors } from "./monitors";
 

@@ -2,7 +2,7 @@
 
 import * as z from "zod";
 import { type Broker } from "../../hosts/plan/mailboxes";
-import { choice, count, flag, isTurnedOff, mapping, optional, text } from "../../settings/kinds";
+import { choice, count, flag, isTurnedOff, mapping, optional, text } from "../fleet/settings/kinds";
 
 const ONE_CHECKSUM = "the archive's checksum for x86_64 or aarch64";
 const checksum = optional(text(/^[0-9a-f]{64}$/, "64 hexadecimal digits"));

@@ -1,7 +1,7 @@
 /** `p2p:selfProvisioning`: rented machines that join the fleet without a run. */
 
 import * as z from "zod";
-import { count, feature, orAbsent } from "../../settings/kinds";
+import { count, feature, orAbsent } from "../fleet/settings/kinds";
 
 /** Inventory keys for a provider's machines; null: they do not join by themselves. */
 const machines = (provider: string) =>

@@ -3,7 +3,7 @@
 import { createHash } from "node:crypto";
 import { matchesLimit, uselessPatterns } from "../fleet/limit";
 import { type FleetPlan } from "../../hosts/plan/types";
-import { type FleetSettings } from "../../settings/fleetSettings";
+import { type FleetSettings } from "../fleet/settings/fleetSettings";
 import { chooseMonitors } from "../monitoring/monitors";
 
 export type PartSettings = Pick<FleetSettings, "shard" | "monitoring" | "controller">;

@@ -6,8 +6,8 @@ import {
   type ReadSettings,
   readSettings,
   type SettingsSource,
-} from "../../settings/fleetSettings";
-import { type SecretName } from "../../settings/secrets";
+} from "../fleet/settings/fleetSettings";
+import { type SecretName } from "../fleet/settings/secrets";
 
 /** Settings of a run. All others are those of the stack with the voters: parts with different ones would not fit together. */
 const OWN: ReadonlySet<string> = new Set([

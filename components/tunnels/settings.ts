@@ -3,7 +3,7 @@
 import { domainToASCII } from "node:url";
 import * as z from "zod";
 import { entryHostname, whyUnusable } from "../../hosts/plan/tunnelNames";
-import { choice, count, feature, flag, mapping, optional, text } from "../../settings/kinds";
+import { choice, count, feature, flag, mapping, optional, text } from "../fleet/settings/kinds";
 
 /** Of accounts, zones and records. */
 const id = text(/^[0-9a-f]{32}$/, "an id of 32 hexadecimal digits");

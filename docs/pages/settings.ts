@@ -1,9 +1,9 @@
-/** The settings of settings/schema.ts as the `config:` section of Pulumi.yaml and as tables. */
+/** The settings of components/fleet/settings/schema.ts as the `config:` section of Pulumi.yaml and as tables. */
 
 import { Document, Scalar } from "yaml";
 import * as z from "zod";
-import { SETTINGS } from "../../settings/schema";
-import { SECRET_MEANINGS } from "../../settings/secrets";
+import { SETTINGS } from "../../components/fleet/settings/schema";
+import { SECRET_MEANINGS } from "../../components/fleet/settings/secrets";
 import { table } from "./markdown";
 
 /** The used part of a JSON schema; `unset` is our own. */

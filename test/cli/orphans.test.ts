@@ -12,7 +12,7 @@ import { stateOf } from "../../cli/orphans/stack";
 import { deviceOrphans, keyOrphans, type TailnetScope } from "../../cli/orphans/tailnet";
 import { LAB_ACCOUNT_ID, LAB_ZONE } from "../../lab/cloudflare/names";
 import { commandsToRun } from "../docs/commandsToRun";
-import { readCloudflare } from "../settings/readers";
+import { readCloudflare } from "../components/fleet/settings/readers";
 import { type Device } from "../../components/tailnet/api";
 import { CloudflareApi } from "../../components/tunnels/api";
 import { recordComment } from "../../components/tunnels/survey";

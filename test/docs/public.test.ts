@@ -3,7 +3,7 @@
 import { readFileSync } from "node:fs";
 import { join } from "node:path";
 import { publicSurface } from "../../docs/publicSurface";
-import { readSettings } from "../../settings/fleetSettings";
+import { readSettings } from "../../components/fleet/settings/fleetSettings";
 
 const before = JSON.parse(
   readFileSync(join(__dirname, "fixtures", "public-2026-11.json"), "utf8"),

@@ -10,7 +10,7 @@ import { silent } from "../../lab/fleet/progress";
 import { projectRoot } from "../../cli/projectRoot";
 import { ensurePulumi } from "../../lab/fleet/pulumiCli";
 import { run } from "../../lab/fleet/run";
-import { readSettings } from "../../settings/fleetSettings";
+import { readSettings } from "../../components/fleet/settings/fleetSettings";
 import { fleet } from "../cli/run";
 import { commandsToRun } from "../docs/commandsToRun";
 import { documentedCommands } from "../docs/documentedCommands";

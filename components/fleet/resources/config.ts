@@ -3,8 +3,8 @@
 import * as pulumi from "@pulumi/pulumi";
 import { type FromVoters } from "../../shard/resources/types";
 import { readPartSettings } from "../../shard/sharedSettings";
-import { type FleetSettings, readSettings } from "../../../settings/fleetSettings";
-import { type SecretName, secretsInClear } from "../../../settings/secrets";
+import { type FleetSettings, readSettings } from "../settings/fleetSettings";
+import { type SecretName, secretsInClear } from "../settings/secrets";
 
 type Secret = pulumi.Output<string> | undefined;
 

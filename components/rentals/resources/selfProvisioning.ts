@@ -14,7 +14,7 @@ import { ACCESS_TOKEN } from "../../tunnels/part";
 import { type ContainerInit, INITS, renderBundle } from "../bundle";
 import { planPlaceholder } from "../placeholder";
 import { startKey } from "../startKey";
-import { planOptionsOf } from "../../../settings/planOptions";
+import { planOptionsOf } from "../../fleet/settings/planOptions";
 import { type RunStart } from "../../fleet/resources/feature";
 import { presentGoal, type GoalOptions } from "../../fleet/resources/goals";
 

@@ -4,7 +4,7 @@ import * as pulumi from "@pulumi/pulumi";
 import { type FleetConfig } from "../../fleet/resources/config";
 import { shardFaults } from "../parts";
 import { isShared, SHARED_SECRETS } from "../sharedSettings";
-import { SETTINGS } from "../../../settings/schema";
+import { SETTINGS } from "../../fleet/settings/schema";
 import { type CommonOutputs, type Feature, type FeatureRun } from "../../fleet/resources/feature";
 import { textOf } from "../../fleet/resources/secretText";
 import { accessTokenOf } from "../../tunnels/resources/feature";

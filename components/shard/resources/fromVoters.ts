@@ -3,7 +3,7 @@
 import * as pulumi from "@pulumi/pulumi";
 import { ConfigError, type FleetConfig, readConfig } from "../../fleet/resources/config";
 import { SHARED_SECRETS } from "../sharedSettings";
-import { readSettings } from "../../../settings/fleetSettings";
+import { readSettings } from "../../fleet/settings/fleetSettings";
 import { knownNumbers } from "../../fleet/resources/previousRun";
 import { textOf } from "../../fleet/resources/secretText";
 import { type FromVoters, type Shared } from "./types";

@@ -1,8 +1,8 @@
 /** What the stack with the voters gives the others. */
 
 import type * as pulumi from "@pulumi/pulumi";
-import { type SettingsSource } from "../../../settings/fleetSettings";
-import { type SecretName } from "../../../settings/secrets";
+import { type SettingsSource } from "../../fleet/settings/fleetSettings";
+import { type SecretName } from "../../fleet/settings/secrets";
 import { type FleetMemory } from "../../fleet/resources/previousRun";
 
 /** The secret output `shared` of the stack with the voters. */

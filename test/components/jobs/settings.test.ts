@@ -18,7 +18,7 @@ import { SECRET_ENV } from "../../../components/host/names";
 import { renderActivate } from "../../../components/host/render";
 import { startDigest } from "../../../components/host/restart";
 import { readSource } from "../../../components/host/sources";
-import { readSettings } from "../../../settings/fleetSettings";
+import { readSettings } from "../../../components/fleet/settings/fleetSettings";
 
 function load(keys: string, options: PlanOptions = {}) {
   const text = `p2p_voters: [h1]

@@ -1,4 +1,4 @@
-import { readMonitoring } from "../../settings/readers";
+import { readMonitoring } from "../fleet/settings/readers";
 
 const SUM = "a".repeat(64);
 const PINS = {

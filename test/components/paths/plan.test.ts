@@ -16,7 +16,7 @@ import { forwarderProgram, FORWARDER_MODULES } from "../../../components/paths/f
 import { CLUSTER_TOKEN, RELEASE_FILE } from "../../../components/host/names";
 import { renderActivate, renderPrepare, renderSecrets } from "../../../components/host/render";
 import { readSource } from "../../../components/host/sources";
-import { readPaths } from "../../settings/readers";
+import { readPaths } from "../fleet/settings/readers";
 import { policyPart } from "../../../components/tailnet/policy";
 import { planTunnels } from "../../../components/tunnels/plan";
 

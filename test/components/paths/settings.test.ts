@@ -1,5 +1,5 @@
 import { type PathsConditions } from "../../../components/paths/settings";
-import { readPaths } from "../../settings/readers";
+import { readPaths } from "../fleet/settings/readers";
 
 const KEYS =
   "enabled, inboundPort, adminPort, socks, caFile, probeSeconds, standbySeconds, timeoutSeconds, misses, returns, settleSeconds";

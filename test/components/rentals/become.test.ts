@@ -18,8 +18,8 @@ import { newEntry } from "../../../components/rentals/newEntry";
 import { compareActivate, comparePrepare, factsRequest } from "../../../components/host/compare";
 import { probeScript } from "../../../components/host/remoteText";
 import { parseFacts } from "../../../components/host/verdict";
-import { readPaths } from "../../settings/readers";
-import { planOptionsOf } from "../../../settings/planOptions";
+import { readPaths } from "../fleet/settings/readers";
+import { planOptionsOf } from "../../../components/fleet/settings/planOptions";
 import { Box } from "../host/box";
 
 // Runs what a voter sends to a new node in an empty container. startKey.test.ts covers the transfer.

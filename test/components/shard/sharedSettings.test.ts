@@ -1,5 +1,8 @@
 import { readPartSettings } from "../../../components/shard/sharedSettings";
-import { readSettings, type SettingsSource } from "../../../settings/fleetSettings";
+import {
+  readSettings,
+  type SettingsSource,
+} from "../../../components/fleet/settings/fleetSettings";
 
 const source = (values: Readonly<Record<string, unknown>>): SettingsSource => ({
   names: Object.keys(values),

@@ -1,5 +1,5 @@
 import { adoptionOf } from "../../../components/tunnels/settings";
-import { readCloudflare } from "../../settings/readers";
+import { readCloudflare } from "../fleet/settings/readers";
 
 const ACCOUNT = "0123456789abcdef0123456789abcdef";
 const SUM = "a".repeat(64);

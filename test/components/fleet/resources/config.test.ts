@@ -2,7 +2,7 @@ import { readFileSync } from "node:fs";
 import { join } from "node:path";
 import * as pulumi from "@pulumi/pulumi";
 import { readConfig } from "../../../../components/fleet/resources/config";
-import { SECRETS } from "../../../../settings/secrets";
+import { SECRETS } from "../../../../components/fleet/settings/secrets";
 
 function read(values: Record<string, string>) {
   const config = Object.entries(values).map(([key, value]) => [`p2p:${key}`, value]);

@@ -6,7 +6,7 @@ import { loadInventory } from "../../../../hosts/inventory";
 import { type Facts } from "../../../../components/host/facts";
 import { renderSupport } from "../../../../components/host/renderService";
 import { sha256 } from "../../../../components/host/digest";
-import { readMonitoring, readPaths } from "../../../settings/readers";
+import { readMonitoring, readPaths } from "../../fleet/settings/readers";
 
 const HOSTS = `
 p2p_voters: [h1, h2, h3]

@@ -4,7 +4,7 @@ import { openPaths } from "../../../../components/paths/resources/fleetPaths";
 import { type FleetConfig } from "../../../../components/fleet/resources/config";
 import { loadInventory } from "../../../../hosts/inventory";
 import { sha256 } from "../../../../components/host/digest";
-import { readPaths } from "../../../settings/readers";
+import { readPaths } from "../../fleet/settings/readers";
 
 const ENTRY = `
 p2p_voters: [h1]

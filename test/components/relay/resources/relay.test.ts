@@ -3,7 +3,7 @@ import { relayFeature } from "../../../../components/relay/resources/feature";
 import { readConfig } from "../../../../components/fleet/resources/config";
 import { loadInventory } from "../../../../hosts/inventory";
 import { type HostPart, type PackagesSource } from "../../../../components/host/spec";
-import { planOptionsOf } from "../../../../settings/planOptions";
+import { planOptionsOf } from "../../../../components/fleet/settings/planOptions";
 
 const HOSTS = `
 p2p_voters: [v1, v2]

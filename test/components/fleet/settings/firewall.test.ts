@@ -1,4 +1,4 @@
-import { isRange } from "../../hosts/plan/ranges";
+import { isRange } from "../../../../hosts/plan/ranges";
 import { readFirewall } from "./readers";
 
 function read(raw: unknown) {

@@ -1,9 +1,9 @@
 /** The stack's settings, read once and checked. */
 
 import type * as z from "zod";
-import { activePaths, type PathsSettings } from "../components/paths/settings";
+import { activePaths, type PathsSettings } from "../../paths/settings";
 import { type Fail, readSetting, unknownSettings } from "./readSetting";
-import { brokerOf } from "../components/relay/settings";
+import { brokerOf } from "../../relay/settings";
 import { SETTINGS } from "./schema";
 import { SECRETS, type SecretName } from "./secrets";
 

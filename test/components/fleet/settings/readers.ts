@@ -1,17 +1,17 @@
 /** Reads one group of settings, as the program does. */
 
-import { cloudflare } from "../../components/tunnels/settings";
-import { firewall } from "../../settings/firewall";
-import { monitoring } from "../../components/monitoring/settings";
+import { cloudflare } from "../../../../components/tunnels/settings";
+import { firewall } from "../../../../components/fleet/settings/firewall";
+import { monitoring } from "../../../../components/monitoring/settings";
 import {
   activePaths,
   paths,
   type PathsSettings,
   type PathsConditions,
-} from "../../components/paths/settings";
-import { type Fail, readSetting } from "../../settings/readSetting";
-import { relay } from "../../components/relay/settings";
-import { tailnet } from "../../components/tailnet/settings";
+} from "../../../../components/paths/settings";
+import { type Fail, readSetting } from "../../../../components/fleet/settings/readSetting";
+import { relay } from "../../../../components/relay/settings";
+import { tailnet } from "../../../../components/tailnet/settings";
 
 export const readCloudflare = (raw: unknown, fail: Fail) =>
   readSetting(cloudflare, "cloudflare", raw, fail) ?? null;

@@ -1,5 +1,5 @@
-import { count, feature, text } from "../../settings/kinds";
-import { readSetting } from "../../settings/readSetting";
+import { count, feature, text } from "../../../../components/fleet/settings/kinds";
+import { readSetting } from "../../../../components/fleet/settings/readSetting";
 
 const relay = feature({ url: text(/^https:/, "an https URL"), streams: count(8, 64) });
 const read = (value: unknown) => {

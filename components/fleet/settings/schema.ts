@@ -5,19 +5,19 @@
  */
 
 import * as z from "zod";
-import { type PackageIndex } from "../components/host/spec";
-import { LONGEST } from "../components/host/probe/limits";
-import { cloudflare } from "../components/tunnels/settings";
+import { type PackageIndex } from "../../host/spec";
+import { LONGEST } from "../../host/probe/limits";
+import { cloudflare } from "../../tunnels/settings";
 import { firewall } from "./firewall";
-import { env, requirements } from "../components/jobs/settings";
+import { env, requirements } from "../../jobs/settings";
 import { choice, count, flag, isEmpty, mapping, onOff, optional, patterns, text } from "./kinds";
-import { monitoring } from "../components/monitoring/settings";
-import { paths } from "../components/paths/settings";
+import { monitoring } from "../../monitoring/settings";
+import { paths } from "../../paths/settings";
 import { policy } from "./policy";
-import { relay } from "../components/relay/settings";
-import { selfProvisioning } from "../components/rentals/settings";
-import { shard } from "../components/shard/settings";
-import { tailnet } from "../components/tailnet/settings";
+import { relay } from "../../relay/settings";
+import { selfProvisioning } from "../../rentals/settings";
+import { shard } from "../../shard/settings";
+import { tailnet } from "../../tailnet/settings";
 
 const url = (expected: string, protocols = /./) =>
   z.string(expected).refine((value) => URL.canParse(value) && protocols.test(value), expected);

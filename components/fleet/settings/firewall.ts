@@ -2,9 +2,9 @@
 
 import { isIP } from "node:net";
 import * as z from "zod";
-import { mappedIPv4 } from "../hosts/fields";
-import { FIREWALL_ON, type FirewallSettings } from "../hosts/plan/firewall";
-import { isRange, plainRange } from "../hosts/plan/ranges";
+import { mappedIPv4 } from "../../../hosts/fields";
+import { FIREWALL_ON, type FirewallSettings } from "../../../hosts/plan/firewall";
+import { isRange, plainRange } from "../../../hosts/plan/ranges";
 import { flag, isTurnedOff, mapping, orAbsent } from "./kinds";
 
 const RANGE = "an IPv4 or IPv6 address, or a range such as 192.0.2.0/24";

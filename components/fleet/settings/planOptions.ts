@@ -1,11 +1,11 @@
 /** The stack's settings that the plan depends on. */
 
-import { type FirewallSettings } from "../hosts/plan/firewall";
-import { type PlanOptions } from "../hosts/plan/planFleet";
-import { type CloudflareSettings } from "../components/tunnels/settings";
-import { type PathsSettings } from "../components/paths/settings";
-import { brokerOf, type RelaySettings } from "../components/relay/settings";
-import { type TailnetSettings } from "../components/tailnet/settings";
+import { type FirewallSettings } from "../../../hosts/plan/firewall";
+import { type PlanOptions } from "../../../hosts/plan/planFleet";
+import { type CloudflareSettings } from "../../tunnels/settings";
+import { type PathsSettings } from "../../paths/settings";
+import { brokerOf, type RelaySettings } from "../../relay/settings";
+import { type TailnetSettings } from "../../tailnet/settings";
 
 export function planOptionsOf(config: {
   readonly controller?: string | undefined;

@@ -1,6 +1,6 @@
-import { uselessPatterns } from "../components/fleet/limit";
-import { unknownHosts } from "../hosts/plan/firewall";
-import { type FleetPlan } from "../hosts/plan/types";
+import { uselessPatterns } from "../limit";
+import { unknownHosts } from "../../../hosts/plan/firewall";
+import { type FleetPlan } from "../../../hosts/plan/types";
 import { type FleetSettings } from "./fleetSettings";
 
 export interface StrayNames {

@@ -1,7 +1,7 @@
 /** Reads one setting by its schema, and reports every mistake in it. */
 
 import type * as z from "zod";
-import { suggestFrom } from "../hosts/suggestions";
+import { suggestFrom } from "../../../hosts/suggestions";
 
 /**
  * Reports a mistake in a setting.
