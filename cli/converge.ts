@@ -32,7 +32,7 @@ export function convergeCommand(name: keyof typeof COMMANDS): Command {
       const { recapLast } = await import("./recapLast");
       const { foreground } = await import("./foreground");
       const { choosePulumi, runPulumi } = await import("./stack/pulumi");
-      const { SAVE_ONCE } = await import("../health/stateSaves");
+      const { SAVE_ONCE } = await import("../components/fleet/report/stateSaves");
       const { savesOnce } = await import("./savesOnce");
       const pulumi = choosePulumi();
       const stack = wordsOf(STACK, args);

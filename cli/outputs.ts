@@ -3,8 +3,8 @@
 import { Command, Option } from "commander";
 import { stringify } from "yaml";
 import { renderNodeConf } from "../hosts/plan/nodeConf";
-import { type Recap } from "../health/report";
-import { renderText } from "../health/text";
+import { type Recap } from "../components/fleet/report/report";
+import { renderText } from "../components/fleet/report/text";
 import { START_PROVIDERS, type StartProvider } from "../components/rentals/startScript";
 import { notes } from "./helpText";
 import { startScript, startVariables } from "./onstart";

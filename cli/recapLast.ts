@@ -3,9 +3,9 @@
 import { existsSync, mkdtempSync, readFileSync, rmSync } from "node:fs";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
-import { recapVariable } from "../health/recapFile";
-import { type Recap } from "../health/report";
-import { renderText, type RetryWith } from "../health/text";
+import { recapVariable } from "../components/fleet/report/recapFile";
+import { type Recap } from "../components/fleet/report/report";
+import { renderText, type RetryWith } from "../components/fleet/report/text";
 import { tableWidth } from "./terminal";
 
 const DEBUG = /^(--debug(=true)?|-[a-z]*d[a-z]*)$/;

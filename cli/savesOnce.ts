@@ -2,7 +2,7 @@
 
 import { existsSync, readFileSync } from "node:fs";
 import { dirname, join } from "node:path";
-import { MANY_HOSTS } from "../health/stateSaves";
+import { MANY_HOSTS } from "../components/fleet/report/stateSaves";
 import { PROGRAM } from "./init/project";
 import { DEFAULT_INVENTORY } from "./inventoryFile";
 import { projectRoot } from "./projectRoot";

@@ -2,7 +2,7 @@
 
 import { readFileSync } from "node:fs";
 import * as z from "zod";
-import { type Recap } from "../health/report";
+import { type Recap } from "../components/fleet/report/report";
 import { runPulumi } from "./stack/pulumi";
 import { UsageError } from "./usageError";
 

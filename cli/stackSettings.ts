@@ -2,7 +2,7 @@
 
 import { Option } from "commander";
 import { basename, isAbsolute, join } from "node:path";
-import { type FleetPolicy } from "../health/policy";
+import { type FleetPolicy } from "../components/fleet/report/policy";
 import { type PlanOptions } from "../hosts/plan/planFleet";
 import { type FleetPlan } from "../hosts/plan/types";
 import {

@@ -1,7 +1,7 @@
 /** What a preview would change, in words, for a comment. */
 
-import { groupBy } from "../../health/groupBy";
-import { hostList } from "../../health/hostList";
+import { groupBy } from "../../components/fleet/report/groupBy";
+import { hostList } from "../../components/fleet/report/hostList";
 import { type PlannedStep } from "./events";
 import { shownValue } from "./hideSecrets";
 import { type Change, specChanges, type WrittenSpec } from "./specChanges";

@@ -1,7 +1,7 @@
 /** The result of a preview, also of a failed one, as Markdown for a comment or an issue. */
 
-import { renderMarkdown } from "../../health/markdown";
-import { type Recap } from "../../health/report";
+import { renderMarkdown } from "../../components/fleet/report/markdown";
+import { type Recap } from "../../components/fleet/report/report";
 import { hiddenReview } from "./review";
 
 export interface PreviewResult {

@@ -1,10 +1,10 @@
 /** Stores a preview's result for every host in the comment, and compares a later preview with it. */
 
 import { deflateRawSync, inflateRawSync } from "node:zlib";
-import { groupBy } from "../../health/groupBy";
-import { hostList } from "../../health/hostList";
-import { type OutcomeKind } from "../../health/outcome";
-import { type Recap } from "../../health/report";
+import { groupBy } from "../../components/fleet/report/groupBy";
+import { hostList } from "../../components/fleet/report/hostList";
+import { type OutcomeKind } from "../../components/fleet/report/outcome";
+import { type Recap } from "../../components/fleet/report/report";
 
 /** Outcomes that a reviewer need not look at. */
 const QUIET: readonly OutcomeKind[] = ["healthy", "absent", "skipped"];

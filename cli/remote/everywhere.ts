@@ -2,10 +2,10 @@
 
 import { constants } from "node:os";
 import pLimit from "p-limit";
-import { groupBy } from "../../health/groupBy";
-import { hostList } from "../../health/hostList";
-import { type Outcome } from "../../health/outcome";
-import { judge, type Judgement } from "../../health/policy";
+import { groupBy } from "../../components/fleet/report/groupBy";
+import { hostList } from "../../components/fleet/report/hostList";
+import { type Outcome } from "../../components/fleet/report/outcome";
+import { judge, type Judgement } from "../../components/fleet/report/policy";
 import { makeDialContext } from "../../components/host/probe/dial";
 import { probeProgress } from "../progress";
 import { colour, printJson } from "../terminal";

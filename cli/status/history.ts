@@ -1,7 +1,7 @@
 /** `fleet status --history`: a host's past states, from the monitors. */
 
 import * as z from "zod";
-import { minute } from "../../health/text";
+import { minute } from "../../components/fleet/report/text";
 import { PROMETHEUS_PORT } from "../../components/monitoring/prometheus";
 import { clean, record, text } from "../../components/host/untrusted";
 import { findMonitors } from "../monitors/find";

@@ -2,13 +2,13 @@
 
 import { type Inventory } from "../../hosts/inventory";
 import { type DeployHostPlan, type FleetPlan } from "../../hosts/plan/types";
-import { type Bound, boundOf } from "../../health/exposure";
+import { type Bound, boundOf } from "../../components/fleet/report/exposure";
 import { pathsOf, type PathsStatus } from "../../components/paths/health";
-import { ISOLATED, isolatedNodes } from "../../health/isolation";
+import { ISOLATED, isolatedNodes } from "../../components/fleet/report/isolation";
 import { isBroken, judgeLeadership, type Leadership } from "../../components/leader/leadership";
 import { formerLeaderWarning } from "../../components/leader/leadershipText";
 import { isAlive } from "../../components/fleet/quorum";
-import { type NodeStatus, stateOf } from "../../health/state";
+import { type NodeStatus, stateOf } from "../../components/fleet/report/state";
 import { type Facts } from "../../components/host/facts";
 import { jobWarnings } from "../../components/jobs/warnings";
 import { type ProbeOptions, type ProbeResult } from "../../components/host/probe/types";

@@ -2,7 +2,7 @@
 
 import { isBroken } from "../../components/leader/leadership";
 import { describeLeadership } from "../../components/leader/leadershipText";
-import { minute } from "../../health/text";
+import { minute } from "../../components/fleet/report/text";
 import { describePaths } from "../../components/paths/health";
 import { type FleetStatus, type HostStatus } from "./look";
 import { byNumber, byProvider, type ProviderStatus } from "./providers";

@@ -1,6 +1,6 @@
 /** The fleet by provider: number of healthy nodes, and the problems of the others. Pure. */
 
-import { groupBy } from "../../health/groupBy";
+import { groupBy } from "../../components/fleet/report/groupBy";
 import { type HostStatus } from "./look";
 
 /** Hosts of one provider with the same problem. */

@@ -1,11 +1,11 @@
 /** `fleet status` as text for a terminal. */
 
-import { hostList } from "../../health/hostList";
+import { hostList } from "../../components/fleet/report/hostList";
 import { isBroken } from "../../components/leader/leadership";
 import { describeLeadership } from "../../components/leader/leadershipText";
 import { describePaths, lastOf, type PathsStatus } from "../../components/paths/health";
 import { describeRelayed } from "../../components/relay/relayed";
-import { minute } from "../../health/text";
+import { minute } from "../../components/fleet/report/text";
 import { describeUnmanaged } from "../../components/rentals/unmanaged";
 import { type OpenNames } from "../../components/tunnels/openNames";
 import { foldColumns, renderTable } from "../table";

@@ -1,7 +1,7 @@
 /** Updates the inventory from a provider's list of machines. */
 
 import { readFileSync } from "node:fs";
-import { hostList } from "../../health/hostList";
+import { hostList } from "../../components/fleet/report/hostList";
 import { decodeForeignText } from "../../hosts/encoding";
 import { type ProviderName, PROVIDERS } from "../../hosts/providers";
 import { whyUnreadable } from "../../hosts/unreadable";

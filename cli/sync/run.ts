@@ -2,7 +2,7 @@
 
 import { readFileSync } from "node:fs";
 import * as z from "zod";
-import { hostList } from "../../health/hostList";
+import { hostList } from "../../components/fleet/report/hostList";
 import { type FleetPlan } from "../../hosts/plan/types";
 import { TailnetApi } from "../../components/tailnet/api";
 import { TailnetApiError } from "../../components/tailnet/http";

@@ -1,6 +1,6 @@
 /** Whether a command has work to do on a host. The probe decides this, not Pulumi's state. */
 
-import { groupBy } from "../../health/groupBy";
+import { groupBy } from "./report/groupBy";
 import { type Drift } from "../host/compare";
 import { type Facts } from "../host/facts";
 import { type ProbeResult } from "../host/probe/types";

@@ -1,6 +1,6 @@
 /** The judgement of leadership in words. */
 
-import { hostList } from "../../health/hostList";
+import { hostList } from "../fleet/report/hostList";
 import { type Leadership } from "./leadership";
 
 const SHOWN_HOSTS = 6;

@@ -2,7 +2,7 @@ import { mkdtempSync, readFileSync, rmSync, writeFileSync } from "node:fs";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { headline, type PreviewResult, renderPreview } from "../../cli/ci/markdown";
-import { type Recap } from "../../health/report";
+import { type Recap } from "../../components/fleet/report/report";
 import { run } from "../../lab/fleet/run";
 import { GitHubServer } from "./githubServer";
 import { root } from "./run";

@@ -3,8 +3,8 @@
 import { readFileSync } from "node:fs";
 import * as pulumi from "@pulumi/pulumi";
 import { type FleetConfig } from "./config";
-import { summarizeFindings } from "../../../health/findings";
-import { adviseOnSaves, MANY_HOSTS } from "../../../health/stateSaves";
+import { summarizeFindings } from "../report/findings";
+import { adviseOnSaves, MANY_HOSTS } from "../report/stateSaves";
 import { decodeInventory } from "../../../hosts/encoding";
 import { formatFinding } from "../../../hosts/finding";
 import { type Inventory, loadInventory } from "../../../hosts/inventory";

@@ -2,7 +2,7 @@
 
 import { type Work } from "../work";
 import { type FleetPlan, type HostPlan } from "../../../hosts/plan/types";
-import { type Outcome, type OutcomeKind } from "../../../health/outcome";
+import { type Outcome, type OutcomeKind } from "../report/outcome";
 import { failureOf, type Task, type TaskResult } from "./rollout";
 import { notesOf } from "./warnings";
 

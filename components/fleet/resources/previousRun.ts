@@ -1,7 +1,7 @@
 /** The last finished run's stack outputs. They only improve messages and save requests: a run also works without them. */
 
 import * as pulumi from "@pulumi/pulumi";
-import { type Debt } from "../../../health/outcome";
+import { type Debt } from "../report/outcome";
 import { type LeaderMemory, memoryFromNodeConf } from "../../leader/memory";
 import { NO_MEMORY, type TailnetMemory } from "../../tailnet/plannedKeys";
 import { type KnownNumbers, type LeftNumber } from "../../paths/numbers";

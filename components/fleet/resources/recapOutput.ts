@@ -1,8 +1,8 @@
 import { writeFileSync } from "node:fs";
 import * as pulumi from "@pulumi/pulumi";
-import { recapVariable } from "../../../health/recapFile";
-import { type Recap } from "../../../health/report";
-import { renderText } from "../../../health/text";
+import { recapVariable } from "../report/recapFile";
+import { type Recap } from "../report/report";
+import { renderText } from "../report/text";
 
 /** Columns. Pulumi indents the text, and the program does not know the terminal's width. */
 const WIDTH = 96;

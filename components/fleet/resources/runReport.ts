@@ -2,12 +2,12 @@
 
 import * as pulumi from "@pulumi/pulumi";
 import { type FleetConfig } from "./config";
-import { isolatedNodes, withIsolated } from "../../../health/isolation";
-import { renderMarkdown } from "../../../health/markdown";
-import { debtsOf, type Outcome } from "../../../health/outcome";
-import { judge, type Judgement, worsen } from "../../../health/policy";
-import { makeRecap } from "../../../health/report";
-import { versionNotes } from "../../../health/versions";
+import { isolatedNodes, withIsolated } from "../report/isolation";
+import { renderMarkdown } from "../report/markdown";
+import { debtsOf, type Outcome } from "../report/outcome";
+import { judge, type Judgement, worsen } from "../report/policy";
+import { makeRecap } from "../report/report";
+import { versionNotes } from "../report/versions";
 import { type FleetPlan } from "../../../hosts/plan/types";
 import { machineOf } from "../../host/machine";
 import {

@@ -1,7 +1,7 @@
 /** Warnings and notes about a host. Pure. */
 
 import { type Work } from "../work";
-import { refusalOf } from "../../../health/work";
+import { refusalOf } from "../report/work";
 import { isLoopback } from "../../../hosts/fleet";
 import { isYielded } from "../../host/compare";
 import { type Competitor, type Facts } from "../../host/facts";

@@ -1,7 +1,7 @@
 /** `p2p:policy`: how many hosts may be missing or failed. The values for all hosts apply to roles without their own. */
 
 import * as z from "zod";
-import { type FleetPolicy, parseShare, type Policy, type Share } from "../../../health/policy";
+import { type FleetPolicy, parseShare, type Policy, type Share } from "../report/policy";
 import { mapping } from "./kinds";
 
 const share = z.unknown().transform((value, context): Share => {

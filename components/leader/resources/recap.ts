@@ -4,7 +4,7 @@ import * as pulumi from "@pulumi/pulumi";
 import { factsOf } from "../../fleet/work";
 import { isBroken, judgeLeadership, type Leadership, leads } from "../leadership";
 import { describeLeadership } from "../leadershipText";
-import { type RecapLeader } from "../../../health/report";
+import { type RecapLeader } from "../../fleet/report/report";
 import { type Facts } from "../../host/facts";
 import { probeFleet } from "../../host/probe/probe";
 import { type RunEnd, type RunStart } from "../../fleet/resources/feature";

@@ -1,6 +1,6 @@
-import { matchesLimit } from "../../components/fleet/limit";
-import { retryCommand } from "../../health/report";
-import { limitFor } from "../../health/retry";
+import { matchesLimit } from "../../../../components/fleet/limit";
+import { retryCommand } from "../../../../components/fleet/report/report";
+import { limitFor } from "../../../../components/fleet/report/retry";
 
 const FLEET = ["h1", "h2", "runpod-1", "vast-a-1", "vast-a-2", "vast-a-3", "vast-b-1"];
 

@@ -1,5 +1,5 @@
-import { type Finding } from "../../hosts/finding";
-import { summarizeFindings } from "../../health/findings";
+import { type Finding } from "../../../../hosts/finding";
+import { summarizeFindings } from "../../../../components/fleet/report/findings";
 
 const finding = (path: string, message: string, changes: Partial<Finding> = {}): Finding => ({
   severity: "warning",

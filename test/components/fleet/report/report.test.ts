@@ -1,7 +1,15 @@
-import { renderMarkdown } from "../../health/markdown";
-import { debtsOf, type Outcome, type OutcomeKind } from "../../health/outcome";
-import { makeRecap, type RecapInput, retryCommand } from "../../health/report";
-import { renderText } from "../../health/text";
+import { renderMarkdown } from "../../../../components/fleet/report/markdown";
+import {
+  debtsOf,
+  type Outcome,
+  type OutcomeKind,
+} from "../../../../components/fleet/report/outcome";
+import {
+  makeRecap,
+  type RecapInput,
+  retryCommand,
+} from "../../../../components/fleet/report/report";
+import { renderText } from "../../../../components/fleet/report/text";
 
 const outcomes: Outcome[] = [
   { host: "b", provider: "vast", role: "worker", kind: "healthy", detail: "", notes: [] },

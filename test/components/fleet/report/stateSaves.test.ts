@@ -1,4 +1,4 @@
-import { adviseOnSaves } from "../../health/stateSaves";
+import { adviseOnSaves } from "../../../../components/fleet/report/stateSaves";
 
 const ADVICE = expect.stringContaining("`npx fleet up` saves it once");
 

@@ -3,8 +3,8 @@
  * can have the same name.
  */
 
-import { type ProbeResult } from "../components/host/probe/types";
-import { isAlive } from "../components/fleet/quorum";
+import { type ProbeResult } from "../../host/probe/types";
+import { isAlive } from "../quorum";
 import { refusalOf } from "./work";
 
 export type NodeState =

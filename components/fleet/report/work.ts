@@ -1,6 +1,6 @@
 /** Nodes that are in the mesh but get no work from the leader's queue. Pure. */
 
-import { type Facts } from "../components/host/facts";
+import { type Facts } from "../../host/facts";
 import { hostList } from "./hostList";
 
 const MOST_NAMES = 12;

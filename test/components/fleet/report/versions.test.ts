@@ -1,4 +1,4 @@
-import { versionNotes } from "../../health/versions";
+import { versionNotes } from "../../../../components/fleet/report/versions";
 
 const at = (digit: string, dirty = false) => ({ commit: digit.repeat(40), dirty });
 

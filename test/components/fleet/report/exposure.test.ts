@@ -1,5 +1,5 @@
-import { boundOf } from "../../health/exposure";
-import { type Facts } from "../../components/host/facts";
+import { boundOf } from "../../../../components/fleet/report/exposure";
+import { type Facts } from "../../../../components/host/facts";
 
 const firewall = (state: "intact" | "edited" | "absent"): Facts["firewall"] => ({
   able: true,

@@ -1,6 +1,6 @@
 /** Commits of the hosts' checkouts, where this stack does not manage them (`p2p:source` unset). */
 
-import { type Facts } from "../components/host/facts";
+import { type Facts } from "../../host/facts";
 
 /** A note for every host if the fleet runs more than one version. */
 export function versionNotes(

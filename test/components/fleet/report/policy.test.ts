@@ -1,5 +1,5 @@
-import { type Outcome, type OutcomeKind } from "../../health/outcome";
-import { allowed, judge, parseShare } from "../../health/policy";
+import { type Outcome, type OutcomeKind } from "../../../../components/fleet/report/outcome";
+import { allowed, judge, parseShare } from "../../../../components/fleet/report/policy";
 
 const outcome = (role: Outcome["role"], kind: OutcomeKind, index = 0): Outcome => ({
   host: `${role}-${kind}-${index}`,

@@ -1,4 +1,4 @@
-import { refusalOf } from "../../health/work";
+import { refusalOf } from "../../../../components/fleet/report/work";
 
 describe("refusalOf", () => {
   it("names nodes that get no work from the leader, and what to do", () => {

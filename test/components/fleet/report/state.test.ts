@@ -1,6 +1,6 @@
-import { stateOf } from "../../health/state";
-import { type Facts } from "../../components/host/facts";
-import { type ProbeResult } from "../../components/host/probe/types";
+import { stateOf } from "../../../../components/fleet/report/state";
+import { type Facts } from "../../../../components/host/facts";
+import { type ProbeResult } from "../../../../components/host/probe/types";
 
 const REASON = "u is neither root nor has passwordless sudo";
 const running = {

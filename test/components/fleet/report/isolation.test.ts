@@ -1,7 +1,7 @@
-import { isolatedNodes, withIsolated } from "../../health/isolation";
-import { type Outcome } from "../../health/outcome";
-import { judge } from "../../health/policy";
-import { type Facts } from "../../components/host/facts";
+import { isolatedNodes, withIsolated } from "../../../../components/fleet/report/isolation";
+import { type Outcome } from "../../../../components/fleet/report/outcome";
+import { judge } from "../../../../components/fleet/report/policy";
+import { type Facts } from "../../../../components/host/facts";
 
 /** Facts of a running daemon. */
 function daemon(node: string, alive: readonly string[], uptimeSeconds = 300, error?: string) {

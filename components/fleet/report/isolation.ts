@@ -1,8 +1,8 @@
 /** Daemons that run and have no peer, in a fleet where others run too. */
 
-import { type Facts } from "../components/host/facts";
+import { type Facts } from "../../host/facts";
 import { type Outcome } from "./outcome";
-import { isAlive } from "../components/fleet/quorum";
+import { isAlive } from "../quorum";
 
 /** Seconds in which a daemon should have found its first peer: four heartbeats. */
 const JOINED_AFTER = 60;

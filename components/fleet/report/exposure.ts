@@ -1,8 +1,8 @@
 /** Where a daemon can be reached, from the actual listeners and firewall rules on its host. */
 
-import { isLoopback } from "../hosts/fleet";
-import { isNodeAddress } from "../hosts/plan/number";
-import { type Facts } from "../components/host/facts";
+import { isLoopback } from "../../../hosts/fleet";
+import { isNodeAddress } from "../../../hosts/plan/number";
+import { type Facts } from "../../host/facts";
 
 export type Bound = "not bound" | "loopback" | "all, firewalled" | "all, exposed";
 

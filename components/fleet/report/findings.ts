@@ -1,7 +1,7 @@
 /** Summary of the inventory's findings for a run, in few lines. Pure. */
 
-import { type Finding, formatFinding } from "../hosts/finding";
-import { type FindingGroup, groupFindings } from "../hosts/findingGroups";
+import { type Finding, formatFinding } from "../../../hosts/finding";
+import { type FindingGroup, groupFindings } from "../../../hosts/findingGroups";
 import { hostList } from "./hostList";
 
 /** Groups that are shown per rule; findings with different values are different groups. */
