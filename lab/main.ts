@@ -1,3 +1,3 @@
-import { labCommand } from "../cli/lab";
+import { labCommand } from "../cli/lab/command";
 
 void labCommand().parseAsync(process.argv);

@@ -1,4 +1,4 @@
-import { type LookOptions } from "../status";
+import { type LookOptions } from "../status/command";
 
 export interface LeaderOptions extends LookOptions {
   readonly file?: string;

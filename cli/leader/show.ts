@@ -1,7 +1,7 @@
 /** `fleet leader` without a name: who leads, and who follows whom. */
 
 import { judgeLeadership } from "../../components/leader/leadership";
-import { look } from "../status";
+import { look } from "../status/command";
 import { type HostStatus, type LeaderStatus } from "../status/look";
 import { leaderLines } from "../status/text";
 import { renderTable } from "../table";

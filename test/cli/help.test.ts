@@ -1,20 +1,20 @@
 import { type Command } from "commander";
 import { checkCommand } from "../../cli/check";
-import { ciCommand } from "../../cli/ci";
+import { ciCommand } from "../../cli/ci/command";
 import { convergeCommand } from "../../cli/converge";
 import { execCommand } from "../../cli/exec";
-import { importCommand } from "../../cli/import";
-import { initCommand } from "../../cli/init";
-import { labCommand } from "../../cli/lab";
+import { importCommand } from "../../cli/import/command";
+import { initCommand } from "../../cli/init/command";
+import { labCommand } from "../../cli/lab/command";
 import { logsCommand } from "../../cli/logs";
-import { orphansCommand } from "../../cli/orphans";
+import { orphansCommand } from "../../cli/orphans/command";
 import { outputsCommand } from "../../cli/outputs";
 import { planCommand } from "../../cli/plan";
 import { sshCommand } from "../../cli/ssh";
-import { statusCommand } from "../../cli/status";
-import { syncCommand } from "../../cli/sync";
-import { trustCommand } from "../../cli/trust";
-import { upgradeCommand } from "../../cli/upgrade";
+import { statusCommand } from "../../cli/status/command";
+import { syncCommand } from "../../cli/sync/command";
+import { trustCommand } from "../../cli/trust/command";
+import { upgradeCommand } from "../../cli/upgrade/command";
 
 const TOP = [
   initCommand(),

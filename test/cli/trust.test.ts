@@ -9,7 +9,7 @@ import {
 } from "node:fs";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
-import { trustCommand } from "../../cli/trust";
+import { trustCommand } from "../../cli/trust/command";
 import { chooseHosts } from "../../cli/trust/choose";
 import { recordHostKeys } from "../../cli/trust/record";
 import { UsageError } from "../../cli/usageError";

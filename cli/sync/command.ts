@@ -1,13 +1,13 @@
 /** `fleet sync`: updates the inventory from Tailscale or a provider, for review. */
 
 import { Command, Option } from "commander";
-import { type ProviderName, PROVIDERS } from "../hosts/providers";
-import { notes } from "./helpText";
-import { inventoryOption, stackOption } from "./stackSettings";
-import { LIST_APIS } from "./sync/fetchPages";
-import { LIST_FORMATS } from "./sync/lists";
-import { type SyncProviderOptions } from "./sync/provider";
-import { type SyncOptions } from "./sync/run";
+import { type ProviderName, PROVIDERS } from "../../hosts/providers";
+import { notes } from "../helpText";
+import { inventoryOption, stackOption } from "../stackSettings";
+import { LIST_APIS } from "./fetchPages";
+import { LIST_FORMATS } from "./lists";
+import { type SyncProviderOptions } from "./provider";
+import { type SyncOptions } from "./run";
 
 export function syncCommand(): Command {
   const tailscale = new Command("tailscale")
@@ -29,7 +29,7 @@ export function syncCommand(): Command {
       ),
     )
     .action(async (options: SyncOptions) => {
-      const { runSyncTailscale } = await import("./sync/run");
+      const { runSyncTailscale } = await import("./run");
       await runSyncTailscale(options);
     });
   const sync = new Command("sync")
@@ -75,7 +75,7 @@ function providerCommand(name: ProviderName): Command {
       ),
     )
     .action(async (options: SyncProviderOptions) => {
-      const { runSyncProvider } = await import("./sync/provider");
+      const { runSyncProvider } = await import("./provider");
       await runSyncProvider(name, options);
     });
 }

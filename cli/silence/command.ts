@@ -1,10 +1,10 @@
 /** `fleet silence`: mutes alerts of a host or a provider for some time. */
 
 import { Command } from "commander";
-import { notes } from "./helpText";
-import { inventoryOption, stackOption } from "./stackSettings";
-import { type SilenceOptions } from "./silence/run";
-import { UsageError } from "./usageError";
+import { notes } from "../helpText";
+import { inventoryOption, stackOption } from "../stackSettings";
+import { type SilenceOptions } from "./run";
+import { UsageError } from "../usageError";
 
 export function silenceCommand(): Command {
   return new Command("silence")
@@ -37,7 +37,7 @@ export function silenceCommand(): Command {
           throw new UsageError("--end goes with one name and nothing else");
         if (name !== undefined && options.end !== true && (time === undefined || !why))
           throw new UsageError("say for how long, and why", `fleet silence ${name} 2h "…"`);
-        const { runSilence } = await import("./silence/run");
+        const { runSilence } = await import("./run");
         await runSilence(name, time, why, options);
       },
     );

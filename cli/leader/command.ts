@@ -1,10 +1,10 @@
 /** `fleet leader`: shows who leads, or edits the inventory so that another host does. */
 
 import { Command } from "commander";
-import { notes } from "./helpText";
-import { type LeaderOptions } from "./leader/options";
-import { inventoryOption, stackOption } from "./stackSettings";
-import { UsageError } from "./usageError";
+import { notes } from "../helpText";
+import { type LeaderOptions } from "./options";
+import { inventoryOption, stackOption } from "../stackSettings";
+import { UsageError } from "../usageError";
 
 export function leaderCommand(): Command {
   return new Command("leader")
@@ -31,12 +31,12 @@ export function leaderCommand(): Command {
     )
     .action(async (name: string | undefined, options: LeaderOptions) => {
       if (name !== undefined) {
-        const { chooseLeader } = await import("./leader/choose");
+        const { chooseLeader } = await import("./choose");
         return chooseLeader(name, options);
       }
       if (options.write)
         throw new UsageError("--write needs the name of a host", "fleet leader NAME --write");
-      const { showLeader } = await import("./leader/show");
+      const { showLeader } = await import("./show");
       await showLeader(options);
     });
 }

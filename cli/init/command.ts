@@ -1,8 +1,8 @@
 /** `fleet init`: creates a team's own project, which needs only the installed package. */
 
 import { Command } from "commander";
-import { notes } from "./helpText";
-import { type InitOptions } from "./init/run";
+import { notes } from "../helpText";
+import { type InitOptions } from "./run";
 
 export function initCommand(): Command {
   return new Command("init")
@@ -21,7 +21,7 @@ export function initCommand(): Command {
       ),
     )
     .action(async (folder: string, options: InitOptions) => {
-      const { runInit } = await import("./init/run");
+      const { runInit } = await import("./run");
       await runInit(folder, options);
     });
 }

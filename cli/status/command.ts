@@ -3,20 +3,20 @@
 import { renameSync, writeFileSync } from "node:fs";
 import { setTimeout as sleep } from "node:timers/promises";
 import { Command } from "commander";
-import { loadInventory } from "../hosts/inventory";
-import { type FleetPlan } from "../hosts/plan/types";
-import { findOpenNames } from "../components/tunnels/openNames";
-import { notes } from "./helpText";
-import { INVENTORY_ARGUMENT, readInventory, printErrors } from "./inventoryFile";
-import { positive } from "./positive";
-import { stackOption, subjectOf } from "./stackSettings";
-import { exitCodeOf, type FleetStatus, lookAtFleet } from "./status/look";
-import { renderPage } from "./status/page";
-import { byProvider } from "./status/providers";
-import { memoryFile, recall, remember, withSince } from "./status/since";
-import { renderStatus } from "./status/text";
-import { printJson, tableWidth } from "./terminal";
-import { UsageError } from "./usageError";
+import { loadInventory } from "../../hosts/inventory";
+import { type FleetPlan } from "../../hosts/plan/types";
+import { findOpenNames } from "../../components/tunnels/openNames";
+import { notes } from "../helpText";
+import { INVENTORY_ARGUMENT, readInventory, printErrors } from "../inventoryFile";
+import { positive } from "../positive";
+import { stackOption, subjectOf } from "../stackSettings";
+import { exitCodeOf, type FleetStatus, lookAtFleet } from "./look";
+import { renderPage } from "./page";
+import { byProvider } from "./providers";
+import { memoryFile, recall, remember, withSince } from "./since";
+import { renderStatus } from "./text";
+import { printJson, tableWidth } from "../terminal";
+import { UsageError } from "../usageError";
 
 /** Options of the probe, which `fleet leader` shares. */
 export interface LookOptions {
@@ -63,7 +63,7 @@ export function statusCommand(): Command {
     .action(async (given: string | undefined, options: StatusOptions) => {
       const { html, json = false, history } = options;
       if (history !== undefined) {
-        const { showHistory } = await import("./status/history");
+        const { showHistory } = await import("./history");
         const days = positive("--days", options.days);
         const { stack } = options;
         const file = given === undefined ? {} : { file: given };

@@ -3,8 +3,8 @@
  */
 
 import { Command } from "commander";
-import { notes } from "./helpText";
-import { type UpgradeOptions } from "./upgrade/run";
+import { notes } from "../helpText";
+import { type UpgradeOptions } from "./run";
 
 export function upgradeCommand(): Command {
   return new Command("upgrade")
@@ -23,7 +23,7 @@ export function upgradeCommand(): Command {
       ),
     )
     .action(async (spec: string | undefined, options: UpgradeOptions) => {
-      const { upgrade } = await import("./upgrade/run");
+      const { upgrade } = await import("./run");
       process.exitCode = await upgrade(process.cwd(), spec, options);
     });
 }

@@ -1,8 +1,8 @@
 /** `fleet import`: converts an Ansible inventory or an ssh_config to this project's inventory. */
 
 import { Command } from "commander";
-import { notes } from "./helpText";
-import { type ImportOptions } from "./import/run";
+import { notes } from "../helpText";
+import { type ImportOptions } from "./run";
 
 export function importCommand(): Command {
   return new Command("import")
@@ -22,7 +22,7 @@ export function importCommand(): Command {
       ),
     )
     .action(async (file: string, options: ImportOptions) => {
-      const { runImport } = await import("./import/run");
+      const { runImport } = await import("./run");
       runImport(file, options);
     });
 }

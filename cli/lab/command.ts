@@ -1,12 +1,12 @@
 import { Command } from "commander";
-import { downCommand } from "./lab/down";
-import { execCommand } from "./lab/exec";
-import { breakCommand, healCommand, restartCommand } from "./lab/faults";
-import { logsCommand, sshCommand } from "./lab/hosts";
-import { previewCommand } from "./lab/preview";
-import { setupCommand } from "./lab/setup";
-import { statusCommand } from "./lab/status";
-import { upCommand } from "./lab/up";
+import { downCommand } from "./down";
+import { execCommand } from "./exec";
+import { breakCommand, healCommand, restartCommand } from "./faults";
+import { logsCommand, sshCommand } from "./hosts";
+import { previewCommand } from "./preview";
+import { setupCommand } from "./setup";
+import { statusCommand } from "./status";
+import { upCommand } from "./up";
 
 const EXIT_CODES = `
 Exit codes:

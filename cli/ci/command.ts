@@ -1,8 +1,8 @@
 /** `fleet ci`: the steps of a pipeline, so that its YAML contains no logic. */
 
 import { Command } from "commander";
-import { type CiOptions } from "./ci/run";
-import { notes } from "./helpText";
+import { type CiOptions } from "./run";
+import { notes } from "../helpText";
 
 const COMMANDS = {
   check: {
@@ -43,7 +43,7 @@ export function ciCommand(): Command {
     );
   command.addCommand(
     described("check").action(async (options: CiOptions) => {
-      const { checkInCi } = await import("./ci/run");
+      const { checkInCi } = await import("./run");
       process.exitCode = await checkInCi(options);
     }),
   );
@@ -52,7 +52,7 @@ export function ciCommand(): Command {
       described(name)
         .argument("[args...]", "after --: further arguments of `pulumi preview`")
         .action(async (args: string[], options: CiOptions) => {
-          const { previewInCi, driftInCi } = await import("./ci/run");
+          const { previewInCi, driftInCi } = await import("./run");
           process.exitCode = await (name === "preview" ? previewInCi : driftInCi)(args, options);
         }),
     );

@@ -1,8 +1,8 @@
 /** `fleet orphans`: lists objects at Cloudflare and Tailscale that no host uses. */
 
 import { Command } from "commander";
-import { notes } from "./helpText";
-import { type OrphansOptions } from "./orphans/run";
+import { notes } from "../helpText";
+import { type OrphansOptions } from "./run";
 
 export function orphansCommand(): Command {
   return new Command("orphans")
@@ -22,7 +22,7 @@ export function orphansCommand(): Command {
       ),
     )
     .action(async (options: OrphansOptions) => {
-      const { runOrphans } = await import("./orphans/run");
+      const { runOrphans } = await import("./run");
       await runOrphans(options);
     });
 }

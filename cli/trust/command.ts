@@ -1,10 +1,10 @@
 /** `fleet trust`: records the hosts' keys in the inventory, for review with the change that adds them. */
 
 import { Command } from "commander";
-import { notes } from "./helpText";
-import { inventoryOption, stackOption } from "./stackSettings";
-import { type TrustOptions } from "./trust/run";
-import { UsageError } from "./usageError";
+import { notes } from "../helpText";
+import { inventoryOption, stackOption } from "../stackSettings";
+import { type TrustOptions } from "./run";
+import { UsageError } from "../usageError";
 
 const collect = (name: string, names: readonly string[]): string[] => [...names, name];
 
@@ -36,11 +36,11 @@ export function trustCommand(): Command {
       if (options.renew !== undefined) {
         if (options.all || options.json || hosts.length + options.replace.length > 0)
           throw new UsageError("--renew goes with one host, and with --file or --stack alone");
-        const { renewHostKeys } = await import("./trust/renew");
+        const { renewHostKeys } = await import("./renew");
         return renewHostKeys(options.renew, options);
       }
       // ssh2 is loaded only if needed.
-      const { runTrust } = await import("./trust/run");
+      const { runTrust } = await import("./run");
       await runTrust(hosts, options);
     });
 }
