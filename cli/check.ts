@@ -6,7 +6,7 @@ import { type Inventory, loadInventory } from "../hosts/inventory";
 import { renderFindings } from "./checkReport";
 import { notes } from "./helpText";
 import { DEFAULT_INVENTORY, INVENTORY_ARGUMENT, readInventory } from "./inventoryFile";
-import { stackOption, subjectOf } from "./stackSettings";
+import { stackOption, subjectOf } from "./stack/settings";
 import { printJson, tableWidth } from "./terminal";
 
 export interface CheckSummary {

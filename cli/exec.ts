@@ -4,7 +4,7 @@ import { Command } from "commander";
 import { notes } from "./helpText";
 import { positive } from "./positive";
 import { type InventoryOptions } from "./remote/target";
-import { inventoryOption, stackOption } from "./stackSettings";
+import { inventoryOption, stackOption } from "./stack/settings";
 
 interface ExecOptions extends InventoryOptions {
   readonly parallel: string;

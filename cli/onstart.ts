@@ -13,7 +13,7 @@ import {
 import { entryHostname } from "../hosts/plan/tunnelNames";
 import { PROVIDERS } from "../hosts/providers";
 import { briefKey } from "../components/rentals/startKey";
-import { parsePulumi, readStackConfig, settingsIn, type StackConfig } from "./stackConfig";
+import { parsePulumi, readStackConfig, settingsIn, type StackConfig } from "./stack/config";
 import { runPulumi } from "./stack/pulumi";
 import { UsageError } from "./usageError";
 

@@ -8,7 +8,7 @@ import { renderText } from "../components/fleet/report/text";
 import { START_PROVIDERS, type StartProvider } from "../components/rentals/startScript";
 import { notes } from "./helpText";
 import { startScript, startVariables } from "./onstart";
-import { readOutputs, type StackOutputs } from "./stackOutputs";
+import { readOutputs, type StackOutputs } from "./stack/outputs";
 import { tableWidth } from "./terminal";
 import { UsageError } from "./usageError";
 

@@ -13,7 +13,7 @@ import { type Division } from "../components/shard/parts";
 import { describeRelayed } from "../components/relay/relayed";
 import { notes } from "./helpText";
 import { INVENTORY_ARGUMENT, readInventory, printErrors } from "./inventoryFile";
-import { stackOption, subjectOf } from "./stackSettings";
+import { stackOption, subjectOf } from "./stack/settings";
 import { planJson, shardJson } from "./planJson";
 import { foldColumns, renderList, renderTable } from "./table";
 import { colour, printJson, tableWidth } from "./terminal";

@@ -7,7 +7,7 @@ import { PROGRAM } from "./init/project";
 import { DEFAULT_INVENTORY } from "./inventoryFile";
 import { projectRoot } from "./projectRoot";
 import { findProjectFile, isRecord, parseYaml } from "./stack/projectFile";
-import { subjectOf } from "./stackSettings";
+import { subjectOf } from "./stack/settings";
 
 /**
  * Only for our program: after a killed run, the next one finds what that had made. What a team adds to the program could be lost.

@@ -3,7 +3,7 @@
 import { Command } from "commander";
 import { notes } from "./helpText";
 import { type InventoryOptions } from "./remote/target";
-import { inventoryOption, stackOption } from "./stackSettings";
+import { inventoryOption, stackOption } from "./stack/settings";
 
 export function sshCommand(): Command {
   return new Command("ssh")

@@ -4,7 +4,7 @@ import { textDiff } from "../../components/diff";
 import { loadInventory } from "../../hosts/inventory";
 import { whyCannotLead } from "../../hosts/rules/preferredLeader";
 import { planOrErrors, readInventory } from "../inventoryFile";
-import { subjectOf } from "../stackSettings";
+import { subjectOf } from "../stack/settings";
 import { printJson } from "../terminal";
 import { replaceFile } from "../trust/replaceFile";
 import { UsageError } from "../usageError";

@@ -3,7 +3,7 @@
 import { Command } from "commander";
 import { notes } from "../helpText";
 import { type LeaderOptions } from "./options";
-import { inventoryOption, stackOption } from "../stackSettings";
+import { inventoryOption, stackOption } from "../stack/settings";
 import { UsageError } from "../usageError";
 
 export function leaderCommand(): Command {

@@ -4,7 +4,7 @@ import { type FleetPlan } from "../../hosts/plan/types";
 import { chooseMonitors, type Monitors } from "../../components/monitoring/monitors";
 import { planOrErrors, readInventory } from "../inventoryFile";
 import { type InventoryOptions } from "../remote/target";
-import { subjectOf } from "../stackSettings";
+import { subjectOf } from "../stack/settings";
 import { UsageError } from "../usageError";
 
 export interface MonitoredFleet {

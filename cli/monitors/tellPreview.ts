@@ -3,7 +3,7 @@
 import { ALERTMANAGER_PORT } from "../../components/monitoring/prometheus";
 import { clean } from "../../components/host/untrusted";
 import { readSettings } from "../../components/fleet/settings/fleetSettings";
-import { readStackFiles } from "../stackFiles";
+import { readStackFiles } from "../stack/files";
 import { findMonitors } from "./find";
 import { withMonitor } from "../../components/monitoring/request";
 

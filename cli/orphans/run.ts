@@ -2,7 +2,7 @@
 
 import { planOptionsOf } from "../../components/fleet/settings/planOptions";
 import { planOrErrors, readInventory } from "../inventoryFile";
-import { settingsIn } from "../stackConfig";
+import { settingsIn } from "../stack/config";
 import { renderTable } from "../table";
 import { printJson, tableWidth } from "../terminal";
 import { UsageError } from "../usageError";

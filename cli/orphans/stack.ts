@@ -1,7 +1,7 @@
 /** Reads a stack from Pulumi: its settings with secrets, and the resources in its state. */
 
 import * as z from "zod";
-import { parsePulumi, readStackConfig, type StackConfig } from "../stackConfig";
+import { parsePulumi, readStackConfig, type StackConfig } from "../stack/config";
 import { runPulumi } from "../stack/pulumi";
 import { UsageError } from "../usageError";
 

@@ -6,7 +6,7 @@ import { type Connection } from "../../hosts/plan/types";
 import { Untrusted } from "../../components/host/probe/failure";
 import { pinnedJumpKey, pinnedKey } from "../../components/host/probe/pins";
 import { planOrErrors, readInventory } from "../inventoryFile";
-import { type Subject, subjectOf } from "../stackSettings";
+import { type Subject, subjectOf } from "../stack/settings";
 import { chooseHosts } from "../trust/choose";
 import { UsageError } from "../usageError";
 

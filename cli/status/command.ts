@@ -9,7 +9,7 @@ import { findOpenNames } from "../../components/tunnels/openNames";
 import { notes } from "../helpText";
 import { INVENTORY_ARGUMENT, readInventory, printErrors } from "../inventoryFile";
 import { positive } from "../positive";
-import { stackOption, subjectOf } from "../stackSettings";
+import { stackOption, subjectOf } from "../stack/settings";
 import { exitCodeOf, type FleetStatus, lookAtFleet } from "./look";
 import { renderPage } from "./page";
 import { byProvider } from "./providers";

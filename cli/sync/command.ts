@@ -3,7 +3,7 @@
 import { Command, Option } from "commander";
 import { type ProviderName, PROVIDERS } from "../../hosts/providers";
 import { notes } from "../helpText";
-import { inventoryOption, stackOption } from "../stackSettings";
+import { inventoryOption, stackOption } from "../stack/settings";
 import { LIST_APIS } from "./fetchPages";
 import { LIST_FORMATS } from "./lists";
 import { type SyncProviderOptions } from "./provider";

@@ -7,7 +7,7 @@ import { type ProviderName, PROVIDERS } from "../../hosts/providers";
 import { whyUnreadable } from "../../hosts/unreadable";
 import { planOrErrors, readInventory } from "../inventoryFile";
 import { addHosts, renderHosts } from "../newHosts";
-import { subjectOf } from "../stackSettings";
+import { subjectOf } from "../stack/settings";
 import { printJson } from "../terminal";
 import { textDiff } from "../../components/diff";
 import { replaceFile } from "../trust/replaceFile";

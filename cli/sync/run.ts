@@ -11,7 +11,7 @@ import { VOTER_TAG } from "../../components/tailnet/policy";
 import { fleetTags } from "../../components/tailnet/tags";
 import { planOrErrors, readInventory } from "../inventoryFile";
 import { addHosts, renderHosts } from "../newHosts";
-import { subjectOf } from "../stackSettings";
+import { subjectOf } from "../stack/settings";
 import { printJson } from "../terminal";
 import { textDiff } from "../../components/diff";
 import { replaceFile } from "../trust/replaceFile";

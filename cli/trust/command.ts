@@ -2,7 +2,7 @@
 
 import { Command } from "commander";
 import { notes } from "../helpText";
-import { inventoryOption, stackOption } from "../stackSettings";
+import { inventoryOption, stackOption } from "../stack/settings";
 import { type TrustOptions } from "./run";
 import { UsageError } from "../usageError";
 

@@ -10,7 +10,7 @@ import { fingerprint, parseHostKey } from "../../components/host/probe/hostKey";
 import { readInventory } from "../inventoryFile";
 import { runCommand, type Stream } from "../remote/runCommand";
 import { findTarget, type InventoryOptions, type Target } from "../remote/target";
-import { subjectOf } from "../stackSettings";
+import { subjectOf } from "../stack/settings";
 import { UsageError } from "../usageError";
 import { recordHostKeys } from "./record";
 import { replaceFile } from "./replaceFile";

@@ -5,7 +5,7 @@ import { parseHostKey } from "../../components/host/probe/hostKey";
 import { scanHostKeys, type ScanResult } from "../../components/host/probe/scan";
 import { planOrErrors, readInventory } from "../inventoryFile";
 import { probeProgress } from "../progress";
-import { subjectOf } from "../stackSettings";
+import { subjectOf } from "../stack/settings";
 import { printJson } from "../terminal";
 import { UsageError } from "../usageError";
 import { type Chosen, chooseHosts } from "./choose";

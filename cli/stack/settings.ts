@@ -2,25 +2,25 @@
 
 import { Option } from "commander";
 import { basename, isAbsolute, join } from "node:path";
-import { type FleetPolicy } from "../components/fleet/report/policy";
-import { type PlanOptions } from "../hosts/plan/planFleet";
-import { type FleetPlan } from "../hosts/plan/types";
+import { type FleetPolicy } from "../../components/fleet/report/policy";
+import { type PlanOptions } from "../../hosts/plan/planFleet";
+import { type FleetPlan } from "../../hosts/plan/types";
 import {
   type FleetSettings,
   type ReadSettings,
   readSettings,
   type SettingsSource,
-} from "../components/fleet/settings/fleetSettings";
-import { planOptionsOf } from "../components/fleet/settings/planOptions";
-import { secretsInClear } from "../components/fleet/settings/secrets";
-import { strayNames } from "../components/fleet/settings/strayNames";
-import { checkSecretEnv } from "../components/jobs/secretEnv";
-import { type Division, divisionOf, shardFaults } from "../components/shard/parts";
-import { readPartSettings } from "../components/shard/sharedSettings";
-import { planTunnels } from "../components/tunnels/plan";
-import { DEFAULT_INVENTORY } from "./inventoryFile";
-import { readStackFiles } from "./stackFiles";
-import { UsageError } from "./usageError";
+} from "../../components/fleet/settings/fleetSettings";
+import { planOptionsOf } from "../../components/fleet/settings/planOptions";
+import { secretsInClear } from "../../components/fleet/settings/secrets";
+import { strayNames } from "../../components/fleet/settings/strayNames";
+import { checkSecretEnv } from "../../components/jobs/secretEnv";
+import { type Division, divisionOf, shardFaults } from "../../components/shard/parts";
+import { readPartSettings } from "../../components/shard/sharedSettings";
+import { planTunnels } from "../../components/tunnels/plan";
+import { DEFAULT_INVENTORY } from "../inventoryFile";
+import { readStackFiles } from "./files";
+import { UsageError } from "../usageError";
 
 export const stackOption = (): Option =>
   new Option("-s, --stack <name>", "with the inventory and the settings of Pulumi.<name>.yaml");

@@ -2,16 +2,16 @@
 
 import { readFileSync } from "node:fs";
 import { basename, dirname, join, relative } from "node:path";
-import { whyUnreadable } from "../hosts/unreadable";
-import { openConfig } from "./stack/openConfig";
+import { whyUnreadable } from "../../hosts/unreadable";
+import { openConfig } from "./openConfig";
 import {
   findProjectFile,
   isRecord,
   parseYaml,
   readSettingsBlock,
   StackFileError,
-} from "./stack/projectFile";
-import { UsageError } from "./usageError";
+} from "./projectFile";
+import { UsageError } from "../usageError";
 
 export interface StackFiles {
   /** Relative path of the stack's own file. */

@@ -2,9 +2,9 @@
 
 import { readFileSync } from "node:fs";
 import * as z from "zod";
-import { type Recap } from "../components/fleet/report/report";
-import { runPulumi } from "./stack/pulumi";
-import { UsageError } from "./usageError";
+import { type Recap } from "../../components/fleet/report/report";
+import { runPulumi } from "./pulumi";
+import { UsageError } from "../usageError";
 
 const discoveryNode = z.object({
   number: z.number(),

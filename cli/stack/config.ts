@@ -1,9 +1,9 @@
 /** Reads a stack's settings from Pulumi; without a name, those of the selected stack. */
 
 import * as z from "zod";
-import { type FleetSettings, readSettings } from "../components/fleet/settings/fleetSettings";
-import { runPulumi } from "./stack/pulumi";
-import { UsageError } from "./usageError";
+import { type FleetSettings, readSettings } from "../../components/fleet/settings/fleetSettings";
+import { runPulumi } from "./pulumi";
+import { UsageError } from "../usageError";
 
 /** By full name, such as `cloudflare:apiToken`; a hidden secret is `[secret]`. */
 export type StackConfig = ReadonlyMap<string, string>;
