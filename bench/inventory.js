@@ -1,1 +1,1 @@
-require(require("../scripts/bundle.js").bundle("bench/inventory.ts"));
+require(require("../bin/runtime/bundle.js").bundle("bench/inventory.ts"));

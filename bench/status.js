@@ -1,5 +1,5 @@
 const { spawnSync } = require("node:child_process");
-const { bundle } = require("../scripts/bundle.js");
+const { bundle } = require("../bin/runtime/bundle.js");
 // Own network namespace in which this machine has every address of 10.8.0.0/16, so that no other machine is dialled.
 const network = 'ip link set lo up && ip route add local 10.8.0.0/16 dev lo && exec "$@"';
 const programs = ["bench/status.ts", "bench/sshServers.ts"].map((name) => bundle(name, ["ssh2"]));

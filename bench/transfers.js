@@ -1,2 +1,2 @@
-const { bundle } = require("../scripts/bundle.js");
+const { bundle } = require("../bin/runtime/bundle.js");
 require(bundle("bench/transfers.ts", ["ssh2"]));

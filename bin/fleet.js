@@ -1,8 +1,8 @@
 #!/usr/bin/env node
 // These wait beside Pulumi until it has ended.
-if (["preview", "up"].includes(process.argv[2])) require("../scripts/smallHeap.js");
-const { bundle } = require("../scripts/bundle.js");
-const { loadBundle } = require("../scripts/codeCache.js");
+if (["preview", "up"].includes(process.argv[2])) require("./runtime/smallHeap.js");
+const { bundle } = require("./runtime/bundle.js");
+const { loadBundle } = require("./runtime/codeCache.js");
 
 function findProgram() {
   try {

@@ -3,9 +3,9 @@
  * outputs be named in place of printed, and what the SDK seldom needs be loaded late.
  */
 const path = require("node:path");
-const { loadSdkLate } = require("../scripts/lateModules.js");
-const { skipRecords } = require("../scripts/sdkRecords.js");
-const { hideLongOutputs } = require("../scripts/stackOptions.js");
+const { loadSdkLate } = require("./runtime/lateModules.js");
+const { skipRecords } = require("./runtime/sdkRecords.js");
+const { hideLongOutputs } = require("./runtime/stackOptions.js");
 
 // The program runs with the SDK beside it, which may be another than the one beside this package.
 const program = path.join(process.cwd(), "index.js");

@@ -1,7 +1,7 @@
 /** The Pulumi program, as `require("p2p-fleet")`: one file, compiled where the package is installed, and from its sources in a checkout. */
-require("../scripts/smallHeap.js");
-const { bundle, isInstalled } = require("../scripts/bundle.js");
-const { loadBundle } = require("../scripts/codeCache.js");
+require("./runtime/smallHeap.js");
+const { bundle, isInstalled } = require("./runtime/bundle.js");
+const { loadBundle } = require("./runtime/codeCache.js");
 
-if (!isInstalled) require("../scripts/transpile.js");
+if (!isInstalled) require("./runtime/transpile.js");
 module.exports = loadBundle(bundle("index.ts"));

@@ -4,7 +4,9 @@ import { projectRoot } from "../../cli/projectRoot";
 
 /** Path of a program's JavaScript bundle; rebuilt if a source is newer. */
 export function bundlePath(entry: string): string {
-  const { bundle } = createRequire(join(projectRoot(), "package.json"))("./scripts/bundle.js") as {
+  const { bundle } = createRequire(join(projectRoot(), "package.json"))(
+    "./bin/runtime/bundle.js",
+  ) as {
     bundle(entry: string): string;
   };
   return bundle(entry);

@@ -46,7 +46,7 @@ const pathOf = (name: LinterName): string =>
 export function findLinter(name: LinterName): string | null {
   const path = pathOf(name);
   if (existsSync(path)) return path;
-  const transpile = join(__dirname, "..", "..", "scripts", "transpile.js");
+  const transpile = join(__dirname, "..", "..", "bin", "runtime", "transpile.js");
   spawnSync(process.execPath, ["--require", transpile, __filename, name], { stdio: "ignore" });
   return existsSync(path) ? path : null;
 }

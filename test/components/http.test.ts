@@ -118,7 +118,7 @@ describe("sendRequest", () => {
     const flags = process.allowedNodeEnvironmentFlags.has(flag) ? [flag] : [];
     const client = JSON.stringify(require.resolve("../../components/http"));
     const script = `require(${client}).sendRequest("${url}", { deadline: 60000 }).then((r) => r.text()).then(console.log)`;
-    const argv = [...flags, "--require", "./scripts/transpile.js", "--eval", script];
+    const argv = [...flags, "--require", "./bin/runtime/transpile.js", "--eval", script];
     const printed = await promisify(execFile)(process.execPath, argv, { cwd: projectRoot() });
     expect(printed).toEqual({ stdout: "answer 200\n", stderr: "" });
   });

@@ -46,7 +46,7 @@ onLab(title, () => {
   /** `fleet lab up` in a separate process. */
   const start = (): ChildProcess => {
     const { bundle } = createRequire(join(projectRoot(), "package.json"))(
-      "./scripts/bundle.js",
+      "./bin/runtime/bundle.js",
     ) as {
       bundle(entry: string, external: string[]): string;
     };
@@ -120,7 +120,7 @@ onLab(title, () => {
 
   it("ends with the process that created it, unless kept", async () => {
     const script = `
-      const { bundle } = require("./scripts/bundle.js");
+      const { bundle } = require("./bin/runtime/bundle.js");
       process.argv.splice(1, 0, "node");
       require(bundle("test/lab/hosts/owner.ts", ["ssh2"]));`;
     const argv = ["-e", script, id, one.inventory, one.machines];

@@ -3,7 +3,7 @@ import { join } from "node:path";
 import { measureProbe, startServers } from "../../../../bench/probeCost";
 
 const root = join(__dirname, "..", "..", "..", "..");
-const { bundle } = createRequire(join(root, "package.json"))("./scripts/bundle.js") as {
+const { bundle } = createRequire(join(root, "package.json"))("./bin/runtime/bundle.js") as {
   bundle: (entry: string, external: string[]) => string;
 };
 

@@ -1,2 +1,4 @@
 #!/usr/bin/env node
-require(require("../../../../scripts/bundle.js").bundle("test/engine/providers/kit/toyMain.ts"));
+require(
+  require("../../../../bin/runtime/bundle.js").bundle("test/engine/providers/kit/toyMain.ts"),
+);

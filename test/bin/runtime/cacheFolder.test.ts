@@ -11,18 +11,18 @@ asRoot("the cache of a user without a home (needs root to become that user)", ()
   beforeEach(() => {
     folder = mkdtempSync(join(tmpdir(), "fleet-cache-"));
     chmodSync(folder, 0o755);
-    mkdirSync(join(folder, "scripts"));
+    mkdirSync(join(folder, "bin", "runtime"), { recursive: true });
     mkdirSync(join(folder, "tmp"));
     chmodSync(join(folder, "tmp"), 0o1777);
-    const source = join(__dirname, "..", "..", "scripts", "cacheFolder.js");
-    copyFileSync(source, join(folder, "scripts", "cacheFolder.js"));
+    const source = join(__dirname, "..", "..", "..", "bin", "runtime", "cacheFolder.js");
+    copyFileSync(source, join(folder, "bin", "runtime", "cacheFolder.js"));
   });
   afterEach(() => rmSync(folder, { recursive: true, force: true }));
 
   const ask = () =>
     spawnSync(
       process.execPath,
-      ["-e", 'console.log(require("./scripts/cacheFolder.js").cacheFolder("bundle"))'],
+      ["-e", 'console.log(require("./bin/runtime/cacheFolder.js").cacheFolder("bundle"))'],
       {
         cwd: folder,
         uid: NOBODY,

@@ -1,11 +1,11 @@
 import { spawnSync } from "node:child_process";
 import { join } from "node:path";
 
-const root = join(__dirname, "..", "..");
+const root = join(__dirname, "..", "..", "..");
 
 /** Runs a script in a new Node.js process, since this one has already loaded the modules. @returns its output as JSON */
 function inNode(script: string): unknown {
-  const argv = ["--require", "./scripts/transpile.js", "--eval", script];
+  const argv = ["--require", "./bin/runtime/transpile.js", "--eval", script];
   const { status, stdout, stderr } = spawnSync(process.execPath, argv, {
     cwd: root,
     encoding: "utf8",

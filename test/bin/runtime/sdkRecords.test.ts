@@ -1,12 +1,12 @@
 import { spawnSync } from "node:child_process";
 import { join } from "node:path";
-import { recapLast } from "../../cli/recapLast";
+import { recapLast } from "../../../cli/recapLast";
 
-const root = join(__dirname, "..", "..");
+const root = join(__dirname, "..", "..", "..");
 
 /** What a program that starts like ours prints. */
 function run(script: string, env: NodeJS.ProcessEnv = process.env): unknown {
-  const argv = ["--require", "./scripts/transpile.js", "--eval", script];
+  const argv = ["--require", "./bin/runtime/transpile.js", "--eval", script];
   const options = { cwd: root, encoding: "utf8", env } as const;
   const { status, stdout, stderr } = spawnSync(process.execPath, argv, options);
   if (status !== 0 || stdout === "") throw new Error(stderr);

@@ -10,7 +10,7 @@ const { ENTRY_POINTS } = require("./entryPoints.js");
 /** Folder of bundles in a writable checkout. */
 const home = path.join(root, ".cache", "bundle");
 
-/** Folder of the compiled package (scripts/compile.js). As deep as `home`, so that relative paths work in both. */
+/** Folder of the compiled package (bin/runtime/compile.js). As deep as `home`, so that relative paths work in both. */
 const compiled = path.join(root, "dist", "bundle");
 
 /** npm packages never contain the lock file. If it is missing, there are no sources either. */
