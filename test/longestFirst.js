@@ -36,7 +36,7 @@ const LONG = [
   "conformance/conformance",
   "conformance/crash",
   // Unit tests that mostly wait, so they run well in parallel with CPU-bound ones.
-  "engine/providers/command/hang",
+  "lab/providers/command/hang",
   "package/gitUrl",
   "components/paths/failover",
   "components/paths/forwarderSettings",

@@ -2,8 +2,8 @@ import { join } from "node:path";
 import { status } from "@grpc/grpc-js";
 import { LAB_ACCOUNT_ID, LAB_ZONE_ID } from "../../../lab/cloudflare/names";
 import { isSecret, secret, UNKNOWN, unwrapSecrets, type ValueMap } from "../../../engine/wire";
-import { failure, ProviderUnderTest, urnOf } from "../../engine/providers/client";
-import { FakeEngine } from "../../engine/providers/fakeEngine";
+import { failure, ProviderUnderTest, urnOf } from "../providers/client";
+import { FakeEngine } from "../providers/fakeEngine";
 import { ACCOUNT, API_TOKEN, Loopback, RECORDS } from "./loopback";
 
 const executable = [join(__dirname, "../../../lab/bin/pulumi-resource-cloudflare")];

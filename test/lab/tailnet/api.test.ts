@@ -1,8 +1,8 @@
 import { machineFacts, whyNoLab } from "../../../lab/fleet/machineCheck";
 import { unwrap, type ValueMap } from "../../../engine/wire";
-import { failure, type ProviderUnderTest } from "../../engine/providers/client";
-import { FakeEngine } from "../../engine/providers/fakeEngine";
-import { acl, dns, key, start } from "../../engine/providers/tailscale/provider";
+import { failure, type ProviderUnderTest } from "../providers/client";
+import { FakeEngine } from "../providers/fakeEngine";
+import { acl, dns, key, start } from "../providers/tailscale/provider";
 import { API_KEY, TailnetLoopback } from "./loopback";
 
 // The provider and the lab's API were both written from the published API specification; this checks that they agree.

@@ -5,10 +5,10 @@ import { join } from "node:path";
 import { connectionInputs } from "../../../../components/host/resources/connection";
 import { type ValueMap } from "../../../../engine/wire";
 import { makeKeyPair } from "../../../../lab/fleet/keys";
-import { ProviderUnderTest } from "../../../engine/providers/client";
-import { ours, remote } from "../../../engine/providers/command/executable";
-import { SshServer } from "../../../engine/providers/command/sshServer";
-import { FakeEngine } from "../../../engine/providers/fakeEngine";
+import { ProviderUnderTest } from "../../../lab/providers/client";
+import { ours, remote } from "../../../lab/providers/command/executable";
+import { SshServer } from "../../../lab/providers/command/sshServer";
+import { FakeEngine } from "../../../lab/providers/fakeEngine";
 import { type ParsedKey, utils } from "ssh2";
 
 const folder = mkdtempSync(join(tmpdir(), "ssh-agent-"));
