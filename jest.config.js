@@ -34,7 +34,7 @@ const heavy = [
   "test/components/fleet/resources/rollout.test.ts",
   "test/components/fleet/resources/stateSize.test.ts",
   "test/components/tunnels/resources/tunnels.test.ts",
-  "test/engine/crypto.test.ts",
+  "test/lab/engine/crypto.test.ts",
   "test/components/tailnet/mergePolicy.test.ts",
   "test/hosts/properties.test.ts",
 ];

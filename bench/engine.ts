@@ -15,11 +15,11 @@ import * as engine from "@pulumi/pulumi/proto/engine_pb";
 import { ResourceMonitorService } from "@pulumi/pulumi/proto/resource_grpc_pb";
 import * as proto from "@pulumi/pulumi/proto/resource_pb";
 import { Empty } from "google-protobuf/google/protobuf/empty_pb";
-import { GRPC_OPTIONS } from "../engine/host/plugin";
-import { Registry } from "../engine/host/registry";
-import { Program } from "../engine/program/program";
-import { loadProject } from "../engine/project/project";
-import { unary } from "../engine/server/calls";
+import { GRPC_OPTIONS } from "../lab/engine/host/plugin";
+import { Registry } from "../lab/engine/host/registry";
+import { Program } from "../lab/engine/program/program";
+import { loadProject } from "../lab/engine/project/project";
+import { unary } from "../lab/engine/server/calls";
 
 const root = path.join(__dirname, "..");
 const guard = path.join(root, "lab", "engine", "programGuard.js");

@@ -3,7 +3,7 @@ exports.ENTRY_POINTS = {
   // The program has to use the same copy of the SDK as its runner.
   "index.ts": ["@pulumi/*", "ssh2"],
   "cli/main.ts": ["ssh2"],
-  "engine/launch/launcher.ts": [],
+  "lab/engine/launch/launcher.ts": [],
   "lab/providers/command/main.ts": ["ssh2"],
   "lab/providers/cloudflare/main.ts": [],
   "lab/providers/tailscale/main.ts": [],

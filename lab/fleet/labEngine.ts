@@ -1,6 +1,6 @@
 import { existsSync, readFileSync, writeFileSync } from "node:fs";
 import { dirname, join } from "node:path";
-import { pathForRealCli } from "../../engine/launch/plugins";
+import { pathForRealCli } from "../engine/launch/plugins";
 import { type LabDirectory } from "./labDirectory";
 import { projectRoot } from "../../cli/projectRoot";
 

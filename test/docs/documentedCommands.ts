@@ -25,7 +25,12 @@ const filesIn = (folder: string, ending: string): string[] =>
 
 /** Every command of `fleet`, `pulumi` and `npm`, in the order of the docs. */
 export function documentedCommands(): DocumentedCommand[] {
-  const documents = ["README.md", "CONTRIBUTING.md", "engine/README.md", ...filesIn("docs", ".md")];
+  const documents = [
+    "README.md",
+    "CONTRIBUTING.md",
+    "lab/engine/README.md",
+    ...filesIn("docs", ".md"),
+  ];
   const workflows = filesIn("cli/init/github", ".yml");
   const read = (file: string) => readFileSync(join(ROOT, file), "utf8");
   return [

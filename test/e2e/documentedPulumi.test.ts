@@ -4,7 +4,7 @@ import { mkdirSync, mkdtempSync, readFileSync, rmSync, symlinkSync } from "node:
 import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { parse } from "yaml";
-import { pathForRealCli } from "../../engine/launch/plugins";
+import { pathForRealCli } from "../../lab/engine/launch/plugins";
 import { pulumiEnv } from "../../lab/fleet/program";
 import { silent } from "../../lab/fleet/progress";
 import { projectRoot } from "../../cli/projectRoot";

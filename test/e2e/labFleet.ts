@@ -4,7 +4,7 @@ import { randomBytes } from "node:crypto";
 import { readdirSync, readFileSync, writeFileSync } from "node:fs";
 import { join } from "node:path";
 import { parseDocument } from "yaml";
-import { isInstalled, neededPlugins } from "../../engine/launch/plugins";
+import { isInstalled, neededPlugins } from "../../lab/engine/launch/plugins";
 import { Lab } from "../../lab/fleet/lab";
 import { chooseLabEngine } from "../../lab/fleet/labEngine";
 import { type LabOptions } from "../../lab/fleet/options";

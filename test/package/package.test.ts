@@ -44,7 +44,7 @@ describe("the installed package", () => {
   });
 
   it("has a compiled version of every program that it starts", () => {
-    const folders = ["bin", "cli", "engine", "lab", "policy"];
+    const folders = ["bin", "cli", "lab", "policy"];
     const call = '(bundle|bundled|bundlePath)\\("[^"]+"';
     const found = spawnSync("grep", ["-rhoE", call, ...folders], { cwd: root, encoding: "utf8" });
     const entries = [...found.stdout.matchAll(/"(.+)\.ts"/g)].map(([, entry = ""]) => entry);

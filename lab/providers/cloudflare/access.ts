@@ -1,4 +1,4 @@
-import { equalValues, type Value, type ValueMap } from "../../../engine/wire";
+import { equalValues, type Value, type ValueMap } from "../../engine/wire";
 import { type ResourceSpec } from "../kit";
 import { type Client } from "./client";
 import { fromApi, toApi } from "./naming";

@@ -1,4 +1,4 @@
-import { isMap, type ValueMap } from "../../../engine/wire";
+import { isMap, type ValueMap } from "../../engine/wire";
 import { InvalidArguments, type InvokeSpec } from "../kit";
 import { type Client, type Json } from "./client";
 import { fromApi } from "./naming";

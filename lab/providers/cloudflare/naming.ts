@@ -1,4 +1,4 @@
-import { isMap, type Value, type ValueMap } from "../../../engine/wire";
+import { isMap, type Value, type ValueMap } from "../../engine/wire";
 
 /** The API's names of properties, where they differ from the SDK's in more than camelCase. */
 const API_NAMES: Readonly<Record<string, string>> = {

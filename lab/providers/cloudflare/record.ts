@@ -1,4 +1,4 @@
-import { isUnknown } from "../../../engine/wire";
+import { isUnknown } from "../../engine/wire";
 import { type ResourceSpec } from "../kit";
 import { type Client } from "./client";
 import { fromApi, toApi } from "./naming";

@@ -1,4 +1,4 @@
-import { equalValues, isUnknown, type Value, type ValueMap } from "../../../engine/wire";
+import { equalValues, isUnknown, type Value, type ValueMap } from "../../engine/wire";
 import { type CallContext, type CheckFailure, type ResourceSpec } from "../kit";
 import { ApiFailure, type Client, type Json } from "./client";
 

@@ -1,4 +1,4 @@
-import { type Value, type ValueMap } from "../../../engine/wire";
+import { type Value, type ValueMap } from "../../engine/wire";
 import { type CheckFailure, type CheckResult } from "../kit";
 import { Client } from "./client";
 

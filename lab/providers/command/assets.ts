@@ -1,7 +1,7 @@
 import { createHash } from "node:crypto";
 import { readdir, readFile } from "node:fs/promises";
 import { join } from "node:path";
-import { ARCHIVE, ASSET, SIGNATURE_KEY, type ValueMap } from "../../../engine/wire";
+import { ARCHIVE, ASSET, SIGNATURE_KEY, type ValueMap } from "../../engine/wire";
 
 /**
  * Files under a folder that match the patterns, as assets by relative path. Patterns apply in order; one that begins

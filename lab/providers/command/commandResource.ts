@@ -1,5 +1,5 @@
 import { randomBytes } from "node:crypto";
-import { type ValueMap } from "../../../engine/wire";
+import { type ValueMap } from "../../engine/wire";
 import { type ResourceSpec } from "../kit";
 import { checkFields, type Fields } from "./fields";
 import { type CommandInputs, type CommandOutputs, readInputs } from "./inputs";

@@ -4,7 +4,7 @@ import { basename, join } from "node:path";
 import { posix } from "node:path";
 import { pipeline } from "node:stream/promises";
 import { Readable } from "node:stream";
-import { isAsset } from "../../../engine/wire";
+import { isAsset } from "../../engine/wire";
 import { dial } from "./dial";
 import { type CopyInputs } from "./inputs";
 import { type RunContext } from "./previous";

@@ -1,4 +1,4 @@
-import { isArchive, isAsset, isUnknown, type ValueMap } from "../../../engine/wire";
+import { isArchive, isAsset, isUnknown, type ValueMap } from "../../engine/wire";
 import { type CheckFailure, type ResourceSpec } from "../kit";
 import { newId } from "./commandResource";
 import { copyToHost } from "./copy";

@@ -1,11 +1,4 @@
-import {
-  isArchive,
-  isAsset,
-  isMap,
-  isUnknown,
-  type Value,
-  type ValueMap,
-} from "../../../engine/wire";
+import { isArchive, isAsset, isMap, isUnknown, type Value, type ValueMap } from "../../engine/wire";
 import { type CheckFailure } from "../kit";
 
 /** Types of a field. Unknown values are always accepted, because of previews. */

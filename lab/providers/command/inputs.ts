@@ -1,4 +1,4 @@
-import { type Value, type ValueMap } from "../../../engine/wire";
+import { type Value, type ValueMap } from "../../engine/wire";
 import { type Fields } from "./fields";
 
 /** Connection to one SSH server. Times are in seconds. */

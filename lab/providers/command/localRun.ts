@@ -1,7 +1,7 @@
 import { spawn } from "node:child_process";
 import { access, constants, stat } from "node:fs/promises";
 import { delimiter, join } from "node:path";
-import { type ValueMap } from "../../../engine/wire";
+import { type ValueMap } from "../../engine/wire";
 import { findAssets, toArchive } from "./assets";
 import { Capture } from "./capture";
 import { forget, killGroup, remember } from "./children";

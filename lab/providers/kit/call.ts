@@ -4,7 +4,7 @@ import {
   type ServerUnaryCall,
   status,
 } from "@grpc/grpc-js";
-import { type ValueMap } from "../../../engine/wire";
+import { type ValueMap } from "../../engine/wire";
 import { runAborted } from "./abort";
 import { ProviderError, toServiceError } from "./errors";
 import { type EngineLog } from "./log";

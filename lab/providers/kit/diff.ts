@@ -6,7 +6,7 @@ import {
   unwrapSecrets,
   type Value,
   type ValueMap,
-} from "../../../engine/wire";
+} from "../../engine/wire";
 import { type ChangeKind, type DiffResult } from "./types";
 
 type PlainKind = "add" | "delete" | "update";

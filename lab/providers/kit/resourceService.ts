@@ -1,7 +1,7 @@
 import { type IResourceProviderServer } from "@pulumi/pulumi/proto/provider_grpc_pb";
 import * as pb from "@pulumi/pulumi/proto/provider_pb";
 import { Empty } from "google-protobuf/google/protobuf/empty_pb";
-import { equalValues, fromStruct, toStruct, UNKNOWN, type ValueMap } from "../../../engine/wire";
+import { equalValues, fromStruct, toStruct, UNKNOWN, type ValueMap } from "../../engine/wire";
 import { handler, type ProviderState, type RequestFacts, resourceOf } from "./call";
 import { diffInputs } from "./diff";
 import { ProviderError } from "./errors";

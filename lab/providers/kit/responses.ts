@@ -1,5 +1,5 @@
 import * as pb from "@pulumi/pulumi/proto/provider_pb";
-import { toStruct, type ValueMap } from "../../../engine/wire";
+import { toStruct, type ValueMap } from "../../engine/wire";
 import { type ChangeKind, type CheckFailure, type DiffResult } from "./types";
 
 const KINDS: Record<ChangeKind, pb.PropertyDiff.Kind> = {

@@ -14,7 +14,7 @@ import {
   unwrapSecrets,
   type Value,
   type ValueMap,
-} from "../../../engine/wire";
+} from "../../engine/wire";
 
 /** The secrets of a request: unwrapped for the provider, masked in texts, marked again in the response. */
 export interface SecretScope {

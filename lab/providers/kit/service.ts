@@ -3,7 +3,7 @@ import { type IResourceProviderServer } from "@pulumi/pulumi/proto/provider_grpc
 import * as plugin from "@pulumi/pulumi/proto/plugin_pb";
 import * as pb from "@pulumi/pulumi/proto/provider_pb";
 import { Empty } from "google-protobuf/google/protobuf/empty_pb";
-import { fromStruct, toStruct } from "../../../engine/wire";
+import { fromStruct, toStruct } from "../../engine/wire";
 import { handler, type ProviderState } from "./call";
 import { diffInputs } from "./diff";
 import { InvalidArguments, ProviderError } from "./errors";

@@ -1,4 +1,4 @@
-import { type ValueMap } from "../../../engine/wire";
+import { type ValueMap } from "../../engine/wire";
 import { type Logger } from "./log";
 
 /** Context of every provider call. */

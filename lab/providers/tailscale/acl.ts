@@ -1,5 +1,5 @@
 import { randomUUID } from "node:crypto";
-import { isUnknown, type ValueMap } from "../../../engine/wire";
+import { isUnknown, type ValueMap } from "../../engine/wire";
 import { checkFields, type Fields } from "../command/fields";
 import { type ChangeKind, type ResourceSpec } from "../kit";
 import { ApiError, type Client } from "./client";

@@ -1,4 +1,4 @@
-import { type ValueMap } from "../../../engine/wire";
+import { type ValueMap } from "../../engine/wire";
 import { checkFields, type Field, type Fields } from "../command/fields";
 import { type ResourceSpec } from "../kit";
 import { ApiError, type Client } from "./client";

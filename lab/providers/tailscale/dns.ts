@@ -1,5 +1,5 @@
 import { randomUUID } from "node:crypto";
-import { isMap, type Value, type ValueMap } from "../../../engine/wire";
+import { isMap, type Value, type ValueMap } from "../../engine/wire";
 import { checkFields, type Field, type Fields } from "../command/fields";
 import { type ResourceSpec } from "../kit";
 import { type Call, type Client } from "./client";

@@ -1,6 +1,6 @@
 import { randomUUID } from "node:crypto";
 import { setTimeout as sleep } from "node:timers/promises";
-import { isMap, type Value, type ValueMap } from "../../../engine/wire";
+import { isMap, type Value, type ValueMap } from "../../engine/wire";
 import { InvalidArguments, type InvokeSpec } from "../kit";
 import { readPolicy } from "./acl";
 import { type Client } from "./client";

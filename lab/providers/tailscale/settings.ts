@@ -1,5 +1,5 @@
 import { readFileSync } from "node:fs";
-import { isMap, type ValueMap } from "../../../engine/wire";
+import { isMap, type ValueMap } from "../../engine/wire";
 
 /** Access to the API. */
 export interface Settings {

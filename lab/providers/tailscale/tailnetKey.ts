@@ -1,4 +1,4 @@
-import { equalValues, isUnknown, type Value, type ValueMap } from "../../../engine/wire";
+import { equalValues, isUnknown, type Value, type ValueMap } from "../../engine/wire";
 import { checkFields, type Fields } from "../command/fields";
 import { type ChangeKind, type ResourceSpec } from "../kit";
 import { ApiError, type Client } from "./client";

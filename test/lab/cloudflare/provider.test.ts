@@ -1,7 +1,7 @@
 import { join } from "node:path";
 import { status } from "@grpc/grpc-js";
 import { LAB_ACCOUNT_ID, LAB_ZONE_ID } from "../../../lab/cloudflare/names";
-import { isSecret, secret, UNKNOWN, unwrapSecrets, type ValueMap } from "../../../engine/wire";
+import { isSecret, secret, UNKNOWN, unwrapSecrets, type ValueMap } from "../../../lab/engine/wire";
 import { failure, ProviderUnderTest, urnOf } from "../providers/client";
 import { FakeEngine } from "../providers/fakeEngine";
 import { ACCOUNT, API_TOKEN, Loopback, RECORDS } from "./loopback";

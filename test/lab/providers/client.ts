@@ -5,7 +5,7 @@ import { type Client, credentials, type ServiceError, status } from "@grpc/grpc-
 import { ResourceProviderClient } from "@pulumi/pulumi/proto/provider_grpc_pb";
 import * as pb from "@pulumi/pulumi/proto/provider_pb";
 import { Empty } from "google-protobuf/google/protobuf/empty_pb";
-import { fromStruct, toStruct, type ValueMap } from "../../../engine/wire";
+import { fromStruct, toStruct, type ValueMap } from "../../../lab/engine/wire";
 import { type FakeEngine } from "./fakeEngine";
 
 /** Kind of a property's change, by its number in the protocol. */

@@ -1,5 +1,5 @@
 import { machineFacts, whyNoLab } from "../../../lab/fleet/machineCheck";
-import { unwrap, type ValueMap } from "../../../engine/wire";
+import { unwrap, type ValueMap } from "../../../lab/engine/wire";
 import { failure, type ProviderUnderTest } from "../providers/client";
 import { FakeEngine } from "../providers/fakeEngine";
 import { acl, dns, key, start } from "../providers/tailscale/provider";

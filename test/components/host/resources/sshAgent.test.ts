@@ -3,7 +3,7 @@ import { mkdtempSync, rmSync, writeFileSync } from "node:fs";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { connectionInputs } from "../../../../components/host/resources/connection";
-import { type ValueMap } from "../../../../engine/wire";
+import { type ValueMap } from "../../../../lab/engine/wire";
 import { makeKeyPair } from "../../../../lab/fleet/keys";
 import { ProviderUnderTest } from "../../../lab/providers/client";
 import { ours, remote } from "../../../lab/providers/command/executable";

@@ -1,7 +1,7 @@
 import { mkdirSync, mkdtempSync, readFileSync, rmSync, writeFileSync } from "node:fs";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
-import { ARCHIVE, ASSET, SIGNATURE_KEY, type ValueMap } from "../../../../engine/wire";
+import { ARCHIVE, ASSET, SIGNATURE_KEY, type ValueMap } from "../../../../lab/engine/wire";
 import { failure, ProviderUnderTest } from "../client";
 import { FakeEngine } from "../fakeEngine";
 import { connectionTo, copy, ours } from "./executable";

@@ -1,5 +1,5 @@
 import { join } from "node:path";
-import { isMap, mapEntries, secret, type ValueMap } from "../../../../engine/wire";
+import { isMap, mapEntries, secret, type ValueMap } from "../../../../lab/engine/wire";
 import { urnOf } from "../client";
 
 /** Command line of the project's own plugin. */

@@ -2,7 +2,7 @@ import { mkdtempSync, readFileSync, rmSync } from "node:fs";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { status } from "@grpc/grpc-js";
-import { ARCHIVE, ASSET, isMap, secret, SIGNATURE_KEY, UNKNOWN } from "../../../../engine/wire";
+import { ARCHIVE, ASSET, isMap, secret, SIGNATURE_KEY, UNKNOWN } from "../../../../lab/engine/wire";
 import { failure, ProviderUnderTest, until } from "../client";
 import { FakeEngine } from "../fakeEngine";
 import { local, ours } from "./executable";

@@ -1,5 +1,5 @@
 import { existsSync } from "node:fs";
-import { lowerOutputs, secret, UNKNOWN, type ValueMap } from "../../../../engine/wire";
+import { lowerOutputs, secret, UNKNOWN, type ValueMap } from "../../../../lab/engine/wire";
 import { ProviderUnderTest } from "../client";
 import { FakeEngine } from "../fakeEngine";
 import { connectionTo, local, ours, remote } from "./executable";

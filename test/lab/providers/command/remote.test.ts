@@ -1,4 +1,4 @@
-import { secret, UNKNOWN, type ValueMap } from "../../../../engine/wire";
+import { secret, UNKNOWN, type ValueMap } from "../../../../lab/engine/wire";
 import { failure, ProviderUnderTest } from "../client";
 import { FakeEngine } from "../fakeEngine";
 import { connectionTo, ours, remote } from "./executable";

@@ -4,7 +4,7 @@ import { dialError, quote } from "../../../../lab/providers/command/goText";
 import { parseHostKey } from "../../../../lab/providers/command/hostKey";
 import { remoteCommandFields } from "../../../../lab/providers/command/inputs";
 import { LineSplitter } from "../../../../lab/providers/command/lines";
-import { UNKNOWN } from "../../../../engine/wire";
+import { UNKNOWN } from "../../../../lab/engine/wire";
 import { newKey } from "./sshServer";
 
 describe("quote", () => {

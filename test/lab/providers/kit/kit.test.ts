@@ -4,7 +4,7 @@ import { type PluginInfo } from "@pulumi/pulumi/proto/plugin_pb";
 import * as pb from "@pulumi/pulumi/proto/provider_pb";
 import { Status } from "@pulumi/pulumi/proto/status_pb";
 import { Empty } from "google-protobuf/google/protobuf/empty_pb";
-import { fromStruct, secret, toStruct, UNKNOWN } from "../../../../engine/wire";
+import { fromStruct, secret, toStruct, UNKNOWN } from "../../../../lab/engine/wire";
 import { failure, ProviderUnderTest, urnOf } from "../client";
 import { FakeEngine } from "../fakeEngine";
 

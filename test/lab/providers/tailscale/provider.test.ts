@@ -1,4 +1,4 @@
-import { isSecret, unwrap, UNKNOWN } from "../../../../engine/wire";
+import { isSecret, unwrap, UNKNOWN } from "../../../../lab/engine/wire";
 import { failure, type ProviderUnderTest } from "../client";
 import { FakeEngine } from "../fakeEngine";
 import { FakeApi } from "./fakeApi";

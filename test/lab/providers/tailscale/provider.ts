@@ -1,5 +1,5 @@
 import { join } from "node:path";
-import { type ValueMap } from "../../../../engine/wire";
+import { type ValueMap } from "../../../../lab/engine/wire";
 import { ProviderUnderTest, urnOf } from "../client";
 import { type FakeEngine } from "../fakeEngine";
 
