@@ -10,7 +10,7 @@
 #   3. tests that measure, and the second try of failed files, with nothing beside them
 set -uo pipefail
 cd "$(dirname "$0")/.." || exit 1
-. scripts/common.sh
+. lab/scripts/common.sh
 
 part=${1:-all}
 case $part in

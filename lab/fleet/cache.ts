@@ -24,7 +24,7 @@ export function cacheDirectory(env: NodeJS.ProcessEnv): string {
 
 /** Path of a script that creates one of the directories. */
 export function script(name: string): string {
-  return join(projectRoot(), "scripts", name);
+  return join(projectRoot(), "lab", "scripts", name);
 }
 
 // A directory name with a hash of the script and its inputs, so that a change creates a new one.

@@ -9,7 +9,7 @@ import { projectRoot } from "../../cli/projectRoot";
 export interface GoBuild {
   /** Name in the cache and in messages. */
   readonly name: string;
-  /** File name of the build script in scripts/. */
+  /** File name of the build script in lab/scripts/. */
   readonly script: string;
   /** Folder of the module, or of a package in it, below lab/. */
   readonly module: string;

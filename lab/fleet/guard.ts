@@ -9,7 +9,7 @@ import { projectRoot } from "../../cli/projectRoot";
 import { run } from "./run";
 import { until } from "./until";
 
-/** The process that ends the lab with its owner; see scripts/lab-guard.sh. */
+/** The process that ends the lab with its owner; see lab/scripts/lab-guard.sh. */
 export interface Guard {
   readonly init: ProcessIdentity;
   /** Keeps the lab running after this process ends. */
@@ -23,7 +23,7 @@ export interface Guard {
 export async function startGuard(directory: LabDirectory): Promise<Guard> {
   const log = openSync(directory.file("guard.log"), "a+");
   const prefix = LAB_NET.split("/")[1];
-  const script = join(projectRoot(), "scripts", "lab-guard.sh");
+  const script = join(projectRoot(), "lab", "scripts", "lab-guard.sh");
   const argv = [script, directory.path, directory.id, `${LAB_ADDRESS}/${prefix}`];
   const child = spawn("bash", argv, { detached: true, stdio: ["pipe", log, log] });
   child.unref();
@@ -66,7 +66,7 @@ export async function endLab(directory: LabDirectory): Promise<void> {
   const gone = (): boolean => !guards.some(isRunning);
   if (guards.length > 0 && (await until(gone, 60_000)) && !directory.exists()) return;
   // The cleanup processes were killed too, or their script has moved, so the cleanup runs here.
-  const script = join(projectRoot(), "scripts", "lab-clean.sh");
+  const script = join(projectRoot(), "lab", "scripts", "lab-clean.sh");
   await run(["bash", script, directory.path, directory.id]);
   if (directory.exists()) {
     throw new LabError("failed", `lab ${directory.id}: ${directory.path} could not be removed`);

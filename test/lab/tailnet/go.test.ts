@@ -12,7 +12,7 @@ jest.setTimeout(900_000);
 
 it("fetches Go from its makers for a machine that has none", async () => {
   const folder = mkdtempSync(join(tmpdir(), "go-"));
-  const script = join(projectRoot(), "scripts", "lab-go.sh");
+  const script = join(projectRoot(), "lab", "scripts", "lab-go.sh");
   const env = { ...process.env, PATH: "/usr/sbin:/usr/bin:/sbin:/bin", GOTOOLCHAIN: "local" };
   const target = join(folder, "cached");
   const { code, stderr } = await run(["bash", script, target, NEEDED], { env });
@@ -25,8 +25,8 @@ it("fetches Go from its makers for a machine that has none", async () => {
 (go === null ? describe.skip : describe)(
   go === null ? `${title} (skipped here: there is no Go 1.26.5 or newer)` : title,
   () => {
-    // With the same options as scripts/lab-tailnet.sh, to reuse its build cache.
-    const script = readFileSync(join(projectRoot(), "scripts", "lab-tailnet.sh"), "utf8");
+    // With the same options as lab/scripts/lab-tailnet.sh, to reuse its build cache.
+    const script = readFileSync(join(projectRoot(), "lab", "scripts", "lab-tailnet.sh"), "utf8");
     const omitted = /^omit="([^"]+)"/m.exec(script)?.[1]?.split(/\s+/) ?? [];
     const tags = omitted.map((feature) => `ts_omit_${feature}`).join();
     const env = {
