@@ -16,7 +16,7 @@ const alone = [
   "test/e2e/busy.test.ts",
 ];
 
-/** Tests that boot hosts or run an engine for minutes (scripts/test.sh limits how many run in parallel). */
+/** Tests that boot hosts or run an engine for minutes (test/test.sh limits how many run in parallel). */
 const slow = [
   "test/e2e/",
   "test/conformance/",

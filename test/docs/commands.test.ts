@@ -97,7 +97,7 @@ const RUN_BY: Readonly<Record<string, { readonly test?: string; readonly why?: s
   "fleet silence": { test: "test/cli/monitors.test.ts" },
   "fleet upgrade": { test: "test/cli/upgrade.test.ts" },
   pulumi: { test: "test/e2e/documentedPulumi.test.ts" },
-  "npm ci": { why: "scripts/test.sh runs it before the tests" },
+  "npm ci": { why: "test/test.sh runs it before the tests" },
   "npm install": { why: "test/package installs the same package, with linked dependencies" },
   "npm run lab": { why: "is fleet lab up, which test/e2e/installed.test.ts runs" },
   "npm run format": { why: "changes the checkout; npm run lint checks the result" },

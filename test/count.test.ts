@@ -16,7 +16,7 @@ const flakyCount = (count: number) =>
   `${count} flaky (passed only on the second try; not counted below)`;
 
 describe("D the summary of a full run", () => {
-  const count = join(__dirname, "..", "..", "scripts", "count.js");
+  const count = join(__dirname, "count.js");
   const folder = mkdtempSync(join(tmpdir(), "count-"));
   afterAll(() => {
     rmSync(folder, { recursive: true });

@@ -1,8 +1,8 @@
 #!/usr/bin/env bash
 # The whole test suite, from a fresh machine: installs what it needs, says so, and counts at the end.
-#   scripts/test.sh           everything that this machine can run
-#   scripts/test.sh unit      only what needs no lab
-#   scripts/test.sh e2e       only what boots hosts or drives an engine for minutes
+#   test/test.sh           everything that this machine can run
+#   test/test.sh unit      only what needs no lab
+#   test/test.sh e2e       only what boots hosts or drives an engine for minutes
 #
 # Each phase pairs work that mostly waits with work that mostly computes, to keep two cores busy:
 #   1. unit tests with servers, beside the Go builds
@@ -65,7 +65,7 @@ settle() {
   local name=$1 result=.cache/results-$1.json more=.cache/results-$1.once-more.json failed
   results+=("$result")
   [ "$2" != 0 ] || return 0
-  mapfile -t failed < <(node scripts/count.js --failed-files "$result")
+  mapfile -t failed < <(node test/count.js --failed-files "$result")
   if [ "${#failed[@]}" = 0 ] || [ "${#failed[@]}" -gt 3 ]; then
     say "$name: jest ended with exit code $2 and ${#failed[@]} failed files; no second try"
     status=1
@@ -111,8 +111,8 @@ else
   settle alone $?
 fi
 say "slowest files"
-node scripts/count.js --slowest "${results[@]}"
+node test/count.js --slowest "${results[@]}"
 say "phases, $SECONDS s in all"
 cat .cache/phases.txt
-node scripts/count.js "${results[@]}" || status=1
+node test/count.js "${results[@]}" || status=1
 exit "$status"
