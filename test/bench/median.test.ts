@@ -1,4 +1,4 @@
-import { median } from "../../bench/median";
+import { median } from "./median";
 
 test.each([
   [[7], 7],

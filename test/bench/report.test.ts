@@ -1,4 +1,4 @@
-import { reportOf } from "../../bench/fleet/report";
+import { reportOf } from "./fleet/report";
 
 const COSTS = { processor: 1, hosts: 5, memory: 2 ** 20, others: 0, failed: false };
 

@@ -8,7 +8,7 @@ import * as pulumi from "@pulumi/pulumi";
 import { tailnetPart } from "../../../../components/tailnet/part";
 import { tunnelPart } from "../../../../components/tunnels/part";
 import { planFirewall } from "../../../../hosts/plan/firewall";
-import { inventoryOf } from "../../../../bench/syntheticInventory";
+import { inventoryOf } from "../../../bench/syntheticInventory";
 import { planOutputs } from "../../../../components/fleet/resources/outputs";
 import { rollOut, type Task } from "../../../../components/fleet/resources/rollout";
 import { makeGoals, type HostGoal } from "../../../../components/fleet/resources/goals";

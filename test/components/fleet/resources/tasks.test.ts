@@ -1,5 +1,5 @@
 import * as pulumi from "@pulumi/pulumi";
-import { inventoryOf } from "../../../../bench/syntheticInventory";
+import { inventoryOf } from "../../../bench/syntheticInventory";
 import {
   correctedGoal,
   makeGoals,

@@ -1,6 +1,6 @@
 import { createRequire } from "node:module";
 import { join } from "node:path";
-import { measureProbe, startServers } from "../../../../bench/probeCost";
+import { measureProbe, startServers } from "../../../bench/probeCost";
 
 const root = join(__dirname, "..", "..", "..", "..");
 const { bundle } = createRequire(join(root, "package.json"))("./bin/runtime/bundle.js") as {
@@ -10,7 +10,7 @@ const { bundle } = createRequire(join(root, "package.json"))("./bin/runtime/bund
 describe("a probe of sixty hosts", () => {
   // Processor time of this process only, so that other load affects neither side of the ratio.
   it("costs the controller little more than its handshakes", async () => {
-    const servers = await startServers(bundle("bench/sshServers.ts", ["ssh2"]));
+    const servers = await startServers(bundle("test/bench/sshServers.ts", ["ssh2"]));
     try {
       // Other processes evict this one's CPU caches, so a ratio above the limit only counts if it is repeated.
       let isLittle = false;

@@ -1,6 +1,6 @@
 """Latency and throughput over each kind of relay beside the direct path, in one run on loopback.
 
-    python3 bench/relay.py [--seconds 9] [--mebibytes 768]
+    python3 test/bench/relay.py [--seconds 9] [--mebibytes 768]
 
 One node asks others that differ only in the path that leads to them. Every forwarder is a process of its own. Brokers are
 Debian's, as the tests unpack them (test/components/relay); those that are not there are left out.

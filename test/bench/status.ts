@@ -2,7 +2,7 @@
  * Measures `fleet status --html` from the command's start to the finished page. An SSH server on the loopback simulates
  * all hosts, and answers like this machine. On a busy machine, only the processor time can be compared.
  *
- * node bench/status.js [HOSTS] default: 500
+ * node test/bench/status.js [HOSTS] default: 500
  */
 
 import { spawnSync } from "node:child_process";
@@ -10,7 +10,7 @@ import { mkdtempSync, readFileSync, rmSync, writeFileSync } from "node:fs";
 import { availableParallelism, tmpdir } from "node:os";
 import { join } from "node:path";
 import { stringify } from "yaml";
-import { projectRoot } from "../cli/projectRoot";
+import { projectRoot } from "../../cli/projectRoot";
 import { makeTargets, startServers } from "./probeCost";
 
 /** Prints the processor time of a command. */

@@ -1,6 +1,6 @@
 """Overhead of the path forwarder beside the direct connection and plain asyncio copying, in one run on loopback.
 
-    python3 bench/paths.py [--seconds 5] [--mebibytes 512]
+    python3 test/bench/paths.py [--seconds 5] [--mebibytes 512]
 
 Every part is a process of its own: client, origin, and two forwarders (or two copying proxies) between them.
 """
@@ -16,7 +16,7 @@ import sys
 import tempfile
 import time
 
-ROOT = os.path.dirname(os.path.dirname(os.path.abspath(__file__)))
+ROOT = os.path.dirname(os.path.dirname(os.path.dirname(os.path.abspath(__file__))))
 BLOCK = b"x" * (256 << 10)
 
 

@@ -9,10 +9,10 @@ import { randomBytes } from "node:crypto";
 import { mkdtempSync, rmSync } from "node:fs";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
-import { TRANSFER_SSH } from "../components/transfers/part";
-import { loopbackAddress, hashNumber } from "../hosts/plan/number";
-import { LabFleet } from "../test/e2e/labFleet";
-import { smallLab } from "../test/e2e/smallLab";
+import { TRANSFER_SSH } from "../../components/transfers/part";
+import { loopbackAddress, hashNumber } from "../../hosts/plan/number";
+import { LabFleet } from "../e2e/labFleet";
+import { smallLab } from "../e2e/smallLab";
 import { median } from "./median";
 
 const HOSTS = ["h1", "h2"];

@@ -5,10 +5,10 @@ import { existsSync, readFileSync } from "node:fs";
 import { cpus } from "node:os";
 import { join } from "node:path";
 import { setTimeout } from "node:timers/promises";
-import { groupName, parseHierarchies } from "../../lab/fleet/cgroups";
-import { type Lab } from "../../lab/fleet/lab";
-import { projectRoot } from "../../cli/projectRoot";
-import { until } from "../../lab/fleet/until";
+import { groupName, parseHierarchies } from "../../../lab/fleet/cgroups";
+import { type Lab } from "../../../lab/fleet/lab";
+import { projectRoot } from "../../../cli/projectRoot";
+import { until } from "../../../lab/fleet/until";
 import { type Command } from "./contenders";
 
 export interface Measured {
@@ -75,7 +75,7 @@ export async function settled(lab: Lab): Promise<void> {
 }
 
 async function measureOne({ argv, env = process.env, cwd }: Command): Promise<[Line, string]> {
-  const measure = join(projectRoot(), "bench", "fleet", "measure.py");
+  const measure = join(projectRoot(), "test", "bench", "fleet", "measure.py");
   const child = spawn("python3", [measure, ...argv], {
     env,
     cwd,

@@ -3,10 +3,10 @@
 import { existsSync, mkdirSync, writeFileSync } from "node:fs";
 import { join } from "node:path";
 import { stringify } from "yaml";
-import { chooseLabEngine } from "../../lab/fleet/labEngine";
-import { programCommands } from "../../lab/fleet/program";
-import { projectRoot } from "../../cli/projectRoot";
-import { run } from "../../lab/fleet/run";
+import { chooseLabEngine } from "../../../lab/fleet/labEngine";
+import { programCommands } from "../../../lab/fleet/program";
+import { projectRoot } from "../../../cli/projectRoot";
+import { run } from "../../../lab/fleet/run";
 import { type BenchLab } from "./hosts";
 import { OURS } from "./result";
 import { readWanted } from "./wanted";
@@ -29,7 +29,7 @@ export interface Contender {
 
 export type Action = Exclude<keyof Contender, "name">;
 
-const HERE = join(projectRoot(), "bench", "fleet");
+const HERE = join(projectRoot(), "test", "bench", "fleet");
 
 /** Installs the other tools, once, in the versions of requirements.txt. @returns the folder of their commands */
 export async function installTools(): Promise<string> {

@@ -2,14 +2,14 @@
  * What grows with the fleet in the program itself, for docs/scale.md: the inventory, the plan, the list of nodes that every
  * path forwarder has, the outputs, and the shares of ten stacks. Prints one JSON object.
  *
- * usage: node bench/scale.js [HOSTS]       default: 5000
+ * usage: node test/bench/scale.js [HOSTS]       default: 5000
  */
 
 import { gzipSync } from "node:zlib";
-import { planOutputs } from "../components/fleet/resources/outputs";
-import { renderNodes } from "../components/paths/nodes";
-import { divisionOf } from "../components/shard/parts";
-import { loadInventory } from "../hosts/inventory";
+import { planOutputs } from "../../components/fleet/resources/outputs";
+import { renderNodes } from "../../components/paths/nodes";
+import { divisionOf } from "../../components/shard/parts";
+import { loadInventory } from "../../hosts/inventory";
 import { inventoryOf } from "./syntheticInventory";
 
 const hosts = Number(process.argv[2] ?? 5000);

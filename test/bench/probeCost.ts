@@ -7,13 +7,13 @@ import { availableParallelism, tmpdir } from "node:os";
 import { join } from "node:path";
 import pLimit from "p-limit";
 import { Client, utils } from "ssh2";
-import { factsRequest } from "../components/host/compare";
-import { briefProbeScript, probeScript } from "../components/host/remoteText";
-import { renderAbsent } from "../components/host/render";
-import { type FactsRequest } from "../components/host/spec";
-import { HANDSHAKES_PER_CORE } from "../components/host/probe/limits";
-import { probeFleet } from "../components/host/probe/probe";
-import { type ProbeTarget } from "../components/host/probe/types";
+import { factsRequest } from "../../components/host/compare";
+import { briefProbeScript, probeScript } from "../../components/host/remoteText";
+import { renderAbsent } from "../../components/host/render";
+import { type FactsRequest } from "../../components/host/spec";
+import { HANDSHAKES_PER_CORE } from "../../components/host/probe/limits";
+import { probeFleet } from "../../components/host/probe/probe";
+import { type ProbeTarget } from "../../components/host/probe/types";
 
 export interface SshServers {
   readonly port: number;
@@ -33,7 +33,7 @@ export interface Cost {
 const nothing = renderAbsent("h1");
 const REQUEST = factsRequest(nothing, nothing, null);
 
-/** @param program bundle of bench/sshServers.ts */
+/** @param program bundle of test/bench/sshServers.ts */
 export async function startServers(program: string): Promise<SshServers> {
   const folder = mkdtempSync(join(tmpdir(), "bench-probe-"));
   const server = spawn(process.execPath, [program], { stdio: ["pipe", "pipe", "inherit"] });

@@ -2,11 +2,11 @@
  * Measures how long it takes to load and plan an inventory in process, after warm-up, for 45 and 500 hosts: the median
  * of many runs in wall-clock and CPU time, and the share of the YAML parser. Prints one JSON object.
  *
- * Targets on an idle machine: 60 ms for 45 hosts, 400 ms for 500. usage: node bench/inventory.js [RUNS]
+ * Targets on an idle machine: 60 ms for 45 hosts, 400 ms for 500. usage: node test/bench/inventory.js [RUNS]
  */
 
 import { LineCounter, parseDocument } from "yaml";
-import { loadInventory } from "../hosts/inventory";
+import { loadInventory } from "../../hosts/inventory";
 import { median } from "./median";
 import { inventoryOf } from "./syntheticInventory";
 

@@ -3,7 +3,7 @@
  * same with one command, the probe, and the ratio of each to the first. One SSH server in another process simulates all
  * hosts. Its CPU time is not counted, but with few cores it increases the wall time.
  *
- * node bench/probe.js [HOSTS ...] default: 50 and 500
+ * node test/bench/probe.js [HOSTS ...] default: 50 and 500
  */
 
 import { availableParallelism } from "node:os";

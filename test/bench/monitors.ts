@@ -3,7 +3,7 @@
  * on the loopback that answers for every node and takes the messages, and an alert for every node. Prints their memory, share
  * of a core and disk.
  *
- *   node bench/monitors.js [HOSTS] [MINUTES]       default: 500 and 20
+ *   node test/bench/monitors.js [HOSTS] [MINUTES]       default: 500 and 20
  */
 
 import { type ChildProcess, spawn, spawnSync } from "node:child_process";
@@ -22,19 +22,19 @@ import { type AddressInfo } from "node:net";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { setTimeout as sleep } from "node:timers/promises";
-import { loadInventory } from "../hosts/inventory";
-import { fillMonitoringCache, monitoringArchive } from "../lab/fleet/monitoringCache";
-import { silent } from "../lab/fleet/progress";
-import { projectRoot } from "../cli/projectRoot";
-import { until } from "../lab/fleet/until";
+import { loadInventory } from "../../hosts/inventory";
+import { fillMonitoringCache, monitoringArchive } from "../../lab/fleet/monitoringCache";
+import { silent } from "../../lab/fleet/progress";
+import { projectRoot } from "../../cli/projectRoot";
+import { until } from "../../lab/fleet/until";
 import {
   DISCORD_WEBHOOK,
   renderAlertmanager,
   SLACK_WEBHOOK,
-} from "../components/monitoring/alertmanager";
-import { chooseMonitors } from "../components/monitoring/monitors";
-import { renderPrometheus, renderTargets } from "../components/monitoring/prometheus";
-import { renderRules } from "../components/monitoring/rules";
+} from "../../components/monitoring/alertmanager";
+import { chooseMonitors } from "../../components/monitoring/monitors";
+import { renderPrometheus, renderTargets } from "../../components/monitoring/prometheus";
+import { renderRules } from "../../components/monitoring/rules";
 import { inventoryOf } from "./syntheticInventory";
 
 /** Seconds between two scrapes, and in 30 days. */

@@ -1,1 +1,0 @@
-require(require("../bin/runtime/bundle.js").bundle("bench/scale.ts"));

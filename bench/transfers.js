@@ -1,2 +1,0 @@
-const { bundle } = require("../bin/runtime/bundle.js");
-require(bundle("bench/transfers.ts", ["ssh2"]));
