@@ -2,7 +2,7 @@
 
 import { readFileSync } from "node:fs";
 import { join } from "node:path";
-import { publicSurface } from "../../docs/publicSurface";
+import { publicSurface } from "../../docs/generator/publicSurface";
 import { readSettings } from "../../components/fleet/settings/fleetSettings";
 
 const before = JSON.parse(

@@ -2,8 +2,8 @@
 
 import { Document, Scalar } from "yaml";
 import * as z from "zod";
-import { SETTINGS } from "../../components/fleet/settings/schema";
-import { SECRET_MEANINGS } from "../../components/fleet/settings/secrets";
+import { SETTINGS } from "../../../components/fleet/settings/schema";
+import { SECRET_MEANINGS } from "../../../components/fleet/settings/secrets";
 import { table } from "./markdown";
 
 /** The used part of a JSON schema; `unset` is our own. */

@@ -1,14 +1,14 @@
 /** docs/inventory.md: every key of the inventory. */
 
-import { type KeyDoc } from "../../hosts/fields";
+import { type KeyDoc } from "../../../hosts/fields";
 import {
   DISCOVERY_SCHEMA,
   FLEET_SCHEMA,
   FOREIGN_FLEET_KEYS,
   FOREIGN_HOST_KEYS,
   HOST_SCHEMA,
-} from "../../hosts/schema";
-import { ACTIVE_WORDS, INACTIVE_WORDS } from "../../hosts/status";
+} from "../../../hosts/schema";
+import { ACTIVE_WORDS, INACTIVE_WORDS } from "../../../hosts/status";
 import { codeList, GENERATED, table } from "./markdown";
 
 type Documented = Readonly<Record<string, { meta(): unknown }>>;

@@ -1,10 +1,10 @@
 /**
  * Converts a command's terminal output to an SVG with colours for light and dark screens.
  *
- * usage: COMMAND | node docs/picture.js 'typed command' > picture.svg
+ * usage: COMMAND | node docs/generator/picture.js 'typed command' > picture.svg
  *
  * The picture in lab.md, without the line that names the lab's folder:
- * npm run --silent lab | tail -n +2 | node docs/picture.js 'npm run lab' > docs/lab.svg
+ * npm run --silent lab | tail -n +2 | node docs/generator/picture.js 'npm run lab' > docs/lab.svg
  */
 
 const { stripVTControlCharacters } = require("node:util");

@@ -1,8 +1,8 @@
 /** docs/findings.md: every finding code. */
 
-import { CODES, type Code } from "../../hosts/codes";
-import { type Severity } from "../../hosts/finding";
-import { ACTIVE_WORDS, INACTIVE_WORDS } from "../../hosts/status";
+import { CODES, type Code } from "../../../hosts/codes";
+import { type Severity } from "../../../hosts/finding";
+import { ACTIVE_WORDS, INACTIVE_WORDS } from "../../../hosts/status";
 import { codeList, GENERATED, table } from "./markdown";
 
 const MEANING: readonly {

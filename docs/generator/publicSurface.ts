@@ -4,8 +4,8 @@ import { type Command } from "commander";
 import { readFileSync } from "node:fs";
 import { join } from "node:path";
 import { parse } from "yaml";
-import { fleetCommand } from "../cli/main";
-import { SECRETS } from "../components/fleet/settings/secrets";
+import { fleetCommand } from "../../cli/main";
+import { SECRETS } from "../../components/fleet/settings/secrets";
 
 export interface CommandShape {
   /** With its parent commands: `fleet lab up`. */
