@@ -11,25 +11,12 @@ const only = (files, ...patterns) => ({
   rules: { "no-restricted-imports": ["error", { patterns }] },
 });
 
-/** Decisions and probes, without Pulumi. */
-const PRODUCT = [
-  "converge/**",
-  "features/**",
-  "health/**",
-  "hosts/**",
-  "payload/**",
-  "probe/**",
-  "settings/**",
-];
-
 const NO_PULUMI = {
-  group: ["@pulumi/*"],
-  message: "Only components/, config.ts and index.ts import Pulumi.",
+  group: ["@pulumi/*", "**/resources/*"],
+  message: "Only index.ts and the resources/ folders of components/ import Pulumi, or each other.",
 };
 const NOTHING_ELSE = {
-  group: [...PRODUCT.filter((files) => files !== "hosts/**"), "cli/**", "components/**"].map(
-    (files) => `**/${files.replace("/**", "/*")}`,
-  ),
+  group: ["**/cli/*", "**/components/*"],
   message:
     "hosts/ imports nothing from other folders: the inventory's checks and the plan stand by themselves.",
 };
@@ -47,7 +34,7 @@ const noLabImports = {
       const name = node?.type === "TemplateLiteral" ? node.quasis[0].value.cooked : node?.value;
       if (typeof name !== "string" || !name.startsWith(".")) return;
       const target = relative(import.meta.dirname, resolve(dirname(context.filename), name));
-      if (/^(lab|engine)(\/|$)/.test(target)) context.report({ node, messageId: "lab" });
+      if (/^lab(\/|$)/.test(target)) context.report({ node, messageId: "lab" });
     };
     return {
       "ImportDeclaration, ImportExpression, ExportAllDeclaration, ExportNamedDeclaration, TSImportType":
@@ -88,7 +75,7 @@ export default tseslint.config(
   },
   { files: ["**/*.js"], rules: { "@typescript-eslint/no-require-imports": "off" } },
   {
-    ignores: ["lab/**", "engine/**", "cli/lab/**", "test/**", "bench/**"],
+    ignores: ["lab/**", "cli/lab/**", "test/**"],
     plugins: { fleet: { rules: { "no-lab-imports": noLabImports } } },
     rules: {
       "fleet/no-lab-imports": "error",
@@ -100,16 +87,15 @@ export default tseslint.config(
   },
   { files: ["components/http.ts"], rules: { "no-restricted-globals": "off" } },
   only(["cli/**"], NO_PULUMI),
-  only([...PRODUCT, "components/diff.ts", "components/http.ts"], NO_PULUMI),
+  { ...only(["components/**"], NO_PULUMI), ignores: ["components/*/resources/**"] },
   only(["hosts/**"], NO_PULUMI, NOTHING_ELSE),
-  only(["engine/**"], {
+  only(["lab/engine/**", "lab/providers/**"], {
     group: [
-      "**/lab/*",
+      "**/fleet/*",
+      "../../cloudflare/*",
       "**/hosts/*",
       "**/hosts/plan/*",
       "**/components/*",
-      "**/payload/*",
-      "**/probe/*",
       "**/cli/*",
       "!**/cli/stack",
     ],

@@ -91,7 +91,7 @@ describe("the linter", () => {
   it("refuses every kind of import of the lab or the engine outside cli/lab/", () => {
     const refused = [
       'import { a } from "../lab/a";',
-      'export * from "../engine/a";',
+      'export * from "../lab/engine/a";',
       'export { b } from "./lab/../../lab/a";',
       'await import("../lab/a");',
       "await import(`../lab/${a}`);",
