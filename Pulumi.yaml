@@ -75,14 +75,6 @@ config:
     default: {}
     description: >-
       {repository, commit} that the hosts' checkouts are converged to; local changes are never overwritten.
-  env:
-    type: object
-    default: {}
-    description: "Environment variables of every daemon and its jobs: docs/jobs.md."
-  requirements:
-    default: ""
-    description: >-
-      Python packages for jobs: a requirements file in the checkout, or a list (docs/jobs.md).
   packageIndex:
     type: string
     default: ""
@@ -95,10 +87,6 @@ config:
     type: string
     default: without-ssh
     description: "The daemon's copy of the inventory: without-ssh, whole or none."
-  transfers:
-    default: "on"
-    description: >-
-      Nodes fetch models and training data from each other, through the forwarders (docs/transfers.md).
   requireAuth:
     type: boolean
     default: false
@@ -136,18 +124,30 @@ config:
       Forwarders that fail over between the paths to each node: docs/paths.md. Keys: enabled (auto),
       inboundPort (8779), adminPort (8778), socks (127.0.0.1:1055), caFile (the system's), probeSeconds (5),
       standbySeconds (10), timeoutSeconds (3), misses (2), returns (3), settleSeconds (60).
-  selfProvisioning:
-    type: object
-    default: {}
-    description: >-
-      Lets rented machines join without a run: docs/rentals.md. Keys: enabled (true), vast (off), runpod
-      (off), vultr (off), hetzner (off), lambda (off), aws (off), generation (1).
   relay:
     default: "off"
     description: >-
       on: nodes without inbound connectivity get their traffic through relay hosts (docs/relay.md). Keys:
       enabled (true), kind (own), nats (your own server at p2p:relayUrl), redis (your own server at
       p2p:relayUrl), rabbitmq (your own server at p2p:relayUrl), port (8776).
+  transfers:
+    default: "on"
+    description: >-
+      Nodes fetch models and training data from each other, through the forwarders (docs/transfers.md).
+  env:
+    type: object
+    default: {}
+    description: "Environment variables of every daemon and its jobs: docs/jobs.md."
+  requirements:
+    default: ""
+    description: >-
+      Python packages for jobs: a requirements file in the checkout, or a list (docs/jobs.md).
+  selfProvisioning:
+    type: object
+    default: {}
+    description: >-
+      Lets rented machines join without a run: docs/rentals.md. Keys: enabled (true), vast (off), runpod
+      (off), vultr (off), hetzner (off), lambda (off), aws (off), generation (1).
   monitoring:
     type: object
     default: {}

@@ -42,3 +42,16 @@ export const requirements = z
     if (given === undefined || given.length === 0) return null;
     return typeof given === "string" ? { file: given } : { list: given };
   });
+
+export const jobsSettings = {
+  env: env.meta({
+    description:
+      "Environment variables of every daemon and its jobs: [docs/jobs.md](docs/jobs.md).",
+    unset: "none",
+  }),
+  requirements: requirements.meta({
+    description:
+      "Python packages for jobs: a requirements file in the checkout, or a list ([docs/jobs.md](docs/jobs.md)).",
+    unset: "none",
+  }),
+};

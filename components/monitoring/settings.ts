@@ -84,3 +84,11 @@ export const monitoring = feature({
 export type MonitoringSettings = NonNullable<z.output<typeof monitoring>>;
 /** A program of the vendor's, as monitors download it. */
 export type PinnedArchive = MonitoringSettings["prometheus"];
+
+export const monitoringSettings = {
+  monitoring: monitoring.meta({
+    description:
+      "Prometheus and Alertmanager on two hosts, an exporter on every one: [docs/monitoring.md](docs/monitoring.md).",
+    unset: "off",
+  }),
+};

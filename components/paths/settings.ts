@@ -73,3 +73,11 @@ export function activePaths(
   const isOn = enabled === "auto" ? hasNetwork : enabled;
   return isOn && hasSecret ? settings : null;
 }
+
+export const pathsSettings = {
+  paths: paths.meta({
+    description:
+      "Forwarders that fail over between the paths to each node: [docs/paths.md](docs/paths.md).",
+    unset: "auto",
+  }),
+};

@@ -88,3 +88,10 @@ export const relay = z
     ),
   )
   .prefault("off");
+
+export const relaySettings = {
+  relay: relay.meta({
+    description:
+      "`on`: nodes without inbound connectivity get their traffic through relay hosts ([docs/relay.md](docs/relay.md)).",
+  }),
+};

@@ -25,3 +25,10 @@ export const selfProvisioning = feature({
   aws: machines("AWS"),
   generation: count(1, 999_999).meta({ description: "Increase it to revoke every start key." }),
 });
+
+export const rentalsSettings = {
+  selfProvisioning: selfProvisioning.meta({
+    description: "Lets rented machines join without a run: [docs/rentals.md](docs/rentals.md).",
+    unset: "off",
+  }),
+};

@@ -32,3 +32,10 @@ export const shard = feature({
 });
 
 export type ShardSettings = NonNullable<z.output<typeof shard>>;
+
+export const shardSettings = {
+  shard: shard.meta({
+    description: "Splits the fleet over several stacks: [docs/scale.md](docs/scale.md).",
+    unset: "one stack",
+  }),
+};

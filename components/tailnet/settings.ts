@@ -94,3 +94,10 @@ export const tailnet = feature({
 });
 
 export type TailnetSettings = NonNullable<z.output<typeof tailnet>>;
+
+export const tailnetSettings = {
+  tailnet: tailnet.meta({
+    description: "Joins every host to a tailnet: [docs/tailnet.md](docs/tailnet.md).",
+    unset: "off",
+  }),
+};

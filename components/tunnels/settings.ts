@@ -129,3 +129,10 @@ export function adoptionOf(settings: CloudflareSettings, node: string): Adoption
     ? (settings.adopt[node] as Adoption)
     : { tunnel: null, record: null };
 }
+
+export const tunnelsSettings = {
+  cloudflare: cloudflare.meta({
+    description: "A tunnel and a DNS name for every node: [docs/tunnels.md](docs/tunnels.md).",
+    unset: "off",
+  }),
+};

@@ -24,7 +24,7 @@ if TYPE_CHECKING:
     from typing import Any
 
 OLDEST_PYTHON = (3, 10)
-# payload/jobWarnings.ts has the same text.
+# components/jobs/warnings.ts has the same text.
 NO_TORCH = (
     "has a GPU and training enabled, but its Python has no torch: "
     "add it to p2p:requirements, or set venv_activate"

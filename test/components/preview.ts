@@ -1,7 +1,6 @@
 import { writeFileSync } from "node:fs";
 import { join } from "node:path";
 import * as pulumi from "@pulumi/pulumi";
-import { type Feature } from "../../components/fleet/resources/feature";
 import { convergeFleet } from "../../components/fleet/resources/fleet";
 import { readConfig } from "../../components/fleet/resources/config";
 import { startStrictMocks } from "./mocks";
@@ -18,16 +17,16 @@ const INVENTORY = `hosts:
  */
 export async function preview(
   folder: string,
-  { features, previous = {} }: { features?: readonly Feature[]; previous?: object },
+  { settings = {}, previous = {} }: { settings?: Record<string, string>; previous?: object },
 ) {
   const inventory = join(folder, "hosts.yaml");
   writeFileSync(inventory, INVENTORY);
-  pulumi.runtime.setAllConfig({ "p2p:inventory": inventory, "p2p:probe": "off" });
+  pulumi.runtime.setAllConfig({ "p2p:inventory": inventory, "p2p:probe": "off", ...settings });
   const registered = await startStrictMocks(
     (_type, name, inputs) => ({ id: `${name}-id`, state: { ...inputs, outputs: previous } }),
     true,
   );
-  const outputs = await convergeFleet(readConfig(), features);
+  const outputs = await convergeFleet(readConfig());
   // A preview does not wait for its commands.
   await pulumi.runtime.disconnect();
   return { outputs, registered };

@@ -1,27 +1,17 @@
-/** All features. A new one is a folder and a line here. */
+/** Loads what the features of components/features.ts add to a run. */
 
+import { basename } from "node:path";
+import { FEATURES } from "../../features";
 import { type Feature } from "./feature";
-import { jobsFeature } from "../../jobs/resources/feature";
-import { leaderFeature } from "../../leader/resources/feature";
-import { monitoringFeature } from "../../monitoring/resources/feature";
-import { pathsFeature } from "../../paths/resources/feature";
-import { provisioningFeature } from "../../rentals/resources/feature";
-import { relayFeature } from "../../relay/resources/feature";
-import { shardFeature } from "../../shard/resources/feature";
-import { tailnetFeature } from "../../tailnet/resources/feature";
-import { transfersFeature } from "../../transfers/resources/feature";
-import { tunnelsFeature } from "../../tunnels/resources/feature";
 
-/** In the order of their calls, and of their files and services on a host. */
-export const FEATURES: readonly Feature[] = [
-  tailnetFeature,
-  tunnelsFeature,
-  pathsFeature,
-  leaderFeature,
-  relayFeature,
-  transfersFeature,
-  jobsFeature,
-  provisioningFeature,
-  monitoringFeature,
-  shardFeature,
-];
+export function loadFeatures(): Feature[] {
+  return Object.keys(FEATURES).map((folder) => {
+    // The bundler takes every file that this pattern matches.
+    // eslint-disable-next-line @typescript-eslint/no-require-imports
+    const exported = require(`../../${folder}/resources/feature.ts`) as Record<string, Feature>;
+    const name = `${basename(folder)}Feature`;
+    const feature = exported[name];
+    if (!feature) throw new Error(`components/${folder}/resources/feature.ts exports no ${name}`);
+    return feature;
+  });
+}

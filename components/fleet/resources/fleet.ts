@@ -17,8 +17,8 @@ import { partOf } from "../../shard/parts";
 import { carriesTransfers } from "../../transfers/mode";
 import { planOptionsOf } from "../settings/planOptions";
 import { strayNames } from "../settings/strayNames";
-import { type CommonOutputs, type Feature, Features, type RunStart } from "./feature";
-import { FEATURES } from "./features";
+import { type CommonOutputs, Features, type RunStart } from "./feature";
+import { loadFeatures } from "./features";
 import { settleToken, tokenOf } from "./fleetToken";
 import { probeAgain, probeHosts } from "../../host/resources/probe";
 import { hasWork, stageAll } from "../../host/resources/stage";
@@ -52,12 +52,9 @@ interface Found {
  * One run.
  * @returns the stack's outputs
  */
-export async function convergeFleet(
-  config: FleetConfig,
-  all: readonly Feature[] = FEATURES,
-): Promise<CommonOutputs> {
+export async function convergeFleet(config: FleetConfig): Promise<CommonOutputs> {
   const start = await beginRun(config);
-  const features = await Features.begin(all, start);
+  const features = await Features.begin(loadFeatures(), start);
   const options = features.extend(await goalOptions(start, features));
   const found = await lookAtFleet(start, options);
   const tasks = await makeTasks(start, features, found);

@@ -1,23 +1,15 @@
 /**
  * Every setting `p2p:<key>` except secrets (see secrets.ts). The program reads its configuration with this schema. `npm
- * run docs` generates the `config:` section of Pulumi.yaml and the tables in docs/ from it. A feature's
- * settings have their own file, which exports `feature({...})`, and a line here.
+ * run docs` generates the `config:` section of Pulumi.yaml and the tables in docs/ from it. Features bring their own.
  */
 
 import * as z from "zod";
 import { type PackageIndex } from "../../host/spec";
 import { LONGEST } from "../../host/probe/limits";
-import { cloudflare } from "../../tunnels/settings";
+import { FEATURE_SETTINGS } from "./featureSettings";
 import { firewall } from "./firewall";
-import { env, requirements } from "../../jobs/settings";
 import { choice, count, flag, isEmpty, mapping, onOff, optional, patterns, text } from "./kinds";
-import { monitoring } from "../../monitoring/settings";
-import { paths } from "../../paths/settings";
 import { policy } from "./policy";
-import { relay } from "../../relay/settings";
-import { selfProvisioning } from "../../rentals/settings";
-import { shard } from "../../shard/settings";
-import { tailnet } from "../../tailnet/settings";
 
 const url = (expected: string, protocols = /./) =>
   z.string(expected).refine((value) => URL.canParse(value) && protocols.test(value), expected);
@@ -99,16 +91,6 @@ export const SETTINGS = z.object({
       "`{repository, commit}` that the hosts' checkouts are converged to; local changes are never overwritten.",
     unset: "unset",
   }),
-  env: env.meta({
-    description:
-      "Environment variables of every daemon and its jobs: [docs/jobs.md](docs/jobs.md).",
-    unset: "none",
-  }),
-  requirements: requirements.meta({
-    description:
-      "Python packages for jobs: a requirements file in the checkout, or a list ([docs/jobs.md](docs/jobs.md)).",
-    unset: "none",
-  }),
   packageIndex: packageIndex.meta({
     description:
       "URL of a Python package index, or the absolute path of a wheelhouse on the hosts.",
@@ -120,10 +102,6 @@ export const SETTINGS = z.object({
   }),
   inventoryCopy: choice("without-ssh", "whole", "none").meta({
     description: "The daemon's copy of the inventory: `without-ssh`, `whole` or `none`.",
-  }),
-  transfers: onOff(true).meta({
-    description:
-      "Nodes fetch models and training data from each other, through the forwarders ([docs/transfers.md](docs/transfers.md)).",
   }),
   requireAuth: flag(false).meta({
     description:
@@ -140,34 +118,5 @@ export const SETTINGS = z.object({
       "Base URL of a mirror for tool downloads, with the same paths as the vendors' sites.",
     unset: "the vendors",
   }),
-  tailnet: tailnet.meta({
-    description: "Joins every host to a tailnet: [docs/tailnet.md](docs/tailnet.md).",
-    unset: "off",
-  }),
-  cloudflare: cloudflare.meta({
-    description: "A tunnel and a DNS name for every node: [docs/tunnels.md](docs/tunnels.md).",
-    unset: "off",
-  }),
-  paths: paths.meta({
-    description:
-      "Forwarders that fail over between the paths to each node: [docs/paths.md](docs/paths.md).",
-    unset: "auto",
-  }),
-  selfProvisioning: selfProvisioning.meta({
-    description: "Lets rented machines join without a run: [docs/rentals.md](docs/rentals.md).",
-    unset: "off",
-  }),
-  relay: relay.meta({
-    description:
-      "`on`: nodes without inbound connectivity get their traffic through relay hosts ([docs/relay.md](docs/relay.md)).",
-  }),
-  monitoring: monitoring.meta({
-    description:
-      "Prometheus and Alertmanager on two hosts, an exporter on every one: [docs/monitoring.md](docs/monitoring.md).",
-    unset: "off",
-  }),
-  shard: shard.meta({
-    description: "Splits the fleet over several stacks: [docs/scale.md](docs/scale.md).",
-    unset: "one stack",
-  }),
+  ...FEATURE_SETTINGS,
 });

@@ -5,7 +5,7 @@ import { describeUnmanaged, unmanagedNodes } from "../unmanaged";
 import { type Feature } from "../../fleet/resources/feature";
 import { selfProvisioning } from "./selfProvisioning";
 
-export const provisioningFeature: Feature = (start) => {
+export const rentalsFeature: Feature = (start) => {
   const { fleet } = start.inventory;
   let keys: Readonly<Record<string, unknown>> = {};
   return Promise.resolve({

@@ -6,11 +6,21 @@ import {
   Features,
   type RunStart,
 } from "../../../../components/fleet/resources/feature";
-import { FEATURES } from "../../../../components/fleet/resources/features";
-import { motdFeature } from "../../motd/resources/feature";
+import { readSettings } from "../../../../components/fleet/settings/fleetSettings";
 import { quietly } from "../../mocks";
 import { sha256, shortened } from "../../../../components/host/digest";
 import { preview } from "../../preview";
+
+// The one line.
+jest.mock("../../../../components/features", () => ({
+  FEATURES: {
+    ...jest.requireActual<{ FEATURES: object }>("../../../../components/features").FEATURES,
+    "../test/components/motd": jest.requireActual<{ motdSettings: object }>("../../motd/settings")
+      .motdSettings,
+  },
+}));
+
+const HELLO = { "p2p:motd": "hello" };
 
 describe("a new feature", () => {
   quietly();
@@ -19,8 +29,8 @@ describe("a new feature", () => {
   afterEach(() => rmSync(folder, { recursive: true }));
 
   /** @returns a preview's outputs, and the input of each command */
-  async function previewWith(features: readonly Feature[]) {
-    const { outputs, registered } = await preview(folder, { features });
+  async function previewWith(settings: Record<string, string>) {
+    const { outputs, registered } = await preview(folder, { settings });
     const given = registered.flatMap(({ name, inputs }): [string, string][] =>
       inputs["stdin"] === undefined ? [] : [[name, String(inputs["stdin"])]],
     );
@@ -28,24 +38,31 @@ describe("a new feature", () => {
   }
 
   it("takes one folder and one line in the list", async () => {
-    const { outputs, given } = await previewWith([...FEATURES, motdFeature]);
+    const { outputs, given } = await previewWith(HELLO);
     expect(outputs).toMatchObject({ motd: "/etc/ringrift/motd", leftNumbers: [] });
     for (const host of ["h1", "h2"])
       expect(JSON.parse(given.get(`${host}-prepare`) ?? "")).toMatchObject({
         files: expect.arrayContaining([
           expect.objectContaining({
             path: "/etc/ringrift/motd",
-            digest: shortened(sha256(`${host}, one of 2 hosts\n`)),
+            digest: shortened(sha256(`${host}: hello\n`)),
           }),
         ]) as unknown,
       });
   });
 
+  it("has its setting checked like all others, also by the CLI", () => {
+    const mistakesOf = (name: string, value: string) =>
+      readSettings({ names: [name], get: (key) => (key === name ? value : undefined) }).mistakes;
+    expect(mistakesOf("motd", "hello")).toEqual([]);
+    expect(mistakesOf("motd", "a\nb")).toEqual([
+      'p2p:motd: expected one line of text, got "a\\nb"',
+    ]);
+    expect(mistakesOf("motdd", "hello")).toEqual([expect.stringContaining("p2p:motd")]);
+  });
+
   it("restarts no daemon when it adds a file", async () => {
-    const [plain, extended] = [
-      await previewWith(FEATURES),
-      await previewWith([...FEATURES, motdFeature]),
-    ];
+    const [plain, extended] = [await previewWith({}), await previewWith(HELLO)];
     const activate = (given: ReadonlyMap<string, string>) => given.get("h1-activate");
     expect(activate(plain.given)).toMatch(/"digest":"[0-9a-f]+"/);
     expect(activate(extended.given)).toBe(activate(plain.given));

@@ -1,0 +1,28 @@
+/** All features. A new one is a folder beside this file, and a line here. */
+
+import { jobsSettings } from "./jobs/settings";
+import { monitoringSettings } from "./monitoring/settings";
+import { pathsSettings } from "./paths/settings";
+import { relaySettings } from "./relay/settings";
+import { rentalsSettings } from "./rentals/settings";
+import { shardSettings } from "./shard/settings";
+import { tailnetSettings } from "./tailnet/settings";
+import { transfersSettings } from "./transfers/settings";
+import { tunnelsSettings } from "./tunnels/settings";
+
+/**
+ * Each feature's folder with its settings, in the order of their calls, and of their files and services on a host. A run
+ * loads `NAMEFeature` from `NAME/resources/feature.ts`; the CLI needs only the settings, and so starts without Pulumi.
+ */
+export const FEATURES = {
+  tailnet: tailnetSettings,
+  tunnels: tunnelsSettings,
+  paths: pathsSettings,
+  leader: {},
+  relay: relaySettings,
+  transfers: transfersSettings,
+  jobs: jobsSettings,
+  rentals: rentalsSettings,
+  monitoring: monitoringSettings,
+  shard: shardSettings,
+};

@@ -1,0 +1,10 @@
+/** `p2p:transfers`: rsync between nodes, through the path forwarders. */
+
+import { onOff } from "../fleet/settings/kinds";
+
+export const transfersSettings = {
+  transfers: onOff(true).meta({
+    description:
+      "Nodes fetch models and training data from each other, through the forwarders ([docs/transfers.md](docs/transfers.md)).",
+  }),
+};
