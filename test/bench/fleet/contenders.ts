@@ -8,14 +8,9 @@ import { programCommands } from "../../../lab/fleet/program";
 import { projectRoot } from "../../../cli/projectRoot";
 import { run } from "../../../lab/fleet/run";
 import { type BenchLab } from "./hosts";
+import { type Command } from "./measure";
 import { OURS } from "./result";
 import { readWanted } from "./wanted";
-
-export interface Command {
-  readonly argv: readonly string[];
-  readonly env?: NodeJS.ProcessEnv;
-  readonly cwd?: string;
-}
 
 export interface Contender {
   readonly name: string;

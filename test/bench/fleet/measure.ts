@@ -9,7 +9,12 @@ import { groupName, parseHierarchies } from "../../../lab/fleet/cgroups";
 import { type Lab } from "../../../lab/fleet/lab";
 import { projectRoot } from "../../../cli/projectRoot";
 import { until } from "../../../lab/fleet/until";
-import { type Command } from "./contenders";
+
+export interface Command {
+  readonly argv: readonly string[];
+  readonly env?: NodeJS.ProcessEnv;
+  readonly cwd?: string;
+}
 
 export interface Measured {
   readonly seconds: number;
