@@ -1,5 +1,9 @@
 import * as z from "zod";
 import { daemonStatus, health, oldDaemon } from "./daemonFacts";
+import { historyFact } from "./historyFacts";
+import { hangFact } from "./hangFacts";
+import { drainFact } from "./drainFacts";
+import { jobsFact } from "./jobFacts";
 import { count, list, record, text } from "./untrusted";
 
 /** What a probe found on a host. The host is not trusted, so the size of every field is limited. */
@@ -265,6 +269,10 @@ export const factsSchema = z.object({
       guard: alteration.nullable(),
     })
     .default({ access: "absent", rsync: false, inbox: false, guard: null }),
+  history: historyFact,
+  hang: hangFact,
+  drain: drainFact,
+  jobs: jobsFact,
   /** Its disk was copied from another machine, and still has that machine's identity. */
   isCopy: z.boolean().default(false),
   /** Folder on a container's volume for its tailscaled's state. */

@@ -10,7 +10,8 @@ import { type FactsRequest } from "./spec";
  */
 
 /** A phase that the staged agent runs. `disarm` is how the controller stops a dead-man timer. */
-export type Phase = "prepare" | "secrets" | "join" | "activate" | "disarm";
+export type Phase =
+  "prepare" | "secrets" | "join" | "activate" | "disarm" | "rollback" | "restart" | "drain";
 
 /** A command and what to write to its stdin. */
 export interface RemoteScript {

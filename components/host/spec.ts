@@ -255,6 +255,14 @@ export interface ActivatePresent {
   };
   /** Disable the known old managers (recorded, so that leaving restores them). */
   readonly takeover: boolean;
+  /** Seconds for which new code, packages or a new interpreter have to stay healthy. @default 0 */
+  readonly soakSeconds?: number;
+  /** Seconds for which a restart waits for training, before the host is deferred. @default 0 */
+  readonly drainSeconds?: number;
+  /** Restart although training runs. @default false */
+  readonly endJobs?: boolean;
+  /** Who started the run, for the host's record of releases. @default unknown */
+  readonly operator?: string;
 }
 
 export type ActivateSpec = ActivatePresent | Absent;

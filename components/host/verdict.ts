@@ -18,12 +18,24 @@ const step = z.union([
 /** Result of one command on one host: the line that it prints. Where the agent cannot start, sh prints a line with `phase`, `ok` and `error` alone. */
 export const verdictSchema = z
   .object({
-    phase: z.enum(["stage", "prepare", "secrets", "join", "activate", "absent", "arm", "disarm"]),
+    phase: z.enum([
+      "stage",
+      "prepare",
+      "secrets",
+      "join",
+      "activate",
+      "absent",
+      "arm",
+      "disarm",
+      "rollback",
+      "restart",
+      "drain",
+    ]),
     node: text(128).default(""),
     /** Everything required succeeded. Optional steps may have failed: see the steps. */
     ok: z.boolean(),
     /** How it ended, if not only as `ok` says; `blocked` means that another process holds the port, and nothing was changed. */
-    outcome: z.enum(["ok", "failed", "blocked", "rolled-back", "absent"]).optional(),
+    outcome: z.enum(["ok", "failed", "blocked", "deferred", "rolled-back", "absent"]).optional(),
     steps: list(step, 80).default([]),
     error: text(1200).optional(),
     /** Set after a rollback: to which release, and whether it became healthy. */

@@ -3,6 +3,7 @@ Everything that a probe reports. It runs from memory, only reads, and leaves no 
 probe, so modules of the standard library that only changes need are imported where they are used.
 """
 import os, sys
+import drain, hangs, history, running_jobs
 import competitors, contents, doubled, files, firewall, forwarder_status, health, host_keys, inspection, linger, machine, needrestart, ports, release, runtime, service_systemd, services, stage, state, support, tailnet, tools, transfers, unmanaged, venv, work
 from journal import now
 from packages import which
@@ -156,6 +157,10 @@ def collect(request, modules, packed):
     guarded(facts, "listening", lambda: [{"address": address, "port": port} for address, port in listening(listeners)])
     guarded(facts, "traces", lambda: traces(request["node"]))
     guarded(facts, "needrestart", needrestart.fact)
+    guarded(facts, "history", history.fact)
+    guarded(facts, "hang", hangs.fact)
+    guarded(facts, "drain", drain.fact)
+    guarded(facts, "jobs", lambda: running_jobs.fact((facts["service"] or {}).get("pid")))
     guarded(facts, "doubled", lambda: doubled.fact(request["aiServicePath"]))
     guarded(facts, "transfers", lambda: transfers.fact(request.get("transfers")))
     guarded(facts, "isCopy", lambda: machine.is_copy(request["node"]))
