@@ -1,7 +1,75 @@
-"""Keeps new work away from this node."""
+"""
+Keeps new work away from this node. The agent only records a drain; the path forwarder reads the
+same folder and enforces it.
+
+An operator's drain is a file that stays until `fleet drain --end`. The agent's own drain before a
+restart is a lock that its process holds, so it ends with that process, however the process ends.
+"""
 
 from __future__ import annotations
 
+import fcntl
+import json
+import os
 
-def fact() -> dict[str, object] | None:
-    return None
+import files
+from journal import Failed, Run, now
+from paths import BASE
+
+FOLDER = BASE + "/drain"
+OPERATOR_FILE = FOLDER + "/operator.json"
+
+_locks: dict[str, int] = {}
+
+
+def begin(owner: str) -> None:
+    """Drains the node until `end(owner)` or the end of this process. `owner` is a plain word."""
+    if owner in _locks:
+        return
+    files.make_dirs(FOLDER)
+    # Locked under another name, so that the forwarder's test of the lock cannot get in the way.
+    aside = f"{FOLDER}/{owner}.new"
+    files.remove_tree(aside)
+    handle = os.open(aside, os.O_WRONLY | os.O_CREAT | os.O_EXCL, 0o644)
+    fcntl.flock(handle, fcntl.LOCK_EX)
+    os.replace(aside, f"{FOLDER}/{owner}.lock")
+    _locks[owner] = handle
+
+
+def end(owner: str) -> None:
+    """Ends the drain of `begin(owner)`, if there is one. An operator's drain stays."""
+    handle = _locks.pop(owner, None)
+    if handle is not None:
+        os.close(handle)
+        files.remove_tree(f"{FOLDER}/{owner}.lock")
+
+
+def fact() -> dict[str, str | None] | None:
+    """The operator's drain, or None."""
+    if not os.path.exists(OPERATOR_FILE):
+        return None
+    try:
+        record = json.loads(files.text_of(OPERATOR_FILE))
+        return {"since": str(record["since"])[:40], "operator": str(record["operator"])[:128]}
+    except (ValueError, KeyError, TypeError):
+        # The forwarder goes by the file's presence alone.
+        return {"since": None, "operator": None}
+
+
+def perform(run: Run, request: dict[str, object]) -> None:
+    """The phase `drain`. The request has `action` ("begin" or "end") and `operator`."""
+    if request.get("action") == "end":
+        run.step("drain", files.remove_tree, OPERATOR_FILE)
+    else:
+        run.step("drain", _record, request)
+
+
+def _record(request: dict[str, object]) -> tuple[str, str] | None:
+    if request.get("action") != "begin":
+        raise Failed(f"unknown action {request.get('action')!r}")
+    if os.path.exists(OPERATOR_FILE):
+        return None
+    files.make_dirs(FOLDER)
+    record = {"since": now(), "operator": request.get("operator") or "unknown"}
+    files.write(OPERATOR_FILE, json.dumps(record).encode())
+    return "takes work", "drained"
