@@ -21,6 +21,7 @@ export const FORWARDER_MODULES = [
   "dial",
   "pool",
   "exchange",
+  "drain",
   "question",
   "encryption",
   "secret_files",

@@ -123,6 +123,7 @@ def summary(fleet):
         "eventsProblem": fleet.events.problem,
         "tailnetProblem": fleet.tailnet_problem,
         "daemon": fleet.daemon,
+        "drained": fleet.drain.is_on(),
         "connections": {
             name: {"open": len(connections.accepted), "evicted": connections.evicted, "refused": connections.refused}
             for name, connections in (("inbound", fleet.inbound), ("outbound", fleet.outbound))

@@ -5,6 +5,7 @@ from admin import Admin
 from daemon_token import DaemonToken
 from clock import Clock
 from dial import Dialler, Failed, from_address
+from drain import Drain
 from events import LONGEST, Events, write_whole
 from connection_limit import ConnectionLimit, room
 from http1 import read_response, write_head
@@ -41,6 +42,7 @@ class Fleet:
         self.gate = None
         self.daemon_token = DaemonToken()
         self.dialler = Dialler()
+        self.drain = Drain(os.path.join(os.path.dirname(nodes or ""), "drain"))
         self.events = Events(state and os.path.join(state, "events.jsonl"), self.say)
         self.clock = Clock(state and os.path.join(state, "clock"))
         self.watch = Watch(self.events)

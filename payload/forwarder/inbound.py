@@ -90,6 +90,10 @@ class Inbound(RequestServer):
                 return await self.transfers.answer(exchange, who)
             if fleet.relay_pages.has(request.target):
                 return await fleet.relay_pages.answer(exchange, who, lambda peer: self._pass(exchange, who, self._pool("127.0.0.1", peer)))
+            if fleet.drain.refuses_start(request):
+                # Not 200 with `success: false`: some of the daemon's callers read only the status, and would think that the job runs.
+                exchange.refuse(503, "%s is drained" % settings.node, [answer_line(who.key, fleet.name, who.nonce, 503, None, now)])
+                return False
             return await self._pass(exchange, who, self._pool(source))
         finally:
             exchange.part("given up")

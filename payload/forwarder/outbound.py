@@ -2,6 +2,7 @@
 import asyncio, time
 from daemon_token import HEADERS
 from dial import Failed
+from drain import answer_no_work, pass_without_jobs
 from exchange import Exchange, error
 from http1 import Malformed, write_head
 from identity import read_answer, sign
@@ -48,6 +49,9 @@ class Outbound(RequestServer):
         if not request.has_room():
             # Sent on, it would be refused behind the path, and the path be blamed.
             raise OverflowError("the head is too large to be sent on")
+        if self.fleet.drain.refuses_claim(request, settings.peers):
+            answer_no_work(exchange)
+            return False
         if peer.is_entry and request.method not in JOINING:
             exchange.refuse(421, ENTRY_ONLY)
             return False
@@ -97,6 +101,7 @@ class Outbound(RequestServer):
         route = peer.routes.get(key)
         if route is None:
             raise Lost("not used any more", True)
+        is_filtered = self.fleet.drain.filters_answer(exchange.request)
         while True:
             attempts += 1
             try:
@@ -107,7 +112,7 @@ class Outbound(RequestServer):
             exchange.path = key
             secret = peer.key()
             try:
-                response, nonce = await self._ask(exchange, route, upstream, secret)
+                response, nonce = await self._ask(exchange, route, upstream, secret, is_filtered)
             except Gone as gone:
                 exchange.part("gone")
                 repeat = (exchange.is_safe() or upstream.untouched) and exchange.can_repeat()
@@ -147,11 +152,14 @@ class Outbound(RequestServer):
                 raise self._missed(exchange, key, reason, exchange.can_repeat())
             peer.good(key)
             try:
+                if is_filtered:
+                    await pass_without_jobs(exchange, response)
+                    return False
                 return await exchange.complete(response, route.pool)
             except (Gone, ValueError) as broken:
                 raise Lost("the connection was lost during the answer: %s" % broken, False)
 
-    async def _ask(self, exchange, route, upstream, secret):
+    async def _ask(self, exchange, route, upstream, secret, is_filtered):
         peer, request = self.peer, exchange.request
         identity, nonce = sign(
             secret, self.fleet.name, self.fleet.settings.number, peer.receiver,
@@ -160,6 +168,9 @@ class Outbound(RequestServer):
         first = b"%s %s %s" % (request.method, request.target, request.version)
         # The other forwarder knows what its daemon asks for, and the way there may be plain.
         dropped = DROPPED if self.fleet.daemon_token.named is None else DROPPED | HEADERS
+        if is_filtered:
+            # An edge would compress the answer.
+            dropped = dropped | {b"accept-encoding"}
         head = write_head(first, [*route.lines(), *request.lines(dropped), identity])
         alarm = asyncio.get_event_loop().call_later(SUSPICIOUS, peer.wanted.set)
         try:

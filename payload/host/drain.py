@@ -13,10 +13,11 @@ import json
 import os
 
 import files
+import http_get
 from journal import Failed, Run, now
 from paths import BASE
 
-FOLDER = BASE + "/drain"
+FOLDER = BASE + "/paths/drain"
 OPERATOR_FILE = FOLDER + "/operator.json"
 
 _locks: dict[str, int] = {}
@@ -48,12 +49,26 @@ def fact() -> dict[str, str | None] | None:
     """The operator's drain, or None."""
     if not os.path.exists(OPERATOR_FILE):
         return None
+    since: str | None
+    operator: str | None
     try:
         record = json.loads(files.text_of(OPERATOR_FILE))
-        return {"since": str(record["since"])[:40], "operator": str(record["operator"])[:128]}
+        since, operator = str(record["since"])[:40], str(record["operator"])[:128]
     except (ValueError, KeyError, TypeError):
         # The forwarder goes by the file's presence alone.
-        return {"since": None, "operator": None}
+        since = operator = None
+    return {"since": since, "operator": operator, "forwarder": _forwarder_state()}
+
+
+def _forwarder_state() -> str:
+    if not os.path.exists(BASE + "/paths/forwarder.py"):
+        return "absent"
+    try:
+        port = int(json.loads(files.text_of(BASE + "/paths/settings.json"))["adminPort"])
+        summary = json.loads(http_get.get("127.0.0.1", port, "/summary", 3)[1].decode())
+        return "enforcing" if summary.get("drained") is True else "outdated"
+    except (OSError, ValueError, KeyError, TypeError, AttributeError):
+        return "silent"
 
 
 def perform(run: Run, request: dict[str, object]) -> None:

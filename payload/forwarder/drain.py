@@ -1,0 +1,142 @@
+"""Keeps new work away from a drained node. The agent records the drain (host/drain.py)."""
+
+from __future__ import annotations
+
+import fcntl
+import json
+import os
+from typing import Container
+from urllib.parse import parse_qs
+
+from exchange import Exchange
+from http1 import Chunked, Request, Response, write_head
+
+# Routes that run a job on the node that gets the request. Routes with which a leader hands work to
+# others (/work/add, /training/start, /tournament/start) are not among them.
+JOB_STARTS = {
+    b"/start_job",
+    b"/selfplay/start",
+    b"/pipeline/selfplay_worker",
+    b"/training/nnue/start",
+    b"/training/cmaes/start",
+    b"/cmaes/evaluate",
+    b"/gauntlet/execute",
+    b"/gauntlet/quick-eval",
+    b"/tournament/match",
+    b"/tournament/play_elo_match",
+}
+# The same among the commands in the answer to a relay heartbeat.
+JOB_COMMANDS = ("start_job", "canonical_selfplay")
+MAX_HEARTBEAT_BYTES = 8 << 20
+JSON = b"Content-Type: application/json"
+
+
+class Drain:
+    """Reads the folder for each request that concerns it, so a drain takes effect at once."""
+
+    def __init__(self, folder: str) -> None:
+        self._folder = folder
+
+    def is_on(self) -> bool:
+        try:
+            names = os.listdir(self._folder)
+        except OSError:
+            return False
+        locks = (os.path.join(self._folder, name) for name in names if name.endswith(".lock"))
+        return "operator.json" in names or any(map(_is_locked, locks))
+
+    def refuses_start(self, request: Request) -> bool:
+        """For a request from another node."""
+        return request.method == b"POST" and _route(request) in JOB_STARTS and self.is_on()
+
+    def refuses_claim(self, request: Request, peers: Container[str]) -> bool:
+        """For a request to another node. A relay still passes on the claims of its peers."""
+        route = _route(request)
+        if not route.startswith(b"/work/claim") and route != b"/work/peer_claim":
+            return False
+        query = parse_qs(request.target.partition(b"?")[2].decode("ascii"))
+        return query.get("node_id", [""])[0] not in peers and self.is_on()
+
+    def filters_answer(self, request: Request) -> bool:
+        """For a request to another node."""
+        return _route(request) == b"/relay/heartbeat" and self.is_on()
+
+
+def answer_no_work(exchange: Exchange) -> None:
+    """Answers a claim like an empty queue, so the daemon logs nothing and blames no peer."""
+    is_peer_claim = _route(exchange.request) == b"/work/peer_claim"
+    status = "no_work" if is_peer_claim else "no_work_available"
+    body = json.dumps({"status": status, "work": None, "drained": True, "by": "forwarder"})
+    _send(exchange, b"HTTP/1.1 200 OK", [JSON], body.encode())
+
+
+async def pass_without_jobs(exchange: Exchange, response: Response) -> None:
+    """
+    Passes on the answer to a relay heartbeat without its job starts. They stay unacknowledged at
+    the relay, until they expire or the drain ends. Raises Gone or ValueError.
+    """
+    framing = response.body(exchange.request.method)
+    upstream = exchange.upstream
+    data = bytearray()
+
+    def keep(part: bytes) -> None:
+        data.extend(part)
+        if len(data) > MAX_HEARTBEAT_BYTES:
+            upstream.abort("the answer to a relay heartbeat is too large")
+
+    upstream.patience = exchange.stall
+    if not framing.done:
+        await upstream.pump(framing, None, tee=keep)
+    exchange.part("read whole")
+    if len(data) > MAX_HEARTBEAT_BYTES:
+        raise ValueError("the answer to a relay heartbeat is too large")
+    body = _join_chunks(bytes(data)) if isinstance(framing, Chunked) else bytes(data)
+    lines = response.lines({b"content-length", b"transfer-encoding"})
+    _send(exchange, response.first, lines, _without_jobs(body))
+
+
+def _without_jobs(body: bytes) -> bytes:
+    try:
+        answer = json.loads(body)
+        answer["commands"] = [
+            command
+            for command in answer["commands"]
+            if not isinstance(command, dict) or command.get("type") not in JOB_COMMANDS
+        ]
+        return json.dumps(answer).encode()
+    except (ValueError, KeyError, TypeError, RecursionError):
+        # An error page, or an answer without commands.
+        return body
+
+
+def _join_chunks(data: bytes) -> bytes:
+    """`Chunked` has checked the framing already."""
+    chunks: list[bytes] = []
+    position = 0
+    while True:
+        start = data.index(b"\r\n", position) + 2
+        size = int(data[position:start].partition(b";")[0], 16)
+        if size == 0:
+            return b"".join(chunks)
+        chunks.append(data[start : start + size])
+        position = start + size + 2
+
+
+def _send(exchange: Exchange, first: bytes, lines: list[bytes], body: bytes) -> None:
+    """The connection ends after it, because the request's body may be unread."""
+    head = write_head(first, [*lines, b"Content-Length: %d" % len(body), b"Connection: close"])
+    exchange.client.send(head if exchange.request.method == b"HEAD" else head + body)
+
+
+def _route(request: Request) -> bytes:
+    target: bytes = request.target
+    return target.partition(b"?")[0]
+
+
+def _is_locked(path: str) -> bool:
+    try:
+        with open(path, "rb") as stream:
+            fcntl.flock(stream, fcntl.LOCK_SH | fcntl.LOCK_NB)
+    except OSError as error:
+        return isinstance(error, BlockingIOError)
+    return False
