@@ -25,4 +25,5 @@ export const FEATURES = {
   rentals: rentalsSettings,
   monitoring: monitoringSettings,
   shard: shardSettings,
+  drain: {},
 };

@@ -1,0 +1,79 @@
+/** Sentences about drains, and about data that only one host has. */
+
+import { hostList } from "../fleet/report/hostList";
+import { minute } from "../fleet/report/text";
+import { type DrainFact } from "../host/drainFacts";
+import { type UniqueData } from "./uniqueData";
+
+const SHOWN_HOSTS = 6;
+
+const NOT_ENFORCED: Readonly<Record<DrainFact["forwarder"], string | null>> = {
+  enforcing: null,
+  absent: "it has no path forwarder (p2p:paths)",
+  outdated: "its forwarder is too old to refuse work (`fleet up` updates it)",
+  silent: "its forwarder does not answer",
+};
+
+/** Why new work may still reach a drained host; null if it cannot. */
+export function whyNotEnforced({ forwarder }: Pick<DrainFact, "forwarder">): string | null {
+  return NOT_ENFORCED[forwarder];
+}
+
+/** For the host's line in status. */
+export function describeDrain(drain: DrainFact): string {
+  const isDated = drain.since !== null && !Number.isNaN(Date.parse(drain.since));
+  const since = isDated ? ` since ${minute(drain.since)}` : "";
+  const operator = drain.operator === null ? "" : ` by ${oneLine(drain.operator)}`;
+  const gap = whyNotEnforced(drain);
+  return `drained${since}${operator}${gap === null ? "" : `, but may still get work: ${gap}`}`;
+}
+
+/** True when every game and model of the host is known to have a copy. */
+export function isAllCopied(data: UniqueData): boolean {
+  return data.known && data.models + data.games + data.notCompared === 0;
+}
+
+/** One sentence, without the names of files. */
+export function summarizeData(data: UniqueData): string {
+  if (!data.known) return `its games and models could not be listed: ${oneLine(data.reason)}`;
+  const { models, games, bytes, notCompared, comparedWith, notAsked } = data;
+  if (isAllCopied(data)) return "no games or models exist only there";
+  const rest =
+    notCompared === 0 ? [] : [`${notCompared} more files or folders could not be compared`];
+  if (models + games === 0) return ["the files that were compared have copies", ...rest].join("; ");
+  const amounts = [plural(models, "model"), plural(games, "game file")].filter(Boolean);
+  const verb = notAsked.length > 0 ? "may exist" : models + games === 1 ? "exists" : "exist";
+  const others = comparedWith.length > 0 ? hostList(comparedWith, SHOWN_HOSTS) : "no other host";
+  return [
+    `${amounts.join(" and ")} (${size(bytes)}) ${verb} only there`,
+    `compared with ${others}`,
+    ...(notAsked.length > 0 ? [`${hostList(notAsked, SHOWN_HOSTS)} could not be searched`] : []),
+    ...rest,
+  ].join("; ");
+}
+
+/** The first files without a copy, and the number of the others. */
+export function listFiles(data: UniqueData, most: number): string[] {
+  if (!data.known) return [];
+  const shown = data.files.slice(0, most);
+  const more = data.models + data.games - shown.length;
+  return [
+    ...shown.map(({ path, bytes }) => `${oneLine(path)} (${size(bytes)})`),
+    ...(more > 0 ? [`and ${more} more`] : []),
+  ];
+}
+
+/** Text from hosts keeps its newlines and tabs, with which it could fake a line of output. */
+export function oneLine(text: string): string {
+  return text.replace(/[\n\t]+/g, " ");
+}
+
+function plural(count: number, noun: string): string {
+  return count === 0 ? "" : `${count} ${noun}${count === 1 ? "" : "s"}`;
+}
+
+function size(bytes: number): string {
+  const units = ["B", "KiB", "MiB", "GiB", "TiB"];
+  const power = Math.min(units.length - 1, Math.floor(Math.log2(Math.max(1, bytes)) / 10));
+  return `${(bytes / 1024 ** power).toFixed(power === 0 ? 0 : 1)} ${units[power]}`;
+}

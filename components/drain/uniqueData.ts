@@ -1,0 +1,124 @@
+/** Finds the games and models of a host that no other host has. It only reads. */
+
+import * as z from "zod";
+import { type Connection, type FleetPlan } from "../../hosts/plan/types";
+import { type DialContext, makeDialContext } from "../host/probe/dialContext";
+import { runOnHost } from "../host/probe/probe";
+import { PYTHON } from "../host/shell";
+import { readSource } from "../host/sources";
+import { count, list, type Parsed, parseOutput, text } from "../host/untrusted";
+
+/** Time limit for one scan of a host's folders. */
+const SCAN_SECONDS = 120;
+
+export interface DataHost {
+  readonly name: string;
+  readonly connection: Connection;
+  /** Its ai-service folder; null: that of the release on the host. */
+  readonly folder: string | null;
+}
+
+const fingerprintsAnswer = z.object({
+  fingerprints: list(z.string().regex(/^[0-9a-f]{1,16}-[0-9a-f]{16}$/), 8000),
+  drained: z.boolean().default(false),
+});
+
+const restAnswer = z.object({
+  /** Numbers of files. */
+  models: count,
+  games: count,
+  bytes: count,
+  /** Models first, then the newest. Paths are relative to the ai-service folder. */
+  files: list(z.object({ path: text(300), kind: z.enum(["model", "games"]), bytes: count }), 100),
+  /** Files beyond the limit of a comparison, and folders that cannot be read. */
+  notCompared: count,
+});
+
+interface Search {
+  /** Hosts that were searched for copies. */
+  readonly comparedWith: readonly string[];
+  /** Hosts that could not be searched, and may have copies. */
+  readonly notAsked: readonly string[];
+}
+
+export type UniqueData =
+  | ({ readonly known: true } & z.infer<typeof restAnswer> & Search)
+  | { readonly known: false; readonly reason: string };
+
+/**
+ * @param leaving hosts whose data is in question. Their copies do not count for each other, nor do those of drained hosts.
+ * @returns a result for each of them; never rejects because of a host
+ */
+export async function findUniqueData(
+  leaving: readonly DataHost[],
+  plan: Pick<FleetPlan, "hosts" | "coordinator">,
+): Promise<Map<string, UniqueData>> {
+  const staying = [...plan.hosts.values()].flatMap((host): DataHost[] =>
+    host.action === "deploy" && !leaving.some(({ name }) => name === host.name)
+      ? [{ name: host.name, connection: host.connection, folder: host.aiServicePath }]
+      : [],
+  );
+  // The leader collects the data, so the others often need not be asked.
+  const rounds = [true, false].map((isLeader) =>
+    staying.filter(({ name }) => (name === plan.coordinator) === isLeader),
+  );
+  const context = makeDialContext();
+  const results = await Promise.all(
+    leaving.map(async (host) => [host.name, await compare(host, rounds, context)] as const),
+  );
+  await context.credentials.close();
+  return new Map(results);
+}
+
+async function compare(
+  host: DataHost,
+  rounds: readonly (readonly DataHost[])[],
+  context: DialContext,
+): Promise<UniqueData> {
+  const own = await ask(host, "list", [], fingerprintsAnswer, context);
+  if (!own.ok) return { known: false, reason: own.error };
+  const missing = new Set(own.value.fingerprints);
+  const comparedWith: string[] = [];
+  const notAsked: string[] = [];
+  for (const round of rounds) {
+    if (missing.size === 0) break;
+    const wanted = [...missing];
+    await Promise.all(
+      round.map(async (other) => {
+        const found = await ask(other, "find", wanted, fingerprintsAnswer, context);
+        if (!found.ok) notAsked.push(other.name);
+        else if (!found.value.drained) {
+          comparedWith.push(other.name);
+          for (const fingerprint of found.value.fingerprints) missing.delete(fingerprint);
+        }
+      }),
+    );
+  }
+  const copied = own.value.fingerprints.filter((fingerprint) => !missing.has(fingerprint));
+  const rest = await ask(host, "describe", copied, restAnswer, context);
+  if (!rest.ok) return { known: false, reason: rest.error };
+  return {
+    known: true,
+    ...rest.value,
+    comparedWith: comparedWith.sort(),
+    notAsked: notAsked.sort(),
+  };
+}
+
+async function ask<T extends z.ZodType>(
+  { connection, folder }: DataHost,
+  action: "list" | "find" | "describe",
+  fingerprints: readonly string[],
+  schema: T,
+  context: DialContext,
+): Promise<Parsed<z.infer<T>>> {
+  const request = JSON.stringify({ action, folder, fingerprints, seconds: SCAN_SECONDS });
+  const stdin = `${readSource("payload/drain/data_files.py")}\nmain(${JSON.stringify(request)})\n`;
+  const command = `exec ${PYTHON} -IB -`;
+  const deadline = SCAN_SECONDS * 1000;
+  const result = await runOnHost(connection, { command, stdin, deadline }, context);
+  if (!result.ok) return { ok: false, error: result.reason };
+  const failure = parseOutput("files", z.object({ error: text(300) }), result.stdout);
+  if (failure.ok) return { ok: false, error: failure.value.error };
+  return parseOutput("files", schema, result.stdout);
+}

@@ -1,0 +1,152 @@
+"""
+Lists a host's games and models, or looks for copies of another host's. It only reads.
+
+Files are compared by content, because the daemon stores a copy under another path, and gives a new
+model the name and the size of the previous one.
+"""
+
+from __future__ import annotations
+
+import hashlib
+import json
+import os
+import signal
+import stat
+from typing import Any, Iterator, NamedTuple
+
+BASE = "/opt/ringrift-p2p"
+FOLDERS = {
+    "models": "model",
+    "data/models": "model",
+    "data/selfplay": "games",
+    "data/games": "games",
+}
+# With `--storage-type ramdrive` the daemon's data is below this folder.
+RAMDRIVE = "/dev/shm/ringrift"
+NOT_DATA = (".log", ".lock", ".tmp", ".pid", "-shm")
+SAMPLE_BYTES = 64 << 10
+MAX_FINGERPRINTS = 8000
+MAX_LISTED = 100
+
+
+class DataFile(NamedTuple):
+    path: str
+    kind: str
+    size: int
+    modified: float
+
+
+class Scan:
+    """The files below a host's data folders: models first, then the newest."""
+
+    def __init__(self, service: str) -> None:
+        self.unreadable = 0
+        self._seen: set[tuple[int, int]] = set()
+        # Parts of the daemon append "ai-service" to its folder.
+        roots = (service, service + "/ai-service", RAMDRIVE)
+        found = [
+            file
+            for root in roots
+            for folder, kind in FOLDERS.items()
+            for file in self._walk(f"{root}/{folder}", kind)
+        ]
+        self.files = sorted(found, key=lambda file: (file.kind != "model", -file.modified))
+
+    def _walk(self, path: str, kind: str) -> Iterator[DataFile]:
+        try:
+            info = os.stat(path)
+            # Links may lead to the same folder twice, or in a circle.
+            if (info.st_dev, info.st_ino) in self._seen:
+                return
+            self._seen.add((info.st_dev, info.st_ino))
+            names = sorted(os.listdir(path)) if stat.S_ISDIR(info.st_mode) else []
+        except (FileNotFoundError, NotADirectoryError):
+            return
+        except OSError:
+            self.unreadable += 1
+            return
+        if stat.S_ISREG(info.st_mode) and info.st_size > 0:
+            yield DataFile(path, kind, info.st_size, info.st_mtime)
+        for name in names:
+            if not name.startswith(".") and not name.endswith(NOT_DATA):
+                yield from self._walk(f"{path}/{name}", kind)
+
+
+def fingerprint(file: DataFile) -> str | None:
+    """The size, and a hash of the start, the middle and the end. None if it cannot be read."""
+    digest = hashlib.sha256()
+    last = max(0, file.size - SAMPLE_BYTES)
+    try:
+        with open(file.path, "rb") as stream:
+            for offset in sorted({0, last // 2, last}):
+                stream.seek(offset)
+                digest.update(stream.read(SAMPLE_BYTES))
+    except OSError:
+        return None
+    return f"{file.size:x}-{digest.hexdigest()[:16]}"
+
+
+def list_fingerprints(scan: Scan) -> dict[str, object]:
+    found = {fingerprint(file) for file in scan.files[:MAX_FINGERPRINTS]}
+    return {"fingerprints": sorted(one for one in found if one)}
+
+
+def find_copies(service: str, wanted: set[str]) -> dict[str, object]:
+    # A drained host may be given back too, so its copies do not count.
+    if os.path.exists(BASE + "/paths/drain/operator.json"):
+        return {"fingerprints": [], "drained": True}
+    sizes = {one.partition("-")[0] for one in wanted}
+    found = {fingerprint(file) for file in Scan(service).files if f"{file.size:x}" in sizes}
+    return {"fingerprints": sorted(wanted & found)}
+
+
+def describe_rest(service: str, copied: set[str]) -> dict[str, object]:
+    """The files without a copy. One that was written since the comparison is among them."""
+    scan = Scan(service)
+    compared = scan.files[:MAX_FINGERPRINTS]
+    rest = [file for file in compared if not copied or fingerprint(file) not in copied]
+    return {
+        "models": sum(file.kind == "model" for file in rest),
+        "games": sum(file.kind == "games" for file in rest),
+        "bytes": sum(file.size for file in rest),
+        "files": [
+            {"path": _shown(file.path, service), "kind": file.kind, "bytes": file.size}
+            for file in rest[:MAX_LISTED]
+        ],
+        "notCompared": len(scan.files) - len(compared) + scan.unreadable,
+    }
+
+
+def _shown(path: str, service: str) -> str:
+    relative = path[len(service) + 1 :] if path.startswith(service + "/") else path
+    return os.fsencode(relative).decode("utf-8", "replace")[:300]
+
+
+def _service_folder(given: str | None) -> str:
+    """The inventory names no folder for a retired host, but its last release does."""
+    if given is None:
+        with open(BASE + "/current/release.json") as stream:
+            given = str(json.load(stream)["launch"]["workingDirectory"])
+    os.listdir(given)
+    return given.rstrip("/")
+
+
+def _answer(request: dict[str, Any]) -> dict[str, object]:
+    service = _service_folder(request["folder"])
+    fingerprints = set(request["fingerprints"])
+    if request["action"] == "list":
+        return list_fingerprints(Scan(service))
+    if request["action"] == "find":
+        return find_copies(service, fingerprints)
+    return describe_rest(service, fingerprints)
+
+
+def main(text: str) -> None:
+    request = json.loads(text)
+    # The controller has given up by then.
+    signal.alarm(request["seconds"])
+    try:
+        answer = _answer(request)
+    except (OSError, ValueError, KeyError) as error:
+        answer = {"error": str(error)[:300]}
+    print(json.dumps(answer, separators=(",", ":")))
