@@ -7,6 +7,8 @@ export interface Restart {
   readonly isAlive: boolean;
   /** Only files beside the daemon change. */
   readonly keepsRunning: boolean;
+  /** @default false */
+  readonly isLeader?: boolean;
 }
 
 /** Why a host's turn comes when it does; named where its failure holds the others. */
@@ -17,14 +19,17 @@ export interface Restarts {
   readonly starting: readonly string[];
   /** Their daemons keep running, so no vote is at risk. */
   readonly running: readonly string[];
-  /** Live ones, one at a time. */
+  /** Live ones, one at a time, the leader last. */
   readonly voter: readonly string[];
   /** Live ones, beside the voters, some at a time. */
   readonly worker: readonly string[];
 }
 
 export function orderRestarts(restarts: readonly Restart[]): Restarts {
-  const sorted = [...restarts].sort((a, b) => (a.name < b.name ? -1 : 1));
+  const sorted = [...restarts].sort(
+    (a, b) =>
+      Number(a.isLeader ?? false) - Number(b.isLeader ?? false) || (a.name < b.name ? -1 : 1),
+  );
   const names = (fits: (host: Restart) => boolean) => sorted.filter(fits).map(({ name }) => name);
   const isRestarted = (host: Restart) => host.isAlive && !host.keepsRunning;
   return {

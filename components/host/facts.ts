@@ -272,7 +272,7 @@ export const factsSchema = z.object({
   history: historyFact,
   hang: hangFact,
   drain: drainFact,
-  jobs: jobsFact,
+  runningJobs: jobsFact,
   /** Its disk was copied from another machine, and still has that machine's identity. */
   isCopy: z.boolean().default(false),
   /** Folder on a container's volume for its tailscaled's state. */

@@ -13,6 +13,7 @@ import { type SecretName } from "../fleet/settings/secrets";
 const OWN: ReadonlySet<string> = new Set([
   ...["inventory", "probe", "probeParallel", "probeSeconds", "limit", "maxParallel", "policy"],
   ...["allowQuorumLoss", "healthSeconds", "voterReturnSeconds", "takeover", "state", "shard"],
+  "rollout",
 ]);
 
 /** Secrets that every stack needs; those of the monitors stay with the voters. */

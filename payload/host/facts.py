@@ -160,7 +160,7 @@ def collect(request, modules, packed):
     guarded(facts, "history", history.fact)
     guarded(facts, "hang", hangs.fact)
     guarded(facts, "drain", drain.fact)
-    guarded(facts, "jobs", lambda: running_jobs.fact((facts["service"] or {}).get("pid")))
+    guarded(facts, "runningJobs", running_jobs.fact)
     guarded(facts, "doubled", lambda: doubled.fact(request["aiServicePath"]))
     guarded(facts, "transfers", lambda: transfers.fact(request.get("transfers")))
     guarded(facts, "isCopy", lambda: machine.is_copy(request["node"]))

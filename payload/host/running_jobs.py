@@ -1,7 +1,203 @@
-"""The jobs that run on this host."""
+"""
+The jobs that run on this host, and whether the daemon may be restarted now.
+
+Jobs are found by process. The daemon's own counts are only a hint: they are cached, and include
+every process that has `train_` somewhere in its command line.
+"""
 
 from __future__ import annotations
 
+import os
+import time
 
-def fact(pid: int | None) -> list[dict[str, object]]:
-    return []
+import drain
+import health
+import inspection
+import state
+from journal import Run, say
+
+# Importing `typing` would slow every probe down.
+TYPE_CHECKING = False
+if TYPE_CHECKING:
+    from typing import Any
+
+DAEMON = "p2p_orchestrator"
+DRAIN_OWNER = "restart"
+MOST_JOBS = 64
+
+POLL_SECONDS = 1
+# After training has ended, the daemon may upload the model, and then reports it to the leader.
+REPORT_SECONDS = 15
+LONGEST_REPORT_SECONDS = 90
+TRANSFER_PROGRAMS = ("aws", "rsync")
+
+SELFPLAY_WORDS = ("selfplay", "self_play", "play_game")
+TRAINING_PROGRAMS = ("train", "run_nn_training_baseline", "run_gpu_cmaes")
+# Below the daemon only: elsewhere, such names belong to the team's own long-running loops.
+TRAINING_WORDS = ("train", "cmaes", "jsonl_to_npz")
+OTHER_WORDS = ("gauntlet", "tournament", "export_replay", "improvement_eval", "parity_validation")
+
+
+def programs_of(argv: list[str]) -> list[str]:
+    """The scripts and modules in a Python command line. Other arguments may contain secrets."""
+    if not os.path.basename(argv[0]).lower().startswith("python"):
+        return []
+    names = [
+        os.path.basename(word)
+        for before, word in zip(argv, argv[1:])
+        if before == "-m" or word.endswith(".py") or word.startswith(("app.", "scripts."))
+    ]
+    return [name for name in names if name.replace(".", "_").replace("-", "_").isidentifier()]
+
+
+def stem_of(program: str) -> str:
+    """`train` for both `train.py` and `app.training.train`."""
+    return (program[:-3] if program.endswith(".py") else program).rpartition(".")[2]
+
+
+def kind_of(program: str, below_daemon: bool) -> str | None:
+    stem = stem_of(program)
+    if stem in TRAINING_PROGRAMS or stem.startswith("train_"):
+        return "training"
+    if any(word in stem for word in SELFPLAY_WORDS):
+        return "selfplay"
+    if any(word in stem for word in OTHER_WORDS):
+        return "other"
+    if below_daemon and any(word in stem for word in TRAINING_WORDS):
+        return "training"
+    return None
+
+
+def ancestors_of(pid: int) -> list[int]:
+    """The parent first."""
+    found: list[int] = []
+    parent = inspection.stat_of(pid)[0]
+    while parent and parent not in found:
+        found.append(parent)
+        parent = inspection.stat_of(parent)[0]
+    return found
+
+
+def is_in_container(pid: int) -> bool:
+    """True for a process of a container on this host, which has a daemon of its own or none."""
+    try:
+        return os.readlink(f"/proc/{pid}/ns/pid") != os.readlink("/proc/self/ns/pid")
+    except OSError:
+        return False
+
+
+def daemons_among(programs: dict[int, list[str]]) -> set[int]:
+    """Ours, and one that an old unit or a person has started."""
+    return {pid for pid, names in programs.items() if DAEMON in map(stem_of, names)}
+
+
+def job_of(pid: int, names: list[str], daemons: set[int]) -> dict[str, Any] | None:
+    if not any(kind_of(name, True) for name in names) or is_in_container(pid):
+        return None
+    ancestors, started = ancestors_of(pid), inspection.stat_of(pid)[1]
+    accounted = not daemons.isdisjoint(ancestors)
+    program = next((name for name in names if kind_of(name, accounted)), None)
+    if program is None or started is None:
+        return None
+    return {
+        "pid": pid,
+        "kind": kind_of(program, accounted),
+        "program": program[:80],
+        "startedAt": time.strftime("%Y-%m-%dT%H:%M:%SZ", time.gmtime(started)),
+        "ageSeconds": max(0, int(time.time() - started)),
+        "accounted": accounted,
+        # At its start, the daemon kills jobs whose parent is process 1.
+        "endsWithDaemon": accounted or ancestors[:1] == [1],
+    }
+
+
+def fact() -> list[dict[str, Any]]:
+    """Training first, then the oldest. A job's worker processes are not listed."""
+    programs = {pid: programs_of(argv) for pid, argv in inspection.processes()}
+    daemons = daemons_among(programs)
+    found = (job_of(pid, names, daemons) for pid, names in programs.items())
+    jobs = {job["pid"]: job for job in found if job}
+
+    def is_worker(job: dict[str, Any]) -> bool:
+        parent = jobs.get(inspection.stat_of(job["pid"])[0])
+        return parent is not None and parent["kind"] == job["kind"]
+
+    own = [job for job in jobs.values() if not is_worker(job)]
+    own.sort(key=lambda job: (job["kind"] != "training", job["startedAt"], job["pid"]))
+    return own[:MOST_JOBS]
+
+
+def training() -> list[dict[str, Any]]:
+    """The training that a restart would end."""
+    return [job for job in fact() if job["kind"] == "training" and job["endsWithDaemon"]]
+
+
+def is_transferring() -> bool:
+    """True while a child of the daemon copies files."""
+    commands = dict(inspection.processes())
+    daemons = daemons_among({pid: programs_of(argv) for pid, argv in commands.items()})
+    return any(
+        inspection.stat_of(pid)[0] in daemons
+        for pid, argv in commands.items()
+        if any(os.path.basename(word) in TRANSFER_PROGRAMS for word in argv[:2])
+    )
+
+
+def counts_training(spec: dict[str, Any]) -> bool:
+    """Whether `/health` reports training. Its count lags behind the end of the process."""
+    where = spec.get("health")
+    body = health.get(where["address"], where["port"], "/health", 2)[1] if where else None
+    return bool(health.whole((body or {}).get("training_jobs")))
+
+
+def was_just_deferred() -> bool:
+    """The controller waits by repeating its command, and training may end between two of them."""
+    since = time.time() - float(state.load().get("deferredAt") or 0)
+    return 0 <= since < REPORT_SECONDS
+
+
+def wait_for_training(seconds: float) -> list[dict[str, Any]]:
+    """Waits until training has ended and is reported. Returns what still runs after `seconds`."""
+    last_seen = last_busy = began = time.monotonic()
+    while True:
+        jobs, now = training(), time.monotonic()
+        if jobs:
+            if now - began >= seconds:
+                return jobs
+            last_seen = last_busy = now
+        elif now - last_seen >= LONGEST_REPORT_SECONDS:
+            return []
+        elif is_transferring():
+            last_busy = now
+        elif now - last_busy >= REPORT_SECONDS:
+            return []
+        time.sleep(POLL_SECONDS)
+
+
+def may_restart(run: Run, spec: dict[str, Any], service: object = None) -> bool:
+    """
+    Call it before the daemon is stopped or started, and `restarted` afterwards. Drains the node
+    and waits for training, for up to `drainSeconds`. False, with the outcome `deferred`, if
+    training still runs then. `service` makes no difference: an old daemon's training counts too.
+    """
+    if spec.get("endJobs"):
+        for job in training():
+            run.note(f"ended training on request: {job['program']}, started {job['startedAt']}")
+        return True
+    if not (training() or was_just_deferred() or counts_training(spec)):
+        return True
+    say("waiting for training")
+    drain.begin(DRAIN_OWNER)
+    jobs = wait_for_training(spec.get("drainSeconds") or 0)
+    if not jobs:
+        return True
+    drain.end(DRAIN_OWNER)
+    state.update(deferredAt=time.time())
+    run.outcome = "deferred"
+    run.note(f"training runs: {jobs[0]['program']}, started {jobs[0]['startedAt']}")
+    return False
+
+
+def restarted() -> None:
+    """Lets the node take work again. An operator's drain stays."""
+    drain.end(DRAIN_OWNER)

@@ -3,6 +3,7 @@
  * can have the same name.
  */
 
+import { jobRemarks } from "../../host/jobFacts";
 import { type ProbeResult } from "../../host/probe/types";
 import { isAlive } from "../quorum";
 import { refusalOf } from "./work";
@@ -48,7 +49,7 @@ export function stateOf(node: string, probe: ProbeResult): NodeStatus {
   if (service.state === "stopped") return { state: "NOT STARTED", detail: service.detail };
   if (isAlive(node, facts)) {
     const busy = facts.health?.healthy === false ? "busy" : reason;
-    const remarks = [busy, refusalOf(facts)].filter(Boolean);
+    const remarks = [busy, refusalOf(facts), ...jobRemarks(facts)].filter(Boolean);
     return { state: "HEALTHY", detail: remarks.join("; ") };
   }
   // A daemon in a crash loop also runs for a moment after each start.

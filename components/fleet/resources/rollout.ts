@@ -11,7 +11,7 @@ import { type Ending } from "../../host/resources/ending";
 import { HostParent, P2pHost } from "../../host/resources/p2pHost";
 import { type StateFormat } from "./previousRun";
 import { type Task, type TaskResult } from "./task";
-import { VoterWatch, type VoterWatchOptions } from "./voterWatch";
+import { VoterWatch, type VoterWatchOptions } from "../voterWatch";
 
 export { type Task, type TaskResult } from "./task";
 

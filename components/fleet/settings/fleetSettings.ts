@@ -4,6 +4,7 @@ import type * as z from "zod";
 import { activePaths, type PathsSettings } from "../../paths/settings";
 import { type Fail, readSetting, unknownSettings } from "./readSetting";
 import { brokerOf } from "../../relay/settings";
+import { checkSoak, withEndJobs } from "./rollout";
 import { SETTINGS } from "./schema";
 import { SECRETS, type SecretName } from "./secrets";
 
@@ -48,9 +49,11 @@ export function readSettings(source: SettingsSource): ReadSettings {
     values.relay !== null ||
     [given("tailnet"), given("cloudflare")].some((value) => Object.keys(Object(value)).length > 0);
   const paths = activePaths(values.paths, { hasSecret: has("fleetSecret"), hasNetwork }, fail);
+  const rollout = withEndJobs(values.rollout, fail);
+  checkSoak(rollout, values.healthSeconds, fail);
   mistakes.push(...unknownSettings(source.names, [...Object.keys(SETTINGS.shape), ...SECRETS]));
   return {
-    settings: { ...values, paths },
+    settings: { ...values, paths, rollout },
     mistakes,
     missing: missingSecrets({ ...values, paths }, has),
   };

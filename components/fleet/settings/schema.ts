@@ -10,6 +10,7 @@ import { FEATURE_SETTINGS } from "./featureSettings";
 import { firewall } from "./firewall";
 import { choice, count, flag, isEmpty, mapping, onOff, optional, patterns, text } from "./kinds";
 import { policy } from "./policy";
+import { rollout } from "./rollout";
 
 const url = (expected: string, protocols = /./) =>
   z.string(expected).refine((value) => URL.canParse(value) && protocols.test(value), expected);
@@ -74,6 +75,11 @@ export const SETTINGS = z.object({
   }),
   healthSeconds: count(120, 800).meta({
     description: "A release that is not healthy by then is rolled back to the previous one.",
+  }),
+  rollout: rollout.meta({
+    description:
+      "`{soakSeconds, drainSeconds, endJobs}`: how long the canary has to stay healthy, and what happens to running training ([docs/releases.md](docs/releases.md)).",
+    unset: "`60`, `0`, `false`",
   }),
   voterReturnSeconds: count(120, 3600).meta({
     description:

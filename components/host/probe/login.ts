@@ -67,6 +67,9 @@ export async function login(
       username: user,
       // ssh2's own timeout is off; the budget limits the time.
       readyTimeout: 0,
+      // A host that dies during a long command closes nothing. This notices it within about two minutes.
+      keepaliveInterval: 15_000,
+      keepaliveCountMax: 8,
       algorithms: { serverHostKey: [...algorithmsOf(pinned.type)] as ServerHostKeyAlgorithm[] },
       hostVerifier: (bytes: Buffer) => {
         shown = hostKeyFromWire(bytes);

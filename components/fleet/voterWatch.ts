@@ -1,7 +1,7 @@
 /** Watches the live voters during a rollout: whether one may be restarted now, and whether it has returned. */
 
-import { counts, hasMet, isAlive, votesOf, whyNotDown } from "../quorum";
-import { type Facts } from "../../host/facts";
+import { counts, hasMet, isAlive, votesOf, whyNotDown } from "./quorum";
+import { type Facts } from "../host/facts";
 
 export interface VoterWatchOptions {
   readonly allowQuorumLoss: boolean;

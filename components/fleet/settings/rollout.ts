@@ -1,0 +1,59 @@
+/** `p2p:rollout`: how a new release is proven, and what a restart does to running training. */
+
+import * as z from "zod";
+import { flag, mapping, orAbsent } from "./kinds";
+import { type Fail, readSetting } from "./readSetting";
+
+const DEFAULT_SOAK = 60;
+const LONGEST_SOAK = 600;
+/** A host ends a command after 900 s. The rest is for stopping the daemon and switching. */
+const LONGEST_START_AND_SOAK = 780;
+/** A day. The controller does this waiting, in several commands. */
+const LONGEST_DRAIN = 86_400;
+
+function wholeSeconds(fallback: number, maximum: number) {
+  const expected = `a whole number of seconds from 0 to ${maximum}`;
+  const number = (value: unknown): unknown =>
+    typeof value === "string" && /^\d+$/.test(value) ? Number(value) : orAbsent(value);
+  const schema = z.int(expected).min(0, expected).max(maximum, expected);
+  return z.preprocess(number, schema.default(fallback));
+}
+
+export const rollout = mapping({
+  soakSeconds: wholeSeconds(DEFAULT_SOAK, LONGEST_SOAK).meta({
+    description:
+      "Time for which the canary has to stay healthy before any other host gets new code, packages or an interpreter.",
+  }),
+  drainSeconds: wholeSeconds(0, LONGEST_DRAIN).meta({
+    description: "Time for which a restart waits for training. After that, the host is deferred.",
+  }),
+  endJobs: flag(false).meta({
+    description:
+      "Restart hosts although that ends their training. `P2P_END_JOBS` sets it for one run.",
+  }),
+}).prefault({});
+
+export type RolloutSettings = Readonly<z.output<typeof rollout>>;
+
+/** Applies `P2P_END_JOBS`. */
+export function withEndJobs(settings: RolloutSettings, fail: Fail): RolloutSettings {
+  const given = process.env["P2P_END_JOBS"];
+  if (given === undefined || given === "") return settings;
+  const endJobs = readSetting(flag(false), "rollout.endJobs (P2P_END_JOBS)", given, fail);
+  return { ...settings, endJobs: endJobs ?? false };
+}
+
+/** Every `p2p:healthSeconds` is valid with the default soak. */
+export function checkSoak(
+  { soakSeconds }: RolloutSettings,
+  healthSeconds: number,
+  fail: Fail,
+): void {
+  const most = Math.max(DEFAULT_SOAK, LONGEST_START_AND_SOAK - healthSeconds);
+  if (soakSeconds > most)
+    fail(
+      "rollout.soakSeconds",
+      `at most ${most} with p2p:healthSeconds ${healthSeconds}`,
+      soakSeconds,
+    );
+}

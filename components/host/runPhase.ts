@@ -1,0 +1,56 @@
+/** Runs a phase of the staged agent over an SSH connection of our own. */
+
+import { setTimeout as sleep } from "node:timers/promises";
+import { type Connection } from "../../hosts/plan/types";
+import { type DialContext } from "./probe/dialContext";
+import { runOnHost, type RunResult } from "./probe/probe";
+import { type Phase, phaseText } from "./remoteText";
+import { parseVerdict, type Verdict } from "./verdict";
+
+export type PhaseEnding =
+  | { readonly kind: "verdict"; readonly verdict: Verdict }
+  /** The connection failed or was lost, or the answer cannot be read. The agent may still be at work. */
+  | { readonly kind: "lost"; readonly why: string };
+
+export type PhaseRunner = (
+  connection: Connection,
+  phase: Phase,
+  stdin: string,
+) => Promise<PhaseEnding>;
+
+/** A little more than the host's own limit (`timeout 900`) plus the dial. */
+export const LONGEST_COMMAND_MS = 1_000_000;
+
+const DIALS = 3;
+const REDIAL_PAUSE_MS = 1000;
+
+/** The command may have begun, or another dial would end the same way and count against us at sshd. */
+const FINAL: readonly string[] = ["no-answer", "untrusted", "login-refused", "host-key-changed"];
+
+/** Never rejects. */
+export async function runPhase(
+  connection: Connection,
+  phase: Phase,
+  stdin: string,
+  shared?: DialContext,
+): Promise<PhaseEnding> {
+  const request = { command: phaseText(phase), stdin, deadline: LONGEST_COMMAND_MS };
+  for (let dial = 1; ; dial++) {
+    const result = await runOnHost(connection, request, shared);
+    if (result.ok || FINAL.includes(result.kind) || dial === DIALS) return endingOf(phase, result);
+    await sleep(REDIAL_PAUSE_MS);
+  }
+}
+
+function endingOf(phase: Phase, result: RunResult): PhaseEnding {
+  const lost = (why: string): PhaseEnding => ({
+    kind: "lost",
+    why: `${phase}: the command did not finish: ${why}`,
+  });
+  if (!result.ok) return lost(result.reason);
+  const parsed = parseVerdict(result.stdout);
+  if (parsed.ok) return { kind: "verdict", verdict: parsed.value };
+  // The command exits with 0 whenever it runs to its end.
+  if (result.code === 0) return { kind: "lost", why: parsed.error };
+  return lost(`the SSH session ended${result.code === null ? "" : ` with code ${result.code}`}`);
+}
