@@ -16,6 +16,7 @@ ensure_debian_packages() {
   command -v lsof >/dev/null || missing+=(lsof)
   command -v openssl >/dev/null || missing+=(openssl)
   command -v ssh >/dev/null || missing+=(openssh-client)
+  command -v rsync >/dev/null || missing+=(rsync)
   python3 -c 'import ensurepip' 2>/dev/null || missing+=(python3-venv)
   [ "${#missing[@]}" -gt 0 ] || return 0
   if [ "$(id -u)" = 0 ] && command -v apt-get >/dev/null; then

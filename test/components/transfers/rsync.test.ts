@@ -1,6 +1,6 @@
 /** The real rsync, with the daemon's arguments, through real forwarders on loopback. */
 
-import { execFile } from "node:child_process";
+import { execFile, spawnSync } from "node:child_process";
 import { createHash, randomBytes } from "node:crypto";
 import * as fs from "node:fs";
 import { dirname, join } from "node:path";
@@ -22,6 +22,10 @@ const MODEL = randomBytes(6 << 20);
 const MODEL_PATH = "~/ringrift/ai-service/models/candidate.pth";
 /** As the leader fetches a model; a worker fetches training data without `-e`. */
 const LOGIN = ["-e", "ssh -p 2222 -i ~/.ssh/none -o StrictHostKeyChecking=no -o ConnectTimeout=30"];
+
+const hasRsync = spawnSync("rsync", ["--version"]).status === 0;
+const withRsync = hasRsync ? describe : describe.skip;
+const skipped = hasRsync ? "" : " (skipped here: rsync is not installed)";
 
 const digest = (data: Buffer) => createHash("sha256").update(data).digest("hex");
 
@@ -72,7 +76,7 @@ function daemonOf({ folder }: Forwarder) {
   return { run, fetch, fetchesModel };
 }
 
-describe("over the direct path", () => {
+withRsync(`over the direct path${skipped}`, () => {
   let nodes: Awaited<ReturnType<typeof pair>>;
   let a: ReturnType<typeof daemonOf>;
   let service: string;
@@ -202,7 +206,7 @@ describe("over the direct path", () => {
   });
 });
 
-describe("over other paths", () => {
+withRsync(`over other paths${skipped}`, () => {
   afterEach(cleanUp);
 
   it("continues on a tunnel when the direct path is cut in the middle", async () => {
