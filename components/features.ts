@@ -9,6 +9,7 @@ import { shardSettings } from "./shard/settings";
 import { tailnetSettings } from "./tailnet/settings";
 import { transfersSettings } from "./transfers/settings";
 import { tunnelsSettings } from "./tunnels/settings";
+import { watchdogSettings } from "./watchdog/settings";
 
 /**
  * Each feature's folder with its settings, in the order of their calls, and of their files and services on a host. A run
@@ -18,6 +19,7 @@ export const FEATURES = {
   tailnet: tailnetSettings,
   tunnels: tunnelsSettings,
   paths: pathsSettings,
+  watchdog: watchdogSettings,
   leader: {},
   relay: relaySettings,
   transfers: transfersSettings,

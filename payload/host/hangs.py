@@ -1,7 +1,22 @@
-"""What the watchdog has recorded."""
+"""The watchdog's record of the hung daemons that it has restarted."""
 
 from __future__ import annotations
 
+import json
+import os
+
+from paths import BASE
+
+RECORD = BASE + "/watchdog/restarts.json"
+LARGEST = 1 << 13
+
 
 def fact() -> dict[str, object] | None:
-    return None
+    # The daemon's user owns the folder, so root follows no link and waits for no pipe.
+    try:
+        with open(os.open(RECORD, os.O_RDONLY | os.O_NOFOLLOW | os.O_NONBLOCK), "rb") as stream:
+            # NaN would make all facts invalid JSON.
+            record = json.loads(stream.read(LARGEST), parse_constant=str, parse_float=str)
+        return {"restarts": record["restarts"]}
+    except (KeyError, OSError, RecursionError, TypeError, ValueError):
+        return None

@@ -1,0 +1,23 @@
+/** `p2p:watchdog`: how long a daemon may hang before its host restarts it. */
+
+import * as z from "zod";
+
+const EXPECTED = "off, or a number of seconds from 5 to 86400";
+
+/** Pulumi passes numbers as text, and YAML may read `off` as false. */
+const watchdog = z
+  .unknown()
+  .transform((value, context): number | null => {
+    if (value === false || value === "off" || value === "false") return null;
+    const seconds = typeof value === "string" || typeof value === "number" ? Number(value) : NaN;
+    if (!(seconds >= 5 && seconds <= 86_400)) context.addIssue(EXPECTED);
+    return seconds;
+  })
+  .prefault("240");
+
+export const watchdogSettings = {
+  watchdog: watchdog.meta({
+    description:
+      "Seconds after which a host restarts a hung daemon, or `off` ([docs/watchdog.md](docs/watchdog.md)).",
+  }),
+};

@@ -1,0 +1,189 @@
+"""Kills a hung daemon, so that its supervisor starts a new one. Ends when the daemon does.
+
+Arguments: FOLDER ADDRESS PORT PID
+FOLDER has settings.json, which is read before every check, and the record of restarts.
+"""
+
+from __future__ import annotations
+
+import contextlib
+import json
+import os
+import select
+import signal
+import sys
+import time
+from typing import Any
+
+import evidence
+from health_check import HealthCheck
+
+CHECKS_PER_LIMIT = 24
+LONGEST_INTERVAL = 10.0
+KEPT_RESTARTS = 10
+MOST_DOUBLINGS = 4
+
+
+class Daemon:
+    """The watched process. Its start time tells it from a later process with the same ID."""
+
+    def __init__(self, pid: int) -> None:
+        self.pid = pid
+        self.started = self.start_time()
+        self.exit_event: list[int] = []
+        # Without a pidfd (Linux 5.3, Python 3.9), the next check notices the exit.
+        with contextlib.suppress(AttributeError, OSError):
+            self.exit_event.append(os.pidfd_open(pid))  # type: ignore[attr-defined]
+
+    def start_time(self) -> str | None:
+        try:
+            fields = evidence.stat_fields(f"/proc/{self.pid}")
+            return None if fields[0] == "Z" else fields[19]
+        except (IndexError, OSError):
+            return None
+
+    def is_alive(self) -> bool:
+        return self.started is not None and self.start_time() == self.started
+
+    def sleep_until(self, deadline: float) -> None:
+        select.select(self.exit_event, [], [], max(0.0, deadline - time.monotonic()))
+
+    def kill(self) -> None:
+        """A hung daemon cannot handle SIGTERM. Its group goes too: a fork may hold the port."""
+        if os.getpgid(self.pid) == self.pid:
+            os.killpg(self.pid, signal.SIGKILL)
+        else:
+            os.kill(self.pid, signal.SIGKILL)
+
+
+class Silence:
+    """The time without an answer, less the time in which the daemon could not run."""
+
+    def __init__(self, pid: int) -> None:
+        self.pid = pid
+        self.threads = evidence.read_threads(pid)
+        self.began = self.sampled = time.monotonic()
+        self.seconds = 0.0
+        self.cause = "blocked"
+
+    def extend(self, interval: float) -> None:
+        threads, now = evidence.read_threads(self.pid), time.monotonic()
+        # If this process was late, the machine was frozen or overloaded: that time does not count.
+        elapsed = min(now - self.sampled, interval * 1.1)
+        usable = evidence.usable_seconds(self.threads, threads, elapsed)
+        if usable > 0:
+            self.seconds += usable
+            self.cause = evidence.cause(self.threads[self.pid], threads[self.pid], usable)
+        self.threads, self.sampled = threads, now
+
+
+def read_json(path: str) -> dict[str, Any]:
+    try:
+        with open(path, encoding="utf-8") as stream:
+            value = json.load(stream)
+    except (OSError, ValueError):
+        return {}
+    return value if isinstance(value, dict) else {}
+
+
+class Record:
+    """The last restarts, and how many starts in a row were killed before their first answer."""
+
+    def __init__(self, folder: str) -> None:
+        self.path = f"{folder}/restarts.json"
+        saved = read_json(self.path)
+        restarts, failed = saved.get("restarts"), saved.get("failedStarts")
+        self.restarts: list[object] = restarts if isinstance(restarts, list) else []
+        self.failed_starts: int = max(0, failed) if isinstance(failed, int) else 0
+
+    def add(self, silence: Silence, is_starting: bool) -> None:
+        restart = {
+            "at": time.strftime("%Y-%m-%dT%H:%M:%SZ", time.gmtime()),
+            "cause": silence.cause,
+            "silentSeconds": round(time.monotonic() - silence.began),
+            "starting": is_starting,
+        }
+        self.restarts = [*self.restarts, restart][-KEPT_RESTARTS:]
+        self.failed_starts += is_starting
+        self.save()
+
+    def start_succeeded(self) -> None:
+        if self.failed_starts:
+            self.failed_starts = 0
+            self.save()
+
+    def save(self) -> None:
+        # A full disk must not prevent the restart.
+        with contextlib.suppress(OSError):
+            with open(f"{self.path}.new", "w", encoding="utf-8") as stream:
+                json.dump({"restarts": self.restarts, "failedStarts": self.failed_starts}, stream)
+            os.replace(f"{self.path}.new", self.path)
+
+
+def read_limits(folder: str) -> tuple[float, float] | None:
+    """Returns the limits for a running and for a starting daemon; None if the watchdog is off."""
+    settings = read_json(f"{folder}/settings.json")
+    try:
+        limits = float(settings["seconds"]), float(settings["startSeconds"])
+    except (KeyError, TypeError, ValueError):
+        return None
+    return limits if min(limits) >= 1 else None
+
+
+def watch(daemon: Daemon, check: HealthCheck, folder: str) -> None:
+    record = Record(folder)
+    is_starting = True
+    silence: Silence | None = None
+    while daemon.is_alive():
+        limits = read_limits(folder)
+        if limits is None:
+            silence = None
+            daemon.sleep_until(time.monotonic() + LONGEST_INTERVAL)
+            continue
+        limit, start_limit = limits
+        interval = min(limit / CHECKS_PER_LIMIT, LONGEST_INTERVAL)
+        deadline = time.monotonic() + interval
+        could_ask = check.send(interval)
+        is_answered = check.answered(deadline)
+        daemon.sleep_until(deadline)
+        if is_answered:
+            is_starting = False
+            record.start_succeeded()
+        if is_answered or not could_ask or not daemon.is_alive():
+            silence = None
+            continue
+        if silence is None:
+            silence = Silence(daemon.pid)
+            continue
+        silence.extend(interval)
+        if is_starting:
+            # Otherwise a daemon that needs longer than the limit would never come up.
+            limit = start_limit * 2 ** min(record.failed_starts, MOST_DOUBLINGS)
+        if silence.seconds >= limit:
+            record.add(silence, is_starting)
+            log(f"no answer for {silence.seconds:.0f} s ({silence.cause}); killing the daemon")
+            daemon.kill()
+            return
+
+
+def log(message: str) -> None:
+    """Writes to the daemon's log, unless that would block."""
+    with contextlib.suppress(OSError):
+        if select.select([], [sys.stderr], [], 1)[1]:
+            print(f"p2p-fleet watchdog: {message}", file=sys.stderr, flush=True)
+
+
+def main(argv: list[str]) -> None:
+    folder, address, port, pid = argv
+    # Leave the daemon's process group, so that a signal that stops the group spares the watchdog.
+    with contextlib.suppress(PermissionError):
+        os.setsid()
+    os.chdir("/")
+    daemon = Daemon(int(pid))
+    check = HealthCheck(address, int(port))
+    while daemon.is_alive():
+        try:
+            return watch(daemon, check, folder)
+        except (KeyError, OSError):
+            # The daemon ended during a check, or the host is short of memory or descriptors.
+            daemon.sleep_until(time.monotonic() + LONGEST_INTERVAL)
