@@ -16,6 +16,7 @@ import { watchdogSettings } from "./watchdog/settings";
  * loads `NAMEFeature` from `NAME/resources/feature.ts`; the CLI needs only the settings, and so starts without Pulumi.
  */
 export const FEATURES = {
+  membership: {},
   tailnet: tailnetSettings,
   tunnels: tunnelsSettings,
   paths: pathsSettings,

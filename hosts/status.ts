@@ -23,6 +23,13 @@ export const INACTIVE_WORDS = [
   "terminated",
 ] as const;
 
+/** The host has left for good. With every other word it may return, so it keeps its tunnel, name and device. */
+const GONE_WORDS: readonly string[] = ["destroyed", "retired", "terminated"];
+
+export function isGoneWord(word: string): boolean {
+  return GONE_WORDS.includes(word);
+}
+
 /** Common other words, and the known ones with the same meaning. */
 const SYNONYMS: Readonly<Record<string, string>> = {
   ...Object.fromEntries(

@@ -23,7 +23,7 @@ export async function whyNotStep(
   if (needed === 0) return undefined;
   const downOf = async (names: readonly string[]): Promise<string[]> => {
     const facts = await probe(names);
-    return names.filter((name) => !isAlive(name, facts.get(name)));
+    return names.filter((name) => !votes(name, facts.get(name)));
   };
   const isEnough = (down: readonly string[]): boolean => granting.length - down.length >= needed;
   const silent = await downOf(granting);
@@ -31,4 +31,10 @@ export async function whyNotStep(
   const down = isEnough(silent) ? silent : await downOf(silent);
   if (isEnough(down)) return undefined;
   return `the change of voters needs ${needed} of ${granting.join(", ")} for this restart (down: ${down.join(", ")}); P2P_ALLOW_QUORUM_LOSS=true overrides this for one run`;
+}
+
+/** A new voter that has returned to its former release is alive, but refuses the lease. */
+function votes(name: string, facts: Facts | undefined): boolean {
+  const status = facts?.status;
+  return isAlive(name, facts) && (status?.error !== null || status.voters.includes(name));
 }

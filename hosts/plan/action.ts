@@ -2,8 +2,8 @@
 
 import { type Fleet, type Host, isLoopback } from "../fleet";
 import { quote } from "../finding";
-import { deadWord } from "../status";
-import { type Action } from "./types";
+import { deadWord, isGoneWord } from "../status";
+import { type Action, type HostPlan } from "./types";
 
 export interface Decision {
   readonly action: Action;
@@ -32,6 +32,13 @@ export function skipReason(host: Host, controller: string | undefined): string |
   if (isLoopback(host.ssh.host) && host.name !== controller)
     return "localhost: only from that machine itself (p2p:controller)";
   return undefined;
+}
+
+/** True for a host that is not in the file, or whose status says that it has left for good. */
+export function isGone(host: HostPlan | undefined): boolean {
+  if (host === undefined) return true;
+  if (host.action !== "skip") return false;
+  return host.leaving || isGoneWord(host.reason.replace(/^status: /, ""));
 }
 
 function deployReason(host: Host): string {

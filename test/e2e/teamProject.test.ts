@@ -127,6 +127,8 @@ onLab(title, () => {
     it("is told about problems of the fleet as a whole", async () => {
       const [inventory, settings] = [INVENTORY, SETTINGS].map((path) => project.read(path));
       project.edit(INVENTORY, ["p2p_voters"], ["h1", ...DEAD]);
+      // Otherwise the change is held, and no daemon would restart.
+      project.edit(SETTINGS, ["config", "p2p:allowQuorumLoss"], true);
       project.edit(SETTINGS, ["config", "p2p:firewall"], "off");
       project.write("rules.json", JSON.stringify({ "few-hosts-at-once": { most: 1 } }));
       const { code, said } = await preview("", "--policy-pack-config", "rules.json");

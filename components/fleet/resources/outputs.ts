@@ -25,6 +25,8 @@ export interface HostOutput {
   readonly release: string | null;
   /** What was last found there, for the next run; null where nothing ever was. */
   readonly machine: Machine | null;
+  /** Whether our daemon was installed there, and the host has not left; omitted for a healthy host. */
+  readonly deployed?: boolean;
   /** The device in the tailnet; omitted without a tailnet. */
   readonly tailnet?: DeviceOutput | null;
 }
@@ -98,6 +100,13 @@ export interface FleetOutputs {
   /** By provider: the key with which a container requests its node configuration. Secret. */
   readonly nodeKeys?: pulumi.Output<Record<string, string>>;
 }
+
+/** The outputs that follow from the list of voters. */
+export type VoterOutputs = Pick<
+  FleetOutputs,
+  "voters" | "quorum" | "peers" | "seeds" | "nodeConf"
+> &
+  Pick<FleetOutputs["p2pDiscovery"], "entry">;
 
 type PlanOutputs = Omit<
   FleetOutputs,

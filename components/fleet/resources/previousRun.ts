@@ -6,7 +6,7 @@ import { type LeaderMemory, memoryFromNodeConf } from "../../leader/memory";
 import { NO_MEMORY, type TailnetMemory } from "../../tailnet/plannedKeys";
 import { type KnownNumbers, type LeftNumber } from "../../paths/numbers";
 import { type Machine } from "../../host/machine";
-import { type DeviceOutput, type HostOutput } from "./outputs";
+import { type DeviceOutput, type HostOutput, type VoterOutputs } from "./outputs";
 import { type TunnelMemory } from "../../tunnels/memory";
 
 /**
@@ -19,9 +19,15 @@ export type StateFormat = 1 | 2;
 export interface FleetMemory extends KnownNumbers {
   /** undefined until the stack has had a leader. */
   readonly leader?: LeaderMemory;
+  /** The voters that were applied last; undefined before the first run. */
+  readonly voters?: readonly string[];
 }
 
 export interface PreviousRun extends FleetMemory {
+  /** Every host of this stack; older versions wrote fewer fields. */
+  readonly hosts: Readonly<Record<string, HostOutput>>;
+  /** undefined before the first run. */
+  readonly voterOutputs?: VoterOutputs;
   readonly debt: Readonly<Record<string, Debt>>;
   /** Digest of the release that was last seen healthy, by host. */
   readonly releases: Readonly<Record<string, string>>;
@@ -40,17 +46,20 @@ export interface PreviousRun extends FleetMemory {
 export async function previousRun(): Promise<PreviousRun> {
   const name = `${pulumi.getOrganization()}/${pulumi.getProject()}/${pulumi.getStack()}`;
   const self = new pulumi.StackReference(name);
-  const [debt, hosts, tailnet, tunnels, format, known] = await Promise.all([
+  const [debt, hosts, tailnet, tunnels, format, known, voterOutputs] = await Promise.all([
     self.getOutputDetails("debt"),
     self.getOutputDetails("hosts"),
     self.getOutputDetails("tailnet"),
     self.getOutputDetails("tunnels"),
     self.getOutputDetails("stateFormat"),
     knownNumbers(self),
+    lastVoterOutputs(self),
   ]);
-  const states = (hosts.value ?? {}) as Record<string, Partial<HostOutput>>;
+  const states = (hosts.value ?? {}) as Record<string, HostOutput>;
   return {
     ...known,
+    hosts: states,
+    voterOutputs,
     devices: Object.fromEntries(
       Object.entries(states).map(([host, state]) => [host, state.tailnet ?? null]),
     ),
@@ -68,17 +77,30 @@ export async function previousRun(): Promise<PreviousRun> {
   };
 }
 
-/** Node numbers and the leader in the outputs of a stack's last run. */
+async function lastVoterOutputs(stack: pulumi.StackReference): Promise<VoterOutputs | undefined> {
+  const names = ["voters", "quorum", "peers", "seeds", "nodeConf", "p2pDiscovery"];
+  const values = await Promise.all(
+    names.map(async (name) => (await stack.getOutputDetails(name)).value as unknown),
+  );
+  if (values.some((value) => value === undefined || value === null)) return undefined;
+  const [voters, quorum, peers, seeds, nodeConf, discovery] = values;
+  const { entry } = discovery as Pick<VoterOutputs, "entry">;
+  return { voters, quorum, peers, seeds, nodeConf, entry } as VoterOutputs;
+}
+
+/** Node numbers, the leader and the voters in the outputs of a stack's last run. */
 export async function knownNumbers(stack: pulumi.StackReference): Promise<FleetMemory> {
-  const [discovery, left, leader, nodeConf] = await Promise.all([
+  const [discovery, left, leader, nodeConf, voters] = await Promise.all([
     stack.getOutputDetails("p2pDiscovery"),
     stack.getOutputDetails("leftNumbers"),
     stack.getOutputDetails("leader"),
     stack.getOutputDetails("nodeConf"),
+    stack.getOutputDetails("voters"),
   ]);
   const { nodes = {} } = (discovery.value ?? {}) as { nodes?: Record<string, { number: number }> };
   return {
     numbers: Object.fromEntries(Object.entries(nodes).map(([host, { number }]) => [host, number])),
+    voters: (voters.value ?? undefined) as string[] | undefined,
     leftNumbers: (left.value ?? []) as LeftNumber[],
     leader:
       (leader.value as LeaderMemory | undefined) ??

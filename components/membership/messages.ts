@@ -1,0 +1,49 @@
+/** What preview and recap say about a change of voters. Pure. */
+
+import { stringify } from "yaml";
+import { neededFor } from "./lease";
+import { type UnsafeChange } from "./voterChange";
+
+export const OVERRIDE = "P2P_ALLOW_QUORUM_LOSS=true overrides this for one run";
+
+/** A line for the inventory; names that YAML would read as something else are quoted. */
+export function votersLine(voters: readonly string[]): string {
+  const names = voters.map((name) => stringify(name, { version: "1.1" }).trimEnd());
+  return `p2p_voters: [${names.join(", ")}]`;
+}
+
+export function describeLoss({ voters, granting }: UnsafeChange): string {
+  const left = granting.join(", ") || "nobody";
+  return `the leader would have ${granting.length} of the ${neededFor(voters)} votes that it needs (voters: ${voters.join(", ")}; left: ${left})`;
+}
+
+export interface Advice {
+  /** Values of `p2p_voters`, one for each run; undefined if there is no safe way. */
+  readonly steps: readonly (readonly string[])[] | undefined;
+  /** Running voters that the file drops, retires, skips or has an error at. */
+  readonly missing: readonly string[];
+  /** Wanted voters that are down, unreachable or not deployed. */
+  readonly down: readonly string[];
+  /** Whether `p2p_voters` differs from the leader's list. */
+  readonly isListChanged: boolean;
+}
+
+/** One note for each line, so that a step is not wrapped in the middle. */
+export function describeAdvice({ steps, missing, down, isListChanged }: Advice): string[] {
+  const restore = `voters that still run, but are not deployed by this file: ${missing.join(", ")}; restore their entries (status: ready), and remove a host only after it has left p2p_voters`;
+  const first = missing.length === 0 ? [] : [restore];
+  if (!isListChanged && missing.length > 0) return [...first, OVERRIDE];
+  if (steps === undefined) {
+    const hint =
+      down.length > 0
+        ? `these voters cannot vote: ${down.join(", ")}`
+        : "the leader has to be a voter, before and after it moves";
+    return [...first, `there are no safe steps to these voters; ${hint}`, OVERRIDE];
+  }
+  return [
+    ...first,
+    "change the voters in these steps, each with an up of its own and without p2p:limit:",
+    ...steps.map((voters, index) => `${index + 1}. ${votersLine(voters)}`),
+    OVERRIDE,
+  ];
+}
