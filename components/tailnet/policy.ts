@@ -28,11 +28,15 @@ export interface PolicyOptions {
   readonly morePorts: readonly number[];
   /** Tags of key classes that no host in the plan has yet. */
   readonly moreTags: readonly string[];
+  /** Tags of skipped hosts' devices, which stay reachable on the fleet's ports. @default none */
+  readonly keptTags?: readonly string[];
 }
 
 export function policyPart(plan: FleetPlan, options: PolicyOptions): PolicyPart {
-  const tags = fleetTags(plan, options.moreTags);
-  const ports = portsOf(plan, options.morePorts);
+  const deployed = fleetTags(plan);
+  const kept = (options.keptTags ?? []).filter((tag) => !deployed.includes(tag));
+  const tags = fleetTags(plan, [...options.moreTags, ...kept]);
+  const ports = portsOf(plan, options.morePorts, kept);
   return {
     tagOwners: Object.fromEntries([...tags, OUTSIDE_TAG].map((tag) => [tag, options.owners])),
     grants: tags.length === 0 ? [] : [...daemonGrants(tags, ports), ...sshGrants(tags, options)],
@@ -48,11 +52,11 @@ export function policyPart(plan: FleetPlan, options: PolicyOptions): PolicyPart 
 /** For each TCP port, the tags of the hosts that use it. */
 type Ports = ReadonlyMap<number, readonly string[]>;
 
-function portsOf(plan: FleetPlan, more: readonly number[]): Ports {
+function portsOf(plan: FleetPlan, more: readonly number[], kept: readonly string[]): Ports {
   const ports = new Map<number, Set<string>>();
   for (const host of deployedHosts(plan))
     for (const port of [host.networkPort, ...more])
-      ports.set(port, new Set([...(ports.get(port) ?? []), ...host.authKey.tags]));
+      ports.set(port, new Set([...(ports.get(port) ?? []), ...host.authKey.tags, ...kept]));
   const sorted = [...ports].sort(([a], [b]) => a - b);
   return new Map(sorted.map(([port, tags]) => [port, [...tags].sort()]));
 }

@@ -11,6 +11,8 @@ export interface FoundTunnel {
   readonly id: string;
   readonly name: string;
   readonly config_src?: string;
+  /** Open connections of its connectors. */
+  readonly connections?: readonly object[] | null;
   readonly deleted_at?: string | null;
   readonly created_at?: string;
 }
@@ -149,6 +151,11 @@ export class CloudflareApi {
 
   async deleteTunnel(account: string, id: string): Promise<void> {
     await this.http.call("DELETE", `accounts/${account}/cfd_tunnel/${id}`);
+  }
+
+  /** Deletes a tunnel although its connectors run, as `cloudflared tunnel delete --force` does. */
+  async deleteConnectedTunnel(account: string, id: string): Promise<void> {
+    await this.http.call("DELETE", `accounts/${account}/cfd_tunnel/${id}?cascade=true`);
   }
 
   async deleteRecord(zone: string, id: string): Promise<void> {

@@ -1,5 +1,7 @@
 /** Joins every host to a tailnet. */
 
+import { isGone } from "../../../hosts/plan/action";
+import { isChangeHeld } from "../../membership/resources/feature";
 import { type Feature, type RunEnd } from "../../fleet/resources/feature";
 import {
   deviceAddresses,
@@ -11,7 +13,7 @@ import { type PreviousRun } from "../../fleet/resources/previousRun";
 import { deleteLeftDevices } from "./devices";
 import { TailnetRun } from "./run";
 
-export const tailnetFeature: Feature = async ({ config, plan, previous, now }) => {
+export const tailnetFeature: Feature = async ({ config, plan, previous, now }, before = []) => {
   // Hosts may leave a tailnet because it was turned off.
   const finish = ({ tasks, results }: RunEnd) => deleteLeftDevices(tasks, results);
   const { tailnet: settings } = config;
@@ -26,13 +28,21 @@ export const tailnetFeature: Feature = async ({ config, plan, previous, now }) =
     lapses: tailnet.lapses(),
     part: (host, facts) => tailnet.part(host, facts),
     extend: (options) => ({ ...options, join: (host) => tailnet.join(host) }),
-    register: (tasks) => tailnet.register(tasks),
+    register(tasks) {
+      if (isChangeHeld(before)) tailnet.holdPolicy();
+      return tailnet.register(tasks);
+    },
     addresses: (end) => ({ devices: deviceAddresses(devicesOf(end, previous.devices)) }),
     async outputs(end, { hosts, p2pDiscovery }) {
       const devices = devicesOf(end, previous.devices);
+      // A host that the run leaves alone keeps its device, unless it has left for good.
+      const kept = (name: string) =>
+        end.tasks.has(name) || (plan.hosts.has(name) && isGone(plan.hosts.get(name)))
+          ? undefined
+          : previous.devices[name];
       const withDevice = Object.entries(hosts).map(([name, host]) => [
         name,
-        { ...host, tailnet: devices[name] ?? null },
+        { ...host, tailnet: devices[name] ?? kept(name) ?? null },
       ]);
       return {
         ...(await tailnet.outputs()),

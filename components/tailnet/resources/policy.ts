@@ -3,6 +3,7 @@
 import { isUtf8 } from "node:buffer";
 import { readFileSync } from "node:fs";
 import { type FleetConfig } from "../../fleet/resources/config";
+import { isGone } from "../../../hosts/plan/action";
 import { type FleetPlan } from "../../../hosts/plan/types";
 import { type TailnetSettings } from "../settings";
 import { type TailnetApi } from "../api";
@@ -10,7 +11,7 @@ import { decidePolicy, type PolicyDecision } from "../decidePolicy";
 import { PolicyTextError } from "../hujson";
 import { type PolicyPart } from "../mergePolicy";
 import { type TailnetMemory } from "../plannedKeys";
-import { policyPart } from "../policy";
+import { policyPart, VOTER_TAG } from "../policy";
 import { resultOf, type Survey } from "../survey";
 import { fleetTags } from "../tags";
 import { type TailnetArgs } from "./tailnet";
@@ -96,10 +97,18 @@ function isFileError(error: unknown): error is Error {
   return error instanceof Error && "code" in error;
 }
 
-function partOf({ settings, plan }: PolicyContext): PolicyPart {
+function partOf({ settings, plan, deviceTags }: PolicyContext): PolicyPart {
+  const skipped = [...plan.hosts.values()].filter(
+    (host) => host.action === "skip" && !isGone(host),
+  );
+  // A host reports its device's tags itself, so only those that the fleet would give it count.
+  const keptTags = skipped.flatMap(({ name, provider }) =>
+    [`tag:${provider}-nodes`, VOTER_TAG].filter((tag) => deviceTags[name]?.includes(tag)),
+  );
   return policyPart(plan, {
     ...settings.policy,
     morePorts: [],
+    keptTags,
     moreTags: Object.keys(settings.classes).map((name) => `tag:${name}`),
   });
 }

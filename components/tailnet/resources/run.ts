@@ -48,7 +48,7 @@ export class TailnetRun {
     private readonly context: TailnetContext,
     private readonly api: TailnetApi | null,
     private readonly survey: Survey,
-    private readonly decision: PolicyDecision | null,
+    private decision: PolicyDecision | null,
     /** Keys for start scripts that were checked with the API. */
     private readonly asked: readonly AskedKey[],
   ) {}
@@ -94,6 +94,13 @@ export class TailnetRun {
       loginServer: this.context.settings.loginServer,
       acceptDns: false,
     };
+  }
+
+  /** Leaves the policy unchanged in this run, because the new one may lack tags of voters that are still needed. */
+  holdPolicy(): void {
+    if (this.decision?.kind !== "write") return;
+    const why = "the tailnet's policy is left unchanged while the change of voters is held";
+    this.decision = { kind: "held", why };
   }
 
   /**

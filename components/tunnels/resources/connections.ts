@@ -56,3 +56,16 @@ export async function dropConnections(
   if (outage !== undefined) report(outage);
   return closed;
 }
+
+/** Deletes tunnels whose connector no run has stopped: it would reconnect before the engine's deletion, which then fails. */
+export async function deleteConnected(
+  api: CloudflareApi,
+  accountId: string,
+  tunnels: readonly string[],
+): Promise<void> {
+  await Promise.all(
+    tunnels.map((id) =>
+      api.deleteConnectedTunnel(accountId, id).catch((error: unknown) => report(messageOf(error))),
+    ),
+  );
+}

@@ -1,6 +1,7 @@
 /** A Cloudflare tunnel and a DNS name for every node. */
 
 import { type Feature, type FeatureRun } from "../../fleet/resources/feature";
+import { isChangeHeld } from "../../membership/resources/feature";
 import { openFleetTunnels } from "./fleetTunnels";
 
 interface TunnelsRun extends FeatureRun {
@@ -12,7 +13,7 @@ export function accessTokenOf(runs: readonly FeatureRun[]): string | null {
   return runs.find((run): run is TunnelsRun => "accessToken" in run)?.accessToken() ?? null;
 }
 
-export const tunnelsFeature: Feature = async (start): Promise<TunnelsRun> => {
+export const tunnelsFeature: Feature = async (start, before = []): Promise<TunnelsRun> => {
   const { config, plan, part, previous } = start;
   const tunnels = await openFleetTunnels(config, { plan, part }, previous.tunnels);
   const end = tunnels.access?.expiresAt;
@@ -22,7 +23,7 @@ export const tunnelsFeature: Feature = async (start): Promise<TunnelsRun> => {
     lapses,
     part: (host) => tunnels.part(host),
     extend: (options) => ({ ...options, waits: (node) => tunnels.whyWaiting(node) }),
-    publish: (seen) => tunnels.publish(seen),
+    publish: (seen) => tunnels.publish(seen, isChangeHeld(before)),
     finish: ({ mayStillRun }) => tunnels.close(mayStillRun),
     accessToken: () => tunnels.access?.secret()?.content ?? null,
     notices: () => [tunnels.exposure()].filter((notice) => notice !== null),

@@ -26,6 +26,7 @@ export async function openFleetTunnels(
     settings: config.paths ? { ...settings, paths: "all" } : settings,
     plan: part,
     tunnels: state === "present" ? planTunnels(part, settings) : NO_TUNNELS,
+    isRemoval: state === "absent",
     others: otherStacks(config, settings, plan, part),
     previous,
     secret,

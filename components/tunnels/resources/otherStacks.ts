@@ -1,5 +1,6 @@
 /** Tunnels in a fleet over several stacks (`p2p:shard`): one stack makes what opens all names, and hosts change stacks. */
 
+import { isGone } from "../../../hosts/plan/action";
 import { type FleetPlan } from "../../../hosts/plan/types";
 import { type CloudflareSettings } from "../settings";
 import { ENTRY_KEY, nodeKey } from "../memory";
@@ -11,6 +12,8 @@ export interface OtherStacks {
   readonly tunnels: TunnelPlan;
   /** Whether another stack takes the node's tunnel over, or has done so. */
   has(node: string): boolean;
+  /** Whether the node belongs to another stack, which takes its tunnel over only when it deploys the node. */
+  isIdle(node: string): boolean;
   /**
    * Content of the hosts' file with the service token, from the stack that makes it; undefined: this one makes it, and
    * guards all names.
@@ -34,7 +37,11 @@ export function otherStacks(
     },
     has(node) {
       const action = part.hosts.has(node) ? undefined : plan.hosts.get(node)?.action;
-      return action === "deploy" || action === "refused";
+      return action === "deploy";
+    },
+    isIdle(node) {
+      const host = plan.hosts.get(node);
+      return !part.hosts.has(node) && host?.action !== "deploy" && !isGone(host);
     },
     accessToken: fromVoters?.accessToken,
   };

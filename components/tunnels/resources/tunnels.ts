@@ -16,7 +16,8 @@ import { EntryTunnel } from "./entryTunnel";
 import { type TunnelAccessControl } from "./fleetAccess";
 import { NodeTunnel } from "./nodeTunnel";
 import { type Tunnel } from "./tunnel";
-import { dropConnections } from "./connections";
+import { deleteConnected, dropConnections } from "./connections";
+import { idleTunnels, stillConnected } from "./kept";
 import { warnOfLimits } from "./limits";
 import { TunnelMaker } from "./tunnelMaker";
 import { urlsOf } from "./otherStacks";
@@ -76,9 +77,9 @@ class Tunnels implements FleetTunnels {
     // Creates one new tunnel first, so that an error that affects all of them is reported once.
     const firstNew = wanted.find(({ known }) => known.tunnel === null);
     if (firstNew) await this.register(firstNew, true);
-    const isAnyKept = await this.keepRefused();
+    for (const [key, { hostname, port }] of idleTunnels(this.args)) this.keep(key, hostname, port);
     await Promise.all(wanted.filter((one) => one !== firstNew).map((one) => this.register(one)));
-    if (this.registered.size > 0 || isAnyKept) await this.access.open();
+    if (this.registered.size > 0) await this.access.open();
   }
 
   /** The host's connectors and their secrets; undefined for a host without a tunnel. */
@@ -111,11 +112,11 @@ class Tunnels implements FleetTunnels {
     return refused === undefined ? undefined : `tunnel: ${refused}`;
   }
 
-  /**
-   * Registers access control, then the names.
-   * @param seen facts by host; undefined if a host could not be probed
-   */
-  async publish(seen: ReadonlyMap<string, Facts | undefined>): Promise<void> {
+  /** Registers access control, then the names. */
+  async publish(seen: ReadonlyMap<string, Facts | undefined>, keepsAll = false): Promise<void> {
+    const last = keepsAll ? Object.entries(this.args.previous?.tunnels ?? {}) : [];
+    for (const [key, { hostname, port }] of last)
+      if (!this.registered.has(key)) this.keep(key, hostname, port);
     const nodes = [...this.registered.keys()].flatMap((key) => nodeOfKey(key) ?? []);
     const names = [...this.registered.values()].map(({ hostname }) => hostname);
     const guards = await this.access.apply(names, nodes, seen);
@@ -168,8 +169,11 @@ class Tunnels implements FleetTunnels {
     const { objects, forgotten } = this.ownership;
     await forget(objects, forgotten, others ? objects.passedOn(isPassedOn) : []);
     if (pulumi.runtime.isDryRun() || !api) return;
-    const rotated = [...this.registered.values()].filter(({ mayHaveOld }) => mayHaveOld);
-    await dropConnections(api, settings.accountId, closing);
+    const rotated = [...this.registered.values()].filter((one) => one.mayHaveOld && one.wanted);
+    const connected = stillConnected(closing, this.args, this.ownership.survey);
+    await deleteConnected(api, settings.accountId, connected);
+    const stopped = closing.filter((id) => !connected.includes(id));
+    await dropConnections(api, settings.accountId, stopped);
     // All reachable hosts have the new secret by now, and their connectors reconnect with it.
     const ids = rotated.flatMap(({ id }) => id ?? []);
     const closed = await dropConnections(api, settings.accountId, ids);
@@ -239,22 +243,6 @@ class Tunnels implements FleetTunnels {
       mayHaveOld: made?.mayHaveOld ?? !this.maker.hasSecret(key),
       mayBeTakenOver: this.args.others !== undefined && !registration.isInState,
     });
-  }
-
-  /**
-   * A refused host is left unchanged, and so is its tunnel with its name; also the entry, if no other host serves it.
-   * @returns whether there is any
-   */
-  private async keepRefused(): Promise<boolean> {
-    const { previous, plan, tunnels } = this.args;
-    const known = Object.entries(previous?.tunnels ?? {});
-    const refused = known.filter(
-      ([key]) => plan.hosts.get(nodeOfKey(key) ?? "")?.action === "refused",
-    );
-    const isAny = refused.length > 0;
-    const entry = known.filter(([key]) => key === ENTRY_KEY && isAny && tunnels.entry === null);
-    for (const [key, { hostname, port }] of [...refused, ...entry]) this.keep(key, hostname, port);
-    return isAny;
   }
 
   private keep(key: string, hostname: string, port: number): Tunnel {

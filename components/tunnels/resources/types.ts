@@ -16,6 +16,8 @@ export interface TunnelsArgs {
   readonly plan: FleetPlan;
   /** The wanted tunnels; none if everything is taken down. */
   readonly tunnels: TunnelPlan;
+  /** `p2p:state` is absent, so skipped hosts lose their tunnels too. @default false */
+  readonly isRemoval?: boolean;
   readonly previous: TunnelMemory | null;
   /** The tunnels' secrets are derived from this one. */
   readonly secret: string;
@@ -36,8 +38,9 @@ export interface FleetTunnels {
   /**
    * Publishes the DNS names.
    * @param seen facts by host; undefined if a host could not be probed
+   * @param keepsAll no tunnel or name of the last run is removed
    */
-  publish(seen: ReadonlyMap<string, Facts | undefined>): Promise<void>;
+  publish(seen: ReadonlyMap<string, Facts | undefined>, keepsAll?: boolean): Promise<void>;
   /**
    * Cleans up what only the last run had.
    * @param mayRun whether a connector may still run there

@@ -549,6 +549,59 @@ describe("D tunnels of removed hosts", () => {
     expect(fake.changes).toEqual([]);
   });
 
+  const skipped = (reason: string) => {
+    const [name, host] = idle("h3", "skip", false);
+    return fleet(new Map([[name, { ...host, reason }]]));
+  };
+
+  it.each(["status: maintenance", "status: stopped", "status: archived", "p2p_enabled: false"])(
+    "are kept with their name and its Access for %s",
+    async (reason) => {
+      const registered = await startCloudflareMocks(false, stand(previous));
+      const tunnels = await runThrough({ previous, plan: skipped(reason) });
+      expect(listOf(registered)).toContain("DnsRecord h3-record");
+      expect(inputsOf(registered, "access-app-1")?.["destinations"]).toContainEqual({
+        type: "public",
+        uri: "h3.example.com",
+      });
+      expect([fake.changes, tunnels.memory()?.tunnels]).toEqual([[], previous.tunnels]);
+    },
+  );
+
+  it("are not created for a skipped host that had none", async () => {
+    const registered = await startCloudflareMocks(false, stand());
+    await runThrough({ previous: MEMORY, plan: skipped("status: maintenance") });
+    expect([listOf(registered), fake.made]).toEqual([CREATED, []]);
+  });
+
+  it.each([
+    ["a terminated host", { plan: skipped("status: terminated") }],
+    ["a skipped host of a removed fleet", { plan: skipped("status: stopped"), isRemoval: true }],
+  ])("are deleted for %s", async (_, more) => {
+    const registered = await startCloudflareMocks(false, stand(previous));
+    await runThrough({ previous, ...more });
+    expect([listOf(registered), fake.changes]).toEqual([CREATED, [takenDown, dropped]]);
+  });
+
+  it("are deleted at once while the connector of a dropped host runs", async () => {
+    await startCloudflareMocks(false, stand(previous));
+    fake.tunnels = fake.tunnels.map((tunnel) => ({ ...tunnel, connections: [{}] }));
+    await runThrough({ previous });
+    expect(fake.calls.filter((call) => call.startsWith("DELETE"))).toEqual([
+      `DELETE accounts/${ACCOUNT}/cfd_tunnel/h3-tunnel-id?cascade=true`,
+    ]);
+  });
+
+  it("are kept with their name while a change of voters is held", async () => {
+    const registered = await startCloudflareMocks(false, stand(previous));
+    const tunnels = await openTunnels(args({ previous }));
+    await tunnels.publish(new Map(), true);
+    await tunnels.close(() => false);
+    await pulumi.runtime.disconnect();
+    expect(listOf(registered)).toContain("DnsRecord h3-record");
+    expect([fake.changes, tunnels.memory()?.tunnels]).toEqual([[], previous.tunnels]);
+  });
+
   it("keep entry and Access when every host's entry has an error", async () => {
     const registered = await startCloudflareMocks(false, stand());
     const wrong = new Map([idle("h1", "refused", false), idle("h2", "refused", false)]);

@@ -1,0 +1,41 @@
+/** Which tunnels of the last run stay although their host is not deployed, and which go while it may still run. */
+
+import { isGone } from "../../../hosts/plan/action";
+import { ENTRY_KEY, nodeOfKey, type RememberedTunnel } from "../memory";
+import { type Survey } from "../survey";
+import { type TunnelsArgs } from "./types";
+
+/** A skipped or refused host is left unchanged, and so is its tunnel with its name; also the entry, if no other host serves it. */
+export function idleTunnels(args: TunnelsArgs): [string, RememberedTunnel][] {
+  const { previous, plan, tunnels, others, isRemoval = false } = args;
+  const isIdle = (node: string): boolean => {
+    const host = plan.hosts.get(node);
+    if (host?.action === "refused") return true;
+    if (isRemoval) return false;
+    return host ? host.action === "skip" && !isGone(host) : others?.isIdle(node) === true;
+  };
+  const known = Object.entries(previous?.tunnels ?? {});
+  const idle = known.filter(([key]) => key !== ENTRY_KEY && isIdle(nodeOfKey(key) ?? ""));
+  const keepsEntry = idle.length > 0 && tunnels.entry === null;
+  return [...idle, ...known.filter(([key]) => key === ENTRY_KEY && keepsEntry)];
+}
+
+/** IDs of these tunnels that have connections, from a host on which this run stops nothing. */
+export function stillConnected(
+  ids: readonly string[],
+  { previous, plan }: TunnelsArgs,
+  survey: Survey | undefined,
+): string[] {
+  const isLeftAlone = (node: string): boolean => {
+    const host = plan.hosts.get(node);
+    return host === undefined || (host.action === "skip" && !host.leaving);
+  };
+  const known = Object.entries(previous?.tunnels ?? {});
+  const alone = known.filter(([key]) => key !== ENTRY_KEY && isLeftAlone(nodeOfKey(key) ?? ""));
+  // The entry's connectors run on voters, which may be among them.
+  const entry = known.filter(([key]) => key === ENTRY_KEY && alone.length > 0);
+  const connected = (survey?.tunnels ?? []).filter(({ connections }) => connections?.length);
+  return [...alone, ...entry]
+    .map(([, { id }]) => id)
+    .filter((id) => ids.includes(id) && connected.some((tunnel) => tunnel.id === id));
+}
