@@ -24,6 +24,7 @@ export function watchdogProgram(): string {
   program ??= onePythonFile("The daemon's watchdog", [
     "watchdog/evidence.py",
     "watchdog/health_check.py",
+    "watchdog/wake_timer.py",
     "watchdog/watchdog.py",
   ]);
   return program;

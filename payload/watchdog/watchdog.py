@@ -16,6 +16,7 @@ import time
 from typing import Any
 
 import evidence
+import wake_timer
 from health_check import HealthCheck
 
 CHECKS_PER_LIMIT = 24
@@ -180,6 +181,7 @@ def main(argv: list[str]) -> None:
         os.setsid()
     os.chdir("/")
     daemon = Daemon(int(pid))
+    wake_timer.start(int(min([LONGEST_INTERVAL, *(read_limits(folder) or ())])))
     check = HealthCheck(address, int(port))
     while daemon.is_alive():
         try:

@@ -43,6 +43,8 @@ export async function monitoringLab(
   await giveTemplates(fleet, join(cache, "share"));
   symlinkSync(join(cache, "prometheus"), join(fleet.lab.directory.mirror(), "prometheus"));
   fleet.configure("p2p:mirror", MIRROR);
+  // A frozen daemon has to stay frozen until its alert was seen.
+  fleet.configure("p2p:watchdog", "off");
   fleet.configure("p2p:paths", { enabled: true });
   fleet.configure("p2p:monitoring", {
     prometheus: monitoringArchive(cache, "prometheus").pin,

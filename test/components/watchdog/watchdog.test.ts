@@ -158,13 +158,23 @@ test("time in which the whole machine was frozen does not count", async () => {
   const watchdog = watchdogOf(folder);
   daemon.child.kill("SIGSTOP");
   await sleep(400);
-  process.kill(watchdog, "SIGSTOP");
-  await sleep(2500);
+  // Repeated, because the watchdog resumes itself.
+  for (const end = Date.now() + 2500; Date.now() < end; await sleep(20))
+    process.kill(watchdog, "SIGSTOP");
   process.kill(watchdog, "SIGCONT");
   await sleep(200);
   daemon.child.kill("SIGCONT");
   await daemon.answers(30);
   expect(daemon.restarts()).toEqual([]);
+});
+
+test("a signal that stops the whole service does not stop the watchdog for long", async () => {
+  const folder = install();
+  const daemon = await start({ folder });
+  await daemon.answers(3);
+  process.kill(watchdogOf(folder), "SIGSTOP");
+  daemon.child.kill("SIGSTOP");
+  expect(await daemon.closed).toBe("SIGKILL");
 });
 
 test("the watchdog is not the daemon's child, has no secrets, and ends with it", async () => {
