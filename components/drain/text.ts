@@ -21,8 +21,7 @@ export function whyNotEnforced({ forwarder }: Pick<DrainFact, "forwarder">): str
 
 /** For the host's line in status. */
 export function describeDrain(drain: DrainFact): string {
-  const isDated = drain.since !== null && !Number.isNaN(Date.parse(drain.since));
-  const since = isDated ? ` since ${minute(drain.since)}` : "";
+  const since = drain.since === null ? "" : ` since ${oneLine(minute(drain.since))}`;
   const operator = drain.operator === null ? "" : ` by ${oneLine(drain.operator)}`;
   const gap = whyNotEnforced(drain);
   return `drained${since}${operator}${gap === null ? "" : `, but may still get work: ${gap}`}`;
