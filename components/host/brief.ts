@@ -33,8 +33,18 @@ export interface Brief {
 
 export function briefOf(spec: PrepareSpec | SecretsSpec | ActivateSpec): Brief {
   if ("state" in spec && spec.state === "absent") return { spec, details: null };
+  if ("release" in spec) return briefActivate(spec);
   const details = detailsOf(spec);
   return { spec: { ...shortForm(spec), details: details.digest }, details };
+}
+
+/** The options of one run are not staged, so that they can be decided when the host's turn comes. */
+function briefActivate(spec: ActivatePresent): Brief {
+  const { soakSeconds, drainSeconds, endJobs, operator, ...lasting } = spec;
+  const details = detailsOf(lasting);
+  const options = Object.entries({ soakSeconds, drainSeconds, endJobs, operator });
+  const given = Object.fromEntries(options.filter(([, value]) => value !== undefined));
+  return { spec: { ...shortActivate(lasting), ...given, details: details.digest }, details };
 }
 
 /** @param nonce makes the command run again although the same is wanted */
@@ -47,8 +57,7 @@ function detailsOf(spec: object): Details {
   return { digest: shortened(sha256(text)), text };
 }
 
-function shortForm(spec: PreparePresent | SecretsSpec | ActivatePresent) {
-  if ("release" in spec) return shortActivate(spec);
+function shortForm(spec: PreparePresent | SecretsSpec) {
   if ("python" in spec) return shortPrepare(spec);
   return { ...spec, files: spec.files.map(shortFile) };
 }

@@ -14,6 +14,7 @@ import { type Facts, type FileFact } from "./facts";
 import { lineDiff } from "../diff";
 import { clusterTokenPath, VENV_PYTHON } from "./names";
 import { compareOldDaemon } from "./oldDaemon";
+import { commitOf } from "./restart";
 import {
   type ActivatePresent,
   type ActivateSpec,
@@ -151,6 +152,11 @@ export function compareActivate(spec: ActivateSpec, facts: Facts): Drift[] {
   // The path of the service's text depends on the host, so facts report it under this name.
   const renamed = (what: string): string => what.replace(/^service(?= mode$|$)/, "service file");
   drift.push(...files.map((item) => ({ ...item, what: renamed(item.what) })));
+  const commit = commitOf(release);
+  // A new commit is a new release, which is listed already.
+  if (commit !== null && facts.release.current === spec.digest && facts.source?.commit !== commit)
+    drift.push({ what: "source", want: commit, is: facts.source?.commit ?? "no checkout" });
+  if (facts.release.unfinished) drift.push({ what: "switch", want: "finished", is: "unfinished" });
   drift.push(...compareVenv(facts));
   drift.push(...compareService(facts));
   drift.push(...compareHealth(spec.node, facts));

@@ -46,6 +46,8 @@ const alteration = z.object({
   detail: text(16384).optional(),
 });
 
+const version = z.object({ digest: text(64), commit: text(64).nullable() });
+
 /** What jobs run on. */
 const jobs = z.object({
   /** How the venv in use differs from the wanted one. */
@@ -227,6 +229,16 @@ export const factsSchema = z.object({
     runs: z.boolean().nullable().default(null),
     /** `startDigest` of it; null: there is none, or it was changed. */
     starts: text(64).nullable().default(null),
+    /** The commit of `p2p:source` that `good` was healthy on. */
+    goodCommit: text(64).nullish(),
+    /** Where `fleet rollback` goes. `at`: when it was replaced; `otherPackages`: it has a venv of its own. */
+    previous: version.extend({ at: text(40).nullable(), otherPackages: z.boolean() }).nullish(),
+    /** What `fleet rollback` has left, until the next release. */
+    rolledBackFrom: version.extend({ at: text(40) }).nullish(),
+    /** Releases that failed here and were not healthy since, with their commit if that was new. */
+    failed: list(version, 8).optional(),
+    /** A switch is under way, or was interrupted. */
+    unfinished: z.boolean().optional(),
   }),
   files: record(fileFact, 64),
   /** Keyed digest as given when the file was written; null when it has been changed since. */

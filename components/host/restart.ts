@@ -1,4 +1,4 @@
-/** Whether a run restarts a daemon that is running, or only changes files beside it. */
+/** Whether a run restarts a daemon that is running, and what it would start instead. */
 
 import { compareVenv } from "../jobs/compare";
 import { sha256, shortDigest } from "./digest";
@@ -28,9 +28,63 @@ export function restartsDaemon(spec: ActivateSpec, facts: Facts): boolean {
     service?.state === "running" && health?.status === 200 && health.nodeId === spec.node;
   const isAsInstalled =
     release.intact &&
-    compareVenv(facts).length === 0 &&
+    !switchesCode(spec.release, facts) &&
     release.runs !== false &&
     service?.alterations.length === 0 &&
     files["service"]?.digest === sha256(spec.release.service);
   return !isUp || !isAsInstalled || release.starts !== startDigest(spec.release);
+}
+
+/** The commit of `p2p:source`; null where the checkout is not managed. */
+export function commitOf({ launch }: Release): string | null {
+  return launch.environment["RINGRIFT_BUILD_VERSION"] ?? null;
+}
+
+/** True where the host would get another commit, packages or interpreter than it was last healthy on. */
+function switchesCode(wanted: Release, facts: Facts): boolean {
+  const commit = commitOf(wanted);
+  const present = [facts.source?.commit, facts.release.goodCommit ?? commit];
+  return (
+    facts.release.unfinished === true ||
+    compareVenv(facts).length > 0 ||
+    (commit !== null && present.some((one) => one !== commit))
+  );
+}
+
+/** True where a host that has had a healthy release would get new code, packages or a new interpreter. */
+export function bringsNewCode(spec: ActivateSpec, facts: Facts): boolean {
+  if (spec.state === "absent" || facts.release.good === null) return false;
+  return switchesCode(spec.release, facts);
+}
+
+/** True where the host is healthy on the wanted code, packages and interpreter, and their switch is confirmed. */
+export function runsWantedCode(spec: ActivateSpec, facts: Facts): boolean {
+  if (spec.state === "absent") return false;
+  const { release, service, health } = facts;
+  const isUp = service?.state === "running" && health?.nodeId === spec.node;
+  const isConfirmed = release.good !== null && release.good === release.current;
+  return isUp && isConfirmed && !switchesCode(spec.release, facts);
+}
+
+/** True where this release, or its commit, has failed on the host and was not healthy there since. */
+export function hasFailedBefore(spec: ActivateSpec, facts: Facts): boolean {
+  return (facts.release.failed ?? []).some((failed) => returnsTo(failed, spec, facts));
+}
+
+/** True where `up` would bring back what `fleet rollback` has left. */
+export function undoesRollback(spec: ActivateSpec, facts: Facts): boolean {
+  const left = facts.release.rolledBackFrom;
+  return !!left && returnsTo(left, spec, facts);
+}
+
+function returnsTo(
+  { digest, commit }: { digest: string; commit: string | null },
+  spec: ActivateSpec,
+  facts: Facts,
+): boolean {
+  if (spec.state === "absent") return false;
+  // Other settings may have changed since; packages are no part of the digest.
+  if (commit !== null && commit === commitOf(spec.release) && commit !== facts.source?.commit)
+    return true;
+  return digest === spec.digest && (digest !== facts.release.good || compareVenv(facts).length > 0);
 }

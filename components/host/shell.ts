@@ -4,7 +4,7 @@
 export const PYTHON = "python3 -Xutf8";
 
 /** Seconds after which the host itself ends a command. */
-const COMMAND_SECONDS = 900;
+export const COMMAND_SECONDS = 900;
 
 /** JSON inside `echo "…"`, where sh expands `$…`. */
 export function echo(value: unknown): string {

@@ -191,7 +191,7 @@ export interface PreparePresent {
    */
   readonly aptMirror: string | null;
   readonly files: readonly ManagedFile[];
-  /** null leaves the checkout alone. */
+  /** Fetched here, and checked out by `activate`; null leaves the checkout alone. */
   readonly source: SourceSpec | null;
   readonly tools: readonly Tool[];
   /** Supervisor of the support services and the daemon. */
@@ -264,6 +264,12 @@ export interface ActivatePresent {
   /** Who started the run, for the host's record of releases. @default unknown */
   readonly operator?: string;
 }
+
+/** Input of the phases `rollback` and `restart`. */
+export type RestartRequest = Pick<
+  ActivatePresent,
+  "node" | "health" | "operator" | "drainSeconds" | "endJobs"
+>;
 
 export type ActivateSpec = ActivatePresent | Absent;
 

@@ -45,6 +45,8 @@ export const verdictSchema = z
     /** Dead-man timers, which undo a change unless the controller opens a new connection in time. */
     armed: list(text(64), 8).optional(),
     release: text(64).optional(),
+    /** Seconds for which new code was watched and stayed healthy; absent where it was not watched. */
+    soaked: z.number().optional(),
     /** The device, after a join. */
     tailnet: tailnetFact
       .pick({ name: true, addresses: true, tags: true, keyExpiry: true })

@@ -1,6 +1,6 @@
 """Removes everything that we installed and restores what we replaced. Data and other people's files stay."""
 import os
-import competitors, contents, deadman, doubled, files, firewall, host_keys, linger, machine, packages, services, state, support, tailnet
+import competitors, contents, deadman, doubled, files, firewall, host_keys, linger, machine, packages, services, source, state, support, tailnet
 from paths import BASE, LOG_DIR
 
 
@@ -19,6 +19,7 @@ def absent(run):
     run.step("tailnet state", tailnet.clean, run.node)
     for path in state.load()["originals"]:
         run.step(path, contents.put_back, path)
+    run.step("git refs", source.remove_refs)
     run.step("doubled folder", doubled.remove)
     run.step("lingering", linger.undo)
     run.step("old managers", competitors.give_back)

@@ -1,7 +1,10 @@
 """Switches the release, restarts the daemon if anything that it was started from has changed, and waits for health."""
 import os, time
-import competitors, files, health, host_keys, ports, release, runtime_switch, services, state
-from journal import Failed, say
+import competitors, files, health, history, host_keys, ports, release, running_jobs, runtime_switch, services, state, switching, versions
+from journal import Failed, Run
+
+# components/host/shell.ts has the same.
+COMMAND_SECONDS = 900
 
 
 class Blocked(Failed):
@@ -18,34 +21,6 @@ def port_is_free_or_ours(service, port):
     raise Blocked("port %d: blocked by %s" % (port, ", ".join(map(ports.name_of, foreign))))
 
 
-def put_in_place(digest, content, service):
-    """Puts the link, the files and the service's text in place. Returns (changed, detail)."""
-    say("switching to", digest)
-    results = [release.switch(digest), release.put_files(content), service.install(content["service"])]
-    return next((result for result in results if result), None)
-
-
-def bring_up(run, name, digest, content, spec, service, force):
-    """One attempt; True when the daemon became healthy. A daemon that is in order is not restarted."""
-    where = (service, spec["node"], spec["health"]["address"], spec["health"]["port"])
-    was = service.fact() or {}
-    before = release.current()
-    again = force or not release.starts_alike(digest, before) or release.runs(before, was.get("pid")) is False
-    again = again or tampered_since(was.get("startedAt"), service, content["service"])
-    if not run.step(name + " files", put_in_place, digest, content, service):
-        return False
-
-    def restart():
-        if not again and health.lasting_fault(*where) is None:
-            return None
-        service.restart()
-        return was.get("detail", "absent"), "restarted"
-
-    if not run.step(name + " restart", restart):
-        return False
-    return run.steps[-1]["status"] == "ok" or run.step(name + " health", health.wait, *where, spec["health"]["deadlineSeconds"])
-
-
 def tampered_since(begun, service, text):
     """True when the process may have been started from a service file with manual edits."""
     if not begun:
@@ -56,48 +31,87 @@ def tampered_since(begun, service, text):
     return any(os.lstat(path).st_mtime <= begun for path in service.overrides())
 
 
+def check_port(run: Run, spec: dict, service) -> bool:
+    if run.step("port", port_is_free_or_ours, service, spec["health"]["port"]):
+        return True
+    run.outcome = "blocked"
+    return False
+
+
+def needs_restart(spec: dict, service) -> bool:
+    """For the release's settings or the daemon's health. A daemon that is in order is not restarted."""
+    was, before = service.fact() or {}, release.current()
+    if not release.starts_alike(spec["digest"], before) or release.runs(before, was.get("pid")) is False:
+        return True
+    if tampered_since(was.get("startedAt"), service, spec["release"]["service"]):
+        return True
+    return health.lasting_fault(service, spec["node"], spec["health"]["address"], spec["health"]["port"]) is not None
+
+
+def plan(run: Run, spec: dict, target: dict, venv: "str | None") -> dict:
+    """The switch to a version (see switching.py). `venv`: the one to return to."""
+    intact = next((one for one in (state.load()["good"], release.current()) if release.intact(one)), None)
+    digest = intact or target["digest"]
+    head = switching.repository_of(release.load(target["digest"])).head() if target["commit"] else None
+    if target["commit"] and not head:
+        raise Failed("there is no checkout for the commit %s" % target["commit"][:12])
+    # Where `p2p:source` was not set, the release has run on whatever is checked out.
+    commit = versions.commit_of(intact)
+    if target["commit"] and not commit:
+        commit = switching.repository_of(release.load(digest)).head()
+    return {
+        "id": run.id, "action": "up", "operator": spec.get("operator"), "run": next(iter(spec.get("drift") or {}), None), "target": target,
+        "fallback": {"digest": digest, "commit": commit, "venv": venv}, "head": None if head == target["commit"] else head,
+    }
+
+
+def within_time_limit(spec: dict) -> dict:
+    """Shortens the wait for training to what the command's time limit leaves of it."""
+    left = COMMAND_SECONDS - 60 - spec["health"]["deadlineSeconds"] - spec.get("soakSeconds", 0)
+    return dict(spec, drainSeconds=max(0, min(spec.get("drainSeconds", 0), left)))
+
+
+def may_switch(run: Run, switch: dict, spec: dict, service) -> bool:
+    """False where the host has to stay as it is. Local changes are looked for last, because training may take long."""
+    if switch["restarts"] and not running_jobs.may_restart(run, within_time_limit(spec), service):
+        history.add(switch, "deferred")
+        return False
+    return run.step("source", switching.check_checkout, switch)
+
+
+def end_drain(run: Run) -> None:
+    """That of a deferred host is left to `running_jobs`."""
+    if run.outcome != "deferred":
+        running_jobs.restarted()
+
+
 def activate(run, spec):
     digest, content = spec["digest"], spec["release"]
     run.more["release"] = release.current() or ""
     service = services.of(content["manager"], content["startScript"])
-    if spec["takeover"]:
-        run.step("old managers", competitors.take_over)
-    else:
+    if not spec["takeover"]:
         for one in competitors.find():
             run.note("competes: %(kind)s %(id)s (%(detail)s)" % one)
-    if not run.step("port", port_is_free_or_ours, service, spec["health"]["port"]):
-        run.outcome = "blocked"
-        return
+        if not check_port(run, spec, service):
+            return
     if not run.step("release", release.store, digest, content):
         return
-    before, good = release.current(), state.load()["good"]
-    fallback = next((one for one in (good, before) if one and one != digest and release.intact(one)), None)
-    if runtime_switch.is_pending() and not run.step("venv", runtime_switch.switch):
-        return
-    has_new_venv = runtime_switch.is_unconfirmed()
-    if bring_up(run, "service", digest, content, spec, service, has_new_venv):
-        state.update(good=digest)
-        runtime_switch.confirm()
-        run.step("old releases", release.prune, {digest, before, good})
-        run.step("old tokens", release.forget_tokens, content)
-    elif has_new_venv and run.step("rollback venv", runtime_switch.switch_back):
-        roll_back(run, digest if before == digest else fallback or digest, spec, service)
-    elif before != digest and fallback:
-        roll_back(run, fallback, spec, service)
+    old_venv, new_venv = runtime_switch.plan()
+    switch = plan(run, spec, {"digest": digest, "commit": versions.commit_of(digest), "venv": new_venv}, old_venv)
+    switch["restarts"] = bool(switch["head"] or new_venv) or needs_restart(spec, service)
+    try:
+        if not may_switch(run, switch, spec, service):
+            return
+        if spec["takeover"]:
+            run.step("old managers", competitors.take_over)
+            if not check_port(run, spec, service):
+                return
+        switching.perform(run, switch, spec, service)
+    finally:
+        end_drain(run)
     run.more["release"] = release.current() or ""
     # A start script that this run has made must restore the host keys too.
     run.step("ssh host keys", host_keys.keep, spec["node"])
     fact = service.fact()
     if fact and not fact["enabled"]:
         run.note("not started at boot: " + (fact["boot"] or "this container runs no start script known to us"))
-
-
-def roll_back(run, digest, spec, service):
-    """Rolls back to the previous release; if that fails too, its error is reported with the first one."""
-    first, run.error = run.error, None
-    content = release.load(digest)
-    done = bring_up(run, "rollback", digest, content, spec, service, True)
-    run.more["rollback"] = {"to": digest, "ok": done}
-    if not done:
-        run.more["rollback"]["error"] = run.error
-    run.error, run.outcome = first, "rolled-back" if done else "failed"

@@ -1,5 +1,6 @@
 """Peers that are hard-coded in the daemon: its authors' tailnet addresses, which it dials whatever its settings are."""
 import files
+from paths import NEXT_SOURCE
 
 SOURCE = "scripts/p2p/managers/initialization_manager.py"
 INVENTORY = "config/distributed_hosts.yaml"
@@ -9,6 +10,8 @@ PORT = 8770
 def addresses(folder):
     """Hard-coded peers that are not in this fleet. @param folder the daemon's folder; None where there is none"""
     source, inventory = (files.text_of("%s/%s" % (folder, name)) if folder else "" for name in (SOURCE, INVENTORY))
+    # The rules are made before a fetched commit is checked out.
+    source += files.text_of("%s%s/%s" % (NEXT_SOURCE, folder, SOURCE)) if folder else ""
     found = {one for one in quoted(source, ":%d" % PORT) if is_tailnet(one)}
     return sorted(one for one in found if not has(inventory, one))
 

@@ -4,7 +4,7 @@ probe, so modules of the standard library that only changes need are imported wh
 """
 import os, sys
 import drain, hangs, history, running_jobs
-import competitors, contents, doubled, files, firewall, forwarder_status, health, host_keys, inspection, linger, machine, needrestart, ports, release, runtime, service_systemd, services, stage, state, support, tailnet, tools, transfers, unmanaged, venv, work
+import competitors, contents, doubled, files, firewall, forwarder_status, health, host_keys, inspection, linger, machine, needrestart, ports, release, runtime, service_systemd, services, stage, state, support, tailnet, tools, transfers, unmanaged, venv, versions, work
 from journal import now
 from packages import which
 from paths import BASE, LOG_DIR, MARK, PYTHON, SERVICE, START_SCRIPTS, UNIT
@@ -113,7 +113,7 @@ def collect(request, modules, packed):
     guarded(facts, "python", python)
     guarded(facts, "disk", lambda: disk(["/", BASE, request["aiServicePath"] or "/"]))
     guarded(facts, "installedAgent", lambda: request["agent"] if stage.installed(request["agent"], modules, packed) else None)
-    guarded(facts, "release", release.fact)
+    guarded(facts, "release", lambda: dict(release.fact(), **versions.fact()))
     listeners, service = ports.listeners(), None
     if facts["init"] == "systemd":
         service_systemd.show_ahead([SERVICE, firewall.NAME] + [support.PREFIX + name for name in support.known()])

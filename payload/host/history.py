@@ -1,7 +1,45 @@
-"""The record of releases on this host."""
+"""The record of releases on this host, the newest first."""
 
 from __future__ import annotations
 
+import json
 
-def fact() -> list[dict[str, object]]:
-    return []
+import files
+from journal import now, say
+from paths import STATE
+
+TYPE_CHECKING = False
+if TYPE_CHECKING:
+    from typing import Any
+
+FILE = STATE + "/history.json"
+# Every probe carries all of them.
+MOST = 10
+
+
+def fact() -> list[dict[str, Any]]:
+    try:
+        entries = json.loads(files.text_of(FILE))
+    except (OSError, ValueError):
+        return []
+    return entries[:MOST] if isinstance(entries, list) else []
+
+
+def add(switch: dict[str, Any], outcome: str, error: str | None = None) -> None:
+    """`switch`: see switching.py. A host that is deferred again keeps its first entry."""
+    entry = {
+        "digest": switch["target"]["digest"],
+        "commit": switch["target"]["commit"],
+        "action": switch["action"],
+        "outcome": outcome,
+    }
+    entries = fact()
+    if outcome == "deferred" and entries and entry.items() <= entries[0].items():
+        return
+    entry.update(
+        at=now(), operator=switch["operator"], run=switch["run"], error=error and error[:160]
+    )
+    try:
+        files.write(FILE, json.dumps([entry, *entries][:MOST]).encode(), 0o600)
+    except OSError as failure:
+        say("the release could not be recorded:", failure)

@@ -1,5 +1,5 @@
 """`current/run`, which every supervisor starts. It execs the daemon that release.json describes."""
-from paths import BASE, PYTHON, SECRET_ENV, VENV, VENV_RECORD
+from paths import BASE, PYTHON, SECRET_ENV, SWITCH, SWITCH_JOURNAL, SWITCH_TRIAL, VENV, VENV_RECORD
 
 # Prefixes of container variables that the daemon gets: GPUs, their libraries, and the container's ID, which the daemon
 # looks up. All other variables belong to the container's owner and are dropped.
@@ -43,7 +43,8 @@ if %r in launch['environment'].get('PATH', '').split(':'):
         # There are none, or the daemon could not read them either.
         pass
 """ % (NEWER_FLAG.encode(), NEWER_FLAG, BASE + "/no-tailscale", REGISTRY)
-TEXT = BEGINNING.replace("    launch = json.load(stream)['launch']", "    release = json.load(stream)\nlaunch = release['launch']") + COMMAND_LINE + """\
+# The third version did not know the journal of a switch.
+FORMAT_3 = BEGINNING.replace("    launch = json.load(stream)['launch']", "    release = json.load(stream)\nlaunch = release['launch']") + COMMAND_LINE + """\
 try:
     with open(%(record)r) as stream:
         image = json.load(stream)['environment']
@@ -63,10 +64,30 @@ os.execve(argv[0], argv, environment)
 """ % {
     "record": VENV + VENV_RECORD, "allowed": ABOUT_MACHINE, "secret": SECRET_WORDS, "bin": VENV + "/bin:", "secrets": SECRET_ENV,
 }
+# In sh, because the venv may be half switched. The daemon's user is the login user, who is root or has sudo. flock ends with 1
+# while an agent expects this start; where there is no flock, the agent's copy finds the same.
+RECOVERY = """\
+if [ -e %(journal)s ]; then
+  flock -sn %(trial)s true 2>/dev/null
+  [ $? = 1 ] || said=$(sh %(switch)s/start.sh recover </dev/null)
+  case $said in
+  "" | *'"ok":true'*) ;;
+  *) [ ! -e %(journal)s ] || { echo "error: an interrupted switch of releases could not be undone: $said" >&2; exit 1; } ;;
+  esac
+fi
+""" % {"journal": SWITCH_JOURNAL, "trial": SWITCH_TRIAL, "switch": SWITCH}
+TEXT = """\
+#!/bin/sh
+# Managed by p2p-fleet. sh runs the lines up to `exec`, which are a string to Python.
+''':'
+said=
+%sexec %s -IB "$0"
+'''
+""" % (RECOVERY, PYTHON) + FORMAT_3.partition("\n")[2]
 # The second version knew only the variables that its supervisor had.
 FORMAT_2 = BEGINNING + """\
 machine = {name: value for name, value in os.environ.items() if name.startswith(('CUDA_', 'LD_LIBRARY_PATH', 'NVIDIA_', 'RUNPOD_POD_ID', 'VAST_CONTAINERLABEL'))}
 """ + COMMAND_LINE + "os.execve(argv[0], argv, {**machine, **launch['environment']})\n"
 # The first version of the agent passed on the supervisor's whole environment.
 FORMAT_1 = BEGINNING + "os.execve(launch['argv'][0], launch['argv'], {**os.environ, **launch['environment']})\n"
-EARLIER = (FORMAT_1, FORMAT_2)
+EARLIER = (FORMAT_1, FORMAT_2, FORMAT_3)

@@ -1,8 +1,11 @@
 """Runs one phase: JSON on stdin, one line of JSON on stdout. Exits 0 whenever it could print that line."""
 # Not `signal`, which loads `enum` only to give these numbers names.
 import _signal as signal, json, os, sys
-import absent, activate, contents, deadman, facts, files, firewall, join, machine, prepare, secrets_files, stage, state, undo
-from journal import MOST_OF_SUCCESS, MOST_OF_VERDICT, OutOfTime, Run, brief, now, open_log, reply_with
+import absent, activate, contents, deadman, drain, facts, files, firewall, join, machine, prepare, rollback, running_jobs, secrets_files, stage, state, switch_journal, switching, undo
+from journal import MOST_OF_SUCCESS, MOST_OF_VERDICT, Failed, OutOfTime, Run, brief, now, open_log, reply_with
+
+# Phases that first undo a switch that was interrupted.
+AFTER_RECOVERY = {"prepare": prepare.prepare, "activate": activate.activate, "rollback": rollback.rollback, "restart": rollback.restart}
 
 
 def run(phase, modules, packed):
@@ -35,6 +38,8 @@ def out_of_time(number, frame):
 
 
 def perform(doing, request, modules, packed):
+    if doing.phase == "recover" and switch_journal.are_starts_allowed():
+        return
     if not doing.step("lock", take_lock, doing):
         return
     if doing.node and not machine.is_copy(doing.node):
@@ -45,17 +50,20 @@ def perform(doing, request, modules, packed):
             doing.step("content " + digest[:12], contents.keep, digest, packed)
         doing.step("old contents", contents.prune, request["contents"])
         return
-    if doing.phase == "prepare":
-        guard(doing, prepare.prepare, request)
+    if doing.phase == "recover":
+        return guard(doing, lambda run, spec: switching.recover(run, spec.get("start", False)), request)
+    if doing.phase == "drain":
+        # Not recorded as the last run, which would hide one that failed.
+        return guard(doing, drain.perform, request)
+    if doing.phase in AFTER_RECOVERY:
+        guard(doing, lambda run, spec: switching.recover(run, True) and AFTER_RECOVERY[run.phase](run, spec), request)
     elif doing.phase == "secrets":
         guard(doing, secrets_files.write_all, request)
         contents.forget(request)
     elif doing.phase == "join":
         guard(doing, join.join, request)
-    elif doing.phase == "activate":
-        guard(doing, activate.activate, request)
     elif doing.phase == "absent":
-        guard(doing, lambda run, spec: absent.absent(run), request)
+        guard(doing, leave, request)
         return
     elif doing.phase == "disarm":
         for name in deadman.armed() if request["names"] == ["*"] else request["names"]:
@@ -69,10 +77,19 @@ def perform(doing, request, modules, packed):
         doing.error = doing.error or "the run could not be recorded: %s" % error
 
 
+def leave(run: Run, spec: dict) -> None:
+    if running_jobs.may_restart(run, spec, None):
+        # The checkout stays, so it has to be whole.
+        switching.recover(run, False)
+        absent.absent(run)
+
+
 def guard(doing, action, request):
     """Reports an error outside the steps as an error of the run."""
     try:
         action(doing, contents.complete(request))
+    except Failed as error:
+        doing.error = doing.error or str(error)
     except Exception as error:
         import traceback
         traceback.print_exc()

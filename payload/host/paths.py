@@ -8,13 +8,20 @@ RELEASES = BASE + "/releases"
 CURRENT = BASE + "/current"
 VENV = BASE + "/venv"
 PYTHON = VENV + "/bin/python"
-# A venv that `prepare` has built and `activate` switches to, and the one before, until the daemon is healthy on the new one.
+# A venv that `prepare` has built and `activate` switches to, and where earlier agents kept the one before during a switch.
 NEXT_VENV = VENV + ".next"
 PREVIOUS_VENV = VENV + ".previous"
+# The venv of the previous healthy release, and both of a switch.
+KEPT_VENVS = BASE + "/kept-venvs"
+# While a switch is under way: its journal, the agent that can undo it, and the lock of an agent that expects the daemon's start.
+SWITCH = BASE + "/switch"
+SWITCH_JOURNAL = SWITCH + "/journal.json"
+SWITCH_TRIAL = SWITCH + "/trial"
 # Below a venv: what it was built from, and the image's variables.
 VENV_RECORD = "/p2p-fleet.json"
 SECRET_ENV = "/etc/ringrift/secret-env-"
 CACHE = BASE + "/cache"
+NEXT_SOURCE = CACHE + "/next-source"
 # Where the daemon keeps compiled modules (PYTHONPYCACHEPREFIX).
 BYTECODE = CACHE + "/pycache"
 CONTENTS = BASE + "/contents"

@@ -1,6 +1,6 @@
 """The `prepare` phase: everything that does not restart the daemon."""
 import os
-import competitors, contents, doubled, firewall, host_keys, linger, machine, needrestart, runtime_build, secrets_files, services, source, state, support, tailnet, tools, transfers, venv
+import competitors, contents, doubled, firewall, host_keys, linger, machine, needrestart, next_source, runtime_build, secrets_files, services, source, state, support, tailnet, tools, transfers, venv
 from journal import Failed
 
 
@@ -23,9 +23,10 @@ def prepare(run, spec):
         return
     run.step("needrestart", needrestart.converge)
     run.step("ssh host keys", host_keys.keep, spec["node"])
-    if spec["source"]:
-        run.step("source", source.converge, spec["source"], spec["aptMirror"])
     python, mirror = spec["python"], spec["aptMirror"]
+    next_source.discard()
+    if spec["source"] and not run.step("source", source.converge, spec["source"], mirror, "file" in python.get("requirements", {})):
+        next_source.discard()
     run.step("lingering", linger.converge, python["user"])
     if not runtime_build.converge(run, python, spec["aiServicePath"], mirror, venv_works):
         return

@@ -163,6 +163,11 @@ def store(digest, release):
     return before, digest
 
 
+def update_launcher(digest: "str | None") -> None:
+    if digest and os.path.isdir("%s/%s" % (RELEASES, digest)):
+        files.put("%s/%s/run" % (RELEASES, digest), TEXT, "0755")
+
+
 def switch(digest):
     if current() == digest:
         return None

@@ -17,7 +17,7 @@ import requirements
 import state
 import venv
 from journal import Failed
-from paths import NEXT_VENV, PREVIOUS_VENV, PYTHON, VENV, VENV_RECORD
+from paths import NEXT_SOURCE, NEXT_VENV, PREVIOUS_VENV, PYTHON, VENV, VENV_RECORD
 
 TYPE_CHECKING = False
 if TYPE_CHECKING:
@@ -34,7 +34,10 @@ NO_TORCH = (
 class Wanted:
     """A spec with what this host contributes: the interpreter's path and the image's variables."""
 
-    def __init__(self, spec: dict[str, Any], ai_service: str) -> None:
+    def __init__(
+        self, spec: dict[str, Any], ai_service: str, reads_next_source: bool = False
+    ) -> None:
+        self.reads_next_source = reads_next_source
         is_container = spec.get("container") or inspection.init() != "systemd"
         self.ai_service = ai_service
         self.environment = image.environment() if is_container else {}
@@ -46,7 +49,13 @@ class Wanted:
         self.spec: dict[str, Any] = dict(spec, interpreter=interpreter)
 
     def requirements(self) -> requirements.Requirements:
-        return requirements.read(self.spec.get("requirements"), self.ai_service)
+        """Of the commit that `prepare` has fetched, if that is not checked out yet."""
+        fetched = NEXT_SOURCE + self.ai_service
+        folder = fetched if self.reads_next_source and os.path.isdir(fetched) else self.ai_service
+        try:
+            return requirements.read(self.spec.get("requirements"), folder)
+        except Failed as error:
+            raise Failed(str(error).replace(NEXT_SOURCE, "")) from None
 
 
 def load(folder: str) -> dict[str, Any]:

@@ -16,7 +16,7 @@ import runtime_switch
 import shell
 import venv
 from journal import Failed, Run
-from paths import CACHE, CURRENT, NEXT_VENV, PYTHON, VENV, VENV_RECORD
+from paths import CACHE, CURRENT, NEXT_SOURCE, NEXT_VENV, PYTHON, VENV, VENV_RECORD
 
 TYPE_CHECKING = False
 if TYPE_CHECKING:
@@ -38,7 +38,7 @@ def converge(
     works: Callable[[dict[str, Any]], bool],
 ) -> bool:
     """`works`: whether the imports need not be tried again. Returns False if there is no venv."""
-    wanted = runtime.Wanted(spec, ai_service)
+    wanted = runtime.Wanted(spec, ai_service, reads_next_source=True)
     is_unchanged = works(wanted.spec)
     if not is_unchanged:
         if not run.step("venv", ensure_venv, wanted, mirror):
@@ -111,8 +111,8 @@ def build(
         runtime_switch.discard()
         raise
     if runtime_switch.is_pending() and not os.path.lexists(CURRENT):
-        runtime_switch.switch()
-        runtime_switch.confirm()
+        runtime_switch.use(runtime_switch.identify(NEXT_VENV))
+        runtime_switch.prune(None)
     return ", ".join(f"{one['what']} {one['is']}" for one in changes), "built"
 
 
@@ -149,13 +149,13 @@ def fill(wanted: runtime.Wanted, live: dict[str, Any], mirror: str | None) -> di
         digest=asked.digest(),
         lines=asked.shown(),
         versions={name: version for name, version in versions.items() if version},
-        searchPath=[place.replace(NEXT_VENV, VENV, 1) for place in places],
+        searchPath=[place.replace(NEXT_VENV, VENV, 1).replace(NEXT_SOURCE, "") for place in places],
     )
 
 
 def link_or_copy(source: str, target: str) -> None:
     """pip replaces files instead of writing into them, so two venvs can share their packages."""
-    if source == VENV + VENV_RECORD:
+    if source in (VENV + VENV_RECORD, VENV + runtime_switch.ID):
         return
     if not source.endswith((".pth", ".cfg")):
         try:
@@ -244,12 +244,14 @@ def show_user_packages(wanted: runtime.Wanted) -> str:
 
 
 def relocate() -> None:
-    """Scripts name the venv's folder, which changes with the switch."""
+    """Scripts name the venv's folder, and editable packages the commit's: both change."""
     paths = files.matching(NEXT_VENV + "/bin/*") + [NEXT_VENV + "/pyvenv.cfg"]
-    for path in paths + files.matching(NEXT_VENV + "/lib/*/site-packages/*.pth"):
+    for name in ("*.pth", "*.egg-link", "__editable__*.py"):
+        paths += files.matching(f"{NEXT_VENV}/lib/*/site-packages/{name}")
+    for path in paths:
         if os.path.islink(path) or not os.path.isfile(path) or os.path.getsize(path) > 1 << 20:
             continue
         data = files.read(path)
-        if NEXT_VENV.encode() in data and b"\0" not in data:
-            mode = os.stat(path).st_mode & 0o777
-            files.write(path, data.replace(NEXT_VENV.encode(), VENV.encode()), mode)
+        moved = data.replace(NEXT_VENV.encode(), VENV.encode()).replace(NEXT_SOURCE.encode(), b"")
+        if moved != data and b"\0" not in data:
+            files.write(path, moved, os.stat(path).st_mode & 0o777)

@@ -1,44 +1,93 @@
-"""Switches to the venv that `prepare` has built, and back if the daemon fails on it."""
+"""Switches between venvs. Each has an ID, so that a switch can be repeated or reversed."""
 
 from __future__ import annotations
 
+import errno
 import os
+import shutil
 
 import files
 import runtime
-from paths import NEXT_VENV, PREVIOUS_VENV, VENV, VENV_RECORD
+import state
+from journal import Failed
+from paths import KEPT_VENVS, NEXT_VENV, PREVIOUS_VENV, VENV, VENV_RECORD
 
-DISCARDED = VENV + ".discarded"
+ID = "/p2p-fleet.id"
 AT_FDCWD = -100
 RENAME_EXCHANGE = 2
 
 
-def exchange(first: str, second: str) -> None:
-    """Swaps two folders; atomically where the system can, so that a start always finds a venv."""
+def id_of(folder: str) -> str:
+    return str(files.text_of(folder + ID))
+
+
+def identify(folder: str) -> str:
+    """Makes a venv ready for a switch, and returns its ID."""
+    if folder == VENV:
+        # Only the state describes a venv of an earlier version.
+        runtime.save(VENV, runtime.load(VENV))
+    if not id_of(folder):
+        files.write(folder + ID, os.urandom(8).hex().encode())
+    return id_of(folder)
+
+
+def find(venv_id: str) -> str | None:
+    folders = [VENV, NEXT_VENV, PREVIOUS_VENV, *files.matching(KEPT_VENVS + "/*")]
+    return next((folder for folder in folders if id_of(folder) == venv_id), None)
+
+
+def exchange(first: str, second: str) -> bool:
+    """Swaps two folders atomically; False where the system cannot."""
     try:
         import ctypes
 
         renameat2 = ctypes.CDLL(None).renameat2
-        if renameat2(AT_FDCWD, first.encode(), AT_FDCWD, second.encode(), RENAME_EXCHANGE) == 0:
-            return
+        return not renameat2(AT_FDCWD, first.encode(), AT_FDCWD, second.encode(), RENAME_EXCHANGE)
     except (AttributeError, ImportError, OSError):
-        pass
-    import shutil
-
-    aside = first + ".aside"
-    files.remove_tree(aside)
-    # overlayfs cannot rename a folder of the image; `move` then copies it.
-    shutil.move(first, aside)
-    os.rename(second, first)
-    os.rename(aside, second)
+        return False
 
 
-def swap() -> tuple[str, str]:
-    before, after = runtime.load(VENV), runtime.load(PREVIOUS_VENV)
-    runtime.save(VENV, before)
-    exchange(VENV, PREVIOUS_VENV)
-    runtime.save(VENV, after)
-    return f"on {before['base'].get('path')}", f"on {after['base'].get('path')}"
+def new_place() -> str:
+    files.make_dirs(KEPT_VENVS)
+    return f"{KEPT_VENVS}/{os.urandom(4).hex()}"
+
+
+def remove(folder: str) -> None:
+    """The ID goes first, so that half a venv is never found."""
+    files.remove_tree(folder + ID)
+    files.remove_tree(folder)
+
+
+def put_away() -> None:
+    """Frees the place of the venv in use."""
+    venv_id, place = id_of(VENV), new_place()
+    try:
+        if venv_id:
+            os.rename(VENV, place)
+    except OSError as error:
+        if error.errno != errno.EXDEV:
+            raise
+        # overlayfs cannot rename a folder of the image.
+        shutil.copytree(VENV, place, symlinks=True, ignore=shutil.ignore_patterns(ID[1:]))
+        files.write(place + ID, venv_id.encode())
+    remove(VENV)
+
+
+def use(venv_id: str) -> tuple[str, str]:
+    """Puts this venv in use. The one before is kept until `prune`."""
+    before, folder = runtime.load(VENV)["base"], find(venv_id)
+    if folder is None:
+        raise Failed("the venv of this release was removed")
+    if folder != VENV:
+        place = new_place()
+        os.rename(folder, place)
+        if not exchange(VENV, place):
+            put_away()
+            os.rename(place, VENV)
+    # With a slash, the folder's own record is read, and not the state.
+    record = runtime.load(VENV + "/")
+    state.update(venv=record["base"], searchPath=record["searchPath"])
+    return f"on {before.get('path')}", f"on {record['base'].get('path')}"
 
 
 def is_pending() -> bool:
@@ -46,29 +95,24 @@ def is_pending() -> bool:
     return os.path.exists(NEXT_VENV + VENV_RECORD)
 
 
-def is_unconfirmed() -> bool:
-    """True from a switch until the daemon is healthy, also after an interrupted run."""
-    return os.path.isdir(PREVIOUS_VENV)
+def plan() -> tuple[str | None, str | None]:
+    """IDs of the venv that was last healthy and of the wanted one; None where it stays."""
+    # An earlier version of the agent was interrupted after its switch.
+    old = PREVIOUS_VENV if os.path.isdir(PREVIOUS_VENV) else VENV
+    new = NEXT_VENV if is_pending() else VENV
+    if old == new:
+        return None, None
+    ids = {folder: identify(folder) for folder in (VENV, old, new)}
+    return ids[old], ids[new]
 
 
-def switch() -> tuple[str, str]:
-    files.remove_tree(PREVIOUS_VENV)
-    os.rename(NEXT_VENV, PREVIOUS_VENV)
-    return swap()
-
-
-def confirm() -> None:
-    if is_unconfirmed():
-        # Renamed first, so that a rollback never finds half of it.
-        files.remove_tree(DISCARDED)
-        os.rename(PREVIOUS_VENV, DISCARDED)
-        files.remove_tree(DISCARDED)
-
-
-def switch_back() -> tuple[str, str]:
-    result = swap()
-    confirm()
-    return result
+def prune(keep: str | None) -> None:
+    """Removes the venvs that were in use, but for one."""
+    if keep and find(keep) == PREVIOUS_VENV:
+        os.rename(PREVIOUS_VENV, new_place())
+    for folder in [PREVIOUS_VENV, *files.matching(KEPT_VENVS + "/*")]:
+        if id_of(folder) != keep:
+            remove(folder)
 
 
 def discard() -> None:

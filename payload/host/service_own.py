@@ -2,7 +2,7 @@
 import os, time
 import contents, files, inspection, supervisord_socket
 from journal import Failed
-from paths import LOG_DIR, PYTHON, SERVICE, START_SCRIPTS, SUPERVISOR
+from paths import LOG_DIR, PYTHON, SERVICE, START_SCRIPTS, SUPERVISOR, SWITCH, SWITCH_JOURNAL
 from service_supervisord import Supervisord, log_of
 from shell import environment, must
 
@@ -40,7 +40,10 @@ FORMAT_1 = "\n".join([
     "",
 ])
 # -E: ignore PYTHONPATH and PYTHONHOME, which the container's owner may have set.
-STARTER = FORMAT_1.replace(PYTHON + " -m", PYTHON + " -E -m")
+FORMAT_2 = FORMAT_1.replace(PYTHON + " -m", PYTHON + " -E -m")
+# supervisord runs on the venv, which an interrupted switch may have left half done.
+STARTER = FORMAT_2.replace("rm -f ", "[ ! -e %s ] || sh %s/start.sh recover </dev/null\nrm -f " % (SWITCH_JOURNAL, SWITCH))
+EARLIER = (FORMAT_1, FORMAT_2)
 BLOCK = "\n".join([OPEN, "[ -x %s ] && %s >/dev/null 2>&1 || true" % (START, START), CLOSE, ""])
 
 
@@ -93,15 +96,18 @@ class Own(Supervisord):
 
     def alterations(self):
         """Changed files of our supervisord's configuration."""
-        found = [contents.alteration(CONF, SETTINGS), contents.alteration(START, STARTER, "0755", earlier=FORMAT_1)]
+        found = [contents.alteration(CONF, SETTINGS), contents.alteration(START, STARTER, "0755", earlier=EARLIER)]
         return [one for one in found if one]
 
     def enabled(self):
         return bool(self.boot) and BLOCK in files.text_of(self.boot)
 
     def install(self, text):
-        results = [files.put(CONF, SETTINGS), contents.put_text(START, STARTER, "0755", FORMAT_1), super().install(text), self.install_boot()]
+        results = [files.put(CONF, SETTINGS), self.update_starter(), super().install(text), self.install_boot()]
         return next((result for result in results if result), None)
+
+    def update_starter(self) -> "tuple | None":
+        return contents.put_text(START, STARTER, "0755", EARLIER)
 
     def install_boot(self):
         if not self.boot or self.enabled():
@@ -141,6 +147,12 @@ class Own(Supervisord):
 
     def main_log(self):
         return files.text_of(LOG_DIR + "/supervisord.log")[-20000:]
+
+    def halt(self) -> None:
+        if self.running():
+            return self.stop()
+        for pid in self.processes():
+            inspection.end(pid, 20)
 
     def restart(self):
         if self.running():

@@ -122,6 +122,10 @@ class Supervisord:
     def stop(self):
         self.call("stop", self.name, timeout=60)
 
+    def halt(self) -> None:
+        """Stops it until the next `restart` or boot."""
+        self.stop()
+
     def control(self, *words):
         return " ".join(map(shlex.quote, self.ctl + list(words)))
 

@@ -106,6 +106,10 @@ class Systemd:
     def stop(self):
         must(["systemctl", "disable", "--now", self.unit], timeout=120)
 
+    def halt(self) -> None:
+        """Stops it until the next `restart` or boot."""
+        run(["systemctl", "stop", self.unit], timeout=120)
+
     def restart_text(self):
         return "systemctl daemon-reload; systemctl reset-failed %s; systemctl restart %s" % (self.unit, self.unit)
 

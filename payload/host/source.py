@@ -1,30 +1,71 @@
-"""Brings the checkout to the wanted commit; never overwrites local changes."""
+"""Fetches the wanted commit; `activate` checks it out. Never overwrites local changes."""
 import os
-import files, packages
-from inspection import commit
-from journal import Held
-from shell import must, run
+import checkout, files, git, next_source, packages, state, versions
+from journal import Failed, Held
+from paths import CURRENT
+
+FETCH_LOCKS = ("shallow.lock",) + git.REF_LOCKS
 
 
-def converge(spec, mirror):
+def converge(spec, mirror, has_requirements_file=False):
     if not packages.which("git"):
         packages.install(["git"], mirror)
     path, wanted = spec["path"], spec["commit"]
-    have = commit(path)
-    if have and have["commit"] == wanted:
+    repository = git.at(path, spec["owner"])
+    finish_checkout(repository)
+    have = repository.head() if os.path.lexists(repository.path + "/.git") else None
+    if have == wanted:
         return None
-    if have and have["dirty"]:
-        raise Held("%s has local changes at %s; commit or discard them first" % (path, have["commit"][:12]))
-    git = ["git", "-c", "safe.directory=*", "-C", path]
+    if have and checkout.has_local_changes(repository):
+        raise Held("%s has local changes at %s; commit or discard them first" % (path, have[:12]))
     if not have:
         if os.path.isdir(path) and os.listdir(path) and not os.path.isdir(path + "/.git"):
             raise Held("%s is not empty and not a checkout" % path)
         files.make_dirs(path, spec["owner"])
-        must(git + ["init", "-q"], user=spec["owner"])
-    options = {"user": spec["owner"], "timeout": 300}
+        repository.must("init", "-q")
+    state.update(checkouts=dict(state.load().get("checkouts", {}), **{repository.path: spec["owner"]}))
+    fetch(repository, spec["repository"], wanted, have)
+    repository.keep({wanted, have or wanted, *versions.commits()})
+    checkout.check(repository, have, wanted)
+    if have and os.path.lexists(CURRENT):
+        next_source.export(repository, have, wanted, has_requirements_file)
+        return have[:12], wanted[:12] + " is fetched"
+    # No daemon of ours runs from these files.
+    state.update(firstCheckout={"path": repository.path, "old": have, "new": wanted})
+    finish_checkout(repository)
+    return (have[:12] if have else "none"), wanted[:12]
+
+
+def fetch(repository: git.Repository, url: str, commit: str, have: "str | None") -> None:
+    # An interrupted fetch may have left the commit without all that belongs to it.
+    if repository.run("rev-list", "--objects", "--quiet", commit, "--not", "--all")[0] == 0:
+        return
+    is_complete = have and not os.path.exists(repository.git_folders()[-1] + "/shallow")
+    depth = () if is_complete else ("--depth", "1")
     # Some servers refuse to send a single commit by its ID; then everything is fetched.
-    if run(git + ["cat-file", "-e", wanted + "^{commit}"], **options)[0]:
-        if run(git + ["fetch", "-q", "--depth", "1", spec["repository"], wanted], **options)[0]:
-            must(git + ["fetch", "-q", spec["repository"], "+refs/heads/*:refs/remotes/p2p-fleet/*"], **options)
-    must(git + ["-c", "advice.detachedHead=false", "checkout", "-q", "--detach", wanted], **options)
-    return (have["commit"][:12] if have else "none"), wanted[:12]
+    if repository.write(FETCH_LOCKS, "fetch", "-q", *depth, url, commit)[0]:
+        git.checked(*repository.write(FETCH_LOCKS, "fetch", "-q", "--no-tags", url, "+refs/heads/*:refs/remotes/p2p-fleet/*"))
+    if not repository.has(commit):
+        raise Failed("the repository has no commit %s" % commit)
+
+
+def finish_checkout(repository: git.Repository) -> None:
+    """Makes the checkout that needs no restart, also after an interruption."""
+    record = state.load().get("firstCheckout")
+    if not record:
+        return
+    if record["path"] == repository.path and repository.has(record["new"]):
+        checkout.move(repository, record["old"], record["new"])
+    state.update(firstCheckout=None)
+
+
+def remove_refs() -> "tuple | None":
+    """The checkout stays at its commit."""
+    gone = []
+    for path, owner in state.load().get("checkouts", {}).items():
+        if os.path.lexists(path + "/.git") and packages.which("git"):
+            repository = git.Repository(path, owner)
+            refs = repository.refs(git.REFS, "refs/remotes/p2p-fleet/")
+            repository.update_refs(["delete " + ref for ref in refs])
+            gone += refs
+    return ("%d refs" % len(gone), "removed") if gone else None

@@ -238,7 +238,9 @@ CUDA_VISIBLE_DEVICES=1\nNVIDIA_API_KEY=owners\nHF_TOKEN=owners\n`;
     const none = specsOf(withSecrets({}));
     expect(run("prepare", { ...none.prepare, dropsSecrets: true }).ok).toBe(true);
     expect(run("activate", none.activate).ok).toBe(true);
-    expect([environment()["STORE_KEY"], holders()]).toEqual([undefined, ""]);
+    expect(environment()["STORE_KEY"]).toBeUndefined();
+    // Kept for a rollback, until the next release.
+    expect(holders()).toMatch(/^\/opt\/ringrift-p2p\/state\/previous-secrets\/secret-env-\w{8}\n$/);
   });
 
   it("does not install again what the daemon's user has in their home", () => {

@@ -18,7 +18,6 @@ import launcher
 import linger
 import requirements
 import runtime
-import runtime_switch
 from journal import Failed
 from shell import PATH
 
@@ -150,12 +149,6 @@ class Host(unittest.TestCase):
         path = tree({"run": launcher.FORMAT_2}) + "/run"
         os.chmod(path, 0o755)
         self.assertIsNone(contents.alteration(path, launcher.TEXT, "0755", ME, launcher.EARLIER))
-
-    def test_folders_are_exchanged_also_without_the_system_call(self):
-        first, second = tree({"a": ""}), tree({"b": ""})
-        with mock.patch("ctypes.CDLL", side_effect=OSError):
-            runtime_switch.exchange(first, second)
-        self.assertEqual([os.listdir(first), os.listdir(second)], [["b"], ["a"]])
 
     def test_lingering_that_was_enabled_before_us_stays(self):
         folder = tree({"ubuntu": ""})

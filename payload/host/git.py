@@ -1,0 +1,147 @@
+"""Runs git in a checkout as its owner, and removes the locks that a killed git of ours has left."""
+
+from __future__ import annotations
+
+import glob
+import os
+import subprocess
+import time
+
+import inspection
+import shell
+import state
+from journal import Failed, say
+
+REFS = "refs/p2p-fleet/"
+SECONDS = 300
+# Nothing goes on in the background, and what is fetched stays a pack, which git flushes to disk.
+SETTINGS = (
+    "safe.directory=*",
+    "gc.autoDetach=false",
+    "maintenance.autoDetach=false",
+    "fetch.unpackLimit=1",
+)
+REF_LOCKS = ("packed-refs.lock", REFS + "*.lock", "refs/remotes/p2p-fleet/**/*.lock")
+
+
+class Repository:
+    def __init__(self, path: str, owner: str) -> None:
+        self.path, self.owner = path, owner
+
+    def run(self, *words: str, stdin: bytes = b"", index: str | None = None) -> tuple[int, str]:
+        """(exit code, stdout); stderr in place of stdout if it failed."""
+        env = shell.environment(GIT_OPTIONAL_LOCKS="0", GIT_LITERAL_PATHSPECS="1")
+        if index:
+            env["GIT_INDEX_FILE"] = index
+        entry = shell.account(self.owner) if self.owner != "root" and os.geteuid() == 0 else None
+        if entry:
+            env.update(HOME=entry.pw_dir, USER=self.owner, LOGNAME=self.owner)
+        options = [word for setting in SETTINGS for word in ("-c", setting)]
+        try:
+            done = subprocess.run(
+                ["git", *options, "-C", self.path, *words],
+                input=stdin,
+                capture_output=True,
+                timeout=SECONDS,
+                env=env,
+                preexec_fn=entry and (lambda: shell.become(entry)),
+                check=False,
+            )
+        except subprocess.TimeoutExpired:
+            return -9, "out of time"
+        except OSError as error:
+            return 127, str(error)
+        if done.returncode:
+            complaint = done.stderr.decode("utf-8", "replace")
+            say("$ git", words[0], "->", done.returncode, complaint[-4000:])
+            return done.returncode, complaint
+        return 0, os.fsdecode(done.stdout)
+
+    def must(self, *words: str, stdin: bytes = b"", index: str | None = None) -> str:
+        return checked(*self.run(*words, stdin=stdin, index=index))
+
+    def write(self, locks: tuple[str, ...], *words: str, stdin: bytes = b"") -> tuple[int, str]:
+        """Runs a command that may take these locks, given as patterns in git's folder."""
+        remove_our_locks()
+        patterns = [f"{glob.escape(top)}/{lock}" for top in self.git_folders() for lock in locks]
+        record = {"path": self.path, "patterns": patterns, "others": matching(patterns)}
+        state.update(runningGit=dict(record, since=time.time()))
+        code, output = self.run(*words, stdin=stdin)
+        if code >= 0:
+            state.update(runningGit=None)
+        return code, output
+
+    def git_folders(self) -> list[str]:
+        """Its own first; a linked work tree shares a second one."""
+        names = self.must("rev-parse", "--git-dir", "--git-common-dir").splitlines()
+        return list(dict.fromkeys(os.path.join(self.path, name) for name in names))
+
+    def head(self) -> str | None:
+        code, output = self.run("rev-parse", "-q", "--verify", "HEAD")
+        return None if code else output.strip()
+
+    def has(self, commit: str) -> bool:
+        return self.run("cat-file", "-e", commit + "^{commit}")[0] == 0
+
+    def refs(self, *prefixes: str) -> list[str]:
+        return self.must("for-each-ref", "--format=%(refname)", *prefixes).split()
+
+    def keep(self, commits: set[str]) -> None:
+        """Makes these commits, and no others, reachable by refs of ours."""
+        have = {ref[len(REFS) :] for ref in self.refs(REFS)}
+        lines = [f"update {REFS}{one} {one}" for one in commits - have if self.has(one)]
+        self.update_refs(lines + [f"delete {REFS}{one}" for one in have - commits])
+
+    def update_refs(self, lines: list[str]) -> None:
+        if lines:
+            text = "".join(line + "\n" for line in lines).encode()
+            checked(*self.write(REF_LOCKS, "update-ref", "--stdin", stdin=text))
+
+
+def checked(code: int, output: str) -> str:
+    if code:
+        raise Failed(f"git: exit {code}: {shell.last_words(output)}")
+    return output
+
+
+def at(path: str, owner: str) -> Repository:
+    """The checkout at this path, or the one that has this folder among its files."""
+    here = Repository(path, owner)
+    if not os.path.lexists(path + "/.git"):
+        code, output = here.run("rev-parse", "--show-toplevel")
+        if code == 0 and here.run("ls-files")[1]:
+            return Repository(output.rstrip("\n"), owner)
+    return here
+
+
+def matching(patterns: list[str]) -> list[str]:
+    return [path for pattern in patterns for path in glob.glob(pattern, recursive=True)]
+
+
+def is_working_in(path: str) -> bool:
+    top = os.path.realpath(path) + "/"
+    return any(
+        (os.path.realpath(f"/proc/{pid}/cwd") + "/").startswith(top)
+        for pid, argv in inspection.processes()
+        if os.path.basename(argv[0]).partition("-")[0] == "git"
+    )
+
+
+def remove_our_locks() -> None:
+    """A lock is ours if our killed command takes it, it dates from then, and no git runs there."""
+    record = state.load().get("runningGit")
+    if not record:
+        return
+    # The command may have outlived the agent that started it.
+    for _ in range(120):
+        locks = [path for path in matching(record["patterns"]) if path not in record["others"]]
+        if not locks or not is_working_in(record["path"]):
+            break
+        time.sleep(0.5)
+    else:
+        raise Failed(f"another git is working in {record['path']}, which has {locks[0]}")
+    for path in locks:
+        if -2 <= os.path.getmtime(path) - record["since"] <= SECONDS + 2:
+            say("removing the lock of an interrupted git:", path)
+            os.unlink(path)
+    state.update(runningGit=None)

@@ -1,0 +1,50 @@
+"""The files of a commit that is fetched and not checked out yet, at NEXT_SOURCE + their path."""
+
+from __future__ import annotations
+
+import os
+
+import checkout
+import files
+import git
+from paths import CACHE, NEXT_SOURCE
+
+INDEX = NEXT_SOURCE + "/index"
+
+
+def discard() -> None:
+    files.remove_tree(NEXT_SOURCE)
+
+
+def export(repository: git.Repository, old: str, new: str, is_whole: bool) -> None:
+    """
+    Writes the files that differ, so that filters such as LFS download now and not in the switch.
+    `is_whole`: links to all other files too, also untracked ones, which pip may need.
+    """
+    discard()
+    target = NEXT_SOURCE + repository.path
+    files.make_dirs(CACHE)
+    files.make_dirs(target, repository.owner)
+    found = checkout.changes(repository, old, new)
+    repository.must("read-tree", new, index=INDEX)
+    checkout.write_files(repository, found, target + "/", INDEX)
+    if is_whole:
+        link_rest(repository, new, {one.path for one in found})
+
+
+def link_rest(repository: git.Repository, commit: str, changed: set[str]) -> None:
+    """Folders are real, so that `..` in a requirements file stays in the new commit."""
+    target = NEXT_SOURCE + repository.path
+    entries = repository.must("ls-tree", "-r", "-d", "-z", commit).split("\0")
+    folders = ["", *(one.partition("\t")[2] for one in entries if one.startswith("04"))]
+    for folder in folders:
+        os.makedirs(f"{target}/{folder}", exist_ok=True)
+    for folder in folders:
+        if not os.path.isdir(f"{repository.path}/{folder}"):
+            continue
+        for name in os.listdir(f"{repository.path}/{folder}"):
+            path = os.path.join(folder, name)
+            if path in changed or os.path.lexists(f"{target}/{path}"):
+                continue
+            place = f"{repository.path}/{path}"
+            os.symlink(os.readlink(place) if os.path.islink(place) else place, f"{target}/{path}")

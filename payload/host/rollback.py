@@ -1,0 +1,85 @@
+"""The phases `rollback` and `restart`, which an operator asks for."""
+
+from __future__ import annotations
+
+import os
+
+import activate
+import files
+import release
+import running_jobs
+import runtime_switch
+import secrets_files
+import services
+import switching
+import versions
+from journal import Failed, Run
+from paths import VENV
+
+TYPE_CHECKING = False
+if TYPE_CHECKING:
+    from typing import Any
+
+
+def service_in_use() -> Any:
+    content = release.load(release.current())
+    if content is None:
+        raise Failed("no release is installed here: `up` installs one")
+    return services.of(content["manager"], content["startScript"])
+
+
+def check_previous() -> None:
+    previous = versions.must_have_previous()
+    content = release.load(previous["digest"])
+    if not release.intact(previous["digest"]):
+        raise Failed(f"the files of release {previous['digest']} were changed or removed")
+    if previous["venv"] and not runtime_switch.find(previous["venv"]):
+        raise Failed(f"the venv of release {previous['digest']} was removed")
+    if previous["commit"] and not switching.repository_of(content).has(previous["commit"]):
+        raise Failed(f"the checkout no longer has the commit {previous['commit'][:12]}")
+    for path in versions.secrets_of(previous):
+        if not os.path.exists(path) and not os.path.exists(versions.copy_of(path)):
+            raise Failed(f"{path}, which release {previous['digest']} needs, was removed")
+
+
+def restore_secrets(version: dict[str, Any]) -> None:
+    content = release.load(version["digest"])
+    for path in versions.secrets_of(version):
+        if not os.path.exists(path):
+            text = files.text_of(versions.copy_of(path))
+            digest, owner = content["secrets"][path], content["user"]
+            secrets_files.write({"path": path, "content": text, "digest": digest, "owner": owner})
+
+
+def rollback(run: Run, request: dict[str, Any]) -> None:
+    run.more["release"] = release.current() or ""
+    if not run.step("previous release", check_previous):
+        return
+    previous, service = versions.must_have_previous(), service_in_use()
+    target = {key: previous[key] for key in ("digest", "commit", "venv")}
+    venv = runtime_switch.identify(VENV) if target["venv"] else None
+    switch = dict(activate.plan(run, request, target, venv), action="rollback", restarts=True)
+    if not activate.check_port(run, request, service):
+        return
+    try:
+        if activate.may_switch(run, switch, request, service) and run.step(
+            "secret files", restore_secrets, target
+        ):
+            switching.perform(run, switch, request, service)
+    finally:
+        activate.end_drain(run)
+    run.more["release"] = release.current() or ""
+
+
+def restart(run: Run, request: dict[str, Any]) -> None:
+    service = service_in_use()
+    run.more["release"] = release.current()
+    if not activate.check_port(run, request, service):
+        return
+    if not running_jobs.may_restart(run, activate.within_time_limit(request), service):
+        return
+    try:
+        if run.step("service restart", switching.restart, service):
+            run.step("service health", switching.wait_for_health, service, request)
+    finally:
+        running_jobs.restarted()

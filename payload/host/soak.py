@@ -1,0 +1,33 @@
+"""Watches a daemon that has just become healthy."""
+
+from __future__ import annotations
+
+import time
+
+import health
+import inspection
+import services
+from journal import Failed
+
+TYPE_CHECKING = False
+if TYPE_CHECKING:
+    from typing import Any
+
+
+def watch(service: Any, spec: dict[str, Any], seconds: float) -> None:
+    """The same process has to run throughout, and to answer at the end, however slowly."""
+    where = spec["health"]
+    pid, began = (service.fact() or {}).get("pid"), time.monotonic()
+    while True:
+        elapsed = time.monotonic() - began
+        if not pid or inspection.stat_of(pid)[0] is None:
+            error = services.last_error(service.tail())
+            detail = f"; last error: {error}" if error else ""
+            raise Failed(f"the daemon ended after {elapsed:.0f} of {seconds} s{detail}")
+        if elapsed >= seconds:
+            fault = health.fault(service, spec["node"], where["address"], where["port"])
+            if fault is None and (service.fact() or {}).get("pid") == pid:
+                return
+            if elapsed > seconds + where["deadlineSeconds"]:
+                raise Failed(f"not healthy after {elapsed:.0f} s: {fault or 'another process'}")
+        time.sleep(0.5)

@@ -1,0 +1,76 @@
+"""
+The journal of a switch, with a copy of the agent that can undo it. The launcher runs that copy when
+it finds a journal and no agent that expects the start. A guard process runs it if the agent dies.
+"""
+
+from __future__ import annotations
+
+import fcntl
+import json
+import os
+import subprocess
+import sys
+
+import files
+from paths import SWITCH, SWITCH_JOURNAL, SWITCH_TRIAL
+
+TYPE_CHECKING = False
+if TYPE_CHECKING:
+    from typing import Any
+
+AGENT_FILES = ("__main__.py", "packed", "start.sh")
+GUARD = (
+    f"read -r line; [ ! -e {SWITCH_JOURNAL} ] || "
+    f"echo '{{\"start\":true}}' | sh {SWITCH}/start.sh recover"
+)
+
+# Both end with this process.
+guards: list[subprocess.Popen[bytes]] = []
+trial_locks: list[int] = []
+
+
+def begin(switch: dict[str, Any]) -> None:
+    files.make_dirs(SWITCH)
+    for name in AGENT_FILES:
+        files.write(f"{SWITCH}/{name}", files.read(f"{sys.argv[0]}/{name}"))
+    files.write(SWITCH_TRIAL, b"")
+    guards.append(
+        subprocess.Popen(["sh", "-c", GUARD], stdin=subprocess.PIPE, start_new_session=True)
+    )
+    files.write(SWITCH_JOURNAL, json.dumps(switch).encode())
+    handle = os.open(SWITCH, os.O_RDONLY)
+    os.fsync(handle)
+    os.close(handle)
+
+
+def load() -> dict[str, Any] | None:
+    data = files.read(SWITCH_JOURNAL)
+    return json.loads(data) if data else None
+
+
+def allow_starts() -> None:
+    """The files are whole: the launcher may start the daemon for as long as this process lives."""
+    if not trial_locks and os.path.exists(SWITCH_TRIAL):
+        trial_locks.append(os.open(SWITCH_TRIAL, os.O_RDONLY))
+        fcntl.flock(trial_locks[0], fcntl.LOCK_EX)
+
+
+def forbid_starts() -> None:
+    while trial_locks:
+        os.close(trial_locks.pop())
+
+
+def are_starts_allowed() -> bool:
+    """By another process."""
+    try:
+        with open(SWITCH_TRIAL, "rb") as stream:
+            fcntl.flock(stream, fcntl.LOCK_SH | fcntl.LOCK_NB)
+    except OSError as error:
+        return isinstance(error, BlockingIOError)
+    return False
+
+
+def close() -> None:
+    files.remove_tree(SWITCH_JOURNAL)
+    files.remove_tree(SWITCH)
+    forbid_starts()

@@ -1,0 +1,222 @@
+"""
+Switches the host from one version (versions.py) to another, and back if that fails. A switch is:
+`target`, `fallback` (equal to the target where there is no way back), `head` (the commit that the
+checkout leaves, if it moves), `restarts`, and for the records `id`, `action`, `operator`, `run`.
+"""
+
+from __future__ import annotations
+
+import checkout
+import git
+import health
+import history
+import next_source
+import release
+import running_jobs
+import runtime_switch
+import services
+import soak
+import state
+import switch_journal
+import versions
+from journal import Failed, Run
+
+TYPE_CHECKING = False
+if TYPE_CHECKING:
+    from typing import Any
+
+
+def repository_of(content: dict[str, Any]) -> git.Repository:
+    """As `source` in components/host/render.ts."""
+    folder = content["launch"]["workingDirectory"]
+    top = folder[: -len("/ai-service")] if folder.endswith("/ai-service") else folder
+    return git.at(top, content["user"])
+
+
+def is_code_new(switch: dict[str, Any]) -> bool:
+    target, fallback = switch["target"], switch["fallback"]
+    return bool(target["venv"] or target["commit"] not in (None, fallback["commit"]))
+
+
+def check_checkout(switch: dict[str, Any]) -> None:
+    target = switch["target"]
+    if switch["head"]:
+        repository = repository_of(release.load(target["digest"]))
+        if not repository.has(target["commit"]):
+            raise Failed(f"{repository.path} does not have the commit {target['commit'][:12]}")
+        checkout.check(repository, switch["head"], target["commit"])
+
+
+def move(run: Run, repository: git.Repository, old: str, new: str) -> tuple[str, str]:
+    for path in checkout.move(repository, old, new):
+        run.note(f"a file that was in the way of {new[:12]} is now {path}")
+    return old[:12], new[:12]
+
+
+def move_back(run: Run, switch: dict[str, Any]) -> tuple[str, str] | None:
+    """A checkout that was deleted meanwhile is left to the next `prepare`."""
+    target, fallback, result = switch["target"], switch["fallback"], None
+    if switch["head"]:
+        repository = repository_of(release.load(target["digest"]))
+        if repository.has(switch["head"]):
+            result = move(run, repository, target["commit"], switch["head"])
+    if fallback["commit"]:
+        repository = repository_of(release.load(fallback["digest"]))
+        head = repository.head()
+        if head and head != fallback["commit"] and repository.has(fallback["commit"]):
+            result = move(run, repository, head, fallback["commit"])
+    return result
+
+
+def put_in_place(digest: str, service: Any) -> tuple[str, str] | None:
+    """The link, the files and the service's text."""
+    content = release.load(digest)
+    results = [release.switch(digest), release.put_files(content)]
+    results.append(service.install(content["service"]))
+    return next((result for result in results if result), None)
+
+
+def stop(service: Any) -> None:
+    switch_journal.forbid_starts()
+    service.halt()
+    if (service.fact() or {}).get("state") == "running":
+        raise Failed("the daemon did not stop")
+
+
+def restart(service: Any) -> tuple[str, str]:
+    before = (service.fact() or {}).get("detail", "absent")
+    switch_journal.allow_starts()
+    service.restart()
+    return before, "restarted"
+
+
+def wait_for_health(service: Any, spec: dict[str, Any]) -> None:
+    where = spec["health"]
+    health.wait(service, spec["node"], where["address"], where["port"], where["deadlineSeconds"])
+
+
+def try_target(run: Run, switch: dict[str, Any], spec: dict[str, Any], service: Any) -> bool:
+    target = switch["target"]
+    if (switch["head"] or target["venv"]) and not run.step("service stop", stop, service):
+        return False
+    if switch["head"]:
+        repository = repository_of(release.load(target["digest"]))
+        if not run.step("checkout", move, run, repository, switch["head"], target["commit"]):
+            return False
+    if target["venv"] and not run.step("venv", runtime_switch.use, target["venv"]):
+        return False
+    if not run.step("service files", put_in_place, target["digest"], service):
+        return False
+    if not switch["restarts"]:
+        return True
+    if not run.step("service restart", restart, service):
+        return False
+    if not run.step("service health", wait_for_health, service, spec):
+        return False
+    running_jobs.restarted()
+    seconds = spec.get("soakSeconds", 0)
+    if seconds and state.load()["good"] and is_code_new(switch):
+        if not run.step("soak", soak.watch, service, spec, seconds):
+            return False
+        run.more["soaked"] = seconds
+    return True
+
+
+def restore(run: Run, switch: dict[str, Any], service: Any) -> bool:
+    """Puts the fallback's files back, from any point of the switch, and without the network."""
+    fallback = switch["fallback"]
+    return bool(
+        run.step("rollback checkout", move_back, run, switch)
+        and (not fallback["venv"] or run.step("rollback venv", use_if_kept, fallback["venv"]))
+        and run.step("rollback files", put_in_place, fallback["digest"], service)
+    )
+
+
+def use_if_kept(venv_id: str) -> tuple[str, str] | None:
+    """One that was deleted meanwhile must not keep the journal open for ever."""
+    return runtime_switch.use(venv_id) if runtime_switch.find(venv_id) else None
+
+
+def undo(run: Run, switch: dict[str, Any], service: Any, restarts: bool) -> bool:
+    """The journal stays open until the files are back, so that no start finds a mixture."""
+    if restarts and (switch["head"] or is_code_new(switch)):
+        run.step("rollback stop", stop, service)
+    if not restore(run, switch, service):
+        return False
+    is_started = not restarts or run.step("rollback restart", restart, service)
+    switch_journal.close()
+    run.step("old versions", prune)
+    return bool(is_started)
+
+
+def roll_back(run: Run, switch: dict[str, Any], spec: dict[str, Any], service: Any) -> None:
+    """If that fails too, its error is reported beside the first one."""
+    first, run.error = run.error, None
+    is_done = undo(run, switch, service, switch["restarts"])
+    is_done = is_done and run.step("rollback health", wait_for_health, service, spec)
+    run.more["rollback"] = {"to": switch["fallback"]["digest"], "ok": is_done}
+    if not is_done:
+        run.more["rollback"]["error"] = run.error
+    run.error, run.outcome = first, "rolled-back" if is_done else "failed"
+
+
+def prune() -> None:
+    previous = versions.previous() or {}
+    runtime_switch.prune(previous.get("venv"))
+    versions.prune_secrets()
+    next_source.discard()
+    release.prune({release.current(), state.load()["good"], previous.get("digest")})
+
+
+def begin(switch: dict[str, Any], service: Any) -> None:
+    """What earlier versions of the agent have written to start the daemon ignores a journal."""
+    for digest in {release.current(), switch["target"]["digest"], switch["fallback"]["digest"]}:
+        release.update_launcher(digest)
+    if service.manager == "own":
+        service.update_starter()
+    switch_journal.begin(switch)
+
+
+def perform(run: Run, switch: dict[str, Any], spec: dict[str, Any], service: Any) -> None:
+    target = switch["target"]
+    has_way_back = switch["fallback"] != target
+    is_new = has_way_back or switch["head"] or release.current() != target["digest"]
+    if (has_way_back or switch["head"]) and not run.step("journal", begin, switch, service):
+        return
+    if try_target(run, switch, spec, service) and run.step("confirm", versions.confirm, switch):
+        switch_journal.close()
+        if is_new:
+            history.add(switch, "ok")
+        run.step("old versions", prune)
+        run.step("old tokens", release.forget_tokens, release.load(target["digest"]))
+        return
+    if has_way_back:
+        roll_back(run, switch, spec, service)
+    elif switch["head"]:
+        undo(run, switch, service, True)
+    if is_new:
+        history.add(switch, run.outcome or "failed", run.error)
+        versions.mark_failed(switch)
+
+
+def recover(run: Run, starts: bool) -> bool:
+    """Ends an interrupted switch. `starts`: False where the launcher is about to start anyway."""
+    switch = switch_journal.load()
+    if switch is None:
+        return True
+    if state.load().get("confirmed") == switch["id"]:
+        switch_journal.close()
+        history.add(switch, "ok")
+        return True
+    content = release.load(switch["fallback"]["digest"])
+    if content is None or release.load(switch["target"]["digest"]) is None:
+        # Somebody has deleted releases; `activate` stores the wanted one again.
+        switch_journal.close()
+        return True
+    service = services.of(content["manager"], content["startScript"])
+    is_done = undo(run, switch, service, starts and switch["restarts"])
+    if switch_journal.load() is None:
+        history.add(switch, "interrupted")
+        run.note(f"the interrupted switch to {switch['target']['digest']} was undone")
+        running_jobs.restarted()
+    return is_done

@@ -1,0 +1,122 @@
+"""
+A version is all that the daemon runs on: a release's `digest`, the `commit` of the checkout (None:
+not ours to switch) and the ID of a `venv` (None: the one in use). The previous one is kept.
+"""
+
+from __future__ import annotations
+
+import os
+
+import files
+import release
+import state
+from journal import Failed, now
+from paths import SECRET_ENV, STATE, SWITCH_JOURNAL
+
+TYPE_CHECKING = False
+if TYPE_CHECKING:
+    from typing import Any
+
+SECRETS = STATE + "/previous-secrets"
+MOST_FAILED = 8
+FIRST = "none was healthy here before the one in use"
+OTHER_TOKEN = "the one before has another cluster token, which would cut this node off"
+
+
+def commit_of(digest: str | None) -> str | None:
+    """The commit of `p2p:source`, which every version of the agent has told the daemon."""
+    content = release.load(digest) if digest else None
+    commit: str | None = (
+        (content or {}).get("launch", {}).get("environment", {}).get("RINGRIFT_BUILD_VERSION")
+    )
+    return commit
+
+
+def previous() -> dict[str, Any] | None:
+    """With `at`, when it was replaced. An earlier agent may have switched releases since."""
+    memory = state.load()
+    record: dict[str, Any] | None = memory.get("previous")
+    return record if record and record["replacedBy"] == memory["good"] else None
+
+
+def must_have_previous() -> dict[str, Any]:
+    record = previous()
+    if record is None:
+        reason = state.load().get("whyNoPrevious") or FIRST
+        raise Failed(f"there is no previous healthy release: {reason}")
+    return record
+
+
+def commits() -> set[str]:
+    """Those that a rollback may need."""
+    found = [commit_of(state.load()["good"]), (previous() or {}).get("commit")]
+    return {commit for commit in found if commit}
+
+
+def confirm(switch: dict[str, Any]) -> None:
+    """Makes the target the healthy version, with one write."""
+    target, fallback, memory = switch["target"], switch["fallback"], state.load()
+    if switch["action"] == "rollback":
+        left = {"digest": fallback["digest"], "commit": fallback["commit"], "at": now()}
+        reason = f"this host was rolled back to it at {left['at']}"
+        memory.update(previous=None, whyNoPrevious=reason, rolledBackFrom=left)
+    elif fallback != target:
+        memory.update(previous=None, whyNoPrevious=FIRST, rolledBackFrom=None)
+        if release.token_of(fallback["digest"]) != release.token_of(target["digest"]):
+            memory.update(whyNoPrevious=OTHER_TOKEN)
+        elif fallback["digest"] == memory["good"]:
+            keep_secrets(secrets_of(fallback) - secrets_of(target))
+            memory.update(previous=dict(fallback, at=now(), replacedBy=target["digest"]))
+    failed = [
+        one
+        for one in memory.get("failed", [])
+        if one["digest"] != target["digest"] and one["commit"] != (target["commit"] or "")
+    ]
+    state.save(dict(memory, good=target["digest"], confirmed=switch["id"], failed=failed))
+
+
+def mark_failed(switch: dict[str, Any]) -> None:
+    """The commit counts as failed only where it was new."""
+    target = switch["target"]
+    is_new = target["commit"] != switch["fallback"]["commit"]
+    entry = {"digest": target["digest"], "commit": target["commit"] if is_new else None}
+    others = [one for one in state.load().get("failed", []) if one != entry]
+    state.update(failed=[entry, *others][:MOST_FAILED])
+
+
+def secrets_of(version: dict[str, Any] | None) -> set[str]:
+    """Paths of its files of secret variables."""
+    content = release.load(version["digest"]) if version else None
+    return {path for path in (content or {}).get("secrets", {}) if path.startswith(SECRET_ENV)}
+
+
+def copy_of(secret: str) -> str:
+    return f"{SECRETS}/{os.path.basename(secret)}"
+
+
+def keep_secrets(paths: set[str]) -> None:
+    for path in filter(os.path.exists, paths):
+        os.makedirs(SECRETS, mode=0o700, exist_ok=True)
+        files.write(copy_of(path), files.read(path), 0o600)
+
+
+def prune_secrets() -> None:
+    for path in set(files.matching(SECRETS + "/*")) - set(map(copy_of, secrets_of(previous()))):
+        os.unlink(path)
+
+
+def fact() -> dict[str, Any]:
+    memory, record = state.load(), previous()
+    return {
+        "goodCommit": commit_of(memory["good"]),
+        "previous": record
+        and {
+            "digest": record["digest"],
+            "commit": record["commit"],
+            "at": record["at"],
+            "otherPackages": record["venv"] is not None,
+        },
+        "rolledBackFrom": memory.get("rolledBackFrom"),
+        "failed": memory.get("failed", []),
+        "unfinished": os.path.exists(SWITCH_JOURNAL),
+    }
