@@ -77,8 +77,8 @@ def put_in_place(digest: str, service: Any) -> tuple[str, str] | None:
 
 
 def stop(service: Any) -> None:
-    switch_journal.forbid_starts()
     service.halt()
+    switch_journal.forbid_starts()
     if (service.fact() or {}).get("state") == "running":
         raise Failed("the daemon did not stop")
 
