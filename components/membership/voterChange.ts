@@ -57,6 +57,7 @@ export function planVoterChange(running: Running, wanted: Wanted): VoterChange {
   const old = leaderList(running);
   const leaving = old.find((name) => !wanted.voters.includes(name));
   if (leaving === undefined || !wanted.deployed.has(leaving)) return plain;
+  if (!running.reached.has(leaving)) return plain;
   if (!isSameList(old, [...wanted.voters, leaving])) return plain;
   if (wanted.leader !== running.leader || !wanted.changeable.has(running.leader)) return plain;
   const effective = new Set([...wanted.effective, leaving]);

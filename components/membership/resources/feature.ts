@@ -11,14 +11,13 @@ import {
   type RunStart,
 } from "../../fleet/resources/feature";
 import { type Task } from "../../fleet/resources/task";
-import { isActivated } from "../../leader/resources/recap";
 import { type Decision, decideVoters } from "../decision";
 import { droppedHosts, droppedNotices } from "../dropped";
 import { isSameList, leaderList } from "../lease";
 import { votersLine } from "../messages";
 import { runningOf, type Seen } from "../running";
 import { type Running } from "../voterChange";
-import { outputsWith, withDeployed } from "./outputs";
+import { hasSwitched, outputsWith, withDeployed } from "./outputs";
 import { holdTask, inSafeOrder } from "./tasks";
 
 const HELD = "the change of voters is held";
@@ -72,7 +71,7 @@ class Membership implements FeatureRun {
       isSameList(list, plan.voters.declared) ||
       plan.coordinator === null ||
       pulumi.runtime.isDryRun() ||
-      isActivated(results.get(plan.coordinator));
+      hasSwitched(results.get(plan.coordinator));
     if (this.isHeld || !isApplied) this.remaining = list;
     return Promise.resolve();
   }

@@ -3,9 +3,15 @@
 import { isGone } from "../../../hosts/plan/action";
 import { type CommonOutputs, type RunEnd, type RunStart } from "../../fleet/resources/feature";
 import { type HostOutput, planOutputs, type VoterOutputs } from "../../fleet/resources/outputs";
+import { type TaskResult } from "../../fleet/resources/task";
 import { wasDeployed } from "../dropped";
 import { isSameList } from "../lease";
 import { planWith } from "./tasks";
+
+/** True when this run has activated the wanted release; a deferred host has not failed, but still runs its old one. */
+export function hasSwitched(result: TaskResult | undefined): boolean {
+  return result?.activate.kind === "verdict" && result.activate.verdict.outcome === "ok";
+}
 
 /** Adds `deployed` to every host whose state does not imply it. */
 export function withDeployed(
@@ -15,8 +21,7 @@ export function withDeployed(
 ): CommonOutputs["hosts"] {
   const isDeployed = (name: string, { state }: HostOutput): boolean => {
     if (state === "absent" || isGone(plan.hosts.get(name))) return false;
-    const ending = results.get(name)?.activate;
-    if (ending?.kind === "verdict" && ending.verdict.outcome === "ok") return true;
+    if (hasSwitched(results.get(name))) return true;
     const facts = tasks.get(name)?.facts;
     return facts ? facts.release.current !== null : wasDeployed(previous.hosts[name]);
   };

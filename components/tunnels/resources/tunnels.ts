@@ -145,7 +145,8 @@ class Tunnels implements FleetTunnels {
    */
   async close(mayRun: (node: string) => boolean): Promise<void> {
     const { previous, api, settings, others } = this.args;
-    const isPassedOn = (node: string): boolean => others?.has(node) === true;
+    const isPassedOn = (node: string): boolean =>
+      others?.has(node) === true && !this.registered.has(nodeKey(node));
     const rest = Object.entries(previous?.tunnels ?? {}).filter(
       ([key]) =>
         !this.registered.has(key) &&

@@ -65,6 +65,11 @@ describe("a change of voters in one run", () => {
     expect(orderOf(running, { ...wanted, changeable: new Set("bcde") })).toBe("deb, not c");
   });
 
+  it("does not rely on a former voter whose address the leader has lost already", () => {
+    const [running, wanted] = change("abc", "ab");
+    expect(orderOf({ ...running, reached: new Set("ab") }, wanted)).toBe("a, not b");
+  });
+
   it("moves the leader along only if the new one gets a majority at once", () => {
     const [running, wanted] = change("abc", "abd");
     expect(orderOf(running, { ...wanted, leader: "d" })).toBe("bc");
