@@ -320,6 +320,18 @@ onLab(title, () => {
     });
   });
 
+  it("keeps the device of a host in maintenance, also in the outputs", async () => {
+    const deviceOf = async () =>
+      ((await fleet.outputs()) as { hosts: Record<string, { tailnet: unknown }> }).hosts["c1"]
+        ?.tailnet;
+    const device = await deviceOf();
+    expect(device).toMatchObject({ addresses: expect.any(Array) as unknown });
+    fleet.edit(["hosts", "c1", "status"], "maintenance");
+    await fleet.mustUp();
+    expect(Object.keys(await tailnet.devices())).toContain("c1");
+    expect(await deviceOf()).toEqual(device);
+  });
+
   it("logs out a retired host, deletes its device and leaves nothing on it", async () => {
     fleet.edit(["hosts", "c1", "status"], "retired");
     await fleet.mustUp();

@@ -240,13 +240,28 @@ onLab(title, () => {
     expect(await settled()).toBe(true);
   });
 
+  it("stay during maintenance, go with a dropped entry, and return with it", async () => {
+    const [names, entry] = [await lab.names(), fleet().get(["hosts", "h6"])];
+    fleet().edit(["hosts", "h6", "status"], "maintenance");
+    await fleet().mustUp();
+    expect(await lab.names()).toEqual(names);
+    await answering({ h6: "h6" });
+    fleet().edit(["hosts", "h6"], undefined);
+    lab.set(["adopt"], undefined);
+    expect(await fleet().mustUp()).toContain("but not stopped: h6;");
+    expect((await lab.names()).tunnels).not.toContain(`h6.${ZONE}`);
+    fleet().edit(["hosts", "h6"], entry);
+    await fleet().mustUp();
+    expect(await lab.names()).toEqual(names);
+    await answering({ h6: "h6" });
+  });
+
   it("are deleted with their host: connector first, then the name and the tunnel", async () => {
     fleet().edit(["hosts", "h6", "status"], "retired");
     await fleet().mustUp();
     const names = [...NODES, "p2p"].map((name) => `${name}.${ZONE}`).sort();
     expect(await lab.names()).toEqual({ tunnels: names, records: names });
     expect(await fleet().on("h6", "ls /etc/systemd/system | grep -c ringrift || true")).toBe("0");
-    lab.set(["adopt"], undefined);
     expect(await settled()).toBe(true);
   });
 
