@@ -67,7 +67,7 @@ describe("a change of voters in one run", () => {
 
   it("does not rely on a former voter whose address the leader has lost already", () => {
     const [running, wanted] = change("abc", "ab");
-    expect(orderOf({ ...running, reached: new Set("ab") }, wanted)).toBe("a, not b");
+    expect(orderOf({ ...running, reached: new Set("ab") }, wanted)).toBe("ac, not b");
   });
 
   it("moves the leader along only if the new one gets a majority at once", () => {
