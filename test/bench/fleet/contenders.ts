@@ -7,10 +7,11 @@ import { chooseLabEngine } from "../../../lab/fleet/labEngine";
 import { programCommands } from "../../../lab/fleet/program";
 import { projectRoot } from "../../../cli/projectRoot";
 import { run } from "../../../lab/fleet/run";
+import { CHECKOUT, latestCommit, REPOSITORY } from "./commits";
 import { type BenchLab } from "./hosts";
 import { type Command } from "./measure";
 import { OURS } from "./result";
-import { readWanted } from "./wanted";
+import { readWanted, wavesOf } from "./wanted";
 
 export interface Contender {
   readonly name: string;
@@ -20,6 +21,8 @@ export interface Contender {
   readonly apply?: () => readonly Command[];
   /** The same where all daemons run: restarts one worker, then voters one at a time and workers eight at a time. */
   readonly roll?: () => readonly Command[];
+  /** Fetches the latest commit, and checks it out and restarts in the waves of `roll`. */
+  readonly ship?: () => readonly Command[];
 }
 
 export type Action = Exclude<keyof Contender, "name">;
@@ -63,20 +66,36 @@ export function pyinfra(bench: BenchLab, bin: string): Contender {
   };
   // With -y it does not look for changes. Without, it asks whether to continue if a host is dead.
   const agreeing = ["sh", "-c", 'yes "" | "$@"', "sh"];
-  const commands = (flag: "--dry" | "-y", waves = false): Command[] => {
-    const hosts = readWanted(bench).map(([name, one]) => [name, { ...ssh, ...one, waves }]);
+  const deploy = (script: string, flag: string, data: [string, object][]): Command[] => {
+    const hosts = data.map(([name, one]) => [name, { ...ssh, ...one }]);
     writeFileSync(
       inventory,
       `import json\nhosts = json.loads(${JSON.stringify(JSON.stringify(hosts))})\nhosts = [tuple(host) for host in hosts]\n`,
     );
-    const words = [join(bin, "pyinfra"), flag, inventory, join(HERE, "deploy.py")];
+    const words = [join(bin, "pyinfra"), flag, inventory, join(HERE, script)];
     return [{ argv: lab.argv([...agreeing, ...words]), cwd: folder }];
+  };
+  const commands = (flag: "--dry" | "-y", waves = false): Command[] =>
+    deploy(
+      "deploy.py",
+      flag,
+      readWanted(bench).map(([name, one]) => [name, { ...one, waves }]),
+    );
+  const ship = (): Command[] => {
+    const source = { repository: REPOSITORY, checkout: CHECKOUT, commit: latestCommit(bench) };
+    const waveOf = wavesOf(bench);
+    return deploy(
+      "ship.py",
+      "-y",
+      bench.names.map((name) => [name, { ...source, wave: waveOf(name) }]),
+    );
   };
   return {
     name: "pyinfra",
     look: () => commands("--dry"),
     apply: () => commands("-y"),
     roll: () => commands("-y", true),
+    ship,
   };
 }
 
@@ -127,5 +146,11 @@ export function ours(
     return programCommands(lab, words).map((one) => ({ ...one, env: { ...one.env, ...saving } }));
   };
   const apply = () => commands("up", "--yes", "--skip-preview", "--suppress-outputs", ...flags);
-  return { name: OURS, look: () => commands("preview", "--suppress-outputs"), apply, roll: apply };
+  return {
+    name: OURS,
+    look: () => commands("preview", "--suppress-outputs"),
+    apply,
+    roll: apply,
+    ship: apply,
+  };
 }

@@ -4,6 +4,7 @@
  *
  *   npm run bench -- fleet [HOSTS ...] [--rounds N] [--without Ansible,...] [--only "first run,..."] [--containers]
  *
+ * `--only` takes beginnings of scenario names. `--without pyinfra:nothing` leaves a tool out of one scenario.
  * Default: 10, 50 and 100 hosts with systemd, then 50 and 200 containers; 3 rounds. What takes more than 200 s is done once.
  * Containers have no service manager, so more of them fit on a machine; only plain ssh and this project look at those.
  *
@@ -18,12 +19,13 @@ import { format } from "prettier";
 import { silent } from "../../../lab/fleet/progress";
 import { projectRoot } from "../../../cli/projectRoot";
 import { ensurePulumi } from "../../../lab/fleet/pulumiCli";
+import { useRepository } from "./commits";
 import { ansible, type Contender, installTools, ours, plainSsh, pyinfra } from "./contenders";
 import { type BenchLab, startLab, swapVoter } from "./hosts";
 import { measure, type Measured, settled } from "./measure";
 import { reportOf } from "./report";
 import { type Result } from "./result";
-import { CONTAINERS, DEAD, type Scenario, SCENARIOS, SETTING } from "./scenarios";
+import { COMMIT, CONTAINERS, DEAD, type Scenario, SCENARIOS, SETTING } from "./scenarios";
 import { copyWanted } from "./wanted";
 
 const say = (text: string): void => void process.stderr.write(`${text}\n`);
@@ -81,6 +83,13 @@ interface Options {
   readonly containers: boolean;
 }
 
+function isLeftOut(without: readonly string[], tool: string, scenario: Scenario): boolean {
+  return without.some((entry) => {
+    const [name, beginning = ""] = entry.split(":");
+    return name === tool && scenario.name.startsWith(beginning);
+  });
+}
+
 /** Writes the results of each scenario as soon as it has them. */
 async function compare(
   count: number,
@@ -102,8 +111,10 @@ async function compare(
     const converge = () => measure(bench.lab, ours(bench, cli, flags).apply());
     await converge();
     const report = async (scenarios: readonly Scenario[], contenders: readonly Contender[]) => {
-      for (const scenario of scenarios.filter(isWanted))
-        await writeReport(await rounds(bench, contenders, scenario, times));
+      for (const scenario of scenarios.filter(isWanted)) {
+        const included = contenders.filter(({ name }) => !isLeftOut(without, name, scenario));
+        await writeReport(await rounds(bench, included, scenario, times));
+      }
     };
     if (containers) return await report(CONTAINERS, [plainSsh(bench), own]);
     await copyWanted(bench);
@@ -112,9 +123,13 @@ async function compare(
       await converge();
       await copyWanted(bench);
     }
-    const all = [plainSsh(bench), pyinfra(bench, tools), ansible(bench, tools), own];
-    const contenders = all.filter(({ name }) => !without.includes(name));
+    const contenders = [plainSsh(bench), pyinfra(bench, tools), ansible(bench, tools), own];
     await report(SCENARIOS, contenders);
+    if (isWanted(COMMIT)) {
+      await useRepository(bench);
+      await converge();
+      await report([COMMIT], contenders);
+    }
     if (!isWanted(DEAD)) return;
     const dead = bench.names.slice(-Math.ceil(count / 10));
     await Promise.all(dead.map((name) => bench.lab.break(name, "cut")));

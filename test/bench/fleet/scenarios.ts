@@ -1,5 +1,6 @@
 /** What the tools are asked to do, and how the hosts are made ready for each run. */
 
+import { allRunLatest, publishCommit } from "./commits";
 import { type Action } from "./contenders";
 import { type BenchLab, onHosts, swapVoter, votersOf, wipe } from "./hosts";
 
@@ -7,7 +8,7 @@ export interface Scenario {
   readonly name: string;
   readonly does: Action;
   /** Before each measured run. */
-  readonly prepare?: (bench: BenchLab) => Promise<unknown>;
+  readonly prepare?: (bench: BenchLab) => unknown;
   /** After each. @throws Error if the tool has left work undone */
   readonly check?: (bench: BenchLab) => Promise<unknown>;
 }
@@ -52,6 +53,14 @@ export const SCENARIOS: readonly Scenario[] = [
     check: allRun,
   },
 ];
+
+/** Needs `useRepository`. */
+export const COMMIT: Scenario = {
+  name: "a new commit on all hosts",
+  does: "ship",
+  prepare: publishCommit,
+  check: allRunLatest,
+};
 
 export const DEAD: Scenario = { name: "a tenth of the hosts is dead", does: "look" };
 

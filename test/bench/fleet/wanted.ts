@@ -21,6 +21,8 @@ const PLACES = [
   "/etc/ringrift",
   "/etc/systemd/system/ringrift-p2p-node.service",
   "/opt/ringrift-p2p/firewall",
+  "/opt/ringrift-p2p/watchdog.py",
+  "/opt/ringrift-p2p/watchdog/settings.json",
   "$(realpath /opt/ringrift-p2p/current)",
   "/root/ringrift/ai-service/config",
 ].join(" ");
@@ -28,6 +30,12 @@ const PLACES = [
 /** Each set of voters has its own. */
 function folderOf(bench: BenchLab): string {
   return join(bench.folder, "wanted", votersOf(bench).join("-"));
+}
+
+export function wavesOf(bench: BenchLab): (host: string) => Wanted["wave"] {
+  const voters = votersOf(bench);
+  const canary = bench.names.find((name) => !voters.includes(name));
+  return (name) => (voters.includes(name) ? "voter" : name === canary ? "canary" : "worker");
 }
 
 /** Copies what this project wrote on each host. */
@@ -40,8 +48,7 @@ export async function copyWanted(bench: BenchLab): Promise<void> {
     onHosts(bench, names, `tar c ${PLACES} 2>/dev/null | base64 -w0`),
   ]);
   const folder = folderOf(bench);
-  const voters = votersOf(bench);
-  const canary = names.find((name) => !voters.includes(name));
+  const waveOf = wavesOf(bench);
   const found = names.map(async (name, index): Promise<[string, Wanted]> => {
     const contents = join(folder, name);
     mkdirSync(contents, { recursive: true });
@@ -51,7 +58,7 @@ export async function copyWanted(bench: BenchLab): Promise<void> {
     const lines = (lists[index] ?? "").trim().split("\n");
     const modes = lines.map((line) => line.split(" ")).map(([mode, path]) => [path, `0${mode}`]);
     const files = Object.fromEntries(modes) as Record<string, string>;
-    const wave = voters.includes(name) ? "voter" : name === canary ? "canary" : "worker";
+    const wave = waveOf(name);
     return [name, { files, contents, release: (releases[index] ?? "").trim(), wave }];
   });
   const wanted = await Promise.all(found);
