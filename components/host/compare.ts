@@ -152,10 +152,10 @@ export function compareActivate(spec: ActivateSpec, facts: Facts): Drift[] {
   // The path of the service's text depends on the host, so facts report it under this name.
   const renamed = (what: string): string => what.replace(/^service(?= mode$|$)/, "service file");
   drift.push(...files.map((item) => ({ ...item, what: renamed(item.what) })));
-  const commit = commitOf(release);
-  // A new commit is a new release, which is listed already.
-  if (commit !== null && facts.release.current === spec.digest && facts.source?.commit !== commit)
-    drift.push({ what: "source", want: commit, is: facts.source?.commit ?? "no checkout" });
+  // A new commit is a new release, which is listed already; a missing checkout is made by `prepare`.
+  const [want, is] = [commitOf(release), facts.source?.commit];
+  if (facts.release.current === spec.digest && want && is && want !== is)
+    drift.push({ what: "source", want, is });
   if (facts.release.unfinished) drift.push({ what: "switch", want: "finished", is: "unfinished" });
   drift.push(...compareVenv(facts));
   drift.push(...compareService(facts));

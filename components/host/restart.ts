@@ -43,11 +43,11 @@ export function commitOf({ launch }: Release): string | null {
 /** True where the host would get another commit, packages or interpreter than it was last healthy on. */
 function switchesCode(wanted: Release, facts: Facts): boolean {
   const commit = commitOf(wanted);
-  const present = [facts.source?.commit, facts.release.goodCommit ?? commit];
+  const present = [facts.source?.commit, facts.release.goodCommit];
   return (
     facts.release.unfinished === true ||
     compareVenv(facts).length > 0 ||
-    (commit !== null && present.some((one) => one !== commit))
+    (commit !== null && present.some((one) => (one ?? commit) !== commit))
   );
 }
 

@@ -11,7 +11,6 @@ import time
 import contents
 import git
 import shell
-import state
 from journal import Held, say
 
 ABSENT, LINK, SUBMODULE = "000000", "120000", "160000"
@@ -36,13 +35,8 @@ def changes(repository: git.Repository, old: str | None, new: str) -> list[Chang
 
 def managed(repository: git.Repository) -> set[str]:
     """Files that we write into the checkout, such as the inventory. A commit may have them too."""
-    memory, top = state.load(), repository.path + "/"
-    return {
-        path[len(top) :]
-        for path in memory["placed"]
-        if path.startswith(top)
-        and not (path in memory.get("yields", []) and contents.is_foreign(path))
-    }
+    top = repository.path + "/"
+    return {path[len(top) :] for path in contents.ours() if path.startswith(top)}
 
 
 def of_files(repository: git.Repository, found: list[Change]) -> list[Change]:

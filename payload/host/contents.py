@@ -55,6 +55,12 @@ def is_foreign(path, wanted=None):
     return bool(have) and have["digest"] not in (wanted, state.load()["placed"].get(path, ""))
 
 
+def ours() -> list:
+    """Paths of the files that are made from staged contents, except those that somebody has taken over."""
+    memory = state.load()
+    return [path for path in memory["placed"] if not (path in memory.get("yields", []) and is_foreign(path))]
+
+
 def put_back(path):
     """Like files.put_back, but an edited file whose spec has `yields` stays."""
     if path in state.load().get("yields", []) and is_foreign(path):

@@ -148,7 +148,7 @@ def collect(request, modules, packed):
     except Exception as error:
         facts["error"] = "imports: %s" % error
     guarded(facts, "jobs", lambda: dict(runtime.fact(request), linger=linger.fact(request["user"])))
-    guarded(facts, "source", lambda: inspection.commit(request["source"] or request["aiServicePath"]))
+    guarded(facts, "source", lambda: inspection.commit(request["source"] or request["aiServicePath"], contents.ours()))
     # Also on a host that is to leave.
     if request.get("tailnet") or state.load()["tailnet"]:
         guarded(facts, "tailnet", lambda: tailnet.fact(request["node"]))

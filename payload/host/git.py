@@ -86,6 +86,10 @@ class Repository:
     def refs(self, *prefixes: str) -> list[str]:
         return self.must("for-each-ref", "--format=%(refname)", *prefixes).split()
 
+    def remember(self) -> None:
+        """Before it gets refs of ours, so that they are removed when the host leaves."""
+        state.update(checkouts={**state.load().get("checkouts", {}), self.path: self.owner})
+
     def keep(self, commits: set[str]) -> None:
         """Makes these commits, and no others, reachable by refs of ours."""
         have = {ref[len(REFS) :] for ref in self.refs(REFS)}

@@ -23,7 +23,7 @@ def converge(spec, mirror, has_requirements_file=False):
             raise Held("%s is not empty and not a checkout" % path)
         files.make_dirs(path, spec["owner"])
         repository.must("init", "-q")
-    state.update(checkouts=dict(state.load().get("checkouts", {}), **{repository.path: spec["owner"]}))
+    repository.remember()
     fetch(repository, spec["repository"], wanted, have)
     repository.keep({wanted, have or wanted, *versions.commits()})
     checkout.check(repository, have, wanted)

@@ -164,16 +164,23 @@ def prune() -> None:
     previous = versions.previous() or {}
     runtime_switch.prune(previous.get("venv"))
     versions.prune_secrets()
-    next_source.discard()
     release.prune({release.current(), state.load()["good"], previous.get("digest")})
 
 
 def begin(switch: dict[str, Any], service: Any) -> None:
-    """What earlier versions of the agent have written to start the daemon ignores a journal."""
+    # What earlier versions of the agent have written to start the daemon ignores a journal.
     for digest in {release.current(), switch["target"]["digest"], switch["fallback"]["digest"]}:
         release.update_launcher(digest)
     if service.manager == "own":
         service.update_starter()
+    commit, former = switch["target"]["commit"], switch["fallback"]["commit"]
+    if commit and former and commit != former and not switch["head"]:
+        # An earlier agent has checked the commit out already, and kept no ref to the former one.
+        repository = repository_of(release.load(switch["target"]["digest"]))
+        repository.remember()
+        repository.keep({commit, former, *versions.commits()})
+    # Its room on the disk is what the checkout needs.
+    next_source.discard()
     switch_journal.begin(switch)
 
 

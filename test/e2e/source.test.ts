@@ -111,6 +111,7 @@ ls /usr/lib/python3.11/EXTERNALLY-MANAGED; python3 -m pip --version`,
     fleet.environment = { P2P_ALLOW_QUORUM_LOSS: "true" };
     await fleet.pulumi("stack", "ls");
     fleet.configure("p2p:packageIndex", "/srv/wheels");
+    fleet.configure("p2p:rollout", { soakSeconds: 0 });
   });
 
   afterAll(async () => {

@@ -25,6 +25,14 @@ function read(whole: Parameters<typeof briefOf>[0]) {
 }
 
 describe("the input of a host's command", () => {
+  it("has the options of one run, which are not staged", () => {
+    const lasting = renderActivate(planOf(), options);
+    const ofRun = { soakSeconds: 60, drainSeconds: 0, endJobs: false, operator: "ada" };
+    const { spec, staged } = read({ ...lasting, ...ofRun });
+    expect(spec).toEqual({ ...briefOf(lasting).spec, ...ofRun });
+    expect(staged).toEqual(lasting);
+  });
+
   it("is the whole spec where nothing is to stay there", () => {
     expect(briefOf(renderAbsent("h1"))).toEqual({ spec: renderAbsent("h1"), details: null });
   });

@@ -127,6 +127,16 @@ const obstacle = Box.obstacle();
     expect(box.sh(command, JSON.stringify(specsOf("two").activate))).toContain("died");
   }
 
+  /** As an earlier agent left a host: its launcher knew no journal, and it kept no refs or IDs. */
+  function makeOld(): void {
+    box.sh(`git -C ${CHECKOUT} for-each-ref --format='delete %(refname)' | git -C ${CHECKOUT} update-ref --stdin
+rm -f ${BASE}/venv/p2p-fleet.id; cd ${agentDir()}; python3 -B - <<'END'
+import files, launcher, state
+files.write("${BASE}/current/run", launcher.FORMAT_2.encode(), 0o755)
+state.save({key: value for key, value in state.load().items() if key in state.EMPTY or key == "venv"})
+END`);
+  }
+
   /** Ends supervisord and the daemon, as a power cut would. */
   function powerOff(): void {
     box.sh(`cd ${BASE}/supervisor; pids="$(cat supervisord.pid /tmp/daemon.pid 2>/dev/null)"
@@ -204,6 +214,7 @@ while curl -s 127.0.0.1:8770 > /dev/null; do sleep 0.1; done; rm -f ${SERVICE}/r
     ["service health", ONE],
     ["confirm", TWO],
   ])("starts a whole release after a power cut behind the step %s", (step, expected) => {
+    makeOld();
     killAfter(step, "host");
     powerOff();
     box.sh(`${BASE}/current/run < /dev/null > /tmp/launcher.log 2>&1 & echo $! > /tmp/daemon.pid`);

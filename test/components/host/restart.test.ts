@@ -1,8 +1,16 @@
 import { spawnSync } from "node:child_process";
 import { join } from "node:path";
+import { compareActivate } from "../../../components/host/compare";
 import { type Facts } from "../../../components/host/facts";
 import { renderActivate, renderPrepare } from "../../../components/host/render";
-import { restartsDaemon, startDigest } from "../../../components/host/restart";
+import {
+  bringsNewCode,
+  hasFailedBefore,
+  restartsDaemon,
+  runsWantedCode,
+  startDigest,
+  undoesRollback,
+} from "../../../components/host/restart";
 import { type ActivatePresent, type Release } from "../../../components/host/spec";
 import { factsInOrder } from "./facts";
 import { planOf } from "./plans";
@@ -59,5 +67,57 @@ describe("restartsDaemon", () => {
     ["a daemon that is down", { service: null }],
   ])("is true for %s", (_, facts, spec = wanted) => {
     expect(restartsDaemon(spec, { ...found, ...facts })).toBe(true);
+  });
+});
+
+describe("new code", () => {
+  const [OLD, NEW] = ["1".repeat(40), "2".repeat(40)];
+  const at = (commit: string, environment: Record<string, string> = {}) =>
+    renderActivate({ ...plan, environment }, { ...OPTIONS, source: { repository: "r", commit } });
+  const sound = factsInOrder(renderPrepare(plan, OPTIONS), at(OLD));
+  const host = (release: Partial<Facts["release"]> = {}, more: Partial<Facts> = {}): Facts => ({
+    ...sound,
+    source: { commit: OLD, dirty: false },
+    release: { ...sound.release, goodCommit: OLD, ...release },
+    ...more,
+  });
+  const newVenv = { jobs: { ...sound.jobs, isPending: true } };
+  const checkedOut = { source: { commit: NEW, dirty: false } };
+
+  it.each<[string, ActivatePresent, Facts, boolean]>([
+    ["another commit", at(NEW), host(), true],
+    ["a commit that is checked out and has never run", at(NEW), host({}, checkedOut), true],
+    ["other packages", at(OLD), host({}, newVenv), true],
+    ["an unfinished switch", at(OLD), host({ unfinished: true }), true],
+    ["other settings", at(OLD, { A: "1" }), host(), false],
+    ["a host that has lost git", at(OLD), host({}, { source: null }), false],
+  ])("is or is not brought by %s", (_, spec, facts, isNew) => {
+    expect([bringsNewCode(spec, facts), runsWantedCode(spec, facts)]).toEqual([isNew, !isNew]);
+  });
+
+  it("is not what a first installation brings", () => {
+    const empty = host({ current: null, good: null, goodCommit: null });
+    expect([bringsNewCode(at(NEW), empty), runsWantedCode(at(OLD), empty)]).toEqual([false, false]);
+  });
+
+  it("is replaced with a restart where somebody has checked it out", () => {
+    const facts = host({}, checkedOut);
+    expect(compareActivate(at(OLD), facts)).toEqual([{ what: "source", want: OLD, is: NEW }]);
+    expect(restartsDaemon(at(OLD), facts)).toBe(true);
+  });
+
+  it("is known as failed or rolled back, also with other settings", () => {
+    const bad = { digest: at(NEW).digest, commit: NEW, at: "" };
+    const facts = host({ failed: [bad], rolledBackFrom: bad });
+    for (const judge of [hasFailedBefore, undoesRollback]) {
+      const specs = [at(NEW), at(NEW, { A: "1" }), at(OLD), at(OLD, { A: "1" })];
+      expect(specs.map((spec) => judge(spec, facts))).toEqual([true, true, false, false]);
+    }
+  });
+
+  it("has failed in its packages only while other packages are wanted", () => {
+    const failed = [{ digest: at(OLD).digest, commit: null }];
+    expect(hasFailedBefore(at(OLD), host({ failed }, newVenv))).toBe(true);
+    expect(hasFailedBefore(at(OLD), host({ failed }))).toBe(false);
   });
 });

@@ -13,6 +13,7 @@ from private import ROOT
 # isort: split
 import checkout
 import git
+import inspection
 import runtime_switch
 import source
 import state
@@ -134,6 +135,8 @@ class Checkout(unittest.TestCase):
     def test_our_copy_of_a_tracked_file_is_no_local_change_and_stays(self):
         write(self.top, {"config": "ours"})
         state.update(placed={f"{self.top}/config": "digest"})
+        self.assertTrue(inspection.commit(str(self.top))["dirty"])
+        self.assertFalse(inspection.commit(str(self.top), [f"{self.top}/config"])["dirty"])
         self.prepare(self.new)
         checkout.move(self.repository, self.old, self.new)
         self.assertEqual(self.texts(), {**NEW, "config": "ours"})

@@ -150,6 +150,11 @@ class Host(unittest.TestCase):
         os.chmod(path, 0o755)
         self.assertIsNone(contents.alteration(path, launcher.TEXT, "0755", ME, launcher.EARLIER))
 
+    def test_the_third_versions_launcher_is_recognized(self):
+        released = "a35b9a4bd6cbb1ff9195779c4efb2380e108a77c18a71f3edd4746e6b3905a67"
+        self.assertEqual(files.sha(launcher.FORMAT_3.replace(ROOT, "").encode()), released)
+        self.assertIn(launcher.FORMAT_3, launcher.EARLIER)
+
     def test_lingering_that_was_enabled_before_us_stays(self):
         folder = tree({"ubuntu": ""})
         with mock.patch.multiple(linger, FOLDER=folder, is_needed=lambda user: True):
