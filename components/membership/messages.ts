@@ -6,6 +6,13 @@ import { type UnsafeChange } from "./voterChange";
 
 export const OVERRIDE = "P2P_ALLOW_QUORUM_LOSS=true overrides this for one run";
 
+export const HELD = "the change of voters is held";
+
+/** True for a host that only waits for a safe edit of the voters. Nothing failed there, and the run is yellow already. */
+export function waitsForVoters({ detail }: { readonly detail?: string }): boolean {
+  return detail === `held: ${HELD}`;
+}
+
 /** A line for the inventory; names that YAML would read as something else are quoted. */
 export function votersLine(voters: readonly string[]): string {
   const names = voters.map((name) => stringify(name, { version: "1.1" }).trimEnd());

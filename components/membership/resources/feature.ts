@@ -14,13 +14,11 @@ import { type Task } from "../../fleet/resources/task";
 import { type Decision, decideVoters } from "../decision";
 import { droppedHosts, droppedNotices } from "../dropped";
 import { isSameList, leaderList } from "../lease";
-import { votersLine } from "../messages";
+import { HELD, votersLine } from "../messages";
 import { runningOf, type Seen } from "../running";
 import { type Running } from "../voterChange";
 import { hasSwitched, outputsWith, withDeployed } from "./outputs";
 import { holdTask, inSafeOrder } from "./tasks";
-
-const HELD = "the change of voters is held";
 
 /**
  * Whether nothing may be taken from the running fleet in this run, at a cloud either. Known from `publish` on.
