@@ -12,6 +12,7 @@ import { initCommand } from "./init/command";
 import { labCommand } from "./lab/command";
 import { leaderCommand } from "./leader/command";
 import { logsCommand } from "./logs";
+import { drainCommand, restartCommand, rollbackCommand } from "./operate/command";
 import { orphansCommand } from "./orphans/command";
 import { outputsCommand } from "./outputs";
 import { planCommand } from "./plan";
@@ -36,6 +37,9 @@ export function fleetCommand(): Command {
     .addCommand(convergeCommand("preview"))
     .addCommand(convergeCommand("up"))
     .addCommand(statusCommand())
+    .addCommand(rollbackCommand())
+    .addCommand(restartCommand())
+    .addCommand(drainCommand())
     .addCommand(leaderCommand())
     .addCommand(silenceCommand())
     .addCommand(sshCommand())

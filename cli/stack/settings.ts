@@ -33,6 +33,8 @@ export interface Subject {
   /** Path of the inventory; `-` is standard input. */
   readonly file: string;
   readonly planOptions: PlanOptions;
+  /** Without a stack, the defaults. */
+  readonly settings: FleetSettings;
   readonly policy: FleetPolicy;
   /** Longest probe of a slow host. */
   readonly probeSeconds: number;
@@ -62,6 +64,7 @@ export function subjectOf(
     return {
       file: given ?? DEFAULT_INVENTORY,
       planOptions: controller === undefined ? {} : { controller },
+      settings,
       policy: settings.policy,
       probeSeconds: settings.probeSeconds,
       monitors: [],
@@ -80,6 +83,7 @@ export function subjectOf(
   return {
     file: given ?? pathFrom(folder, settings.inventory),
     planOptions: planOptionsOf({ ...settings, controller: controller ?? settings.controller }),
+    settings,
     policy: settings.policy,
     probeSeconds: settings.probeSeconds,
     monitors: settings.monitoring?.hosts ?? [],

@@ -50,7 +50,7 @@ export function statusCommand(): Command {
       "--seconds <n>",
       "longest probe of a host that answers slowly (default: p2p:probeSeconds)",
     )
-    .option("--history <host>", "that host's history, from the fleet's monitors")
+    .option("--history <host>", "that host's last releases, and its past states from the monitors")
     .option("--days <n>", "of --history", "1")
     .addHelpText(
       "after",

@@ -1,10 +1,15 @@
-/** `fleet status --history`: a host's past states, from the monitors. */
+/** `fleet status --history`: a host's past states, from the monitors, and its releases, from the host. */
 
 import * as z from "zod";
 import { minute } from "../../components/fleet/report/text";
 import { PROMETHEUS_PORT } from "../../components/monitoring/prometheus";
 import { clean, record, text } from "../../components/host/untrusted";
-import { findMonitors } from "../monitors/find";
+import { oneLine } from "../../components/drain/text";
+import { type HistoryEntry } from "../../components/host/historyFacts";
+import { chooseMonitors, type Monitors } from "../../components/monitoring/monitors";
+import { planOrErrors, readInventory } from "../inventoryFile";
+import { subjectOf } from "../stack/settings";
+import { readReleases, type Releases, renderReleases } from "./releases";
 import { type AskMonitor, withMonitor } from "../../components/monitoring/request";
 import { type InventoryOptions } from "../remote/target";
 import { renderTable } from "../table";
@@ -43,23 +48,63 @@ export interface HistoryOptions extends InventoryOptions {
 }
 
 export async function showHistory(host: string, options: HistoryOptions): Promise<void> {
-  const found = findMonitors(options);
-  if (!found) return;
-  const { plan, monitors } = found;
-  if (plan.hosts.get(host)?.action !== "deploy")
+  const { file, planOptions, settings, monitors: named } = subjectOf(options.file, options);
+  const plan = planOrErrors(readInventory(file), file, planOptions)?.plan;
+  if (!plan) return;
+  const planned = plan.hosts.get(host);
+  if (planned?.action !== "deploy")
     throw new UsageError(`${JSON.stringify(host)} is not a deployed host`);
   const end = Math.floor(Date.now() / 1000);
-  const seconds = options.days * 86_400;
-  const step = Math.max(15, Math.ceil(seconds / POINTS));
+  const start = end - options.days * 86_400;
+  const [releases, { found, failures }] = await Promise.all([
+    readReleases(planned, settings.probeSeconds),
+    askMonitors(chooseMonitors(plan, named), host, start, end),
+  ]);
+  // Monitors are asked in any case, because without --stack nobody knows whether there are any.
+  const needsMonitors = settings.monitoring !== null || !releases.ok;
+  if (found || needsMonitors) for (const line of failures) process.stderr.write(`${line}\n`);
+  if (!found && needsMonitors) process.exitCode = 1;
+  if (options.json) {
+    if (found || releases.ok)
+      printJson(withReleases(found ?? stretches([], start, end, end - start), releases));
+    else process.stderr.write(renderReleases(releases, tableWidth()));
+    return;
+  }
+  const states = found ? renderStretches(found) : "states: not known, no monitor answers\n";
+  process.stdout.write(`${states}\n${renderReleases(releases, tableWidth())}`);
+}
+
+/** The host's past states from the first monitor that answers. */
+async function askMonitors(
+  monitors: Monitors,
+  host: string,
+  start: number,
+  end: number,
+): Promise<{ readonly found?: Stretch[]; readonly failures: readonly string[] }> {
+  const step = Math.max(15, Math.ceil((end - start) / POINTS));
+  const failures: string[] = [];
   for (const monitor of monitors) {
     try {
-      const series = await withMonitor(monitor, (ask) => read(ask, host, end - seconds, end, step));
-      return print(stretches(series, end - seconds, end, step), options.json);
+      const series = await withMonitor(monitor, (ask) => read(ask, host, start, end, step));
+      return { found: stretches(series, start, end, step), failures };
     } catch (error) {
-      process.stderr.write(`${monitor.name}: ${clean((error as Error).message)}\n`);
+      failures.push(`${monitor.name}: ${clean((error as Error).message)}`);
     }
   }
-  process.exitCode = 1;
+  return { failures };
+}
+
+/** Gives each period the releases of its time, the oldest first. The first period also gets all earlier ones. */
+export function withReleases(
+  all: readonly Stretch[],
+  releases: Releases,
+): (Stretch & { readonly releases: HistoryEntry[] | null })[] {
+  const indexOf = ({ at }: HistoryEntry): number =>
+    all.slice(1).filter(({ from }) => Date.parse(from) <= Date.parse(at)).length;
+  return all.map((stretch, index) => ({
+    ...stretch,
+    releases: releases.ok ? releases.value.filter((one) => indexOf(one) === index).reverse() : null,
+  }));
 }
 
 async function read(ask: AskMonitor, node: string, start: number, end: number, step: number) {
@@ -102,14 +147,13 @@ function judge(known: ReadonlyMap<string, string> | undefined): Pick<Stretch, "s
   return { state: "NOT HEALTHY", detail: error ?? "the exporter says nothing" };
 }
 
-function print(all: readonly Stretch[], json: boolean): void {
-  if (json) return printJson(all);
+function renderStretches(all: readonly Stretch[]): string {
   const header = ["FROM", "UNTIL", "STATE", "DETAIL"].map((name) => colour.bold(name));
   const rows = all.map(({ from, until, state, detail }) => [
     minute(from),
     minute(until),
     state === "HEALTHY" ? colour.green(state) : colour.red(state),
-    detail,
+    oneLine(detail),
   ]);
-  process.stdout.write(`${renderTable([header, ...rows], tableWidth())}\n`);
+  return `${renderTable([header, ...rows], tableWidth())}\n`;
 }

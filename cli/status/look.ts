@@ -9,6 +9,8 @@ import { isBroken, judgeLeadership, type Leadership } from "../../components/lea
 import { formerLeaderWarning } from "../../components/leader/leadershipText";
 import { isAlive } from "../../components/fleet/quorum";
 import { type NodeStatus, stateOf } from "../../components/fleet/report/state";
+import { describeDrain } from "../../components/drain/text";
+import { type DrainFact } from "../../components/host/drainFacts";
 import { type Facts } from "../../components/host/facts";
 import { jobWarnings } from "../../components/jobs/warnings";
 import { type ProbeOptions, type ProbeResult } from "../../components/host/probe/types";
@@ -27,6 +29,8 @@ export interface HostStatus extends NodeStatus {
   readonly listens: Bound | null;
   /** How it reaches the voters and relays; null without path forwarders. */
   readonly paths: PathsStatus | null;
+  /** Left out unless `fleet drain` keeps work away from it. */
+  readonly drain?: DrainFact;
 }
 
 export interface LeaderStatus extends Leadership {
@@ -107,8 +111,11 @@ export function judgeFleet(
     const started = shown.state === "HEALTHY" ? facts?.service?.startedAt : undefined;
     const since = started ? new Date(started * 1000).toISOString() : null;
     const warnings = facts ? jobWarnings(host, facts) : [];
-    const detail = [shown.detail, ...warnings].filter((text) => text !== "").join("; ");
-    return [{ host: name, provider, voter, since, listens, paths, state: shown.state, detail }];
+    const drain = facts?.drain;
+    const remarks = [shown.detail, drain ? describeDrain(drain) : "", ...warnings];
+    const detail = remarks.filter((text) => text !== "").join("; ");
+    const status = { host: name, provider, voter, since, listens, paths, state: shown.state };
+    return [{ ...status, detail, ...(drain ? { drain } : {}) }];
   });
   const alive = voters.effective.filter((name) => {
     const probe = probes.get(name);

@@ -1,8 +1,8 @@
 /** Scans the hosts, compares their keys, asks for confirmation and records them. */
 
-import { createInterface } from "node:readline/promises";
 import { parseHostKey } from "../../components/host/probe/hostKey";
 import { scanHostKeys, type ScanResult } from "../../components/host/probe/scan";
+import { canAsk, confirm } from "../confirm";
 import { planOrErrors, readInventory } from "../inventoryFile";
 import { probeProgress } from "../progress";
 import { subjectOf } from "../stack/settings";
@@ -91,24 +91,13 @@ export async function ask(
   file: string,
   { json }: Pick<TrustOptions, "json">,
 ): Promise<boolean> {
-  if (json || !process.stdin.isTTY || !process.stderr.isTTY) {
+  if (json || !canAsk()) {
     process.stderr.write("fleet: nothing is recorded without --yes\n");
     return false;
   }
-  const terminal = createInterface({ input: process.stdin, output: process.stderr });
-  try {
-    const reply = await terminal.question(`Record ${many(count)} in ${file}? [y/N] `);
-    if (/^y(es)?$/i.test(reply.trim())) return true;
-    process.stderr.write("fleet: nothing is recorded\n");
-    return false;
-  } catch (error) {
-    if ((error as Error).name !== "AbortError") throw error;
-    // Ctrl-C or Ctrl-D instead of an answer.
-    process.stderr.write("\nfleet: nothing is recorded\n");
-    return false;
-  } finally {
-    terminal.close();
-  }
+  if (await confirm(`Record ${many(count)} in ${file}?`)) return true;
+  process.stderr.write("fleet: nothing is recorded\n");
+  return false;
 }
 
 function report(

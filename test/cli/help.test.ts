@@ -7,6 +7,7 @@ import { importCommand } from "../../cli/import/command";
 import { initCommand } from "../../cli/init/command";
 import { labCommand } from "../../cli/lab/command";
 import { logsCommand } from "../../cli/logs";
+import { drainCommand, restartCommand, rollbackCommand } from "../../cli/operate/command";
 import { orphansCommand } from "../../cli/orphans/command";
 import { outputsCommand } from "../../cli/outputs";
 import { planCommand } from "../../cli/plan";
@@ -23,6 +24,9 @@ const TOP = [
   convergeCommand("preview"),
   convergeCommand("up"),
   statusCommand(),
+  rollbackCommand(),
+  restartCommand(),
+  drainCommand(),
   sshCommand(),
   logsCommand(),
   execCommand(),

@@ -92,6 +92,12 @@ const RUN_BY: Readonly<Record<string, { readonly test?: string; readonly why?: s
       ...["trust", "up"],
     ].map((part) => [`fleet ${part}`, { test: "test/e2e/documentedFleet.ts" }]),
   ),
+  ...Object.fromEntries(
+    ["drain", "restart", "rollback"].map((part) => [
+      `fleet ${part}`,
+      { test: "test/cli/operate.test.ts" },
+    ]),
+  ),
   "fleet lab": { test: "test/e2e/installed.test.ts" },
   "fleet orphans": { test: "test/cli/orphans.test.ts" },
   "fleet silence": { test: "test/cli/monitors.test.ts" },

@@ -1,0 +1,99 @@
+/** `fleet restart`, `fleet rollback` and `fleet drain`: changes on hosts that need no Pulumi run. */
+
+import { Command } from "commander";
+import { notes } from "../helpText";
+import { inventoryOption, stackOption } from "../stack/settings";
+import { UsageError } from "../usageError";
+import { type OperateOptions, type RestartOptions } from "./options";
+
+const HOSTS = "host names and patterns with * and ?, separated by commas or spaces";
+const END_JOBS = "also where a training job runs, which is then lost";
+const WAVES =
+  "One worker goes first, then the voters one at a time with the leader last, beside the other workers. A failure holds the rest. A voter is held if the quorum needs it; P2P_ALLOW_QUORUM_LOSS=true overrides that. A host that trains is deferred, and selfplay is ended. After Ctrl-C, hosts that have begun finish, and no other begins.";
+const EXIT_CODES =
+  "Exit codes: 0 done, 1 not confirmed, or a host failed, was held or could not be reached, 2 wrong usage, 3 done except for hosts that train, 130 interrupted.";
+
+function withCommonOptions(command: Command): Command {
+  return command
+    .option("-y, --yes", "do not ask; without it and a terminal, only the plan is shown")
+    .option("--json", "print JSON (docs/json.md)")
+    .addOption(inventoryOption())
+    .addOption(stackOption())
+    .option("--controller <host>", "the host on which this runs");
+}
+
+export function restartCommand(): Command {
+  return withCommonOptions(new Command("restart"))
+    .description("Restart the daemon on hosts, in waves that keep the quorum.")
+    .argument("<hosts...>", HOSTS)
+    .option("--end-jobs", END_JOBS)
+    .addHelpText("after", notes(WAVES, EXIT_CODES, "Example: fleet restart 'vast-*' --stack prod"))
+    .action(async (hosts: string[], options: RestartOptions) => {
+      const { restart } = await import("./restart");
+      await restart(patternsOf(hosts), options);
+    });
+}
+
+export function rollbackCommand(): Command {
+  return withCommonOptions(new Command("rollback"))
+    .description("Return hosts to their previous healthy release: code, packages and settings.")
+    .argument("[hosts...]", `${HOSTS} (default: the hosts that run the newest release)`)
+    .option("--end-jobs", END_JOBS)
+    .addHelpText(
+      "after",
+      notes(
+        "The stack's settings are not changed. The command says how to change them, or the next `up` undoes the rollback.",
+        WAVES,
+        EXIT_CODES,
+        "Example: fleet rollback --stack prod",
+      ),
+    )
+    .action(async (hosts: string[], options: RestartOptions) => {
+      const { rollback } = await import("./rollback");
+      await rollback(patternsOf(hosts), options);
+    });
+}
+
+interface DrainFlags extends OperateOptions {
+  readonly end?: boolean;
+  readonly timeout?: string;
+}
+
+export function drainCommand(): Command {
+  return withCommonOptions(new Command("drain"))
+    .description(
+      "Keep new work away from hosts, wait for their jobs, and list data only they have.",
+    )
+    .argument("<hosts...>", HOSTS)
+    .option(
+      "--timeout <seconds>",
+      "stop waiting after this time; 0 does not wait (default: no limit)",
+    )
+    .option("--end", "let the hosts take work again")
+    .addHelpText(
+      "after",
+      notes(
+        "The host's path forwarder refuses new work; without p2p:paths, the command only waits. Selfplay that the daemon starts by itself goes on. A drain lasts until --end, also over a reboot or an `up`. Ctrl-C ends the waiting, not the drain.",
+        "Exit codes: 0 the jobs have ended (data may still exist only there), 1 not confirmed, or a host failed or could not be reached, 2 wrong usage, 3 jobs still run after --timeout, 130 interrupted.",
+        "Example: fleet drain vast-3 --timeout 7200",
+      ),
+    )
+    .action(async (hosts: string[], options: DrainFlags) => {
+      const { end = false, timeout } = options;
+      if (end && timeout !== undefined) throw new UsageError("--end does not wait: omit --timeout");
+      if (timeout !== undefined && !/^\d{1,9}$/.test(timeout))
+        throw new UsageError(`--timeout: expected a number of seconds, got ${timeout}`);
+      const { drain, endDrain } = await import("./drain");
+      if (end) await endDrain(patternsOf(hosts), options);
+      else await drain(patternsOf(hosts), options, Number(timeout ?? Infinity));
+    });
+}
+
+/** An empty argument, such as an unset shell variable, must not mean every host. */
+function patternsOf(words: readonly string[]): string[] {
+  return words.flatMap((word) => {
+    const patterns = word.split(/[\s,]+/).filter(Boolean);
+    if (patterns.length === 0) throw new UsageError(`${JSON.stringify(word)} names no host`);
+    return patterns;
+  });
+}

@@ -1,0 +1,184 @@
+/** `fleet drain`: keeps new work away, waits for what runs, and lists the data that only these hosts have. */
+
+import {
+  describeDrain,
+  isAllCopied,
+  listFiles,
+  summarizeData,
+  whyNotEnforced,
+} from "../../components/drain/text";
+import { findUniqueData, type UniqueData } from "../../components/drain/uniqueData";
+import { operatorName } from "../../components/fleet/operator";
+import { type DrainFact } from "../../components/host/drainFacts";
+import { type Facts } from "../../components/host/facts";
+import { describeJobs } from "../../components/host/jobFacts";
+import { makeDialContext } from "../../components/host/probe/dialContext";
+import { approve, interruptibly } from "./approval";
+import { Fleet, partition, type Reached, runAgent } from "./fleet";
+import { type OperateOptions } from "./options";
+import { type HostResult, printReport, type Report, tell } from "./results";
+import { type Waited, waitForJobs } from "./waitForJobs";
+
+interface DrainResult extends HostResult {
+  readonly drain?: DrainFact | null;
+  /** The jobs that the command still waited for. */
+  readonly jobs?: Waited["jobs"];
+  /** null if the command was interrupted before it compared the files. */
+  readonly data?: UniqueData | null;
+}
+
+const SHOWN_FILES = 10;
+const INTERRUPT_NOTICE = "no longer waiting; the drain stays until `fleet drain --end`";
+
+/** @param timeout seconds to wait for jobs */
+export async function drain(
+  patterns: readonly string[],
+  options: OperateOptions,
+  timeout: number,
+): Promise<void> {
+  const fleet = Fleet.open(patterns, options);
+  if (!fleet) return;
+  const { reached, unusable } = await survey(fleet);
+  const plan = [...reached.map(planDrain), ...unusable];
+  if (!(await approve("drain", plan, options))) return printReport(unconfirmed(plan), options.json);
+  const report = await interruptibly(
+    INTERRUPT_NOTICE,
+    async (signal): Promise<Report<DrainResult>> => {
+      const failures = await record("begin", reached);
+      const drained = reached.filter(({ host }) => !failures.some((one) => one.host === host.name));
+      const waited = await Promise.all(drained.map((one) => wait(fleet, one, timeout, signal)));
+      const results = signal.aborted ? waited : await withData(fleet, waited, signal);
+      return {
+        confirmed: true,
+        interrupted: signal.aborted,
+        hosts: [...results, ...failures, ...unusable],
+        advice: results.flatMap(adviceOn),
+      };
+    },
+  );
+  printReport(report, options.json);
+  // A comparison of files may still be under way.
+  if (report.interrupted) process.stdout.write("", () => process.exit());
+}
+
+export async function endDrain(
+  patterns: readonly string[],
+  options: OperateOptions,
+): Promise<void> {
+  const fleet = Fleet.open(patterns, options);
+  if (!fleet) return;
+  const { reached, unusable } = await survey(fleet);
+  const known = reached.map(({ host: { name }, facts }): HostResult =>
+    facts.drain
+      ? { host: name, outcome: "planned", detail: describeDrain(facts.drain) }
+      : { host: name, outcome: "unchanged", detail: "it is not drained" },
+  );
+  const plan = [...known, ...unusable];
+  if (!(await approve("undrain", plan, options)))
+    return printReport(unconfirmed(plan), options.json);
+  const failures = await record(
+    "end",
+    reached.filter(({ facts }) => facts.drain),
+  );
+  const hosts = plan.map((one): HostResult => {
+    if (one.outcome !== "planned") return one;
+    const failure = failures.find(({ host }) => host === one.host);
+    return failure ?? { host: one.host, outcome: "done", detail: "it takes work again" };
+  });
+  printReport({ confirmed: true, interrupted: false, hosts, advice: [] }, options.json);
+}
+
+async function survey(fleet: Fleet): Promise<ReturnType<typeof partition>> {
+  return partition(fleet.chosen, await fleet.survey(fleet.chosen.map(({ name }) => name)));
+}
+
+function unconfirmed(hosts: readonly HostResult[]): Report {
+  return { confirmed: false, interrupted: false, hosts, advice: [] };
+}
+
+function planDrain({ host, facts }: Reached): HostResult {
+  const jobs = facts.runningJobs ?? [];
+  const remarks = [
+    facts.drain ? describeDrain(facts.drain) : "",
+    jobs.length > 0 ? `waits for ${describeJobs(jobs)}` : "no job runs",
+    facts.drain ? "" : onlyWaits(facts.paths === null ? { forwarder: "absent" } : null),
+  ];
+  return { host: host.name, outcome: "planned", detail: remarks.filter(Boolean).join("; ") };
+}
+
+function onlyWaits(state: Pick<DrainFact, "forwarder"> | null | undefined): string {
+  const gap = state ? whyNotEnforced(state) : null;
+  return gap === null ? "" : `drain only waits, and new work can still arrive: ${gap}`;
+}
+
+/** @returns the hosts on which it failed */
+async function record(action: "begin" | "end", hosts: readonly Reached[]): Promise<HostResult[]> {
+  const context = makeDialContext();
+  const request = { action, operator: operatorName() };
+  const failures = await Promise.all(
+    hosts.map(async ({ host, facts }): Promise<HostResult[]> => {
+      const result = await runAgent(host, facts, "drain", request, context);
+      if (result.kind === "verdict" && result.verdict.ok) return [];
+      const detail = result.kind === "lost" ? result.why : (result.verdict.error ?? "failed");
+      return [{ host: host.name, outcome: "failed", detail }];
+    }),
+  );
+  await context.credentials.close();
+  return failures.flat();
+}
+
+async function wait(
+  fleet: Fleet,
+  { host: { name }, facts: before }: Reached,
+  timeout: number,
+  signal: AbortSignal,
+): Promise<DrainResult> {
+  tell(name, "drained");
+  const { facts, jobs, state, reason } = await waitForJobs(before, {
+    probe: async () => (await fleet.probe([name])).get(name),
+    timeoutMilliseconds: timeout * 1000,
+    signal,
+    tell: (text) => tell(name, text),
+  });
+  const result = { host: name, drain: facts.drain ?? null, jobs, data: null };
+  if (state === "unreachable")
+    return { ...result, outcome: state, detail: `it is drained, but no longer answers: ${reason}` };
+  // Still the old facts after a Ctrl-C before the first probe.
+  if (!facts.drain && facts !== before)
+    return { ...result, outcome: "failed", detail: "somebody ended the drain meanwhile" };
+  const detail = [describeRest(facts, jobs), onlyWaits(facts.drain)].filter(Boolean).join("; ");
+  return { ...result, outcome: state === "idle" ? "done" : "draining", detail };
+}
+
+function describeRest(facts: Facts, awaited: Waited["jobs"]): string {
+  if (awaited.length > 0) return `still running: ${describeJobs(awaited)}`;
+  const later = facts.runningJobs ?? [];
+  return later.length > 0
+    ? `its jobs have ended; begun since: ${describeJobs(later)}`
+    : "no job runs";
+}
+
+async function withData(
+  { chosen, plan }: Fleet,
+  results: readonly DrainResult[],
+  signal: AbortSignal,
+): Promise<readonly DrainResult[]> {
+  const hosts = chosen
+    .filter(({ name }) => results.some((one) => one.host === name && one.outcome !== "unreachable"))
+    .map(({ name, connection, aiServicePath }) => ({ name, connection, folder: aiServicePath }));
+  for (const { name } of hosts) tell(name, "looking for copies of its games and models");
+  const interrupted = new Promise<undefined>((resolve) =>
+    signal.addEventListener("abort", () => resolve(undefined)),
+  );
+  const found = await Promise.race([findUniqueData(hosts, plan), interrupted]);
+  return results.map((one) => ({ ...one, data: found?.get(one.host) ?? null }));
+}
+
+function adviceOn({ host, data }: DrainResult): string[] {
+  if (!data) return [];
+  return [
+    `${host}: ${summarizeData(data)}`,
+    ...listFiles(data, SHOWN_FILES).map((line) => `  ${line}`),
+    ...(isAllCopied(data) ? [] : ["  Copy what you need before you give this machine back."]),
+  ];
+}

@@ -1,0 +1,160 @@
+/** The fleet as a command reaches it: the chosen hosts, their facts, and the agent's phases. */
+
+import { matchesLimit, uselessPatterns } from "../../components/fleet/limit";
+import { type FleetSettings } from "../../components/fleet/settings/fleetSettings";
+import { factsOf } from "../../components/fleet/work";
+import { packAgent } from "../../components/host/agent";
+import { type Facts } from "../../components/host/facts";
+import { probeFleet, runOnHost } from "../../components/host/probe/probe";
+import { type ProbeResult } from "../../components/host/probe/types";
+import { type Phase, stageScript } from "../../components/host/remoteText";
+import { managerOf } from "../../components/host/render";
+import { type PhaseEnding, runPhase } from "../../components/host/runPhase";
+import { parseVerdict } from "../../components/host/verdict";
+import { type DialContext } from "../../components/host/probe/dialContext";
+import { type DeployHostPlan, type FleetPlan } from "../../hosts/plan/types";
+import { suggestFrom } from "../../hosts/suggestions";
+import { planOrErrors, readInventory } from "../inventoryFile";
+import { probeProgress } from "../progress";
+import { subjectOf } from "../stack/settings";
+import { requestOf } from "../statusRequest";
+import { UsageError } from "../usageError";
+import { type OperateOptions } from "./options";
+import { type HostResult } from "./results";
+
+const STAGE_MILLISECONDS = 60_000;
+
+export type Probes = ReadonlyMap<string, ProbeResult>;
+
+export class Fleet {
+  /** Hosts whose real supervisor is not the one that the plan guessed. */
+  private readonly corrected = new Map<string, DeployHostPlan>();
+
+  private constructor(
+    readonly plan: FleetPlan,
+    readonly settings: FleetSettings,
+    /** The hosts that the command is about. */
+    readonly chosen: readonly DeployHostPlan[],
+  ) {}
+
+  /**
+   * @param patterns none: every deployed host of the stack, within `p2p:limit`
+   * @returns undefined, with errors printed and exit code 1 set, if the inventory is unusable
+   * @throws UsageError for a pattern that matches no deployed host
+   */
+  static open(patterns: readonly string[], options: OperateOptions): Fleet | undefined {
+    const { file, planOptions, settings, divide } = subjectOf(options.file, options);
+    const plan = planOrErrors(readInventory(file), file, planOptions)?.plan;
+    if (!plan) return undefined;
+    const own = deployedHosts(divide ? divide(plan).part : plan);
+    const wanted = patterns.length > 0 ? patterns : settings.limit;
+    const names = own.map(({ name }) => name);
+    const [useless] = uselessPatterns(wanted, names);
+    if (useless !== undefined)
+      throw new UsageError(
+        `${JSON.stringify(useless)} matches no deployed host of ${file}`,
+        hintFor(useless, plan),
+      );
+    const chosen = own.filter(({ name }) => matchesLimit(name, wanted));
+    return new Fleet(plan, settings, chosen);
+  }
+
+  /** The first probe, with progress on standard error. */
+  async survey(names: readonly string[]): Promise<Probes> {
+    const progress = probeProgress(new Set(names).size);
+    const probes = await this.probe(names, () => progress.one());
+    progress.end();
+    return probes;
+  }
+
+  async probe(names: readonly string[], onResult = (): void => undefined): Promise<Probes> {
+    const hosts = deployedHosts(this.plan)
+      .filter(({ name }) => names.includes(name))
+      .map((host) => this.corrected.get(host.name) ?? host);
+    const probes = await this.probeAs(hosts, onResult);
+    const others = hosts.flatMap((host): DeployHostPlan[] => {
+      const init = factsOf(probes.get(host.name))?.init;
+      const supervisor = managerOf(host, { init, inventory: null, clusterToken: null });
+      return supervisor === host.supervisor ? [] : [{ ...host, supervisor }];
+    });
+    if (others.length === 0) return probes;
+    for (const host of others) this.corrected.set(host.name, host);
+    return new Map([...probes, ...(await this.probeAs(others, () => undefined))]);
+  }
+
+  private probeAs(hosts: readonly DeployHostPlan[], onResult: () => void): Promise<Probes> {
+    const { probeParallel, probeSeconds } = this.settings;
+    return probeFleet(
+      hosts.map((host) => ({
+        name: host.name,
+        connection: host.connection,
+        request: requestOf(host),
+      })),
+      { parallel: probeParallel, longest: probeSeconds * 1000, onResult },
+    );
+  }
+}
+
+/** Runs a phase of the agent, after copying the agent to a host that has another version. */
+export async function runAgent(
+  { name, connection }: DeployHostPlan,
+  facts: Facts,
+  phase: Phase,
+  request: object,
+  context: DialContext,
+): Promise<PhaseEnding> {
+  if (facts.installedAgent !== packAgent().digest) {
+    const script = { ...stageScript(), deadline: STAGE_MILLISECONDS };
+    const result = await runOnHost(connection, script, context);
+    const failure = result.ok ? whyNotStaged(result.stdout) : result.reason;
+    if (failure !== undefined)
+      return { kind: "lost", why: `the agent could not be copied: ${failure}` };
+  }
+  return runPhase(connection, phase, JSON.stringify({ node: name, ...request }), context);
+}
+
+function whyNotStaged(output: string): string | undefined {
+  const verdict = parseVerdict(output);
+  if (!verdict.ok) return verdict.error;
+  return verdict.value.ok ? undefined : (verdict.value.error ?? "it was not installed");
+}
+
+/** A host on which a command can work. */
+export interface Reached {
+  readonly host: DeployHostPlan;
+  readonly facts: Facts;
+}
+
+/** Separates the hosts that a command can work on from the others, which get their result. */
+export function partition(
+  hosts: readonly DeployHostPlan[],
+  probes: Probes,
+): { readonly reached: Reached[]; readonly unusable: HostResult[] } {
+  const reached: Reached[] = [];
+  const unusable: HostResult[] = [];
+  for (const host of hosts) {
+    const probe = probes.get(host.name);
+    const facts = factsOf(probe);
+    if (facts && facts.release.current !== null) reached.push({ host, facts });
+    else if (facts) unusable.push({ host: host.name, outcome: "failed", detail: NOT_INSTALLED });
+    else
+      unusable.push({
+        host: host.name,
+        outcome: probe?.class === "untrusted" ? "untrusted" : "unreachable",
+        detail: probe && "reason" in probe ? probe.reason : "not probed",
+      });
+  }
+  return { reached, unusable };
+}
+
+export const NOT_INSTALLED = "no release is installed; `fleet up` installs one";
+
+function deployedHosts(plan: FleetPlan): DeployHostPlan[] {
+  return [...plan.hosts.values()].filter((host) => host.action === "deploy");
+}
+
+function hintFor(pattern: string, plan: FleetPlan): string | undefined {
+  const host = plan.hosts.get(pattern);
+  if (!host) return suggestFrom([...plan.hosts.keys()])(pattern).hint;
+  return host.action === "deploy" ? "another stack deploys it (p2p:shard)" : host.reason;
+}

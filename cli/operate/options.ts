@@ -1,0 +1,11 @@
+import { type InventoryOptions } from "../remote/target";
+
+export interface OperateOptions extends InventoryOptions {
+  readonly controller?: string;
+  readonly yes?: boolean;
+  readonly json?: boolean;
+}
+
+export interface RestartOptions extends OperateOptions {
+  readonly endJobs?: boolean;
+}

@@ -1,0 +1,191 @@
+/** `fleet restart`, and the part of it that `fleet rollback` shares. */
+
+import { operatorName } from "../../components/fleet/operator";
+import { votesOf, whyNotDown } from "../../components/fleet/quorum";
+import { VoterWatch } from "../../components/fleet/voterWatch";
+import { factsOf } from "../../components/fleet/work";
+import { type Facts } from "../../components/host/facts";
+import { describeJobs, interruptedJobs, trainingOf } from "../../components/host/jobFacts";
+import { makeDialContext } from "../../components/host/probe/dialContext";
+import { reachableFromItself } from "../../components/host/render";
+import { type PhaseEnding } from "../../components/host/runPhase";
+import { type RestartRequest } from "../../components/host/spec";
+import { leads } from "../../components/leader/leadership";
+import { approve, interruptibly } from "./approval";
+import { Fleet, partition, type Probes, type Reached, runAgent } from "./fleet";
+import { type RestartOptions } from "./options";
+import { type HostResult, printReport, type Report, tell } from "./results";
+import { orderOf, runWaves } from "./waves";
+
+/** A change that restarts the daemon. */
+export interface Change {
+  readonly phase: "restart" | "rollback";
+  readonly hosts: readonly Reached[];
+  /** Chosen hosts that are left out, and why. */
+  readonly others: readonly HostResult[];
+  /** What changes on a host besides the restart; empty if nothing does. */
+  readonly describe: (facts: Facts) => string;
+}
+
+const WORDS = {
+  restart: { verb: "restart", doing: "restarting", done: "restarted" },
+  rollback: { verb: "roll back", doing: "rolling back", done: "rolled back" },
+} as const;
+
+const INTERRUPT_NOTICE =
+  "hosts that have begun will finish, and no other begins; Ctrl-C again stops watching them";
+
+export async function restart(patterns: readonly string[], options: RestartOptions): Promise<void> {
+  const fleet = Fleet.open(patterns, options);
+  if (!fleet) return;
+  const probes = await surveyWithVoters(fleet);
+  const { reached, unusable } = partition(fleet.chosen, probes);
+  const change: Change = { phase: "restart", hosts: reached, others: unusable, describe: () => "" };
+  printReport(await applyChange(fleet, probes, change, options), options.json);
+}
+
+/** Probes the chosen hosts, and all voters if one of them is chosen. */
+export function surveyWithVoters(fleet: Fleet): Promise<Probes> {
+  const names = fleet.chosen.map(({ name }) => name);
+  const { declared, effective } = fleet.plan.voters;
+  return fleet.survey(
+    names.some((name) => declared.includes(name)) ? [...names, ...effective] : names,
+  );
+}
+
+/** Shows the plan, asks, and restarts the hosts in waves. */
+export async function applyChange(
+  fleet: Fleet,
+  surveyed: Probes,
+  change: Change,
+  options: RestartOptions,
+): Promise<Report> {
+  const plan = [...planOf(fleet, surveyed, change, options), ...change.others];
+  if (!(await approve(WORDS[change.phase].verb, plan, options)))
+    return { confirmed: false, interrupted: false, hosts: plan, advice: [] };
+  // The question may have been open for long, and a voter that was down may be up again.
+  const probes = options.yes ? surveyed : await surveyWithVoters(fleet);
+  return interruptibly(INTERRUPT_NOTICE, async (signal) => {
+    const results = await restartAll(fleet, probes, change, options, signal);
+    const isDeferred = results.some(({ outcome }) => outcome === "deferred");
+    return {
+      confirmed: true,
+      interrupted: signal.aborted,
+      hosts: [...results, ...change.others],
+      advice: isDeferred
+        ? ["`fleet drain` waits for a host's training to finish; --end-jobs ends it instead."]
+        : [],
+    };
+  });
+}
+
+/** The hosts in the order of their turns, with what is going to happen to them. */
+function planOf(
+  { plan: { voters }, settings }: Fleet,
+  probes: Probes,
+  { hosts, describe }: Change,
+  { endJobs = false }: RestartOptions,
+): HostResult[] {
+  const { starting, worker, voter } = orderOf(hosts, voters);
+  const { alive, silent, unknown } = votesOf(voters.effective, factsIn(probes));
+  const votes = { alive, doubtful: new Set([...silent, ...unknown]), quorum: voters.quorum };
+  const order = [...starting, ...worker.slice(0, 1), ...voter, ...worker.slice(1)];
+  const sorted = [...hosts].sort((a, b) => order.indexOf(a.host.name) - order.indexOf(b.host.name));
+  return sorted.map(({ host: { name }, facts }) => {
+    const refusal = voter.includes(name) ? whyNotDown(name, votes) : undefined;
+    const role = voters.declared.includes(name) ? "voter" : "worker";
+    const remarks = [
+      leads(name, facts) ? "leader" : role,
+      starting.includes(name) ? "its daemon is down" : "",
+      describe(facts),
+      jobsRemark(facts, endJobs),
+      refusal === undefined
+        ? ""
+        : settings.allowQuorumLoss
+          ? "breaks the quorum"
+          : `will be held: ${refusal}`,
+    ];
+    return { host: name, outcome: "planned", detail: remarks.filter(Boolean).join("; ") };
+  });
+}
+
+function jobsRemark(facts: Facts, endJobs: boolean): string {
+  const training = trainingOf(facts);
+  if (training.length > 0 && !endJobs) return `will be deferred: ${describeJobs(training)}`;
+  const ended = interruptedJobs(facts);
+  return ended.length > 0 ? `ends ${describeJobs(ended)}` : "";
+}
+
+async function restartAll(
+  fleet: Fleet,
+  probes: Probes,
+  { phase, hosts, describe }: Change,
+  { endJobs = false }: RestartOptions,
+  signal: AbortSignal,
+): Promise<HostResult[]> {
+  const { plan, settings } = fleet;
+  const { reached, unusable } = partition(
+    hosts.map(({ host }) => host),
+    probes,
+  );
+  const context = makeDialContext(settings.probeParallel);
+  const operator = operatorName();
+  const act = async (name: string): Promise<HostResult> => {
+    const { host, facts } = reached.find((one) => one.host.name === name) as Reached;
+    const planned = hosts.find((one) => one.host.name === name);
+    if (facts.release.current !== planned?.facts.release.current)
+      return { host: name, outcome: "held", detail: "its release has changed since the plan" };
+    tell(name, WORDS[phase].doing);
+    const health = {
+      address: reachableFromItself(host.listen),
+      port: host.port,
+      deadlineSeconds: settings.healthSeconds,
+    };
+    const request: RestartRequest = { node: name, health, operator, endJobs };
+    const result = await runAgent(host, facts, phase, request, context);
+    return resultOf(name, result, `${WORDS[phase].done} ${describe(facts)}`.trim());
+  };
+  const watch = new VoterWatch(
+    plan.voters.effective.map((name) => ({ name, facts: factsOf(probes.get(name)) })),
+    {
+      allowQuorumLoss: settings.allowQuorumLoss,
+      quorum: plan.voters.quorum,
+      voterReturnMilliseconds: settings.voterReturnSeconds * 1000,
+      probe: async (names) => {
+        signal.throwIfAborted();
+        return factsIn(await fleet.probe(names));
+      },
+    },
+  );
+  const results = await runWaves(orderOf(reached, plan.voters), {
+    act,
+    watch,
+    effective: plan.voters.effective,
+    maxParallel: settings.maxParallel,
+    allowQuorumLoss: settings.allowQuorumLoss,
+    signal,
+    tell,
+  });
+  await context.credentials.close();
+  return [...results, ...unusable];
+}
+
+function resultOf(host: string, result: PhaseEnding, done: string): HostResult {
+  if (result.kind === "lost") return { host, outcome: "failed", detail: result.why };
+  const { ok, outcome, error = outcome, notes, rollback } = result.verdict;
+  if (outcome === "deferred") return { host, outcome, detail: notes.join("; ") };
+  if (outcome === "blocked") return { host, outcome: "held", detail: error };
+  if (ok) return { host, outcome: "done", detail: done };
+  const state = rollback?.ok ? "is healthy" : "is not healthy either";
+  const back = rollback ? `; it is back on release ${rollback.to}, which ${state}` : "";
+  return { host, outcome: "failed", detail: `${error}${back}` };
+}
+
+function factsIn(probes: Probes): Map<string, Facts> {
+  return new Map(
+    [...probes].flatMap(([name, probe]) => {
+      const facts = factsOf(probe);
+      return facts ? [[name, facts]] : [];
+    }),
+  );
+}

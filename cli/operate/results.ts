@@ -1,0 +1,86 @@
+/** What a command plans and achieves on each host, as text, as JSON and as an exit code. */
+
+import { oneLine } from "../../components/drain/text";
+import { renderTable } from "../table";
+import { colour, printJson, tableWidth } from "../terminal";
+
+export type Outcome =
+  /** It would be changed, but the command was not confirmed. */
+  | "planned"
+  | "done"
+  /** There was nothing to do. */
+  | "unchanged"
+  /** It trains, and was not restarted. */
+  | "deferred"
+  /** It is drained, and jobs still run. */
+  | "draining"
+  | "held"
+  | "failed"
+  | "unreachable"
+  | "untrusted";
+
+export interface HostResult {
+  readonly host: string;
+  readonly outcome: Outcome;
+  readonly detail: string;
+}
+
+export interface Report<T extends HostResult = HostResult> {
+  readonly confirmed: boolean;
+  readonly interrupted: boolean;
+  readonly hosts: readonly T[];
+  /** What the operator should do or know next, one line each. */
+  readonly advice: readonly string[];
+}
+
+const EXIT_CODES: Readonly<Record<Outcome, number>> = {
+  done: 0,
+  unchanged: 0,
+  deferred: 3,
+  draining: 3,
+  planned: 1,
+  held: 1,
+  failed: 1,
+  unreachable: 1,
+  untrusted: 1,
+};
+
+export const INTERRUPTED = 130;
+
+export function exitCodeOf({ hosts, interrupted }: Pick<Report, "hosts" | "interrupted">): number {
+  if (interrupted) return INTERRUPTED;
+  const codes = hosts.map(({ outcome }) => EXIT_CODES[outcome]);
+  return codes.includes(1) ? 1 : Math.max(0, ...codes);
+}
+
+/** @param planned what the table calls a planned change, such as `restart` */
+export function renderResults(hosts: readonly HostResult[], planned?: string): string {
+  const header = ["HOST", planned ? "PLAN" : "RESULT", "DETAIL"].map((name) => colour.bold(name));
+  const rows = hosts.map(({ host, outcome, detail }) => [
+    host,
+    outcome === "planned" ? (planned ?? outcome) : paint(outcome),
+    oneLine(detail),
+  ]);
+  return `${renderTable([header, ...rows], tableWidth())}\n`;
+}
+
+function paint(outcome: Outcome): string {
+  if (EXIT_CODES[outcome] === 0) return colour.green(outcome);
+  return EXIT_CODES[outcome] === 3 || outcome === "held"
+    ? colour.yellow(outcome)
+    : colour.red(outcome);
+}
+
+/** Prints the end of a command, and sets its exit code. The plan was printed already. */
+export function printReport<T extends HostResult>(report: Report<T>, json = false): void {
+  process.exitCode = exitCodeOf(report);
+  const hosts = [...report.hosts].sort((a, b) => (a.host < b.host ? -1 : 1));
+  if (json) return printJson({ ...report, hosts });
+  if (report.confirmed) process.stdout.write(`\n${renderResults(hosts)}`);
+  if (report.advice.length > 0) process.stdout.write(`\n${report.advice.join("\n")}\n`);
+}
+
+/** A line of progress. */
+export function tell(host: string, text: string): void {
+  process.stderr.write(`${host}: ${oneLine(text)}\n`);
+}

@@ -1,0 +1,61 @@
+/** `fleet rollback`: returns hosts to their previous healthy release. */
+
+import { type Facts } from "../../components/host/facts";
+import { Fleet, NOT_INSTALLED, partition, type Reached } from "./fleet";
+import { type RestartOptions } from "./options";
+import { applyChange, type Change, surveyWithVoters } from "./restart";
+import { type HostResult, printReport } from "./results";
+import { adviceAfter, describeMove, type Move, moveOf, onNewestRelease } from "./rollbackPlan";
+
+export async function rollback(
+  patterns: readonly string[],
+  options: RestartOptions,
+): Promise<void> {
+  const fleet = Fleet.open(patterns, options);
+  if (!fleet) return;
+  const probes = await surveyWithVoters(fleet);
+  const { reached, unusable } = partition(fleet.chosen, probes);
+  const isNamed = patterns.length > 0;
+  const wanted = isNamed
+    ? reached.map(({ host }) => host.name)
+    : onNewestRelease(new Map(reached.map(({ host, facts }) => [host.name, facts])));
+  const moves = new Map<string, Move>();
+  // A host without any release has not got the bad one either.
+  const others = unusable.map((one): HostResult =>
+    !isNamed && one.detail === NOT_INSTALLED ? { ...one, outcome: "unchanged" } : one,
+  );
+  for (const one of reached) {
+    const move = wanted?.includes(one.host.name) ? moveOf(one.facts) : undefined;
+    if (move) moves.set(one.host.name, move);
+    else others.push(whyLeftOut(one, wanted));
+  }
+  const hosts = reached.filter(({ host }) => moves.has(host.name));
+  const change: Change = { phase: "rollback", hosts, others, describe };
+  const report = await applyChange(fleet, probes, change, options);
+  const done = report.hosts.flatMap(({ host, outcome }) => (outcome === "done" ? [host] : []));
+  const advice = adviceAfter(new Map([...moves].filter(([name]) => done.includes(name))), {
+    stack: options.stack,
+    commit: fleet.settings.source?.commit ?? null,
+  });
+  const withMoves = report.hosts.map((result) => {
+    const move = moves.get(result.host);
+    return { ...result, from: move?.from ?? null, to: move?.to ?? null };
+  });
+  printReport({ ...report, hosts: withMoves, advice: [...report.advice, ...advice] }, options.json);
+}
+
+function describe(facts: Facts): string {
+  const move = moveOf(facts);
+  return move ? describeMove(move) : "";
+}
+
+function whyLeftOut({ host: { name }, facts }: Reached, wanted?: readonly string[]): HostResult {
+  if (facts.release.rolledBackFrom && !facts.release.previous)
+    return { host: name, outcome: "unchanged", detail: "it was rolled back already" };
+  if (wanted && !wanted.includes(name))
+    return { host: name, outcome: "unchanged", detail: "it does not run the newest release" };
+  const detail = moveOf(facts)
+    ? "no host has a record of which release is the newest; name the hosts to roll back"
+    : "it has no previous healthy release";
+  return { host: name, outcome: "failed", detail };
+}

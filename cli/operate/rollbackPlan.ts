@@ -1,0 +1,140 @@
+/** Which hosts a rollback concerns, and how the stack's settings have to change after it. Pure. */
+
+import { groupBy } from "../../components/fleet/report/groupBy";
+import { hostList } from "../../components/fleet/report/hostList";
+import { type Facts } from "../../components/host/facts";
+
+type HostFacts = Pick<Facts, "release" | "source" | "history">;
+
+export interface ReleaseName {
+  readonly release: string;
+  readonly commit: string | null;
+}
+
+export interface Move {
+  readonly from: ReleaseName;
+  readonly to: ReleaseName;
+  /** The previous release has other packages, or another interpreter. */
+  readonly otherPackages: boolean;
+}
+
+/** What a rollback of this host would do; undefined if it has no previous release. */
+export function moveOf({ release, source }: HostFacts): Move | undefined {
+  const { current, previous } = release;
+  if (current === null || !previous) return undefined;
+  const commit = source?.commit ?? null;
+  return {
+    from: { release: current, commit },
+    // A release without a commit leaves the checkout as it is.
+    to: { release: previous.digest, commit: previous.commit ?? commit },
+    otherPackages: previous.otherPackages,
+  };
+}
+
+export function describeMove({ from, to }: Move): string {
+  return `from ${describeRelease(from)} to ${describeRelease(to)}`;
+}
+
+function describeRelease({ release, commit }: ReleaseName): string {
+  return `release ${release}${commit === null ? "" : ` (commit ${commit.slice(0, 12)})`}`;
+}
+
+/**
+ * The hosts that run the newest release that `up` tried on any host. Others never got it, or have left it already, and
+ * must not go one further back.
+ *
+ * Every host has its own digest for a release. So a host counts if it got its release in the same run, or, where that
+ * run shipped a commit, if it came to the same commit in an earlier run.
+ * @returns undefined if no host has a record of its releases
+ */
+export function onNewestRelease(hosts: ReadonlyMap<string, HostFacts>): string[] | undefined {
+  const attempts = [...hosts.values()].flatMap((facts) =>
+    (facts.history ?? []).flatMap((entry) =>
+      entry.action === "up" && entry.outcome !== "deferred" ? [{ entry, facts }] : [],
+    ),
+  );
+  // A run is named by its start on the controller's clock, which unlike the hosts' clocks is one.
+  const runOf = (entry: (typeof attempts)[number]["entry"]) => entry.run ?? entry.at;
+  const newest = attempts
+    .map(({ entry }) => runOf(entry))
+    .sort()
+    .at(-1);
+  if (newest === undefined) return undefined;
+  const ofNewest = attempts.filter(({ entry }) => runOf(entry) === newest);
+  const shipped = ofNewest.flatMap(({ entry, facts }) => {
+    const isInUse = entry.digest === facts.release.current;
+    const before = isInUse ? facts.release.previous?.commit : facts.source?.commit;
+    return entry.commit && before && entry.commit !== before ? [entry.commit] : [];
+  });
+  const runsNewest = (facts: HostFacts): boolean => {
+    const { current, previous } = facts.release;
+    const commit = facts.source?.commit ?? "";
+    return (
+      (shipped.includes(commit) && previous?.commit !== commit) ||
+      ofNewest.some(
+        ({ entry, facts: its }) =>
+          its === facts && entry.outcome === "ok" && entry.digest === current,
+      )
+    );
+  };
+  return [...hosts].flatMap(([name, facts]) => (runsNewest(facts) ? [name] : []));
+}
+
+export interface StackState {
+  /** As given with `--stack`. */
+  readonly stack: string | undefined;
+  /** `p2p:source.commit`; null if it is not set or not known. */
+  readonly commit: string | null;
+}
+
+const SHOWN_HOSTS = 6;
+
+/** @param moves of the hosts that were rolled back */
+export function adviceAfter(moves: ReadonlyMap<string, Move>, state: StackState): string[] {
+  if (moves.size === 0) return [];
+  const flag = state.stack === undefined ? "" : ` --stack ${state.stack}`;
+  const all = [...moves];
+  const names = (some: typeof all) =>
+    hostList(
+      some.map(([name]) => name),
+      SHOWN_HOSTS,
+    );
+  // The commit comes from a host, and ends up in a command that the operator pastes.
+  const moved = all.filter(
+    ([, { from, to }]) => to.commit !== from.commit && /^[0-9a-f]{40}$/.test(to.commit ?? ""),
+  );
+  const commits = groupBy(
+    moved,
+    ([, { to }]) => to.commit ?? "",
+    ([[, { to }]], members) => ({ commit: to.commit, hosts: names([...members]) }),
+  );
+  const setCommit = commits
+    .filter(({ commit }) => commits.length > 1 || commit !== state.commit)
+    .map(({ commit, hosts }) => {
+      const command = `  pulumi config set --path p2p:source.commit ${commit}${flag}`;
+      return commits.length > 1 ? `${command}   # as on ${hosts}` : command;
+    });
+  const packages = all.filter(([, { otherPackages }]) => otherPackages);
+  const settings = all.filter((one) => !moved.includes(one) && !packages.includes(one));
+  const steps = [
+    ...(commits.length > 1 ? ["  Choose one commit; the stack has one for all hosts:"] : []),
+    ...setCommit,
+    ...(packages.length > 0
+      ? [
+          `  Restore p2p:requirements and the inventory's venv_activate as they were for ${names(packages)}.`,
+        ]
+      : []),
+    ...(settings.length > 0
+      ? [
+          `  Revert the last change of the stack's settings or the inventory that reached ${names(settings)}.`,
+        ]
+      : []),
+  ];
+  const check = `\`fleet preview${flag}\` shows whatever still differs, such as settings that changed in the same run.`;
+  if (steps.length === 0) return ["p2p:source.commit agrees with the rollback.", check];
+  return [
+    "The next `up` undoes this rollback, unless the stack's settings agree with it:",
+    ...steps,
+    check,
+  ];
+}

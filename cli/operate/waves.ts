@@ -1,0 +1,90 @@
+/** Takes hosts through a restart in the order of `up`, and under its quorum rules. */
+
+import pLimit from "p-limit";
+import { isAlive, isSilent } from "../../components/fleet/quorum";
+import { type VoterWatch } from "../../components/fleet/voterWatch";
+import { orderRestarts, type Restarts, type Turn } from "../../components/fleet/waves";
+import { leads } from "../../components/leader/leadership";
+import { type VoterPlan } from "../../hosts/plan/types";
+import { type Reached } from "./fleet";
+import { type HostResult } from "./results";
+
+export function orderOf(hosts: readonly Reached[], voters: VoterPlan): Restarts {
+  return orderRestarts(
+    hosts.map(({ host: { name }, facts }) => ({
+      name,
+      isVoter: voters.declared.includes(name),
+      isAlive: isAlive(name, facts) || isSilent(facts),
+      keepsRunning: false,
+      isLeader: leads(name, facts),
+    })),
+  );
+}
+
+export interface WaveOptions {
+  /** Restarts one host. */
+  readonly act: (name: string) => Promise<HostResult>;
+  readonly watch: Pick<VoterWatch, "whyRefused" | "isCounted">;
+  /** Voters that the others can reach, and so count. */
+  readonly effective: readonly string[];
+  readonly maxParallel: number;
+  readonly allowQuorumLoss: boolean;
+  /** Once it is aborted, no further host begins. The watch may then reject. */
+  readonly signal: AbortSignal;
+  readonly tell: (host: string, text: string) => void;
+}
+
+/** @returns a result for every host */
+export async function runWaves(order: Restarts, options: WaveOptions): Promise<HostResult[]> {
+  const { act, watch, signal, tell } = options;
+  const results: HostResult[] = [];
+  let failure: string | undefined;
+  const whyStopped = () => (signal.aborted ? "interrupted" : failure);
+  const unlessInterrupted = <T>(waiting: Promise<T>): Promise<T | undefined> =>
+    waiting.catch((error: unknown) => {
+      if (!signal.aborted) throw error;
+      return undefined;
+    });
+
+  const whyHeld = async (host: string, turn: Turn): Promise<string | undefined> => {
+    if (turn !== "voter" || whyStopped() !== undefined) return whyStopped();
+    const refusal = await unlessInterrupted(watch.whyRefused(host));
+    if (refusal === undefined || whyStopped() !== undefined) return whyStopped();
+    if (!options.allowQuorumLoss) return refusal;
+    tell(host, `allowed by p2p:allowQuorumLoss: ${refusal}`);
+    return undefined;
+  };
+
+  const perform = async (host: string, turn: Turn): Promise<HostResult> => {
+    const reason = await whyHeld(host, turn);
+    if (reason !== undefined) return { host, outcome: "held", detail: reason };
+    const result = await act(host);
+    if (result.outcome !== "done" || turn !== "voter" || !options.effective.includes(host))
+      return result;
+    tell(host, "waiting until the other voters count it again");
+    if ((await unlessInterrupted(watch.isCounted(host))) !== false) return result;
+    const detail = `${result.detail}, but the other voters do not count it again (p2p:voterReturnSeconds)`;
+    return { ...result, outcome: "failed", detail };
+  };
+
+  const take = (turn: Turn, hosts: readonly string[], parallel: number): Promise<HostResult[]> => {
+    const limit = pLimit(parallel);
+    const takeTurn = async (host: string): Promise<HostResult> => {
+      const result = await perform(host, turn);
+      // A daemon that was down before may have reasons of its own.
+      if (result.outcome === "failed" && turn !== "starting") failure ??= `${turn} ${host} failed`;
+      tell(host, result.outcome);
+      results.push(result);
+      return result;
+    };
+    return Promise.all(hosts.map((host) => limit(() => takeTurn(host))));
+  };
+
+  await take("starting", order.starting, Infinity);
+  const workers = [...order.worker];
+  // A worker that is deferred or held proves nothing, so the next one is the canary.
+  while (workers.length > 0 && !results.some(({ outcome }) => outcome === "done"))
+    await take("canary", workers.splice(0, 1), 1);
+  await Promise.all([take("voter", order.voter, 1), take("worker", workers, options.maxParallel)]);
+  return results;
+}

@@ -1,0 +1,39 @@
+/** A host's own record of its releases, for `fleet status --history`. */
+
+import { oneLine } from "../../components/drain/text";
+import { minute } from "../../components/fleet/report/text";
+import { type HistoryEntry } from "../../components/host/historyFacts";
+import { probeHost } from "../../components/host/probe/probe";
+import { type Parsed } from "../../components/host/untrusted";
+import { factsOf } from "../../components/fleet/work";
+import { type DeployHostPlan } from "../../hosts/plan/types";
+import { requestOf } from "../statusRequest";
+import { renderTable } from "../table";
+import { colour } from "../terminal";
+
+/** The newest first. */
+export type Releases = Parsed<readonly HistoryEntry[]>;
+
+export async function readReleases(host: DeployHostPlan, probeSeconds: number): Promise<Releases> {
+  const target = { name: host.name, connection: host.connection, request: requestOf(host) };
+  const probe = await probeHost(target, { longest: probeSeconds * 1000 });
+  const facts = factsOf(probe);
+  if (facts) return { ok: true, value: facts.history ?? [] };
+  return { ok: false, error: "reason" in probe ? probe.reason : "no answer" };
+}
+
+export function renderReleases(releases: Releases, width: number): string {
+  if (!releases.ok) return `releases: not known: ${oneLine(releases.error)}\n`;
+  if (releases.value.length === 0) return "releases: none recorded\n";
+  const header = ["TIME", "RELEASE", "COMMIT", "OPERATOR", "OUTCOME"].map((name) =>
+    colour.bold(name),
+  );
+  const rows = releases.value.map(({ at, digest, commit, operator, action, outcome, error }) => {
+    const paint =
+      outcome === "ok" ? colour.green : outcome === "deferred" ? colour.yellow : colour.red;
+    const cells = [minute(at), digest, commit?.slice(0, 12) ?? "-", operator ?? "-"].map(oneLine);
+    const why = error === null ? "" : `: ${oneLine(error)}`;
+    return [...cells, `${action} ${paint(outcome)}${why}`];
+  });
+  return `${renderTable([header, ...rows], width)}\n`;
+}

@@ -1,0 +1,196 @@
+/** The decisions of `fleet rollback`, `restart` and `drain`. */
+
+import { adviceAfter, type Move, onNewestRelease } from "../../cli/operate/rollbackPlan";
+import { waitForJobs } from "../../cli/operate/waitForJobs";
+import { runWaves, type WaveOptions } from "../../cli/operate/waves";
+import { withReleases } from "../../cli/status/history";
+import { type Facts } from "../../components/host/facts";
+import { type HistoryEntry } from "../../components/host/historyFacts";
+import { type RunningJob } from "../../components/host/jobFacts";
+import { type ProbeResult } from "../../components/host/probe/types";
+import { BAD, healthy, OLD, OLDER } from "./mockFleet";
+
+const up = (
+  run: number,
+  commit: string,
+  outcome: HistoryEntry["outcome"] = "ok",
+): HistoryEntry => ({
+  at: `2026-01-0${run}T00:00:09Z`,
+  run: `2026-01-0${run}T00:00:00Z`,
+  digest: `r${run}`,
+  commit,
+  operator: null,
+  action: "up",
+  outcome,
+  error: null,
+});
+
+/** A host after these runs, the newest first. */
+function after(...history: HistoryEntry[]): Facts {
+  const [now, before] = history.filter(({ outcome }) => outcome === "ok");
+  const previous = before && now?.action === "up" ? { ...before, otherPackages: false } : null;
+  const facts = healthy("h");
+  return {
+    ...facts,
+    release: { ...facts.release, current: now?.digest ?? null, previous },
+    source: { commit: now?.commit ?? "", dirty: false },
+    history,
+  };
+}
+
+describe("a rollback without hosts", () => {
+  const BEFORE = [up(2, OLD), up(1, OLDER)];
+  const back: HistoryEntry = {
+    ...up(2, OLD),
+    at: "2026-01-09T00:00:00Z",
+    run: null,
+    action: "rollback",
+  };
+
+  it.each<[string, HistoryEntry[], HistoryEntry[], string[]]>([
+    ["leaves a held host alone", [up(3, BAD)], [], ["a"]],
+    ["leaves a deferred host alone", [up(3, BAD)], [up(3, BAD, "deferred")], ["a"]],
+    ["does nothing after a canary that went back by itself", [up(3, BAD, "rolled-back")], [], []],
+    ["does nothing the second time", [back, up(3, BAD)], [], []],
+    ["continues one that was interrupted", [back, up(3, BAD)], [up(3, BAD)], ["b"]],
+    ["takes a commit back that came in two runs", [up(3, BAD)], [up(4, BAD)], ["a", "b"]],
+    ["takes it back where it failed only later", [up(3, BAD)], [up(4, BAD, "rolled-back")], ["a"]],
+    ["takes settings back only where they arrived", [up(3, OLD)], [], ["a"]],
+    ["takes back the last run alone", [up(4, BAD), up(3, BAD)], [up(3, BAD)], ["a"]],
+  ])("%s", (_, a, b, expected) => {
+    const hosts = new Map([
+      ["a", after(...a, ...BEFORE)],
+      ["b", after(...b, ...BEFORE)],
+    ]);
+    expect(onNewestRelease(hosts)).toEqual(expected);
+  });
+
+  it("does not guess without records", () => {
+    expect(onNewestRelease(new Map([["a", healthy("a")]]))).toBeUndefined();
+  });
+});
+
+describe("the advice after a rollback", () => {
+  const move = (commit: string, otherPackages = false): Move => ({
+    from: { release: "r2", commit: BAD },
+    to: { release: "r1", commit },
+    otherPackages,
+  });
+  const advice = (moves: Record<string, Move>, commit: string = BAD) =>
+    adviceAfter(new Map(Object.entries(moves)), { stack: "prod", commit }).join("\n");
+
+  it("names each commit if the hosts went back to different ones", () => {
+    expect(advice({ a: move(OLD), b: move(OLDER) })).toContain(
+      `${OLD} --stack prod   # as on a\n  pulumi config set --path p2p:source.commit ${OLDER}`,
+    );
+  });
+
+  it("names packages and other settings", () => {
+    expect(advice({ a: move(BAD, true) })).toContain("Restore p2p:requirements");
+    expect(advice({ a: move(BAD) })).toContain("Revert the last change");
+  });
+
+  it("asks for nothing if the stack has the commit already", () => {
+    expect(advice({ a: move(OLD) }, OLD)).toMatch(/^p2p:source.commit agrees/);
+  });
+
+  it("puts only a commit ID into a command", () => {
+    expect(advice({ a: move("not a commit") })).not.toContain("not a commit");
+  });
+});
+
+describe("the waves of a command", () => {
+  const order = { starting: [], running: [], voter: ["v2", "v1"], worker: [] };
+  const outcomes = async (more: Partial<WaveOptions>, starting: string[] = []) => {
+    const results = await runWaves(
+      { ...order, starting },
+      {
+        act: (host) =>
+          Promise.resolve({ host, outcome: host === "down" ? "failed" : "done", detail: "" }),
+        watch: {
+          whyRefused: () => Promise.resolve(undefined),
+          isCounted: () => Promise.resolve(true),
+        },
+        effective: order.voter,
+        maxParallel: 8,
+        allowQuorumLoss: false,
+        signal: new AbortController().signal,
+        tell: () => undefined,
+        ...more,
+      },
+    );
+    return results.map(({ host, outcome }) => `${host} ${outcome}`);
+  };
+
+  it("stop at a voter that the others do not count again", async () => {
+    const watch = {
+      whyRefused: () => Promise.resolve(undefined),
+      isCounted: () => Promise.resolve(false),
+    };
+    expect(await outcomes({ watch })).toEqual(["v2 failed", "v1 held"]);
+  });
+
+  it("go on after a daemon that was down and stays down", async () => {
+    expect(await outcomes({}, ["down"])).toEqual(["down failed", "v2 done", "v1 done"]);
+  });
+
+  it("restart no voter whose check Ctrl-C has cut short", async () => {
+    const controller = new AbortController();
+    const whyRefused = () => {
+      controller.abort();
+      return Promise.reject(new Error("aborted"));
+    };
+    const watch = { whyRefused, isCounted: () => Promise.resolve(true) };
+    expect(await outcomes({ watch, signal: controller.signal })).toEqual(["v2 held", "v1 held"]);
+  });
+});
+
+describe("waiting for a drained host", () => {
+  const job = (pid: number, kind: RunningJob["kind"]) =>
+    ({ pid, kind, ageSeconds: 1 }) as RunningJob;
+  /** @param rounds what the probes find; null: no answer. The last one repeats. */
+  async function wait(...rounds: (RunningJob[] | null)[]) {
+    let probes = 0;
+    const probe = (): Promise<ProbeResult> => {
+      const runningJobs = rounds[Math.min(probes++, rounds.length - 1)];
+      return Promise.resolve(
+        runningJobs
+          ? { class: "ready", facts: { ...healthy("h"), runningJobs }, milliseconds: 1 }
+          : { class: "slow", reason: "busy", milliseconds: 1 },
+      );
+    };
+    const { state } = await waitForJobs(healthy("h"), {
+      probe,
+      timeoutMilliseconds: Infinity,
+      signal: new AbortController().signal,
+      tell: () => undefined,
+      pollMilliseconds: 1,
+    });
+    return [state, probes];
+  }
+
+  it("waits for selfplay that ran, but not for selfplay that begins", async () => {
+    const [first, later] = [job(1, "selfplay"), job(2, "selfplay")];
+    expect(await wait([first], [first, later], [later])).toEqual(["idle", 4]);
+  });
+
+  it("waits for training that was claimed just before the drain", async () => {
+    expect(await wait([], [job(1, "training")], [])).toEqual(["idle", 4]);
+  });
+
+  it("outlasts a gap, but does not call a host idle that stays silent", async () => {
+    expect(await wait([job(1, "training")], null, [])).toEqual(["idle", 4]);
+    expect((await wait([job(1, "training")], null))[0]).toBe("unreachable");
+  });
+});
+
+it("a host's history puts each release into its period", () => {
+  const period = (day: number) =>
+    ({ from: `2026-01-0${day}T00:00:00Z`, until: "", state: "HEALTHY", detail: "" }) as const;
+  const value = [up(4, BAD), up(3, OLD), up(1, OLDER)];
+  const found = withReleases([period(2), period(4)], { ok: true, value });
+  expect(found.map(({ releases }) => releases?.map(({ digest }) => digest))).toEqual([
+    ["r1", "r3"],
+    ["r4"],
+  ]);
+});
