@@ -2,7 +2,7 @@
 
 import { type ResourceValidationPolicy } from "@pulumi/policy";
 import { SECRET_VALUE } from "../hosts/rules/secrets";
-import { isCommand, type Properties, REMOTE_COMMAND, textsOf } from "./hostCommand";
+import { connects, isCommand, type Properties, textsOf } from "./hostCommand";
 
 /** `token=…`, `--password …` with a literal value instead of a variable. */
 const ASSIGNED = /(password|passwd|secret|token|api[_-]?key)["']?\s*[=:]\s*["']?[^\s"'$<]{8,}/i;
@@ -26,8 +26,9 @@ export const hostKeyPinned: ResourceValidationPolicy = {
   description:
     "SSH host keys are pinned. Otherwise another machine at a host's address could receive its secrets.",
   enforcementLevel: "mandatory",
-  validateResource: ({ type, props, name }, report) => {
-    if (type !== REMOTE_COMMAND || textsOf(props).length === 0) return;
+  validateResource: (args, report) => {
+    if (!connects(args)) return;
+    const { props, name } = args;
     const connection = (props["connection"] ?? {}) as Properties;
     const proxy = connection["proxy"] as Properties | undefined;
     const open = [connection, ...(proxy ? [proxy] : [])].filter((hop) => !hop["hostKey"]);

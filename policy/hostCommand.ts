@@ -11,12 +11,28 @@ const LOCAL_COMMAND = "command:local:Command";
 export const isCommand = ({ type }: { readonly type: string }): boolean =>
   type === REMOTE_COMMAND || type === LOCAL_COMMAND;
 
-/** The scripts of a command; a host with pending work has none and is not contacted. */
+/** The scripts of a command. The fleet's own have none: the program runs them. */
 export function textsOf(props: Properties): readonly string[] {
   return ["create", "update", "delete"].flatMap((name) => {
     const text: unknown = props[name];
     return typeof text === "string" ? [text] : [];
   });
+}
+
+/** The URN contains the parent's type, which excludes a team's own command with such a name. */
+const isOurs = (type: string, urn: string): boolean =>
+  type === REMOTE_COMMAND && urn.includes("p2p:components:P2pHost$");
+
+/** Whether a command connects to its host; one of the fleet's that is postponed does not. */
+export function connects({
+  type,
+  urn,
+  props,
+}: Pick<PolicyResource, "type" | "urn" | "props">): boolean {
+  if (!isOurs(type, urn)) return type === REMOTE_COMMAND && textsOf(props).length > 0;
+  // The input of a join may be unknown in a preview; its host's other commands have the same connection.
+  if (urn.endsWith("-join")) return false;
+  return "drift" in (JSON.parse(String(props["stdin"])) as object);
 }
 
 interface Specs {
@@ -39,11 +55,9 @@ export function fleetCommands<Phase extends keyof Specs>(
   phase: Phase,
 ): FleetCommand<Phase>[] {
   return resources.flatMap(({ type, name, urn, props, opts }) => {
-    // The URN contains the parent's type, which excludes a team's own command with such a name.
-    const isOurs = type === REMOTE_COMMAND && urn.includes("p2p:components:P2pHost$");
-    if (!isOurs || !name.endsWith(`-${phase}`)) return [];
+    if (!isOurs(type, urn) || !name.endsWith(`-${phase}`)) return [];
     const spec = JSON.parse(String(props["stdin"])) as Specs[Phase];
-    const hasWork = textsOf(props).length > 0 && !opts.ignoreChanges.includes("*");
+    const hasWork = "drift" in spec && !opts.ignoreChanges.includes("*");
     return [{ host: spec.node, urn, spec, hasWork }];
   });
 }

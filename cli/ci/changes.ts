@@ -89,12 +89,11 @@ const isOfHost = ({ type, urn, name }: PlannedStep): boolean =>
 const hostOf = ({ name }: PlannedStep): string => name.replace(PHASE, "");
 
 function phaseChanges({ name, before, after }: PlannedStep): readonly Change[] {
-  // Without `create` it waits, and changes nothing.
-  if (after["create"] === undefined) return [];
+  const wanted = specIn(after["stdin"]);
+  if (wanted && "waiting" in wanted) return [];
   const [, phase] = PHASE.exec(name) ?? [];
   if (phase === "secrets") return [{ name: "secret files", text: "written again", lines: [] }];
   if (phase === "join") return [{ name: "tailnet", text: "logged in", lines: [] }];
-  const wanted = specIn(after["stdin"]);
   return wanted === undefined ? [] : specChanges(specIn(before["stdin"]), wanted);
 }
 

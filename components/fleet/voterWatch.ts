@@ -23,6 +23,7 @@ export class VoterWatch {
    * so they are dialled again only if their vote could change the answer.
    */
   private readonly gone: Set<string>;
+  private readonly doubted = new Set<string>();
 
   /**
    * @param voters with the probe's facts; undefined if there are none
@@ -50,7 +51,11 @@ export class VoterWatch {
       const { alive, silent, unknown } = votesOf(this.names, facts);
       const isOver = performance.now() >= end;
       const doubtful = new Set([...unknown, ...(isOver ? [] : silent)]);
-      const refusal = whyNotDown(name, { alive, doubtful, quorum });
+      const refusal = whyNotDown(name, {
+        alive: new Set([...alive].filter((voter) => !this.doubted.has(voter))),
+        doubtful: new Set([...doubtful, ...this.doubted]),
+        quorum,
+      });
       if (refusal === undefined) return undefined;
       if (skipsGone) {
         // A voter that returned after the probe counts again.
@@ -60,6 +65,11 @@ export class VoterWatch {
       if (doubtful.size === 0 || isOver) return refusal;
       await pause();
     }
+  }
+
+  /** No longer relies on the vote of a voter that may restart at any moment. */
+  doubt(name: string): void {
+    this.doubted.add(name);
   }
 
   /** Waits until the node has exchanged heartbeats with every other live voter since its start, and each counts it as alive. */

@@ -13,7 +13,8 @@ export type Work =
   /** It must not or cannot be done now. No connection is made, and the next run retries it. */
   | { readonly kind: "waiting"; readonly cause: WaitingCause; readonly why: string };
 
-export type WaitingCause = "unreachable" | "untrusted" | "held" | "limited" | "blocked";
+export type WaitingCause =
+  "unreachable" | "untrusted" | "held" | "deferred" | "limited" | "blocked";
 
 /**
  * @param isLimited the host is outside `p2p:limit`
@@ -41,6 +42,11 @@ export function nonceOf(work: Work): string {
 
 export function hold(why: string): Work {
   return { kind: "waiting", cause: "held", why: `held: ${why}` };
+}
+
+/** Unlike a held host, a deferred one is no failure: it waits for running work. */
+export function defer(why: string): Work {
+  return { kind: "waiting", cause: "deferred", why: `deferred: ${why}` };
 }
 
 /** Why nothing can be done on the host; undefined if it can. */

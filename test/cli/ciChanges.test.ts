@@ -39,9 +39,8 @@ const command = (
   event(
     before === null ? "create" : "update",
     `${HOST}${name}`,
-    before && { create: "sh", stdin: JSON.stringify(briefOf(before).spec) },
+    before && { stdin: JSON.stringify(briefOf(before).spec) },
     {
-      create: "sh",
       stdin: JSON.stringify({
         ...briefOf(after).spec,
         drift: { "2026-12-01": describeDrift(drift) },
@@ -119,7 +118,7 @@ describe("the changes in a comment", () => {
   it("groups hosts with the same change, and leaves out waiting hosts", async () => {
     const drift = [{ what: "service", want: "running", is: "stopped" }];
     const stopped = (name: string) => command(`${name}-activate`, activate(), activate(), drift);
-    const waiting = event("create", `${HOST}h9-activate`, null, { stdin: "{}" });
+    const waiting = event("create", `${HOST}h9-activate`, null, { stdin: '{"waiting":"held"}' });
     expect(await told(stopped("h2"), stopped("h1"), waiting)).toBe(
       "h1, h2\n  service: stopped → running",
     );

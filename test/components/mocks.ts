@@ -1,6 +1,8 @@
 /** Strict Pulumi mocks: unknown types and duplicate names throw. */
 
 import * as pulumi from "@pulumi/pulumi";
+import { type PhaseRunner } from "../../components/host/runPhase";
+import { parseVerdict } from "../../components/host/verdict";
 
 export interface Registered {
   readonly type: string;
@@ -64,8 +66,29 @@ export async function startStrictMocks(
   return registered;
 }
 
+let answerOf: Answer = () => ({});
+let ran: string[] = [];
+
+/** Stands in for the hosts: each prints the `stdout` of the answer that `startMocks` got. */
+const run: PhaseRunner = (_connection, phase, stdin) => {
+  const input = JSON.parse(stdin) as Record<string, unknown>;
+  const name = `${String(input["node"])}-${phase}`;
+  ran.push(name);
+  const parsed = parseVerdict(String(answerOf(name, { input })["stdout"]));
+  return Promise.resolve(
+    parsed.ok ? { kind: "verdict", verdict: parsed.value } : { kind: "lost", why: parsed.error },
+  );
+};
+
+/** Options for a rollout on these hosts. */
+export const ON_MOCKS = { run, settings: { soakSeconds: 60, drainSeconds: 0, endJobs: false } };
+
+/** Names of the commands that have run on a host since `startMocks`, in order. */
+export const dialled = (): string[] => [...ran];
+
 /** @param answer outputs of a command, in addition to its inputs */
 export async function startMocks(answer: Answer, preview = false): Promise<Registered[]> {
+  [answerOf, ran] = [answer, []];
   return startStrictMocks((type, name, values) => {
     if (type === "p2p:components:P2pHost") return { id: "", state: {} };
     if (type !== "command:remote:Command") throw new Error(`unknown type ${type}`);

@@ -17,8 +17,6 @@ const LIVE = ["h1", "h2", "h3", "h4", "h5", "h6", "c1", "c2"];
 /** One host of each kind, removed from the fleet during the test. */
 const LEAVING = ["h6", "c1", "c2"];
 const TOKEN = "planted-cluster-token-5f1e7c";
-/** quorum.test.ts covers a failing canary on a machine; `npm run test:soak` also covers one in a container. */
-const inSoak = process.env["FAULT_KILLS"] === undefined ? it.skip : it;
 
 /** Printed by every run without changes, whatever it reports about drift, unreachable hosts or notes. */
 const NOTHING = /Resources:\n\s+\d+ unchanged\n/;
@@ -289,30 +287,6 @@ journalctl --sync`,
     // The next run applies this change.
     fleet.edit(["hosts", "h6", "note"], undefined);
   });
-
-  inSoak(
-    "holds everybody when the canary does not get healthy, which goes back by itself",
-    async () => {
-      const started = await fleet.startTimes(LIVE);
-      // The first worker by name is the canary. Its next start crashes, whatever the release.
-      const path = "/workspace/ringrift/ai-service/.env.local";
-      await fleet.on("c1", `echo RINGRIFT_STANDIN_CRASH_AFTER_SECONDS=0.1 >> ${path}`);
-      // Another set of voters is a new release for every host.
-      fleet.edit(["p2p_voters"], ["h1", "h2", "h3", "h4", "h5", "h6"]);
-      fleet.configure("p2p:healthSeconds", 20);
-      const { code, stdout } = await fleet.up();
-      expect(code).not.toBe(0);
-      expect(stdout).toMatch(/held: canary c1 failed/);
-      expect((await restartedSince(started)).filter((host) => host !== "c1")).toEqual([]);
-      await fleet.on("c1", `sed -i /CRASH_AFTER/d ${path}`);
-      fleet.configure("p2p:healthSeconds", undefined);
-      fleet.edit(["p2p_voters"], ["h1", "h2", "h3", "h4", "h5"]);
-      // The first run may still find a process of the crash loop and report it; the next run converges.
-      await fleet.up();
-      await fleet.mustUp();
-      await expectNoChanges();
-    },
-  );
 
   it("removes everything from hosts of each kind, and destroys the stack with a dead host in it", async () => {
     for (const host of LEAVING) fleet.edit(["hosts", host, "status"], "retired");

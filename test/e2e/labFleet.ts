@@ -4,7 +4,6 @@ import { randomBytes } from "node:crypto";
 import { readdirSync, readFileSync, writeFileSync } from "node:fs";
 import { join } from "node:path";
 import { parseDocument } from "yaml";
-import { isInstalled, neededPlugins } from "../../lab/engine/launch/plugins";
 import { Lab } from "../../lab/fleet/lab";
 import { chooseLabEngine } from "../../lab/fleet/labEngine";
 import { type LabOptions } from "../../lab/fleet/options";
@@ -39,6 +38,9 @@ export interface Leadership {
   readonly granted: boolean;
 }
 
+/** Instead of the default of a minute. */
+const SHORT_SOAK_SECONDS = 2;
+
 /** Prints the processor time of a command and its child processes. */
 const MEASURED = ["bash", "-c", `TIMEFORMAT='processor %U %S'; time "$@"`, "bash"];
 
@@ -46,15 +48,6 @@ function processorSeconds(printed: string): number {
   const [, user, system] = /processor ([\d.]+) ([\d.]+)\n/.exec(printed) ?? [];
   if (user === undefined || system === undefined) throw new Error(`not measured: ${printed}`);
   return Number(user) + Number(system);
-}
-
-/** Whether labs run an official provider plugin, which may lack features of ours. */
-export function hasOfficialPlugin(name: string): boolean {
-  const folder = projectRoot();
-  const places = { environment: process.env, folder, ownFolder: join(folder, "lab", "bin") };
-  return neededPlugins(folder).some(
-    (plugin) => plugin.name === name && isInstalled(plugin, places),
-  );
 }
 
 /** A value without times, which differ between reads. */
@@ -70,6 +63,7 @@ export class LabFleet {
   environment: Record<string, string> = {};
   /** Output of all Pulumi commands so far. */
   said = "";
+  private hasSettings = false;
 
   private constructor(
     readonly lab: Lab,
@@ -111,13 +105,22 @@ export class LabFleet {
     return this.pulumiWith({}, ...args);
   }
 
+  /** The first call makes the stack's settings file. */
+  private commands(args: readonly string[]): ReturnType<typeof programCommands> {
+    const commands = programCommands(this.lab, args);
+    if (!this.hasSettings && this.config("p2p:rollout") === undefined)
+      this.configure("p2p:rollout", { soakSeconds: SHORT_SOAK_SECONDS });
+    this.hasSettings = true;
+    return commands;
+  }
+
   /** @param around command prefix: a program that starts the command */
   private async pulumiWith(
     { input = "", around = [] }: { input?: string; around?: readonly string[] },
     ...args: string[]
   ): Promise<RunResult> {
     let result: RunResult | undefined;
-    for (const { argv, env, cwd } of programCommands(this.lab, args)) {
+    for (const { argv, env, cwd } of this.commands(args)) {
       const options = { env: { ...env, ...this.environment }, cwd, input };
       result = await run([...around, ...argv], options);
       this.said += result.stdout + result.stderr;
@@ -128,7 +131,7 @@ export class LabFleet {
 
   /** Runs `fleet` in the stack's project, with the environment of the Pulumi commands. */
   async command(...args: string[]): Promise<RunResult> {
-    const { env, cwd } = programCommands(this.lab, []).at(-1) ?? {};
+    const { env, cwd } = this.commands([]).at(-1) ?? {};
     const argv = [process.execPath, join(projectRoot(), "bin", "fleet.js"), ...args];
     const environment = { ...env, FLEET_PULUMI: this.cli, ...this.environment };
     return this.lab.exec(argv, { env: environment, cwd });

@@ -3,7 +3,7 @@ import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { machineFacts, whyNoLab } from "../../lab/fleet/machineCheck";
 import { until } from "../../lab/fleet/until";
-import { hasOfficialPlugin, LabFleet } from "./labFleet";
+import { LabFleet } from "./labFleet";
 import { smallLab } from "./smallLab";
 import { changeEveryHost } from "./trial";
 
@@ -115,9 +115,7 @@ onLab(title, () => {
     expect(await settled()).toBe(0);
   });
 
-  // The official plugin of @pulumi/command has no timeout there: docs/operations.md.
-  const onOurs = hasOfficialPlugin("command") ? it.skip : it;
-  onOurs("does not block the end of a run when it stalls after the probe", async () => {
+  it("does not block the end of a run when it stalls after the probe", async () => {
     // Leaves time to inject the fault: h2 is the canary, and h4 and h5 restart together beside the voter.
     for (const host of ["h2", "h4"])
       await inside(
@@ -137,10 +135,10 @@ onLab(title, () => {
     await inside("h4", "pkill -STOP -x sshd");
     const { code, stdout } = await running;
     expect(code).toBe(1);
-    expect(stdout).toMatch(
-      /h5-activate .*error: .*ssh: handshake failed: no answer within 10 s while waiting for its version/,
-    );
-    expect(stdout).toMatch(/h4-activate .*error: .*connection lost: Keepalive timeout/);
+    const { hosts } = (await fleet.outputs()) as { hosts: Record<string, { detail: string }> };
+    expect(hosts["h5"]?.detail).toMatch(/^activate: .*accepts connections but never speaks SSH/);
+    expect(hosts["h4"]?.detail).toMatch(/^activate: .*connection was lost: Keepalive timeout/);
+    expect(stdout).toContain("Fleet: red");
     const after = await fleet.startTimes(HOSTS);
     expect(["h1", "h2"].filter((host) => after[host] === before[host])).toEqual([]);
     expect(after["h6"]).toBe(before["h6"]);

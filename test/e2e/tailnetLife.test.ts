@@ -5,7 +5,7 @@ import { machineFacts, whyNoLab } from "../../lab/fleet/machineCheck";
 import { projectRoot } from "../../cli/projectRoot";
 import { runChecked } from "../../lab/fleet/run";
 import { until } from "../../lab/fleet/until";
-import { hasOfficialPlugin, LabFleet } from "./labFleet";
+import { LabFleet } from "./labFleet";
 import { both, NOTHING, tailnetFiles, TailnetLab } from "./tailnetLab";
 
 // Operation of a fleet with a tailnet: DNS, key renewal, address changes, a lock-out, and leaving the tailnet.
@@ -244,10 +244,7 @@ onLab(title, () => {
     const warned = (host: string) =>
       new RegExp(`${host}.*warning: its tailscaled restarts, and the host is reached through it`);
 
-    // The official command plugin waits forever for a session that a restart of tailscaled interrupted (docs/tailnet.md).
-    const isOurs = !hasOfficialPlugin("command");
-    const onSoak = (name: string, test: () => Promise<void>) =>
-      void (isSoak && isOurs && it(name, test));
+    const onSoak = (name: string, test: () => Promise<void>) => void (isSoak && it(name, test));
     onSoak("restores the previous tailscaled when the new one accepts no connections", async () => {
       const { nodes } = await tailnet.standing(HOSTS);
       await another("1.0.1", async (into) => {

@@ -6,7 +6,6 @@ import {
   type StackValidationPolicy,
   unknownCheckingProxy,
 } from "@pulumi/policy";
-import { phaseText } from "../../components/host/remoteText";
 import { renderActivate, renderPrepare, type RenderOptions } from "../../components/host/render";
 import { accessClosed, authKeyBounded } from "../../policy/accessRules";
 import { downloadPinned, hostKeyPinned, noSecretInText } from "../../policy/commandRules";
@@ -18,6 +17,8 @@ interface Given {
   readonly type: string;
   readonly name: string;
   readonly props: Props;
+  /** @default that of a team's own resource */
+  readonly urn?: string;
 }
 
 const COMMAND = "command:remote:Command";
@@ -28,11 +29,11 @@ const command = (props: Props, type = COMMAND): Given => ({ type, name: "b-step"
 /** Violations that a rule reports for one resource, called as the CLI does. */
 function violations(
   { validateResource }: ResourceValidationPolicy,
-  { type, name, props }: Given,
+  { type, name, props, urn = `urn:pulumi:prod::p2p::${type}::${name}` }: Given,
   config: object = {},
 ): string[] {
   const found: string[] = [];
-  const args = { type, name, props: unknownCheckingProxy(props), getConfig: () => config };
+  const args = { type, name, urn, props: unknownCheckingProxy(props), getConfig: () => config };
   if (typeof validateResource !== "function") throw new Error("no rule for a resource");
   void validateResource(args as unknown as ResourceValidationArgs, (text) => found.push(text));
   return found;
@@ -97,12 +98,16 @@ describe("rules for one resource", () => {
     expect(violations(rule, bad)).toEqual([message]);
   });
 
-  it("accept the program's own commands", () => {
-    for (const phase of ["prepare", "secrets", "join", "activate"] as const) {
-      const own = command({ create: phaseText(phase), connection: CONNECTION });
-      for (const rule of [noSecretInText, hostKeyPinned, downloadPinned])
-        expect(violations(rule, own)).toEqual([]);
-    }
+  it("accept the program's own commands, unless one has work on a host without a pinned key", () => {
+    const own = (stdin: object, connection: object): Given => ({
+      ...command({ stdin: JSON.stringify(stdin), connection }),
+      urn: `urn:pulumi:prod::p2p::p2p:components:P2pHost$${COMMAND}::b-prepare`,
+    });
+    for (const rule of [noSecretInText, hostKeyPinned, downloadPinned])
+      expect(violations(rule, own({ drift: {} }, CONNECTION))).toEqual([]);
+    const open = { host: "192.0.2.1" };
+    expect(violations(hostKeyPinned, own({ waiting: "untrusted" }, open))).toEqual([]);
+    expect(violations(hostKeyPinned, own({ drift: {} }, open))).toHaveLength(1);
   });
 
   it("have a configurable limit", () => {
@@ -143,7 +148,7 @@ describe("rules for the fleet", () => {
       type: COMMAND,
       name: `${name}-${phase}`,
       urn: `urn:pulumi:prod::p2p::p2p:components:P2pHost$${COMMAND}::${name}-${phase}`,
-      props: { create: "run", stdin: JSON.stringify({ ...spec, drift: { now: drift ?? {} } }) },
+      props: { stdin: JSON.stringify({ ...spec, drift: { now: drift ?? {} } }) },
       opts: { ignoreChanges: hasWork ? [] : ["*"] } as unknown as PolicyResource["opts"],
       dependencies: [],
       propertyDependencies: {},

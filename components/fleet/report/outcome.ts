@@ -6,6 +6,8 @@ export type OutcomeKind =
   | "planned"
   | "failed"
   | "held"
+  /** Left unchanged, because a restart would end training. */
+  | "deferred"
   /** Outside `p2p:limit`: skipped by the operator, not a failure. */
   | "limited"
   | "blocked"
@@ -28,13 +30,15 @@ export interface Outcome {
   readonly notes: readonly string[];
 }
 
-/** Pending work on a host that could not be probed, and since when. */
+/** Pending work on a host that could not be probed or was deferred, and since when. */
 export interface Debt {
   readonly since: string;
   readonly why: string;
 }
 
-const UNUSABLE: readonly OutcomeKind[] = ["unreachable", "untrusted"];
+const PENDING: readonly OutcomeKind[] = ["unreachable", "untrusted", "deferred"];
+/** The run did not get to these hosts, so one that was deferred still is. */
+const PASSED_OVER: readonly OutcomeKind[] = ["limited", "held"];
 
 /** The pending hosts of this run; `since` is kept from the last run for those that were pending already. */
 export function debtsOf(
@@ -43,8 +47,10 @@ export function debtsOf(
   now: string,
 ): Record<string, Debt> {
   return Object.fromEntries(
-    outcomes
-      .filter(({ kind }) => UNUSABLE.includes(kind))
-      .map(({ host, detail }) => [host, { since: previous[host]?.since ?? now, why: detail }]),
+    outcomes.flatMap(({ host, kind, detail }): [string, Debt][] => {
+      const old = previous[host];
+      if (PENDING.includes(kind)) return [[host, { since: old?.since ?? now, why: detail }]];
+      return PASSED_OVER.includes(kind) && old?.why.startsWith("deferred: ") ? [[host, old]] : [];
+    }),
   );
 }

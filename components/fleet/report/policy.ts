@@ -1,6 +1,6 @@
 /** `p2p:policy`: how many hosts may be missing or failed before the run fails. */
 
-import { type Outcome } from "./outcome";
+import { type Outcome, type OutcomeKind } from "./outcome";
 
 /** A number of hosts, or a share such as `25%`. */
 export type Share = number | `${number}%`;
@@ -8,7 +8,7 @@ export type Share = number | `${number}%`;
 export interface Policy {
   /** Hosts that could not be checked. */
   readonly maxUnreachable: Share;
-  /** Hosts on which something failed. */
+  /** Hosts on which something failed, or that were held. */
   readonly maxFailed: Share;
 }
 
@@ -57,21 +57,26 @@ export function judge(
   for (const role of ["voter", "worker"] as const) {
     const hosts = outcomes.filter((outcome) => outcome.role === role);
     const bounds = role === "voter" ? policy.voters : policy.workers;
-    const cases = [
-      { label: "unreachable", kinds: ["unreachable", "untrusted"], share: bounds.maxUnreachable },
-      {
-        label: "failed",
-        kinds: ["failed", "held", "blocked", "isolated"],
-        share: bounds.maxFailed,
-      },
-    ];
-    for (const { label, kinds, share } of cases) {
-      const count = hosts.filter(({ kind }) => kinds.includes(kind)).length;
-      if (count === 0) continue;
+    const count = (...kinds: OutcomeKind[]): number =>
+      hosts.filter(({ kind }) => kinds.includes(kind)).length;
+    const check = (share: Share, counts: Readonly<Record<string, number>>): void => {
+      const found = Object.entries(counts).filter(([, number]) => number > 0);
+      if (found.length === 0) return;
+      const total = found.reduce((sum, [, number]) => sum + number, 0);
       const limit = allowed(share, hosts.length);
-      const text = `${count} of ${hosts.length} ${role}s ${label}, ${limit} allowed (${share})`;
-      (count > limit ? broken : within).push(text);
-    }
+      const parts = found.map(([label, number], index) =>
+        index === 0 ? `${number} of ${hosts.length} ${role}s ${label}` : `${number} ${label}`,
+      );
+      (total > limit ? broken : within).push(`${parts.join(" and ")}, ${limit} allowed (${share})`);
+    };
+    check(bounds.maxUnreachable, { unreachable: count("unreachable", "untrusted") });
+    // A held host did not get its change either, so it counts against the same limit.
+    check(bounds.maxFailed, {
+      failed: count("failed", "blocked", "isolated"),
+      held: count("held"),
+    });
+    const deferred = count("deferred");
+    if (deferred > 0) within.push(`${deferred} of ${hosts.length} ${role}s deferred`);
   }
   const light = broken.length > 0 ? "red" : within.length > 0 ? "yellow" : "green";
   return { light, reasons: [...broken, ...within] };

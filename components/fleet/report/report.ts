@@ -62,6 +62,7 @@ const ORDER: readonly OutcomeKind[] = [
   "unreachable",
   "untrusted",
   "refused",
+  "deferred",
   "limited",
   "planned",
   "changed",
@@ -69,7 +70,14 @@ const ORDER: readonly OutcomeKind[] = [
   "absent",
   "skipped",
 ];
-const RETRY: readonly OutcomeKind[] = ["failed", "blocked", "held", "unreachable", "untrusted"];
+const RETRY: readonly OutcomeKind[] = [
+  "failed",
+  "blocked",
+  "held",
+  "deferred",
+  "unreachable",
+  "untrusted",
+];
 const WELL: readonly OutcomeKind[] = ["healthy", "changed"];
 const PAID: readonly OutcomeKind[] = ["healthy", "changed", "absent"];
 const NO_NODE: readonly OutcomeKind[] = ["skipped", "refused", "absent"];

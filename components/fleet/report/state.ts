@@ -5,6 +5,7 @@
 
 import { jobRemarks } from "../../host/jobFacts";
 import { type ProbeResult } from "../../host/probe/types";
+import { hangRemark } from "../../watchdog/remark";
 import { isAlive } from "../quorum";
 import { refusalOf } from "./work";
 
@@ -32,6 +33,13 @@ export interface NodeStatus {
 
 /** The host's state from the probe's facts. `healthy: false` from the daemon means busy and counts as HEALTHY. */
 export function stateOf(node: string, probe: ProbeResult): NodeStatus {
+  const { state, detail } = daemonState(node, probe);
+  const facts = "facts" in probe ? probe.facts : null;
+  const remarks = facts ? [hangRemark(facts), ...jobRemarks(facts)] : [];
+  return { state, detail: [detail, ...remarks].filter(Boolean).join("; ") };
+}
+
+function daemonState(node: string, probe: ProbeResult): NodeStatus {
   if (probe.class === "unreachable") return { state: "UNREACHABLE", detail: probe.reason };
   if (probe.class === "untrusted") return { state: "UNTRUSTED", detail: probe.reason };
   if (probe.class === "slow") return { state: "SLOW", detail: probe.reason };
@@ -49,7 +57,7 @@ export function stateOf(node: string, probe: ProbeResult): NodeStatus {
   if (service.state === "stopped") return { state: "NOT STARTED", detail: service.detail };
   if (isAlive(node, facts)) {
     const busy = facts.health?.healthy === false ? "busy" : reason;
-    const remarks = [busy, refusalOf(facts), ...jobRemarks(facts)].filter(Boolean);
+    const remarks = [busy, refusalOf(facts)].filter(Boolean);
     return { state: "HEALTHY", detail: remarks.join("; ") };
   }
   // A daemon in a crash loop also runs for a moment after each start.

@@ -6,13 +6,16 @@ import { hostList } from "./hostList";
 const MOST_NAMES = 12;
 
 /** Nodes that get nothing from this host's queue, and how to change that; null where there are none. */
-export function refusalOf({ refusedWork }: Pick<Facts, "refusedWork">): string | null {
+export function refusalOf({
+  node,
+  refusedWork,
+}: Pick<Facts, "node" | "refusedWork">): string | null {
   const [first] = refusedWork;
   if (first === undefined) return null;
   const entry = `${first}: { ssh_host: ADDRESS, p2p_enabled: false }`;
   return (
     `it leads, and its queue gives no work to ${hostList(refusedWork, MOST_NAMES)}: not in the inventory when this daemon started. ` +
     `Add whoever is still missing there (\`${entry}\` where somebody else deploys it), run up, and restart this daemon ` +
-    "(`sudo systemctl restart ringrift-p2p-node`)"
+    `(\`fleet restart ${node}\`)`
   );
 }

@@ -12,6 +12,9 @@ import { inventoryCopy } from "../../../hosts/inventoryCopy";
 import { planFirewall } from "../../../hosts/plan/firewall";
 import { type FleetPlan } from "../../../hosts/plan/types";
 import { withRelayModes } from "../../../hosts/relayMode";
+import { type DialContext, makeDialContext } from "../../host/probe/dialContext";
+import { runPhase } from "../../host/runPhase";
+import { operatorName } from "../operator";
 import { type ProbeResult } from "../../host/probe/types";
 import { partOf } from "../../shard/parts";
 import { carriesTransfers } from "../../transfers/mode";
@@ -25,6 +28,7 @@ import { hasWork, stageAll } from "../../host/resources/stage";
 import { resultsWithoutProbe } from "../../host/resources/withoutProbe";
 import { previousRun } from "./previousRun";
 import { rollOut, type RolloutOptions, type Task } from "./rollout";
+import { keepRunningWork } from "./runningWork";
 import { endOfRun, report } from "./runReport";
 import { makeGoals, type HostGoal, type GoalOptions } from "./goals";
 import { keepHeapSmaller } from "./smallerHeap";
@@ -59,7 +63,9 @@ export async function convergeFleet(config: FleetConfig): Promise<CommonOutputs>
   const found = await lookAtFleet(start, options);
   const tasks = await makeTasks(start, features, found);
   prepareForMany(tasks.filter(hasWork).length);
-  const results = await rollOut(tasks, rolloutOptions(start, found.goals));
+  const dials = makeDialContext();
+  const results = await rollOut(tasks, rolloutOptions(start, found.goals, tasks, dials));
+  await dials.credentials.close();
   const end = endOfRun(start, tasks, results, found.missing);
   await features.finish(end);
   return report(start, features, end);
@@ -127,7 +133,7 @@ async function makeTasks(
   const decided = goals.map((goal) =>
     makeTask(goal, probes.get(goal.name) ?? NOT_LOOKED_AT, config, now, atOnce),
   );
-  const registered = await features.register(decided);
+  const registered = keepRunningWork(await features.register(decided), config.rollout);
   return pulumi.runtime.isDryRun() ? registered : stageAll(registered);
 }
 
@@ -141,11 +147,23 @@ function prepareForMany(changing: number): void {
 }
 
 function rolloutOptions(
-  { config, plan, previous }: RunStart,
+  { config, plan, part, previous }: RunStart,
   goals: readonly HostGoal[],
+  tasks: readonly Task[],
+  dials: DialContext,
 ): RolloutOptions {
+  const isWriting = !pulumi.runtime.isDryRun() && tasks.some(hasWork);
   return {
     maxParallel: config.maxParallel,
+    settings: config.rollout,
+    policy: config.policy,
+    limit: config.limit,
+    leader: plan.coordinator,
+    hasOtherWorkers: [...plan.hosts.values()].some(
+      (host) => host.action === "deploy" && !host.voter && !part.hosts.has(host.name),
+    ),
+    operator: isWriting ? operatorName() : undefined,
+    run: (connection, phase, stdin) => runPhase(connection, phase, stdin, dials),
     allowQuorumLoss: config.allowQuorumLoss,
     stateFormat: previous.stateFormat,
     quorum: plan.voters.quorum,

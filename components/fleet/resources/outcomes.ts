@@ -4,6 +4,7 @@ import { type Work } from "../work";
 import { type FleetPlan, type HostPlan } from "../../../hosts/plan/types";
 import { type Outcome, type OutcomeKind } from "../report/outcome";
 import { failureOf, type Task, type TaskResult } from "./rollout";
+import { TRAINING } from "./runningWork";
 import { notesOf } from "./warnings";
 
 /**
@@ -40,7 +41,8 @@ function endOf(
   more: readonly string[],
 ): Pick<Outcome, "kind" | "detail" | "notes"> {
   const endings = [result.prepare, result.secrets, result.join, result.activate];
-  const verdicts = endings.flatMap((ending) => (ending.kind === "verdict" ? [ending.verdict] : []));
+  const all = endings.flatMap((ending) => (ending.kind === "verdict" ? [ending.verdict] : []));
+  const verdicts = all.filter(({ outcome }) => outcome !== "deferred");
   const asked = { prepare: task.prepare.spec, activate: task.activate.spec };
   const notes = [
     ...new Set([
@@ -53,6 +55,8 @@ function endOf(
   if (failures.length > 0) return { kind: "failed", detail: failures.join("; "), notes };
   const blocked = verdicts.find(({ outcome }) => outcome === "blocked");
   if (blocked) return { kind: "blocked", detail: blocked.error ?? "blocked", notes };
+  if (verdicts.length < all.length)
+    return { kind: "deferred", detail: `deferred: ${TRAINING}`, notes };
   const works = [task.prepare, task.secrets, task.join].flatMap((step) =>
     step ? [step.work] : [],
   );
@@ -72,7 +76,7 @@ function endOf(
   const planned = driftOf([...works, task.activate.work], task);
   return planned === ""
     ? { kind: expected, detail: "", notes }
-    : { kind: "planned", detail: planned, notes };
+    : { kind: "planned", detail: planned, notes: [...notes, ...(task.plannedNotes ?? [])] };
 }
 
 /** True for a service that `prepare` left to the secrets phase, which has started it since. */

@@ -1,292 +1,270 @@
-/** Registers every host's resources, and restarts daemons in waves that keep the voters' quorum. */
+/** Registers every host's resources, and restarts daemons in waves: a canary first, and the voters one at a time. */
 
 import * as pulumi from "@pulumi/pulumi";
 import pLimit from "p-limit";
-import { hold, type Work } from "../work";
-import { orderRestarts, type Restart, type Turn } from "../waves";
+import { trainingOf } from "../../host/jobFacts";
+import { HostParent } from "../../host/resources/p2pHost";
 import { newLeaderNotReady, oldLeaderStays } from "../../leader/handover";
-import { isAlive, isSilent } from "../quorum";
-import { confirmReachable, mayCutOff } from "./disarm";
-import { type Ending } from "../../host/resources/ending";
-import { HostParent, P2pHost } from "../../host/resources/p2pHost";
-import { type StateFormat } from "./previousRun";
-import { type Task, type TaskResult } from "./task";
-import { VoterWatch, type VoterWatchOptions } from "../voterWatch";
+import { type CanaryChoice, type CanaryHost, chooseCanary } from "../canary";
+import { orderRestarts, type Turn } from "../waves";
+import { defer, hold, type Work } from "../work";
+import { HostRun } from "./hostRun";
+import { canaryHosts, restartOf } from "./proof";
+import { type RolloutOptions } from "./rolloutOptions";
+import { isActivated, type Task, type TaskResult } from "./task";
+import { type Turned, Turns } from "./turns";
 
+export { failureOf } from "./hostRun";
+export { type RolloutOptions } from "./rolloutOptions";
 export { type Task, type TaskResult } from "./task";
-
-export interface RolloutOptions extends VoterWatchOptions {
-  readonly maxParallel: number;
-  /** @default the newest */
-  readonly stateFormat?: StateFormat;
-  /**
-   * Voters of the file. One that the plan calls unreachable may still be connected by a path that this run removes, so
-   * it is never restarted together with another.
-   * @default the effective ones
-   */
-  readonly declared?: readonly string[];
-}
-
-const LEFT_OUT = "outside --target";
-
-/** A failure on such a turn holds the hosts after it. */
-const INTERRUPTING: readonly Turn[] = ["canary", "voter", "worker", "token"];
-
-const NOT_RUN: Ending = { kind: "not run" };
 
 /** @returns the results of all tasks, including postponed ones */
 export async function rollOut(
   tasks: readonly Task[],
   options: RolloutOptions,
 ): Promise<ReadonlyMap<string, TaskResult>> {
-  const rollout = new Rollout(tasks, options);
-  return rollout.run();
+  // Every `prepare` is registered before the first wait: they restart nothing, and if the program stopped before
+  // registering them, the engine would delete them.
+  const shared = options.stateFormat === 1 ? undefined : new HostParent("hosts");
+  const hosts = tasks.map(
+    (task) => new HostRun(task, shared ?? new HostParent(task.name), options.run),
+  );
+  if (hosts.some((host) => isActing(host) && host.task.together === "paths"))
+    void pulumi.log.warn(
+      "p2p:paths is off now: all daemons that had a forwarder restart at once, and for those seconds the voters have no quorum",
+    );
+  const idle = hosts.filter((host) => !isActing(host));
+  const settled = idle.map((host) => host.postpone(host.task.activate.work));
+  const waves = new Waves(hosts, options);
+  await Promise.all([...settled, pulumi.runtime.isDryRun() ? waves.preview() : waves.run()]);
+  return new Map(hosts.flatMap(({ name, result }) => (result ? [[name, result]] : [])));
 }
 
-/** How a host's turn ended. */
-type Turned = "done" | "failed" | "held";
+const isActing = ({ task }: HostRun): boolean => task.activate.work.kind === "needed";
 
-interface Registered {
-  readonly task: Task;
-  readonly host: P2pHost;
-  /** Both have to succeed before the daemon is restarted. */
-  readonly before: Promise<{ prepare: Ending; secrets: Ending; join: Ending }>;
-}
-
-class Rollout {
-  private readonly results = new Map<string, TaskResult>();
-  private readonly voters: VoterWatch;
-  /** Why every host whose turn has not come is held. */
-  private stopped: string | undefined;
-  /** The run replaces a leader that is down. */
-  private readonly isFailover: boolean;
+class Waves {
+  private readonly turns: Turns;
+  private readonly acting: ReadonlyMap<string, HostRun>;
+  private readonly candidates: readonly CanaryHost[];
+  /** A daemon that ran has been restarted, and is healthy. */
+  private hasRestarted = false;
 
   constructor(
-    private readonly tasks: readonly Task[],
+    private readonly hosts: readonly HostRun[],
     private readonly options: RolloutOptions,
   ) {
-    this.isFailover =
-      tasks.some(
-        ({ handover, activate }) => handover === "to" && activate.work.kind === "needed",
-      ) && !tasks.some(({ handover }) => handover === "from");
-    this.voters = new VoterWatch(
-      tasks.filter((task) => task.isVoter),
-      { ...options, allowQuorumLoss: options.allowQuorumLoss || this.isFailover },
-    );
+    const tasks = hosts.map(({ task }) => task);
+    this.turns = new Turns(tasks, options);
+    this.acting = new Map(hosts.filter(isActing).map((host) => [host.name, host]));
+    this.candidates = canaryHosts(tasks, options);
+    for (const { name, isUnproven } of this.candidates)
+      if (isUnproven) this.turns.unproven.add(name);
   }
 
-  async run(): Promise<ReadonlyMap<string, TaskResult>> {
-    // Every `prepare` is registered before the first wait: they restart nothing, and if the program stopped before
-    // registering them, the engine would delete them.
-    const shared = this.options.stateFormat === 1 ? undefined : new HostParent("hosts");
-    const registered = this.tasks.map((task) =>
-      this.register(task, shared ?? new HostParent(task.name)),
-    );
-    const acting = registered.filter(({ task }) => task.activate.work.kind === "needed");
-    const others = registered.filter(({ task }) => task.activate.work.kind !== "needed");
-    if (acting.some(({ task }) => task.together === "paths"))
-      void pulumi.log.warn(
-        "p2p:paths is off now: all daemons that had a forwarder restart at once, and for those seconds the voters have no quorum",
-      );
-    const settled = others.map((entry) => this.activate(entry, entry.task.activate.work));
-    if (pulumi.runtime.isDryRun()) {
-      settled.push(...acting.map((entry) => this.activate(entry, entry.task.activate.work)));
-    } else {
-      await this.runWaves(acting);
-    }
-    await Promise.all(settled);
-    return this.results;
+  /** Shows every restart at once, except those that would wait for a canary in vain. */
+  async preview(): Promise<void> {
+    const choice = this.chooseCanary();
+    const { soakSeconds } = this.options.settings;
+    if (choice.kind === "host")
+      this.acting
+        .get(choice.name)
+        ?.log("info", `canary: up tries the new release here first, for ${soakSeconds} s`);
+    const workOf = ({ name, task }: HostRun): Work =>
+      choice.kind === "wait" && this.turns.unproven.has(name)
+        ? waiting(choice)
+        : task.activate.work;
+    await Promise.all(this.pending().map((host) => host.postpone(workOf(host))));
   }
 
-  private register(task: Task, parent: HostParent): Registered {
-    const host = new P2pHost(task.name, task.connection, parent);
-    for (const warning of task.warnings) void pulumi.log.warn(warning, host.messages);
-    const guarded = mayCutOff(task.prepare.spec);
-    const confirm = (ending: Ending) => confirmReachable(task, ending, guarded);
-    const prepare = host.prepare(task.prepare).then(confirm);
-    const secrets = task.secrets
-      ? host.secrets(task.secrets).then(confirm)
-      : Promise.resolve(NOT_RUN);
-    const join = task.join ? host.join(task.join, task.join.key) : Promise.resolve(NOT_RUN);
-    const before = Promise.all([prepare, secrets, join]).then(([prepared, kept, joined]) => ({
-      prepare: prepared,
-      secrets: kept,
-      join: joined,
-    }));
-    return { task, host, before };
-  }
-
-  /** Registers the host's `activate` and records the results. */
-  private async activate({ task, host, before }: Registered, work: Work): Promise<Ending> {
-    const activate = await host.activate({ spec: task.activate.spec, work });
-    const ended = await before;
-    const endings = [ended.prepare, ended.secrets, ended.join, activate];
-    const isLeftOut = endings.some(({ kind }) => kind === "left out");
-    const activateWork = isLeftOut && work.kind !== "waiting" ? hold(LEFT_OUT) : work;
-    this.results.set(task.name, { ...ended, activate, activateWork });
-    for (const ending of endings) {
-      const failure = failureOf(ending);
-      if (failure === undefined) continue;
-      void pulumi.log.error(failure, host.messages);
-    }
-    if (activate.kind === "verdict" && activate.verdict.outcome === "blocked")
-      void pulumi.log.warn(activate.verdict.error ?? "blocked", host.messages);
-    if (work !== task.activate.work && work.kind === "waiting")
-      void pulumi.log.warn(work.why, host.messages);
-    return activate;
-  }
-
-  private async runWaves(all: readonly Registered[]): Promise<void> {
-    const next = all.find(({ task }) => task.handover === "to");
-    // An old leader that changes together with all others stops leading there.
-    const old = all.filter(({ task }) => task.handover === "from" && task.together === undefined);
-    const acting = all.filter((entry) => entry !== next && !old.includes(entry));
-    const switching = acting.filter(({ task }) => task.together === "token");
-    const leaving = acting.filter(({ task }) => task.together === "paths");
-    await this.switchToken(switching);
-    await this.leavePaths(leaving);
-    const entries = new Map(
-      acting.flatMap((entry) =>
-        entry.task.together === undefined ? [[entry.task.name, entry]] : [],
-      ),
-    );
-    const restarts = [...entries.values()].map((one) => toRestart(one, this.options.declared));
-    const { starting, running, voter, worker } = orderRestarts(restarts);
-    const take = (turn: Turn, names: readonly string[], parallel: number): Promise<Turned[]> => {
-      const limit = pLimit(parallel);
-      const own = names.flatMap((name) => entries.get(name) ?? []);
-      return Promise.all(own.map((entry) => limit(() => this.takeTurn(entry, turn))));
-    };
-    const [started] = await Promise.all([
-      take("starting", starting, Infinity),
-      take("running", running, this.options.maxParallel),
+  async run(): Promise<void> {
+    await this.changeTogether();
+    const early = this.ordinary((name) => !this.turns.unproven.has(name));
+    await Promise.all([
+      this.wave("starting", early.starting, Infinity),
+      this.wave("running", early.running, this.options.maxParallel),
     ]);
-    // A bad release does the least harm on one worker. It is not bad where it has just brought up a daemon.
-    const rest = [...worker];
-    for (let isProven = started.includes("done"); !isProven && rest.length > 0;) {
-      const [ending] = await take("canary", rest.splice(0, 1), 1);
-      isProven = ending !== "held" || this.stopped !== undefined;
+    await this.proveNewCode();
+    // Bad settings do the least harm on one worker too.
+    for (const host of this.named(this.ordinary().worker)) {
+      if (this.hasRestarted || this.turns.stopped !== undefined) break;
+      this.hasRestarted = (await this.turns.take(host, "canary")) === "done";
     }
-    await this.handOver(old, next);
-    await Promise.all([take("voter", voter, 1), take("worker", rest, this.options.maxParallel)]);
+    await this.handOver();
+    const late = this.ordinary();
+    await this.wave("starting", late.starting, Infinity);
+    await this.changeVoters();
+    const rest = this.ordinary();
+    await Promise.all([
+      this.wave("voter", rest.voter, 1).then(() => this.drainVoters()),
+      this.workerWave([...rest.running, ...rest.worker]),
+    ]);
   }
 
-  /** Moves the leader. The old one stops only if the new one is prepared; the new one starts only after that. */
-  private async handOver(old: readonly Registered[], next: Registered | undefined): Promise<void> {
-    const isReady = !next || (await this.whyHeld(next, "starting")) === undefined;
-    for (const entry of old) {
-      if (isReady) await this.takeTurn(entry, this.turnOf(entry));
-      else await this.activate(entry, hold(newLeaderNotReady(next.task.name)));
-    }
-    if (!next) return;
-    const stuck = this.tasks.find(({ name, handover }) => {
-      const ending = this.results.get(name)?.activate;
-      return handover === "from" && !(ending?.kind === "verdict" && ending.verdict.ok);
-    });
-    if (isReady && stuck) await this.activate(next, hold(oldLeaderStays(stuck.name)));
-    else await this.takeTurn(next, next.task.together ?? this.turnOf(next));
+  /** Hosts whose turn has not come. */
+  private pending(): HostRun[] {
+    return [...this.acting.values()].filter(({ result }) => result === undefined);
   }
 
-  private turnOf(entry: Registered): Turn {
-    const { isAlive: isUp, isVoter } = toRestart(entry, this.options.declared);
-    if (!isUp) return "starting";
+  private named(names: readonly string[]): HostRun[] {
+    return names.flatMap((name) => this.acting.get(name) ?? []);
+  }
+
+  /** The order of pending hosts that have no place of their own in the run. */
+  private ordinary(fits: (name: string) => boolean = () => true) {
+    const tasks = this.pending().map(({ task }) => task);
+    return orderRestarts(
+      tasks
+        .filter(({ name, handover, voterStep }) => !handover && !voterStep && fits(name))
+        .map((task) => restartOf(task, this.options)),
+    );
+  }
+
+  private turnOf({ task }: HostRun): Turn {
+    const { isAlive, isVoter } = restartOf(task, this.options);
+    if (!isAlive) return "starting";
     return isVoter ? "voter" : "worker";
   }
 
-  /**
-   * All at once, voters too: a daemon that requires a token refuses requests without it, so waves would split the mesh
-   * while they last. No daemon restarts before every host has the file.
-   */
-  private async switchToken(switching: readonly Registered[]): Promise<void> {
-    const reasons = await Promise.all(
-      switching.map(
-        async (entry) => [entry.task.name, await this.whyHeld(entry, "token")] as const,
-      ),
+  private wave(turn: Turn, names: readonly string[], parallel: number): Promise<Turned[]> {
+    const limit = pLimit(parallel);
+    return Promise.all(this.named(names).map((host) => limit(() => this.turns.take(host, turn))));
+  }
+
+  /** A host that waits for its training takes no place in the wave. */
+  private async workerWave(names: readonly string[]): Promise<void> {
+    const limit = pLimit(this.options.maxParallel);
+    const draining = this.draining().filter((host) => this.turnOf(host) !== "voter");
+    await Promise.all(
+      [...draining, ...this.named(names)].map(async (host) => {
+        if (!host.result) await limit(() => this.turns.take(host, "worker"));
+        while (this.turns.isDraining(host)) await this.turns.take(host, this.turnOf(host));
+      }),
     );
-    const bad = reasons.find(([, reason]) => reason !== undefined);
-    if (bad) this.stopped = `the token is not switched: ${bad[0]}: ${bad[1]}`;
-    await Promise.all(switching.map((entry) => this.takeTurn(entry, "token")));
+  }
+
+  /** Deferred hosts that are still waited for. Those that change together with others are not. */
+  private draining(): HostRun[] {
+    return [...this.acting.values()].filter((host) => {
+      const { together, handover, voterStep } = host.task;
+      return !together && !handover && !voterStep && this.turns.isDraining(host);
+    });
+  }
+
+  /** They take turns, because each may restart at any moment of its wait. */
+  private async drainVoters(): Promise<void> {
+    const voters = () => this.draining().filter((host) => this.turnOf(host) === "voter");
+    while (voters().length > 0) for (const host of voters()) await this.turns.take(host, "voter");
+  }
+
+  private chooseCanary(): CanaryChoice {
+    const hosts = this.candidates.map((candidate): CanaryHost => {
+      const isUnproven = this.turns.unproven.has(candidate.name);
+      const result = this.acting.get(candidate.name)?.result;
+      return { ...candidate, isUnproven, ...(result ? { obstacle: obstacleOf(result) } : {}) };
+    });
+    return chooseCanary(hosts, this.options.hasOtherWorkers);
+  }
+
+  /** Tries hosts one at a time, until one has soaked the new code, or none is left that may. */
+  private async proveNewCode(): Promise<void> {
+    const { turns } = this;
+    while (turns.stopped === undefined && turns.withoutCanary === undefined) {
+      const choice = this.chooseCanary();
+      const next =
+        choice.kind === "host"
+          ? this.named([choice.name])
+          : this.draining().filter(({ name }) => turns.unproven.has(name));
+      if (next.length === 0) {
+        if (choice.kind === "wait") turns.withoutCanary = waiting(choice);
+        return;
+      }
+      for (const host of next)
+        if (turns.unproven.has(host.name) && (await turns.take(host, "canary")) === "done")
+          this.hasRestarted = true;
+    }
   }
 
   /**
-   * All at once, voters too: the forwarders are gone, and a daemon that still listens on the loopback is isolated. A
-   * failure does not stop the other restarts, because postponed daemons would be isolated too.
+   * Changes that all daemons make at once, voters too, because waves would split the mesh while they last. A daemon that
+   * requires a token refuses requests without it, so none restarts before every host has the file. Without forwarders, a
+   * daemon that still listens on the loopback is isolated, so there a failure does not stop the other restarts.
    */
-  private async leavePaths(leaving: readonly Registered[]): Promise<void> {
-    await Promise.all(leaving.map((entry) => this.takeTurn(entry, "paths")));
-  }
-
-  /** Activates one host, or holds it. After a failure, hosts whose turn has not come are held. */
-  private async takeTurn(entry: Registered, turn: Turn): Promise<Turned> {
-    const ending = await this.activateNow(entry, turn);
-    // A daemon that was down before may have reasons of its own.
-    if (ending === "failed" && INTERRUPTING.includes(turn))
-      this.stopped ??= `${turn} ${entry.task.name} failed`;
-    return ending;
-  }
-
-  private async activateNow(entry: Registered, turn: Turn): Promise<Turned> {
-    const stopped = turn === "paths" ? undefined : this.stopped;
-    const refusal = stopped ?? (await this.whyHeld(entry, turn));
-    // Meanwhile another host may have failed. Those that start or switch together do so whatever happens to one.
-    const reason = refusal ?? (turn === "voter" || turn === "worker" ? this.stopped : undefined);
-    if (reason !== undefined) {
-      await this.activate(entry, hold(reason));
-      return "held";
+  private async changeTogether(): Promise<void> {
+    const { turns } = this;
+    const members = (change: Task["together"]): HostRun[] =>
+      this.pending().filter(({ task }) => task.together === change && task.handover !== "to");
+    for (const host of members("token")) {
+      const unprepared = await host.whyUnprepared();
+      if (unprepared)
+        turns.stopped ??= `the token is not switched: ${host.name}: ${unprepared.why}`;
     }
-    const ending = await this.activate(entry, entry.task.activate.work);
-    if (failureOf(ending) !== undefined) return "failed";
-    if (ending.kind === "left out") return "held";
-    if (ending.kind === "verdict" && ending.verdict.outcome === "blocked") return "held";
-    // A voter that was down before had no vote to lose, so there is nothing to wait for. Non-effective voters have no
-    // known route, so no peer can count them.
-    if (turn !== "voter" || !entry.task.isVoter) return "done";
-    if (await this.voters.isCounted(entry.task.name)) return "done";
-    const seconds = this.options.voterReturnMilliseconds / 1000;
-    const text = `the other voters do not count it again after ${seconds} s`;
-    void pulumi.log.error(text, entry.host.messages);
-    return "failed";
+    // With new code, the canary is cut off from the others while it soaks.
+    if ([...members("token"), ...members("paths")].some(({ name }) => turns.unproven.has(name)))
+      await this.proveNewCode();
+    if (turns.withoutCanary && members("token").length > 0)
+      turns.stopped ??= "the token is not switched before a canary has tried the new release";
+    for (const change of ["token", "paths"] as const)
+      await Promise.all(members(change).map((host) => turns.take(host, change)));
   }
 
-  private async whyHeld(entry: Registered, turn: Turn): Promise<string | undefined> {
-    const { prepare, secrets, join } = await entry.before;
-    if ([prepare, secrets, join].some(({ kind }) => kind === "left out")) return LEFT_OUT;
-    if (failureOf(prepare) !== undefined) return "prepare failed";
-    if (failureOf(secrets) !== undefined) return "its secret files could not be written";
-    if (turn !== "voter") return undefined;
-    const refusal = await this.voters.whyRefused(entry.task.name);
-    // A dead leader usually takes the last spare vote with it, and the quorum is of no use without a leader.
-    if (refusal === undefined || !(this.options.allowQuorumLoss || this.isFailover)) return refusal;
-    const text = this.options.allowQuorumLoss
-      ? `allowed by p2p:allowQuorumLoss: ${refusal}`
-      : "restarted to replace a leader that is down, although the voters have no quorum meanwhile";
-    void pulumi.log.warn(text, entry.host.messages);
-    return undefined;
+  /** Moves the leader. The old one stops only if the new one is ready; the new one starts only after that. */
+  private async handOver(): Promise<void> {
+    const next = this.pending().find(({ task }) => task.handover === "to");
+    const old = this.pending().filter(({ task }) => task.handover === "from");
+    const isUntried = next && this.turns.withoutCanary && this.turns.unproven.has(next.name);
+    const isPrepared = !next || (!isUntried && (await next.whyUnprepared()) === undefined);
+    const isReady = isPrepared && !(next && old.length > 0 && (await this.isTraining(next)));
+    for (const host of old) {
+      if (isReady || !next) await this.turns.take(host, this.turnOf(host));
+      else await host.postpone((isPrepared ? defer : hold)(newLeaderNotReady(next.name)));
+    }
+    if (!next) return;
+    const stuck = this.hosts.find(
+      ({ task, result }) => task.handover === "from" && !isActivated(result),
+    );
+    if (!isPrepared || !stuck) await this.turns.take(next, next.task.together ?? this.turnOf(next));
+    else await next.postpone(behind(stuck, oldLeaderStays(stuck.name)));
+  }
+
+  /** Training may have begun since the probe. A new leader that is deferred too late would leave the fleet without one. */
+  private async isTraining({ name }: HostRun): Promise<boolean> {
+    if (this.options.settings.endJobs) return false;
+    return trainingOf((await this.options.probe([name])).get(name)).length > 0;
+  }
+
+  /** The restarts of a change of voters, in their order. After one that is not done, all other voters wait. */
+  private async changeVoters(): Promise<void> {
+    const position = ({ task }: HostRun): number => task.voterStep?.position ?? 0;
+    const steps = this.hosts
+      .filter(({ task }) => task.voterStep && task.activate.work.kind !== "in-order")
+      .sort((a, b) => position(a) - position(b));
+    for (const step of steps) {
+      const isDue = isActing(step) && step.result === undefined;
+      if (isDue ? (await this.turns.take(step, "voter")) === "done" : isActivated(step.result))
+        continue;
+      const work = behind(step, `the change of voters waits for ${step.name}`);
+      const later = this.pending().filter(({ task }) => task.voterStep);
+      const others = this.named(this.ordinary().voter);
+      await Promise.all([...later, ...others].map((host) => host.postpone(work)));
+      return;
+    }
   }
 }
 
-function toRestart({ task }: Registered, declared: readonly string[] = []): Restart {
-  // A daemon that does not answer is restarted like a live one: alone, and with a check of the quorum.
-  const isUp = isAlive(task.name, task.facts) || isSilent(task.facts);
-  const isVoter = task.isVoter || declared.includes(task.name);
-  return { name: task.name, isVoter, isAlive: isUp, keepsRunning: task.keepsRunning ?? false };
+function waiting({ cause, why }: Extract<CanaryChoice, { kind: "wait" }>): Work {
+  return cause === "deferred" ? defer(why) : hold(why);
 }
 
-/** The error of a command that failed; `blocked` does not count as a failure. */
-export function failureOf(ending: Ending): string | undefined {
-  if (ending.kind === "lost") return ending.why;
-  if (ending.kind !== "verdict") return undefined;
-  const { verdict } = ending;
-  if (verdict.ok || verdict.outcome === "blocked") return undefined;
-  const failed = verdict.steps.filter((step) => step.status === "failed");
-  const steps = failed.map(({ name, error }) => `${name}: ${error ?? "failed"}`);
-  const errors = [...(verdict.error === undefined ? steps : [verdict.error])];
-  const { rollback } = verdict;
-  if (rollback) {
-    const back = rollback.ok
-      ? "is healthy again"
-      : `is not healthy either: ${rollback.error ?? ""}`;
-    errors.push(`rolled back to release ${rollback.to}, which ${back}`);
-  }
-  return `${verdict.phase}: ${errors.join("; ") || verdict.outcome}`;
+/** A host that waits for a deferred one is deferred too. */
+function behind({ task, result }: HostRun, why: string): Work {
+  const { work } = task.activate;
+  const cause = result ? obstacleOf(result).cause : work.kind === "waiting" && work.cause;
+  return cause === "deferred" ? defer(why) : hold(why);
+}
+
+/** Why a host that has had its turn gets no other. */
+function obstacleOf({ activate, activateWork }: TaskResult): { cause: string; why: string } {
+  if (activateWork.kind === "waiting") return activateWork;
+  const cause = activate.kind === "verdict" ? activate.verdict.outcome : activate.kind;
+  return { cause, why: cause === "lost" ? "its session was lost" : cause };
 }

@@ -5,6 +5,7 @@ import { type Work } from "../work";
 import { type Connection } from "../../../hosts/plan/types";
 import { type Facts } from "../../host/facts";
 import { type ActivateSpec, type PrepareSpec, type SecretsSpec } from "../../host/spec";
+import { type VoterStep } from "../../membership/voterStep";
 import { type JoinSpec } from "../../tailnet/join";
 import { type ProbeTarget } from "../../host/probe/types";
 import { type Ending } from "../../host/resources/ending";
@@ -27,6 +28,8 @@ export interface Task {
   readonly together?: "token" | "paths";
   /** Its part in a move of the leader: `from` has to stop leading before `to` starts. @default none */
   readonly handover?: "from" | "to";
+  /** Its place in a change of voters. @default none */
+  readonly voterStep?: VoterStep;
   /** How the host is probed again after the run. @default it is not */
   readonly target?: ProbeTarget;
   /** The probe's facts; undefined if the host could not be probed. */
@@ -39,6 +42,8 @@ export interface Task {
   readonly waits?: string;
   /** Warnings for the user, shown beside the host's name. */
   readonly warnings: readonly string[];
+  /** What `up` would interrupt or undo here, for the recap of a preview. @default nothing */
+  readonly plannedNotes?: readonly string[];
 }
 
 /** How a host's commands ended; `activate` may have been postponed. */
@@ -48,4 +53,11 @@ export interface TaskResult {
   readonly join: Ending;
   readonly activate: Ending;
   readonly activateWork: Work;
+}
+
+/** True when the host runs the wanted release because of this run. */
+export function isActivated(result: TaskResult | undefined): boolean {
+  if (result?.activate.kind !== "verdict") return false;
+  const { ok, outcome } = result.activate.verdict;
+  return ok && outcome !== "deferred";
 }

@@ -67,9 +67,9 @@ export async function login(
       username: user,
       // ssh2's own timeout is off; the budget limits the time.
       readyTimeout: 0,
-      // A host that dies during a long command closes nothing. This notices it within about two minutes.
+      // A host that dies during a long command closes nothing. This notices it within 75 s.
       keepaliveInterval: 15_000,
-      keepaliveCountMax: 8,
+      keepaliveCountMax: 4,
       algorithms: { serverHostKey: [...algorithmsOf(pinned.type)] as ServerHostKeyAlgorithm[] },
       hostVerifier: (bytes: Buffer) => {
         shown = hostKeyFromWire(bytes);

@@ -3,10 +3,16 @@ import * as pulumi from "@pulumi/pulumi";
 import { describeDrift, nonceOf, type Work } from "../../fleet/work";
 import { type Connection } from "../../../hosts/plan/types";
 import { briefOf, joinDetails } from "../brief";
-import { type Phase, phaseText } from "../remoteText";
-import { type ActivateSpec, type PrepareSpec, type SecretsSpec } from "../spec";
+import { type Phase } from "../remoteText";
+import { type PhaseRunner } from "../runPhase";
+import {
+  type ActivatePresent,
+  type ActivateSpec,
+  type PrepareSpec,
+  type SecretsSpec,
+} from "../spec";
 import { type JoinSpec } from "../../tailnet/join";
-import { type Ending, endingOf } from "./ending";
+import { acceptedInput, type Ending } from "./ending";
 import { connectionInputs } from "./connection";
 
 const COMPONENT = "p2p:components:P2pHost";
@@ -28,29 +34,42 @@ export interface Step<Spec> {
   readonly work: Work;
 }
 
+/** What belongs to one run. It goes to the host beside the spec, and is neither in the state nor in a diff. */
+export type ActivateOptions = Pick<
+  ActivatePresent,
+  "soakSeconds" | "drainSeconds" | "endJobs" | "operator"
+>;
+
+const NOT_RUN: Ending = { kind: "not run" };
+
 /**
  * One host of the fleet: installed files (`prepare`), secret files (`secrets`) and the running daemon (`activate`).
  * Deleting its commands makes no connection and leaves the host as it is; a host is taken down by converging it to
  * `absent` first.
  *
  * The commands are registered by methods, because a rollout registers a host's `activate` only when it is that host's
- * turn.
+ * turn. The resources only record them: the program runs each over its own connection, because the engine ends the whole
+ * run when a resource fails (docs/decisions/0036-the-program-runs-commands.md).
  *
  * @example
- * const host = new P2pHost("gpu-7", connection, new HostParent("hosts"));
+ * const host = new P2pHost("gpu-7", connection, new HostParent("hosts"), runPhase);
  * host.prepare({ spec, work: { kind: "needed", drift, nonce } });
  */
 export class P2pHost {
-  private readonly connection: command.types.input.remote.ConnectionArgs;
   private last: pulumi.Resource[] = [];
+  /** How the latest command that had work ended. */
+  private previous: Promise<Ending> = Promise.resolve(NOT_RUN);
+  /** A command was lost, so no later one runs. */
+  private isLost = false;
+  /** The input of `activate`, once the engine has accepted it. */
+  private activation: string | undefined;
 
   constructor(
     private readonly name: string,
-    connection: Connection,
+    private readonly connection: Connection,
     private readonly parent: HostParent,
-  ) {
-    this.connection = connectionInputs(connection);
-  }
+    private readonly runPhase: PhaseRunner,
+  ) {}
 
   /** Shows messages beside the host's name, also where no component has it. */
   get messages(): pulumi.Resource {
@@ -72,6 +91,7 @@ export class P2pHost {
    * @param key null if none is needed
    */
   join({ spec, work }: Step<JoinSpec>, key: pulumi.Output<string> | null): Promise<Ending> {
+    if (work.kind === "waiting") return this.run("join", stdinOf({}, work), work);
     // Pulumi masks the words of a secret input everywhere in its output, so there are no others than the key.
     const details = joinDetails(spec, nonceOf(work)).digest;
     const stdin = pulumi.output(key).apply((text) => JSON.stringify({ details, key: text }));
@@ -79,27 +99,50 @@ export class P2pHost {
   }
 
   /** Switches the release and waits until it is healthy. */
-  activate(step: Step<ActivateSpec>): Promise<Ending> {
-    return this.runBrief("activate", step);
+  activate({ spec, work }: Step<ActivateSpec>, options: ActivateOptions = {}): Promise<Ending> {
+    return this.run("activate", stdinOf(briefOf(spec).spec, work), work, (input) => {
+      this.activation = input;
+      return this.activateAgain(options);
+    });
   }
 
-  private runBrief(
-    phase: Phase,
-    { spec, work }: Step<PrepareSpec | SecretsSpec | ActivateSpec>,
-  ): Promise<Ending> {
+  /** Repeats `activate` on a host that was deferred. */
+  activateAgain(options: ActivateOptions): Promise<Ending> {
+    if (this.activation === undefined) return Promise.resolve(NOT_RUN);
+    const input = { ...(JSON.parse(this.activation) as object), ...options };
+    return this.runPhase(this.connection, "activate", JSON.stringify(input));
+  }
+
+  private runBrief(phase: Phase, { spec, work }: Step<PrepareSpec | SecretsSpec>): Promise<Ending> {
     return this.run(phase, stdinOf(briefOf(spec).spec, work), work);
   }
 
-  private run(phase: Phase, stdin: pulumi.Input<string>, work: Work): Promise<Ending> {
+  private run(
+    phase: Phase,
+    stdin: pulumi.Input<string>,
+    work: Work,
+    perform = (input: string): Promise<Ending> => this.runPhase(this.connection, phase, input),
+  ): Promise<Ending> {
+    const resource = this.register(phase, stdin, work);
+    if (work.kind !== "needed" || pulumi.runtime.isDryRun()) return Promise.resolve(NOT_RUN);
+    this.previous = this.previous.then(async () => {
+      if (this.isLost) return NOT_RUN;
+      const input = await acceptedInput(resource, stdin);
+      const ending = typeof input === "string" ? await perform(input) : input;
+      this.isLost = ending.kind === "lost";
+      return ending;
+    });
+    return this.previous;
+  }
+
+  private register(phase: Phase, stdin: pulumi.Input<string>, work: Work): command.remote.Command {
     const resource = new command.remote.Command(
       `${this.name}-${phase}`,
       {
-        connection: this.connection,
-        // Without `create` a command never connects, not even a new one: it only represents pending work.
-        ...(work.kind === "waiting" ? {} : { create: phaseText(phase) }),
+        // Without `create`, the plugin never connects.
+        connection: connectionInputs(this.connection),
         stdin,
         logging: command.remote.Logging.None,
-        // sshd refuses unknown variables, and the provider would print a warning for each command.
         addPreviousOutputInEnv: false,
       },
       {
@@ -111,7 +154,7 @@ export class P2pHost {
       },
     );
     this.last = [resource];
-    return endingOf(resource, stdin, work);
+    return resource;
   }
 }
 

@@ -7,8 +7,7 @@ import { leaderPart, starterProgram } from "../part";
 import { formerLeaderWarning } from "../leadershipText";
 import { sha256 } from "../../host/digest";
 import { type Feature, type RunEnd, type RunStart } from "../../fleet/resources/feature";
-import { type Task } from "../../fleet/resources/task";
-import { isActivated } from "./recap";
+import { isActivated, type Task } from "../../fleet/resources/task";
 
 export const leaderFeature: Feature = (start) => {
   const { config, plan, previous } = start;

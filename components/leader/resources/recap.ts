@@ -8,7 +8,7 @@ import { type RecapLeader } from "../../fleet/report/report";
 import { type Facts } from "../../host/facts";
 import { probeFleet } from "../../host/probe/probe";
 import { type RunEnd, type RunStart } from "../../fleet/resources/feature";
-import { type Task, type TaskResult } from "../../fleet/resources/task";
+import { isActivated, type Task } from "../../fleet/resources/task";
 
 /** Restarted followers that are asked again. Asking all of a large fleet would repeat the whole probe. */
 const SAMPLE = 8;
@@ -18,11 +18,6 @@ export interface LeaderVerdict {
   readonly leader: RecapLeader | null;
   /** Why the run is red; undefined if leadership gives no reason. */
   readonly reason?: string;
-}
-
-/** True when the host runs the wanted release because of this run. */
-export function isActivated(result: TaskResult | undefined): boolean {
-  return result?.activate.kind === "verdict" && result.activate.verdict.ok;
 }
 
 export async function judgeLeader(start: RunStart, end: RunEnd): Promise<LeaderVerdict> {

@@ -71,7 +71,7 @@ describe("judge", () => {
       light: "red",
       reasons: [
         "1 of 1 voters unreachable, 0 allowed (34%)",
-        "3 of 3 workers failed, 0 allowed (0)",
+        "2 of 3 workers failed and 1 held, 0 allowed (0)",
       ],
     });
   });

@@ -2,15 +2,15 @@ import { refusalOf } from "../../../../components/fleet/report/work";
 
 describe("refusalOf", () => {
   it("names nodes that get no work from the leader, and what to do", () => {
-    const told = refusalOf({ refusedWork: ["h9", "newcomer"] });
+    const told = refusalOf({ node: "h1", refusedWork: ["h9", "newcomer"] });
     expect(told).toMatch(
       /^it leads, and its queue gives no work to h9, newcomer: not in the inventory when /,
     );
     expect(told).toContain("`h9: { ssh_host: ADDRESS, p2p_enabled: false }`");
-    expect(told).toContain("sudo systemctl restart ringrift-p2p-node");
+    expect(told).toContain("`fleet restart h1`");
   });
 
   it("is null when no node is refused", () => {
-    expect(refusalOf({ refusedWork: [] })).toBeNull();
+    expect(refusalOf({ node: "h1", refusedWork: [] })).toBeNull();
   });
 });

@@ -16,6 +16,8 @@ import {
   unwrapSecret,
   quietly,
   CONNECTION,
+  dialled,
+  ON_MOCKS,
 } from "../../mocks";
 
 const NEEDED: Work = {
@@ -77,6 +79,7 @@ const answers =
   });
 
 const options = (more: Partial<RolloutOptions> = {}): RolloutOptions => ({
+  ...ON_MOCKS,
   maxParallel: 8,
   allowQuorumLoss: false,
   quorum: 2,
@@ -85,10 +88,6 @@ const options = (more: Partial<RolloutOptions> = {}): RolloutOptions => ({
   ...more,
 });
 
-/** Names of commands that would connect to a host, in registration order. */
-const dialled = (registered: readonly Registered[]): string[] =>
-  registered.filter(({ inputs }) => inputs["create"] !== undefined).map(({ name }) => name);
-
 const stdinOf = (registered: readonly Registered[], name: string): unknown =>
   JSON.parse(registered.find((entry) => entry.name === name)?.inputs["stdin"] as string);
 
@@ -96,9 +95,9 @@ quietly();
 
 describe("rollOut", () => {
   it("registers every prepare before the first activate, and the canary first", async () => {
-    const registered = await startMocks(answers([]));
+    await startMocks(answers([]));
     const results = await rollOut([live("w1"), live("w2"), live("w3")], options());
-    expect(dialled(registered)).toEqual([
+    expect(dialled()).toEqual([
       "w1-prepare",
       "w2-prepare",
       "w3-prepare",
@@ -116,7 +115,7 @@ describe("rollOut", () => {
       "w3-prepare": { stdout: undefined },
       "w4-activate": old,
     };
-    const registered = await startMocks((name, inputs) => ({
+    await startMocks((name, inputs) => ({
       ...answers([])(name, inputs),
       ...outputs[name],
     }));
@@ -129,7 +128,7 @@ describe("rollOut", () => {
       ["w3", held],
       ["w4", held],
     ]);
-    expect(dialled(registered)).not.toContain("w2-activate");
+    expect(dialled()).not.toContain("w2-activate");
   });
 
   it("shows the drift under a nonce, keeps the connection secret, and logs no output", async () => {
@@ -146,14 +145,14 @@ describe("rollOut", () => {
       port: 22,
       user: "root",
       hostKey: "ssh-ed25519 AAAA",
-      dialErrorLimit: 2,
-      perDialTimeout: 10,
-      ...(process.env["SSH_AUTH_SOCK"] === undefined
-        ? {}
-        : { agentSocketPath: process.env["SSH_AUTH_SOCK"] }),
+      // The SDK's defaults.
+      dialErrorLimit: 10,
+      perDialTimeout: 15,
     });
     expect(command?.inputs["logging"]).toBe("none");
     expect(command?.inputs["addPreviousOutputInEnv"]).toBe(false);
+    // With a script, the plugin would connect, and its failure would end the whole run.
+    expect("create" in (command?.inputs ?? {})).toBe(false);
     expect("delete" in (command?.inputs ?? {})).toBe(false);
     expect("triggers" in (command?.inputs ?? {})).toBe(false);
   });
@@ -161,7 +160,7 @@ describe("rollOut", () => {
   it("runs nothing on a waiting host", async () => {
     const registered = await startMocks(answers([]));
     const results = await rollOut([task("d1", WAITING), task("w1", NEEDED)], options());
-    expect(dialled(registered)).toEqual(["w1-prepare", "w1-activate"]);
+    expect(dialled()).toEqual(["w1-prepare", "w1-activate"]);
     expect(stdinOf(registered, "d1-activate")).toEqual({
       ...spec("d1"),
       waiting: "unreachable: refused",
@@ -170,14 +169,12 @@ describe("rollOut", () => {
   });
 
   it("holds all other hosts after the canary failed", async () => {
-    const registered = await startMocks(answers(["w1-activate"]));
+    await startMocks(answers(["w1-activate"]));
     const results = await rollOut(
       [live("w1"), live("w2"), live("v1", { isVoter: true })],
       options(),
     );
-    expect(dialled(registered).filter((name) => name.endsWith("activate"))).toEqual([
-      "w1-activate",
-    ]);
+    expect(dialled().filter((name) => name.endsWith("activate"))).toEqual(["w1-activate"]);
     expect(results.get("w2")?.activateWork).toEqual({
       kind: "waiting",
       cause: "held",
@@ -187,9 +184,9 @@ describe("rollOut", () => {
   });
 
   it("uses the next worker as canary when the first one's prepare failed, without a restart there", async () => {
-    const registered = await startMocks(answers(["w1-prepare"]));
+    await startMocks(answers(["w1-prepare"]));
     const results = await rollOut([live("w1"), live("w2")], options());
-    expect(dialled(registered)).toEqual(["w1-prepare", "w2-prepare", "w2-activate"]);
+    expect(dialled()).toEqual(["w1-prepare", "w2-prepare", "w2-activate"]);
     expect(results.get("w1")?.activateWork).toEqual({
       kind: "waiting",
       cause: "held",
@@ -197,25 +194,25 @@ describe("rollOut", () => {
     });
   });
 
-  it("starts all stopped daemons at once, and uses a healthy one as canary", async () => {
-    const registered = await startMocks(answers(["d1-activate"]));
+  it("starts all stopped daemons at once, and still tries one live worker first", async () => {
+    await startMocks(answers(["d1-activate"]));
     const tasks = [live("w1"), live("w2"), task("d1", NEEDED), task("d2", NEEDED)];
     const results = await rollOut(tasks, options());
-    const activated = dialled(registered).filter((name) => name.endsWith("activate"));
+    const activated = dialled().filter((name) => name.endsWith("activate"));
     expect(activated).toEqual(["d1-activate", "d2-activate", "w1-activate", "w2-activate"]);
     expect(results.get("d1")?.activate).toMatchObject({ verdict: { ok: false } });
   });
 
   it("tries one live worker first when no stopped daemon became healthy", async () => {
-    const registered = await startMocks(answers(["d1-activate", "w1-activate"]));
+    await startMocks(answers(["d1-activate", "w1-activate"]));
     const results = await rollOut([live("w1"), live("w2"), task("d1", NEEDED)], options());
-    const activated = dialled(registered).filter((name) => name.endsWith("activate"));
+    const activated = dialled().filter((name) => name.endsWith("activate"));
     expect(activated).toEqual(["d1-activate", "w1-activate"]);
     expect(results.get("w2")?.activateWork).toMatchObject({ why: "held: canary w1 failed" });
   });
 
   it("holds a live voter whose restart would break the quorum", async () => {
-    const registered = await startMocks(answers([]));
+    await startMocks(answers([]));
     const up = (name: string, others: string[]) => [name, facts(name, others)] as const;
     const voters = ["v1", "v2"].map((name) =>
       task(name, NEEDED, { isVoter: true, facts: facts(name, []) }),
@@ -226,7 +223,7 @@ describe("rollOut", () => {
         probe: () => Promise.resolve(new Map([up("v1", ["v2"]), up("v2", ["v1"])])),
       }),
     );
-    expect(dialled(registered)).toEqual(["v1-prepare", "v2-prepare"]);
+    expect(dialled()).toEqual(["v1-prepare", "v2-prepare"]);
     expect(results.get("v1")?.activateWork).toMatchObject({
       kind: "waiting",
       cause: "held",
@@ -235,14 +232,14 @@ describe("rollOut", () => {
   });
 
   it("changes files beside the last voters' daemons, which keep running", async () => {
-    const registered = await startMocks(answers([]));
+    await startMocks(answers([]));
     const voters = ["v1", "v2"].map((name) => live(name, { isVoter: true, keepsRunning: true }));
     await rollOut(voters, options({ probe: () => Promise.reject(new Error("not needed")) }));
-    expect(dialled(registered)).toEqual(["v1-prepare", "v2-prepare", "v1-activate", "v2-activate"]);
+    expect(dialled()).toEqual(["v1-prepare", "v2-prepare", "v1-activate", "v2-activate"]);
   });
 
   it("restarts it with allowQuorumLoss", async () => {
-    const registered = await startMocks(answers([]));
+    await startMocks(answers([]));
     const found = new Map([
       ["v1", facts("v1", ["v2"])],
       ["v2", facts("v2", ["v1"])],
@@ -251,11 +248,11 @@ describe("rollOut", () => {
       task(name, NEEDED, { isVoter: true, facts: facts(name, []) }),
     );
     await rollOut(voters, options({ allowQuorumLoss: true, probe: () => Promise.resolve(found) }));
-    expect(dialled(registered)).toEqual(["v1-prepare", "v2-prepare", "v1-activate", "v2-activate"]);
+    expect(dialled()).toEqual(["v1-prepare", "v2-prepare", "v1-activate", "v2-activate"]);
   });
 
   it("stops when the other voters do not count a restarted voter again", async () => {
-    const registered = await startMocks(answers([]));
+    await startMocks(answers([]));
     const found = new Map([
       ["v1", facts("v1", ["v2", "v3"])],
       ["v2", facts("v2", ["v3"])],
@@ -265,14 +262,12 @@ describe("rollOut", () => {
       task(name, NEEDED, { isVoter: true, facts: facts(name, []) }),
     );
     const results = await rollOut(voters, options({ probe: () => Promise.resolve(found) }));
-    expect(dialled(registered).filter((name) => name.endsWith("activate"))).toEqual([
-      "v1-activate",
-    ]);
+    expect(dialled().filter((name) => name.endsWith("activate"))).toEqual(["v1-activate"]);
     expect(results.get("v2")?.activateWork).toMatchObject({ why: "held: voter v1 failed" });
   });
 
   it("ignores reports about a restarted voter from before its restart", async () => {
-    const registered = await startMocks(answers([]));
+    await startMocks(answers([]));
     const found = new Map(
       ["v1", "v2", "v3"].map((name, _, all) => {
         const others = all.filter((other) => other !== name);
@@ -287,13 +282,11 @@ describe("rollOut", () => {
       task(name, NEEDED, { isVoter: true, facts: facts(name, []) }),
     );
     await rollOut(voters, options({ probe: () => Promise.resolve(found) }));
-    expect(dialled(registered).filter((name) => name.endsWith("activate"))).toEqual([
-      "v1-activate",
-    ]);
+    expect(dialled().filter((name) => name.endsWith("activate"))).toEqual(["v1-activate"]);
   });
 
   it("restarts voters that time out one at a time, and does not count them as stopped", async () => {
-    const registered = await startMocks(answers([]));
+    await startMocks(answers([]));
     const silent = (name: string): Facts => ({
       ...facts(name, []),
       port: [{ pid: 1, ours: true, name: "ringrift-p2p-node.service" }],
@@ -315,7 +308,7 @@ describe("rollOut", () => {
     );
     const probe = (): Promise<Map<string, Facts>> => {
       turns.push(
-        ...dialled(registered)
+        ...dialled()
           .filter((name) => name.endsWith("activate"))
           .slice(turns.length),
       );
@@ -336,9 +329,9 @@ describe("rollOut", () => {
       task(name, NEEDED, { facts: facts(name, ["v1", "v2", "v3"]) }),
     );
     const first = async (more: Partial<RolloutOptions>) => {
-      const registered = await startMocks(answers(["v2-activate"]));
+      await startMocks(answers(["v2-activate"]));
       await rollOut([task("w1", NEEDED), ...voters], options(more));
-      return dialled(registered).filter((name) => name.endsWith("activate"));
+      return dialled().filter((name) => name.endsWith("activate"));
     };
     // The first failure stops the remaining restarts.
     expect(await first({ declared: ["v1", "v2", "v3"] })).toEqual([
@@ -355,7 +348,7 @@ describe("rollOut", () => {
   });
 
   it("probes an unreachable voter only when its vote could change the decision", async () => {
-    const registered = await startMocks(answers([]));
+    await startMocks(answers([]));
     const names = ["v1", "v2", "v3", "v4", "v5"];
     const live = ["v1", "v2", "v3", "v4"];
     const up = (some: readonly string[]) =>
@@ -371,7 +364,7 @@ describe("rollOut", () => {
       return Promise.resolve(up(live));
     };
     await rollOut(voters, options({ probe, quorum: 3 }));
-    expect(dialled(registered).filter((name) => name.endsWith("activate"))).toEqual(
+    expect(dialled().filter((name) => name.endsWith("activate"))).toEqual(
       live.map((name) => `${name}-activate`),
     );
     // Before and after each of the four restarts.
@@ -379,7 +372,7 @@ describe("rollOut", () => {
   });
 
   it("probes all voters again before it refuses a restart", async () => {
-    const registered = await startMocks(answers([]));
+    await startMocks(answers([]));
     const names = ["v1", "v2", "v3"];
     const asked: string[][] = [];
     const voters = names.map((name) =>
@@ -392,7 +385,7 @@ describe("rollOut", () => {
       return Promise.resolve(new Map(some.map((name) => [name, facts(name, names)])));
     };
     await rollOut(voters, options({ probe }));
-    expect(dialled(registered).filter((name) => name.endsWith("activate"))).toEqual([
+    expect(dialled().filter((name) => name.endsWith("activate"))).toEqual([
       "v1-activate",
       "v2-activate",
     ]);
@@ -400,12 +393,12 @@ describe("rollOut", () => {
   });
 
   it("starts a fleet in which every daemon is stopped", async () => {
-    const registered = await startMocks(answers([]));
+    await startMocks(answers([]));
     const voters = ["v1", "v2", "v3"].map((name) =>
       task(name, NEEDED, { isVoter: true, facts: facts(name, [], false) }),
     );
     await rollOut(voters, options());
-    expect(dialled(registered).filter((name) => name.endsWith("activate"))).toEqual([
+    expect(dialled().filter((name) => name.endsWith("activate"))).toEqual([
       "v1-activate",
       "v2-activate",
       "v3-activate",
@@ -416,8 +409,8 @@ describe("rollOut", () => {
     const registered = await startMocks(answers(["w1-activate"]));
     const results = await rollOut([task("w1", IN_ORDER)], options());
     await pulumi.runtime.disconnect();
-    // Without waiting, the inputs are complete: ignoreChanges keeps the values in the state.
-    expect(dialled(registered)).toEqual(["w1-prepare", "w1-activate"]);
+    expect(dialled()).toEqual([]);
+    expect(stdinOf(registered, "w1-activate")).toEqual(spec("w1"));
     expect(results.get("w1")).toEqual({
       prepare: { kind: "not run" },
       secrets: { kind: "not run" },
@@ -451,7 +444,9 @@ describe("rollOut", () => {
     const registered = await startMocks(answers(["w1-activate"]), true);
     await rollOut([task("w1", NEEDED), task("w2", NEEDED)], options());
     await pulumi.runtime.disconnect();
-    expect(dialled(registered).sort()).toEqual([
+    expect(dialled()).toEqual([]);
+    const withWork = registered.filter(({ inputs }) => String(inputs["stdin"]).includes("drift"));
+    expect(withWork.map(({ name }) => name).sort()).toEqual([
       "w1-activate",
       "w1-prepare",
       "w2-activate",
@@ -461,8 +456,7 @@ describe("rollOut", () => {
 });
 
 describe("a move of the leader", () => {
-  const activations = (registered: readonly Registered[]) =>
-    dialled(registered).flatMap((name) => /^(.*)-activate$/.exec(name)?.[1] ?? []);
+  const activations = () => dialled().flatMap((name) => /^(.*)-activate$/.exec(name)?.[1] ?? []);
   const move = () => [
     live("a-new", { handover: "to" }),
     live("b"),
@@ -471,28 +465,28 @@ describe("a move of the leader", () => {
   ];
 
   it("stops the old leader after the canary, and then starts the new one", async () => {
-    const registered = await startMocks(answers([]));
+    await startMocks(answers([]));
     await rollOut(move(), options());
-    expect(activations(registered)).toEqual(["b", "z-old", "a-new", "c"]);
+    expect(activations()).toEqual(["b", "z-old", "a-new", "c"]);
   });
 
   it("holds the new leader if the old one fails to stop", async () => {
-    const registered = await startMocks(answers(["z-old-activate"]));
+    await startMocks(answers(["z-old-activate"]));
     const results = await rollOut(move(), options());
-    expect(activations(registered)).toEqual(["b", "z-old"]);
+    expect(activations()).toEqual(["b", "z-old"]);
     expect(results.get("a-new")?.activateWork).toMatchObject({
       why: "held: the old leader z-old has to stop first",
     });
   });
 
   it("leaves the old leader alone if the new one could not be prepared", async () => {
-    const registered = await startMocks(answers(["a-new-prepare"]));
+    await startMocks(answers(["a-new-prepare"]));
     await rollOut(move(), options());
-    expect(activations(registered)).toEqual(["b", "c"]);
+    expect(activations()).toEqual(["b", "c"]);
   });
 
   it("restarts the last two voters if the old leader is the third, and dead", async () => {
-    const registered = await startMocks(answers([]));
+    await startMocks(answers([]));
     const alive = new Map([
       ["v2", facts("v2", ["v3"])],
       ["v3", facts("v3", ["v2"])],
@@ -503,6 +497,6 @@ describe("a move of the leader", () => {
       live("v3", { isVoter: true, handover: "to" }),
     ];
     await rollOut(voters, options({ probe: () => Promise.resolve(alive) }));
-    expect(activations(registered)).toEqual(["v3", "v2"]);
+    expect(activations()).toEqual(["v3", "v2"]);
   });
 });

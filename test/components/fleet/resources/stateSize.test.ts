@@ -16,7 +16,7 @@ import { readConfig } from "../../../../components/fleet/resources/config";
 import { type Work } from "../../../../components/fleet/work";
 import { readSource } from "../../../../components/host/sources";
 import { loadInventory } from "../../../../hosts/inventory";
-import { isSecret, type Registered, startMocks, unwrapSecret } from "../../mocks";
+import { isSecret, ON_MOCKS, type Registered, startMocks, unwrapSecret } from "../../mocks";
 
 const HOSTS = 500;
 const folder = mkdtempSync(join(tmpdir(), "state-size-"));
@@ -80,6 +80,7 @@ async function stateOf(goal: HostGoal, work: Work, last = SUCCESS): Promise<numb
     warnings: [],
   };
   await rollOut([task], {
+    ...ON_MOCKS,
     maxParallel: 8,
     allowQuorumLoss: true,
     quorum: 1,

@@ -6,7 +6,7 @@ import {
 } from "../../../../components/fleet/resources/rollout";
 import { type Work } from "../../../../components/fleet/work";
 import { type Facts } from "../../../../components/host/facts";
-import { type Answer, type Registered, startMocks, quietly, CONNECTION } from "../../mocks";
+import { type Answer, dialled, ON_MOCKS, startMocks, quietly, CONNECTION } from "../../mocks";
 
 const NEEDED: Work = { kind: "needed", drift: [], nonce: "2026-01-01T00:00:00.000Z" };
 const IN_ORDER: Work = { kind: "in-order" };
@@ -45,27 +45,22 @@ const answers =
     }),
   });
 const options: RolloutOptions = {
+  ...ON_MOCKS,
   maxParallel: 1,
   allowQuorumLoss: false,
   quorum: 3,
   voterReturnMilliseconds: 1,
   probe: () => Promise.resolve(new Map()),
 };
-/** Commands that would connect to a host, in order; `prepare` has nothing to do here. */
-const dialled = (registered: readonly Registered[]): string[] =>
-  registered
-    .filter(({ inputs }) => inputs["create"] !== undefined)
-    .map(({ name }) => name)
-    .filter((name) => !name.endsWith("-prepare"));
 
 quietly();
 
 describe("a switch of the cluster token", () => {
   it("restarts all daemons at once, voters included, after the last file is written and before other work", async () => {
-    const registered = await startMocks(answers([]));
+    await startMocks(answers([]));
     const worker = voter("w", { isVoter: false, together: undefined });
     await rollOut([voter("a"), voter("b"), voter("c"), worker], options);
-    expect(dialled(registered)).toEqual([
+    expect(dialled()).toEqual([
       "a-secrets",
       "b-secrets",
       "c-secrets",
@@ -78,10 +73,10 @@ describe("a switch of the cluster token", () => {
   });
 
   it("does not start when one of the files could not be written", async () => {
-    const registered = await startMocks(answers(["b-secrets"]));
+    await startMocks(answers(["b-secrets"]));
     const told = jest.spyOn(pulumi.log, "error");
     const results = await rollOut([voter("a"), voter("b"), voter("c")], options);
-    expect(dialled(registered)).toEqual(["a-secrets", "b-secrets", "c-secrets"]);
+    expect(dialled()).toEqual(["a-secrets", "b-secrets", "c-secrets"]);
     expect(told.mock.calls.map(([text]) => text)).toEqual(["activate: boom"]);
     expect([...results].map(([name, { activateWork }]) => [name, activateWork])).toEqual(
       ["a", "b", "c"].map((name) => [
@@ -105,10 +100,10 @@ describe("a switch of the cluster token", () => {
   });
 
   it("holds the other hosts when one restart fails", async () => {
-    const registered = await startMocks(answers(["b-activate"]));
+    await startMocks(answers(["b-activate"]));
     const worker = voter("w", { isVoter: false, together: undefined });
     const results = await rollOut([voter("a"), voter("b"), worker], options);
-    expect(dialled(registered)).not.toContain("w-activate");
+    expect(dialled()).not.toContain("w-activate");
     expect(results.get("w")?.activateWork).toEqual({
       kind: "waiting",
       cause: "held",
@@ -119,13 +114,13 @@ describe("a switch of the cluster token", () => {
 
 describe("paths that are turned off", () => {
   it("restart all daemons at once, and a failed one delays none", async () => {
-    const registered = await startMocks(answers(["b-activate"]));
+    await startMocks(answers(["b-activate"]));
     const leaving = ["a", "b", "c"].map((name) =>
       voter(name, { together: "paths", secrets: undefined }),
     );
     const worker = voter("w", { isVoter: false, together: undefined, secrets: undefined });
     const results = await rollOut([...leaving, worker], options);
-    expect(dialled(registered)).toEqual(["a-activate", "b-activate", "c-activate", "w-activate"]);
+    expect(dialled()).toEqual(["a-activate", "b-activate", "c-activate", "w-activate"]);
     expect([...results].map(([name, { activate }]) => [name, activate.kind])).toEqual([
       ["a", "verdict"],
       ["b", "verdict"],

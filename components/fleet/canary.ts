@@ -1,0 +1,77 @@
+/** Which host tries new code, packages or a new interpreter before all others. Pure. */
+
+/** Hosts that can be lost most easily come first. */
+const ROLES = ["worker", "voter", "leader"] as const;
+
+export interface CanaryHost {
+  readonly name: string;
+  readonly role: (typeof ROLES)[number];
+  /** It would get code that has not been soaked anywhere. */
+  readonly isUnproven: boolean;
+  /** The release has failed here before. */
+  readonly hasFailed: boolean;
+  readonly isProbed: boolean;
+  readonly isAlive: boolean;
+  readonly isTraining: boolean;
+  /** Its place in the run is fixed, by a move of the leader or a change of voters. */
+  readonly isOrdered: boolean;
+  /** Why it cannot be restarted in this run; undefined if it can. */
+  readonly obstacle?: { readonly cause: string; readonly why: string };
+}
+
+export type CanaryChoice =
+  | { readonly kind: "host"; readonly name: string }
+  /** No host needs a canary, or the first of the ordered hosts soaks in its turn. */
+  | { readonly kind: "none" }
+  /** Hosts with unproven code have to wait; `deferred` if only training is in the way. */
+  | { readonly kind: "wait"; readonly cause: "held" | "deferred"; readonly why: string };
+
+/** @param hasOtherWorkers other stacks of the fleet have workers */
+export function chooseCanary(hosts: readonly CanaryHost[], hasOtherWorkers = false): CanaryChoice {
+  const unproven = hosts.filter(({ isUnproven }) => isUnproven);
+  if (unproven.every(({ obstacle }) => obstacle !== undefined)) return { kind: "none" };
+  const failed = hosts.find(({ hasFailed }) => hasFailed);
+  const workers = hosts.filter(({ role }) => role === "worker");
+  if (failed && hasOtherWorkers && workers.length === 0)
+    return held(
+      `the release failed on ${failed.name}, and has to be tried on a worker: give this stack one in p2p:shard.stacks`,
+    );
+  // What an unreachable worker runs is unknown, so it only counts if no other worker answers.
+  const unknown = workers.some(({ isProbed }) => isProbed) ? [] : workers;
+  // With p2p:limit the operator chooses the canary, but not for a release that has failed.
+  const eligible = [...unproven, ...unknown].filter(
+    ({ obstacle }) => failed !== undefined || obstacle?.cause !== "limited",
+  );
+  const role = ROLES.find((one) => eligible.some((host) => host.role === one));
+  const peers = eligible.filter((host) => host.role === role).sort(byPreference);
+  const ready = peers.filter(({ obstacle }) => obstacle === undefined);
+  const free = ready.find(({ isOrdered }) => !isOrdered);
+  if (free) return { kind: "host", name: free.name };
+  return ready.length > 0 ? { kind: "none" } : waitFor(peers);
+}
+
+/** Where the release has failed already, another failure costs no further host. */
+function byPreference(a: CanaryHost, b: CanaryHost): number {
+  return (
+    Number(a.isTraining) - Number(b.isTraining) ||
+    Number(b.hasFailed) - Number(a.hasFailed) ||
+    Number(b.isAlive) - Number(a.isAlive) ||
+    (a.name < b.name ? -1 : 1)
+  );
+}
+
+function waitFor(peers: readonly CanaryHost[]): CanaryChoice {
+  const training = peers.find(({ obstacle }) => obstacle?.cause === "deferred");
+  if (training) {
+    const why = `the new release has to be tried on a ${training.role} first, and ${training.name} is deferred`;
+    return { kind: "wait", cause: "deferred", why };
+  }
+  const [first] = peers;
+  if (!first?.obstacle) return { kind: "none" };
+  const { name, role, isProbed, obstacle } = first;
+  const advice = isProbed ? "" : "; P2P_LIMIT without the workers makes a voter the canary";
+  const why = obstacle.why.replace(/^held: /, "");
+  return held(`the new release has to be tried on a ${role} first (${name}: ${why})${advice}`);
+}
+
+const held = (why: string): CanaryChoice => ({ kind: "wait", cause: "held", why });

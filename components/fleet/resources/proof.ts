@@ -1,0 +1,67 @@
+/** Which hosts would get code that no host has soaked, from their tasks. Pure. */
+
+import { trainingOf } from "../../host/jobFacts";
+import { bringsNewCode, hasFailedBefore, runsWantedCode } from "../../host/restart";
+import { leads } from "../../leader/leadership";
+import { type CanaryHost } from "../canary";
+import { matchesLimit } from "../limit";
+import { isAlive, isSilent } from "../quorum";
+import { type Restart } from "../waves";
+import { type RolloutOptions } from "./rolloutOptions";
+import { type Task } from "./task";
+
+export function restartOf(task: Task, { declared = [], leader }: RolloutOptions): Restart {
+  const { name, facts } = task;
+  return {
+    name,
+    isVoter: task.isVoter || declared.includes(name),
+    // A daemon that does not answer is restarted like a live one: alone, and with a check of the quorum.
+    isAlive: isAlive(name, facts) || isSilent(facts),
+    keepsRunning: task.keepsRunning ?? false,
+    isLeader: name === leader || leads(name, facts),
+  };
+}
+
+export function canaryHosts(tasks: readonly Task[], options: RolloutOptions): CanaryHost[] {
+  const present = tasks.filter(({ activate }) => activate.spec.state === "present");
+  const { soakSeconds } = options.settings;
+  const proven = new Set(present.filter((task) => hasSoaked(task, soakSeconds)).map(codeOf));
+  return present.map((task) => {
+    const { name, facts, activate } = task;
+    const restart = restartOf(task, options);
+    const isOrdered = task.handover !== undefined || task.voterStep !== undefined;
+    const isNew =
+      activate.work.kind !== "in-order" &&
+      facts !== undefined &&
+      bringsNewCode(activate.spec, facts);
+    return {
+      name,
+      role: restart.isLeader ? "leader" : restart.isVoter || isOrdered ? "voter" : "worker",
+      isUnproven: isNew && !proven.has(codeOf(task)),
+      hasFailed: facts !== undefined && isNew && hasFailedBefore(activate.spec, facts),
+      isProbed: facts !== undefined,
+      isAlive: restart.isAlive,
+      isTraining: trainingOf(facts).length > 0,
+      isOrdered,
+      obstacle: obstacleOf(task, options.limit ?? []),
+    };
+  });
+}
+
+function obstacleOf({ name, activate }: Task, limit: readonly string[]): CanaryHost["obstacle"] {
+  if (!matchesLimit(name, limit)) return { cause: "limited", why: "outside p2p:limit" };
+  return activate.work.kind === "waiting" ? activate.work : undefined;
+}
+
+/** Its daemon runs the wanted code, and has been up for as long as a soak takes. */
+function hasSoaked({ name, facts, activate }: Task, seconds: number): boolean {
+  if (!facts || !isAlive(name, facts)) return false;
+  return runsWantedCode(activate.spec, facts) && (facts.health?.uptimeSeconds ?? 0) >= seconds;
+}
+
+/** Hosts for which this is equal can prove a release for each other. */
+function codeOf({ prepare: { spec } }: Task): string {
+  if (spec.state === "absent") return "";
+  const { interpreter, requirements } = spec.python;
+  return JSON.stringify([spec.source?.commit, interpreter, requirements]);
+}

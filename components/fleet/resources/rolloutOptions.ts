@@ -1,0 +1,29 @@
+import { type PhaseRunner } from "../../host/runPhase";
+import { type FleetPolicy } from "../report/policy";
+import { type RolloutSettings } from "../settings/rollout";
+import { type VoterWatchOptions } from "../voterWatch";
+import { type StateFormat } from "./previousRun";
+
+export interface RolloutOptions extends VoterWatchOptions {
+  readonly maxParallel: number;
+  readonly settings: RolloutSettings;
+  readonly run: PhaseRunner;
+  /** How many hosts may be lost before the others are held. @default none */
+  readonly policy?: FleetPolicy;
+  /** `p2p:limit`. @default every host */
+  readonly limit?: readonly string[];
+  /** The planned leader. @default only the one that reports itself */
+  readonly leader?: string | null;
+  /** Other stacks of the fleet have workers. @default false */
+  readonly hasOtherWorkers?: boolean;
+  /** Who started the run. @default unknown */
+  readonly operator?: string;
+  /** @default the newest */
+  readonly stateFormat?: StateFormat;
+  /**
+   * Voters of the file. One that the plan calls unreachable may still be connected by a path that this run removes, so
+   * it is never restarted together with another.
+   * @default the effective ones
+   */
+  readonly declared?: readonly string[];
+}

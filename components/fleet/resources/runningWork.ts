@@ -1,0 +1,80 @@
+/** What a run does about the jobs that its restarts would end, and what it says about them. Pure. */
+
+import { describeJobs, interruptedJobs, trainingOf } from "../../host/jobFacts";
+import { undoesRollback } from "../../host/restart";
+import { type RolloutSettings } from "../settings/rollout";
+import { defer, type Work } from "../work";
+import { type Task } from "./task";
+
+/** Without the job's age, so that the next run has the same outputs. */
+export const TRAINING =
+  "training runs here; a later up updates it, or P2P_END_JOBS=true ends the job";
+
+/** Changes that several hosts have to make together. Half of one would split the fleet. */
+const JOINT_CHANGES: readonly { what: string; includes: (task: Task) => boolean }[] = [
+  { what: "the switch of the cluster token", includes: ({ together }) => together === "token" },
+  { what: "turning p2p:paths off", includes: ({ together }) => together === "paths" },
+  { what: "the move of the leader", includes: ({ handover }) => handover !== undefined },
+];
+
+/** Defers hosts whose training must not end and will not be waited for, and lists every restart's jobs. */
+export function keepRunningWork(tasks: readonly Task[], settings: RolloutSettings): Task[] {
+  const training = settings.endJobs
+    ? []
+    : tasks.filter((task) => restarts(task) && trainingOf(task.facts).length > 0);
+  const stuck = JOINT_CHANGES.flatMap(({ what, includes }) => {
+    const host = training.find(includes);
+    return host ? [{ includes, why: `${what} waits for the training on ${host.name}` }] : [];
+  });
+  return tasks.map((task) => {
+    if (task.activate.work.kind !== "needed") return task;
+    const joint = stuck.find(({ includes }) => includes(task));
+    const isTraining = training.includes(task);
+    const isDeferred = joint !== undefined || (isTraining && settings.drainSeconds === 0);
+    if (!isDeferred) {
+      const notes = [...jobNotes(task, settings), ...rollbackNotes(task)];
+      return { ...task, plannedNotes: notes, warnings: [...task.warnings, ...notes] };
+    }
+    const why = isTraining || !joint ? TRAINING : joint.why;
+    const jobs = isTraining ? [`running: ${describeJobs(interruptedJobs(task.facts))}`] : [];
+    const warnings = [...task.warnings, `deferred: ${why}`, ...jobs, ...rollbackNotes(task)];
+    return { ...deferred(task, why), warnings };
+  });
+}
+
+function restarts({ activate, keepsRunning }: Task): boolean {
+  return activate.work.kind === "needed" && keepsRunning !== true;
+}
+
+function deferred(task: Task, why: string): Task {
+  const wait = <T extends { readonly work: Work }>(step: T): T =>
+    step.work.kind === "needed" ? { ...step, work: defer(why) } : step;
+  const left = { ...task, activate: wait(task.activate) };
+  // `prepare` removes the path forwarder, or writes `preferred_leader`, with which a daemon leads after its next crash.
+  if (task.together !== "paths" && task.handover !== "to") return left;
+  return { ...left, prepare: wait(task.prepare), secrets: task.secrets && wait(task.secrets) };
+}
+
+function jobNotes(task: Task, { drainSeconds, endJobs }: RolloutSettings): string[] {
+  if (!restarts(task)) return [];
+  const training = trainingOf(task.facts);
+  const others = interruptedJobs(task.facts).filter(({ kind }) => kind !== "training");
+  const fate = endJobs
+    ? "up ends these jobs, as endJobs asks"
+    : `up waits up to ${drainSeconds} s for these jobs, and then defers the host`;
+  return [
+    ...(training.length > 0 ? [`${fate}: ${describeJobs(training)}`] : []),
+    ...(others.length > 0 ? [`the restart ends these jobs: ${describeJobs(others)}`] : []),
+  ];
+}
+
+function rollbackNotes({ activate, prepare, facts }: Task): string[] {
+  if (!facts || !undoesRollback(activate.spec, facts)) return [];
+  const running = facts.source?.commit;
+  const wanted = prepare.spec.state === "present" ? prepare.spec.source?.commit : undefined;
+  const advice =
+    running && wanted && running !== wanted
+      ? `pulumi config set --path p2p:source.commit ${running}`
+      : "revert the change of the settings or the inventory that it took back";
+  return [`up would undo the rollback that fleet rollback made here; to keep it: ${advice}`];
+}

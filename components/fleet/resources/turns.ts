@@ -1,0 +1,179 @@
+/** One host's turn in a rollout: whether it may restart now, and what its ending means for the others. */
+
+import { type Ending } from "../../host/resources/ending";
+import { whyNotStep } from "../../membership/voterStep";
+import { allowed } from "../report/policy";
+import { VoterWatch } from "../voterWatch";
+import { type Turn } from "../waves";
+import { hold, type Work } from "../work";
+import { failureOf, type HostRun } from "./hostRun";
+import { restartOf } from "./proof";
+import { type RolloutOptions } from "./rolloutOptions";
+import { type Task } from "./task";
+
+/** How a host's turn ended. */
+export type Turned = "done" | "failed" | "held" | "deferred";
+
+/** A failure on such a turn holds the hosts after it. A daemon that was down may have reasons of its own. */
+const INTERRUPTING: readonly Turn[] = ["canary", "voter", "worker", "token"];
+
+/**
+ * The longest that one command waits for training. The quorum is checked before each, and a host whose controller is
+ * gone does not restart hours later.
+ */
+const SLICE_SECONDS = 60;
+
+export class Turns {
+  /** Why every host whose turn has not come is held. */
+  stopped: string | undefined;
+  /** Hosts that would get code which no host has soaked. Empty once one has. */
+  readonly unproven = new Set<string>();
+  /** What becomes of those hosts, if the run has no canary. */
+  withoutCanary: Work | undefined;
+
+  private readonly voters: VoterWatch;
+  /** The run replaces a leader that is down. */
+  private readonly isFailover: boolean;
+  private readonly lost = { voters: 0, workers: 0 };
+  /** When the wait for a host's training ends, by `performance.now()`. */
+  private readonly drainEnds = new Map<string, number>();
+
+  constructor(
+    private readonly tasks: readonly Task[],
+    private readonly options: RolloutOptions,
+  ) {
+    this.isFailover =
+      tasks.some(
+        ({ handover, activate }) => handover === "to" && activate.work.kind === "needed",
+      ) && !tasks.some(({ handover }) => handover === "from");
+    this.voters = new VoterWatch(
+      tasks.filter((task) => task.isVoter),
+      { ...options, allowQuorumLoss: options.allowQuorumLoss || this.isFailover },
+    );
+  }
+
+  /** Activates one host, or holds it. It does not wait for training unless it was deferred before. */
+  async take(host: HostRun, turn: Turn): Promise<Turned> {
+    const refusal = await this.refusal(host, turn);
+    if (refusal !== undefined) {
+      await host.postpone(refusal);
+      return refusal.kind === "waiting" && refusal.cause === "deferred" ? "deferred" : "held";
+    }
+    const { settings, operator } = this.options;
+    const isTrial = this.unproven.has(host.name);
+    const soakSeconds = isTrial ? settings.soakSeconds : 0;
+    if (soakSeconds > 0 && !host.result)
+      host.log("info", `canary: the new release has to stay healthy here for ${soakSeconds} s`);
+    const drainSeconds = Math.min(SLICE_SECONDS, this.drainLeft(host));
+    const { endJobs } = settings;
+    const ending = await host.activate({ soakSeconds, drainSeconds, endJobs, operator });
+    const turned = await this.judge(host, turn, ending);
+    if (isTrial && turned === "done") this.recordTrial(host, ending);
+    if (turned === "failed") await this.recordFailure(host, turn, ending, isTrial);
+    if (turned === "deferred" && !this.drainEnds.has(host.name)) this.beginDrain(host);
+    return turned;
+  }
+
+  /** True while a deferred host is worth another turn. */
+  isDraining(host: HostRun): boolean {
+    const ending = host.result?.activate;
+    const isDeferred = ending?.kind === "verdict" && ending.verdict.outcome === "deferred";
+    return isDeferred && this.stopped === undefined && this.drainLeft(host) > 0;
+  }
+
+  private drainLeft({ name }: HostRun): number {
+    return Math.max(0, Math.ceil(((this.drainEnds.get(name) ?? 0) - performance.now()) / 1000));
+  }
+
+  private beginDrain(host: HostRun): void {
+    const { drainSeconds } = this.options.settings;
+    this.drainEnds.set(host.name, performance.now() + drainSeconds * 1000);
+    if (drainSeconds > 0) host.log("info", `waiting up to ${drainSeconds} s for its training`);
+  }
+
+  private async refusal(host: HostRun, turn: Turn): Promise<Work | undefined> {
+    const isUnproven = this.unproven.has(host.name);
+    const unprepared = await host.whyUnprepared();
+    if (this.stopped !== undefined && (turn !== "paths" || isUnproven)) return hold(this.stopped);
+    if (unprepared) {
+      // What cannot be built for the canary is probably wrong for all hosts.
+      if (unprepared.isFailure && isUnproven && turn === "canary" && !this.mayLose(host))
+        this.stopped = `canary ${host.name} failed`;
+      return hold(unprepared.why);
+    }
+    if (isUnproven && this.withoutCanary) return this.withoutCanary;
+    if (!this.takesVote(host, turn)) return undefined;
+    // Meanwhile another host may have failed.
+    const why = (await this.whyNoQuorum(host)) ?? this.stopped;
+    if (why !== undefined) this.drainEnds.delete(host.name);
+    return why === undefined ? undefined : hold(why);
+  }
+
+  private takesVote({ task }: HostRun, turn: Turn): boolean {
+    if (turn !== "canary" || task.together !== undefined) return turn === "voter";
+    const { isVoter, isAlive } = restartOf(task, this.options);
+    return isVoter && isAlive;
+  }
+
+  private async whyNoQuorum(host: HostRun): Promise<string | undefined> {
+    const { voterStep } = host.task;
+    const refusal = voterStep
+      ? await whyNotStep(voterStep, this.options.probe)
+      : await this.voters.whyRefused(host.name);
+    // A dead leader usually takes the last spare vote with it, and the quorum is of no use without a leader.
+    if (refusal === undefined || !(this.options.allowQuorumLoss || this.isFailover)) return refusal;
+    const text = this.options.allowQuorumLoss
+      ? `allowed by p2p:allowQuorumLoss: ${refusal}`
+      : "restarted to replace a leader that is down, although the voters have no quorum meanwhile";
+    host.log("warn", text);
+    return undefined;
+  }
+
+  private async judge(host: HostRun, turn: Turn, ending: Ending): Promise<Turned> {
+    if (failureOf(ending) !== undefined) return "failed";
+    if (ending.kind !== "verdict" || ending.verdict.outcome === "blocked") return "held";
+    if (ending.verdict.outcome === "deferred") return "deferred";
+    // A voter that was down before had no vote to lose, so there is nothing to wait for. Non-effective voters have no
+    // known route, so no peer can count them.
+    if (!this.takesVote(host, turn) || !host.task.isVoter) return "done";
+    if (await this.voters.isCounted(host.name)) return "done";
+    const seconds = this.options.voterReturnMilliseconds / 1000;
+    host.log("error", `the other voters do not count it again after ${seconds} s`);
+    return "failed";
+  }
+
+  /** A host does not soak if nothing turns out to be new there. It then proves nothing. */
+  private recordTrial({ name }: HostRun, ending: Ending): void {
+    const hasSoaked = ending.kind === "verdict" && ending.verdict.soaked !== undefined;
+    if (hasSoaked || this.options.settings.soakSeconds === 0) this.unproven.clear();
+    else this.unproven.delete(name);
+  }
+
+  private async recordFailure(
+    host: HostRun,
+    turn: Turn,
+    ending: Ending,
+    isTrial: boolean,
+  ): Promise<void> {
+    if (!isTrial && !INTERRUPTING.includes(turn)) return;
+    // A lost session says nothing about the release.
+    if (ending.kind !== "lost" || !this.mayLose(host))
+      this.stopped ??= `${turn} ${host.name} failed`;
+    else if (this.takesVote(host, turn)) await this.awaitLostVoter(host);
+  }
+
+  /** Counts a failed host. @returns whether `p2p:policy` lets the others go on */
+  private mayLose({ task }: HostRun): boolean {
+    const role = task.isVoter ? "voters" : "workers";
+    const total = this.tasks.filter(({ isVoter }) => isVoter === task.isVoter).length;
+    return ++this.lost[role] <= allowed(this.options.policy?.[role].maxFailed ?? 0, total);
+  }
+
+  /** Its agent may still be about to restart it. A command that does nothing waits for that agent's lock. */
+  private async awaitLostVoter({ name, task }: HostRun): Promise<void> {
+    const nothing = JSON.stringify({ node: name, names: [] });
+    const ending = await this.options.run(task.connection, "disarm", nothing);
+    const isBack = failureOf(ending) === undefined && (await this.voters.isCounted(name));
+    if (!isBack) this.voters.doubt(name);
+  }
+}

@@ -1,0 +1,49 @@
+import { operatorName } from "../../../../components/fleet/operator";
+import { readSettings } from "../../../../components/fleet/settings/fleetSettings";
+
+function read(values: Record<string, unknown>) {
+  const get = (name: string) => (name in values ? JSON.stringify(values[name]) : undefined);
+  const { settings, mistakes } = readSettings({ names: Object.keys(values), get });
+  return { ...settings.rollout, mistakes };
+}
+
+describe("p2p:rollout", () => {
+  afterEach(() => delete process.env["P2P_END_JOBS"]);
+
+  it("soaks for a minute, and neither waits for jobs nor ends them", () => {
+    expect(read({})).toEqual({ soakSeconds: 60, drainSeconds: 0, endJobs: false, mistakes: [] });
+  });
+
+  it("takes endJobs from the environment, and keeps the rest", () => {
+    process.env["P2P_END_JOBS"] = "true";
+    expect(read({ rollout: { soakSeconds: "0" } })).toMatchObject({
+      soakSeconds: 0,
+      endJobs: true,
+    });
+    process.env["P2P_END_JOBS"] = "please";
+    expect(read({}).mistakes).toEqual([
+      'p2p:rollout.endJobs (P2P_END_JOBS): expected true or false, got "please"',
+    ]);
+  });
+
+  it("refuses a soak that does not fit into a command", () => {
+    expect(read({ healthSeconds: 800 }).mistakes).toEqual([]);
+    expect(read({ healthSeconds: 400, rollout: { soakSeconds: 500 } }).mistakes).toEqual([
+      "p2p:rollout.soakSeconds: expected at most 380 with p2p:healthSeconds 400, got 500",
+    ]);
+    expect(read({ rollout: { drainSeconds: -1 } }).mistakes).toHaveLength(1);
+  });
+});
+
+describe("the operator", () => {
+  it("is CI's actor, else git's user", () => {
+    const git = {
+      PATH: process.env["PATH"],
+      GIT_CONFIG_COUNT: "1",
+      GIT_CONFIG_KEY_0: "user.name",
+      GIT_CONFIG_VALUE_0: "Ada Example",
+    };
+    expect(operatorName({ ...git, GITHUB_ACTOR: "octo" })).toBe("octo");
+    expect(operatorName(git)).toBe("Ada Example");
+  });
+});
