@@ -9,6 +9,7 @@ import { judge, type Judgement, worsen } from "../report/policy";
 import { makeRecap } from "../report/report";
 import { versionNotes } from "../report/versions";
 import { type FleetPlan } from "../../../hosts/plan/types";
+import { waitsForVoters } from "../../membership/messages";
 import { machineOf } from "../../host/machine";
 import {
   type CommonOutputs,
@@ -99,7 +100,11 @@ function judgeRun(
   { policy }: FleetConfig,
   notices: readonly Notice[],
 ): Judgement {
-  const judged = judge(outcomes, policy);
+  // A held change of voters has a yellow notice of its own.
+  const judged = judge(
+    outcomes.filter((outcome) => !waitsForVoters(outcome)),
+    policy,
+  );
   const judgement = notices.reduce(
     (sum, { light, reason }) => (light === "green" ? sum : worsen(sum, { light, reason })),
     judged,
