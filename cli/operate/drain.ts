@@ -135,7 +135,7 @@ async function wait(
 ): Promise<DrainResult> {
   tell(name, "drained");
   const { facts, jobs, state, reason } = await waitForJobs(before, {
-    probe: async () => (await fleet.probe([name])).get(name),
+    probe: () => fleet.probeOne(name),
     timeoutMilliseconds: timeout * 1000,
     signal,
     tell: (text) => tell(name, text),

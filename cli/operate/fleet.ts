@@ -1,5 +1,6 @@
 /** The fleet as a command reaches it: the chosen hosts, their facts, and the agent's phases. */
 
+import { setTimeout as sleep } from "node:timers/promises";
 import { matchesLimit, uselessPatterns } from "../../components/fleet/limit";
 import { type FleetSettings } from "../../components/fleet/settings/fleetSettings";
 import { factsOf } from "../../components/fleet/work";
@@ -20,15 +21,17 @@ import { subjectOf } from "../stack/settings";
 import { requestOf } from "../statusRequest";
 import { UsageError } from "../usageError";
 import { type OperateOptions } from "./options";
-import { type HostResult } from "./results";
+import { type HostResult, tell } from "./results";
 
 const STAGE_MILLISECONDS = 60_000;
+const BATCH_MILLISECONDS = 100;
 
 export type Probes = ReadonlyMap<string, ProbeResult>;
 
 export class Fleet {
   /** Hosts whose real supervisor is not the one that the plan guessed. */
   private readonly corrected = new Map<string, DeployHostPlan>();
+  private batch: { readonly names: string[]; readonly probes: Promise<Probes> } | undefined;
 
   private constructor(
     readonly plan: FleetPlan,
@@ -46,7 +49,8 @@ export class Fleet {
     const { file, planOptions, settings, divide } = subjectOf(options.file, options);
     const plan = planOrErrors(readInventory(file), file, planOptions)?.plan;
     if (!plan) return undefined;
-    const own = deployedHosts(divide ? divide(plan).part : plan);
+    const part = divide ? divide(plan).part : plan;
+    const own = deployedHosts(part);
     const wanted = patterns.length > 0 ? patterns : settings.limit;
     const names = own.map(({ name }) => name);
     const [useless] = uselessPatterns(wanted, names);
@@ -55,6 +59,9 @@ export class Fleet {
         `${JSON.stringify(useless)} matches no deployed host of ${file}`,
         hintFor(useless, plan),
       );
+    for (const { name, action } of part.hosts.values())
+      if (action === "refused" && matchesLimit(name, wanted))
+        tell(name, `left out, because its entry has errors: fleet check ${file}`);
     const chosen = own.filter(({ name }) => matchesLimit(name, wanted));
     return new Fleet(plan, settings, chosen);
   }
@@ -80,6 +87,20 @@ export class Fleet {
     if (others.length === 0) return probes;
     for (const host of others) this.corrected.set(host.name, host);
     return new Map([...probes, ...(await this.probeAs(others, () => undefined))]);
+  }
+
+  /** Calls at about the same time share one probe, and with it the limits on dials and gateways. */
+  async probeOne(name: string): Promise<ProbeResult | undefined> {
+    if (!this.batch) {
+      const names: string[] = [];
+      const probes = sleep(BATCH_MILLISECONDS).then(() => {
+        this.batch = undefined;
+        return this.probe(names);
+      });
+      this.batch = { names, probes };
+    }
+    this.batch.names.push(name);
+    return (await this.batch.probes).get(name);
   }
 
   private probeAs(hosts: readonly DeployHostPlan[], onResult: () => void): Promise<Probes> {
