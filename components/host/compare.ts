@@ -109,7 +109,7 @@ export function comparePrepare(spec: PrepareSpec, facts: Facts): Drift[] {
     if (error !== undefined) drift.push({ what: `import ${module}`, want: "works", is: error });
   }
   drift.push(...compareVenv(facts), ...compareLinger(facts));
-  drift.push(...compareFiles(spec.files, facts));
+  drift.push(...compareSwitch(facts), ...compareFiles(spec.files, facts));
   drift.push(
     ...compareDoubled(spec, facts),
     ...compareTransfers(spec, facts),
@@ -156,7 +156,7 @@ export function compareActivate(spec: ActivateSpec, facts: Facts): Drift[] {
   const [want, is] = [commitOf(release), facts.source?.commit];
   if (facts.release.current === spec.digest && want && is && want !== is)
     drift.push({ what: "source", want, is });
-  if (facts.release.unfinished) drift.push({ what: "switch", want: "finished", is: "unfinished" });
+  drift.push(...compareSwitch(facts));
   drift.push(...compareVenv(facts));
   drift.push(...compareService(facts));
   drift.push(...compareHealth(spec.node, facts));
@@ -170,6 +170,11 @@ export function compareActivate(spec: ActivateSpec, facts: Facts): Drift[] {
     if (facts.oldDaemon) drift.push(...compareOldDaemon(spec, facts.oldDaemon));
   }
   return drift;
+}
+
+/** An unfinished switch may still be undone, and then has to be prepared again. */
+function compareSwitch({ release }: Facts): Drift[] {
+  return release.unfinished ? [{ what: "switch", want: "finished", is: "unfinished" }] : [];
 }
 
 /** Manual edits of a release's files. */

@@ -10,10 +10,21 @@ import git
 from paths import CACHE, NEXT_SOURCE
 
 INDEX = NEXT_SOURCE + "/index"
+READY = NEXT_SOURCE + "/ready"
 
 
 def discard() -> None:
     files.remove_tree(NEXT_SOURCE)
+
+
+def mark_ready(commit: str) -> None:
+    """Once the commit's packages are there too. A switch uses this up, as it does their venv."""
+    if os.path.isdir(NEXT_SOURCE):
+        files.write(READY, commit.encode())
+
+
+def is_ready(commit: str) -> bool:
+    return bool(files.text_of(READY) == commit)
 
 
 def export(repository: git.Repository, old: str, new: str, is_whole: bool) -> None:

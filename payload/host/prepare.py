@@ -30,6 +30,8 @@ def prepare(run, spec):
     run.step("lingering", linger.converge, python["user"])
     if not runtime_build.converge(run, python, spec["aiServicePath"], mirror, venv_works):
         return
+    if spec["source"] and not any(step["name"] in ("venv", "new venv") and "error" in step for step in run.steps):
+        next_source.mark_ready(spec["source"]["commit"])
     here = spec["manager"], spec["startScript"]
     undos = support.before_change(spec["services"], *here)
     touched = put_files(run, spec)

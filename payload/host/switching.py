@@ -42,8 +42,8 @@ def check_checkout(switch: dict[str, Any]) -> None:
     target = switch["target"]
     if switch["head"]:
         repository = repository_of(release.load(target["digest"]))
-        if not repository.has(target["commit"]):
-            raise Failed(f"{repository.path} does not have the commit {target['commit'][:12]}")
+        if switch["action"] == "up" and not next_source.is_ready(target["commit"]):
+            raise Failed(f"{target['commit'][:12]} is not prepared here; run `up` again")
         checkout.check(repository, switch["head"], target["commit"])
 
 

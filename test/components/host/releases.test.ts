@@ -163,6 +163,7 @@ while curl -s 127.0.0.1:8770 > /dev/null; do sleep 0.1; done; rm -f ${SERVICE}/r
 
   it("changes nothing for a requirement of the new commit that cannot be installed", () => {
     expect(run("prepare", specsOf("uninstallable").prepare).error).toContain("nowhere==1");
+    expect(run("activate", specsOf("uninstallable").activate).error).toContain("is not prepared");
     expect([onDisk(), box.sh(`ls -d ${BASE}/venv*`)]).toEqual(["one\none\n", `${BASE}/venv\n`]);
   });
 
@@ -180,6 +181,8 @@ while curl -s 127.0.0.1:8770 > /dev/null; do sleep 0.1; done; rm -f ${SERVICE}/r
     ]);
     expect([onDisk(), running()]).toEqual(["one\none\n", ONE]);
     expect(hasFailedBefore(activate, facts("broken"))).toBe(true);
+    // Its venv is gone, and it must not be tried on the old one.
+    expect(run("activate", activate).error).toContain("is not prepared here");
   });
 
   it("rolls back a commit that crashes during the soak", () => {
@@ -200,6 +203,8 @@ while curl -s 127.0.0.1:8770 > /dev/null; do sleep 0.1; done; rm -f ${SERVICE}/r
   it("undoes a switch at the container's start, also where the venv is missing", () => {
     killAfter("checkout", "host");
     powerOff();
+    const unfinished = { what: "switch", want: "finished", is: "unfinished" };
+    expect(comparePrepare(specsOf("two").prepare, facts("two"))).toContainEqual(unfinished);
     box.sh(`mkdir -p ${BASE}/kept-venvs; mv ${BASE}/venv ${BASE}/kept-venvs/x; /root/onstart.sh`);
     awaitHealth();
     expect([onDisk(), running()]).toEqual(["one\none\n", ONE]);
