@@ -55,6 +55,12 @@ config:
     type: integer
     default: 120
     description: A release that is not healthy by then is rolled back to the previous one.
+  rollout:
+    type: object
+    default: {}
+    description: >-
+      {soakSeconds, drainSeconds, endJobs}: how long the canary has to stay healthy, and what happens to
+      running training (docs/releases.md). Keys: soakSeconds (60), drainSeconds (0), endJobs (false).
   voterReturnSeconds:
     type: integer
     default: 120
@@ -124,6 +130,9 @@ config:
       Forwarders that fail over between the paths to each node: docs/paths.md. Keys: enabled (auto),
       inboundPort (8779), adminPort (8778), socks (127.0.0.1:1055), caFile (the system's), probeSeconds (5),
       standbySeconds (10), timeoutSeconds (3), misses (2), returns (3), settleSeconds (60).
+  watchdog:
+    default: "240"
+    description: Seconds after which a host restarts a hung daemon, or off (docs/watchdog.md).
   relay:
     default: "off"
     description: >-

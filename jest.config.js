@@ -26,6 +26,7 @@ const slow = [
   "test/lab/monitoring/",
   "test/lab/cloudflare/hosts.test.ts",
   "test/components/host/agent.test.ts",
+  "test/components/host/releases.test.ts",
   "test/components/jobs/host.test.ts",
 ];
 
