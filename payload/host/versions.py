@@ -5,6 +5,7 @@ not ours to switch) and the ID of a `venv` (None: the one in use). The previous 
 
 from __future__ import annotations
 
+import json
 import os
 
 import files
@@ -21,6 +22,7 @@ SECRETS = STATE + "/previous-secrets"
 MOST_FAILED = 8
 FIRST = "none was healthy here before the one in use"
 OTHER_TOKEN = "the one before has another cluster token, which would cut this node off"
+WITHDRAWN = "the one before has a secret variable that was since taken from this host"
 
 
 def commit_of(digest: str | None) -> str | None:
@@ -64,6 +66,8 @@ def confirm(switch: dict[str, Any]) -> None:
         memory.update(previous=None, whyNoPrevious=FIRST, rolledBackFrom=None)
         if release.token_of(fallback["digest"]) != release.token_of(target["digest"]):
             memory.update(whyNoPrevious=OTHER_TOKEN)
+        elif secret_names(fallback) - secret_names(target):
+            memory.update(whyNoPrevious=WITHDRAWN)
         elif fallback["digest"] == memory["good"]:
             keep_secrets(secrets_of(fallback) - secrets_of(target))
             memory.update(previous=dict(fallback, at=now(), replacedBy=target["digest"]))
@@ -88,6 +92,17 @@ def secrets_of(version: dict[str, Any] | None) -> set[str]:
     """Paths of its files of secret variables."""
     content = release.load(version["digest"]) if version else None
     return {path for path in (content or {}).get("secrets", {}) if path.startswith(SECRET_ENV)}
+
+
+def secret_names(version: dict[str, Any]) -> set[str]:
+    names: set[str] = set()
+    for path in secrets_of(version):
+        try:
+            names.update(json.loads(files.text_of(path)))
+        except (TypeError, ValueError):
+            # Somebody has edited or removed it.
+            continue
+    return names
 
 
 def copy_of(secret: str) -> str:

@@ -238,9 +238,9 @@ CUDA_VISIBLE_DEVICES=1\nNVIDIA_API_KEY=owners\nHF_TOKEN=owners\n`;
     const none = specsOf(withSecrets({}));
     expect(run("prepare", { ...none.prepare, dropsSecrets: true }).ok).toBe(true);
     expect(run("activate", none.activate).ok).toBe(true);
-    expect(environment()["STORE_KEY"]).toBeUndefined();
-    // Kept for a rollback, until the next release.
-    expect(holders()).toMatch(/^\/opt\/ringrift-p2p\/state\/previous-secrets\/secret-env-\w{8}\n$/);
+    expect([environment()["STORE_KEY"], holders()]).toEqual([undefined, ""]);
+    const rollback = run("rollback", { node: plan.name, health: none.activate.health });
+    expect(rollback.error).toContain("a secret variable that was since taken from this host");
   });
 
   it("does not install again what the daemon's user has in their home", () => {
