@@ -112,7 +112,8 @@ export function judgeFleet(
     const since = started ? new Date(started * 1000).toISOString() : null;
     const warnings = facts ? jobWarnings(host, facts) : [];
     const drain = facts?.drain;
-    const remarks = [shown.detail, drain ? describeDrain(drain) : "", ...warnings];
+    const own = shown === state ? "" : state.detail;
+    const remarks = [shown.detail, own, drain ? describeDrain(drain) : "", ...warnings];
     const detail = remarks.filter((text) => text !== "").join("; ");
     const status = { host: name, provider, voter, since, listens, paths, state: shown.state };
     return [{ ...status, detail, ...(drain ? { drain } : {}) }];
