@@ -147,6 +147,8 @@ onLab(why === null ? "jobs" : `jobs (skipped here: ${why})`, () => {
     await waitForLogin(fleet.lab, fleet.lab.machine("c2"));
     expect(await fleet.restarted("c2", null)).toBe(true);
     expect(await environmentOf("c2")).toEqual(first);
+    // supervisord reports the daemon as starting for its first five seconds.
+    await until(async () => (await fleet.steps()).length === 0, 30_000, 1000);
     expect(await fleet.steps()).toEqual([]);
   });
 
