@@ -115,6 +115,24 @@ onLab(title, () => {
     expect(await settled()).toBe(0);
   });
 
+  it("fails one host when its session is lost, and updates the others within the policy", async () => {
+    fleet.configure("p2p:policy", { maxFailed: 1 });
+    await fleet.on(
+      "h2",
+      "echo 'case $BASH_EXECUTION_STRING in *.sh?activate*) exit 255;; esac' > .bashrc",
+    );
+    const before = await fleet.startTimes(HOSTS);
+    changeEveryHost(fleet);
+    fleet.environment = { P2P_ALLOW_QUORUM_LOSS: "true" };
+    expect(await fleet.mustUp()).toContain("Fleet: yellow (1 of 4 workers failed, 1 allowed (1))");
+    const after = await fleet.startTimes(HOSTS);
+    // The change restarts every host but h6.
+    expect(HOSTS.filter((host) => after[host] === before[host])).toEqual(["h2", "h6"]);
+    await fleet.on("h2", "rm .bashrc");
+    fleet.configure("p2p:policy", undefined);
+    await fleet.mustUp();
+  });
+
   it("does not block the end of a run when it stalls after the probe", async () => {
     // Leaves time to inject the fault: h2 is the canary, and h4 and h5 restart together beside the voter.
     for (const host of ["h2", "h4"])
