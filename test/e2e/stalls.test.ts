@@ -11,6 +11,9 @@ const why = whyNoLab(machineFacts());
 const onLab = why === null ? describe : describe.skip;
 const title = why === null ? "a stalling sshd" : `a stalling sshd (skipped here: ${why})`;
 
+// A frozen sshd is noticed only after 75 s without a keepalive.
+jest.setTimeout(900_000);
+
 const HOSTS = ["h1", "h2", "h4", "h5", "h6"];
 const PORT = 2222;
 
