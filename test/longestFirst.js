@@ -10,6 +10,7 @@ const LONG = [
   "e2e/converge",
   "e2e/tunnels",
   "e2e/quorum",
+  "e2e/releases",
   "e2e/relay",
   "e2e/paths",
   "e2e/adoption",

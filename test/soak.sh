@@ -2,12 +2,14 @@
 # The long variants of the tests. Takes hours.
 #   KILLS=N        random kills of the engines (default 100)
 #   FAULT_KILLS=N  random kills during a run on a lab (default 20)
+#   RELEASE_KILLS=N  kills while hosts switch releases (default 20)
 set -uo pipefail
 cd "$(dirname "$0")/.." || exit 1
 
 export CONFORMANCE_ALL=1               # every program on both engines, every crash point
 export CONFORMANCE_KILLS=${KILLS:-100}
 export FAULT_KILLS=${FAULT_KILLS:-20}  # also every fault, and every kind of host
+export RELEASE_KILLS=${RELEASE_KILLS:-20} # also every kind of bad release
 export TAILNET_LOCKOUT=1               # waits for the hosts' own timers
 export MONITORING_LONG=1
 export RELAY_LONG=1
@@ -19,6 +21,7 @@ long=(
   test/conformance/
   test/e2e/tunnelResources
   test/e2e/faults
+  test/e2e/releases
   test/e2e/converge
   test/e2e/support
   test/e2e/token
