@@ -15,8 +15,9 @@ def fact() -> dict[str, object] | None:
     # The daemon's user owns the folder, so root follows no link and waits for no pipe.
     try:
         with open(os.open(RECORD, os.O_RDONLY | os.O_NOFOLLOW | os.O_NONBLOCK), "rb") as stream:
-            # NaN would make all facts invalid JSON.
-            record = json.loads(stream.read(LARGEST), parse_constant=str, parse_float=str)
+            record = json.loads(stream.read(LARGEST))
+        # NaN would make all facts invalid JSON.
+        json.dumps(record, allow_nan=False)
         return {"restarts": record["restarts"]}
     except (KeyError, OSError, RecursionError, TypeError, ValueError):
         return None
