@@ -126,11 +126,10 @@ onLab(`${title}, seed ${seed}`, () => {
     for (const host of WORKERS)
       expect(await fleet.restarted(host, started[host] ?? null)).toBe(true);
     expect(started).toMatchObject(await fleet.startTimes(VOTERS));
-    const { stdout, stderr } = await fleet.command("status", fleet.lab.inventory, "--json");
-    expect(stdout + stderr).toContain("the watchdog restarted");
-    const reasons = stdout.match(
-      /the watchdog restarted the hung daemon[^"]*the process was stopped/g,
-    );
-    expect(reasons).toHaveLength(WORKERS.length);
+    const { stdout } = await fleet.command("status", fleet.lab.inventory, "--json");
+    const { hosts } = JSON.parse(stdout) as { hosts: { host: string; detail: string }[] };
+    const reason = /the watchdog restarted the hung daemon.*the process was stopped/;
+    const explained = hosts.filter(({ detail }) => reason.test(detail)).map(({ host }) => host);
+    expect(explained).toEqual(WORKERS);
   });
 });
