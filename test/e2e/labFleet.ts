@@ -314,7 +314,7 @@ export class LabFleet {
         this.lab.inside(host, [
           "sh",
           "-c",
-          "for checkout in $(find / -xdev -type d -name ai-service); do echo RINGRIFT_STANDIN_STOP_SECONDS=1 > $checkout/.env.local; done",
+          "for checkout in $(find / -xdev -type d -name ai-service -prune); do echo RINGRIFT_STANDIN_STOP_SECONDS=1 > $checkout/.env.local; done",
         ]),
       ),
     );
