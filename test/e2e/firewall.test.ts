@@ -144,6 +144,8 @@ ip6tables -A INPUT -s 2001:db8::/32 -j DROP`,
       foreign = await foreignRules(host);
       expect(foreign).toContain("9999");
       expect(foreign).toContain("THEIRS");
+      // As in every checkout; a folder that appears later is drift of the doubled folder's links.
+      await on(host, "mkdir -p /root/scripts");
       await agent.stage();
     });
 
