@@ -88,9 +88,8 @@ onLab(title, () => {
     const [, voters, container] =
       / planned 2 h1, h2 (.*?) planned 1 c1 (.*?) skipped 3 h4, h5, h6 /.exec(said) ?? [];
     expect(voters).toContain("firewall, release, /etc/ringrift/node.conf");
-    expect(voters).not.toContain("service restart");
-    // That version gave it a proxy that does not run, so its daemon has no peer.
-    expect(container).toMatch(/, service restart$/);
+    // That version left the daemons' Raft on.
+    for (const changes of [voters, container]) expect(changes).toMatch(/, service restart$/);
   });
 
   const preview = async (extras = "", ...args: string[]) => {
@@ -142,10 +141,12 @@ onLab(title, () => {
   });
 
   it("converges the hosts, and adds its own output", async () => {
-    const before = await lab.startTimes(LIVE);
+    // The upgrade restarts each daemon, and this fleet has no vote to spare.
+    project.environment = { ...SERVICES, P2P_ALLOW_QUORUM_LOSS: "true" };
     await project.must("fleet", "up", "--stack", "prod", "--yes", ...PACK);
-    // An upgrade from the released version restarts no daemon.
-    if (hasReleased()) expect(await lab.startTimes(LIVE)).toEqual(before);
+    project.environment = SERVICES;
+    const starts = "journalctl -u ringrift-p2p-node | grep -c ' Started '";
+    for (const host of LIVE) expect(await lab.on(host, starts)).toBe(hasReleased() ? "2" : "1");
     await project.must("pulumi", "preview", "--expect-no-changes", "--stack", "prod");
     const outputs = await project.must("pulumi", "stack", "output", "peerCount", "--stack", "prod");
     expect(outputs.trim()).toBe("2");
