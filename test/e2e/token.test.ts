@@ -147,8 +147,9 @@ onLab(`${title}, behind path forwarders`, () => {
     const file = tokenFile("planted-second-token");
     const isOther = "[ %n != ringrift-p2p-node.service ]";
     const stop = `${isOther} || ! grep -q ${file} /opt/ringrift-p2p/current/release.json`;
+    // The order is s2, s3, and last the leader, s1.
     await fleet.on(
-      "s2",
+      "s3",
       `mkdir ${folder} && printf '[Service]\\n%s\\n' 'ExecStartPre=/bin/sh -c "${stop}"' > ${folder}/test.conf && systemctl daemon-reload`,
     );
     await fleet.setSecret("p2p:clusterToken", "planted-second-token");
@@ -156,12 +157,12 @@ onLab(`${title}, behind path forwarders`, () => {
       expect((await fleet.up()).code).not.toBe(0);
     });
     expectWaves(broken);
-    expect(await tokens.posts("planted-second-token")).toEqual(["let in", "refused", "refused"]);
-    expect(await tokens.posts("planted-first-token")).toEqual(["refused", "let in", "let in"]);
-    await fleet.on("s2", `rm -r ${folder} && systemctl daemon-reload`);
+    expect(await tokens.posts("planted-second-token")).toEqual(["refused", "let in", "refused"]);
+    expect(await tokens.posts("planted-first-token")).toEqual(["let in", "refused", "let in"]);
+    await fleet.on("s3", `rm -r ${folder} && systemctl daemon-reload`);
     const seen = await tokens.watch("the rotation goes on", () => fleet.mustUp());
     expectWaves(seen);
-    expect(seen.restarts).toEqual({ s1: 0, s2: 1, s3: 1 });
+    expect(seen.restarts).toEqual({ s1: 1, s2: 0, s3: 1 });
     expect(await tokens.posts("planted-first-token")).toEqual(REFUSED);
     expect(await tokens.posts("planted-second-token")).not.toContain("refused");
     expect(await tokens.held()).toEqual(HOSTS.map(() => "planted-second-token"));
