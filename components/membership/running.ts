@@ -65,7 +65,8 @@ function findLeader(plan: FleetPlan, seen: Seen): string | undefined {
 
 /** The daemon's own word, else its node.conf, whose text the probe returns only if it is not the wanted one. */
 function listOf(facts: Facts | undefined, plan: FleetPlan): readonly string[] | undefined {
-  if (facts?.status && facts.status.error === null) return facts.status.voters;
+  // A daemon that lists no voters says nothing about them.
+  if (facts?.status?.error === null && facts.status.voters.length > 0) return facts.status.voters;
   const file = facts?.files[NODE_CONF];
   if (file === undefined) return undefined;
   if (file.text === undefined) return plan.voters.declared;
