@@ -88,8 +88,10 @@ onLab(title, () => {
   it("injects and heals faults, as the README shows", async () => {
     const names = quickStart.map(([, , name]) => name);
     expect(names).toEqual(expect.arrayContaining(["preview", "break", "status", "up", "down"]));
-    for (const [, , ...words] of quickStart)
-      if (!words.includes("down")) expect(await lab(...words)).toMatchObject({ code: 0 });
+    for (const [, , ...words] of quickStart.filter((one) => !one.includes("down"))) {
+      const { code, stdout, stderr } = await lab(...words);
+      expect(code === 0 ? "" : `${words.join(" ")}: ${code}\n${stdout}${stderr}`).toBe("");
+    }
   });
 
   const authority = new LabDirectory(ID).file("cloudflare/ca.pem");

@@ -95,8 +95,13 @@ export class StandInFleet {
     const text = stringify(this.inventory(ports));
     const file = join(this.#folder, "hosts.yaml");
     writeFileSync(file, text);
-    // Minimal hosts: without our firewall, and without a copy of the inventory.
-    const config = { "p2p:inventory": file, "p2p:firewall": "off", "p2p:inventoryCopy": "none" };
+    // Minimal hosts: without our firewall, the watchdog, or a copy of the inventory.
+    const config = {
+      "p2p:inventory": file,
+      "p2p:firewall": "off",
+      "p2p:inventoryCopy": "none",
+      "p2p:watchdog": "off",
+    };
     writeFileSync(join(project, "Pulumi.lab.yaml"), stringify({ config }));
     this.#facts = soundFacts(text);
     await this.run([this.pulumi, "stack", "select", "lab", "--create", "--non-interactive"]);
