@@ -73,7 +73,7 @@ settle() {
   fi
   say "once more, alone: ${failed[*]#"$PWD/"}"
   results+=("$more")
-  timed "$name, second try" run_jest "$name" --runInBand --outputFile="$more" --runTestsByPath "${failed[@]}" || status=1
+  timed "$name, second try" run_jest "$name" --runInBand --forceExit --outputFile="$more" --runTestsByPath "${failed[@]}" || status=1
 }
 
 if [ "$part" = unit ]; then
