@@ -1,5 +1,6 @@
 /** All features. A new one is a folder beside this file, and a line here. */
 
+import { copiesSettings } from "./copies/settings";
 import { identitySettings } from "./identity/settings";
 import { jobsSettings } from "./jobs/settings";
 import { limitsSettings } from "./limits/settings";
@@ -8,6 +9,7 @@ import { pathsSettings } from "./paths/settings";
 import { proxySettings } from "./proxy/settings";
 import { relaySettings } from "./relay/settings";
 import { rentalsSettings } from "./rentals/settings";
+import { servicesSettings } from "./services/settings";
 import { shardSettings } from "./shard/settings";
 import { tailnetSettings } from "./tailnet/settings";
 import { transfersSettings } from "./transfers/settings";
@@ -28,10 +30,12 @@ export const FEATURES = {
   leader: {},
   relay: relaySettings,
   transfers: transfersSettings,
+  copies: copiesSettings,
   jobs: jobsSettings,
   logins: {},
   proxy: proxySettings,
   limits: limitsSettings,
+  services: servicesSettings,
   rentals: rentalsSettings,
   monitoring: monitoringSettings,
   shard: shardSettings,

@@ -2,6 +2,7 @@ import * as z from "zod";
 import { checksFact } from "../checks/facts";
 import { gpuFact } from "../gpu/health";
 import { proxyFact } from "../proxy/facts";
+import { NO_TRANSFERS, transfersFact } from "../transfers/facts";
 import { workFact } from "../work/facts";
 import { daemonStatus, health, oldDaemon } from "./daemonFacts";
 import { historyFact } from "./historyFacts";
@@ -145,16 +146,7 @@ export const factsSchema = z.object({
   needrestart: alteration.nullable().default(null),
   /** `<ai-service>/ai-service`, with the number of files in it; null: it leads to the true folders. */
   doubled: z.object({ files: count }).nullable().default(null),
-  transfers: z
-    .object({
-      /** The list of folders that other nodes may read. */
-      access: z.enum(["absent", "current", "other"]),
-      rsync: z.boolean(),
-      inbox: z.boolean(),
-      /** How our file in ssh_config.d differs. */
-      guard: alteration.nullable(),
-    })
-    .default({ access: "absent", rsync: false, inbox: false, guard: null }),
+  transfers: transfersFact,
   history: historyFact,
   hang: hangFact,
   upkeep: upkeepFact,
@@ -213,7 +205,7 @@ export const NOTHING_FOUND = {
   hostKeys: null,
   needrestart: null,
   doubled: null,
-  transfers: { access: "absent", rsync: false, inbox: false, guard: null },
+  transfers: NO_TRANSFERS,
   isCopy: false,
   tailnetFolder: null,
   refusedWork: [],

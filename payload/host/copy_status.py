@@ -1,0 +1,1 @@
+"""How far this host's copies are behind."""
