@@ -2,7 +2,7 @@
 
 import * as z from "zod";
 import { identityFact } from "../identity/facts";
-import { lines, list, record, text } from "./untrusted";
+import { count, lines, list, record, text } from "./untrusted";
 
 export const firewall = z.object({
   /** The agent may change the firewall here. */
@@ -76,6 +76,24 @@ export const pathsFact = z.object({
   lendsToken: z.boolean().default(false),
   /** Relays over which others reach this node; null: connected, else why not. */
   relays: record(text(300).nullable(), 8).default({}),
+  /** Results of this node's jobs that the leader has not taken; absent where there are none. */
+  results: z
+    .object({
+      waiting: count,
+      /** The leader can never take these. Only those with a model are kept. */
+      refused: count,
+      newest: list(
+        z.object({
+          workId: text(200),
+          model: text(200).nullable(),
+          ageSeconds: count,
+          refused: z.boolean(),
+          reason: text(200),
+        }),
+        8,
+      ),
+    })
+    .optional(),
   /** Absent with `p2p:identity: off`. */
   identity: identityFact.optional(),
   error: text(300).nullable(),

@@ -11,6 +11,7 @@ export const NODE_METRICS: Readonly<Record<string, readonly string[]>> = {
   p2p_path_up: ["path", "peer"],
   p2p_path_active: ["path", "peer"],
   p2p_role_refusals_total: [],
+  p2p_results_kept: ["state"],
   p2p_daemon_state: ["state"],
   p2p_daemon_running: [],
   p2p_daemon_answers: [],

@@ -74,7 +74,7 @@ export function forwarderPart(host: DeployHostPlan, options: PartOptions): HostP
         name: FORWARDER_SERVICE,
         argv: [
           ...[VENV_PYTHON, "-IB", FORWARDER],
-          ...["--settings", SETTINGS, "--nodes", NODES, "--state", STATE],
+          ...["--settings", SETTINGS, "--nodes", NODES, "--state", STATE, "--own-address"],
           ...libraries.flatMap(({ name }) => ["--library", toolPath(name)]),
         ],
         environment: { PYTHONUNBUFFERED: "1" },

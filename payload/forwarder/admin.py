@@ -65,6 +65,8 @@ class Admin(RequestServer):
         # Both are names, so that nothing in them has to be quoted.
         lines += ['p2p_path_up{path="%s",peer="%s"} %d' % (path.key, name, path.up is True) for name, choice in peers.items() for path in choice.paths]
         lines += ['p2p_path_active{path="%s",peer="%s"} 1' % (choice.active.key, name) for name, choice in peers.items() if choice.active]
+        kept = self.fleet.results.report()
+        lines += ['p2p_results_kept{state="%s"} %d' % (state, kept[state]) for state in ("waiting", "refused")]
         if self.fleet.settings and self.fleet.settings.identity:
             lines.append("p2p_role_refusals_total %d" % self.fleet.trust.refusals.total)
         return "\n".join(lines).encode() + b"\n" + facts
@@ -129,6 +131,7 @@ def summary(fleet):
         "eventsProblem": fleet.events.problem,
         "tailnetProblem": fleet.tailnet_problem,
         "daemon": fleet.daemon,
+        "results": fleet.results.report(),
         "drained": fleet.drain.is_on(),
         "connections": {
             name: {"open": len(connections.accepted), "evicted": connections.evicted, "refused": connections.refused}

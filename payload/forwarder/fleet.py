@@ -15,11 +15,13 @@ from leadership import Leadership
 from list_updates import ListUpdates
 from listeners import Listeners
 from outbound import Outbound
+from own_address import OwnAddress
 from peer import Peer
 from ping import Prober, ask
 from relay_hub import Hub
 from relay_pages import RelayPages
 from relays import Relays
+from results import Results
 from secret_files import SecretFiles
 from settings import Mistake, Node
 from trust import Trust
@@ -36,7 +38,7 @@ ENTRY = "*"
 class Fleet:
     """`own` and `nodes` are the two settings files, `state` the folder for what outlives the process."""
 
-    def __init__(self, own, nodes, state, libraries=()):
+    def __init__(self, own, nodes, state, libraries=(), has_own_address=False):
         self.own, self.nodes, self.state = own, nodes, state
         # Paths of the wheels from which a broker's link imports its library.
         self.libraries = tuple(libraries)
@@ -54,6 +56,8 @@ class Fleet:
         self.trust, self.list_updates = Trust(self), ListUpdates(self)
         self.inbound, self.outbound, self.desk = ConnectionLimit(8), ConnectionLimit(8), ConnectionLimit(32)
         self.door = Inbound(self)
+        self.has_own_address, self.own_address = has_own_address, OwnAddress(self)
+        self.results = Results(self, self._server_of)
         self.hub, self.relay_pages, self.relays = Hub(self), RelayPages(self), Relays(self)
         self.admin = Admin(self)
         self.leadership = Leadership(state, self.events)
@@ -86,6 +90,11 @@ class Fleet:
         if not task.cancelled() and task.exception() is not None:
             self.say("task ended: %r" % task.exception())
 
+    def _server_of(self, name: str) -> "Outbound | OwnAddress | None":
+        if name == self.settings.node:
+            return self.own_address
+        return Outbound(self.peers[name], keeps_results=False) if name in self.peers else None
+
     def waiting(self):
         """What is missing before anybody can be served."""
         found = [] if self.settings else [self.mistake or "no settings"]
@@ -100,7 +109,7 @@ class Fleet:
         self.events.add("started", reason="pid %d" % os.getpid())
         await self._once(self.look)
         jobs = [self._every(1.0, self._sweep)]
-        jobs += [self._every(LOOK, job) for job in (self.look, self._look_at_daemon, self._ask_tailscaled, self.list_updates.look)]
+        jobs += [self._every(LOOK, job) for job in (self.look, self._look_at_daemon, self._ask_tailscaled, self.list_updates.look, self.results.deliver)]
         await asyncio.gather(*(self.spawn(job) for job in jobs))
 
     async def _every(self, seconds, job):

@@ -91,6 +91,12 @@ class Inbound(RequestServer):
         if request.target == encryption.ENCRYPT and wire.member is None:
             return await encryption.accept(fleet, wire, who)
         role = role_by_name(who.sender, settings) if wire.member is None else wire.member.role
+        return await self.serve(exchange, who, role, source)
+
+    async def serve(self, exchange: Exchange, who: Identity, role: str, source: str) -> bool:
+        """As `answer`, for a sender that is known. @param source the address from which the daemon is dialled"""
+        fleet, settings, wire, request = self.fleet, self.fleet.settings, exchange.client, exchange.request
+        now = fleet.clock.now()
         if not roles.allows(role, request.method, request.target):
             return self._refuse_role(exchange, who, role)
         if request.target in (PING, NODES, METRICS):
@@ -165,7 +171,7 @@ class Inbound(RequestServer):
             body = json.dumps({"node": fleet.settings.node, "daemon": fleet.daemon, **serial, **fleet.leadership.for_ping(), **installed_folder.for_ping(fleet.own)}).encode()
         else:
             body = fleet.nodes_text
-        theirs = now if wire.member else fleet.gate.time(now)
+        theirs = now if who.key is None else fleet.gate.time(now)
         return reply(wire, request, kind, body, [answer_line(who.key, fleet.name, who.nonce, 200, None, theirs)])
 
     def _start(self, wire, request, exchange, now):

@@ -44,6 +44,9 @@ class Listeners:
         if not self._yields():
             for peer in fleet.peers.values():
                 wanted[(peer.node.loopback, peer.node.port)] = peer.listener.make
+            if fleet.has_own_address:
+                own = settings.nodes[settings.node]
+                wanted[(own.loopback, own.port)] = fleet.own_address.make
         # Nobody is let in before there is something to check an identity with.
         if fleet.trust.obstacle() is None:
             for host in settings.inbound_hosts:

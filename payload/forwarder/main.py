@@ -10,6 +10,7 @@ def main(argv):
     parser.add_argument("--nodes", required=True, help="the fleet's nodes")
     parser.add_argument("--state", required=True, help="folder for events and the last good settings")
     parser.add_argument("--library", action="append", default=[], help="wheel of a broker's client library; may be repeated")
+    parser.add_argument("--own-address", action="store_true", help="also answer at this node's own loopback address")
     options = parser.parse_args(argv)
     os.makedirs(options.state, exist_ok=True)
     hard = resource.getrlimit(resource.RLIMIT_NOFILE)[1]
@@ -18,7 +19,7 @@ def main(argv):
     from fleet import Fleet
 
     async def run():
-        fleet = Fleet(options.settings, options.nodes, options.state, options.library)
+        fleet = Fleet(options.settings, options.nodes, options.state, options.library, options.own_address)
         task = asyncio.ensure_future(fleet.run())
         loop = asyncio.get_event_loop()
         for name in (signal.SIGTERM, signal.SIGINT):

@@ -37,8 +37,9 @@ class Lost(Exception):
 class Outbound(RequestServer):
     """What listens on a peer's loopback address."""
 
-    def __init__(self, peer):
+    def __init__(self, peer, keeps_results=True):
         super().__init__(peer.fleet, peer.fleet.outbound)
+        self.results = peer.fleet.results if keeps_results and not peer.is_entry else None
         self.peer, self.title = peer, "request to " + peer.node.name
 
     def turn_away(self, wire):
@@ -51,6 +52,9 @@ class Outbound(RequestServer):
         if not request.has_room():
             # Sent on, it would be refused behind the path, and the path be blamed.
             raise OverflowError("the head is too large to be sent on")
+        if self.results and self.results.is_report(exchange):
+            await self.results.pass_on(exchange, peer.node.name)
+            return False
         if self.fleet.drain.refuses_claim(request, settings.peers):
             answer_no_work(exchange)
             return False

@@ -52,6 +52,7 @@ WORK_ROUTES = """
     POST /work/complete
     POST /work/fail
     GET /work/status
+    GET /work/history
     POST /training/update
     POST /tournament/result
     POST /cmaes/result

@@ -24,6 +24,7 @@ def fact():
             return {
                 "watched": watched, "cutOff": told["cutOff"], "waiting": waiting, "mistake": told["mistake"], "troubles": troubles,
                 "error": None, "lendsToken": told.get("lendsToken") is True, "relays": told.get("relays") or {},
+                **({"results": told["results"]} if (told.get("results") or {}).get("newest") else {}),
                 **_identity(told.get("identity")),
             }
         except (OSError, ValueError, KeyError, TypeError, AttributeError) as error:

@@ -423,6 +423,8 @@ export interface ForwarderOptions {
   /** Clock offset in seconds; `writeRaw("clock", …)` sets it. */
   readonly clock?: number;
   readonly state?: string;
+  /** Forwarders of one machine would compete for it: it is where the others reach this node. @default false */
+  readonly ownAddress?: boolean;
   /** Limit of open files and connections. */
   readonly descriptors?: number;
 }
@@ -486,6 +488,7 @@ export async function forwarder(options: ForwarderOptions): Promise<Forwarder> {
   const launch = (): void => {
     const arguments_ = ["--settings", file("own"), "--nodes", file("nodes")];
     arguments_.push("--state", options.state ?? file("state"));
+    if (options.ownAddress) arguments_.push("--own-address");
     arguments_.push(...libraries.flatMap((wheel) => ["--library", wheel]));
     const program =
       options.clock === undefined

@@ -219,7 +219,7 @@ describe("D the files of a host", () => {
         ...["/opt/ringrift-p2p/venv/bin/python", "-IB", "/opt/ringrift-p2p/paths/forwarder.py"],
         ...["--settings", "/opt/ringrift-p2p/paths/settings.json"],
         ...["--nodes", "/opt/ringrift-p2p/paths/nodes.json"],
-        ...["--state", "/opt/ringrift-p2p/paths/state"],
+        ...["--state", "/opt/ringrift-p2p/paths/state", "--own-address"],
       ],
       environment: { PYTHONUNBUFFERED: "1" },
       user: "root",

@@ -1,0 +1,28 @@
+"""This node's own loopback address, which programs beside the daemon find in its inventory."""
+
+from __future__ import annotations
+
+from typing import Any
+
+from admission import role_by_name
+from exchange import Exchange
+from http1 import Request
+from identity import certified
+from request_server import RequestServer
+from wire import Wire
+
+
+class OwnAddress(RequestServer):
+    """Answers as it would a peer with this node's role, so a local user gains no rights by it."""
+
+    title = "request to this node"
+
+    def __init__(self, fleet: Any) -> None:
+        super().__init__(fleet, fleet.outbound)
+
+    async def answer(self, wire: Wire, request: Request) -> bool:
+        fleet, settings = self.fleet, self.fleet.settings
+        node = settings.nodes[settings.node]
+        exchange = Exchange(wire, request, settings.stallSeconds, settings.answerSeconds)
+        who, role = certified(node.name, node.number), role_by_name(node.name, settings)
+        return bool(await fleet.door.serve(exchange, who, role, node.loopback))

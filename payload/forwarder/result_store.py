@@ -1,0 +1,100 @@
+"""Results of jobs that the leader has not taken, each in a file (docs/paths.md)."""
+
+from __future__ import annotations
+
+import contextlib
+import hashlib
+import json
+import os
+import time
+from typing import NamedTuple
+
+from events import write_whole
+from leader_record import read_json
+
+# The training loop deletes candidates after seven days.
+MAX_AGE_SECONDS = 7 * 86400
+MAX_RESULTS = 256
+MAX_TEXT = 200
+UNSENT = "the leader has not answered yet"
+
+
+class Result(NamedTuple):
+    work_id: str
+    # Path of the trained model, as the daemon reports it; None for other kinds of job.
+    model: str | None
+    body: str
+    # The daemon's header lines with its token, unless the leader's forwarder adds the token.
+    credentials: list[str]
+    kept_at: float
+    # Why the leader has not taken it.
+    reason: str = UNSENT
+    # The leader can never take it. It stays only so that status can name its model.
+    is_refused: bool = False
+
+
+def read_report(body: bytes, node: str, credentials: list[str]) -> Result | None:
+    """Returns None unless the body of a /work/complete is about a job of this node."""
+    try:
+        text = body.decode()
+        report = json.loads(text)
+        work_id, result = report["work_id"], report.get("result") or {}
+        model, reporter = result.get("model_path"), result.get("node_id", node)
+    except (ValueError, KeyError, TypeError, AttributeError, RecursionError):
+        return None
+    if not isinstance(work_id, str) or not work_id or reporter != node:
+        return None
+    model = model[:MAX_TEXT] if model and isinstance(model, str) else None
+    return Result(work_id, model, text, credentials, time.time())
+
+
+class ResultStore:
+    """On a full disk a result is still held in memory."""
+
+    def __init__(self, folder: str) -> None:
+        self._folder = folder
+        self._results: dict[str, Result] = {}
+        self._saved: set[str] = set()
+        with contextlib.suppress(OSError):
+            for name in os.listdir(folder):
+                self._load(os.path.join(folder, name))
+
+    def all(self) -> list[Result]:
+        """Oldest first."""
+        return sorted(self._results.values(), key=lambda result: result.kept_at)
+
+    def put(self, result: Result) -> None:
+        self._results[result.work_id] = result
+        with contextlib.suppress(OSError):
+            os.makedirs(self._folder, mode=0o700, exist_ok=True)
+            write_whole(self._path(result), json.dumps(result._asdict()).encode(), 0o600)
+            self._saved.add(result.work_id)
+        if len(self._results) > MAX_RESULTS:
+            self.remove(min(self.all(), key=lambda one: one.model is not None))
+
+    def remove(self, result: Result) -> None:
+        self._results.pop(result.work_id, None)
+        self._saved.discard(result.work_id)
+        with contextlib.suppress(OSError):
+            os.unlink(self._path(result))
+
+    def expire(self) -> None:
+        """Forgets old results, and those whose file an operator has deleted."""
+        for result in self.all():
+            is_deleted = result.work_id in self._saved and not os.path.exists(self._path(result))
+            if is_deleted or time.time() - result.kept_at > MAX_AGE_SECONDS:
+                self.remove(result)
+
+    def _load(self, path: str) -> None:
+        stored = read_json(path)
+        if not isinstance(stored, dict) or stored.keys() != set(Result._fields):
+            return
+        result = Result(**stored)
+        # A file that a kill has left half written has another name.
+        if path == self._path(result):
+            self._results[result.work_id] = result
+            self._saved.add(result.work_id)
+
+    def _path(self, result: Result) -> str:
+        name = hashlib.sha256(ascii(result.work_id).encode()).hexdigest()[:16]
+        return os.path.join(self._folder, f"{name}.json")

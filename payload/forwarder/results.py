@@ -1,0 +1,207 @@
+"""
+Delivers the results of this node's jobs. The daemon reports each one once, and the leader fetches a
+model only after that report. The leader does not check who holds a claim, so a late report could
+complete another node's job: it is repeated only while the queue has this node's claim.
+"""
+
+from __future__ import annotations
+
+import json
+import os
+import time
+from typing import Any, Callable
+
+import leader_record
+import own_request
+from daemon_token import HEADERS
+from drain import JSON, send_whole
+from exchange import Exchange
+from own_request import Answer, NoAnswer
+from request_server import RequestServer
+from result_store import MAX_TEXT, UNSENT, Result, ResultStore, read_report
+
+COMPLETE = b"/work/complete"
+MAX_REPORT_BYTES = 1 << 20
+# Seconds. The leader's handler may wait for its queue's lock.
+TIMEOUT = 60.0
+FIRST_RETRY, MAX_RETRY = 1.0, 15.0
+# Finished jobs among which a report is looked for whose answer was lost.
+HISTORY = b"/work/history?status=completed&limit=500"
+SHOWN = 8
+# An edge would compress the answer, which has to be read here.
+DROPPED = {b"host", b"content-length", b"expect", b"accept-encoding"}
+
+
+class Results:
+    """`server_of` gives what carries a request to a node unchanged; None for an unknown node."""
+
+    def __init__(self, fleet: Any, server_of: Callable[[str], RequestServer | None]) -> None:
+        self._fleet = fleet
+        self._server_of = server_of
+        self._store = ResultStore(os.path.join(fleet.state or os.devnull, "results"))
+        self._under_way: set[str] = set()
+        self._retry_at, self._pause = 0.0, FIRST_RETRY
+
+    @staticmethod
+    def is_report(exchange: Exchange) -> bool:
+        request, length = exchange.request, exchange.body.length
+        is_complete = request.method == b"POST" and request.target == COMPLETE
+        return is_complete and 0 < (length or 0) <= MAX_REPORT_BYTES
+
+    async def pass_on(self, exchange: Exchange, receiver: str) -> None:
+        """Stores the report before it is sent, so that a killed forwarder loses nothing."""
+        body = bytearray()
+        exchange.client.patience = exchange.stall
+        await exchange.client.pump(exchange.body, None, tee=body.extend)
+        exchange.client.patience = None
+        lines = exchange.request.lines(DROPPED)
+        result = read_report(bytes(body), self._fleet.settings.node, self._credentials(lines))
+        if result is not None:
+            self._store.put(result)
+            self._under_way.add(result.work_id)
+        answer = None
+        try:
+            answer = await self._ask(receiver, b"POST " + COMPLETE, lines, bytes(body))
+            reason = answer.describe()
+        except NoAnswer as error:
+            reason = str(error)
+        finally:
+            self._under_way.discard(result.work_id if result else "")
+        if result is not None and answer is not None and is_taken(answer):
+            self._forget(result)
+        elif result is not None:
+            self._wait(result, f"{receiver}: {reason}")
+            self._retry_at, self._pause = 0.0, FIRST_RETRY
+        if answer is not None and (result is None or answer.status == 200):
+            exchange.client.send(answer.raw)
+        elif result is None:
+            exchange.refuse(502, reason)
+        else:
+            kept = json.dumps({"status": "kept", "reason": reason, "by": "forwarder"})
+            send_whole(exchange, b"HTTP/1.1 202 Accepted", [JSON], kept.encode())
+
+    async def deliver(self) -> None:
+        """One attempt for all results that wait, if one is due."""
+        self._store.expire()
+        waiting = [
+            result
+            for result in self._store.all()
+            if not result.is_refused and result.work_id not in self._under_way
+        ]
+        if not waiting or self._fleet.settings is None or time.monotonic() < self._retry_at:
+            return
+        leader = self._leader()
+        try:
+            await self._deliver_to(leader, waiting)
+        except NoAnswer as error:
+            for result in self._store.all():
+                if result in waiting:
+                    self._wait(result, f"{leader}: {error}" if leader else "no leader is known")
+        self._retry_at = time.monotonic() + self._pause
+        self._pause = min(MAX_RETRY, 2 * self._pause)
+
+    def report(self) -> dict[str, object]:
+        """For status: the counts, and the newest results, those with a model first."""
+        results = self._store.all()
+        refused = sum(result.is_refused for result in results)
+        shown = sorted(results, key=lambda result: (result.model is None, -result.kept_at))[:SHOWN]
+        return {
+            "waiting": len(results) - refused,
+            "refused": refused,
+            "newest": [
+                {
+                    "workId": result.work_id[:MAX_TEXT],
+                    "model": result.model,
+                    "ageSeconds": max(0, int(time.time() - result.kept_at)),
+                    "refused": result.is_refused,
+                    "reason": result.reason,
+                }
+                for result in shown
+            ],
+        }
+
+    async def _deliver_to(self, leader: str, waiting: list[Result]) -> None:
+        node = self._fleet.settings.node
+        for result in waiting:
+            lines = [line.encode("latin-1") for line in result.credentials]
+            queue = await self._ask(leader, b"GET /work/status", lines)
+            if queue.status != 200 or not isinstance(queue.fields.get("running"), list):
+                raise NoAnswer(queue.describe())
+            if queue.fields.get("is_leader") is False:
+                raise NoAnswer("its daemon does not lead yet")
+            holder = holder_of(result, queue.fields["running"])
+            if holder == node:
+                await self._repeat(result, leader, lines)
+                continue
+            history = await self._ask(leader, b"GET " + HISTORY, lines)
+            if history.status >= 500:
+                raise NoAnswer(history.describe())
+            if holder_of(result, history.fields.get("history")) == node:
+                self._delivered(result, leader)
+            elif holder is None:
+                self._refuse(result, f"the queue of {leader} no longer has this node's claim")
+            else:
+                self._refuse(result, f"{holder} has the job now")
+
+    async def _repeat(self, result: Result, leader: str, lines: list[bytes]) -> None:
+        answer = await self._ask(leader, b"POST " + COMPLETE, [*lines, JSON], result.body.encode())
+        if is_taken(answer):
+            self._delivered(result, leader)
+        elif answer.status in (200, 400):
+            self._refuse(result, f"{leader}: {answer.describe()}")
+        else:
+            raise NoAnswer(answer.describe())
+
+    async def _ask(self, node: str, first: bytes, lines: list[bytes], body: bytes = b"") -> Answer:
+        server = self._server_of(node)
+        if server is None:
+            raise NoAnswer("it is not in the list of nodes")
+        return await own_request.request(server, first, lines, body, TIMEOUT)
+
+    def _leader(self) -> str:
+        record = leader_record.load(self._fleet.state)
+        assigned = record.leader if record else self._fleet.settings.leader
+        return str(assigned.node) if assigned else ""
+
+    def _credentials(self, lines: list[bytes]) -> list[str]:
+        if self._fleet.daemon_token.named is not None:
+            return []
+        return [one.decode("latin-1") for one in lines if one.split(b":")[0].lower() in HEADERS]
+
+    def _wait(self, result: Result, reason: str) -> None:
+        if result.reason == UNSENT:
+            self._note("result kept", result, reason)
+        if reason[:MAX_TEXT] != result.reason:
+            self._store.put(result._replace(reason=reason[:MAX_TEXT]))
+
+    def _delivered(self, result: Result, leader: str) -> None:
+        self._note("result delivered", result, f"to {leader}")
+        self._forget(result)
+
+    def _forget(self, result: Result) -> None:
+        """A newer model of the same name has replaced that of a refused result."""
+        for other in self._store.all():
+            if other.work_id == result.work_id or other.is_refused and other.model == result.model:
+                self._store.remove(other)
+
+    def _refuse(self, result: Result, reason: str) -> None:
+        self._note("result not delivered", result, reason)
+        if result.model is None:
+            self._store.remove(result)
+        else:
+            self._store.put(result._replace(reason=reason[:MAX_TEXT], is_refused=True))
+
+    def _note(self, what: str, result: Result, reason: str) -> None:
+        self._fleet.events.add(what, reason=f"{result.model or result.work_id}: {reason}")
+
+
+def is_taken(answer: Answer) -> bool:
+    """A leader that does not know the job answers 200 too, with `failed`."""
+    return answer.status == 200 and answer.fields.get("status") != "failed"
+
+
+def holder_of(result: Result, jobs: object) -> str | None:
+    for job in jobs if isinstance(jobs, list) else []:
+        if isinstance(job, dict) and job.get("work_id") == result.work_id:
+            return str(job.get("claimed_by"))[:MAX_TEXT]
+    return None
