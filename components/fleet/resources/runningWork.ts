@@ -2,6 +2,7 @@
 
 import { describeJobs, interruptedJobs, trainingOf } from "../../host/jobFacts";
 import { undoesRollback } from "../../host/restart";
+import { hostList } from "../report/hostList";
 import { type RolloutSettings } from "../settings/rollout";
 import { defer, type Work } from "../work";
 import { type Task } from "./task";
@@ -9,6 +10,8 @@ import { type Task } from "./task";
 /** Without the job's age, so that the next run has the same outputs. */
 export const TRAINING =
   "training runs here; a later up updates it, or P2P_END_JOBS=true ends the job";
+
+const SHOWN_HOSTS = 6;
 
 /** Changes that several hosts have to make together. Half of one would split the fleet. */
 const JOINT_CHANGES: readonly { what: string; includes: (task: Task) => boolean }[] = [
@@ -32,7 +35,11 @@ export function keepRunningWork(tasks: readonly Task[], settings: RolloutSetting
     const isTraining = training.includes(task);
     const isDeferred = joint !== undefined || (isTraining && settings.drainSeconds === 0);
     if (!isDeferred) {
-      const notes = [...jobNotes(task, settings), ...rollbackNotes(task)];
+      const notes = [
+        ...jobNotes(task, settings),
+        ...leaderNotes(task, tasks),
+        ...rollbackNotes(task),
+      ];
       return { ...task, plannedNotes: notes, warnings: [...task.warnings, ...notes] };
     }
     const why = isTraining || !joint ? TRAINING : joint.why;
@@ -65,6 +72,19 @@ function jobNotes(task: Task, { drainSeconds, endJobs }: RolloutSettings): strin
   return [
     ...(training.length > 0 ? [`${fate}: ${describeJobs(training)}`] : []),
     ...(others.length > 0 ? [`the restart ends these jobs: ${describeJobs(others)}`] : []),
+  ];
+}
+
+/** A worker reports a result once; only its forwarder would repeat that. */
+function leaderNotes(task: Task, all: readonly Task[]): string[] {
+  const { facts } = task;
+  const hasWorkers = all.length > 1 && task.activate.spec.state === "present";
+  if (!restarts(task) || !hasWorkers || facts?.health?.role !== "leader" || facts.paths) return [];
+  const training = all.filter((one) => one !== task && trainingOf(one.facts).length > 0);
+  const names = training.map(({ name }) => name);
+  const now = names.length > 0 ? ` (training now: ${hostList(names, SHOWN_HOSTS)})` : "";
+  return [
+    `the leader never learns of a model whose training ends during this restart${now}; path forwarders would keep the result (docs/paths.md#results-of-jobs)`,
   ];
 }
 

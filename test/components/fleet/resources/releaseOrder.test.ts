@@ -249,6 +249,19 @@ describe("training", () => {
     ]);
   });
 
+  it("is named as what a restart of the leader can cost, unless forwarders keep results", () => {
+    const notesWith = (paths: object | null) => {
+      const plain = factsOf("v1");
+      const facts = { ...plain, health: { ...plain.health, role: "leader" }, paths } as Facts;
+      const tasks = [host("v1", {}, { facts }), host("w1", { jobs: [TRAINING] }), host("w2")];
+      return keepRunningWork(tasks, settings)[0]?.plannedNotes;
+    };
+    expect(notesWith(null)).toEqual([
+      "the leader never learns of a model whose training ends during this restart (training now: w1); path forwarders would keep the result (docs/paths.md#results-of-jobs)",
+    ]);
+    expect(notesWith({ watched: {} })).toEqual([]);
+  });
+
   it("makes the light yellow, and the host pending since the first time", () => {
     const outcome = (kind: Outcome["kind"]) =>
       [{ host: "w1", role: "worker", kind, detail: `${kind}: why` }] as Outcome[];
