@@ -29,6 +29,7 @@ export interface LookOptions {
 interface StatusOptions extends LookOptions {
   readonly json?: boolean;
   readonly html?: string;
+  readonly strict?: boolean;
   readonly watch?: boolean;
   readonly every: string;
   readonly history?: string;
@@ -41,6 +42,7 @@ export function statusCommand(): Command {
     .argument("[file]", INVENTORY_ARGUMENT)
     .option("--json", "print JSON (docs/json.md); with --watch one line for each probe")
     .option("--html <file>", "also write an HTML page, to publish or attach")
+    .option("--strict", "also exit with 1 for problems of jobs, services, copies and results")
     .option("--watch", "repeat until Ctrl-C")
     .option("--every <seconds>", "between two probes of --watch", "30")
     .option("--controller <host>", "the host on which this runs")
@@ -53,13 +55,15 @@ export function statusCommand(): Command {
       "after",
       notes(
         "For a healthy node, the time is the start of its daemon. For others, it is the first of the successive probes that found this state; results are stored in ~/.cache/p2p-fleet.",
-        "Exit codes: 0 every node is HEALTHY, 1 some are not, there is no leader or more than one, or a tunnel's name is open to everybody, 2 wrong usage, 3 the voters have no quorum.",
+        "Exit codes: 0 every node is HEALTHY, 1 some are not, there is no leader or more than one, a tunnel's name is open to everybody, or --strict finds problems (docs/work.md), 2 wrong usage, 3 the voters have no quorum.",
         "Example: fleet status --watch --html /srv/www/fleet.html",
       ),
     )
     .action(async (given: string | undefined, options: StatusOptions) => {
       const { html, json = false, history } = options;
       if (history !== undefined) {
+        if (options.strict)
+          throw new UsageError("--strict judges the present: leave out --history");
         const { showHistory } = await import("./history");
         const days = positive("--days", options.days);
         const { stack } = options;
@@ -74,7 +78,7 @@ export function statusCommand(): Command {
         if (html !== undefined) writePage(html, renderPage(status, new Date(), pause ?? undefined));
         print(status, json, pause !== null);
         tellMistakes();
-        process.exitCode = exitCodeOf(status);
+        process.exitCode = exitCodeOf(status, options.strict);
         if (pause === null) return;
         await sleep(pause * 1000);
       }
@@ -95,9 +99,10 @@ export async function look(given: string | undefined, options: LookOptions): Pro
   const parallel = positive("--parallel", options.parallel);
   const longest = positive("--seconds", options.seconds ?? String(probeSeconds)) * 1000;
   const plan = divide ? withVoters(divide(inventory.plan).part, inventory.plan) : inventory.plan;
+  const alerts = subject.settings.monitoring?.alerts;
   const names = guardedNames(plan);
   const [looked, tunnels] = await Promise.all([
-    lookAtFleet({ ...inventory, plan }, { parallel, longest }),
+    lookAtFleet({ ...inventory, plan }, { parallel, longest, alerts }),
     names.length > 0 ? findOpenNames(names) : null,
   ]);
   const memory = memoryFile(file);

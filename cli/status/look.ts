@@ -26,7 +26,10 @@ import { formerLeadersOn } from "../../components/leader/part";
 import { type UnmanagedNode, unmanagedIn } from "../../components/rentals/unmanaged";
 import { type OpenNames } from "../../components/tunnels/openNames";
 import { judgeWork, leaderLimits } from "../../components/work/judge";
-import { type WorkStatus } from "../../components/work/types";
+import { queueOf, workProblems } from "../../components/work/problems";
+import { type QueueFact } from "../../components/work/queueFacts";
+import { type Problem, type WorkStatus } from "../../components/work/types";
+import { workAlerts, type WorkAlerts } from "../../components/monitoring/settings";
 import { probeProgress } from "../progress";
 import { selfManagedVoters } from "../../hosts/plan/selfManaged";
 import { sightingOf, statusOf } from "../../components/selfManaged/sighting";
@@ -75,6 +78,10 @@ export interface FleetStatus {
   readonly cost?: FleetCost;
   /** Paths, relays and monitors that carry no requests, as in the recap. Left out where there are none. */
   readonly failedChecks?: readonly FailedCheck[];
+  /** Left out unless one node leads, and a host that was probed has asked it. */
+  readonly queue?: QueueFact;
+  /** Left out where there are none. */
+  readonly problems?: readonly Problem[];
   /** Nodes that joined by themselves, each with an inventory entry. */
   readonly unmanaged?: readonly UnmanagedNode[];
   /** Whether tunnels' names are open to everyone; null if no names have access control. */
@@ -83,17 +90,29 @@ export interface FleetStatus {
 
 export type HostsStatus = Omit<FleetStatus, "tunnels">;
 
-export function exitCodeOf({ hosts, voters, leader, tunnels }: FleetStatus): number {
+export interface JudgeOptions {
+  /** @default those of `p2p:monitoring.alerts` */
+  readonly alerts?: WorkAlerts | undefined;
+  /** The fleet has more hosts than were asked. */
+  readonly isPartial?: boolean;
+}
+
+/** Hosts that read a self-managed leader's queue: more than one, in case one cannot. */
+const QUEUE_READERS = 3;
+
+export function exitCodeOf(status: FleetStatus, isStrict = false): number {
+  const { hosts, voters, leader, tunnels, problems = [] } = status;
   if (voters.alive < voters.quorum) return 3;
   if (leader && isBroken(leader)) return 1;
   if (tunnels && tunnels.open.length > 0) return 1;
+  if (isStrict && problems.length > 0) return 1;
   return hosts.every(({ state }) => state === "HEALTHY") ? 0 : 1;
 }
 
 /** Probes every deployed host; progress goes to standard error. */
 export async function lookAtFleet(
   { plan, fleet }: Inventory,
-  options: Pick<ProbeOptions, "parallel" | "longest" | "onResult">,
+  options: Pick<ProbeOptions, "parallel" | "longest" | "onResult"> & JudgeOptions,
 ): Promise<HostsStatus> {
   const deployed = [...(plan as FleetPlan).hosts.values()].filter(
     (host): host is DeployHostPlan => host.action === "deploy",
@@ -103,10 +122,17 @@ export async function lookAtFleet(
   const { requestOf } = await import("../statusRequest");
   const managed = deployed.filter(({ selfManaged }) => !selfManaged);
   const progress = probeProgress(managed.length);
+  const members = deployed.flatMap(({ name, selfManaged }) => (selfManaged ? [name] : []));
+  const votersFirst = [...managed].sort((a, b) => Number(b.voter) - Number(a.voter));
+  const readers = members.length === 0 ? [] : votersFirst.slice(0, QUEUE_READERS);
   const withWork = (host: DeployHostPlan) => ({
     ...requestOf(host),
     gpus: host.gpus,
-    work: { gpus: host.gpus, switches: host.jobSwitches },
+    work: {
+      gpus: host.gpus,
+      switches: host.jobSwitches,
+      ...(readers.some(({ name }) => name === host.name) ? { queueOf: members } : {}),
+    },
   });
   const onResult = (name: string, result: ProbeResult): void => {
     progress.one();
@@ -114,7 +140,7 @@ export async function lookAtFleet(
   };
   const { probes } = await probeHosts(managed, withWork, { ...options, onResult });
   progress.end();
-  const status = judgeFleet(deployed, probes, plan as FleetPlan);
+  const status = judgeFleet(deployed, probes, plan as FleetPlan, options);
   return { ...withCost(status, { plan, fleet }), ...unmanagedIn(probes, fleet) };
 }
 
@@ -128,6 +154,7 @@ export function judgeFleet(
   deployed: readonly DeployHostPlan[],
   probes: ReadonlyMap<string, ProbeResult>,
   plan: Pick<FleetPlan, "voters" | "coordinator" | "hosts">,
+  options: JudgeOptions = {},
 ): HostsStatus {
   const { voters } = plan;
   const found = [...probes].map(([name, probe]): [string, Facts | undefined] => [
@@ -180,13 +207,30 @@ export function judgeFleet(
   const { declared, quorum } = voters;
   const identity = identityStatus(seen, voters.effective);
   const failed = groupChecks(failedChecks(seen));
+  const leader = found.length === 0 ? undefined : leaderStatus(seen, plan);
   return {
     hosts,
     voters: { declared: declared.length, alive, quorum, margin: alive - quorum },
-    ...(found.length === 0 ? {} : { leader: leaderStatus(seen, plan) }),
+    ...(leader ? { leader } : {}),
     ...(identity ? { identity } : {}),
     ...(failed.length > 0 ? { failedChecks: failed } : {}),
+    ...judgeRound(hosts, seen, leader, options),
   };
+}
+
+/** Whether the work goes round. */
+function judgeRound(
+  hosts: readonly HostStatus[],
+  facts: ReadonlyMap<string, Facts | undefined>,
+  leadership: Leadership | undefined,
+  { alerts = workAlerts.parse({}), isPartial = false }: JudgeOptions,
+): Pick<FleetStatus, "queue" | "problems"> {
+  const [name] = leadership?.leaders.length === 1 ? leadership.leaders : [];
+  const selfManaged = hosts.some((one) => one.host === name && one.selfManaged);
+  const leader = name === undefined ? undefined : { name, selfManaged };
+  const queue = queueOf(facts, name);
+  const problems = workProblems({ facts, queue, leader, isPartial }, alerts);
+  return { ...(queue ? { queue } : {}), ...(problems.length > 0 ? { problems } : {}) };
 }
 
 function selfManagedStatus(

@@ -6,11 +6,13 @@ import { describeSum, hasPrices, PRICE_REMEDY, unusedSums } from "../../componen
 import { hostList } from "../../components/fleet/report/hostList";
 import { isBroken } from "../../components/leader/leadership";
 import { describeLeadership } from "../../components/leader/leadershipText";
+import { describeEndedJobs, describeOpenJobs } from "../../components/work/queueText";
 import { summarizeWork } from "../../components/work/text";
 import { type Column, escape, table, time } from "./html";
 import { type FleetStatus } from "./look";
 import { hostTable } from "./pageHosts";
 import { STYLE } from "./pageStyle";
+import { problemList, queueTables } from "./pageWork";
 import { byProvider, type ProviderStatus, type Trouble } from "./providers";
 
 /** Names in one line, and problems of one provider; the table of hosts has all of them. */
@@ -22,9 +24,11 @@ const SHOWN_TROUBLES = 5;
  * @param refresh seconds after which a browser reloads the page; undefined: never
  */
 export function renderPage(status: FleetStatus, at: Date, refresh?: number): string {
-  const { hosts, cost } = status;
+  const { hosts, cost, problems = [] } = status;
   const healthy = hosts.filter(({ state }) => state === "HEALTHY").length;
-  const title = `${healthy} of ${hosts.length} nodes healthy`;
+  const count = `, ${problems.length} problem${problems.length === 1 ? "" : "s"}`;
+  const title = `${healthy} of ${hosts.length} nodes healthy${problems.length === 0 ? "" : count}`;
+  const tone = healthy < hosts.length ? "ill" : problems.length > 0 ? "warn" : "well";
   return `<!doctype html>
 <html lang="en">
 <head>
@@ -35,16 +39,16 @@ ${refresh === undefined ? "" : `<meta http-equiv="refresh" content="${refresh}">
 <style>${STYLE}</style>
 </head>
 <body>
-<h1 class="${healthy === hosts.length ? "well" : "ill"}">${title}</h1>
+<h1 class="${tone}">${title}</h1>
 <p>As of ${time(at.toISOString())}</p>
 <div class="cards">
 ${leaderCard(status)}
-${workCard(status)}
+${workCard(status)}${queueCard(status)}
 ${costCard(cost)}${checksCard(status)}
 </div>
-<h2>By provider</h2>
+${problemList(problems)}<h2>By provider</h2>
 ${providerTable(status)}
-<h2>Hosts</h2>
+${queueTables(status.queue)}<h2>Hosts</h2>
 ${hostTable(hosts)}
 </body>
 </html>
@@ -79,6 +83,15 @@ function workCard({ hosts }: FleetStatus): string {
   if (total === "") return card("Work", { text: "unknown" }, [{ text: "no daemon reports it" }]);
   const lines = problems.map((text): Line => ({ text, tone: "warn" }));
   return card("Work", { text: total }, lines);
+}
+
+function queueCard({ queue }: FleetStatus): string {
+  if (queue === undefined) return "";
+  if (queue.error !== null) return card("Queue", { text: "unknown", tone: "warn" }, []);
+  const tone = queue.failed > 0 ? "warn" : undefined;
+  return card("Queue", { text: describeOpenJobs(queue) }, [
+    { text: describeEndedJobs(queue), tone },
+  ]);
 }
 
 function checksCard({ failedChecks = [] }: FleetStatus): string {

@@ -26,6 +26,7 @@ time { white-space: nowrap; }
 .cards h2 { margin: 0; color: var(--soft); font-size: .85rem; }
 .cards p { font-size: .9rem; }
 .headline { display: block; font-size: 1.15rem; }
+.problems li { margin: .4rem 0; padding: .1rem .75rem; border-left: 3px solid var(--ill); font-size: .9rem; }
 
 table { width: 100%; border-collapse: collapse; font-size: .9rem; }
 th, td { padding: .4rem .75rem .4rem 0; text-align: left; vertical-align: top; border-bottom: 1px solid var(--line); }

@@ -15,7 +15,9 @@ import { type OpenNames } from "../../components/tunnels/openNames";
 import { foldColumns, renderTable } from "../table";
 import { colour } from "../terminal";
 import { type FleetStatus, type HostStatus, type LeaderStatus } from "./look";
+import { problemLines } from "./problems";
 import { byProvider, type Trouble } from "./providers";
+import { queueLines } from "./queue";
 import { workLines } from "./work";
 
 /** Number of names in one line; the table has all of them. */
@@ -55,6 +57,8 @@ export function renderStatus(status: FleetStatus, width: number): string {
     renderProviders(hosts, width),
     "",
     ...workLines(hosts, width),
+    ...queueLines(status.queue, width),
+    ...problemLines(status.problems ?? [], width),
     `voters   ${alive} of ${declared} alive, quorum ${quorum}, margin ${margin}`,
     ...(leader ? leaderLines(leader) : []),
     ...(withPaths ? [`paths    ${thinPaths(hosts)}`] : []),

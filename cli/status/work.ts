@@ -9,25 +9,22 @@ import {
   summarizeWork,
 } from "../../components/work/text";
 import { type WorkStatus } from "../../components/work/types";
-import { renderTable } from "../table";
 import { colour } from "../terminal";
 import { type HostStatus } from "./look";
+import { INDENT, indentedTable } from "./section";
 
 const COLUMNS = ["HOST", "JOBS", "GPU", "MEMORY", "DISK", "GAME", "MODEL", "NOTE"];
-/** Scripts find a host's state by the name at the start of a line, so these rows are indented. */
-const INDENT = "  ";
 
 /** With an empty line at the end; nothing if no daemon has answered. */
 export function workLines(hosts: readonly HostStatus[], width: number): string[] {
   const rows = hosts.flatMap(({ host, work }) => (work ? [[host, ...cellsOf(work)]] : []));
   if (rows.length === 0) return [];
-  const header = COLUMNS.map((text) => colour.bold(text));
-  const table = renderTable([header, ...rows], width - INDENT.length);
   const causes = hosts.flatMap(({ work }) => (work?.excused === null ? work.causes : []));
   const remedies = new Set(causes.map((cause) => `${cause.kind}: ${remedyOf(cause)}`));
   return [
     `work     ${summarizeWork(hosts)}`,
-    ...[...table.split("\n"), ...remedies].map((line) => INDENT + line),
+    ...indentedTable(COLUMNS, rows, width),
+    ...[...remedies].map((line) => INDENT + line),
     "",
   ];
 }

@@ -19,6 +19,7 @@ export function whyCommand(): Command {
       notes(
         "Probes the host, the voters, the leader and the host's relays, and judges like fleet status. For a host without a login, it shows what those nodes know. Nothing is changed.",
         "Exit codes: 0 the host is HEALTHY and nothing keeps it from its work, 1 something does, it is not deployed, or the inventory cannot be used, 2 wrong usage.",
+        "Problems of jobs, services, copies and results are shown, and do not change the exit code; fleet status --strict fails for them.",
         "Example: fleet why vast-3",
       ),
     )

@@ -9,7 +9,8 @@ import { type ProbeResult, type UnreachableKind } from "../../components/host/pr
 import { isBroken } from "../../components/leader/leadership";
 import { describeLeadership } from "../../components/leader/leadershipText";
 import { type Sighting, sightingOf } from "../../components/selfManaged/sighting";
-import { type NoWorkCause } from "../../components/work/types";
+import { type QueueNodeRow } from "../../components/work/queueFacts";
+import { type NoWorkCause, type Problem } from "../../components/work/types";
 import { hostPort } from "../../hosts/plan/addresses";
 import { type Finding, formatPath } from "../../hosts/finding";
 import { type ShownAction, shownAction } from "../../hosts/plan/selfManaged";
@@ -81,6 +82,10 @@ export interface Explanation {
   readonly mesh: Pick<Sighting, "state" | "witnesses">;
   readonly jobs: readonly RunningJob[] | null;
   readonly obstacles: readonly Obstacle[];
+  /** Its jobs in the leader's queue, by type; null if the queue is unknown. */
+  readonly queue: readonly QueueNodeRow[] | null;
+  /** Its own, then those of the whole fleet. They do not count for `ok`. */
+  readonly problems: readonly Problem[];
 }
 
 /** @param memory results of earlier runs of `fleet status` */
@@ -100,6 +105,7 @@ export function explain(
   const others = new Map([...observation.facts].filter(([other]) => other !== name));
   const { state, witnesses } = sightingOf(name, others);
   const obstacles = status ? obstaclesOf(status, observation) : [];
+  const { queue, problems = [] } = observation.status;
   const isDeployed = host.action === "deploy";
   return {
     host: name,
@@ -127,6 +133,8 @@ export function explain(
     mesh: { state, witnesses },
     jobs: facts?.runningJobs ?? null,
     obstacles,
+    queue: queue?.error === null ? queue.nodes.filter(({ node }) => node === name) : null,
+    problems: [name, null].flatMap((about) => problems.filter((one) => one.host === about)),
   };
 }
 

@@ -3,8 +3,10 @@
 import { type NodeState } from "../../components/fleet/report/state";
 import { GPU_REMEDY } from "../../components/gpu/health";
 import { remedyOf } from "../../components/work/text";
+import { type Problem } from "../../components/work/types";
 import { shellWord } from "../../hosts/finding";
 import { type InventoryOptions } from "../remote/target";
+import { REMEDIES } from "../status/problems";
 import { LIST_APIS } from "../sync/fetchPages";
 import { type Explanation, type Obstacle } from "./explain";
 
@@ -69,6 +71,8 @@ export function nextStep(why: Explanation, invocation: Invocation): NextStep {
     return selfManaged ? forSilentMember(why, run) : forUnhealthy(state, why, run);
   const [obstacle] = why.obstacles;
   if (obstacle) return forObstacle(obstacle, why, run);
+  const [problem] = why.problems;
+  if (problem) return forProblem(problem, why, run);
   if (selfManaged)
     return step("nothing is known to be wrong; to see the whole fleet", run.fleet("status"));
   const { work } = why.status;
@@ -149,6 +153,14 @@ function forUnreachable({ host, provider, login, mesh }: Explanation, run: Comma
       : "check or reboot the machine at its provider, then",
     run.onHost("ssh"),
   );
+}
+
+function forProblem({ kind, host }: Problem, why: Explanation, run: Commands): NextStep {
+  const remedy = REMEDIES[kind];
+  if (kind === "gpu-unseen") return step(remedy, run.onHost("restart"));
+  if (host === null || why.status?.selfManaged)
+    return step(`${remedy}; to see the whole fleet`, run.fleet("status"));
+  return step(`${remedy}; to read its log`, run.onHost("logs"));
 }
 
 function forObstacle({ kind, text }: Obstacle, why: Explanation, run: Commands): NextStep {

@@ -4,6 +4,7 @@ import { isAlive, isWitnessed } from "../../components/fleet/quorum";
 import { type Facts } from "../../components/host/facts";
 import { type ProbeResult } from "../../components/host/probe/types";
 import { stacksOfHosts } from "../../components/shard/parts";
+import { dependsOnAllHosts } from "../../components/work/problems";
 import { formatFinding, quote } from "../../hosts/finding";
 import { type Inventory, loadInventory } from "../../hosts/inventory";
 import { isSelfManaged } from "../../hosts/plan/selfManaged";
@@ -13,7 +14,7 @@ import { readInventory } from "../inventoryFile";
 import { positive } from "../positive";
 import { type InventoryOptions } from "../remote/target";
 import { subjectOf } from "../stack/settings";
-import { lookAtFleet } from "../status/look";
+import { type JudgeOptions, lookAtFleet } from "../status/look";
 import { memoryFile, recall } from "../status/since";
 import { printJson, tableWidth } from "../terminal";
 import { UsageError } from "../usageError";
@@ -43,7 +44,8 @@ export async function runWhy(name: string, options: WhyOptions): Promise<void> {
     const { hint = "fleet plan lists the hosts" } = suggestFrom([...plan.hosts.keys()])(name);
     throw new UsageError(`${quote(name)} is not a host of ${file}`, hint);
   }
-  const observed = await observe(host, { ...inventory, plan }, longest);
+  const alerts = settings.monitoring?.alerts;
+  const observed = await observe(host, { ...inventory, plan }, { longest, alerts });
   const explanation = explain(host, observed, findings, recall(memoryFile(file)));
   const division = divide?.(plan);
   const owner = division && stacksOfHosts(plan, settings, division.stack).get(name);
@@ -55,25 +57,30 @@ export async function runWhy(name: string, options: WhyOptions): Promise<void> {
 }
 
 type PlannedInventory = Inventory & { readonly plan: FleetPlan };
+type ProbeSettings = JudgeOptions & { readonly longest: number };
 
 /** Asks the nodes that know most about the host; all of them where those leave the state open. */
 async function observe(
   host: HostPlan,
   inventory: PlannedInventory,
-  longest: number,
+  options: ProbeSettings,
 ): Promise<Observation> {
   const { voters, coordinator, hosts } = inventory.plan;
   const relays = host.action === "deploy" ? host.mailboxes : [];
   const near = new Set([host.name, coordinator, ...voters.declared, ...relays]);
-  const first = await probe(inventory, (name) => near.has(name), longest);
   const hasMore = [...hosts.values()].some(
     ({ name, action }) => action === "deploy" && !near.has(name),
   );
-  return hasMore && isOpen(host, first) ? probe(inventory, () => true, longest) : first;
+  const first = await probe(inventory, (name) => near.has(name), {
+    ...options,
+    isPartial: hasMore,
+  });
+  return hasMore && isOpen(host, first) ? probe(inventory, () => true, options) : first;
 }
 
 /** Any daemon can be the one that hears a self-managed host, or that makes a host without peers ISOLATED. */
-function isOpen(host: HostPlan, { facts }: Observation): boolean {
+function isOpen(host: HostPlan, { facts, status }: Observation): boolean {
+  if (status.problems?.some(dependsOnAllHosts)) return true;
   if (isSelfManaged(host)) return !isWitnessed(host.name, facts);
   const alive = [...facts].filter(([name, found]) => isAlive(name, found));
   return alive.length === 1 && alive[0]?.[0] === host.name;
@@ -82,13 +89,13 @@ function isOpen(host: HostPlan, { facts }: Observation): boolean {
 async function probe(
   inventory: PlannedInventory,
   isAsked: (name: string) => boolean,
-  longest: number,
+  options: ProbeSettings,
 ): Promise<Observation> {
   const hosts = new Map([...inventory.plan.hosts].filter(([name]) => isAsked(name)));
   const probes = new Map<string, ProbeResult>();
   const status = await lookAtFleet(
     { ...inventory, plan: { ...inventory.plan, hosts } },
-    { longest, onResult: (name, result) => probes.set(name, result) },
+    { ...options, onResult: (name, result) => probes.set(name, result) },
   );
   const facts = new Map<string, Facts | undefined>(
     [...probes].map(([name, one]) => [name, ("facts" in one ? one.facts : null) ?? undefined]),

@@ -7,6 +7,7 @@ import { minute } from "../../components/fleet/report/text";
 import { describeJobs } from "../../components/host/jobFacts";
 import { describeLeadership } from "../../components/leader/leadershipText";
 import { describePaths } from "../../components/paths/health";
+import { describeNodeJobs } from "../../components/work/queueText";
 import { describeActivity, describePercent, describeWork } from "../../components/work/text";
 import { escapeControls } from "../../hosts/finding";
 import { renderTable } from "../table";
@@ -40,7 +41,9 @@ export function renderWhy(why: Explanation, next: NextStep, width: number): stri
     ["GPU", describeGpu(why)],
     ["work", describeLoad(why)],
     ["jobs", jobs && (describeJobs(jobs) || "no job process")],
+    ...listed("queue", (why.queue ?? []).map(describeNodeJobs)),
     ...why.obstacles.map(({ text }, index): Row => [index === 0 ? "no work" : "", text]),
+    ...why.problems.map(({ host, text }): Row => [host === null ? "fleet" : "problem", text]),
   ];
   const cells = rows.flatMap(([label, text]) => (text ? [[label, safe(text)]] : []));
   return [
@@ -54,14 +57,21 @@ export function renderWhy(why: Explanation, next: NextStep, width: number): stri
   ].join("\n");
 }
 
-function headline({ host, provider, plan, status, ok }: Explanation): string {
+function headline({ host, provider, plan, status, ok, problems }: Explanation): string {
   const name = `${colour.bold(safe(host))} (${safe(provider)})`;
   if (status === null)
     return `${name}: ${plan.action === "refused" ? colour.red("REFUSED") : "SKIPPED"}`;
-  const paint = ok ? colour.green : status.state === "HEALTHY" ? colour.yellow : colour.red;
+  const paint =
+    ok && problems.length === 0
+      ? colour.green
+      : status.state === "HEALTHY"
+        ? colour.yellow
+        : colour.red;
   const since = status.since === null ? "" : ` since ${safe(minute(status.since))}`;
-  const but = status.state === "HEALTHY" && !ok ? ", but something keeps work away" : "";
-  return `${name}: ${paint(status.state)}${since}${but}`;
+  const whose = problems[0]?.host === null ? "the fleet" : "it";
+  const problem = problems.length === 0 ? "" : `, but ${whose} has a problem`;
+  const but = ok ? problem : ", but something keeps work away";
+  return `${name}: ${paint(status.state)}${since}${status.state === "HEALTHY" ? but : ""}`;
 }
 
 /** Text from hosts and from the inventory must not fake a row, or steer the terminal. */

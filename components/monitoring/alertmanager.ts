@@ -68,7 +68,9 @@ export function renderAlertmanager(options: AlertmanagerOptions): string {
         },
         // These say why the GPU is idle.
         {
-          source_matchers: ['alertname=~"NodeGetsNoWork|JobsStalled|GpuUnavailable"'],
+          source_matchers: [
+            'alertname=~"NodeGetsNoWork|JobsStalled|GpuUnavailable|DaemonSeesNoGpu"',
+          ],
           target_matchers: ['alertname="GpuIdle"'],
           equal: ["node"],
         },

@@ -14,6 +14,7 @@ const OWN = [
   "monitor_view",
   "gpu_watch",
   "work_watch",
+  "queue_watch",
   "own_page",
   "exporter",
 ] as const;

@@ -45,6 +45,8 @@ export const NODE_METRICS: Readonly<Record<string, readonly string[]>> = {
   p2p_work_expected: ["kind"],
   p2p_drained: [],
   p2p_newest_file_timestamp_seconds: ["kind"],
+  p2p_daemon_sees_gpu: [],
+  p2p_claim_processes: [],
   p2p_secret_expiry_timestamp_seconds: ["secret"],
 };
 
@@ -53,6 +55,15 @@ export const MONITOR_METRICS: typeof NODE_METRICS = {
   p2p_monitor_sees: ["seen"],
   p2p_monitor_voter_answers: ["seen"],
   p2p_monitor_well: [],
+  p2p_queue_error_info: ["error"],
+  p2p_queue_jobs: ["state", "type"],
+  p2p_queue_worker_jobs: ["state", "type", "worker"],
+  p2p_queue_own_failures: ["type", "worker"],
+  p2p_queue_failures_in_a_row: [],
+  p2p_queue_last_error_info: ["error", "type", "worker"],
+  p2p_queue_completed_age_seconds: [],
+  p2p_queue_pending_age_seconds: [],
+  p2p_queue_claim_age_seconds: ["id", "needs", "type", "worker"],
 };
 
 /** Prometheus sets these from the list of targets, whatever a page says. */

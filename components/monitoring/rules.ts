@@ -6,6 +6,7 @@ import { DISK_FREE_SHARE } from "../host/diskWarnings";
 import { readSource } from "../host/sources";
 import { type AlertedMember, memberRules } from "../selfManaged/alertRules";
 import { GPU_IDLE_PERCENT, GPU_STALLED_PERCENT } from "../work/judge";
+import { FAILURES_IN_A_ROW, START_MARGIN_SECONDS } from "../work/problems";
 import { workAlerts, type WorkAlerts } from "./settings";
 
 export interface RulesOptions {
@@ -42,17 +43,25 @@ interface Group {
   readonly rules: readonly Rule[];
 }
 
-/** Why the node's daemon does not answer. Queried when the message is written, so that another text is not another alert. */
-const ERROR = `{{ with query (printf "p2p_daemon_error_info{node=%q}" $labels.node) }}{{ . | first | label "error" }}{{ end }}`;
+/**
+ * A template for something of the first series that matches.
+ * @param selector with `%q` for each of `labels`, which are the alert's
+ */
+function lookUp(selector: string, labels: readonly string[], field = 'label "error"'): string {
+  const values = labels.map((label) => ` $labels.${label}`).join("");
+  return `{{ with query (printf "${selector}"${values}) }}{{ . | first | ${field} }}{{ end }}`;
+}
 
-/** What was changed by hand on the node. */
-const CHANGES = `{{ with query (printf "p2p_drift_info{node=%q}" $labels.node) }}{{ . | first | label "what" }}{{ end }}`;
-
-/** Why the node's GPU check fails. */
-const GPU = ERROR.replace("p2p_daemon_error_info", "p2p_gpu_error_info");
-
-/** The limit that keeps work from the node. */
-const LIMIT = `{{ with query (printf "p2p:work_limit{node=%q,cause=%q}" $labels.node $labels.cause) }}{{ . | first | value }}{{ end }}`;
+/** Queried when the message is written, so that another text is not another alert. */
+const QUERIES = {
+  ERROR: lookUp("p2p_daemon_error_info{node=%q}", ["node"]),
+  CHANGES: lookUp("p2p_drift_info{node=%q}", ["node"], 'label "what"'),
+  GPU: lookUp("p2p_gpu_error_info{node=%q}", ["node"]),
+  LIMIT: lookUp("p2p:work_limit{node=%q,cause=%q}", ["node", "cause"], "value"),
+  QUEUE_ERROR: lookUp("p2p_queue_error_info", []),
+  JOB_ERROR: lookUp("p2p_queue_last_error_info{worker=%q,type=%q}", ["node", "type"]),
+  ANY_JOB_ERROR: lookUp("p2p_queue_last_error_info{worker='',type=''}", []),
+};
 
 /** Values for the placeholders @NAME@ in the file. */
 function fillIn(text: string, options: RulesOptions): string {
@@ -74,10 +83,15 @@ function fillIn(text: string, options: RulesOptions): string {
     STALLED_SECONDS: String(alerts.stalledMinutes * 60),
     GAME_SECONDS: String(alerts.gameMinutes * 60),
     MODEL_SECONDS: String(alerts.modelMinutes * 60),
-    LIMIT: LIMIT.replaceAll('"', '\\"'),
-    ERROR: ERROR.replaceAll('"', '\\"'),
-    GPU: GPU.replaceAll('"', '\\"'),
-    CHANGES: CHANGES.replaceAll('"', '\\"'),
+    TRAINING_FILE_SECONDS: String(alerts.trainingFileMinutes * 60),
+    PROMOTED_MODEL_SECONDS: String(alerts.promotedModelMinutes * 60),
+    COMPLETION_SECONDS: String(alerts.completionMinutes * 60),
+    CLAIM_SECONDS: String(alerts.claimMinutes * 60),
+    FAILURES: String(FAILURES_IN_A_ROW),
+    START_MARGIN: String(START_MARGIN_SECONDS),
+    ...Object.fromEntries(
+      Object.entries(QUERIES).map(([name, query]) => [name, query.replaceAll('"', '\\"')]),
+    ),
   };
   return text.replace(/@([A-Z_]+)@/g, (_, name: string) => {
     const value = values[name];

@@ -44,6 +44,10 @@ export const workAlerts = mapping({
   stalledMinutes: minutes(10, "Jobs are counted while the GPU is below 5 %: `JobsStalled`."),
   gameMinutes: minutes(120, "The leader gets no new game: `NoNewResults`."),
   modelMinutes: minutes(1440, "The leader gets no new model: `NoNewResults`."),
+  trainingFileMinutes: minutes(1440, "No training file changes at the leader: `NoNewResults`."),
+  promotedModelMinutes: minutes(4320, "No promoted model changes at the leader: `NoNewResults`."),
+  completionMinutes: minutes(60, "Jobs fail or wait, and none is completed: `NothingCompletes`."),
+  claimMinutes: minutes(10, "A claimed job may be without a process: `JobAbandoned`."),
 }).prefault({});
 
 export type WorkAlerts = z.output<typeof workAlerts>;

@@ -2,6 +2,7 @@
 
 import * as z from "zod";
 import { count } from "../host/untrusted";
+import { queueFact } from "./queueFacts";
 
 const percent = z.number().min(0).max(100).nullable();
 
@@ -18,6 +19,12 @@ export const workFact = z
     gameAgeSeconds: count.nullable(),
     modelAgeSeconds: count.nullable(),
     agesEstimated: z.boolean(),
+    trainingFileAgeSeconds: count.nullable().optional(),
+    promotedModelAgeSeconds: count.nullable().optional(),
+    seesGpu: z.boolean().nullable().optional(),
+    claimProcesses: count.optional(),
+    /** From the leader, and from the hosts that were asked to read a self-managed leader's. */
+    queue: queueFact.optional(),
     /** This daemon's own. */
     limits: z.object({ diskPercent: count, memoryPercent: count, minMemoryGb: count }),
     /** The kinds of jobs that it is meant to run. */

@@ -33,6 +33,13 @@ export interface WorkStatus {
   readonly modelAgeSeconds: number | null;
   /** True if the host has too many files to look at all of them. */
   readonly agesEstimated?: boolean;
+  /** Age of the newest training file, and of the newest promoted model; null if there is none. */
+  readonly trainingFileAgeSeconds?: number | null | undefined;
+  readonly promotedModelAgeSeconds?: number | null | undefined;
+  /** Whether the daemon found the host's GPU at its start; null without one. */
+  readonly seesGpu?: boolean | null | undefined;
+  /** Processes of the daemon that train, or transfer files for a job. */
+  readonly claimProcesses?: number | undefined;
   readonly limits: WorkLimits;
   /** Why it gets no work; empty if no limit is in the way. */
   readonly causes: readonly NoWorkCause[];
@@ -40,4 +47,19 @@ export interface WorkStatus {
   readonly idle: boolean;
   /** Why it is meant to be idle; null if it is meant to work. */
   readonly excused: "drained" | "coordinator" | "disabled" | null;
+}
+
+/** Something that keeps the work from going round, and that a host's state does not show. `fleet status --strict` fails for each. */
+export interface Problem {
+  readonly kind:
+    | "nothing-completes"
+    | "queue-unreadable"
+    | "training-files-stale"
+    | "promoted-models-stale"
+    | "jobs-fail"
+    | "job-abandoned"
+    | "gpu-unseen";
+  /** null: the whole fleet. */
+  readonly host: string | null;
+  readonly text: string;
 }

@@ -5,6 +5,7 @@ from daemon_watch import DaemonWatch, option, release
 from exposition import FACTS, publish, render
 from gpu_watch import GpuWatch
 from monitor_view import MonitorView
+from queue_watch import QueueWatch
 from work_watch import WorkWatch
 
 # Shortest and longest pause between two rounds in seconds, and the share of a core that the exporter may use.
@@ -22,6 +23,7 @@ class Exporter:
             [INTERVAL, 0, GpuWatch().look],
             [2 * INTERVAL, 0, member_watch.look],
             [INTERVAL, 0, WorkWatch(self.daemon).look],
+            [INTERVAL, 0, QueueWatch(self.daemon).look],
         ]
         self.samples = {}
 

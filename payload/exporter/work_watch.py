@@ -33,6 +33,7 @@ def samples_of(work: dict[str, Any], is_drained: bool) -> list[tuple[str, dict[s
         ("p2p_work_limit", {"cause": "disk"}, limits["diskPercent"]),
         ("p2p_work_limit", {"cause": "memory"}, limits["memoryPercent"]),
         ("p2p_work_limit", {"cause": "memory-installed"}, limits["minMemoryGb"]),
+        ("p2p_daemon_sees_gpu", {}, work["seesGpu"]),
         ("p2p_drained", {}, is_drained),
         *[
             ("p2p_work_expected", {"kind": kind}, is_expected and not is_drained)
@@ -54,7 +55,7 @@ class WorkWatch:
         self._own: dict[str, Any] = {}
         self._environment: dict[str, str] = {}
         self._started: float | None = None
-        self._files: list[tuple[str, dict[str, str], Any]] = []
+        self._searched: list[tuple[str, dict[str, str], Any]] = []
         self._next_search = 0.0
 
     def look(self) -> list[tuple[str, dict[str, str], Any]]:
@@ -68,7 +69,7 @@ class WorkWatch:
         answers = {"health": daemon["health"], "self": self._own}
         work = workload.describe(answers, environment, self._entry)
         is_drained = os.path.exists(drain.OPERATOR_FILE)
-        return samples_of(work, is_drained) + self._newest_files(daemon["folder"])
+        return samples_of(work, is_drained) + self._search(daemon["folder"])
 
     def _inspect(self, daemon: dict[str, Any]) -> None:
         """/status is expensive for the daemon, so it is asked once after each start."""
@@ -77,12 +78,17 @@ class WorkWatch:
         self._own, self._started = answers["self"], daemon["startedAt"]
         self._environment = workload.process_environment(ports.holders(daemon["port"]))
 
-    def _newest_files(self, folder: str) -> list[tuple[str, dict[str, str], Any]]:
+    def _search(self, folder: str) -> list[tuple[str, dict[str, str], Any]]:
+        """Files and processes."""
         if time.monotonic() >= self._next_search:
             self._next_search = time.monotonic() + SEARCH_INTERVAL
-            times = {one: newest.Search(folder, one, SEARCH_BUDGET) for one in newest.KINDS}
-            self._files = [
-                ("p2p_newest_file_timestamp_seconds", {"kind": kind}, search.modified)
-                for kind, search in times.items()
+            times = {
+                **{one: newest.Search(folder, one, SEARCH_BUDGET).modified for one in newest.KINDS},
+                **{one: newest.loop_output(folder, one) for one in newest.LOOP_KINDS},
+            }
+            self._searched = [
+                ("p2p_newest_file_timestamp_seconds", {"kind": kind}, modified)
+                for kind, modified in times.items()
             ]
-        return self._files
+            self._searched.append(("p2p_claim_processes", {}, workload.claim_processes()))
+        return self._searched

@@ -52,7 +52,7 @@ def status_fact(address, port, timeout=8, answers=None):
     ages = {name: number(peers[name].get("seconds_since_heartbeat")) for name in alive if name in voters or name == said.get("leader_id")}
     mine = said.get("self") if isinstance(said.get("self"), dict) else {}
     if answers is not None:
-        answers["self"] = mine
+        answers["self"], answers["peers"] = mine, peers
     return {
         "nodeId": text(said.get("node_id")), "role": text(said.get("role")), "leaderId": text(said.get("leader_id")),
         "effectiveLeaderId": text(said.get("effective_leader_id")),

@@ -4,11 +4,11 @@ import _socket
 LARGEST = 1 << 20
 
 
-def ask(link, lines, body=b""):
+def ask(link, lines, body=b"", largest=LARGEST):
     """(status, body) of an HTTP/1.0 request. @param link a connection, as _socket or socket makes it @raises OSError, ValueError"""
     lines = lines + ["Content-Length: %d" % len(body)] * bool(body)
     link.sendall(("\r\n".join(lines) + "\r\n\r\n").encode() + body)
-    answer, part, wanted, data = b"", b"-", LARGEST, b""
+    answer, part, wanted, data = b"", b"-", largest, b""
     while part and len(data) < wanted:
         part = link.recv(1 << 16)
         answer += part
@@ -16,7 +16,7 @@ def ask(link, lines, body=b""):
             raise ValueError("the answer is not HTTP")
         head, ended, data = answer.partition(b"\r\n\r\n")
         length = length_of(head) if ended else None
-        wanted = LARGEST if length is None else min(length, LARGEST)
+        wanted = largest if length is None else min(length, largest)
     words = head.split(None, 2)
     if len(words) < 2:
         raise ValueError("the answer is not HTTP" if words else "the connection was closed without an answer")
@@ -48,10 +48,10 @@ def connect(address, port, timeout):
     raise error
 
 
-def get(address, port, path, timeout):
+def get(address, port, path, timeout, largest=LARGEST):
     """(status, body). @raises OSError, ValueError"""
     link = connect(address, port, timeout)
     try:
-        return ask(link, ["GET %s HTTP/1.0" % path, "Host: %s:%d" % ("[%s]" % address if ":" in address else address, port)])
+        return ask(link, ["GET %s HTTP/1.0" % path, "Host: %s:%d" % ("[%s]" % address if ":" in address else address, port)], largest=largest)
     finally:
         link.close()

@@ -1,1 +1,248 @@
-"""The leader's queue of jobs."""
+"""
+A summary of the leader's queue of jobs, of a bounded size. `fleet status` and the exporter both
+take it from here. Any worker can put names and error texts into the queue, so none is trusted.
+"""
+
+from __future__ import annotations
+
+import json
+import re
+import time
+
+import health
+import http_get
+
+# Importing `typing` would slow every probe down.
+TYPE_CHECKING = False
+if TYPE_CHECKING:
+    from typing import Any
+
+    Item = dict[str, Any]
+
+# The daemon's own totals span its whole life, and it may delete jobs that are older than this.
+WINDOW_SECONDS = 2 * 3600
+# Jobs that are read from the history. By default the queue holds no more pending ones.
+HISTORY_LIMIT = 1000
+MAX_ANSWER_BYTES = 16 << 20
+TIMEOUT_SECONDS = 5
+# With these the summary stays well below the limit for a probe's output.
+MAX_TYPES, MAX_NODE_ERRORS, MAX_ERROR_LENGTH = 16, 50, 200
+MAX_NODES_BYTES, MAX_CLAIMS_BYTES = 90_000, 50_000
+FAILED = ("failed", "timeout")
+# A worker runs the jobs that it has claimed together one after the other.
+BATCH_SECONDS = 10
+# These run in a thread of the daemon.
+TYPES_WITHOUT_PROCESS = ("gauntlet",)
+UNKNOWN = "unknown"
+
+
+class QueueError(Exception):
+    pass
+
+
+def ask(address: str, port: int, path: str) -> Item:
+    route = path.partition("?")[0]
+    try:
+        status, data = http_get.get(address, port, path, TIMEOUT_SECONDS, MAX_ANSWER_BYTES)
+        body = json.loads(data.decode("utf-8", "replace")) if status == 200 else None
+    except (OSError, ValueError, RecursionError) as error:
+        raise QueueError(f"{route}: {str(error) or type(error).__name__}") from error
+    if not isinstance(body, dict):
+        raise QueueError(f"{route}: " + ("not a mapping" if status == 200 else f"status {status}"))
+    return body
+
+
+def items_in(body: Item, key: str) -> list[Item]:
+    """The jobs of an answer, with the fields that are read here, each of a safe type and size."""
+    if not isinstance(body.get(key), list):
+        raise QueueError(f"the answer has no list `{key}`")
+    return [
+        {
+            "id": name_of(item.get("work_id"), 64),
+            "type": name_of(item.get("work_type"), 32),
+            "node": name_of(item.get("claimed_by"), 64),
+            "status": item.get("status"),
+            "error": (health.text(item.get("error")) or "")[:MAX_ERROR_LENGTH],
+            **{at: number_of(item.get(f"{at}_at")) for at in ("created", "claimed", "completed")},
+        }
+        for item in body[key]
+        if isinstance(item, dict)
+    ]
+
+
+def name_of(value: object, longest: int) -> str:
+    is_name = isinstance(value, str) and re.fullmatch(r"[A-Za-z0-9][A-Za-z0-9_.:-]*", value)
+    return str(value)[:longest] if is_name else UNKNOWN
+
+
+def number_of(value: object) -> float:
+    """A time or a count; 0 stands for none, as in the daemon."""
+    number = health.number(value)
+    return float(number) if number is not None and number < 1 << 40 else 0.0
+
+
+def read(leader: str, address: str, port: int) -> Item:
+    """The summary; or only `leader` and `error`."""
+    try:
+        status = ask(address, port, "/work/status")
+        # Every daemon has a queue, but only the leader's is used.
+        if status.get("is_leader") is False:
+            raise QueueError("the daemon says that it does not lead")
+        running, pending = items_in(status, "running"), items_in(status, "pending")
+        counts = status.get("by_status")
+        waiting = int(number_of(counts.get("pending") if isinstance(counts, dict) else 0))
+        history = f"/work/history?limit={HISTORY_LIMIT}"
+        # /work/status may list only the first few.
+        if len(pending) < waiting:
+            pending = items_in(ask(address, port, history + "&status=pending"), "history")
+        latest = items_in(ask(address, port, history), "history")
+    except QueueError as error:
+        return {"leader": leader, "error": str(error)[:MAX_ERROR_LENGTH]}
+    summary = summarize(pending, running, latest, time.time())
+    return {**summary, "leader": leader, "error": None, "pending": max(waiting, len(pending))}
+
+
+def summarize(pending: list[Item], running: list[Item], latest: list[Item], now: float) -> Item:
+    """`latest`: the history, which has the most recently ended jobs, then those that are open."""
+
+    def age(at: float) -> int:
+        return max(0, int(now - at))
+
+    ended = [job for job in latest if job["status"] in ("completed", *FAILED) and job["completed"]]
+    ended.sort(key=lambda job: job["completed"])
+    window = WINDOW_SECONDS
+    if len(latest) >= HISTORY_LIMIT and all(job["completed"] for job in latest):
+        window = min(window, age(min(job["completed"] for job in latest)))
+    recent = [job for job in ended if age(job["completed"]) <= window]
+    last_completed = max((j["completed"] for j in ended if j["status"] == "completed"), default=0)
+    oldest_pending = min((job["created"] for job in pending if job["created"]), default=0)
+    rows = node_rows(running, recent)
+    nodes = within(rows, MAX_NODES_BYTES)
+    return {
+        "windowSeconds": window,
+        "pending": len(pending),
+        "running": len(running),
+        "completed": sum(job["status"] == "completed" for job in recent),
+        "failed": sum(job["status"] in FAILED for job in recent),
+        "failedInARow": sum(job["completed"] > last_completed for job in recent),
+        "completedAgeSeconds": age(last_completed) if last_completed else None,
+        "pendingAgeSeconds": age(oldest_pending) if oldest_pending else None,
+        "lastError": last_error(recent),
+        "types": type_rows(pending, running, recent),
+        "nodes": nodes,
+        "nodesOmitted": len(rows) - len(nodes),
+        "claims": within(claim_rows(running, now), MAX_CLAIMS_BYTES),
+    }
+
+
+def grouped(jobs: list[Item], *keys: str) -> dict[tuple[str, ...], list[Item]]:
+    groups: dict[tuple[str, ...], list[Item]] = {}
+    for job in jobs:
+        groups.setdefault(tuple(job[key] for key in keys), []).append(job)
+    return groups
+
+
+def last_error(ended: list[Item]) -> str | None:
+    errors = [job["error"] or job["status"] for job in ended if job["status"] in FAILED]
+    return errors[-1] if errors else None
+
+
+def counts_of(running: list[Item], ended: list[Item]) -> Item:
+    failed = sum(job["status"] in FAILED for job in ended)
+    return {"running": len(running), "completed": len(ended) - failed, "failed": failed}
+
+
+def type_rows(pending: list[Item], running: list[Item], ended: list[Item]) -> list[Item]:
+    waits, runs, ends = (grouped(jobs, "type") for jobs in (pending, running, ended))
+    rows = []
+    for key in sorted({*waits, *runs, *ends})[:MAX_TYPES]:
+        # A job that will be tried again keeps its error, but not its node.
+        retried = next((job["error"] for job in waits.get(key, []) if job["error"]), None)
+        rows.append(
+            {
+                "type": key[0],
+                "pending": len(waits.get(key, [])),
+                **counts_of(runs.get(key, []), ends.get(key, [])),
+                "lastError": last_error(ends.get(key, [])) or retried,
+            }
+        )
+    return rows
+
+
+def node_rows(running: list[Item], ended: list[Item]) -> list[Item]:
+    """One for each node and type, the worst first. Zeros are left out."""
+    runs, ends = grouped(running, "node", "type"), grouped(ended, "node", "type")
+    works_since = types_that_work(ends)
+    rows = []
+    for node, kind in sorted({*runs, *ends}):
+        jobs = ends.get((node, kind), [])
+        since = max(works_since.get(kind, float("inf")), last_end(jobs, "completed"))
+        row = {
+            "node": node,
+            "type": kind,
+            **counts_of(runs.get((node, kind), []), jobs),
+            "ownFailures": 0 if node == UNKNOWN else sum(job["completed"] > since for job in jobs),
+            "lastError": last_error(jobs),
+        }
+        rows.append({key: value for key, value in row.items() if value})
+    rows.sort(key=lambda row: [-row.get(key, 0) for key in ("ownFailures", "failed", "running")])
+    for row in rows[MAX_NODE_ERRORS:]:
+        row.pop("lastError", None)
+    return rows
+
+
+def last_end(jobs: list[Item], *statuses: str) -> float:
+    return max((job["completed"] for job in jobs if job["status"] in statuses), default=0.0)
+
+
+def types_that_work(ends: dict[tuple[str, ...], list[Item]]) -> dict[str, float]:
+    """
+    For each type, since when some node has completed it without a failure. Only later failures
+    count against a node: some types fail everywhere, such as tournaments while there is no model.
+    """
+    since: dict[str, float] = {}
+    for (_, kind), jobs in ends.items():
+        if jobs[-1]["status"] == "completed":
+            since[kind] = min(since.get(kind, float("inf")), last_end(jobs, *FAILED))
+    return since
+
+
+def claim_rows(running: list[Item], now: float) -> list[Item]:
+    """One for each batch of claims, named after its longest kind of job; the oldest first."""
+    batches: list[list[Item]] = []
+    claimed = sorted((job for job in running if job["claimed"]), key=lambda job: job["claimed"])
+    for jobs in grouped(claimed, "node").values():
+        batches.append(jobs[:1])
+        for job in jobs[1:]:
+            if job["claimed"] - batches[-1][0]["claimed"] > BATCH_SECONDS:
+                batches.append([])
+            batches[-1].append(job)
+    rows = []
+    for batch in sorted(batches, key=lambda batch: batch[0]["claimed"]):
+        job = next((job for job in batch if job["type"] == "training"), batch[0])
+        rows.append(
+            {
+                **{key: job[key] for key in ("node", "type", "id")},
+                "ageSeconds": max(0, int(now - job["claimed"])),
+                "needsProcess": not any(one["type"] in TYPES_WITHOUT_PROCESS for one in batch),
+            }
+        )
+    return rows
+
+
+def within(rows: list[Item], size: int) -> list[Item]:
+    """The first rows that take at most `size` bytes as JSON."""
+    for index, row in enumerate(rows):
+        size -= len(json.dumps(row)) + 2
+        if size < 0:
+            return rows[:index]
+    return rows
+
+
+def read_of_peer(leader: str, peers: Item) -> Item:
+    """Asks where this host's daemon does. `peers`: from its /status."""
+    peer = peers.get(leader)
+    host, port = (peer.get("host"), peer.get("port")) if isinstance(peer, dict) else (None, None)
+    if not (isinstance(host, str) and isinstance(port, int) and 0 < port < 1 << 16):
+        return {"leader": leader, "error": "the daemon that was asked has no address for it"}
+    return read(leader, host, port)

@@ -11,12 +11,45 @@ KINDS = {
     "game": (("data/selfplay", "data/games"), (".jsonl", ".jsonl.gz", ".db", ".db-wal")),
     "model": (("models", "data/models"), (".pth", ".pt")),
 }
+# What the training loop writes: the folder, how names start and end, and what does not count.
+# Queued training does not read the daemon's own exports, `auto_*`.
+LOOP_KINDS = {
+    "training-file": ("data/training", "", ".npz", ("tmp", "auto_", ".")),
+    "promoted-model": ("models", "canonical_", ".pth", ()),
+}
+# The team keeps thousands of checkpoints in these folders, but only names are read.
+MAX_LOOP_ENTRIES = 100_000
 # With `--storage-type ramdrive` the daemon's data is below this folder.
 RAMDRIVE = "/dev/shm/ringrift"
 # A file from a host with a wrong clock would stay the newest for as long as it is ahead.
 MAX_SECONDS_AHEAD = 3600
 # Opening a folder takes about as long as this many entries.
 FOLDER_COST = 4
+
+
+def loop_output(service: str, kind: str) -> float | None:
+    """The last change of a file of `LOOP_KINDS`; None if there is none."""
+    folder, start, ending, ignored = LOOP_KINDS[kind]
+    latest, times = time.time() + MAX_SECONDS_AHEAD, []
+    try:
+        with os.scandir(f"{service}/{folder}") as listing:
+            names = [entry.name for entry, _ in zip(listing, range(MAX_LOOP_ENTRIES))]
+    except OSError:
+        return None
+    for name in names:
+        stem = name[: -len(ending)]
+        if not (name.startswith(start) and name.endswith(ending)) or name.startswith(ignored):
+            continue
+        # A second ending marks a backup or a file that is being written.
+        if stem.endswith((".backup", ".tmp")):
+            continue
+        try:
+            info = os.stat(f"{service}/{folder}/{name}")
+        except OSError:
+            continue
+        if stat.S_ISREG(info.st_mode) and info.st_size > 0 and info.st_mtime <= latest:
+            times.append(info.st_mtime)
+    return max(times, default=None)
 
 
 class Search:

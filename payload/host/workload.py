@@ -10,8 +10,10 @@ import time
 
 import health
 import inspection
+import job_queue
 import newest
 import release
+import running_jobs
 
 # Importing `typing` would slow every probe down.
 TYPE_CHECKING = False
@@ -29,6 +31,8 @@ FLAGS = {"1": True, "true": True, "yes": True, "0": False, "false": False, "no":
 ENV_FILE_BYTES = 1 << 16
 # Directory entries that a probe reads for each kind of file.
 PROBE_BUDGET = 80
+# A container has only the devices of its own GPUs, with the numbers that they have on its host.
+GPU_DEVICES = [f"/dev/nvidia{index}" for index in range(16)]
 
 
 def process_environment(pids: list[int | None]) -> dict[str, str]:
@@ -100,6 +104,23 @@ def count(value: object) -> int | None:
     return int(number) if number is not None and number < 1 << 31 else None
 
 
+def sees_gpu(own: dict[str, Any], entry: dict[str, Any]) -> bool | None:
+    """None on a host without an NVIDIA GPU, and if the daemon does not say."""
+    seen = own.get("has_gpu")
+    has_one = entry.get("gpus") or any(map(os.path.exists, GPU_DEVICES))
+    return seen if has_one and isinstance(seen, bool) else None
+
+
+def claim_processes() -> int:
+    """
+    The daemon's processes that work on a claimed job: training, and the transfer of its files.
+    Selfplay and tournaments are reported as completed when they start.
+    """
+    jobs = running_jobs.fact()
+    training = sum(job["kind"] == "training" and job["accounted"] for job in jobs)
+    return training + running_jobs.is_transferring()
+
+
 def describe(
     answers: dict[str, Any], environment: dict[str, str], entry: dict[str, Any]
 ) -> dict[str, Any]:
@@ -122,6 +143,7 @@ def describe(
         "diskPercent": percent(said.get("disk_percent")),
         # 0 means unknown to the daemon.
         "memoryGb": count(own.get("memory_gb")) or None,
+        "seesGpu": sees_gpu(own, entry),
         "limits": limits(environment),
         "expected": expected_jobs(environment, entry.get("switches", {}), has_gpu),
         "isCoordinator": is_coordinator(environment),
@@ -137,7 +159,18 @@ def fact(
     found["agesEstimated"] = False
     for kind in newest.KINDS:
         search = newest.Search(folder, kind, PROBE_BUDGET)
-        age = None if search.modified is None else max(0, int(time.time() - search.modified))
-        found[kind + "AgeSeconds"] = age
+        found[kind + "AgeSeconds"] = age_of(search.modified)
         found["agesEstimated"] |= search.is_estimate
+    found["trainingFileAgeSeconds"] = age_of(newest.loop_output(folder, "training-file"))
+    found["promotedModelAgeSeconds"] = age_of(newest.loop_output(folder, "promoted-model"))
+    found["claimProcesses"] = claim_processes()
+    said = answers.get("health", {})
+    if said.get("role") == "leader":
+        found["queue"] = job_queue.read(request["node"], request["address"], request["port"])
+    elif said.get("leader_id") in request["work"].get("queueOf", []):
+        found["queue"] = job_queue.read_of_peer(said["leader_id"], answers.get("peers", {}))
     return found
+
+
+def age_of(modified: float | None) -> int | None:
+    return None if modified is None else max(0, int(time.time() - modified))

@@ -85,7 +85,8 @@ export const monitoringFeature: Feature = async ({ config, plan }, before = []) 
       };
       if (own === undefined)
         return exporterPart(reach, { ...entry, ...(host.voter && witness) }, user);
-      const exporter = exporterPart(reach, { ...entry, ...witness, RUNBOOK: runbook }, user);
+      const ofMonitor = { RUNBOOK: runbook, READS_QUEUE: "1" };
+      const exporter = exporterPart(reach, { ...entry, ...witness, ...ofMonitor }, user);
       return joinParts([exporter, monitorPart(host, own)]);
     },
   };

@@ -1,0 +1,60 @@
+/** The section `problems` of `fleet status`, and what to do about each kind. */
+
+import { hostList } from "../../components/fleet/report/hostList";
+import { type Problem } from "../../components/work/types";
+import { renderTable } from "../table";
+import { colour } from "../terminal";
+import { INDENT } from "./section";
+
+const SHOWN_HOSTS = 3;
+/** Of each kind; the JSON has all. */
+const SHOWN_PROBLEMS = 5;
+
+export const REMEDIES: Readonly<Record<Problem["kind"], string>> = {
+  "nothing-completes":
+    "remove the cause of the last error, or find out why no node claims jobs; tournaments fail while there is no model",
+  "queue-unreadable": "the leader is overloaded, or its queue's database is damaged",
+  "training-files-stale": "the training loop exports them: check that it runs, and gets games",
+  "promoted-models-stale":
+    "the training loop promotes them: check that it runs, and evaluates the candidates",
+  "jobs-fail": "repair what the error names, or keep jobs away with fleet drain",
+  "job-abandoned":
+    "the job is handed out again when its claim expires; POST /work/cancel on the leader ends it now",
+  "gpu-unseen": "the daemon looks for a GPU only once: restart it",
+};
+
+export interface ProblemGroup {
+  readonly kind: Problem["kind"];
+  readonly lines: readonly string[];
+}
+
+/** By kind. Hosts with the same text share a line. */
+export function groupProblems(problems: readonly Problem[]): ProblemGroup[] {
+  return [...new Set(problems.map(({ kind }) => kind))].map((kind) => {
+    const hosts = new Map<string, string[]>();
+    for (const { host, text } of problems.filter((problem) => problem.kind === kind))
+      hosts.set(text, [...(hosts.get(text) ?? []), ...(host === null ? [] : [host])]);
+    const lines = [...hosts].map(([text, names]) =>
+      names.length === 0 ? text : `${hostList(names, SHOWN_HOSTS)}: ${text}`,
+    );
+    const more = lines.length - SHOWN_PROBLEMS;
+    if (more <= 1) return { kind, lines };
+    return { kind, lines: [...lines.slice(0, SHOWN_PROBLEMS), `and ${more} more of this kind`] };
+  });
+}
+
+/** With an empty line at the end; nothing without problems. */
+export function problemLines(problems: readonly Problem[], width: number): string[] {
+  if (problems.length === 0) return [];
+  const rows = groupProblems(problems).flatMap(({ kind, lines }) => [
+    ...lines.map((line) => ["-", line]),
+    ["", `(${REMEDIES[kind]})`],
+  ]);
+  return [
+    `problems ${colour.red(String(problems.length))}, for which fleet status --strict fails`,
+    ...renderTable(rows, width - INDENT.length)
+      .split("\n")
+      .map((line) => INDENT + line),
+    "",
+  ];
+}
