@@ -58,6 +58,8 @@ export function hostFiles(machine: Machine, identity: HostIdentity): HostFile[] 
     { path: "/etc/hosts", content: `127.0.0.1 localhost\n::1 localhost\n127.0.1.1 ${name}\n` },
     { path: "/etc/machine-id", content: `${identity.machineId}\n`, mode: 0o444 },
     { path: "/etc/resolv.conf", content: "" },
+    // Only where this file exists do the stand-ins end processes outside their own folder.
+    { path: "/etc/fleet-lab-host", content: "" },
     { path: "/etc/ssh/ssh_host_ed25519_key", content: identity.hostKey.private, mode: 0o600 },
     { path: "/etc/ssh/ssh_host_ed25519_key.pub", content: `${identity.hostKey.public}\n` },
     {

@@ -2,6 +2,7 @@
 
 import { chmodSync, writeFileSync } from "node:fs";
 import { join } from "node:path";
+import { gpuFiles } from "../../../lab/hosts/gpu";
 import {
   checkout,
   freePort,
@@ -43,4 +44,9 @@ export function program(name: string, text: string): string {
   writeFileSync(join(folder, name), text);
   chmodSync(join(folder, name), 0o755);
   return folder;
+}
+
+/** A `PATH` that begins with the lab's `nvidia-smi`. Without a GPU a node gets no selfplay or training from the queue. */
+export function withGpu(path = "/usr/bin:/bin"): string {
+  return `${program("nvidia-smi", gpuFiles({ gpus: 1 })[0]?.content ?? "")}:${path}`;
 }

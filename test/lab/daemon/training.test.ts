@@ -5,7 +5,7 @@ import * as fs from "node:fs";
 import { join } from "node:path";
 import { stringify } from "yaml";
 import { eventually } from "../../eventually";
-import { LEADS, type Node, node, program } from "./nodes";
+import { LEADS, type Node, node, program, withGpu } from "./nodes";
 import { checkout, cleanUp, getJson, prepareStandIns, start, temporaryFolder } from "./standIn";
 import { ensureCommand } from "./venv";
 
@@ -164,7 +164,7 @@ it("counts running jobs, and ends them at a clean stop", async () => {
       fs.mkdirSync(join(dir, "data/training"), { recursive: true });
     }
     fs.writeFileSync(join(leaderDir, "data/training/hex8_2p.npz"), data);
-    const env = { PATH: ssh.PATH, RINGRIFT_STANDIN_CLAIM_SECONDS: "0.2" };
+    const env = { PATH: withGpu(ssh.PATH), RINGRIFT_STANDIN_CLAIM_SECONDS: "0.2" };
     // The worker also reports to the address that the leader's heartbeats come from.
     const a = await node("a", "127.0.0.1", { ...env, ...LEADS }, "", leaderDir);
     expect((await post(a, "/work/add", WORK)).status).toBe(200);

@@ -24,6 +24,7 @@ const shared = (home: string, name: string) => [
   { path: "/etc/hosts", content: `127.0.0.1 localhost\n::1 localhost\n127.0.1.1 ${name}\n` },
   { path: "/etc/machine-id", content: "0123456789abcdef0123456789abcdef\n", mode: 0o444 },
   { path: "/etc/resolv.conf", content: "" },
+  { path: "/etc/fleet-lab-host", content: "" },
   { path: "/etc/ssh/ssh_host_ed25519_key", content: "PRIVATE\n", mode: 0o600 },
   { path: "/etc/ssh/ssh_host_ed25519_key.pub", content: "ssh-ed25519 HOST\n" },
   { path: `${home}/.ssh/authorized_keys`, content: "ssh-ed25519 OPERATOR\n", mode: 0o600 },

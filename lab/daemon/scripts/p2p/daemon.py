@@ -18,6 +18,7 @@ from scripts.p2p.http_api import HttpApi
 from scripts.p2p.jobs import Jobs
 from scripts.p2p.leadership import Leadership
 from scripts.p2p.members import Members
+from scripts.p2p.orphans import reap_orphans
 from scripts.p2p.registry import Registry
 from scripts.p2p.relay_queue import RelayQueue
 from scripts.p2p.restarters import run_healing, run_recovery, run_unit_restarts
@@ -117,6 +118,7 @@ async def run(settings: Settings, guard: Guard) -> None:
     stop = Stop()
     stop.listen()
     time.sleep(knobs.seconds("START_SECONDS"))
+    reap_orphans()
     members = Members(settings)
     client = Client(settings)
     relay = RelayQueue(knobs.seconds("RELAY_TTL_SECONDS"))

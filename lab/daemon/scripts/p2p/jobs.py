@@ -29,6 +29,12 @@ def config_key(config: dict[str, Any]) -> str:
     return f"{config.get('board_type', 'square8')}_{config.get('num_players', 2)}p"
 
 
+def fail_if_asked(work_type: str) -> None:
+    """Raises JobError if the knob FAIL_JOBS lists this type."""
+    if work_type in knobs.text("FAIL_JOBS").split(","):
+        raise JobError(f"{work_type} failed: asked for by {knobs.PREFIX}FAIL_JOBS")
+
+
 class Jobs:
     """Starts jobs, and counts the running ones for /health."""
 
@@ -51,7 +57,7 @@ class Jobs:
         """Plays one game and returns the job's result. Raises JobError."""
         # The real daemon appends ai-service even if the path already is that folder.
         root = self._settings.ringrift_path / "ai-service"
-        output = root / "data" / "selfplay" / "p2p" / config_key(config) / job_id / "games.jsonl"
+        output = root / "data" / "selfplay" / "p2p" / config_key(config) / job_id
         venv = root / "venv" / "bin" / "python"
         python = str(venv) if venv.exists() else "python3"
         await self._run("selfplay", python, "play_game.py", output, knobs.text("GAME_SECONDS"))
@@ -70,6 +76,14 @@ class Jobs:
         await self._run("training", sys.executable, "train_model.py", data, root / model, seconds)
         return {"model_path": model}
 
+    def hold_tournament(self) -> dict[str, Any]:
+        """Names a winner among this node's promoted models. Raises JobError without any."""
+        fail_if_asked("tournament")
+        models = sorted(self._settings.ringrift_path.glob("models/canonical_*.pth"))
+        if not models:
+            raise JobError("no models for a tournament")
+        return {"best_model": models[0].name}
+
     async def _play_logged(self, job_id: str, config: dict[str, Any]) -> None:
         try:
             await self.play(job_id, config)
@@ -77,6 +91,7 @@ class Jobs:
             LOG.warning("selfplay %s failed: %s", job_id, error)
 
     async def _run(self, kind: str, python: str, program: str, *arguments: Path | str) -> None:
+        fail_if_asked(kind)
         command = [python, str(AI_SERVICE / "scripts" / program), *map(str, arguments)]
         self._running[kind] += 1
         try:

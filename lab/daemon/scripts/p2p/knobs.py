@@ -27,6 +27,7 @@ KNOBS: dict[str, tuple[str, str]] = {
     "JOBS_SECONDS": ("60", "time between two rounds in which the leader starts selfplay"),
     "GAME_SECONDS": ("0", "how long a game takes"),
     "TRAINING_SECONDS": ("0", "how long training takes"),
+    "FAIL_JOBS": ("", "comma list of the types of job that fail on this node"),
     "MANIFEST_SECONDS": ("30", "how long the answer of /data_manifest is cached"),
     "ASSUME_INSTALLED": ("", "comma list: behave as if pysyncobj or paramiko were installed"),
     "RAFT_SECONDS": ("3", "time in which a Raft group of one elects its member"),

@@ -49,6 +49,7 @@ class NodeInfo:
     memory_percent: float = 0.0
     memory_gb: int = 0
     has_gpu: bool = False
+    gpu_name: str = ""
     gpu_percent: float = 0.0
     gpu_memory_percent: float = 0.0
 

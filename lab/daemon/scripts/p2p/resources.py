@@ -18,6 +18,7 @@ GPU_QUERY = [
     "--query-gpu=utilization.gpu,memory.used,memory.total",
     "--format=csv,noheader,nounits",
 ]
+GPU_NAMES = ["nvidia-smi", "--query-gpu=name", "--format=csv,noheader"]
 GPU_SECONDS = 10
 GIB = 1 << 30
 
@@ -35,6 +36,15 @@ def gets_selfplay(node: NodeInfo) -> bool:
     return is_healthy(node) and not is_small
 
 
+def first_gpu() -> str:
+    """Returns the name of the first GPU; empty if nvidia-smi is missing, fails or hangs."""
+    try:
+        names = subprocess.check_output(GPU_NAMES, text=True, timeout=5, stderr=subprocess.DEVNULL)
+    except (OSError, subprocess.SubprocessError):
+        return ""
+    return names.strip().partition("\n")[0]
+
+
 class Resources:
     """Keeps the figures in this node's own record up to date."""
 
@@ -42,7 +52,9 @@ class Resources:
         self._own = own
         self._folder = folder
         own.memory_gb = int(knobs.text("MEMORY_GB"))
-        own.has_gpu = shutil.which(GPU_QUERY[0]) is not None
+        # Asked once: a GPU that answers later stays unused until the daemon restarts.
+        own.gpu_name = first_gpu()
+        own.has_gpu = own.gpu_name != ""
         if own.has_gpu:
             threading.Thread(target=self._watch_gpus, daemon=True).start()
 

@@ -14,6 +14,7 @@ from scripts.p2p.members import Members
 from scripts.p2p.settings import Settings
 
 LOG = logging.getLogger("p2p")
+CAPABILITIES = ("selfplay", "training", "tournament")
 
 
 def _leader_address(members: Members) -> Address | None:
@@ -23,22 +24,26 @@ def _leader_address(members: Members) -> Address | None:
     return Address(leader.scheme, leader.host, leader.port)
 
 
-async def _execute(jobs: Jobs, work: dict[str, Any]) -> tuple[str, dict[str, Any]]:
+async def _execute(node_id: str, jobs: Jobs, work: dict[str, Any]) -> tuple[str, dict[str, Any]]:
     """Runs an item. Returns the route and the body of its report."""
     work_id, config = work["work_id"], work["config"]
-    is_training = work["work_type"] == "training"
     try:
-        result = await (jobs.train(config) if is_training else jobs.play(work_id, config))
+        if work["work_type"] == "training":
+            result = await jobs.train(config)
+        elif work["work_type"] == "selfplay":
+            result = await jobs.play(work_id, config)
+        else:
+            result = jobs.hold_tournament()
     except JobError as error:
         LOG.error("work %s failed: %s", work_id, error)
         return "/work/fail", {"work_id": work_id, "error": str(error)}
-    return "/work/complete", {"work_id": work_id, "result": result}
+    return "/work/complete", {"work_id": work_id, "result": {**result, "node_id": node_id}}
 
 
 async def run_worker(settings: Settings, members: Members, client: Client, jobs: Jobs) -> None:
     """Asks the current leader for work in a loop, and runs one item at a time."""
     entry = settings.hosts_at_start.hosts.get(settings.node_id, {})
-    kinds = ",".join(k for k in ("selfplay", "training") if entry.get(f"{k}_enabled", True))
+    kinds = ",".join(k for k in CAPABILITIES if entry.get(f"{k}_enabled", True))
     claim = f"/work/claim?node_id={settings.node_id}&capabilities={kinds}"
     while True:
         await asyncio.sleep(knobs.seconds("CLAIM_SECONDS"))
@@ -46,6 +51,12 @@ async def run_worker(settings: Settings, members: Members, client: Client, jobs:
         if leader is None or not kinds:
             continue
         work = ((await client.get(leader, claim)).body or {}).get("work")
-        if work:
-            route, report = await _execute(jobs, work)
-            await client.post(_leader_address(members) or leader, route, json=report)
+        if not work:
+            continue
+        route, report = await _execute(settings.node_id, jobs, work)
+        # One attempt, and none without a leader: the result is lost otherwise.
+        leader = _leader_address(members)
+        if leader is None:
+            LOG.warning("work %s is not reported: no leader", work["work_id"])
+        else:
+            await client.post(leader, route, json=report)
