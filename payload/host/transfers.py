@@ -6,6 +6,7 @@ import json
 import os
 
 import contents
+import copy_status
 import files
 import packages
 from journal import Failed
@@ -33,7 +34,9 @@ def fact(spec: dict[str, object] | None) -> dict[str, object]:
     """`guard` is how the file for ssh differs."""
     has_guard = spec is not None and os.path.isdir(SSH_FOLDER)
     text = files.text_of(ACCESS)
+    copies = copy_status.fact()
     return {
+        **({"copies": copies} if copies else {}),
         "access": "absent"
         if not text
         else "current"
