@@ -2,22 +2,26 @@
 
 import { Command } from "commander";
 import { splitPatterns } from "../components/fleet/limit";
+import { isServiceName, NAME_RULE } from "../components/services/names";
 import { notes } from "./helpText";
 import { positive } from "./positive";
 import { type InventoryOptions } from "./remote/target";
 import { inventoryOption, stackOption } from "./stack/settings";
+import { UsageError } from "./usageError";
 
 interface LogsOptions extends InventoryOptions {
   readonly lines: string;
   readonly follow?: boolean;
+  readonly service?: string;
 }
 
 export function logsCommand(): Command {
   return new Command("logs")
-    .description("Print the newest log lines of hosts' daemons and their support services.")
+    .description("Print the newest log lines of hosts' daemons and the services beside them.")
     .argument("<hosts>", "a host's name, or names and patterns with * and ?, separated by commas")
     .option("-n, --lines <count>", "per source", "50")
     .option("-f, --follow", "keep printing new lines until Ctrl-C")
+    .option("--service <name>", "only this service of p2p:services")
     .addOption(inventoryOption())
     .addOption(stackOption())
     .addHelpText(
@@ -28,27 +32,31 @@ export function logsCommand(): Command {
         "Example: fleet logs 'vast-*,h1' -f",
       ),
     )
-    .action(async (pattern: string, { lines, follow = false, ...options }: LogsOptions) => {
-      const count = positive("--lines", lines);
-      const { findTarget, findTargets } = await import("./remote/target");
-      const { logsText } = await import("../components/host/operatorText");
-      const command = logsText(count, follow);
-      if (/[*?,]/.test(pattern)) {
-        const targets = findTargets(splitPatterns(pattern), options);
-        if (!targets) return;
-        const { runEverywhere } = await import("./remote/everywhere");
-        // Following needs a connection to every host at once.
-        const parallel = follow ? targets.hosts.length : 64;
-        const run = { command, parallel, timeout: undefined, json: false, follow };
-        process.exitCode = await runEverywhere(targets, run);
-        return;
-      }
-      const target = findTarget(pattern, options);
-      if (!target) return;
-      const { runSsh } = await import("./remote/sshClient");
-      const { HostOutput } = await import("./remote/hostOutput");
-      const output = new HostOutput("", (stream, text) => process[stream].write(text), true);
-      process.exitCode = await runSsh(target, command, output);
-      output.end();
-    });
+    .action(
+      async (pattern: string, { lines, follow = false, service, ...options }: LogsOptions) => {
+        if (service !== undefined && !isServiceName(service))
+          throw new UsageError(`--service: expected ${NAME_RULE}, got ${JSON.stringify(service)}`);
+        const count = positive("--lines", lines);
+        const { findTarget, findTargets } = await import("./remote/target");
+        const { logsText } = await import("../components/host/operatorText");
+        const command = logsText(count, follow, service);
+        if (/[*?,]/.test(pattern)) {
+          const targets = findTargets(splitPatterns(pattern), options);
+          if (!targets) return;
+          const { runEverywhere } = await import("./remote/everywhere");
+          // Following needs a connection to every host at once.
+          const parallel = follow ? targets.hosts.length : 64;
+          const run = { command, parallel, timeout: undefined, json: false, follow };
+          process.exitCode = await runEverywhere(targets, run);
+          return;
+        }
+        const target = findTarget(pattern, options);
+        if (!target) return;
+        const { runSsh } = await import("./remote/sshClient");
+        const { HostOutput } = await import("./remote/hostOutput");
+        const output = new HostOutput("", (stream, text) => process[stream].write(text), true);
+        process.exitCode = await runSsh(target, command, output);
+        output.end();
+      },
+    );
 }

@@ -6,8 +6,10 @@ import {
   type FirewallSpec,
   type ManagedFile,
   type PrepareSpec,
+  type ReleasedService,
   type RenderedService,
 } from "../../components/host/spec";
+import { teamName } from "../../components/services/names";
 
 /** A list is compared item by item; of a file there is only a digest. */
 export type Value = string | readonly string[] | { readonly digest: string };
@@ -31,6 +33,7 @@ function activateValues({ release, takeover }: Present<ActivateSpec>): Entry[] {
     // Older inputs have its text.
     ["service file", { digest: service.includes("\n") ? shortened(sha256(service)) : service }],
     ...release.files.map(fileValue),
+    ...(release.services ?? []).flatMap(teamServiceValues),
   ];
 }
 
@@ -62,6 +65,12 @@ function sourcesOf({ ipv4, ipv6, more = 0 }: FirewallSpec & { readonly more?: nu
 
 function serviceValues({ name, ...service }: RenderedService): Entry[] {
   return [[`service ${name}`, "installed"], ...commandValues({ ...service, of: `${name} ` })];
+}
+
+function teamServiceValues({ name, program }: ReleasedService): Entry[] {
+  const of = `service ${teamName(name)}`;
+  const variables = commandValues({ argv: [], environment: program.environment, of: `${of} ` });
+  return [[of, program.argv.join(" ")], ...variables];
 }
 
 /** Older inputs have the whole digest. */

@@ -8,4 +8,6 @@ export interface OperateOptions extends InventoryOptions {
 
 export interface RestartOptions extends OperateOptions {
   readonly endJobs?: boolean;
+  /** Only for `fleet restart`. */
+  readonly service?: string;
 }

@@ -8,13 +8,20 @@ import { type Facts } from "../../components/host/facts";
 import { describeJobs, interruptedJobs, trainingOf } from "../../components/host/jobFacts";
 import { makeDialContext } from "../../components/host/probe/dialContext";
 import { reachableFromItself } from "../../components/host/render";
-import { type PhaseEnding } from "../../components/host/runPhase";
 import { type RestartRequest } from "../../components/host/spec";
 import { leads } from "../../components/leader/leadership";
 import { approve, interruptibly } from "./approval";
 import { Fleet, partition, type Probes, type Reached, runAgent } from "./fleet";
 import { type RestartOptions } from "./options";
-import { type HostResult, printReport, type Report, tell } from "./results";
+import { restartService } from "./restartService";
+import {
+  type HostResult,
+  INTERRUPT_NOTICE,
+  printReport,
+  type Report,
+  resultOf,
+  tell,
+} from "./results";
 import { orderOf, runWaves } from "./waves";
 import { selfManagedVoters } from "../../hosts/plan/selfManaged";
 
@@ -33,12 +40,11 @@ const WORDS = {
   rollback: { verb: "roll back", doing: "rolling back", done: "rolled back" },
 } as const;
 
-const INTERRUPT_NOTICE =
-  "hosts that have begun will finish, and no other begins; Ctrl-C again stops watching them";
-
 export async function restart(patterns: readonly string[], options: RestartOptions): Promise<void> {
   const fleet = Fleet.open(patterns, options);
   if (!fleet) return;
+  if (options.service !== undefined)
+    return printReport(await restartService(fleet, options.service, options), options.json);
   const probes = await surveyWithVoters(fleet);
   const { reached, unusable } = partition(fleet.chosen, probes);
   const change: Change = { phase: "restart", hosts: reached, others: unusable, describe: () => "" };
@@ -175,17 +181,6 @@ async function restartAll(
   });
   await context.credentials.close();
   return [...results, ...unusable];
-}
-
-function resultOf(host: string, result: PhaseEnding, done: string): HostResult {
-  if (result.kind === "lost") return { host, outcome: "failed", detail: result.why };
-  const { ok, outcome, error = outcome, notes, rollback } = result.verdict;
-  if (outcome === "deferred") return { host, outcome, detail: notes.join("; ") };
-  if (outcome === "blocked") return { host, outcome: "held", detail: error };
-  if (ok) return { host, outcome: "done", detail: done };
-  const state = rollback?.ok ? "is healthy" : "is not healthy either";
-  const back = rollback ? `; it is back on release ${rollback.to}, which ${state}` : "";
-  return { host, outcome: "failed", detail: `${error}${back}` };
 }
 
 function factsIn(probes: Probes): Map<string, Facts> {

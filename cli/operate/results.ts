@@ -1,6 +1,7 @@
 /** What a command plans and achieves on each host, as text, as JSON and as an exit code. */
 
 import { oneLine } from "../../components/drain/text";
+import { type PhaseEnding } from "../../components/host/runPhase";
 import { renderTable } from "../table";
 import { colour, printJson, tableWidth } from "../terminal";
 
@@ -46,6 +47,21 @@ const EXIT_CODES: Readonly<Record<Outcome, number>> = {
 };
 
 export const INTERRUPTED = 130;
+
+export const INTERRUPT_NOTICE =
+  "hosts that have begun will finish, and no other begins; Ctrl-C again stops watching them";
+
+/** @param done the detail of a success */
+export function resultOf(host: string, result: PhaseEnding, done: string): HostResult {
+  if (result.kind === "lost") return { host, outcome: "failed", detail: result.why };
+  const { ok, outcome, error = outcome, notes, rollback } = result.verdict;
+  if (outcome === "deferred") return { host, outcome, detail: notes.join("; ") };
+  if (outcome === "blocked") return { host, outcome: "held", detail: error };
+  if (ok) return { host, outcome: "done", detail: done };
+  const state = rollback?.ok ? "is healthy" : "is not healthy either";
+  const back = rollback ? `; it is back on release ${rollback.to}, which ${state}` : "";
+  return { host, outcome: "failed", detail: `${error}${back}` };
+}
 
 export function exitCodeOf({ hosts, interrupted }: Pick<Report, "hosts" | "interrupted">): number {
   if (interrupted) return INTERRUPTED;

@@ -12,7 +12,8 @@ export interface Restart {
 }
 
 /** Why a host's turn comes when it does; named where its failure holds the others. */
-export type Turn = "canary" | "starting" | "running" | "voter" | "worker" | "token" | "paths";
+export type Turn =
+  "canary" | "starting" | "running" | "services" | "voter" | "worker" | "token" | "paths";
 
 export interface Restarts {
   /** All at once and first: starting a daemon that is down interrupts nothing and takes no vote away. */

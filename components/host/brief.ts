@@ -68,8 +68,14 @@ const shortFile = ({ path, digest }: Pick<ManagedFile, "path" | "digest">) => ({
 });
 
 function shortActivate({ state, node, digest, release, takeover }: ActivatePresent) {
-  const { service, files, ...rest } = withoutEmpty(release);
-  const short = { service: shortened(sha256(service)), files: files.map(shortFile) };
+  const { service, files, services, ...rest } = withoutEmpty(release);
+  const short = {
+    service: shortened(sha256(service)),
+    files: files.map(shortFile),
+    ...(services
+      ? { services: services.map(({ name, program, digest }) => ({ name, program, digest })) }
+      : {}),
+  };
   return { state, node, digest, release: { ...rest, ...short }, takeover };
 }
 

@@ -1,5 +1,6 @@
 import { packAgent } from "./agent";
 import { compareLinger, compareVenv } from "../jobs/compare";
+import { compareServices } from "../services/compare";
 import { canonicalJson, sha256 } from "./digest";
 import { compareDoubled, compareTransfers } from "./compareData";
 import {
@@ -161,7 +162,7 @@ export function compareActivate(spec: ActivateSpec, facts: Facts): Drift[] {
     drift.push({ what: "source", want, is });
   drift.push(...compareSwitch(facts));
   drift.push(...compareVenv(facts));
-  drift.push(...compareDaemon(spec.node, facts));
+  drift.push(...compareDaemon(spec.node, facts), ...compareServices(release, facts));
   if (spec.takeover) {
     for (const { kind, id, dependents } of facts.competitors) {
       const want = dependents?.length

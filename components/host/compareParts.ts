@@ -33,22 +33,32 @@ export function compareSupport(
     const why = found.lastError ?? found.detail;
     if (found.state !== "running")
       return [{ what, want: "running", is: `${found.state}${why ? `: ${why}` : ""}` }];
-    const drift: Drift[] = [];
-    // Edited files follow below, with their lines.
-    const isNamed = found.digest === null && found.alterations.length > 0;
-    if (found.digest !== service.digest && !isNamed)
-      drift.push({ what, want: service.digest, is: found.digest ?? "edited" });
-    if (found.file?.digest !== sha256(service.service))
-      drift.push(editedText(what, service, found));
-    if (found.enabled === false && facts.init === "systemd")
-      drift.push({ what: `${what} at boot`, want: "enabled", is: "not enabled" });
-    drift.push(...compareUnit(`${what} file`, found));
+    const drift = compareInstalled(what, service, found, facts);
     if (found.ready === false) drift.push({ what, want: "ready", is: `not ready: ${why}` });
     return drift;
   });
   const state = (name: string): string => facts.services[name]?.state ?? "present";
   const rest = unwanted(Object.keys(facts.services), services, state);
   return [...wanted, ...rest.map((item) => ({ ...item, what: `service ${item.what}` }))];
+}
+
+/** Drift of a service's files, and of what it was started from. */
+export function compareInstalled(
+  what: string,
+  service: RenderedService,
+  found: SupportFact,
+  facts: Facts,
+): Drift[] {
+  const drift: Drift[] = [];
+  // Edited files follow below, with their lines.
+  const isNamed = found.digest === null && found.alterations.length > 0;
+  if (found.digest !== service.digest && !isNamed)
+    drift.push({ what, want: service.digest, is: found.digest ?? "edited" });
+  if (found.file?.digest !== sha256(service.service)) drift.push(editedText(what, service, found));
+  if (found.enabled === false && facts.init === "systemd")
+    drift.push({ what: `${what} at boot`, want: "enabled", is: "not enabled" });
+  drift.push(...compareUnit(`${what} file`, found));
+  return drift;
 }
 
 /** Drop-ins and edits that change the service, and a file that systemd has not loaded yet. */

@@ -2,6 +2,7 @@ import * as z from "zod";
 import { checksFact } from "../checks/facts";
 import { gpuFact } from "../gpu/health";
 import { proxyFact } from "../proxy/facts";
+import { ownLoopsFact, teamServicesFact } from "../services/facts";
 import { NO_TRANSFERS, transfersFact } from "../transfers/facts";
 import { workFact } from "../work/facts";
 import { daemonStatus, health, oldDaemon } from "./daemonFacts";
@@ -133,6 +134,10 @@ export const factsSchema = z.object({
   tools: record(tool, 16),
   /** By name without `ringrift-p2p-`: every support service of ours on the host, wanted or not. */
   services: record(support, 16),
+  /** By the team's name: the services of the current release, and others that are still installed. */
+  teamServices: teamServicesFact,
+  /** Training loops that the team runs itself. */
+  ownLoops: ownLoopsFact,
   /** null where there is no rule of ours, and none is wanted. */
   firewall: firewall.nullable(),
   listening: list(z.object({ address: text(64), port: count }), 256),

@@ -39,6 +39,8 @@ export function joinParts(parts: readonly HostPart[]): HostPart {
   const starter = parts.flatMap((part) => part.starter ?? []);
   const transfers = parts.find((part) => part.transfers)?.transfers;
   const limits = parts.find((part) => part.limits)?.limits;
+  const teamServices = parts.flatMap((part) => part.teamServices ?? []);
+  const ports = parts.flatMap((part) => part.ports ?? []);
   return {
     tools: unique(
       parts,
@@ -70,6 +72,8 @@ export function joinParts(parts: readonly HostPart[]): HostPart {
     ...(starter.length === 0 ? {} : { starter }),
     ...(transfers ? { transfers } : {}),
     ...(limits ? { limits } : {}),
+    ...(teamServices.length === 0 ? {} : { teamServices }),
+    ...(ports.length === 0 ? {} : { ports }),
     ...(reserved.length === 0 ? {} : { reserved }),
   };
 }

@@ -1,6 +1,7 @@
 /** Commands that `fleet exec`, `fleet ssh` and `fleet logs` run on hosts, with sh, so that any login shell works. */
 
-import { LOG_DIR, SERVICE, supportName, UNIT_PATH } from "./names";
+import { installedName } from "../services/names";
+import { BASE, LOG_DIR, SERVICE, supportName, UNIT_PATH } from "./names";
 import { readSource } from "./sources";
 import { SUDO } from "./shell";
 
@@ -40,14 +41,18 @@ export function boundToLogin(command: string): string {
  * Prints the newest log lines of the daemon and its support services: the journal where there are units, else the log files.
  * @param lines at most, per source
  * @param follows go on with new lines as they come
+ * @param service only this one of the team; its name has to be valid
  */
-export function logsText(lines: number, follows: boolean): string {
-  const units = `-u ${SERVICE} -u "${supportName("*")}"`;
+export function logsText(lines: number, follows: boolean, service?: string): string {
+  const name = service === undefined ? "*" : installedName(service);
+  const units = `${service === undefined ? `-u ${SERVICE} ` : ""}-u "${supportName(name)}"`;
+  const check = `[ -d ${BASE}/services/${name} ] || { echo "this host has no service ${service}" >&2; exit 1; }`;
   const script = [
+    ...(service === undefined ? [] : [check]),
     `set --`,
     `if [ "$(id -u)" != 0 ] && ${SUDO} true 2>/dev/null; then set -- ${SUDO}; fi`,
     `if [ -e ${UNIT_PATH} ]; then exec "$@" journalctl --no-pager --quiet --lines=${lines}${follows ? " --follow" : ""} ${units}; fi`,
-    `if [ -d ${LOG_DIR} ]; then exec "$@" tail -n ${lines}${follows ? " -F" : ""} ${LOG_DIR}/*.log; fi`,
+    `if [ -d ${LOG_DIR} ]; then exec "$@" tail -n ${lines}${follows ? " -F" : ""} ${LOG_DIR}/${name}.log; fi`,
     `echo "there are no logs of the P2P daemon: fleet up has not set up this host" >&2`,
     `exit 1`,
   ];

@@ -2,6 +2,7 @@ import { hasLogin } from "../../hosts/logins";
 import { renderNodeConf } from "../../hosts/plan/nodeConf";
 import { type DeployHostPlan } from "../../hosts/plan/types";
 import { findProvider } from "../../hosts/providers";
+import { withServices } from "../services/release";
 import { sha256, shortDigest } from "./digest";
 import { type Facts } from "./facts";
 import { joinParts, SOCKS_CLIENT } from "./hostPart";
@@ -112,13 +113,14 @@ export function renderPrepare(plan: DeployHostPlan, options: RenderOptions): Pre
     manager,
     startScript: startScriptOf(plan, manager),
     services: part.services.map((service) => renderSupport(manager, service, part)),
-    firewall: options.firewall ? withReserved(options.firewall, part) : null,
+    firewall: options.firewall ? withPorts(options.firewall, part) : null,
     ...(part.transfers ? { transfers: part.transfers } : {}),
   };
 }
 
-function withReserved(firewall: FirewallSpec, { reserved = [] }: HostPart): FirewallSpec {
-  return reserved.length === 0 ? firewall : { ...firewall, reserved };
+function withPorts(firewall: FirewallSpec, { ports = [], reserved = [] }: HostPart): FirewallSpec {
+  const all = [...new Set([...firewall.ports, ...ports])].sort((a, b) => a - b);
+  return { ...firewall, ports: all, ...(reserved.length === 0 ? {} : { reserved }) };
 }
 
 function inventoryFiles(plan: DeployHostPlan, text: string | null): ManagedFile[] {
@@ -214,21 +216,23 @@ function renderRelease(plan: DeployHostPlan, options: RenderOptions): Release {
   const token = options.clusterToken?.required ? options.clusterToken.digest : null;
   const user = plan.connection.user;
   const manager = managerOf(plan, options);
-  return {
+  const part = joinParts(options.parts ?? []);
+  const release = {
     manager,
     user,
     startScript: startScriptOf(plan, manager),
     launch: renderLaunch(plan, options),
-    service: renderService(manager, user, joinParts(options.parts ?? []).limits),
+    service: renderService(manager, user, part.limits),
     files: [
       plainFile(NODE_CONF, `${MANAGED}\n${renderNodeConf(plan.nodeConf)}`),
       plainFile(NODE_ID, `${plan.name}\n`),
     ],
     secrets: {
       ...(token === null ? {} : { [clusterTokenPath(token)]: token }),
-      ...secretVariables(joinParts(options.parts ?? [])),
+      ...secretVariables(part),
     },
   };
+  return withServices(release, part.teamServices ?? []);
 }
 
 /** Keyed digests, by path, of the files whose variables the launcher adds to the daemon's environment. */

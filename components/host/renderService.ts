@@ -29,7 +29,7 @@ const PROTECTED = ["forwarder", "tailscaled"];
 const PROTECTION = "OOMScoreAdjust=-900";
 
 /** Valid names of units and supervisord sections. */
-const SERVICE_NAME = /^[a-z][a-z0-9-]{0,30}$/;
+const SERVICE_NAME = /^[a-z][a-z0-9-]{0,40}$/;
 
 /** Portable login name (useradd's rule); it is the only value that enters a unit's text. */
 const LOGIN_NAME = /^[A-Za-z_][A-Za-z0-9_.-]{0,31}$/;
@@ -45,7 +45,7 @@ export function renderService(manager: ServiceManager, user: string, limits?: Li
 }
 
 /** Adds lines to a systemd unit; the texts of other managers have no place for them. */
-function withUnitLines(text: string, lines: readonly string[]): string {
+export function withUnitLines(text: string, lines: readonly string[]): string {
   return text.replace(/^OOMPolicy=.*$/m, (line) => [line, ...lines].join("\n"));
 }
 

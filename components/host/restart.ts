@@ -17,7 +17,8 @@ const NEWER_FLAG = "--ignore-supervisor";
  */
 export function startDigest(release: Release): string {
   const argv = release.launch.argv.filter((word) => word !== NEWER_FLAG);
-  return shortDigest({ ...release, files: null, launch: { ...release.launch, argv } });
+  const launch = { ...release.launch, argv };
+  return shortDigest({ ...release, files: null, services: undefined, launch });
 }
 
 /** True unless the host is certain to keep its daemon running when it switches to this release. */

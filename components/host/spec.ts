@@ -129,6 +129,30 @@ export interface RenderedService extends Omit<SupportService, "restartSeconds"> 
   readonly service: string;
 }
 
+/** An entry of `p2p:services` on one host. */
+export interface TeamService {
+  readonly name: string;
+  readonly program: TeamProgram;
+  /** In systemd's notation; null: no limit. */
+  readonly memory: string | null;
+  /** It counts as started when it has run for this long. */
+  readonly startSeconds: number;
+}
+
+/** What the runner starts, in the daemon's folder. */
+export interface TeamProgram {
+  readonly argv: readonly string[];
+  /** Added to the daemon's. */
+  readonly environment: Readonly<Record<string, string>>;
+  /** Only for a service of the leader: the arguments of `leader_start.successor`; empty without a forwarder. */
+  readonly leader?: readonly string[];
+}
+
+/** A team's service as it is installed: a support service that runs the runner. */
+export interface ReleasedService extends RenderedService {
+  readonly program: TeamProgram;
+}
+
 /** What one feature adds to a host. */
 export interface HostPart {
   readonly tools: readonly Tool[];
@@ -152,6 +176,10 @@ export interface HostPart {
   readonly reserved?: readonly ReservedPort[];
   /** For the daemon with its jobs; a change restarts it where systemd runs it. */
   readonly limits?: Limits;
+  /** Part of the release, but a change of them restarts no daemon. */
+  readonly teamServices?: readonly TeamService[];
+  /** Ports that the host's firewall covers like the daemon's. */
+  readonly ports?: readonly number[];
 }
 
 /** null: no limit of ours. */
@@ -253,6 +281,8 @@ export interface Release {
   readonly files: readonly ManagedFile[];
   /** Keyed digests of secret files that the daemon reads at its start: a new one means a restart. */
   readonly secrets: Readonly<Record<string, string>>;
+  /** Absent where there are none, so that such a release keeps its digest. */
+  readonly services?: readonly ReleasedService[];
 }
 
 export interface ActivatePresent {
@@ -336,6 +366,8 @@ export interface FactsRequest {
   readonly work?: {
     readonly gpus?: number;
     readonly switches?: { readonly selfplay?: boolean; readonly training?: boolean };
+    /** Self-managed leaders whose queue this host reads. */
+    readonly queueOf?: readonly string[];
   };
   /** @default the host's own system-wide one, if it has one */
   readonly proxy?: ProxyRequest;

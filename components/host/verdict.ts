@@ -47,6 +47,8 @@ export const verdictSchema = z
     release: text(64).optional(),
     /** Seconds for which new code was watched and stayed healthy; absent where it was not watched. */
     soaked: z.number().optional(),
+    /** The daemon is healthy on the wanted release, although the command has failed, as for a service. */
+    switched: z.boolean().optional(),
     /** The device, after a join. */
     tailnet: tailnetFact
       .pick({ name: true, addresses: true, tags: true, keyExpiry: true })

@@ -11,7 +11,7 @@ import { NODES } from "../paths/part";
 import { type LeaderMemory } from "./memory";
 
 const STARTER = `${BASE}/paths/leader-start.py`;
-const FORWARDER_STATE = `${BASE}/paths/state`;
+export const FORWARDER_STATE = `${BASE}/paths/state`;
 /** On the leader, for `fleet status`: former leaders that cannot step down by themselves, one name a line. */
 export const FORMER_LEADERS = `${BASE}/former-leaders`;
 

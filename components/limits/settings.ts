@@ -20,7 +20,7 @@ function memoryMax(value: unknown): string | undefined {
   return Number.isInteger(Number(amount)) ? `${Number(amount)}${unit}` : String(bytes);
 }
 
-const memory = z.preprocess((value) => memoryMax(value) ?? false, z.string(MEMORY));
+export const memory = z.preprocess((value) => memoryMax(value) ?? false, z.string(MEMORY));
 
 const processes = z.preprocess(
   (value) => (typeof value === "string" && /^\d+$/.test(value) ? Number(value) : value),

@@ -1,1 +1,96 @@
-export const servicesSettings = {};
+/** `p2p:services`: the team's own programs beside the daemon. */
+
+import * as z from "zod";
+import { expectedValue } from "../../hosts/variables";
+import { splitPatterns } from "../fleet/limit";
+import { count, mapping, optional, orAbsent } from "../fleet/settings/kinds";
+import { env } from "../jobs/settings";
+import { memory } from "../limits/settings";
+import { splitCommand } from "./command";
+import { isServiceName, NAME_RULE } from "./names";
+
+/** The probe reports twice as many, which leaves room for those that are being removed. */
+const MOST_SERVICES = 16;
+
+const COMMAND = "a command as text, or as a list of its words";
+const HOSTS = "leader, all, or host patterns";
+const PORT = "a port from 1 to 65535, other than 22";
+
+const command = z.unknown().transform((given, context): readonly string[] => {
+  const fail = (expected: string): never => {
+    context.addIssue(expected);
+    return z.NEVER;
+  };
+  const split = typeof given === "string" ? splitCommand(given) : { words: given };
+  if ("expected" in split) return fail(split.expected);
+  const { words } = split;
+  if (!Array.isArray(words) || words.some((word) => expectedValue(word) !== undefined))
+    return fail(COMMAND);
+  const [program = "", ...rest] = words.map(String);
+  if (program === "") return fail(COMMAND);
+  if (/^\w+=/.test(program)) return fail("a program first (variables belong in env)");
+  return [program, ...rest];
+});
+
+/** `all` is the pattern `*`. */
+const hosts = z.unknown().transform((given, context): "leader" | readonly string[] => {
+  const items: unknown[] = Array.isArray(given) ? given : [given];
+  const words = items.every((item) => typeof item === "string") ? splitPatterns(items.join()) : [];
+  if (words.length === 0) context.addIssue(HOSTS);
+  if (words.length > 1 && words.some((word) => word === "leader" || word === "all"))
+    context.addIssue("leader or all alone, or host patterns");
+  if (words[0] === "all") return ["*"];
+  return words[0] === "leader" ? "leader" : words;
+});
+
+const port = z.preprocess(
+  (value) => (typeof value === "string" && /^\d+$/.test(value) ? Number(value) : value),
+  z
+    .int(PORT)
+    .min(1, PORT)
+    .max(65_535, PORT)
+    .refine((number) => number !== 22, PORT),
+);
+
+const service = mapping(
+  {
+    command: command.meta({
+      inputType: "string | readonly string[]",
+      description: "Runs in the daemon's folder, without a shell; `python` is the daemon's.",
+    }),
+    hosts: hosts.meta({
+      inputType: "string | readonly string[]",
+      description: "`leader`, `all`, or host patterns.",
+    }),
+    env: z.preprocess(orAbsent, env).meta({
+      description: "Variables on top of the daemon's.",
+      unset: "none",
+    }),
+    memory: optional(memory).meta({
+      description: "Limit for it and its children, on hosts with systemd: `8G`, or `25%`.",
+      unset: "no limit",
+    }),
+    ports: z.preprocess(orAbsent, z.array(port, "a list of ports").default([])).meta({
+      description: "Ports that the firewall covers like the daemon's.",
+    }),
+    startSeconds: count(10, 60).meta({
+      description: "It counts as started when it has run for this long.",
+    }),
+  },
+  "a mapping with command and hosts",
+);
+
+export type ServiceSettings = z.output<typeof service>;
+export type Services = Readonly<Record<string, ServiceSettings>>;
+
+export const servicesSettings = {
+  services: z
+    .record(z.string().refine(isServiceName, NAME_RULE), service, "a mapping of names to services")
+    .refine((all) => Object.keys(all).length <= MOST_SERVICES, `at most ${MOST_SERVICES} services`)
+    .prefault({})
+    .meta({
+      description:
+        "The team's own programs beside the daemon, by name ([docs/services.md](docs/services.md)).",
+      unset: "none",
+    }),
+};

@@ -26,7 +26,7 @@ function secretsIn(value: unknown, path: Path): Report[] {
   return Object.entries(value).flatMap(([key, item]) => secretsIn(item, [...path, key]));
 }
 
-function isSecret(key: string | number | undefined, value: string): boolean {
+export function isSecret(key: string | number | undefined, value: string): boolean {
   if (SECRET_VALUE.test(value) || hasLogin(value)) return true;
   if (typeof key !== "string" || HARMLESS.test(key) || !SECRET_NAME.test(key)) return false;
   return value.trim() !== "" && !REFERENCE.test(value.trim());

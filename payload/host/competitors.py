@@ -80,7 +80,7 @@ def lone_processes(units_found):
         if pid == os.getpid() or argv[0] == PYTHON or not runs_old(argv):
             continue
         unit = ports.unit_of(pid)
-        if unit in listed or any(service.owns(pid) for service in ours):
+        if unit in listed or inspection.is_team_process(pid) or any(service.owns(pid) for service in ours):
             continue
         parent = inspection.stat_of(pid)[0]
         above = os.path.basename((inspection.quiet_read("/proc/%d/comm" % (parent or 0)) or b"?").decode().strip())

@@ -4,7 +4,7 @@ probe, so modules of the standard library that only changes need are imported wh
 """
 import os, sys
 import built_on, checks, handover, program_text, upkeep
-import drain, gpu, hangs, history, proxy_services, running_jobs, workload
+import drain, gpu, hangs, history, old_loops, proxy_services, running_jobs, team_services, workload
 import competitors, contents, doubled, files, firewall, forwarder_status, health, host_keys, inspection, linger, machine, needrestart, ports, release, root_python, runtime, service_systemd, services, stage, state, support, tailnet, tools, transfers, unmanaged, venv, versions, work
 from journal import now
 from packages import which
@@ -137,7 +137,7 @@ def collect(request, modules, packed):
         guarded(facts, "service", service.fact)
         pid = (facts["service"] or {}).get("pid")
         guarded(facts, "release", lambda: dict(facts["release"], runs=release.runs(facts["release"]["current"], pid)))
-        guarded(facts, "port", lambda: [{"pid": pid, "ours": bool(service.owns(pid) or inspection.service_of(pid)), "name": ports.name_of(pid)} for pid in ports.holders(request["port"], listeners)])
+        guarded(facts, "port", lambda: [{"pid": pid, "ours": bool(service.owns(pid) or inspection.is_support_process(pid)), "name": ports.name_of(pid)} for pid in ports.holders(request["port"], listeners)])
         if facts["service"]:
             guarded(facts, "service", lambda: dict(facts["service"], alterations=(handover.alterations(service, [one["pid"] for one in facts["port"]]) + facts["service"]["alterations"])[:8]))
         if facts["service"] and facts["elevated"]:
@@ -160,6 +160,8 @@ def collect(request, modules, packed):
     guarded(facts, "unmanaged", lambda: unmanaged.find((facts["status"] or {}).get("alive", [])))
     guarded(facts, "tools", tools.facts)
     guarded(facts, "services", lambda: support.facts(request["manager"] or inspection.init(), request["startScript"], request["services"]))
+    guarded(facts, "teamServices", lambda: team_services.facts(request["manager"] or inspection.init(), request["startScript"]))
+    guarded(facts, "ownLoops", old_loops.find)
     guarded(facts, "firewall", lambda: firewall.facts(request["manager"], request["startScript"], request["firewall"]))
     try:
         imports(facts, request)

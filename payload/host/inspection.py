@@ -1,6 +1,6 @@
 """What kind of host this is."""
 import fcntl, os, signal, struct, time
-import git_command, image_supervisord
+import git_command, image_supervisord, service_record
 from files import read, text_of
 from packages import which
 from paths import PYTHON
@@ -44,6 +44,15 @@ def service_of(pid):
         if entry.startswith(b"RINGRIFT_P2P_SERVICE="):
             return entry.partition(b"=")[2].decode("utf-8", "replace")
     return None
+
+
+def is_team_process(pid: "int | None") -> bool:
+    """True for a process of one of the team's services."""
+    return (service_of(pid) or "").startswith("ringrift-p2p-" + service_record.PREFIX)
+
+
+def is_support_process(pid: "int | None") -> bool:
+    return bool(service_of(pid)) and not is_team_process(pid)
 
 
 def end(pid, seconds):

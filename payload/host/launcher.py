@@ -1,15 +1,8 @@
 """`current/run`, which every supervisor starts. It execs the daemon that release.json describes."""
 import oom
+from daemon_env import ABOUT_MACHINE, SECRET_WORDS
 from paths import BASE, PYTHON, SECRET_ENV, SWITCH, SWITCH_JOURNAL, SWITCH_TRIAL, VENV, VENV_RECORD
 
-# Prefixes of container variables that the daemon gets: GPUs, their libraries, and the container's ID, which the daemon
-# looks up. All other variables belong to the container's owner and are dropped.
-ABOUT_MACHINE = (
-    "CUDA_", "CUDNN_", "HIP_", "HSA_", "LD_LIBRARY_PATH", "NCCL_", "NVIDIA_", "PYTORCH_CUDA_", "ROCM_", "ROCR_", "RUNPOD_POD_ID",
-    "TORCH_CUDA_", "VAST_CONTAINERLABEL",
-)
-# Names with one of these words are dropped despite their prefix, such as NVIDIA_API_KEY.
-SECRET_WORDS = ("AUTH", "CREDENTIAL", "KEY", "PASS", "SECRET", "TOKEN")
 # Daemons from before 21 January 2026 refuse this flag, so it is only used if the checkout's sources contain it.
 NEWER_FLAG = "--ignore-supervisor"
 # The daemon's cache of its peers' tailnet addresses. With a path forwarder, 8770 is closed there, but the leader would

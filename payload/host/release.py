@@ -106,11 +106,12 @@ def runs(digest, pid):
 
 def start_of(release):
     """
-    What has to be the same for a running daemon to keep running: not the files for other programs, nor what matters to a
+    What has to be the same for a running daemon to keep running: not the files for other programs, the team's services, or what matters to a
     start alone. payload/restart.ts has the same rule.
     """
     argv = [word for word in release["launch"]["argv"] if word != NEWER_FLAG]
-    return dict(release, files=None, launch=dict(release["launch"], argv=argv))
+    rest = {key: value for key, value in release.items() if key != "services"}
+    return dict(rest, files=None, launch=dict(release["launch"], argv=argv))
 
 
 def starts_alike(digest, before):

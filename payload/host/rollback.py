@@ -12,6 +12,7 @@ import runtime_switch
 import secrets_files
 import services
 import switching
+import team_control
 import versions
 from journal import Failed, Run
 from paths import VENV
@@ -74,6 +75,9 @@ def rollback(run: Run, request: dict[str, Any]) -> None:
 def restart(run: Run, request: dict[str, Any]) -> None:
     service = service_in_use()
     run.more["release"] = release.current()
+    if "service" in request:
+        team_control.restart_one(run, request["service"])
+        return
     if not activate.check_port(run, request, service):
         return
     if not running_jobs.may_restart(run, activate.within_time_limit(request), service):

@@ -94,6 +94,9 @@ def daemons_among(programs: dict[int, list[str]]) -> set[int]:
 def job_of(pid: int, names: list[str], daemons: set[int]) -> dict[str, Any] | None:
     if not any(kind_of(name, True) for name in names) or is_in_container(pid):
         return None
+    # A service never ends, so nothing could wait for it.
+    if inspection.is_team_process(pid):
+        return None
     ancestors, started = ancestors_of(pid), inspection.stat_of(pid)[1]
     accounted = not daemons.isdisjoint(ancestors)
     program = next((name for name in names if kind_of(name, accounted)), None)

@@ -1,6 +1,6 @@
 """Support services: they run beside the daemon, under the same manager, and start before it."""
 import json, os, re, shlex, time
-import contents, deadman, files, handover, inspection, oom, services, state, undo
+import contents, deadman, files, handover, inspection, oom, service_record, services, state, undo
 from journal import Failed
 from paths import BIN, MARK, SUPPORT
 from readiness import unready
@@ -15,6 +15,11 @@ def folder_of(name):
 def known():
     """Names of the support services on the host."""
     return sorted(os.listdir(SUPPORT)) if os.path.isdir(SUPPORT) else []
+
+
+def own() -> list:
+    """Those that are not the team's."""
+    return [name for name in known() if not name.startswith(service_record.PREFIX)]
 
 
 def load(name, part="service"):
@@ -37,6 +42,8 @@ def runner(spec, inherits=False, protects=True):
     @param inherits as in the first version: the service also gets the manager's variables
     @param protects False as in earlier versions: no protection from the out-of-memory killer
     """
+    # The runner of a team's service chooses among the container's variables, as the daemon's launcher does.
+    inherits = inherits or "program" in spec
     lines = ["#!/bin/sh", "# %s: edits are overwritten by the next run." % MARK]
     environment = {"LANG": "C.UTF-8", "PATH": BIN + ":/usr/local/sbin:/usr/local/bin:/usr/sbin:/usr/bin:/sbin:/bin"}
     environment.update({"LOGNAME": spec["user"], "USER": spec["user"], "HOME": files.account(spec["user"]).pw_dir})
@@ -170,9 +177,9 @@ def settled(service, spec):
 
 
 def converge_all(run, specs, manager, start_script, touched=(), undos={}):
-    """Installs `specs` in the order of their start, and removes all other support services."""
+    """Installs `specs` in the order of their start, and removes all other support services. The team's belong to the release."""
     wanted = [dict(spec, manager=manager, startScript=start_script, order=number) for number, spec in enumerate(specs)]
-    remove_all(run, {spec["name"] for spec in wanted})
+    remove_all(run, {spec["name"] for spec in wanted} | (set(known()) - set(own())))
     for spec in wanted:
         converge(run, spec, touched, undos)
 
@@ -205,11 +212,11 @@ def remove_all(run, keep=(), only=lambda spec: True):
             run.step(name + " removal", remove, name)
 
 
-def facts(manager, start_script, requests):
-    """Facts about every support service on the host, wanted or not."""
+def facts(manager, start_script, requests, names=None):
+    """Facts about these services; by default about every support service on the host, wanted or not."""
     asked = {request["name"]: request for request in requests}
     found = {}
-    for name in known():
+    for name in own() if names is None else names:
         spec, request = load(name) or {}, asked.get(name, {})
         service = services.of(spec.get("manager") or manager, spec.get("startScript") or start_script, PREFIX + name)
         fact = service.fact() or {"state": "absent", "enabled": None, "pid": None, "startedAt": None, "restarts": 0, "detail": "no service", "alterations": [], "stale": False}

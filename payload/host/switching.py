@@ -1,10 +1,13 @@
 """
 Switches the host from one version (versions.py) to another, and back if that fails. A switch is:
 `target`, `fallback` (equal to the target where there is no way back), `head` (the commit that the
-checkout leaves, if it moves), `restarts`, and for the records `id`, `action`, `operator`, `run`.
+checkout leaves, if it moves), `restarts`, `services` (those of the team that have to run afterwards),
+and for the records `id`, `action`, `operator`, `run`.
 """
 
 from __future__ import annotations
+
+import time
 
 import checkout
 import git
@@ -19,6 +22,8 @@ import services
 import soak
 import state
 import switch_journal
+import team_control
+import team_services
 import versions
 from journal import Failed, Run
 
@@ -98,10 +103,12 @@ def wait_for_health(service: Any, spec: dict[str, Any]) -> None:
     health.wait(service, spec["node"], where["address"], where["port"], where["deadlineSeconds"])
 
 
-def try_target(run: Run, switch: dict[str, Any], spec: dict[str, Any], service: Any) -> bool:
+def try_daemon(run: Run, switch: dict[str, Any], spec: dict[str, Any], service: Any) -> bool:
     target = switch["target"]
-    if (switch["head"] or target["venv"]) and not run.step("service stop", stop, service):
-        return False
+    if switch["head"] or target["venv"]:
+        team_control.halt_all(run)
+        if not run.step("service stop", stop, service):
+            return False
     if switch["head"]:
         repository = repository_of(release.load(target["digest"]))
         if not run.step("checkout", move, run, repository, switch["head"], target["commit"]):
@@ -117,12 +124,27 @@ def try_target(run: Run, switch: dict[str, Any], spec: dict[str, Any], service: 
     if not run.step("service health", wait_for_health, service, spec):
         return False
     running_jobs.restarted()
+    return True
+
+
+def try_target(run: Run, switch: dict[str, Any], spec: dict[str, Any], service: Any) -> bool:
+    """A service that fails is always an error, but only one of `services` undoes the switch."""
+    digest = switch["target"]["digest"]
+    if not team_control.remove_others(run, digest) or not try_daemon(run, switch, spec, service):
+        return False
+    switch_journal.allow_starts()
+    needed = {one["name"] for one in team_services.specs_of(digest)} & set(switch["services"])
+    began = time.time()
+    well = team_control.start_all(run, digest)
+    well -= team_control.wait_for_all(run, digest, well, began)
     seconds = spec.get("soakSeconds", 0)
-    if seconds and state.load()["good"] and is_code_new(switch):
+    is_trial = seconds and switch["restarts"] and state.load()["good"] and is_code_new(switch)
+    if is_trial and needed <= well:
         if not run.step("soak", soak.watch, service, spec, seconds):
             return False
+        well -= team_control.wait_for_all(run, digest, well, began)
         run.more["soaked"] = seconds
-    return True
+    return needed <= well
 
 
 def restore(run: Run, switch: dict[str, Any], service: Any) -> bool:
@@ -142,12 +164,15 @@ def use_if_kept(venv_id: str) -> tuple[str, str] | None:
 
 def undo(run: Run, switch: dict[str, Any], service: Any, restarts: bool) -> bool:
     """The journal stays open until the files are back, so that no start finds a mixture."""
-    if restarts and (switch["head"] or is_code_new(switch)):
-        run.step("rollback stop", stop, service)
+    if switch["head"] or is_code_new(switch):
+        team_control.halt_all(run)
+        if restarts:
+            run.step("rollback stop", stop, service)
     if not restore(run, switch, service):
         return False
     is_started = not restarts or run.step("rollback restart", restart, service)
     switch_journal.close()
+    team_control.bring_back(run, switch["fallback"]["digest"], service)
     run.step("old versions", prune)
     return bool(is_started)
 
@@ -155,9 +180,11 @@ def undo(run: Run, switch: dict[str, Any], service: Any, restarts: bool) -> bool
 def roll_back(run: Run, switch: dict[str, Any], spec: dict[str, Any], service: Any) -> None:
     """If that fails too, its error is reported beside the first one."""
     first, run.error = run.error, None
+    digest, began = switch["fallback"]["digest"], time.time()
     is_done = undo(run, switch, service, switch["restarts"])
     is_done = is_done and run.step("rollback health", wait_for_health, service, spec)
-    run.more["rollback"] = {"to": switch["fallback"]["digest"], "ok": is_done}
+    is_done = is_done and not team_control.wait_for_all(run, digest, switch["services"], began)
+    run.more["rollback"] = {"to": digest, "ok": is_done}
     if not is_done:
         run.more["rollback"]["error"] = run.error
     run.error, run.outcome = first, "rolled-back" if is_done else "failed"
@@ -191,10 +218,15 @@ def perform(run: Run, switch: dict[str, Any], spec: dict[str, Any], service: Any
     target = switch["target"]
     has_way_back = switch["fallback"] != target
     is_new = has_way_back or switch["head"] or release.current() != target["digest"]
+    # One that is new or was failing already must not keep a release, or a leader, from this host.
+    is_undoable = has_way_back and switch["action"] == "up"
+    switch = dict(switch, services=team_services.running() if is_undoable else [])
     if (has_way_back or switch["head"]) and not run.step("journal", begin, switch, service):
         return
     if try_target(run, switch, spec, service) and run.step("confirm", versions.confirm, switch):
         switch_journal.close()
+        if run.error is not None:
+            run.more["switched"] = True
         if is_new:
             history.add(switch, "ok")
         run.step("old versions", prune)

@@ -10,6 +10,7 @@ import shutil
 import time
 from typing import Any, Callable
 
+import launchd_services
 from launchd_job import Job
 from node_folder import NodeFolder
 
@@ -60,10 +61,12 @@ def install(run: Run, folder: NodeFolder, python: str, end_jobs: bool) -> None:
     if run.error is None:
         put_files(run, folder, programs)
     if run.error is None:
-        start_support(run, spec["services"])
+        start_support(run, spec["services"], folder.activate["release"].get("services", []))
         wheels.prune(spec)
     if run.error is None:
         start_daemon(run, folder, python)
+    if run.error is None:
+        launchd_services.start_all(run, folder.activate["digest"])
 
 
 def uninstall(run: Run, folder: NodeFolder, end_jobs: bool) -> None:
@@ -86,7 +89,7 @@ def uninstall(run: Run, folder: NodeFolder, end_jobs: bool) -> None:
 def may_stop(run: Run, folder: NodeFolder, is_allowed: bool) -> bool:
     where = folder.activate["health"]
     body = None if is_allowed else health.get(where["address"], where["port"], "/health", 10)[1]
-    if body and body.get("training_jobs"):
+    if body and body.get("training_jobs") and not launchd_services.is_only_service():
         run.outcome = "deferred"
     return run.outcome is None
 
@@ -172,8 +175,8 @@ def link(target: str, path: str) -> tuple[str, str] | None:
     return "absent or other", target
 
 
-def start_support(run: Run, specs: list[dict[str, Any]]) -> None:
-    names = [spec["name"] for spec in specs]
+def start_support(run: Run, specs: list[dict[str, Any]], of_team: list[dict[str, Any]]) -> None:
+    names = [spec["name"] for spec in specs + of_team]
     for name in support.known():
         if name not in names and run.step(name + " removal", Job(name).remove):
             files.remove_tree(support.folder_of(name))

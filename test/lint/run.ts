@@ -27,6 +27,7 @@ const ALSO_IMPORTS: Readonly<Record<string, readonly string[]>> = {
   "payload/transfers": ["payload/forwarder"],
   "payload/exporter": ["payload/host"],
   "payload/install": ["payload/host"],
+  "payload/services": ["payload/host", "payload/forwarder"],
   "payload/start": ["payload/host"],
 };
 

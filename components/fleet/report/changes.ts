@@ -32,6 +32,7 @@ const PACKAGES = "packages";
 
 /** The part of a host that a difference belongs to; the first match counts. */
 const PARTS: readonly (readonly [RegExp, string])[] = [
+  [/^p2p:services|service-runner/, "services"],
   [/^firewall/, "firewall"],
   [/distributed_hosts\.yaml|\/paths\/nodes\.json|\/monitoring\/nodes\.json/, "node list"],
   [/^(python3|interpreter|import |venv|root's venv)/, PACKAGES],
@@ -53,7 +54,7 @@ const DAEMON = new RegExp(
 /** The user's own data, which is named in every scope. */
 const MOVE = / \((\d+ files?) to move\)$/;
 /** `edited: DIGEST` is left out: a file without a record of its origin gets it whenever its contents differ. */
-const DAMAGE = /edited(?!:)|changed|overrides|^(failed|stopped|restarting|not )/;
+const DAMAGE = /edited(?!:)|changed|overrides|^(crashed|failed|stopped|restarting|not )/;
 
 /** Such as `new commit 1a2b3c4, firewall updated, restarted`. */
 export function summarizeChange(change: HostChange, tense: "planned" | "done"): string {

@@ -43,8 +43,8 @@ export interface FleetConfig extends FleetSettings, Readonly<Record<SecretName, 
   readonly scope: Scope;
 }
 
-const SECRET_IN_ENV =
-  "p2p:env: has an encrypted value, which previews and the state would show in clear; move it to p2p:secretEnv";
+const SECRET_IN_CLEAR =
+  "has an encrypted value, which previews and the state would show in clear; move it to p2p:secretEnv";
 
 /** A mistake in the configuration; ends the program without a stack trace. */
 export class ConfigError extends pulumi.RunError {}
@@ -60,7 +60,8 @@ export function readConfig(own = stackSource(), fromVoters?: FromVoters): FleetC
     : readSettings(own);
   const secret = (name: SecretName) => fromVoters?.secrets[name] ?? secretIn(own, name);
   // Before other mistakes, whose messages quote values.
-  if (isEncrypted("env")) throw new ConfigError(SECRET_IN_ENV);
+  const exposed = ["env", "services"].find(isEncrypted);
+  if (exposed) throw new ConfigError(`p2p:${exposed}: ${SECRET_IN_CLEAR}`);
   const mistakes = [...read.mistakes, ...read.missing];
   if (mistakes.length > 0) throw new ConfigError(mistakes.join("\n"));
   for (const warning of secretsInClear(own.names, isEncrypted)) void pulumi.log.warn(warning);

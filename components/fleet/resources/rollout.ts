@@ -6,6 +6,7 @@ import { trainingOf } from "../../host/jobFacts";
 import { HostParent } from "../../host/resources/p2pHost";
 import { hasWork } from "../../host/resources/stage";
 import { newLeaderNotReady, oldLeaderStays } from "../../leader/handover";
+import { changesServices } from "../../services/compare";
 import { type CanaryChoice, type CanaryHost, chooseCanary } from "../canary";
 import { orderRestarts, type Turn } from "../waves";
 import { defer, hold, type Work } from "../work";
@@ -85,7 +86,7 @@ class Waves {
     const early = this.ordinary((name) => !this.turns.unproven.has(name));
     await Promise.all([
       this.wave("starting", early.starting, Infinity),
-      this.wave("running", early.running, this.options.maxParallel),
+      this.withoutRestart(early.running),
     ]);
     await this.proveNewCode();
     // Bad settings do the least harm on one worker too.
@@ -132,6 +133,22 @@ class Waves {
   private wave(turn: Turn, names: readonly string[], parallel: number): Promise<Turned[]> {
     const limit = pLimit(parallel);
     return Promise.all(this.named(names).map((host) => limit(() => this.turns.take(host, turn))));
+  }
+
+  /** Daemons that keep running. Where services change, one host tries them before the others. */
+  private async withoutRestart(names: readonly string[]): Promise<void> {
+    const { maxParallel } = this.options;
+    const changing = this.named(names)
+      .filter(({ task }) => changesServices(task.activate.spec, task.facts))
+      .sort((a, b) => Number(a.task.isVoter) - Number(b.task.isVoter))
+      .map(({ name }) => name);
+    await this.wave(
+      "running",
+      names.filter((name) => !changing.includes(name)),
+      maxParallel,
+    );
+    await this.wave("services", changing.slice(0, 1), 1);
+    await this.wave("services", changing.slice(1), maxParallel);
   }
 
   /** A host that waits for its training takes no place in the wave. */

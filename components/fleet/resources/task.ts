@@ -63,6 +63,6 @@ export interface TaskResult {
 /** True when the host runs the wanted release because of this run. */
 export function isActivated(result: TaskResult | undefined): boolean {
   if (result?.activate.kind !== "verdict") return false;
-  const { ok, outcome } = result.activate.verdict;
-  return ok && outcome !== "deferred";
+  const { ok, outcome, switched = false } = result.activate.verdict;
+  return switched || (ok && outcome !== "deferred");
 }

@@ -10,18 +10,19 @@ import { failureOf, type HostRun } from "./hostRun";
 import { progress } from "./progress";
 import { restartOf } from "./proof";
 import { type RolloutOptions } from "./rolloutOptions";
-import { type Task } from "./task";
+import { isActivated, type Task } from "./task";
 
 /** How a host's turn ended. */
 export type Turned = "done" | "failed" | "held" | "deferred";
 
 /** A failure on such a turn holds the hosts after it. A daemon that was down may have reasons of its own. */
-const INTERRUPTING: readonly Turn[] = ["canary", "voter", "worker", "token"];
+const INTERRUPTING: readonly Turn[] = ["canary", "services", "voter", "worker", "token"];
 
 /** What the progress line calls each wave. */
 const WAVES: Readonly<Record<Turn, string>> = {
   starting: "first starts",
   running: "no restart",
+  services: "services",
   canary: "canary",
   voter: "voters",
   worker: "workers",
@@ -175,6 +176,8 @@ export class Turns {
     isTrial: boolean,
   ): Promise<void> {
     if (!isTrial && !INTERRUPTING.includes(turn)) return;
+    // An old leader has stopped leading, whatever its services do, so the new one has to start.
+    if (host.task.handover === "from" && isActivated(host.result)) return;
     // A lost session says nothing about the release.
     if (ending.kind !== "lost" || !this.mayLose(host))
       this.stopped ??= `${turn} ${host.name} failed`;

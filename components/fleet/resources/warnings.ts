@@ -12,6 +12,7 @@ import { oldDaemonNote } from "../../host/oldDaemon";
 import { type ActivatePresent, type ActivateSpec, type PrepareSpec } from "../../host/spec";
 import { volumeWarnings } from "../../host/volumeWarnings";
 import { proxyNotes } from "../../proxy/notes";
+import { loopNotes } from "../../services/loop";
 import { tailnetNotes } from "../../tailnet/join";
 
 /** The specs for a host. */
@@ -30,7 +31,11 @@ export function warningsOf(
     work.kind === "waiting" ? [`${work.why}; left unchanged, the next up retries it`] : [],
   );
   const takeover = facts
-    ? [...oldDaemonNotes(asked, facts), ...facts.competitors.flatMap(dependentsNote)]
+    ? [
+        ...oldDaemonNotes(asked, facts),
+        ...facts.competitors.flatMap(dependentsNote),
+        ...ownLoopNotes(asked, facts),
+      ]
     : [];
   return [...new Set([...waiting, ...takeover])];
 }
@@ -47,6 +52,7 @@ export function notesOf(asked: HostSpecs, facts: Facts | undefined): string[] {
     ...oldDaemonNotes(asked, facts),
     ...competitors.map(({ kind, id }) => `competes for the daemon: ${kind} ${id}`),
     ...competitors.flatMap(dependentsNote),
+    ...ownLoopNotes(asked, facts),
     ...firewallNotes(asked, facts),
     ...(asked.prepare.state === "present" ? volumeWarnings(facts) : []),
     ...(asked.prepare.state === "present" ? jobWarnings(asked.prepare.python, facts) : []),
@@ -66,6 +72,10 @@ function dependentsNote({ id, dependents = [] }: Competitor): string[] {
 function oldDaemonNotes({ activate }: HostSpecs, { oldDaemon }: Facts): string[] {
   if (oldDaemon === null || activate.state !== "present" || activate.takeover) return [];
   return [oldDaemonNote(activate, oldDaemon)];
+}
+
+function ownLoopNotes({ activate }: HostSpecs, facts: Facts): string[] {
+  return activate.state === "present" ? loopNotes(facts, activate.release.services) : [];
 }
 
 function foreignFileNotes({ prepare }: HostSpecs, { files }: Facts): string[] {

@@ -1,6 +1,7 @@
 import { uselessPatterns } from "../limit";
 import { unknownHosts } from "../../../hosts/plan/firewall";
 import { type FleetPlan } from "../../../hosts/plan/types";
+import { serviceWarnings } from "../../services/warnings";
 import { type FleetSettings } from "./fleetSettings";
 
 export interface StrayNames {
@@ -10,9 +11,9 @@ export interface StrayNames {
   readonly matchesNone: boolean;
 }
 
-/** Host names in the settings that do not exist, probably because of typing errors. */
+/** Host names in the settings that do not exist, probably because of typing errors, and doubtful services. */
 export function strayNames(
-  { limit, firewall }: Pick<FleetSettings, "limit" | "firewall">,
+  { limit, firewall, services }: Pick<FleetSettings, "limit" | "firewall" | "services">,
   plan: FleetPlan,
 ): StrayNames {
   const useless = uselessPatterns(limit, [...plan.hosts.keys()]);
@@ -22,6 +23,7 @@ export function strayNames(
       ...unknownHosts(plan, firewall).map(
         (name) => `p2p:firewall.hosts.${name}: the inventory has no such host`,
       ),
+      ...serviceWarnings(services, plan),
     ],
     matchesNone: useless.length > 0 && useless.length === limit.length,
   };

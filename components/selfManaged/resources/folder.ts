@@ -13,7 +13,14 @@ import { type FolderFile, MANIFEST, type NodeFolder } from "../packedFolder";
 import { renderReadme } from "../readme";
 import { type FleetSettings } from "../../fleet/settings/fleetSettings";
 
-const INSTALLER = ["install", "node_folder", "preflight", "launchd", "launchd_job"];
+const INSTALLER = [
+  "install",
+  "node_folder",
+  "preflight",
+  "launchd",
+  "launchd_job",
+  "launchd_services",
+];
 
 export function renderFolder(
   host: DeployHostPlan,
@@ -71,10 +78,9 @@ function serviceFiles(prepare: PreparePresent, { release }: ActivatePresent): [s
   const nameOf = (name: string) => (isLaunchd ? `com.ringrift.p2p-${name}` : supportName(name));
   return [
     [`${isLaunchd ? LAUNCHD_LABEL : SERVICE}.${extension}`, release.service],
-    ...prepare.services.map(({ name, service }): [string, string] => [
-      `${nameOf(name)}.${extension}`,
-      service,
-    ]),
+    ...[...prepare.services, ...(release.services ?? [])].map(
+      ({ name, service }): [string, string] => [`${nameOf(name)}.${extension}`, service],
+    ),
   ];
 }
 

@@ -1,0 +1,36 @@
+/** How the team's services on a host differ from those of the wanted release. Pure. */
+
+import { compareInstalled } from "../host/compareParts";
+import { sha256 } from "../host/digest";
+import { type Drift } from "../host/drift";
+import { type Facts } from "../host/facts";
+import { type ActivateSpec, type Release, type ReleasedService } from "../host/spec";
+import { teamName } from "./names";
+import { isFault } from "./status";
+
+const label = (name: string): string => `p2p:services.${name}`;
+
+export function compareServices({ services = [] }: Release, facts: Facts): Drift[] {
+  const names = services.map(({ name }) => teamName(name));
+  const others = Object.entries(facts.teamServices ?? {})
+    .filter(([name, { installed }]) => installed !== null && !names.includes(name))
+    .map(([name, { condition }]): Drift => ({ what: label(name), want: "absent", is: condition }));
+  return [...services.flatMap((service) => compareService(service, facts)), ...others];
+}
+
+function compareService(service: ReleasedService, facts: Facts): Drift[] {
+  const name = teamName(service.name);
+  const [what, found] = [label(name), facts.teamServices?.[name]];
+  if (!found?.installed) return [{ what, want: "running", is: "absent" }];
+  if (isFault(found)) return [{ what, want: "running", is: `${found.condition}: ${found.why}` }];
+  return compareInstalled(what, service, found.installed, facts);
+}
+
+/** True where a new release starts or restarts a service. */
+export function changesServices(spec: ActivateSpec, facts: Facts | undefined): boolean {
+  if (spec.state === "absent" || !facts || facts.release.current === spec.digest) return false;
+  return (spec.release.services ?? []).some(({ name, digest, service }) => {
+    const found = facts.teamServices?.[teamName(name)]?.installed;
+    return found?.digest !== digest || found.file?.digest !== sha256(service);
+  });
+}

@@ -1,0 +1,40 @@
+/** Which services a host runs, and which of their ports its firewall covers. Pure. */
+
+import { type DeployHostPlan } from "../../hosts/plan/types";
+import { matchesLimit } from "../fleet/limit";
+import { EMPTY_PART } from "../host/hostPart";
+import { VENV_PYTHON } from "../host/names";
+import { type HostPart, type TeamService } from "../host/spec";
+import { FORWARDER_STATE } from "../leader/part";
+import { NODES } from "../paths/part";
+import { type Services, type ServiceSettings } from "./settings";
+
+export function runsOn({ hosts }: ServiceSettings, host: DeployHostPlan): boolean {
+  return hosts === "leader" ? host.coordinator : matchesLimit(host.name, hosts);
+}
+
+export function servicesPart(services: Services, host: DeployHostPlan): HostPart {
+  const all = Object.entries(services).sort(([a], [b]) => (a < b ? -1 : 1));
+  // The firewall changes before a move, while the old leader still runs its services.
+  const mayRun = (one: ServiceSettings) =>
+    runsOn(one, host) || (one.hosts === "leader" && host.voter);
+  return {
+    ...EMPTY_PART,
+    teamServices: all
+      .filter(([, one]) => runsOn(one, host))
+      .map(([name, one]) => onHost(name, one, host)),
+    ports: all
+      .flatMap(([, one]) => (mayRun(one) ? one.ports : []))
+      .filter((port) => port !== host.connection.port),
+  };
+}
+
+function onHost(name: string, service: ServiceSettings, host: DeployHostPlan): TeamService {
+  const { command, env, hosts, memory, startSeconds } = service;
+  const argv = command.map((word, at) =>
+    at === 0 && /^python3?$/.test(word) ? VENV_PYTHON : word,
+  );
+  const leader = host.forwarded ? [host.name, NODES, FORWARDER_STATE] : [];
+  const program = { argv, environment: env, ...(hosts === "leader" ? { leader } : {}) };
+  return { name, program, memory, startSeconds };
+}

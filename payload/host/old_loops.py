@@ -1,0 +1,95 @@
+"""Training loops that the team runs itself. They are named, and never stopped."""
+
+from __future__ import annotations
+
+import os
+import re
+
+import competitors
+import files
+import inspection
+import old_lines
+import old_programs
+import ports
+import running_jobs
+import shell
+from journal import Failed
+
+TYPE_CHECKING = False
+if TYPE_CHECKING:
+    from typing import Any
+
+# components/services/loop.ts has the same.
+LOOP = r"(?<![\w.-])(master_loop\.py|scripts\.master_loop)(?![\w.-])"
+# Only switches and numbers, so that no secret leaves the host.
+SETTING = r"(?i)\b((?:RINGRIFT|VAST)_\w+)(?:=|</key>\s*<string>)[\"']?(\d{1,12}|true|false)\b"
+ABOUT_RESTARTS = ("RECOVERY", "FAILURES", "ISOLATION", "IDLE")
+# Files that start something at boot or on a schedule.
+STARTERS = {
+    "unit": ["/etc/systemd/system/*.wants/*.service", "/home/*/.config/systemd/user/*.wants/*"],
+    "cron": competitors.CRONTABS,
+    "starter": competitors.STARTERS,
+    "launchd": ["/Library/LaunchDaemons/*.plist", "/Users/*/Library/LaunchAgents/*.plist"],
+}
+
+
+def search(text: str) -> Any:
+    return re.search(LOOP, text) if "master_loop" in text else None
+
+
+def is_loop(argv: list[str]) -> bool:
+    """Not an editor that has the script open, nor a call that only prints the loop's status."""
+    return "--status" not in argv and any(map(search, running_jobs.programs_of(argv)))
+
+
+def entry(kind: str, name: str, text: str) -> dict[str, Any]:
+    settings = re.findall(SETTING, text)
+    known = {key: value for key, value in settings if any(word in key for word in ABOUT_RESTARTS)}
+    return {"kind": kind, "id": name, "variables": known}
+
+
+def running() -> list[dict[str, Any]]:
+    found = []
+    loops = [pid for pid, argv in inspection.processes() if is_loop(argv)]
+    for pid in loops:
+        is_forked = inspection.stat_of(pid)[0] in loops
+        if is_forked or inspection.is_team_process(pid) or running_jobs.is_in_container(pid):
+            continue
+        unit = ports.unit_of(pid) or ""
+        variables = (inspection.quiet_read(f"/proc/{pid}/environ") or b"").decode(errors="replace")
+        # The unit of cron or sshd is not the loop's own.
+        is_own = unit and search(shell.run(["systemctl", "cat", unit], quiet=True, timeout=15)[1])
+        kind, name = ("unit", unit) if is_own else ("process", str(pid))
+        found.append(entry(kind, name, variables))
+    return found
+
+
+def configured() -> list[dict[str, Any]]:
+    found = []
+    for kind, patterns in STARTERS.items():
+        paths = {path for pattern in patterns for path in files.matching(pattern)}
+        for path in filter(os.path.isfile, sorted(paths)):
+            text = files.text_of(path)
+            code = "\n".join(filter(old_lines.is_code, text.split("\n"))) if search(text) else ""
+            if search(code):
+                found.append(entry(kind, os.path.basename(path) if kind == "unit" else path, code))
+    return found
+
+
+def find() -> list[dict[str, Any]]:
+    programs = [
+        entry("program", one["id"], files.text_of(one["id"])) for one in old_programs.find(search)
+    ]
+    # A running unit's own variables count, not those in its file.
+    every = configured() + programs + running()
+    return list({(one["kind"], one["id"]): one for one in every}.values())
+
+
+def refuse_second(argv: list[str], others: list[dict[str, Any]]) -> None:
+    """Raises Failed if the command is the training loop, and there are others."""
+    if others and any(map(search, argv)):
+        names = ", ".join(f"{one['kind']} {one['id']}" for one in others)
+        raise Failed(
+            f"not started, because this host has a training loop already: {names}; "
+            "stop and disable that one, and run this again"
+        )

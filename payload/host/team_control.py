@@ -1,0 +1,137 @@
+"""
+Starts and stops the team's services. They are installed like support services, but belong to a
+release: they start after its daemon, and go back with it.
+"""
+
+from __future__ import annotations
+
+import os
+import time
+
+import files
+import handover
+import old_loops
+import release
+import service_record
+import support
+from journal import Failed, Run
+from service_record import PREFIX
+from team_services import condition_of, installed, last_error, specs_of
+
+TYPE_CHECKING = False
+if TYPE_CHECKING:
+    from typing import Any, Collection
+
+WELL = ("running", "standby")
+# For the supervisor and the runner, on top of a service's own `startSeconds`.
+SLACK_SECONDS = 30
+
+
+def label(name: str) -> str:
+    return "service " + name[len(PREFIX) :]
+
+
+def halt(service: Any) -> tuple[str, str] | None:
+    if (service.fact() or {"state": "stopped"})["state"] == "stopped":
+        return None
+    service.halt()
+    return "running", "stopped"
+
+
+def halt_all(run: Run) -> None:
+    """Before the checkout or the venv changes under them."""
+    for spec in filter(None, map(support.load, installed())):
+        run.step(label(spec["name"]) + " stop", halt, support.service_for(spec))
+
+
+def remove_others(run: Run, digest: str) -> bool:
+    """Removes those that this release does not have."""
+    gone = set(installed()) - {spec["name"] for spec in specs_of(digest)}
+    return all([run.step(label(name) + " removal", support.remove, name) for name in sorted(gone)])
+
+
+def make_state_folder(spec: dict[str, Any]) -> None:
+    folder = os.path.dirname(service_record.path_of(spec["name"]))
+    os.makedirs(folder, exist_ok=True)
+    os.chown(folder, files.account(spec["user"]).pw_uid, -1)
+
+
+def install(spec: dict[str, Any]) -> Any:
+    make_state_folder(spec)
+    return support.put_in_place(support.service_for(spec), spec)
+
+
+def restart(spec: dict[str, Any]) -> tuple[str, str]:
+    service = support.service_for(spec)
+    handover.reclaim(service)
+    # Stopped first, so that the new record has no exit of the old program.
+    halt(service)
+    files.remove_tree(service_record.path_of(spec["name"]))
+    service.restart()
+    started = support.folder_of(spec["name"]) + "/started.json"
+    files.put(started, f'{{"digest": "{spec["digest"]}"}}\n')
+    return "stopped or outdated", "restarted"
+
+
+def refuse_second_loop(spec: dict[str, Any]) -> None:
+    old_loops.refuse_second(spec["program"]["argv"], old_loops.find())
+
+
+def start(run: Run, spec: dict[str, Any], is_forced: bool = False) -> bool:
+    """Installs a service, and restarts it unless it runs as the release describes it."""
+    name = label(spec["name"])
+    is_current = support.started(spec["name"]) == spec["digest"] and condition_of(spec) in WELL
+    is_due = is_forced or not is_current
+    if is_due and not run.step(name, refuse_second_loop, spec):
+        return False
+    if not run.step(name + " files", install, spec):
+        return False
+    is_due = is_due or run.steps[-1]["status"] == "changed"
+    return not is_due or run.step(name + " restart", restart, spec)
+
+
+def wait(spec: dict[str, Any], since: float) -> None:
+    """Until the program has run for its `startSeconds`. Raises Failed if it exits after `since`."""
+    deadline = time.monotonic() + spec["readySeconds"] + SLACK_SECONDS
+    while True:
+        record = service_record.load(spec["name"])
+        if any(at >= since for at in record.get("exits", [])):
+            raise Failed(last_error(record))
+        state, age = record.get("state"), time.time() - record.get("since", 0)
+        if state == "standby" or (state == "running" and age >= spec["readySeconds"]):
+            return
+        if time.monotonic() > deadline:
+            raise Failed(f"did not start: {record.get('why') or 'see its log'}")
+        time.sleep(0.2)
+
+
+def wait_for_all(run: Run, digest: str, names: Collection[str], since: float) -> set[str]:
+    """Returns those of `names` that have failed."""
+    specs = [spec for spec in specs_of(digest) if spec["name"] in names]
+    return {spec["name"] for spec in specs if not run.step(label(spec["name"]), wait, spec, since)}
+
+
+def start_all(run: Run, digest: str) -> set[str]:
+    """Returns the names of those that were started or left running."""
+    return {spec["name"] for spec in specs_of(digest) if start(run, spec)}
+
+
+def bring_back(run: Run, digest: str, daemon: Any) -> None:
+    """After a switch was undone. It does not wait."""
+    remove_others(run, digest)
+    # This may run in the start script of our supervisord, which then starts them.
+    if daemon.manager == "own" and not daemon.running():
+        for spec in specs_of(digest):
+            run.step(label(spec["name"]) + " files", install, spec)
+    else:
+        start_all(run, digest)
+
+
+def restart_one(run: Run, name: str) -> None:
+    """For `fleet restart --service`."""
+    specs = {spec["name"]: spec for spec in specs_of(release.current())}
+    if PREFIX + name not in specs:
+        raise Failed(f"the release here has no service {name}")
+    spec = specs[PREFIX + name]
+    if start(run, spec, is_forced=True):
+        run.step(label(spec["name"]), wait, spec, 0)

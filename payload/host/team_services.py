@@ -1,0 +1,88 @@
+"""The team's services (`p2p:services`) on this host: which ones are wanted, and how they are."""
+
+from __future__ import annotations
+
+import time
+
+import release
+import service_record
+import services
+import support
+from service_record import PREFIX
+
+TYPE_CHECKING = False
+if TYPE_CHECKING:
+    from typing import Any
+
+MANAGER_KEYS = ("manager", "startScript")
+
+
+def specs_of(digest: str | None) -> list[dict[str, Any]]:
+    content = (release.load(digest) if digest else None) or {}
+    return [
+        {**spec, **{key: content[key] for key in MANAGER_KEYS}}
+        for spec in content.get("services", [])
+    ]
+
+
+def installed() -> list[str]:
+    return [name for name in support.known() if name.startswith(PREFIX)]
+
+
+def last_error(record: dict[str, Any]) -> str | None:
+    """How the program last ended, with its last error or else its last line."""
+    if "ending" not in record:
+        return None
+    lines = record["output"].strip().splitlines()
+    said = services.last_error(record["output"]) or (lines[-1].strip()[:400] if lines else None)
+    return f"{record['ending']}: {said}" if said else str(record["ending"])
+
+
+def judge(spec: dict[str, Any], fact: dict[str, Any] | None) -> dict[str, Any]:
+    """`fact`: the supervisor's."""
+    record, now = service_record.load(spec["name"]), time.time()
+    state, detail = (fact["state"], fact["detail"]) if fact else ("absent", "not installed")
+    condition = service_record.condition(state, record, spec["readySeconds"], now)
+    is_waiting = record.get("state") in ("standby", "waiting") and state in ("running", "starting")
+    why = record["why"] if is_waiting else detail
+    if condition == "crashed":
+        why = last_error(record) or detail
+    return {
+        "condition": condition,
+        "why": None if condition == "running" else why,
+        "exits": len(service_record.recent_exits(record, now)),
+        "since": record.get("since") if condition == "running" else None,
+        "leaderOnly": "leader" in spec["program"],
+    }
+
+
+def condition_of(spec: dict[str, Any]) -> str:
+    return str(judge(spec, support.service_for(spec).fact())["condition"])
+
+
+def conditions() -> dict[str, dict[str, Any]]:
+    """Of the services that the current release wants, by the team's names."""
+    return {
+        spec["name"][len(PREFIX) :]: judge(spec, support.service_for(spec).fact())
+        for spec in specs_of(release.current())
+    }
+
+
+def facts(manager: str, start_script: str | None) -> dict[str, dict[str, Any]]:
+    """Like `conditions`, with what is installed; also of those that are no longer wanted."""
+    wanted = {spec["name"]: spec for spec in specs_of(release.current())}
+    found = support.facts(manager, start_script, [], installed())
+    unwanted = {"readySeconds": 0, "program": {}}
+    return {
+        name[len(PREFIX) :]: {
+            **judge(wanted.get(name, {**unwanted, "name": name}), found.get(name)),
+            "wanted": name in wanted,
+            "installed": found.get(name),
+        }
+        for name in sorted({*wanted, *found})
+    }
+
+
+def running() -> list[str]:
+    specs = specs_of(release.current())
+    return [spec["name"] for spec in specs if condition_of(spec) == "running"]

@@ -1,0 +1,183 @@
+"""
+Runs the service that RINGRIFT_P2P_SERVICE names, as the current release describes it.
+
+It stays the program's parent: at its start, the daemon kills Python children of process 1 that
+have a word such as `train` in their command line. So the name is not an argument either.
+"""
+
+from __future__ import annotations
+
+import contextlib
+import fcntl
+import json
+import os
+import signal
+import subprocess
+import sys
+import threading
+import time
+from typing import IO, Any
+
+import family
+
+import daemon_env
+import leader_start
+import service_record
+from paths import CURRENT, SWITCH_JOURNAL, SWITCH_TRIAL
+
+UNIT_PREFIX = "ringrift-p2p-"
+# Together less than the 20 s after which the supervisors kill the runner.
+PROGRAM_STOP_SECONDS, FAMILY_STOP_SECONDS = 12, 4
+POLL_SECONDS = 1
+KEPT_BYTES = 4096
+# As for the daemon: killed for lack of memory before the services by which the host is reached.
+OOM_SCORE = "500"
+
+
+class Stopped(BaseException):
+    """The supervisor has asked for the end."""
+
+
+def on_signal(_number: int, _frame: object) -> None:
+    for number in (signal.SIGTERM, signal.SIGINT):
+        signal.signal(number, signal.SIG_IGN)
+    raise Stopped
+
+
+def say(text: str) -> None:
+    with contextlib.suppress(OSError):
+        os.write(2, f"p2p-fleet: {text}\n".encode())
+
+
+def record(name: str, state: str, **fields: object) -> None:
+    """A full disk does not stop the service."""
+    path = service_record.path_of(name)
+    text = json.dumps({**service_record.load(name), "state": state, "since": time.time(), **fields})
+    with contextlib.suppress(OSError):
+        handle = os.open(path + ".new", os.O_WRONLY | os.O_CREAT | os.O_TRUNC, 0o600)
+        with open(handle, "w", encoding="ascii") as stream:
+            stream.write(text)
+        os.replace(path + ".new", path)
+
+
+def is_switching() -> bool:
+    """True while code and packages may be a mixture. host/switch_journal.py holds the lock."""
+    try:
+        with open(SWITCH_TRIAL, "rb") as stream:
+            fcntl.flock(stream, fcntl.LOCK_SH | fcntl.LOCK_NB)
+    except BlockingIOError:
+        return False
+    except OSError:
+        pass
+    return os.path.exists(SWITCH_JOURNAL)
+
+
+def successor(program: dict[str, Any]) -> str | None:
+    """For a service of the leader: the host that has replaced this one."""
+    return leader_start.successor(*program["leader"]) if program.get("leader") else None
+
+
+def wait_for_turn(name: str) -> tuple[dict[str, Any], dict[str, Any]]:
+    """Returns the release and its program, once that may start."""
+    told = None
+    while True:
+        with open(CURRENT + "/release.json", "rb") as stream:
+            release = json.load(stream)
+        programs = {one["name"]: one["program"] for one in release.get("services", [])}
+        if is_switching() or name not in programs:
+            wait = "waiting", "a switch of releases is unfinished"
+        elif leader := successor(programs[name]):
+            wait = "standby", f"{leader} leads now"
+        else:
+            return release, programs[name]
+        if wait != told:
+            told = wait
+            say(f"not started: {wait[1]}")
+            record(name, wait[0], why=wait[1])
+        time.sleep(POLL_SECONDS)
+
+
+def relay(source: IO[bytes], kept: bytearray) -> None:
+    """Passes the output on to the supervisor's log, and keeps its end."""
+    while data := os.read(source.fileno(), 65536):
+        kept[:] = (kept + data)[-KEPT_BYTES:]
+        with contextlib.suppress(OSError):
+            while data:
+                data = data[os.write(1, data) :]
+
+
+def describe(status: int) -> str:
+    if status >= 0:
+        return f"exited with status {status}"
+    return f"was killed by signal {-status}" + " (out of memory?)" * (-status == signal.SIGKILL)
+
+
+def watch(child: subprocess.Popen[bytes], program: dict[str, Any]) -> str | None:
+    """Returns how the program has ended; None after a step-down."""
+    try:
+        while successor(program) is None:
+            with contextlib.suppress(subprocess.TimeoutExpired):
+                return describe(child.wait(POLL_SECONDS))
+        return None
+    finally:
+        child.terminate()
+        with contextlib.suppress(subprocess.TimeoutExpired):
+            child.wait(PROGRAM_STOP_SECONDS)
+        family.end(FAMILY_STOP_SECONDS)
+
+
+def run_once(name: str, release: dict[str, Any], program: dict[str, Any]) -> tuple[str | None, str]:
+    """Returns what `watch` does, and the end of the output without secret values."""
+    kept = bytearray()
+    try:
+        secrets = daemon_env.secrets_of(release)
+        plain = daemon_env.plain_variables(release, os.environ)
+        own = {**program["environment"], family.VARIABLE: UNIT_PREFIX + name}
+        child = subprocess.Popen(
+            program["argv"],
+            cwd=release["launch"]["workingDirectory"],
+            env={**plain, **secrets, **own},
+            stdin=subprocess.DEVNULL,
+            stdout=subprocess.PIPE,
+            stderr=subprocess.STDOUT,
+        )
+    except OSError as error:
+        return f"could not be started: {error.filename}: {error.strerror}", ""
+    record(name, "running")
+    reader = threading.Thread(target=relay, args=(child.stdout, kept), daemon=True)
+    reader.start()
+    try:
+        ending = watch(child, program)
+    finally:
+        reader.join(1)
+    output = bytes(kept).decode("utf-8", "replace")
+    for value in secrets.values():
+        output = output.replace(value, "[secret]") if len(value) >= 4 else output
+    return ending, output
+
+
+def serve(name: str) -> None:
+    """Returns when the program has ended by itself. The supervisor then starts the next runner."""
+    # What a runner that was killed has left behind.
+    family.end(FAMILY_STOP_SECONDS)
+    ending = None
+    while ending is None:
+        ending, output = run_once(name, *wait_for_turn(name))
+    say(f"the program {ending}")
+    exits = [*service_record.recent_exits(service_record.load(name), time.time()), time.time()]
+    record(name, "ended", exits=exits, ending=ending, output=output)
+
+
+def main(_argv: list[str]) -> None:
+    if os.getpgrp() != os.getpid():
+        os.setpgrp()
+    with contextlib.suppress(OSError), open("/proc/self/oom_score_adj", "w") as stream:
+        stream.write(OOM_SCORE)
+    for number in (signal.SIGTERM, signal.SIGINT):
+        signal.signal(number, on_signal)
+    try:
+        serve(os.environ[family.VARIABLE][len(UNIT_PREFIX) :])
+    except Stopped:
+        family.end(1)
+        return
+    sys.exit(1)
