@@ -33,6 +33,7 @@ long=(
   test/e2e/quorum
   test/e2e/twoScreens
   test/e2e/support
+  test/e2e/services
   test/e2e/token
   test/e2e/tailnet
   test/e2e/stalls

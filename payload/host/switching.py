@@ -1,7 +1,7 @@
 """
 Switches the host from one version (versions.py) to another, and back if that fails. A switch is:
 `target`, `fallback` (equal to the target where there is no way back), `head` (the commit that the
-checkout leaves, if it moves), `restarts`, `services` (those of the team that have to run afterwards),
+checkout leaves, if it moves), `restarts`, `services` (the team's that have to run afterwards),
 and for the records `id`, `action`, `operator`, `run`.
 """
 

@@ -40,14 +40,14 @@ def halt(service: Any) -> tuple[str, str] | None:
 
 def halt_all(run: Run) -> None:
     """Before the checkout or the venv changes under them."""
-    for spec in filter(None, map(support.load, installed())):
+    for spec in specs_of(release.current()):
         run.step(label(spec["name"]) + " stop", halt, support.service_for(spec))
 
 
 def remove_others(run: Run, digest: str) -> bool:
     """Removes those that this release does not have."""
     gone = set(installed()) - {spec["name"] for spec in specs_of(digest)}
-    return all([run.step(label(name) + " removal", support.remove, name) for name in sorted(gone)])
+    return all(run.step(label(name) + " removal", support.remove, name) for name in sorted(gone))
 
 
 def make_state_folder(spec: dict[str, Any]) -> None:

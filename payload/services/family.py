@@ -39,7 +39,8 @@ def members() -> list[int]:
 def end(seconds: float) -> None:
     """SIGTERM for all members, and SIGKILL for those that are left after some seconds."""
     for number, patience in ((signal.SIGTERM, seconds), (signal.SIGKILL, 1)):
-        deadline, told = time.monotonic() + patience, set()
+        deadline = time.monotonic() + patience
+        told: set[int] = set()
         while left := members():
             for pid in set(left) - told:
                 told.add(pid)
