@@ -286,7 +286,8 @@ groups:
   - name: queue
     rules:
       - record: p2p:queue_own_failures
-        expr: max by (node, type) (label_replace(last_over_time(p2p_queue_own_failures[2m]), "node", "$1", "worker", "(.+)"))
+        expr: >-
+          max by (node, type) (label_replace(max by (worker, type) (last_over_time(p2p_queue_own_failures[2m])), "node", "$1", "worker", "(.+)"))
       - alert: JobsFailOnNode
         # A node that has joined by itself has no provider.
         expr: >-
@@ -312,7 +313,7 @@ groups:
       # On nodes whose processes are known. A claim that has ended must not count any longer, so there is no last_over_time.
       - record: p2p:overdue_claim_seconds
         expr: >-
-          max by (node, type, id, needs) (label_replace(p2p_queue_claim_age_seconds, "node", "$1", "worker", "(.+)"))
+          max without (worker) (label_replace(max by (worker, type, id, needs) (p2p_queue_claim_age_seconds), "node", "$1", "worker", "(.+)"))
           + on (node) group_left (provider) 0 * last_over_time(p2p_claim_processes[2m]) > @CLAIM_SECONDS@
       - alert: JobAbandoned
         # The daemon has restarted since the claim, or the node has more claims than processes.

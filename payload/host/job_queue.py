@@ -44,6 +44,8 @@ def ask(address: str, port: int, path: str) -> Item:
     route = path.partition("?")[0]
     try:
         status, data = http_get.get(address, port, path, TIMEOUT_SECONDS, MAX_ANSWER_BYTES)
+        if len(data) >= MAX_ANSWER_BYTES:
+            raise ValueError(f"the answer has more than {MAX_ANSWER_BYTES >> 20} MiB")
         body = json.loads(data.decode("utf-8", "replace")) if status == 200 else None
     except (OSError, ValueError, RecursionError) as error:
         raise QueueError(f"{route}: {str(error) or type(error).__name__}") from error
@@ -62,7 +64,7 @@ def items_in(body: Item, key: str) -> list[Item]:
             "type": name_of(item.get("work_type"), 32),
             "node": name_of(item.get("claimed_by"), 64),
             "status": item.get("status"),
-            "error": (health.text(item.get("error")) or "")[:MAX_ERROR_LENGTH],
+            "error": error_of(item.get("error")),
             **{at: number_of(item.get(f"{at}_at")) for at in ("created", "claimed", "completed")},
         }
         for item in body[key]
@@ -73,6 +75,12 @@ def items_in(body: Item, key: str) -> list[Item]:
 def name_of(value: object, longest: int) -> str:
     is_name = isinstance(value, str) and re.fullmatch(r"[A-Za-z0-9][A-Za-z0-9_.:-]*", value)
     return str(value)[:longest] if is_name else UNKNOWN
+
+
+def error_of(value: object) -> str:
+    """Cut by its size in JSON, where one character can take twelve bytes."""
+    text = (health.text(value) or "")[:MAX_ERROR_LENGTH]
+    return text if len(json.dumps(text)) <= 2 * MAX_ERROR_LENGTH else text[: MAX_ERROR_LENGTH // 4]
 
 
 def number_of(value: object) -> float:

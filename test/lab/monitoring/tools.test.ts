@@ -14,6 +14,7 @@ import { renderRules } from "../../../components/monitoring/rules";
 import { type FleetPlan } from "../../../hosts/plan/types";
 import { daemonRuleTests } from "../../components/fleet/report/daemonCases";
 import { limitRuleTests } from "../../components/work/cases";
+import { problemRuleTests } from "../../components/work/problemCases";
 import { PAIR } from "../../components/monitoring/pair";
 import { planOf } from "../../components/host/plans";
 
@@ -81,6 +82,12 @@ const ALL: AlertmanagerOptions = {
       cpSync("test/components/work/alerts.test.yml", join(folder, "work.test.yml"));
       write("limits.test.yml", JSON.stringify(limitRuleTests()));
       expectWell("promtool", "test", "rules", "work.test.yml", "limits.test.yml");
+    });
+
+    it("tell of the problems that fleet status --strict fails for", () => {
+      cpSync("test/components/work/problemAlerts.test.yml", join(folder, "messages.test.yml"));
+      write("problems.test.yml", JSON.stringify(problemRuleTests()));
+      expectWell("promtool", "test", "rules", "messages.test.yml", "problems.test.yml");
     });
 
     it("tell of the daemons that fleet status calls down, from the exporter's own samples", () => {

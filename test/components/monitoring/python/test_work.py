@@ -71,6 +71,25 @@ class Newest(InFolder):
         self.assertEqual(self.search("model", 10), (481, True))
 
 
+class LoopOutput(InFolder):
+    def ages(self):
+        times = [newest.loop_output(self.folder, kind) for kind in newest.LOOP_KINDS]
+        return [at and self.now - at for at in times]
+
+    def test_candidates_backups_and_temporary_files_do_not_count(self):
+        for name in ("candidate_a.pth", "canonical_a.backup.pth", "canonical_a.pth.tmp"):
+            self.write("models/" + name)
+        for name in ("tmpx1.npz", "auto_a.npz", ".a.npz", "a.tmp.npz"):
+            self.write("data/training/" + name)
+        self.write("data/training/empty.npz", 0, "")
+        self.write("data/training/ahead.npz", -86400)
+        os.symlink("gone.pth", self.folder + "/models/canonical_b.pth")
+        self.assertEqual(self.ages(), [None, None])
+        self.write("data/training/hex8_2p.npz", 500)
+        self.write("models/canonical_a.pth", 900)
+        self.assertEqual(self.ages(), [500, 900])
+
+
 class Settings(InFolder):
     def test_limits_follow_the_variables_as_far_as_the_daemon_does(self):
         default = {"diskPercent": 70, "memoryPercent": 75, "minMemoryGb": 64}
@@ -123,6 +142,21 @@ class Figures(InFolder):
         ]:
             found = workload.describe({"health": HEALTH, "self": own}, {}, entry)
             self.assertEqual(found["gpuPercent"], expected)
+
+    def test_whether_the_daemon_sees_a_gpu_is_only_reported_on_a_host_with_one(self):
+        self.patch(workload, "GPU_DEVICES", [self.folder + "/nvidia3"])
+        self.assertIsNone(workload.sees_gpu({"has_gpu": False}, {}))
+        self.assertIsNone(workload.sees_gpu({}, {"gpus": 1}))
+        self.assertIs(workload.sees_gpu({"has_gpu": False}, {"gpus": 1}), False)
+        self.write("nvidia3")
+        self.assertIs(workload.sees_gpu({"has_gpu": False}, {}), False)
+
+    def test_only_the_daemons_training_and_transfers_work_on_claims(self):
+        kinds = [("training", True), ("training", False), ("selfplay", True)]
+        jobs = [{"kind": kind, "accounted": accounted} for kind, accounted in kinds]
+        self.patch(workload.running_jobs, "fact", lambda: jobs)
+        self.patch(workload.running_jobs, "is_transferring", lambda: True)
+        self.assertEqual(workload.claim_processes(), 2)
 
     def test_nonsense_is_unknown(self):
         for value in (float("nan"), float("inf"), -1, "7", True, 10**400):

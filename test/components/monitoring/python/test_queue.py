@@ -1,0 +1,167 @@
+"""What probe and exporter read from a leader's queue. test/components/work/problemCases.ts has the verdicts."""
+
+import http.server
+import json
+import sys
+import tempfile
+import threading
+import time
+import unittest
+from pathlib import Path
+from unittest import mock
+
+sys.dont_write_bytecode = True
+PAYLOAD = Path(__file__).resolve().parents[4] / "payload"
+sys.path[:0] = [str(PAYLOAD / "host"), str(PAYLOAD / "exporter")]
+
+import exposition
+import job_queue
+import queue_watch
+import workload
+
+LATEST = "/work/history?limit=1000"
+
+
+def job(status, node="", kind="training", age=10, **more):
+    field = {"pending": "created_at", "claimed": "claimed_at"}.get(status, "completed_at")
+    item = {"work_id": "j1", "work_type": kind, "status": status, "claimed_by": node}
+    return {**item, field: time.time() - age, **more}
+
+
+class Leader(http.server.BaseHTTPRequestHandler):
+    def do_GET(self):
+        self.server.asked.append(self.path)
+        page = self.server.pages.get(self.path)
+        body = page if isinstance(page, bytes) else json.dumps(page).encode()
+        self.send_response(404 if page is None else 200)
+        self.send_header("Content-Length", str(len(body)))
+        self.end_headers()
+        self.wfile.write(body)
+
+    def log_message(self, *_):
+        pass
+
+
+class WithLeader(unittest.TestCase):
+    def setUp(self):
+        self.server = http.server.HTTPServer(("127.0.0.1", 0), Leader)
+        self.server.asked, self.port = [], self.server.server_address[1]
+        self.serve()
+        threading.Thread(target=self.server.serve_forever, args=(0.01,), daemon=True).start()
+        self.addCleanup(self.server.server_close)
+        self.addCleanup(self.server.shutdown)
+
+    def serve(self, pending=(), running=(), ended=(), listed=10):
+        counts = {"pending": len(pending)}
+        self.server.pages = {
+            "/work/status": {"by_status": counts, "pending": pending[:listed], "running": running},
+            LATEST + "&status=pending": {"history": pending[:1000]},
+            LATEST: {"history": [*ended, *running, *pending][:1000]},
+            "/status?no_cache=true": {"peers": {"h1": {"host": "127.0.0.1", "port": self.port}}},
+        }
+
+    def read(self):
+        return job_queue.read("h1", "127.0.0.1", self.port)
+
+
+class Summary(WithLeader):
+    def test_counts_by_type_and_node_with_the_last_error(self):
+        ended = [
+            job("failed", "v1", error="new"),
+            job("failed", "v1", age=50, error="old"),
+            job("completed", "v1", age=60, error="of an earlier attempt"),
+            job("cancelled", "v1"),
+            job("completed", "v2", age=3 * 3600),
+        ]
+        waiting = [job("pending", kind="selfplay")] * 24 + [job("pending", kind="x", error="again")]
+        self.serve(waiting, [job("claimed", "v1")], ended)
+        queue = self.read()
+        counts = [queue[key] for key in queue_watch.STATES]
+        self.assertEqual([counts, queue["lastError"]], [[25, 1, 1, 2], "new"])
+        self.assertEqual(
+            [(row["type"], row["pending"], row["lastError"]) for row in queue["types"]],
+            [("selfplay", 24, None), ("training", 0, "new"), ("x", 1, "again")],
+        )
+        row = {"node": "v1", "type": "training", "running": 1, "completed": 1, "failed": 2}
+        self.assertEqual(queue["nodes"], [{**row, "lastError": "new"}])
+
+    def test_reads_a_status_of_megabytes_that_lists_every_pending_job(self):
+        self.serve([job("pending", config="x" * 1000)] * 3000, listed=3000)
+        self.assertEqual(self.read()["types"][0]["pending"], 3000)
+        self.assertEqual(self.server.asked, ["/work/status", LATEST])
+
+    def test_the_window_is_what_a_full_history_covers(self):
+        self.serve(ended=[job("completed", "v1", age=age) for age in range(1500)])
+        queue = self.read()
+        self.assertEqual(queue["completed"], 1000)
+        self.assertLess(queue["windowSeconds"], 1500)
+
+    def test_a_large_fleet_with_long_texts_stays_within_the_limits(self):
+        names = [f"{index}-".ljust(99, "n") for index in range(2000)]
+        running = [job("claimed", name, name, 99, work_id=name) for name in names]
+        ended = [job("failed", name, error="\U0001f4a5" * 999) for name in names[:300]]
+        ended += [job("failed", "zz")] * 3 + [job("completed", "v2", age=99)]
+        self.serve([], running, ended)
+        queue = self.read()
+        self.assertLess(len(json.dumps(queue)), 180_000)
+        self.assertEqual(queue["nodes"][0]["node"], "zz")
+        self.assertEqual(len(queue["nodes"]) + queue["nodesOmitted"], 2302)
+        self.assertLess(len(queue_watch.samples_of(queue)), 5000)
+
+    def test_fields_of_any_type_and_texts_of_workers_do_no_harm(self):
+        odd = [None, "7", [], {}, True, -1, float("nan"), 10**400, 'a"}\n']
+        fields = ("work_id", "work_type", "claimed_by", "status", "error", "completed_at")
+        items = [
+            {**job("failed", "v1", claimed_at=1), field: value} for field in fields for value in odd
+        ]
+        said = job("failed", "v9", age=1, error="<!channel>\nhttps://me:secret@example.com/x")
+        self.serve([], [*items, 5], [said, *items])
+        lines = exposition.render(queue_watch.samples_of(self.read())).splitlines()
+        series = [line.rpartition(" ")[0] for line in lines if not line.startswith("#")]
+        self.assertEqual(len(series), len(set(series)))
+        self.assertTrue(any("channel" in one for one in series))
+        for one in series:
+            self.assertRegex(one, r'^p2p_\w+(\{(\w+="([^"<>@\\]|\\")*",?)+\})?$')
+            self.assertNotIn("secret", one)
+
+    def test_says_why_it_cannot_be_read(self):
+        for path, page, error in [
+            (LATEST, None, "/work/history: status 404"),
+            (LATEST, {"history": 5}, "the answer has no list `history`"),
+            ("/work/status", [], "/work/status: not a mapping"),
+            ("/work/status", b"[" * 100_000, "/work/status: "),
+            ("/work/status", {"is_leader": False}, "the daemon says that it does not lead"),
+        ]:
+            self.serve()
+            self.server.pages[path] = page
+            self.assertIn(error, self.read()["error"])
+
+
+class WhoAsks(WithLeader):
+    def probe(self, said, work):
+        with tempfile.TemporaryDirectory() as folder:
+            request = {"node": "v1", "address": "127.0.0.1", "port": self.port, "work": work}
+            answers = {"health": said, **self.server.pages["/status?no_cache=true"]}
+            with mock.patch.object(workload, "process_environment", lambda _: {}):
+                return workload.fact({**request, "aiServicePath": folder}, answers, []).get("queue")
+
+    def test_a_probe_asks_its_own_daemon_or_a_leader_that_is_not_probed(self):
+        self.assertEqual(self.probe({"role": "leader"}, {})["leader"], "v1")
+        self.assertIsNone(self.probe({"leader_id": "h1"}, {}))
+        self.assertIsNone(self.probe({"leader_id": "h1"}, {"queueOf": ["h1"]})["error"])
+        self.assertIn("no address", self.probe({"leader_id": "h2"}, {"queueOf": ["h2"]})["error"])
+
+    def test_a_monitor_keeps_the_leaders_address_while_it_works(self):
+        daemon = {"health": {"leader_id": "h1"}, "address": "127.0.0.1", "port": self.port}
+        watch = queue_watch.QueueWatch(mock.Mock(answering=daemon))
+        self.assertEqual([watch.look(), self.server.asked], [[], []])
+        watch.refresh(daemon)
+        del self.server.pages[LATEST]
+        watch.refresh(daemon)
+        self.assertEqual(self.server.asked.count("/status?no_cache=true"), 1)
+        watch.refresh(daemon)
+        self.assertEqual(self.server.asked.count("/status?no_cache=true"), 2)
+
+
+if __name__ == "__main__":
+    unittest.main()
