@@ -11,6 +11,7 @@ import {
   parseDocument,
   Scalar,
   visit,
+  type YAMLMap,
 } from "yaml";
 import { type FleetPlan } from "./plan/types";
 import { PRICE_KEY } from "./price";
@@ -93,11 +94,8 @@ function removeSyncKeys(document: Document): boolean {
 
 /** What the daemon builds its rsync calls from. There is no `ssh_host`, by which it would restart other nodes. */
 function addAddresses(document: Document, plan: Plan): void {
-  for (const entry of entriesOf(document, document.get("hosts", true))) {
-    const host = plan.hosts.get(keyOf(entry));
-    if (isAlias(entry.value)) entry.value = document.createNode(new Map([[MERGE, entry.value]]));
-    const body = entry.value;
-    if (!isMap(body)) continue;
+  for (const [name, body] of hostBodies(document)) {
+    const host = plan.hosts.get(name);
     if (host?.action === "deploy") {
       body.set("tailscale_ip", host.loopback);
       body.set("ssh_user", quoted(host.connection.user));
@@ -107,6 +105,14 @@ function addAddresses(document: Document, plan: Plan): void {
       body.set("tailscale_ip", null);
     }
   }
+}
+
+/** Each host's name and a mapping to set its keys in. An entry that is an alias becomes a mapping that merges it. */
+export function hostBodies(document: Document): [string, YAMLMap][] {
+  return entriesOf(document, document.get("hosts", true)).flatMap((entry): [string, YAMLMap][] => {
+    if (isAlias(entry.value)) entry.value = document.createNode(new Map([[MERGE, entry.value]]));
+    return isMap(entry.value) ? [[keyOf(entry), entry.value]] : [];
+  });
 }
 
 /** The entries of a mapping, with those that it merges from others. */

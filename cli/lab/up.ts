@@ -14,6 +14,10 @@ export function upCommand(): Command {
     .option("--inventory <file>", "another fleet (default: lab/lab.yaml)")
     .option("--machines <file>", "the machine at each address (default: lab/machines.yaml)")
     .option("--checkout <folder>", "run your own ai-service in place of the stand-in daemon")
+    .option(
+      "--python <folder>",
+      "a venv or conda environment of this machine for all hosts, read-only",
+    )
     .option("--requirements <file>", "further Python packages to download and install on the hosts")
     .option("--paths", "use path forwarders and relays (default: only without --inventory)")
     .option("--no-paths", "let the daemons dial each other directly")

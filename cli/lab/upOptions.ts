@@ -4,6 +4,7 @@ import { findAiService } from "../../lab/fleet/checkout";
 import { type LabRecord } from "../../lab/fleet/labDirectory";
 import { readInput } from "../../lab/fleet/makeLab";
 import { type LabOptions } from "../../lab/fleet/options";
+import { readPython } from "../../lab/fleet/python";
 import { parseRequirements, withDaemonPackages } from "../../lab/fleet/requirements";
 import { parseServices } from "../../lab/fleet/services";
 import { positive } from "./action";
@@ -13,6 +14,7 @@ export interface UpOptions {
   readonly inventory?: string;
   readonly machines?: string;
   readonly checkout?: string;
+  readonly python?: string;
   readonly requirements?: string;
   readonly paths?: boolean;
   readonly disk?: string;
@@ -34,6 +36,7 @@ export function labOptions(options: UpOptions): LabOptions {
     inventory,
     machines,
     checkout: checkout === undefined ? undefined : findAiService(checkout),
+    python: options.python === undefined ? undefined : readPython(options.python),
     requirements: checkout === undefined ? listed : withDaemonPackages(listed),
     paths: options.paths ?? inventory === undefined,
     diskSize: options.disk === undefined ? undefined : positive("--disk", options.disk),
@@ -48,13 +51,15 @@ export function labOptions(options: UpOptions): LabOptions {
  */
 export function mismatch(
   options: UpOptions,
-  running: Pick<LabRecord, "checkout" | "paths" | "requirements" | "with">,
+  running: Pick<LabRecord, "checkout" | "paths" | "python" | "requirements" | "with">,
 ): string | null {
   const wanted = labOptions(options);
   const service = wanted.with?.find((one) => !running.with.includes(one));
   if (service !== undefined) return `without ${service}`;
   if (wanted.checkout !== undefined && wanted.checkout !== running.checkout)
     return running.checkout ? `with the checkout ${running.checkout}` : "with the stand-in daemon";
+  if (wanted.python !== undefined && wanted.python.folder !== running.python?.folder)
+    return running.python ? `with the Python ${running.python.folder}` : "without --python";
   const missing = wanted.requirements?.find((one) => !running.requirements?.includes(one));
   if (options.requirements !== undefined && missing !== undefined) return `without ${missing}`;
   if (options.paths !== undefined && options.paths !== (running.paths ?? false))

@@ -2,6 +2,7 @@
 
 import * as fs from "node:fs";
 import { dirname, isAbsolute, join, relative, resolve, sep } from "node:path";
+import { projectRoot } from "../../cli/projectRoot";
 import { whyUnreadable } from "../../hosts/unreadable";
 import { LabError } from "./labError";
 
@@ -131,4 +132,9 @@ export function stageCheckout({ folder, entries }: Checkout, target: string): vo
     else fs.copyFileSync(from, to);
   }
   fs.writeFileSync(join(target, ".env.local"), ENV_FILE);
+  // Python imports this at its start, because the checkout is on the daemon's PYTHONPATH.
+  const startup = join(target, "sitecustomize.py");
+  const own = fs.existsSync(startup) ? `${fs.readFileSync(startup, "utf8")}\n` : "";
+  const idle = fs.readFileSync(join(projectRoot(), "lab", "fleet", "idle_machine.py"), "utf8");
+  fs.writeFileSync(startup, own + idle);
 }

@@ -1,20 +1,18 @@
 import { parseDocument } from "yaml";
+import { hostBodies } from "../../hosts/inventoryCopy";
 
 /**
- * The inventory with one lab's keys: `ssh_key` of every host, and the pinned `ssh_host_key` where one is given.
- * Comments and order are kept.
- * @param hostKeys host name → "ssh-ed25519 BASE64"
+ * The inventory with the values that belong to one lab, such as each host's `ssh_key`. Comments and order are kept.
+ * @param valuesOf the keys to set in a host's entry
  */
-export function withLabKeys(
+export function withLabValues(
   inventory: string,
-  operatorKey: string,
-  hostKeys: ReadonlyMap<string, string>,
+  valuesOf: (host: string) => Readonly<Record<string, string | undefined>>,
 ): string {
-  const document = parseDocument(inventory);
-  for (const name of Object.keys((document.toJS() as { hosts: object }).hosts)) {
-    document.setIn(["hosts", name, "ssh_key"], operatorKey);
-    const key = hostKeys.get(name);
-    if (key !== undefined) document.setIn(["hosts", name, "ssh_host_key"], key);
-  }
+  // With this schema every word stays as it was written: `010` and `no` mean something else in YAML 1.2.
+  const document = parseDocument(inventory, { schema: "failsafe" });
+  for (const [name, body] of hostBodies(document))
+    for (const [key, value] of Object.entries(valuesOf(name)))
+      if (value !== undefined) body.set(key, value);
   return document.toString({ lineWidth: 0 });
 }

@@ -15,6 +15,7 @@ import { type Machine } from "../hosts/machine";
 import { LabError } from "./labError";
 import { identify, isRunning, parseIdentity, type ProcessIdentity } from "./processes";
 import { projectRoot } from "../../cli/projectRoot";
+import { type SharedPython } from "./python";
 import { type LabService } from "./services";
 
 /** Directory of all labs; on a tmpfs, so that a reboot of the machine empties it. */
@@ -41,6 +42,7 @@ export interface LabRecord {
   // These are absent in labs that an older version started.
   readonly requirements?: readonly string[];
   readonly paths?: boolean;
+  readonly python?: SharedPython;
   /** MiB. */
   readonly diskSize?: number;
 }

@@ -1,6 +1,7 @@
 import { writeFileSync } from "node:fs";
+import { PYTHON_MOUNT } from "../hosts/container";
 import { type Machine } from "../hosts/machine";
-import { withLabKeys } from "./inventoryCopy";
+import { withLabValues } from "./inventoryCopy";
 import { type KeyPair } from "./keys";
 import { type LabDirectory } from "./labDirectory";
 import { renderKnownHosts, renderSshConfig } from "./sshConfig";
@@ -19,12 +20,18 @@ export function writeLabFiles(
   inventory: string,
   machines: readonly Machine[],
   keys: LabKeys,
+  hasPython: boolean,
 ): void {
   const pins = new Map([...keys.hosts].map(([name, pair]) => [name, pair.public]));
   const key = directory.operatorKey();
   writeFileSync(key, keys.operator.private, { mode: 0o600 });
   writeFileSync(`${key}.pub`, `${keys.operator.public}\n`);
-  writeFileSync(directory.inventory(), withLabKeys(inventory, key, pins));
+  const valuesOf = (host: string) => ({
+    ssh_key: key,
+    ssh_host_key: pins.get(host),
+    venv_activate: hasPython ? `source ${PYTHON_MOUNT}/bin/activate` : undefined,
+  });
+  writeFileSync(directory.inventory(), withLabValues(inventory, valuesOf));
   writeFileSync(directory.knownHosts(), renderKnownHosts(machines, pins));
   writeFileSync(directory.sshConfig(), renderSshConfig(machines, key, directory.knownHosts()));
 }

@@ -1,6 +1,7 @@
 import { randomBytes } from "node:crypto";
 import { readFileSync, writeFileSync } from "node:fs";
 import { join } from "node:path";
+import { decodeInventory } from "../../hosts/encoding";
 import { whyUnreadable } from "../../hosts/unreadable";
 import { DISK_SIZE, type LabHandle } from "../hosts/boot";
 import { readMachines } from "../hosts/machine";
@@ -18,6 +19,7 @@ import { type LabOptions } from "./options";
 import { startPackageIndex } from "./packageIndex";
 import { type Progress, silent } from "./progress";
 import { projectRoot } from "../../cli/projectRoot";
+import { checkPythonOnHosts, describePython } from "./python";
 import { fillTeamWheels, type TeamWheels } from "./requirements";
 import { assertIsolated } from "./isolation";
 import { startTailnet } from "./tailnet";
@@ -43,12 +45,13 @@ export interface MadeLab {
  * @throws LabError; nothing of the lab is left then
  */
 export async function makeLab(options: LabOptions): Promise<MadeLab> {
-  const { progress = silent, signal, requirements = [], paths = false } = options;
+  const { progress = silent, signal, python, requirements = [], paths = false } = options;
   const source = (path: string | undefined, fallback: string): string =>
     path ?? join(projectRoot(), "lab", fallback);
-  const inventory = readInput(source(options.inventory, "lab.yaml"));
+  const inventoryFile = source(options.inventory, "lab.yaml");
+  const inventory = readInput(inventoryFile);
   const facts = readInput(source(options.machines, "machines.yaml"));
-  const machines = readMachines(inventory, facts);
+  const machines = readMachines(inventory, facts, inventoryFile);
   const directory = new LabDirectory(options.id ?? defaultLabId());
   const checkout = options.checkout === undefined ? null : readCheckout(options.checkout);
   if (checkout) {
@@ -57,6 +60,7 @@ export async function makeLab(options: LabOptions): Promise<MadeLab> {
     progress.step(`checkout: ${checkout.folder}, ${checkout.sizeMib} MiB`);
     for (const line of describeLeftOut(checkout)) progress.step(`checkout: ${line}`);
   }
+  if (python) progress.step(`python: ${python.folder}, ${describePython(python)}`);
 
   await prepareMachine(progress);
   const hasTailnet = options.with?.includes("tailnet") === true;
@@ -75,7 +79,7 @@ export async function makeLab(options: LabOptions): Promise<MadeLab> {
     const operator = makeKeyPair();
     // Dead hosts have a key too, so that they are unreachable rather than unknown.
     const hosts = new Map(machines.map(({ name }) => [name, makeKeyPair()]));
-    writeLabFiles(directory, inventory, machines, { operator, hosts });
+    writeLabFiles(directory, inventory, machines, { operator, hosts }, python !== undefined);
     if (checkout) stageCheckout(checkout, directory.checkout());
     if (paths)
       writeFileSync(directory.identitySecret(), randomBytes(32).toString("hex"), { mode: 0o600 });
@@ -90,6 +94,7 @@ export async function makeLab(options: LabOptions): Promise<MadeLab> {
       modules: cache.modules,
       with: options.with ?? [],
       checkout: checkout?.folder,
+      python,
       requirements,
       paths,
       diskSize,
@@ -102,6 +107,7 @@ export async function makeLab(options: LabOptions): Promise<MadeLab> {
     const handle: LabHandle = { directory, record, init: guard.init.pid };
     await bootAll(handle, { keys: { operator, hosts }, diskSize, files }, progress);
     await assertIsolated(guard.init.pid);
+    if (python) await checkPythonOnHosts(handle, python);
     // Written last: a lab with a record is ready for use.
     directory.writeRecord(record);
     return { directory, guard };
@@ -118,17 +124,18 @@ export async function makeLab(options: LabOptions): Promise<MadeLab> {
   }
 }
 
-/** In MiB. Generous, because only the used part takes memory, and the real daemon sends no job to a disk that is 70 % full. */
+/** In MiB. Only the used part takes memory. The real daemon's selfplay wants 5 GB free, on a disk that is under 70 % full. */
 function defaultDiskSize(checkout: Checkout | null, wheels: TeamWheels | null): number {
   if (checkout === null && wheels === null) return DISK_SIZE;
   // A wheel is downloaded and unpacked, and a rollback needs the previous environment too.
-  return 4096 + 2 * (checkout?.sizeMib ?? 0) + 10 * (wheels?.sizeMib ?? 0);
+  const free = checkout === null ? 4096 : 8192;
+  return free + 2 * (checkout?.sizeMib ?? 0) + 10 * (wheels?.sizeMib ?? 0);
 }
 
 /** @throws LabError "input" if the file cannot be read */
 export function readInput(path: string): string {
   try {
-    return readFileSync(path, "utf8");
+    return decodeInventory(readFileSync(path));
   } catch (error) {
     throw new LabError("input", `cannot read ${path}: ${whyUnreadable(error)}`);
   }

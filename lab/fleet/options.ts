@@ -1,4 +1,5 @@
 import { type Progress } from "./progress";
+import { type SharedPython } from "./python";
 import { type LabService } from "./services";
 
 export interface LabOptions {
@@ -10,6 +11,8 @@ export interface LabOptions {
   readonly machines?: string;
   /** An ai-service folder to copy to every host, without its data and secrets. @default the stand-in */
   readonly checkout?: string;
+  /** An environment of this machine that is every host's interpreter. @default the hosts' own */
+  readonly python?: SharedPython;
   /** Further Python packages, which the lab's index serves and the program installs. @default none */
   readonly requirements?: readonly string[];
   /** Whether the stack gets path forwarders, relays and a fleet secret. @default false */

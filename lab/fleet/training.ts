@@ -1,7 +1,7 @@
 /** One round of training on a new lab, which shows that the fleet can do its job. */
 
 import { readFileSync } from "node:fs";
-import { parse } from "yaml";
+import { loadInventory } from "../../hosts/inventory";
 import { isAlive, type Machine } from "../hosts/machine";
 import { type Lab } from "./lab";
 import { LabError } from "./labError";
@@ -61,12 +61,12 @@ export async function trainOnce(lab: Lab, progress: Progress): Promise<TrainedMo
 }
 
 function trainingContainers(lab: Lab): Machine[] {
-  const { hosts } = parse(readFileSync(lab.inventory, "utf8"), { merge: true }) as {
-    hosts: Record<string, { p2p_enabled?: boolean; training_enabled?: boolean }>;
-  };
+  const hosts = loadInventory(readFileSync(lab.inventory, "utf8"), lab.inventory).fleet?.hosts;
   return lab.machines
-    .filter((machine) => isAlive(machine) && machine.kind !== "systemd")
-    .filter(({ name }) => hosts[name]?.p2p_enabled && hosts[name].training_enabled !== false);
+    .filter((machine) => isAlive(machine) && machine.kind !== "systemd" && machine.gpus)
+    .filter(
+      ({ name }) => hosts?.get(name)?.p2pEnabled && hosts.get(name)?.trainingEnabled !== false,
+    );
 }
 
 async function waitForLeader(lab: Lab): Promise<{ leader: Machine; nodes: string[] }> {

@@ -114,7 +114,14 @@ export async function startHost(lab: LabHandle, machine: Machine): Promise<numbe
   const { root, volume } = hostPaths(lab.directory.path, name, machine.volume);
   const log = lab.directory.console(name);
   rmSync(pidFile(lab, name), { force: true });
-  const [program = "", ...options] = nspawnArgv(machine, containerOf(lab, machine), root, volume);
+  const container = containerOf(lab, machine);
+  const [program = "", ...options] = nspawnArgv(
+    machine,
+    container,
+    root,
+    volume,
+    lab.record.python,
+  );
   const variables = Object.entries(ownerEnvironment(machine));
   const argv = [
     program,

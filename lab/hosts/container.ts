@@ -1,4 +1,5 @@
 import { type LabCache } from "../fleet/cache";
+import { type SharedPython } from "../fleet/python";
 import { type Machine } from "./machine";
 
 /** Paths of one host within the lab's mount namespace. */
@@ -12,6 +13,9 @@ export interface HostPaths {
 }
 
 const VOLUME = "/workspace";
+
+/** Where the hosts see the environment of `--python`. Its own path may be below a home that their users cannot enter. */
+export const PYTHON_MOUNT = "/opt/lab-python";
 
 /**
  * @param run the lab's run directory
@@ -46,6 +50,12 @@ function dropsOf({ netAdmin }: Machine): string[] {
   return CONTAINER_DROPS.filter((right) => !netAdmin || !NETWORK_RIGHTS.includes(right));
 }
 
+function pythonMounts({ folder, base }: SharedPython): string[] {
+  const escaped = (path: string): string => path.replace(/[\\:]/g, "\\$&");
+  const mounts = [`${escaped(folder)}:${PYTHON_MOUNT}`, ...(base ? [escaped(base)] : [])];
+  return mounts.map((mount) => `--bind-ro=${mount}`);
+}
+
 /**
  * The systemd-nspawn command line of a host.
  * @param volume directory that is mounted at /workspace on a host with `volume: true`
@@ -55,6 +65,7 @@ export function nspawnArgv(
   container: string,
   root: string,
   volume = "",
+  python?: SharedPython,
 ): string[] {
   const common = [
     "systemd-nspawn",
@@ -71,6 +82,7 @@ export function nspawnArgv(
     "--network-bridge=br0",
     "--console=pipe",
     ...(machine.volume ? [`--bind=${volume}:${VOLUME}`] : []),
+    ...(python ? pythonMounts(python) : []),
   ];
   if (machine.kind === "systemd") {
     // systemd-nspawn always creates the device. This replaces it with one that does not work.

@@ -1,6 +1,9 @@
-import { parse } from "yaml";
+import { parseDocument } from "yaml";
 import * as z from "zod";
-import { nvidiaGpus } from "../../hosts/gpus";
+import { formatFinding } from "../../hosts/finding";
+import { type Host } from "../../hosts/fleet";
+import { loadInventory } from "../../hosts/inventory";
+import { aiServicePathOf } from "../../hosts/plan/paths";
 import { LabError } from "../fleet/labError";
 import { isInLabNet } from "../fleet/network";
 
@@ -45,21 +48,28 @@ const rawMachine = z.strictObject({
   volume: z.union([z.boolean(), z.string().regex(/^[a-z0-9-]+$/)]).optional(),
 });
 
-const rawEntry = z.object({
-  ssh_host: z.string(),
-  ssh_user: z.string().nullish(),
-  ringrift_path: z.string().nullish(),
-  p2p_port: z.number().nullish(),
-  is_container: z.boolean().nullish(),
-  gpu: z.coerce.string().optional(),
-});
+/** The keys that a host is made from. A mistake in another one is left for the program to report. */
+const NEEDED = /^hosts\..*\.(ssh_host|ssh_user|ringrift_path|p2p_port|is_container|gpu)$/;
 
-const rawInventory = z.object({ hosts: z.record(z.string(), rawEntry) });
+/** The hosts as the program reads them. */
+function readHosts(inventory: string, file: string): ReadonlyMap<string, Host> {
+  const { fleet, findings } = loadInventory(inventory, file);
+  const errors = findings.filter(({ severity, code, path }) => {
+    const spoilsHost =
+      code === "host-not-a-mapping" || (code === "invalid-value" && NEEDED.test(path));
+    return severity === "error" && (fleet === undefined || spoilsHost);
+  });
+  if (fleet !== undefined && errors.length === 0) return fleet.hosts;
+  throw new LabError("input", errors.map(formatFinding).join("\n"));
+}
 
-function check<T>(schema: z.ZodType<T>, value: unknown, what: string): T {
-  const result = schema.safeParse(value);
+function readFacts(facts: string): Record<string, z.infer<typeof rawMachine>> {
+  const document = parseDocument(facts, { merge: true, stringKeys: true });
+  const [error] = document.errors;
+  if (error) throw new LabError("input", `machines: ${error.message}`);
+  const result = z.record(z.string(), rawMachine).safeParse(document.toJS() ?? {});
   if (result.success) return result.data;
-  throw new LabError("input", `${what}:\n${z.prettifyError(result.error)}`);
+  throw new LabError("input", `machines:\n${z.prettifyError(result.error)}`);
 }
 
 /** The home directory of a login user. */
@@ -69,20 +79,20 @@ export function homeOf(user: string): string {
 
 /**
  * Reads the lab's hosts from an inventory and a file of facts about the machines. A host without facts is a bare
- * container if its entry says `is_container`, else a systemd machine.
+ * container if the program takes it for a container, else a systemd machine.
  * @throws LabError "input" when a text does not parse, a name or user is not valid on a host, an address is outside the
  * lab's net or used twice, or facts name an unknown host
  */
-export function readMachines(inventory: string, facts: string): Machine[] {
-  const { hosts } = check(rawInventory, parse(inventory), "inventory");
-  const known = check(z.record(z.string(), rawMachine), parse(facts) ?? {}, "machines");
-  const unknown = Object.keys(known).find((name) => !(name in hosts));
+export function readMachines(inventory: string, facts: string, file = "inventory"): Machine[] {
+  const hosts = readHosts(inventory, file);
+  const known = readFacts(facts);
+  const unknown = Object.keys(known).find((name) => !hosts.has(name));
   if (unknown !== undefined) {
     throw new LabError("input", `machines: "${unknown}" is not a host of the inventory`);
   }
   const taken = new Map<string, string>();
-  return Object.entries(hosts).map(([name, entry]) => {
-    const address = entry.ssh_host;
+  return [...hosts].map(([name, host]) => {
+    const address = host.ssh.host;
     if (!/^[A-Za-z0-9][A-Za-z0-9.-]*$/.test(name)) {
       throw new LabError(
         "input",
@@ -100,26 +110,26 @@ export function readMachines(inventory: string, facts: string): Machine[] {
       throw new LabError("input", `hosts.${name}.ssh_host: ${address} belongs to ${other} already`);
     }
     taken.set(address, name);
-    const user = entry.ssh_user ?? "root";
+    const { user } = host.ssh;
     if (!/^[a-z_][a-z0-9_-]*$/.test(user)) {
       throw new LabError("input", `hosts.${name}.ssh_user: "${user}" cannot be a user of a host`);
     }
     const fact = known[name] ?? {
-      kind: entry.is_container === true ? ("bare" as const) : ("systemd" as const),
+      kind: host.isContainer ? ("bare" as const) : ("systemd" as const),
       tun: false,
       netAdmin: false,
       venv: false,
       modules: false,
     };
-    const gpus = nvidiaGpus(entry.gpu);
+    const { gpus } = host;
     return {
       name,
       ...fact,
       ...(gpus > 0 ? { gpus } : {}),
       address,
       user,
-      checkout: entry.ringrift_path?.replace(/^~(?=\/|$)/, homeOf(user)) ?? null,
-      port: entry.p2p_port ?? 8770,
+      checkout: host.ringriftPath === undefined ? null : aiServicePathOf(host),
+      port: host.port,
     };
   });
 }

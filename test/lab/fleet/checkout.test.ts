@@ -1,3 +1,4 @@
+import { execFileSync } from "node:child_process";
 import * as fs from "node:fs";
 import { tmpdir } from "node:os";
 import { dirname, join } from "node:path";
@@ -9,6 +10,7 @@ import {
   stageCheckout,
 } from "../../../lab/fleet/checkout";
 import { stackConfig } from "../../../lab/fleet/program";
+import { readPython } from "../../../lab/fleet/python";
 import { parseRequirements, withDaemonPackages } from "../../../lab/fleet/requirements";
 
 let root: string;
@@ -61,7 +63,13 @@ describe("a team's checkout", () => {
       .readdirSync(copy, { recursive: true, encoding: "utf8" })
       .filter((path) => !fs.statSync(join(copy, path)).isDirectory());
     expect(files.sort()).toEqual(
-      [".env.local", "app/alias.py", ...source, "scripts/p2p_orchestrator.py"].sort(),
+      [
+        ".env.local",
+        "app/alias.py",
+        ...source,
+        "scripts/p2p_orchestrator.py",
+        "sitecustomize.py",
+      ].sort(),
     );
     expect(fs.readFileSync(join(copy, ".env.local"), "utf8")).toBe(
       "RINGRIFT_P2P_MIN_MEMORY_GB=1\n",
@@ -74,6 +82,17 @@ describe("a team's checkout", () => {
       "left out secrets: .env.local, config/tls.pem",
       "left out virtual environments: env",
     ]);
+  });
+
+  it("hides the machine's load from the daemon, and keeps the team's own start-up code", () => {
+    write("sitecustomize.py", "print('own')");
+    const copy = join(root, "copy");
+    stageCheckout(readCheckout(root), copy);
+    const ask = ["-Bc", "import os; print(os.getloadavg.__name__, os.getloadavg())"];
+    const env = { ...process.env, PYTHONPATH: copy };
+    expect(execFileSync("python3", ask, { env, encoding: "utf8" })).toBe(
+      "own\n_no_load (0.0, 0.0, 0.0)\n",
+    );
   });
 
   it("is refused if the rest would fill the machine's memory", () => {
@@ -106,6 +125,44 @@ describe("a team's requirements", () => {
     expect(stackConfig("config:\n  a: b\n", "x", { "p2p:requirements": ["lz4"] })).toContain(
       "p2p:requirements:\n    - lz4\n",
     );
+  });
+});
+
+describe("a Python environment for all hosts", () => {
+  function fake(script: string): string {
+    fs.chmodSync(write("env/bin/python", `#!/bin/sh\n${script}\n`), 0o755);
+    return join(service, "env");
+  }
+  const answering = (about: object) =>
+    fake(
+      `echo '${JSON.stringify({ prefix: join(service, "env"), base: "/usr", minor: 12, ...about })}'`,
+    );
+
+  it("is asked for its version and torch", () => {
+    const folder = join(root, "venv");
+    execFileSync("python3", ["-m", "venv", "--without-pip", folder]);
+    expect(readPython(folder)).toMatchObject({ folder, hasTorch: false });
+    const [version = ""] = fs.readdirSync(join(folder, "lib"));
+    fs.writeFileSync(join(folder, "lib", version, "site-packages", "torch.py"), "");
+    expect(readPython(folder).hasTorch).toBe(true);
+    expect(mismatch({ converge: true, python: folder }, { with: [] })).toBe("without --python");
+  });
+
+  it("brings the Python that it was made from, unless that is the system's", () => {
+    expect(readPython(answering({})).base).toBeUndefined();
+    expect(readPython(answering({ base: root })).base).toBe(root);
+  });
+
+  it.each([
+    ["is not a folder", () => join(fake(""), "bin/python")],
+    ["is the system's own Python", () => "/usr"],
+    ["is missing or a broken link", () => service],
+    ["does not run as Python 3: no libpython", () => fake("echo no libpython >&2; exit 127")],
+    ["does not run as Python 3: it gave no answer", () => fake("echo 3")],
+    ["belongs to /usr", () => answering({ prefix: "/usr" })],
+    ["has Python 3.9; the daemon needs 3.10", () => answering({ minor: 9 })],
+  ])("is refused if it %s", (message, folder) => {
+    expect(() => readPython(folder())).toThrow(message);
   });
 });
 

@@ -1,9 +1,15 @@
 import { readFileSync } from "node:fs";
 import { join } from "node:path";
+import { parseInventory } from "../../../hosts/document";
+import { withLabValues } from "../../../lab/fleet/inventoryCopy";
 import { readMachines } from "../../../lab/hosts/machine";
 
 const project = join(__dirname, "..", "..", "..");
 const read = (name: string): string => readFileSync(join(project, "lab", name), "utf8");
+
+interface Root {
+  readonly hosts: Record<string, object>;
+}
 
 describe("readMachines", () => {
   it("reads the lab's default fleet: five voters, one with the user ubuntu, and one host of each other kind", () => {
@@ -61,10 +67,47 @@ describe("readMachines", () => {
         modules: false,
         address: "10.77.0.7",
         user: "root",
-        checkout: "/w",
+        checkout: "/w/ai-service",
         port: 8770,
       },
     ]);
+  });
+
+  const SHARED = `defaults: &defaults { ringrift_path: ~/ringrift, p2p_enabled: yes, gpu: 2x RTX 4090 }
+spare: &spare { <<: *defaults, ssh_host: ubuntu@10.77.0.8, provider: vast }
+more: &more
+  d: { ssh_host: 10.77.0.9, ssh_port: 026, gpu: no, note: , tailscale_ip: ~ }
+hosts:
+  a: &a
+    <<: *defaults
+    ssh_host: 10.77.0.5
+    ssh_key: &key ~/.ssh/old
+    p2p_port: "9000"
+  b: { <<: [*a], ssh_host: 10.77.0.6, ssh_key: *key, is_container: on }
+  c: *spare
+  <<: *more
+`;
+
+  it("reads anchors, merges, defaults and YAML 1.1 as the program does", () => {
+    const checkout = "/root/ringrift/ai-service";
+    const machines = readMachines(SHARED, "").sort((x, y) => x.name.localeCompare(y.name));
+    expect(machines).toMatchObject([
+      { name: "a", kind: "systemd", checkout, port: 9000, gpus: 2 },
+      { name: "b", kind: "bare", checkout, port: 9000, address: "10.77.0.6" },
+      { name: "c", kind: "bare", checkout: "/home/ubuntu/ringrift/ai-service", user: "ubuntu" },
+      { name: "d", kind: "systemd", checkout: null },
+    ]);
+  });
+
+  it("finds the same values in the lab's copy, and each host's own key", () => {
+    const hostsOf = (text: string) => (parseInventory(text).document?.root as Root).hosts;
+    const copy = withLabValues(SHARED, (name) => ({ ssh_host_key: `key of ${name}` }));
+    expect(Object.entries(hostsOf(copy))).toEqual(
+      Object.entries(hostsOf(SHARED)).map(([name, body]) => [
+        name,
+        { ...body, ssh_host_key: `key of ${name}` },
+      ]),
+    );
   });
 
   it.each([
@@ -101,13 +144,16 @@ describe("readMachines", () => {
     [
       "hosts: { a: { ssh_host: 10.77.0.9, ssh_user: 'x; y' } }",
       "",
-      'hosts.a.ssh_user: "x; y" cannot be a user of a host',
+      "inventory:1:46 hosts.a.ssh_user: expected",
     ],
+    ["hosts: { a: { ssh_host: 10.77.0.9 }", "", "inventory:1:"],
+    ["hosts: { a: { ssh_host: 10.77.0.9 } }", "a: [", "machines: "],
     [
-      "p2p_voters: []",
+      "hosts: { a: { ssh_host: 10.77.0.9, ssh_user: Anna } }",
       "",
-      "inventory:\n✖ Invalid input: expected record, received undefined\n  → at hosts",
+      'hosts.a.ssh_user: "Anna" cannot be a user of a host',
     ],
+    ["p2p_voters: []", "", "there is no `hosts`"],
   ])("rejects %s with %s", (inventory, facts, message) => {
     expect(() => readMachines(inventory, facts)).toThrow(message);
   });

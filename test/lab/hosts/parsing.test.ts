@@ -1,6 +1,6 @@
 import { groupName, parseHierarchies } from "../../../lab/fleet/cgroups";
 import { enterHost, enterLab } from "../../../lab/fleet/enter";
-import { withLabKeys } from "../../../lab/fleet/inventoryCopy";
+import { withLabValues } from "../../../lab/fleet/inventoryCopy";
 import { whyNoLab } from "../../../lab/fleet/machineCheck";
 import { isInLabNet } from "../../../lab/fleet/network";
 import { parseIdentity, parseStartTime } from "../../../lab/fleet/processes";
@@ -154,7 +154,7 @@ describe("entering", () => {
   });
 });
 
-describe("withLabKeys", () => {
+describe("withLabValues", () => {
   it("adds keys and keeps the rest, comments and order included", () => {
     const inventory = `# first
 hosts:
@@ -165,7 +165,11 @@ hosts:
   a: { ssh_host: 10.77.0.3 } # third
 p2p_voters: [b] # fourth
 `;
-    expect(withLabKeys(inventory, "/run/key", new Map([["b", "ssh-ed25519 B"]]))).toBe(`# first
+    const keysOf = (host: string) => ({
+      ssh_key: "/run/key",
+      ssh_host_key: host === "b" ? "ssh-ed25519 B" : undefined,
+    });
+    expect(withLabValues(inventory, keysOf)).toBe(`# first
 hosts:
   b:
     # second
