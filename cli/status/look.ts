@@ -26,15 +26,13 @@ import { formerLeadersOn } from "../../components/leader/part";
 import { type UnmanagedNode, unmanagedIn } from "../../components/rentals/unmanaged";
 import { type OpenNames } from "../../components/tunnels/openNames";
 import { judgeWork, leaderLimits } from "../../components/work/judge";
-import { queueOf, workProblems } from "../../components/work/problems";
-import { type QueueFact } from "../../components/work/queueFacts";
-import { type Problem, type WorkStatus } from "../../components/work/types";
-import { workAlerts, type WorkAlerts } from "../../components/monitoring/settings";
+import { type WorkStatus } from "../../components/work/types";
 import { probeProgress } from "../progress";
+import { type FleetRound, type HostRound, hostRound, type JudgeOptions, judgeRound } from "./round";
 import { selfManagedVoters } from "../../hosts/plan/selfManaged";
 import { sightingOf, statusOf } from "../../components/selfManaged/sighting";
 
-export interface HostStatus extends NodeStatus {
+export interface HostStatus extends NodeStatus, HostRound {
   readonly host: string;
   readonly provider: string;
   /** From the inventory; null if it is unknown. */
@@ -63,7 +61,7 @@ export interface LeaderStatus extends Leadership {
   readonly warnings: readonly string[];
 }
 
-export interface FleetStatus {
+export interface FleetStatus extends FleetRound {
   readonly hosts: readonly HostStatus[];
   readonly voters: {
     readonly declared: number;
@@ -78,10 +76,6 @@ export interface FleetStatus {
   readonly cost?: FleetCost;
   /** Paths, relays and monitors that carry no requests, as in the recap. Left out where there are none. */
   readonly failedChecks?: readonly FailedCheck[];
-  /** Left out unless one node leads, and a host that was probed has asked it. */
-  readonly queue?: QueueFact;
-  /** Left out where there are none. */
-  readonly problems?: readonly Problem[];
   /** Nodes that joined by themselves, each with an inventory entry. */
   readonly unmanaged?: readonly UnmanagedNode[];
   /** Whether tunnels' names are open to everyone; null if no names have access control. */
@@ -89,13 +83,6 @@ export interface FleetStatus {
 }
 
 export type HostsStatus = Omit<FleetStatus, "tunnels">;
-
-export interface JudgeOptions {
-  /** @default those of `p2p:monitoring.alerts` */
-  readonly alerts?: WorkAlerts | undefined;
-  /** The fleet has more hosts than were asked. */
-  readonly isPartial?: boolean;
-}
 
 /** Hosts that read a self-managed leader's queue: more than one, in case one cannot. */
 const QUEUE_READERS = 3;
@@ -196,6 +183,7 @@ export function judgeFleet(
         ...(drain ? { drain } : {}),
         ...(gpu ? { gpu } : {}),
         ...(work ? { work } : {}),
+        ...(facts ? hostRound(facts) : {}),
         ...(!facts && isWitnessed(name, seen) ? { inMesh: true as const } : {}),
       },
     ];
@@ -216,21 +204,6 @@ export function judgeFleet(
     ...(failed.length > 0 ? { failedChecks: failed } : {}),
     ...judgeRound(hosts, seen, leader, options),
   };
-}
-
-/** Whether the work goes round. */
-function judgeRound(
-  hosts: readonly HostStatus[],
-  facts: ReadonlyMap<string, Facts | undefined>,
-  leadership: Leadership | undefined,
-  { alerts = workAlerts.parse({}), isPartial = false }: JudgeOptions,
-): Pick<FleetStatus, "queue" | "problems"> {
-  const [name] = leadership?.leaders.length === 1 ? leadership.leaders : [];
-  const selfManaged = hosts.some((one) => one.host === name && one.selfManaged);
-  const leader = name === undefined ? undefined : { name, selfManaged };
-  const queue = queueOf(facts, name);
-  const problems = workProblems({ facts, queue, leader, isPartial }, alerts);
-  return { ...(queue ? { queue } : {}), ...(problems.length > 0 ? { problems } : {}) };
 }
 
 function selfManagedStatus(

@@ -12,7 +12,7 @@ import { type Column, escape, table, time } from "./html";
 import { type FleetStatus } from "./look";
 import { hostTable } from "./pageHosts";
 import { STYLE } from "./pageStyle";
-import { problemList, queueTables } from "./pageWork";
+import { copyTable, problemList, queueTables, serviceTable } from "./pageRound";
 import { byProvider, type ProviderStatus, type Trouble } from "./providers";
 
 /** Names in one line, and problems of one provider; the table of hosts has all of them. */
@@ -48,7 +48,7 @@ ${costCard(cost)}${checksCard(status)}
 </div>
 ${problemList(problems)}<h2>By provider</h2>
 ${providerTable(status)}
-${queueTables(status.queue)}<h2>Hosts</h2>
+${queueTables(status.queue)}${serviceTable(hosts)}${copyTable(hosts)}<h2>Hosts</h2>
 ${hostTable(hosts)}
 </body>
 </html>

@@ -17,3 +17,12 @@ export function indentedTable(
   const table = renderTable([header, ...rows], width - INDENT.length);
   return table.split("\n").map((line) => INDENT + line);
 }
+
+/** Of a table that has the worst first. */
+export const SHOWN_ROWS = 20;
+
+/** Empty if all rows are shown. */
+export function moreRows(rows: number): string {
+  if (rows <= SHOWN_ROWS) return "";
+  return `and ${rows - SHOWN_ROWS} more: fleet why HOST, or fleet status --json`;
+}

@@ -17,7 +17,7 @@ import { colour } from "../terminal";
 import { type FleetStatus, type HostStatus, type LeaderStatus } from "./look";
 import { problemLines } from "./problems";
 import { byProvider, type Trouble } from "./providers";
-import { queueLines } from "./queue";
+import { copyLines, queueLines, serviceLines } from "./roundText";
 import { workLines } from "./work";
 
 /** Number of names in one line; the table has all of them. */
@@ -58,6 +58,8 @@ export function renderStatus(status: FleetStatus, width: number): string {
     "",
     ...workLines(hosts, width),
     ...queueLines(status.queue, width),
+    ...serviceLines(hosts, width),
+    ...copyLines(hosts, width),
     ...problemLines(status.problems ?? [], width),
     `voters   ${alive} of ${declared} alive, quorum ${quorum}, margin ${margin}`,
     ...(leader ? leaderLines(leader) : []),

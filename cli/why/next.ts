@@ -158,6 +158,16 @@ function forUnreachable({ host, provider, login, mesh }: Explanation, run: Comma
 function forProblem({ kind, host }: Problem, why: Explanation, run: Commands): NextStep {
   const remedy = REMEDIES[kind];
   if (kind === "gpu-unseen") return step(remedy, run.onHost("restart"));
+  const service = why.status?.services?.find(({ isFault }) => isFault);
+  if (kind === "service-down" && service)
+    return service.state === "crashed"
+      ? step("read why the service ends", run.onHost("logs", "--service", service.name))
+      : step("install and start the service", run.up());
+  if (kind === "result-refused")
+    return step(
+      "the model is still on the host; to drain it and fetch its files",
+      run.onHost("drain", "--collect"),
+    );
   if (host === null || why.status?.selfManaged)
     return step(`${remedy}; to see the whole fleet`, run.fleet("status"));
   return step(`${remedy}; to read its log`, run.onHost("logs"));

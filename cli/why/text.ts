@@ -10,6 +10,7 @@ import { describePaths } from "../../components/paths/health";
 import { describeNodeJobs } from "../../components/work/queueText";
 import { describeActivity, describePercent, describeWork } from "../../components/work/text";
 import { escapeControls } from "../../hosts/finding";
+import { describeLag, describeService as describeTeamService } from "../status/round";
 import { renderTable } from "../table";
 import { colour } from "../terminal";
 import { type Explanation } from "./explain";
@@ -23,6 +24,8 @@ type Row = readonly [label: string, text: string | null | undefined];
 
 export function renderWhy(why: Explanation, next: NextStep, width: number): string {
   const { status, leader, lastError, jobs } = why;
+  // The others are among the problems.
+  const services = (status?.services ?? []).filter(({ isFault }) => !isFault);
   const rows: Row[] = [
     ["detail", otherDetail(why)],
     ["plan", describePlan(why)],
@@ -42,6 +45,8 @@ export function renderWhy(why: Explanation, next: NextStep, width: number): stri
     ["work", describeLoad(why)],
     ["jobs", jobs && (describeJobs(jobs) || "no job process")],
     ...listed("queue", (why.queue ?? []).map(describeNodeJobs)),
+    ...listed("services", services.map(describeTeamService)),
+    ["copies", status?.copies && describeLag(status.copies)],
     ...why.obstacles.map(({ text }, index): Row => [index === 0 ? "no work" : "", text]),
     ...why.problems.map(({ host, text }): Row => [host === null ? "fleet" : "problem", text]),
   ];

@@ -74,6 +74,11 @@ export function renderAlertmanager(options: AlertmanagerOptions): string {
           target_matchers: ['alertname="GpuIdle"'],
           equal: ["node"],
         },
+        // Copies and results wait for a leader.
+        {
+          source_matchers: ['alertname=~"NoLeader|QuorumLost"'],
+          target_matchers: ['alertname=~"CopyFails|ResultNotDelivered|QueueUnreadable"'],
+        },
         // Without enough voters there is no leader, and every host is cut off from them.
         {
           source_matchers: ['alertname="QuorumLost"'],

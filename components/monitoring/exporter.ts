@@ -15,6 +15,7 @@ const OWN = [
   "gpu_watch",
   "work_watch",
   "queue_watch",
+  "round_watch",
   "own_page",
   "exporter",
 ] as const;

@@ -47,6 +47,15 @@ export const NODE_METRICS: Readonly<Record<string, readonly string[]>> = {
   p2p_newest_file_timestamp_seconds: ["kind"],
   p2p_daemon_sees_gpu: [],
   p2p_claim_processes: [],
+  p2p_team_service_state: ["service", "state"],
+  p2p_team_service_exits: ["service"],
+  p2p_team_service_error_info: ["error", "service"],
+  p2p_copier_running: [],
+  p2p_copy_behind_files: ["rule"],
+  p2p_copy_behind_bytes: ["rule"],
+  p2p_copy_behind_seconds: ["rule"],
+  p2p_copy_failing_sources: ["rule"],
+  p2p_copy_error_info: ["error", "rule"],
   p2p_secret_expiry_timestamp_seconds: ["secret"],
 };
 
@@ -106,5 +115,6 @@ function replace(source: string, regex: string, target: string, replacement: str
 
 /** @param watched number of nodes with `isWatched`: a node reports each path to each of them, and every relay is a path */
 export function sampleLimit(watched: number): number {
-  return 100 + watched * (watched + 6);
+  // 16 services and 40 copies take up to 250.
+  return 360 + watched * (watched + 6);
 }

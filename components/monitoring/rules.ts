@@ -58,6 +58,8 @@ const QUERIES = {
   CHANGES: lookUp("p2p_drift_info{node=%q}", ["node"], 'label "what"'),
   GPU: lookUp("p2p_gpu_error_info{node=%q}", ["node"]),
   LIMIT: lookUp("p2p:work_limit{node=%q,cause=%q}", ["node", "cause"], "value"),
+  SERVICE_ERROR: lookUp("p2p_team_service_error_info{node=%q,service=%q}", ["node", "service"]),
+  COPY_ERROR: lookUp("p2p_copy_error_info{node=%q,rule=%q}", ["node", "rule"]),
   QUEUE_ERROR: lookUp("p2p_queue_error_info", []),
   JOB_ERROR: lookUp("p2p_queue_last_error_info{worker=%q,type=%q}", ["node", "type"]),
   ANY_JOB_ERROR: lookUp("p2p_queue_last_error_info{worker='',type=''}", []),

@@ -335,6 +335,34 @@ groups:
           summary: no monitor can read the leader's queue, so failing jobs go unnoticed
           description: "@QUEUE_ERROR@"
 
+  - name: round
+    rules:
+      - alert: TeamServiceDown
+        # Without the state as a label: a crash loop that is then stopped is the same alert.
+        expr: max without (state) (p2p_team_service_state{state!~"running|standby"})
+        for: 2m
+        keep_firing_for: 2m
+        labels: { severity: warning, scope: node }
+        annotations:
+          summary: "the service {{ $labels.service }} is down, or keeps crashing"
+          description: "@SERVICE_ERROR@"
+      - alert: CopyFails
+        # The host counts a source only after three intervals, and at least ten minutes.
+        expr: p2p_copy_failing_sources > 0 or p2p_copier_running == 0
+        for: 3m
+        labels: { severity: warning, scope: node }
+        annotations:
+          summary: "{{ with $labels.rule }}the copy {{ . }} keeps failing{{ else }}the copier is not running{{ end }}"
+          description: "@COPY_ERROR@"
+      - alert: ResultNotDelivered
+        expr: p2p_results_kept > 0
+        # Longer than a restart of the leader.
+        for: 15m
+        labels: { severity: warning, scope: node }
+        annotations:
+          summary: >-
+            {{ if eq $labels.state "refused" }}trained models that the leader has refused{{ else }}results that wait for the leader{{ end }}: {{ $value }}
+
   # Only if there are two monitors.
   - name: pair
     rules:

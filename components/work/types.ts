@@ -58,7 +58,11 @@ export interface Problem {
     | "promoted-models-stale"
     | "jobs-fail"
     | "job-abandoned"
-    | "gpu-unseen";
+    | "gpu-unseen"
+    | "service-down"
+    | "copy-fails"
+    | "result-waiting"
+    | "result-refused";
   /** null: the whole fleet. */
   readonly host: string | null;
   readonly text: string;

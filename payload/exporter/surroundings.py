@@ -4,19 +4,20 @@ import forwarder_status, release, support
 from paths import BASE
 from readiness import unready
 from running import Running
+from service_record import PREFIX
 from shell import run
 
 TAILSCALE = [BASE + "/bin/tailscale", "status", "--json", "--peers=false"]
 
 
 class SupportWatch:
-    """All support services except the exporter."""
+    """All support services except the exporter, and those of the team."""
 
     def __init__(self):
         self._known = {}
 
     def look(self):
-        names = [name for name in support.known() if name != "exporter"]
+        names = [name for name in support.known() if name != "exporter" and not name.startswith(PREFIX)]
         self._known = {name: self._known.get(name) for name in names}
         return [("p2p_service_ready", {"service": name}, self._is_ready(name)) for name in names]
 

@@ -68,7 +68,7 @@ def accepts(said: "dict | None") -> bool:
 
 def foreign_holders(service, port):
     """Processes on the port that are neither the daemon nor a support service of ours, which may use other addresses."""
-    return [pid for pid in ports.holders(port) if not (service.owns(pid) or inspection.service_of(pid))]
+    return [pid for pid in ports.holders(port) if not (service.owns(pid) or inspection.is_support_process(pid))]
 
 
 def fault(service, node, address, port, fact=None):

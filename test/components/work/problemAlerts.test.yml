@@ -121,3 +121,77 @@ tests:
             exp_annotations:
               summary: the leader has got no new promoted model for 3d 0h 1m 0s
               runbook_url: https://example.com/r#nonewresults
+
+  - name: a service that crashes is reported with its error; one that stands by or restarts once is not
+    input_series:
+      - {
+          series: 'p2p_team_service_state{node="h1",service="loop",state="crashed"}',
+          values: 1x1 stale,
+        }
+      - {
+          series: 'p2p_team_service_state{node="h1",service="loop",state="stopped"}',
+          values: _x2 1x2 stale,
+        }
+      - {
+          series: 'p2p_team_service_error_info{node="h1",service="loop",error="KeyError"}',
+          values: 1x4 stale,
+        }
+      - { series: 'p2p_team_service_state{node="h2",service="loop",state="standby"}', values: 1x10 }
+      - {
+          series: 'p2p_team_service_state{node="v1",service="web",state="crashed"}',
+          values: _ 1 stale,
+        }
+      - {
+          series: 'p2p_team_service_state{node="v1",service="web",state="running"}',
+          values: _x2 1x8,
+        }
+    alert_rule_test:
+      - eval_time: 3m
+        alertname: TeamServiceDown
+        exp_alerts:
+          - exp_labels: { node: h1, service: loop, severity: warning, scope: node }
+            exp_annotations:
+              summary: the service loop is down, or keeps crashing
+              description: KeyError
+              runbook_url: https://example.com/r#teamservicedown
+      - { eval_time: 8m, alertname: TeamServiceDown, exp_alerts: [] }
+
+  - name: a copy that keeps failing and a stopped copier are reported; a copy that is only behind is not
+    input_series:
+      - { series: 'p2p_copy_failing_sources{node="v1",rule="models"}', values: 1x5 0x5 }
+      - {
+          series: 'p2p_copy_error_info{node="v1",rule="models",error="h1: the disk is full"}',
+          values: 1x5,
+        }
+      - { series: 'p2p_copier_running{node="v2"}', values: 0x5 1x5 }
+      - { series: 'p2p_copy_failing_sources{node="v3",rule="models"}', values: 0x10 }
+      - { series: 'p2p_copy_behind_files{node="v3",rule="models"}', values: 9x10 }
+    alert_rule_test:
+      - eval_time: 3m
+        alertname: CopyFails
+        exp_alerts:
+          - exp_labels: { node: v1, rule: models, severity: warning, scope: node }
+            exp_annotations:
+              summary: the copy models keeps failing
+              description: "h1: the disk is full"
+              runbook_url: https://example.com/r#copyfails
+          - exp_labels: { node: v2, severity: warning, scope: node }
+            exp_annotations:
+              summary: the copier is not running
+              description: ""
+              runbook_url: https://example.com/r#copyfails
+      - { eval_time: 6m, alertname: CopyFails, exp_alerts: [] }
+
+  - name: a result that waits through a restart of the leader is not reported; a refused one is
+    input_series:
+      - { series: 'p2p_results_kept{node="v1",state="waiting"}', values: 1x10 0x10 }
+      - { series: 'p2p_results_kept{node="v2",state="refused"}', values: 1x20 }
+    alert_rule_test:
+      - { eval_time: 10m, alertname: ResultNotDelivered, exp_alerts: [] }
+      - eval_time: 15m
+        alertname: ResultNotDelivered
+        exp_alerts:
+          - exp_labels: { node: v2, state: refused, severity: warning, scope: node }
+            exp_annotations:
+              summary: "trained models that the leader has refused: 1"
+              runbook_url: https://example.com/r#resultnotdelivered

@@ -1,0 +1,96 @@
+/** The status page's problems, and its tables of the queue, services and copies. Pure. */
+
+import { hostList } from "../../components/fleet/report/hostList";
+import { type Queue, type QueueFact } from "../../components/work/queueFacts";
+import { describeAge } from "../../components/work/text";
+import { type Problem } from "../../components/work/types";
+import { type Column, escape, small, table } from "./html";
+import { groupProblems, REMEDIES } from "./problems";
+import {
+  type CopyRow,
+  copyRows,
+  describeLag,
+  type RoundHost,
+  type ServiceRow,
+  serviceRows,
+} from "./round";
+import { moreRows, SHOWN_ROWS } from "./section";
+
+const SHOWN_HOSTS = 3;
+
+export function problemList(problems: readonly Problem[]): string {
+  if (problems.length === 0) return "";
+  const items = groupProblems(problems).map(
+    ({ kind, lines }) => `<li>${lines.map(escape).join("<br>")}${small(REMEDIES[kind])}</li>`,
+  );
+  return `<h2>Problems</h2>\n<ul class="problems">${items.join("")}</ul>\n`;
+}
+
+type Counts = Pick<Queue, "running" | "completed" | "failed" | "lastError">;
+
+const COUNTS: readonly Column<Counts>[] = [
+  { title: "Running", kind: "gauge", cell: ({ running }) => String(running) },
+  { title: "Completed", kind: "gauge", cell: ({ completed }) => String(completed) },
+  {
+    title: "Failed",
+    kind: "gauge",
+    cell: ({ failed }) => (failed === 0 ? "0" : `<b class="ill">${failed}</b>`),
+  },
+  { title: "Last error", kind: "text", cell: ({ lastError }) => escape(lastError ?? "") },
+];
+
+export function queueTables(queue: QueueFact | undefined): string {
+  if (queue?.error !== null || queue.types.length === 0) return "";
+  const types = table<Queue["types"][number]>(
+    [
+      { title: "Type", isObvious: true, cell: ({ type }) => escape(type) },
+      { title: "Pending", cell: ({ pending }) => String(pending) },
+      ...COUNTS,
+    ],
+    queue.types,
+  );
+  const window = `<p>Completed and failed jobs are those of the last ${describeAge(queue.windowSeconds)}.</p>`;
+  const byType = `<h2>Queue by type</h2>\n${window}\n${types}\n`;
+  if (queue.nodes.length === 0) return byType;
+  const nodes = shortTable<Queue["nodes"][number]>(
+    [
+      { title: "Node", isObvious: true, cell: ({ node }) => escape(node) },
+      { title: "Type", isObvious: true, cell: ({ type }) => escape(type) },
+      ...COUNTS,
+    ],
+    queue.nodes,
+    queue.nodesOmitted,
+  );
+  return `${byType}<h2>Queue by node</h2>\n${nodes}\n`;
+}
+
+export function serviceTable(hosts: readonly RoundHost[]): string {
+  const rows = serviceRows(hosts);
+  if (rows.length === 0) return "";
+  const stateCell = ({ state, isFault }: ServiceRow) =>
+    `<span class="state ${isFault ? "ill" : state === "running" ? "well" : ""}">${state}</span>`;
+  const columns: Column<ServiceRow>[] = [
+    { title: "Service", isObvious: true, cell: ({ name }) => escape(name) },
+    { title: "State", kind: "short", isObvious: true, cell: stateCell },
+    { title: "Hosts", kind: "text", cell: (row) => escape(hostList(row.hosts, SHOWN_HOSTS)) },
+    { title: "Detail", kind: "text", isObvious: true, cell: ({ detail }) => escape(detail) },
+  ];
+  return `<h2>Services</h2>\n${shortTable(columns, rows)}\n`;
+}
+
+export function copyTable(hosts: readonly RoundHost[]): string {
+  const { summary, behind } = copyRows(hosts);
+  if (summary === "") return "";
+  const stateCell = (row: CopyRow) =>
+    `<span class="${row.failing.length > 0 ? "ill" : ""}">${escape(describeLag(row))}</span>`;
+  const columns: Column<CopyRow>[] = [
+    { title: "Receiver", isObvious: true, cell: ({ host }) => escape(host) },
+    { title: "State", kind: "text", isObvious: true, cell: stateCell },
+  ];
+  return `<h2>Copies</h2>\n<p>${summary}</p>\n${shortTable(columns, behind)}\n`;
+}
+
+function shortTable<Row>(columns: Column<Row>[], rows: readonly Row[], omitted = 0): string {
+  if (rows.length === 0) return "";
+  return table(columns, rows.slice(0, SHOWN_ROWS)) + small(moreRows(rows.length + omitted));
+}

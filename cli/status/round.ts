@@ -1,0 +1,136 @@
+/** Whether the work goes round: the queue, the team's services, copies and results. Pure. */
+
+import { type Lag, lagOf } from "../../components/copies/lag";
+import { type Facts } from "../../components/host/facts";
+import { type Leadership } from "../../components/leader/leadership";
+import { workAlerts, type WorkAlerts } from "../../components/monitoring/settings";
+import { judgeServices, type ServiceStatus } from "../../components/services/status";
+import { type CopiesFact } from "../../components/transfers/facts";
+import { queueOf, workProblems } from "../../components/work/problems";
+import { type QueueFact } from "../../components/work/queueFacts";
+import { describeAge } from "../../components/work/text";
+import { type Problem } from "../../components/work/types";
+
+type Results = NonNullable<NonNullable<Facts["paths"]>["results"]>;
+
+/** Keys of a host, each left out where it has none. */
+export interface HostRound {
+  readonly services?: readonly ServiceStatus[];
+  readonly copies?: Lag & Pick<CopiesFact, "rules">;
+  /** Of its jobs, which the leader has not taken. */
+  readonly results?: Results;
+}
+
+/** Keys of the fleet. */
+export interface FleetRound {
+  /** Left out unless one node leads, and a host that was probed has asked it. */
+  readonly queue?: QueueFact;
+  /** Left out where there are none. */
+  readonly problems?: readonly Problem[];
+}
+
+export interface JudgeOptions {
+  /** @default those of `p2p:monitoring.alerts` */
+  readonly alerts?: WorkAlerts | undefined;
+  /** The fleet has more hosts than were asked. */
+  readonly isPartial?: boolean;
+}
+
+export type RoundHost = HostRound & { readonly host: string; readonly selfManaged?: true };
+
+export function hostRound(facts: Facts): HostRound {
+  const services = judgeServices(facts);
+  const { copies } = facts.transfers;
+  const results = facts.paths?.results;
+  return {
+    ...(services.length > 0 ? { services } : {}),
+    ...(copies ? { copies: { ...lagOf(copies), rules: copies.rules } } : {}),
+    ...(results ? { results } : {}),
+  };
+}
+
+export function judgeRound(
+  hosts: readonly RoundHost[],
+  facts: ReadonlyMap<string, Facts | undefined>,
+  leadership: Leadership | undefined,
+  { alerts = workAlerts.parse({}), isPartial = false }: JudgeOptions,
+): FleetRound {
+  const [name] = leadership?.leaders.length === 1 ? leadership.leaders : [];
+  const selfManaged = hosts.some((one) => one.host === name && one.selfManaged);
+  const leader = name === undefined ? undefined : { name, selfManaged };
+  const queue = queueOf(facts, name);
+  const problems = [
+    ...workProblems({ facts, queue, leader, isPartial }, alerts),
+    ...hosts.flatMap(problemsOf),
+  ];
+  return { ...(queue ? { queue } : {}), ...(problems.length > 0 ? { problems } : {}) };
+}
+
+function problemsOf({ host, services = [], copies, results }: RoundHost): Problem[] {
+  const problem = (kind: Problem["kind"], text: string): Problem => ({ kind, host, text });
+  const faults = services.filter(({ isFault }) => isFault);
+  return [
+    ...faults.map((one) => problem("service-down", `service ${describeService(one)}`)),
+    ...(copies?.failing ?? []).map((text) => problem("copy-fails", text)),
+    ...(results?.newest ?? []).map((one) =>
+      problem(one.refused ? "result-refused" : "result-waiting", describeResult(one)),
+    ),
+  ];
+}
+
+/** `training-loop crashed, 3 exits in 10 min: exit code 1: KeyError` */
+export function describeService({ name, state, restarts, detail }: ServiceStatus): string {
+  const exits = restarts === 0 ? "" : `, ${restarts} exit${restarts === 1 ? "" : "s"} in 10 min`;
+  return `${name} ${state}${exits}${detail === "" ? "" : `: ${detail}`}`;
+}
+
+function describeResult(result: Results["newest"][number]): string {
+  const { workId, model, ageSeconds, refused, reason } = result;
+  const what = model === null ? `the result of job ${workId}` : `${model} of job ${workId}`;
+  const age = describeAge(ageSeconds);
+  const fate = refused ? `, ${age} old, was not delivered` : ` has waited ${age} for the leader`;
+  return `${what}${fate}: ${reason}`;
+}
+
+export interface ServiceRow extends Pick<ServiceStatus, "name" | "state" | "isFault" | "detail"> {
+  readonly hosts: readonly string[];
+}
+
+/** Hosts on which a service is the same share a row. Faults come first. */
+export function serviceRows(hosts: readonly RoundHost[]): ServiceRow[] {
+  const rows = new Map<string, ServiceRow>();
+  for (const { host, services = [] } of hosts)
+    for (const { name, state, isFault, detail } of services) {
+      const key = JSON.stringify([name, state, detail]);
+      rows.set(key, {
+        name,
+        state,
+        isFault,
+        detail,
+        hosts: [...(rows.get(key)?.hosts ?? []), host],
+      });
+    }
+  return [...rows.values()].sort(
+    (a, b) => Number(b.isFault) - Number(a.isFault) || a.name.localeCompare(b.name),
+  );
+}
+
+export interface CopyRow extends Lag {
+  readonly host: string;
+}
+
+/** @returns `behind` has the failing receivers first, then those that have been behind for longest */
+export function copyRows(hosts: readonly RoundHost[]): { summary: string; behind: CopyRow[] } {
+  const all = hosts.flatMap(({ host, copies }) => (copies ? [{ ...copies, host }] : []));
+  const behind = all
+    .filter(({ text }) => text !== "current")
+    .sort((a, b) => b.failing.length - a.failing.length || b.seconds - a.seconds);
+  const receivers = `${all.length} receiver${all.length === 1 ? "" : "s"}`;
+  const summary = all.length === 0 ? "" : `${all.length - behind.length} of ${receivers} current`;
+  return { summary, behind };
+}
+
+/** A receiver's lag, with what holds it up, unless that is among the problems. */
+export function describeLag({ text, waiting }: Lag): string {
+  return [text, ...waiting.slice(0, 1)].join("; ");
+}

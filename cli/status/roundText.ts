@@ -1,0 +1,59 @@
+/** The sections `queue`, `services` and `copies` of `fleet status`. Each ends with an empty line. */
+
+import { hostList } from "../../components/fleet/report/hostList";
+import { type Queue, type QueueFact } from "../../components/work/queueFacts";
+import { describeQueue } from "../../components/work/queueText";
+import { colour } from "../terminal";
+import { copyRows, describeLag, type RoundHost, serviceRows } from "./round";
+import { INDENT, indentedTable, moreRows, SHOWN_ROWS } from "./section";
+
+const SHOWN_HOSTS = 2;
+
+/** A queue that cannot be read is among the problems. */
+export function queueLines(queue: QueueFact | undefined, width: number): string[] {
+  if (queue?.error !== null) return [];
+  const counts = ["RUNNING", "COMPLETED", "FAILED", "LAST ERROR"];
+  const types = queue.types.map((row) => [row.type, String(row.pending), ...cellsOf(row)]);
+  const nodes = queue.nodes.map((row) => [row.node, row.type, ...cellsOf(row)]);
+  return [
+    `queue    ${describeQueue(queue)}`,
+    ...indentedTable(["TYPE", "PENDING", ...counts], types, width),
+    ...shortTable(["NODE", "TYPE", ...counts], nodes, width, queue.nodesOmitted),
+    "",
+  ];
+}
+
+function cellsOf(row: Pick<Queue, "running" | "completed" | "failed" | "lastError">): string[] {
+  const failed = row.failed === 0 ? "0" : colour.red(String(row.failed));
+  return [String(row.running), String(row.completed), failed, row.lastError ?? ""];
+}
+
+export function serviceLines(hosts: readonly RoundHost[], width: number): string[] {
+  const all = hosts.flatMap(({ services = [] }) => services);
+  if (all.length === 0) return [];
+  const rows = serviceRows(hosts).map(({ name, hosts: names, state, isFault, detail }) => [
+    name,
+    hostList(names, SHOWN_HOSTS),
+    isFault ? colour.red(state) : state,
+    detail,
+  ]);
+  const running = all.filter(({ state }) => state === "running").length;
+  return [
+    `services ${running} of ${all.length} running`,
+    ...shortTable(["SERVICE", "HOSTS", "STATE", "DETAIL"], rows, width),
+    "",
+  ];
+}
+
+export function copyLines(hosts: readonly RoundHost[], width: number): string[] {
+  const { summary, behind } = copyRows(hosts);
+  if (summary === "") return [];
+  const rows = behind.map((row) => [row.host, describeLag(row)]);
+  return [`copies   ${summary}`, ...shortTable(["RECEIVER", "STATE"], rows, width), ""];
+}
+
+function shortTable(columns: string[], rows: string[][], width: number, omitted = 0): string[] {
+  const more = moreRows(rows.length + omitted);
+  const table = indentedTable(columns, rows.slice(0, SHOWN_ROWS), width);
+  return more === "" ? table : [...table, INDENT + more];
+}

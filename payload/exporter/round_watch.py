@@ -1,0 +1,42 @@
+"""The team's services and this host's copies, as `fleet status` reads them."""
+
+from __future__ import annotations
+
+from typing import Any
+
+import copy_status
+import team_services
+from trouble import steady
+
+
+def services() -> list[tuple[str, dict[str, str], Any]]:
+    samples: list[tuple[str, dict[str, str], Any]] = []
+    for name, found in team_services.conditions().items():
+        state, error = found["condition"], steady(found["why"] or "")
+        samples += [
+            ("p2p_team_service_state", {"service": name, "state": state}, 1),
+            ("p2p_team_service_exits", {"service": name}, found["exits"]),
+        ]
+        if error and state != "standby":
+            samples.append(("p2p_team_service_error_info", {"error": error, "service": name}, 1))
+    return samples
+
+
+def copies() -> list[tuple[str, dict[str, str], Any]]:
+    found = copy_status.fact()
+    if found is None:
+        return []
+    samples: list[tuple[str, dict[str, str], Any]] = [("p2p_copier_running", {}, found["running"])]
+    # The figures of a copier that has stopped are old.
+    for rule in found["rules"] if found["running"] else []:
+        name = rule["name"]
+        samples += [
+            ("p2p_copy_behind_files", {"rule": name}, rule["behindFiles"]),
+            ("p2p_copy_behind_bytes", {"rule": name}, rule["behindBytes"]),
+            ("p2p_copy_behind_seconds", {"rule": name}, rule["behindSeconds"]),
+            ("p2p_copy_failing_sources", {"rule": name}, rule["failingSources"]),
+        ]
+        for problem in rule["problems"][:1]:
+            error = steady(f"{problem['source'] or 'no leader'}: {problem['error']}")
+            samples.append(("p2p_copy_error_info", {"error": error, "rule": name}, 1))
+    return samples
