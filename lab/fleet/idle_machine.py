@@ -2,9 +2,10 @@
 
 import os
 from contextlib import suppress
+from typing import Tuple
 
 
-def _no_load() -> "tuple[float, float, float]":
+def _no_load() -> Tuple[float, float, float]:
     return 0.0, 0.0, 0.0
 
 

@@ -38,6 +38,8 @@ export interface StartOptions {
   /** The ai-service folder; default: a fresh copy. */
   readonly dir?: string;
   readonly python?: string;
+  /** @default the daemon */
+  readonly script?: string;
 }
 
 /** Returns a folder that `cleanUp` removes. */
@@ -93,7 +95,7 @@ export function start(options: StartOptions = {}): StandIn {
   const dir = options.dir ?? checkout();
   const child = spawn(
     options.python ?? ensurePython(),
-    ["scripts/p2p_orchestrator.py", ...(options.args ?? [])],
+    [options.script ?? "scripts/p2p_orchestrator.py", ...(options.args ?? [])],
     {
       cwd: dir,
       env: {
