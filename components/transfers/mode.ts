@@ -12,10 +12,14 @@ export function carriesTransfers({ transfers, paths, inventoryCopy }: Settings):
 export function transfersNotice(settings: Settings): string | undefined {
   // With the whole inventory, the daemons use the team's own SSH logins.
   if (carriesTransfers(settings) || settings.inventoryCopy === "whole") return undefined;
+  return `models will not reach the leader, nor training data the workers: ${stepsToTransfers(settings)}`;
+}
+
+export function stepsToTransfers(settings: Settings): string {
   const steps = [
     ...(settings.transfers ? [] : ["set p2p:transfers to on"]),
     ...(settings.paths ? [] : ["turn on the path forwarders (p2p:fleetSecret, p2p:paths.enabled)"]),
-    ...(settings.inventoryCopy === "none" ? ["set p2p:inventoryCopy to without-ssh"] : []),
+    ...(settings.inventoryCopy === "without-ssh" ? [] : ["set p2p:inventoryCopy to without-ssh"]),
   ];
-  return `models will not reach the leader, nor training data the workers: ${steps.join(", and ")} (docs/transfers.md)`;
+  return `${steps.join(", and ")} (docs/transfers.md)`;
 }

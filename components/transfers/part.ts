@@ -15,6 +15,7 @@ const SHARED_FOLDERS = ["models", "data"];
 /** Text of the `ssh` that carries rsync through the forwarders. @param python its interpreter */
 export function sshProgram(python: string = VENV_PYTHON): string {
   const modules = [
+    "forwarder/rsync_links.py",
     "forwarder/rsync_command.py",
     "transfers/transfer_client.py",
     "transfers/transfer_ssh.py",

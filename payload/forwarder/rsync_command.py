@@ -8,7 +8,11 @@ import os
 import re
 import shlex
 import shutil
+import sys
 from typing import NamedTuple
+from urllib.parse import unquote
+
+from rsync_links import leads_inside
 
 SYSTEM_PATH = "/usr/local/sbin:/usr/local/bin:/opt/homebrew/bin:/usr/sbin:/usr/bin:/sbin:/bin"
 # Without those that follow links (L, k, K), read further files (C), or move the arguments into
@@ -23,6 +27,9 @@ LONG_OPTIONS = re.compile(
 MAX_PATHS = 1000
 # Beside the list of nodes; the agent writes it while transfers are on.
 ACCESS_FILE = "transfers.json"
+COPIER_FILE = "copier.py"
+# The quoted path, then its version and the most bytes, then rsync's own arguments.
+COPY_COMMAND = re.compile(r"rsync --copy=([\w%.~-]+),([\w+-]*,\d{1,18}) (.*) \. \S+")
 
 
 class Denied(Exception):
@@ -35,6 +42,14 @@ class Access(NamedTuple):
     folders: list[str]
     home: str
 
+    @property
+    def service(self) -> str:
+        """The ai-service folder."""
+        return os.path.dirname(self.folders[0])
+
+    def allows(self, path: str) -> bool:
+        return leads_inside(path, self.folders, self.home)
+
 
 class Sender(NamedTuple):
     """A command line that is safe to run."""
@@ -42,6 +57,8 @@ class Sender(NamedTuple):
     argv: list[str]
     paths: list[str]
     compresses: bool
+    # It runs in the copier, which has to be asked to stop, so that it removes its snapshot.
+    is_copy: bool = False
 
 
 def read_access(folder: str) -> Access:
@@ -74,10 +91,35 @@ def sender_for(command: str, access: Access) -> Sender:
     paths = [path for word in words[dot + 1 :] for path in checked_paths(word, access)]
     if len(paths) > MAX_PATHS:
         raise Denied(f"more than {MAX_PATHS} paths; ask for their folder")
+    argv = [find_rsync(), "--server", "--sender", *options, ".", *paths]
+    return Sender(argv, paths, "z" in letters)
+
+
+def copy_sender_for(command: str, access: Access, folder: str) -> Sender | None:
+    """
+    The process for a copy; None for another command. Raises Denied. The path is in the option,
+    because versions of rsync quote their arguments in different ways.
+    """
+    copy = COPY_COMMAND.fullmatch(command)
+    if copy is None:
+        return None
+    path, terms, options = copy.groups()
+    path = unquote(path)
+    full = os.path.join(access.service, path)
+    if not os.path.isfile(os.path.join(folder, COPIER_FILE)):
+        raise Denied("this node has no copier yet; run `up` for it")
+    sender = sender_for(f"rsync {options} . {shlex.quote(full)}", access)
+    if sender.paths != [full]:
+        raise Denied("a copy has one file")
+    copier = [sys.executable, "-IB", os.path.join(folder, COPIER_FILE), "send", "--", path, terms]
+    return sender._replace(argv=copier + sender.argv[:-1], is_copy=True)
+
+
+def find_rsync() -> str:
     rsync = shutil.which("rsync", path=SYSTEM_PATH)
     if rsync is None:
         raise Denied("rsync is not installed; the next `up` installs it")
-    return Sender([rsync, "--server", "--sender", *options, ".", *paths], paths, "z" in letters)
+    return rsync
 
 
 def checked_option(word: str) -> str:
@@ -106,6 +148,8 @@ def checked_paths(word: str, access: Access) -> list[str]:
 
 
 def require_inside(path: str, word: str, access: Access) -> None:
-    real = os.path.realpath(path) + "/"
-    if not any(real.startswith(os.path.realpath(folder) + "/") for folder in access.folders):
-        raise Denied(f"{word[:200]} is outside {' and '.join(access.folders)}")
+    if access.allows(path):
+        return
+    is_by_link = any(path.startswith(folder + "/") for folder in access.folders)
+    why = ", by a link that is not followed (docs/transfers.md)" if is_by_link else ""
+    raise Denied(f"{word[:200]} is outside {' and '.join(access.folders)}{why}")

@@ -9,15 +9,19 @@ import re
 import time
 from typing import Any
 
+import leader_record
 from exchange import Exchange, reply
 from http1 import write_head
 from identity import answer_line
 from relay_pages import Unanswered
-from rsync_command import Denied, read_access, sender_for
+from rsync_command import Denied, Sender, copy_sender_for, read_access, sender_for
+from transfer_listing import listing
 from transfer_session import Session
+from transfer_turns import Turns
 from wire import Gone, Wire
 
 TRANSFERS = b"/.p2p/transfers/"
+LIST = TRANSFERS + b"list"
 TARGET = re.compile(re.escape(TRANSFERS) + rb"([0-9a-f]{32})(?:\?offset=(\d{1,15}))?")
 MAX_BODY = 64 << 10
 # Transfers that run, and those that are remembered so that their result can be asked for again.
@@ -26,6 +30,11 @@ MAX_RUNNING, MAX_SESSIONS = 64, 256
 SHARED_WINDOW, MIN_WINDOW = 4 << 20, 128 << 10
 # Seconds that a request waits for rsync, and after which a transfer without requests is dropped.
 WAIT, EXPIRY = 10.0, 120.0
+# Copies and listings at a time: in all, and for one node. The daemon's transfers do not wait.
+MAX_COPIES, MAX_COPIES_PER_NODE = 4, 2
+# Seconds without a request, after which a copy loses its turn: its receiver is probably gone.
+IDLE = 20.0
+CHUNK = 64 << 10
 
 
 class TransferServer:
@@ -34,6 +43,8 @@ class TransferServer:
     def __init__(self, fleet: Any) -> None:
         self.fleet = fleet
         self.sessions: dict[tuple[str, bytes], Session] = {}
+        self._copies = Turns(MAX_COPIES, MAX_COPIES_PER_NODE)
+        self._listings = Turns(MAX_COPIES, MAX_COPIES_PER_NODE)
 
     async def answer(self, exchange: Exchange, who: Any) -> bool:
         """True when the connection may bring another request."""
@@ -54,6 +65,8 @@ class TransferServer:
 
     async def _answer(self, exchange: Exchange, who: Any) -> bool:
         request, target = exchange.request, TARGET.fullmatch(exchange.request.target)
+        if (request.method, request.target.partition(b"?")[0]) == (b"POST", LIST):
+            return await self._list(exchange, who)
         if target is None or request.method not in (b"PUT", b"POST", b"GET"):
             raise Unanswered(400, "this is no request of a transfer")
         key, offset = (who.sender, target[1]), int(target[2] or 0)
@@ -75,8 +88,43 @@ class TransferServer:
         text, lines = json.dumps(result).encode(), self._lines(who, 200)
         return bool(reply(exchange.client, request, b"application/json", text, lines))
 
+    async def _list(self, exchange: Exchange, who: Any) -> bool:
+        body, access = await read_body(exchange), read_access(os.path.dirname(self.fleet.nodes))
+        record = leader_record.load(self.fleet.state) if self.fleet.state else None
+        leads = bool(record and record.confirmed and record.leader.node == self.fleet.settings.node)
+        if not await self._listings.take(who.sender, WAIT):
+            raise Unanswered(429, "busy: other nodes are listing files")
+        try:
+            loop = asyncio.get_running_loop()
+            text = await loop.run_in_executor(None, listing, body, access, leads)
+        finally:
+            self._listings.give_back(who.sender)
+        chunks = [text[at : at + CHUNK] for at in range(0, len(text), CHUNK)]
+        return await send_output(exchange, chunks, self._lines(who, 200))
+
     async def _open(self, key: tuple[str, bytes], command: str) -> None:
-        sender = sender_for(command, read_access(os.path.dirname(self.fleet.nodes)))
+        folder = os.path.dirname(self.fleet.nodes)
+        access = read_access(folder)
+        copy = copy_sender_for(command, access, folder)
+        if copy is None:
+            await self._start(key, sender_for(command, access))
+            return
+        if not await self._copies.take(key[0], WAIT):
+            raise Unanswered(429, "busy: other copies are running")
+        try:
+            # A repetition of this request may have had its turn meanwhile.
+            if key not in self.sessions:
+                await self._start(key, copy)
+        finally:
+            self.fleet.spawn(self._keep_turn(key))
+
+    async def _keep_turn(self, key: tuple[str, bytes]) -> None:
+        session = self.sessions.get(key)
+        while session and not session.has_ended and time.monotonic() < session.used + IDLE:
+            await session.wait_for_end(session.used + IDLE - time.monotonic())
+        self._copies.give_back(key[0])
+
+    async def _start(self, key: tuple[str, bytes], sender: Sender) -> None:
         if self._running() >= MAX_RUNNING:
             raise Unanswered(429, f"{MAX_RUNNING} transfers are running")
         if len(self.sessions) >= MAX_SESSIONS:

@@ -30,7 +30,7 @@ class Session(asyncio.Protocol):
         # Offsets: of the first byte of output that is kept, after the last, and after the input.
         self.kept_from = self.produced = self.received = 0
         self._output: collections.deque[bytes] = collections.deque()
-        self._changed = asyncio.Event()
+        self._changed, self._ended = asyncio.Event(), asyncio.Event()
         self._transport: asyncio.Transport | None = None
         self._is_congested = False
         # The input until its filter rules are checked, and how much of it rsync has.
@@ -69,6 +69,7 @@ class Session(asyncio.Protocol):
     def connection_lost(self, exc: Exception | None) -> None:
         self.has_ended, self._transport = True, None
         self._changed.set()
+        self._ended.set()
 
     def pause_writing(self) -> None:
         self._is_congested = True
@@ -114,6 +115,10 @@ class Session(asyncio.Protocol):
             self._pass_opening()
         return True
 
+    async def wait_for_end(self, seconds: float) -> None:
+        with contextlib.suppress(asyncio.TimeoutError):
+            await asyncio.wait_for(self._ended.wait(), seconds)
+
     async def result(self) -> tuple[int, str]:
         """Exit code and error text, once the output has ended."""
         while self._process.poll() is None:
@@ -129,7 +134,10 @@ class Session(asyncio.Protocol):
         self._errors.close()
 
     def _stop(self) -> None:
-        self._process.kill()
+        if self.sender.is_copy:
+            self._process.terminate()
+        else:
+            self._process.kill()
         if self._transport:
             self._transport.abort()
 

@@ -50,9 +50,10 @@ def read_arguments(argv: list[str]) -> tuple[ipaddress.IPv4Address | None, str]:
         return None, ""
     if address not in NODE_ADDRESSES:
         return None, ""
-    if command[:1] != ["rsync"] or any(name in FORWARDING for name, _ in before + after):
+    line = " ".join(command)
+    if line.split()[:1] != ["rsync"] or any(name in FORWARDING for name, _ in before + after):
         raise Denied(f"{address}: only rsync is allowed; there is no shell and no forwarding")
-    return address, " ".join(command)
+    return address, line
 
 
 def run(folder: str, address: ipaddress.IPv4Address, command: str) -> int:

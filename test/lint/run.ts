@@ -25,6 +25,7 @@ interface Command {
 /** Programs that also import the modules of another folder. */
 const ALSO_IMPORTS: Readonly<Record<string, readonly string[]>> = {
   "payload/transfers": ["payload/forwarder"],
+  "payload/copies": ["payload/forwarder", "payload/transfers"],
   "payload/exporter": ["payload/host"],
   "payload/install": ["payload/host"],
   "payload/services": ["payload/host", "payload/forwarder"],

@@ -1,3 +1,20 @@
-import { type Feature } from "../../fleet/resources/feature";
+/** Files that keep themselves current: receivers pull them through the transfers. */
 
-export const copiesFeature: Feature = () => Promise.resolve({});
+import { type Feature, type FeatureRun } from "../../fleet/resources/feature";
+import { sha256 } from "../../host/digest";
+import { carriesTransfers } from "../../transfers/mode";
+import { copiesNotices } from "../notices";
+import { copierProgram, copiesPart } from "../part";
+
+export const copiesFeature: Feature = ({ config, plan, previous }): Promise<FeatureRun> => {
+  const said =
+    config.state === "present" ? copiesNotices(config, plan, previous.knowsCopies === true) : [];
+  const notices = () => said.map((reason) => ({ light: "green" as const, reason }));
+  if (!carriesTransfers(config)) return Promise.resolve({ notices });
+  return Promise.resolve({
+    staged: new Map([[sha256(copierProgram()), copierProgram()]]),
+    part: (host) => copiesPart(host, config.copies),
+    notices,
+    outputs: () => Promise.resolve({ copies: Object.keys(config.copies).sort() }),
+  });
+};

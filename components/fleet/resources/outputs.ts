@@ -99,6 +99,8 @@ export interface FleetOutputs {
   readonly plannedVoters?: Pick<FleetPlan["voters"], "declared" | "effective">;
   /** Settings with a login in an address; left out where there are none. */
   readonly privateAddresses?: readonly string[];
+  /** Names of the rules of `p2p:copies`; left out without transfers. */
+  readonly copies?: readonly string[];
   /** Hosts that could not be probed, and since when. */
   readonly debt: Readonly<Record<string, Debt>>;
   /** What happened, and what to do about it. */

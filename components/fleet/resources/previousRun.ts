@@ -46,6 +46,8 @@ export interface PreviousRun extends FleetMemory {
   readonly guests?: GuestsOutput;
   /** The logins in addresses are out of the state, or it has no hosts yet. */
   readonly hidesLogins?: boolean;
+  /** It had rules for copies, or has said what is missing without them. */
+  readonly knowsCopies?: boolean;
 }
 
 /**
@@ -72,6 +74,7 @@ export function previousRun(outputs: Outputs): PreviousRun {
     ),
     tunnels: (tunnels ?? null) as TunnelMemory | null,
     hidesLogins: privateAddresses !== undefined || Object.keys(states).length === 0,
+    knowsCopies: outputs["copies"] !== undefined,
     // Format 1 has no such output.
     stateFormat: stateFormat === 2 || Object.keys(states).length === 0 ? 2 : 1,
   };

@@ -1,0 +1,94 @@
+/** What a host gets for copies: the copier, and on a receiver its rules and its service. Pure. */
+
+import { type DeployHostPlan } from "../../hosts/plan/types";
+import { matchesLimit, uselessPatterns } from "../fleet/limit";
+import { EMPTY_PART, plain, staged } from "../host/hostPart";
+import { BASE, VENV_PYTHON } from "../host/names";
+import { onePythonFile } from "../host/onePythonFile";
+import { type HostPart } from "../host/spec";
+import { type CopyRule, type CopyRules } from "./settings";
+
+/** In the forwarder's folder, where it finds the list of nodes, and where the forwarder finds it. */
+export const COPIER = `${BASE}/paths/copier.py`;
+const RULES = `${BASE}/paths/copies.json`;
+const GROUPS = ["leader", "workers", "trainers"];
+
+type Receiver = Pick<DeployHostPlan, "name" | "coordinator" | "trains">;
+
+let program: string | undefined;
+
+export function copierProgram(): string {
+  program ??= onePythonFile("The copier", [
+    "forwarder/leader_record.py",
+    "forwarder/rsync_links.py",
+    "forwarder/rsync_command.py",
+    "forwarder/transfer_listing.py",
+    "transfers/transfer_client.py",
+    "copies/copy_rules.py",
+    "copies/copy_host.py",
+    "copies/open_files.py",
+    "copies/copy_staging.py",
+    "copies/copy_send.py",
+    "copies/copy_source.py",
+    "copies/copy_landing.py",
+    "copies/copy_job.py",
+    "copies/copy_schedule.py",
+    "copies/copier.py",
+  ]);
+  return program;
+}
+
+export function receives(host: Receiver, { from, to }: CopyRule): boolean {
+  if (from === "workers" || host.coordinator) return from === "workers" && host.coordinator;
+  return to.some((word) =>
+    word === "trainers" ? host.trains : word === "workers" || matchesLimit(host.name, [word]),
+  );
+}
+
+/** Text of a host's file of rules; null if it receives nothing. */
+export function renderRules(host: Receiver, rules: CopyRules): string | null {
+  const own = Object.entries(rules)
+    .filter(([, rule]) => receives(host, rule))
+    .sort(([a], [b]) => (a < b ? -1 : 1))
+    .map(([name, { files, exclude, into, interval, maxDatabase, quota }]) => ({
+      ...{ name, files, exclude, interval, maxDatabase },
+      ...(into === null ? {} : { into, quota }),
+    }));
+  return own.length === 0 ? null : `${JSON.stringify({ rules: own }, null, 2)}\n`;
+}
+
+/** Every host has the program, because any may be a source. The service reloads its rules by itself. */
+export function copiesPart(host: DeployHostPlan, rules: CopyRules): HostPart {
+  const text = renderRules(host, rules);
+  const copier = staged(COPIER, copierProgram());
+  if (text === null) return { ...EMPTY_PART, files: [copier] };
+  return {
+    ...EMPTY_PART,
+    files: [copier, plain(RULES, text, "root")],
+    services: [
+      {
+        name: "copier",
+        argv: [VENV_PYTHON, "-IB", COPIER, "run"],
+        environment: { PYTHONUNBUFFERED: "1" },
+        user: host.connection.user,
+        tools: [],
+        files: [COPIER],
+        secrets: {},
+        ready: null,
+        readySeconds: 10,
+        cutsOff: false,
+      },
+    ],
+  };
+}
+
+/** One sentence for each host pattern that selects no worker, probably because of a typing error. */
+export function uselessReceivers(rules: CopyRules, hosts: readonly Receiver[]): string[] {
+  const workers = hosts.filter(({ coordinator }) => !coordinator).map(({ name }) => name);
+  return Object.entries(rules).flatMap(([name, { to }]) =>
+    uselessPatterns(
+      to.filter((word) => !GROUPS.includes(word)),
+      workers,
+    ).map((pattern) => `p2p:copies.${name}.to: ${pattern} matches no worker`),
+  );
+}

@@ -1,0 +1,97 @@
+"""Keeps files current by the rules of p2p:copies. Run it as the daemon's user."""
+
+from __future__ import annotations
+
+import argparse
+import json
+import os
+import signal
+import sys
+import time
+
+from copy_host import Host
+from copy_job import Job
+from copy_rules import Busy, Rule
+from copy_schedule import Schedule
+from copy_send import send
+from copy_source import Source, end_group
+from copy_staging import sweep
+
+from rsync_command import Denied
+from transfer_listing import QUIET_SECONDS
+
+# The folders and endings are those of payload/drain/data_files.py.
+COLLECT = Rule(
+    name="collect",
+    files=["models/**", "data/models/**", "data/selfplay/**", "data/games/**"],
+    exclude=["*.log", "*.lock", "*.tmp", "*.pid"],
+    interval=0,
+    max_database=100 << 30,
+    into="data/collected",
+    quota=100 << 30,
+)
+COLLECT_ATTEMPTS, SHOWN_PROBLEMS = 3, 20
+
+
+def collect(host: Host, node: str, wanted: set[str] | None) -> int:
+    """Fetches a node's games and models once, and prints the result as JSON."""
+    peers = host.peers()
+    if node not in peers:
+        sys.exit(f"error: {node} is none of the other nodes that {host.name} knows")
+    sweep(host.state)
+    job, attempts = Job(host, COLLECT, Source(host, node, peers[node])), 0
+    copied: set[str] = set()
+    while attempts < COLLECT_ATTEMPTS:
+        try:
+            entries = [one for one in job.compare() if wanted is None or one.path in wanted]
+            # A database in use differs at every look, and one snapshot of it is enough.
+            job.copy_all([one for one in entries if one.path not in copied])
+        except Busy:
+            continue
+        finally:
+            copied |= job.listed - set(job.behind)
+        attempts += 1
+        if not any(one.kind in ("changing", "unreachable") for one in job.troubles.values()):
+            break
+        time.sleep(QUIET_SECONDS)
+    problems = [one.error for one in job.troubles.values()]
+    if wanted and "" not in job.troubles:
+        missed = wanted - copied - set(job.troubles)
+        problems += [f"{path}: it could not be fetched" for path in sorted(missed)]
+    result = {"files": job.copied_files, "bytes": job.copied_bytes, "folder": job.place}
+    print(json.dumps({**result, "failed": len(problems), "problems": problems[:SHOWN_PROBLEMS]}))
+    return 1 if problems else 0
+
+
+def stop(number: int, _frame: object) -> None:
+    for pid in list(Source.running):
+        end_group(pid)
+    sys.exit(128 + number)
+
+
+def main(argv: list[str]) -> None:
+    parser = argparse.ArgumentParser(prog="copier.py", description=__doc__)
+    commands = parser.add_subparsers(dest="command", required=True)
+    commands.add_parser("run", help="follow this host's rules; its service does this")
+    once = commands.add_parser("collect", help="fetch a node's games and models to data/collected")
+    once.add_argument("node")
+    once.add_argument("--only", action="store_true", help="only the paths on standard input")
+    sender = commands.add_parser("send", help="send one file; the forwarder does this")
+    sender.add_argument("words", nargs="+")
+    options = parser.parse_args(argv)
+    for number in (signal.SIGTERM, signal.SIGINT, signal.SIGHUP):
+        signal.signal(number, stop)
+    os.umask(0o022)
+    try:
+        host = Host(os.path.dirname(os.path.abspath(sys.argv[0])))
+        if options.command == "send":
+            path, terms, *rsync = options.words
+            sys.exit(send(host, path, terms, rsync))
+        if options.command == "collect":
+            if os.stat(os.path.dirname(host.state)).st_uid != os.geteuid():
+                sys.exit("error: run this as the daemon's user, who has to own the copies")
+            wanted = set(sys.stdin.read().splitlines()) - {""} if options.only else None
+            sys.exit(collect(host, options.node, wanted))
+        Schedule(host).run()
+    except (OSError, Denied) as error:
+        sys.exit(f"error: {error}")

@@ -1,0 +1,86 @@
+"""What the copier knows about its host. All of it is read again for each use."""
+
+from __future__ import annotations
+
+import contextlib
+import ipaddress
+import json
+import os
+import shutil
+from typing import Any
+
+from copy_rules import Problem, size_text
+
+import leader_record
+from rsync_command import Access, read_access
+
+FIRST_ADDRESS = ipaddress.IPv4Address("127.64.0.0")
+DISK_VARIABLE, DEFAULT_DISK_PERCENT = "RINGRIFT_P2P_DISK_WARNING_THRESHOLD", 70
+
+
+class Host:
+    """`folder` is the forwarder's."""
+
+    def __init__(self, folder: str) -> None:
+        self.folder = folder
+        self.state = os.path.join(folder, "state", "copies")
+        self.name: str = self.read("settings.json")["node"]
+
+    def read(self, name: str) -> Any:
+        with open(os.path.join(self.folder, name), encoding="utf-8") as stream:
+            return json.load(stream)
+
+    def save(self, name: str, value: object) -> None:
+        os.makedirs(self.state, exist_ok=True)
+        path = os.path.join(self.state, name)
+        with open(path + ".new", "w", encoding="utf-8") as stream:
+            json.dump(value, stream)
+        os.replace(path + ".new", path)
+
+    def access(self) -> Access:
+        return read_access(self.folder)
+
+    def peers(self) -> dict[str, tuple[str, int]]:
+        """The loopback address and the port of every other node."""
+        return {
+            name: (str(FIRST_ADDRESS + node["number"]), node["port"])
+            for name, node in self.read("nodes.json")["nodes"].items()
+            if name != self.name
+        }
+
+    def leader(self) -> leader_record.Record | None:
+        """The forwarder's record, which also knows of a move that no run has told this host."""
+        return leader_record.load(os.path.dirname(self.state))
+
+    def disk_percent(self) -> int:
+        """The limit from which the daemon gives this node no work. Its own variables come first."""
+        values = []
+        with contextlib.suppress(OSError, ValueError, KeyError):
+            release = self.read(self.read("settings.json")["releaseFile"])
+            values.append(release["launch"]["environment"][DISK_VARIABLE])
+        with contextlib.suppress(OSError, ValueError):
+            with open(self.access().service + "/.env.local", encoding="utf-8") as stream:
+                lines = [line.partition("=") for line in stream]
+            values += [value for name, _, value in lines if name.strip() == DISK_VARIABLE]
+        try:
+            return int(values[0].strip().strip("\"'"))
+        except (IndexError, ValueError):
+            return DEFAULT_DISK_PERCENT
+
+    def disk_room(self, path: str, needed: int, promised: int = 0) -> int:
+        """
+        The bytes that may be written at a path. Raises Problem if they are fewer than needed.
+        `promised` are those of copies that are under way.
+        """
+        while not os.path.exists(path):
+            path = os.path.dirname(path)
+        usage, percent = shutil.disk_usage(path), self.disk_percent()
+        room = min(usage.free, usage.total * percent // 100 - usage.used - 1) - promised
+        if room < needed:
+            raise Problem(
+                "disk",
+                f"{size_text(needed)} more would take the disk of {self.name} from"
+                f" {100 * usage.used // usage.total} % to the limit of {percent} %;"
+                f" free some space, or raise {DISK_VARIABLE}",
+            )
+        return room

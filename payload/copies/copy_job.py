@@ -1,0 +1,280 @@
+"""One rule with one source: compares, copies what differs, and knows how far it is behind."""
+
+from __future__ import annotations
+
+import contextlib
+import glob
+import os
+import threading
+import time
+from typing import Iterator, NamedTuple
+
+import copy_landing as landing
+from copy_host import Host
+from copy_rules import Problem, Rule, size_text
+from copy_source import Source
+from copy_staging import staging
+
+from rsync_command import Access, Denied
+from transfer_listing import Entry
+
+# The daemon brings these files to the leader by itself, from the nodes that it can dial.
+DAEMON_SYNCS, DAEMON_SYNC_SECONDS = "data/selfplay/", 900
+# What a database may grow between its listing and its snapshot.
+GROWTH = 8 << 20
+CHECKSUM = ".sha256"
+MAX_TWINS = 3
+
+_promised: list[int] = []
+_promising = threading.Lock()
+
+
+class Receipt(NamedTuple):
+    """A version that this host has, and the file that holds it, with its size and time."""
+
+    version: str
+    file: str
+    stamp: str
+
+
+class Trouble(NamedTuple):
+    kind: str
+    error: str
+    since: float
+
+
+def stamp_of(path: str) -> str | None:
+    try:
+        info = os.stat(path)
+    except OSError:
+        return None
+    return f"{info.st_size}-{info.st_mtime_ns}"
+
+
+class Job:
+    def __init__(self, host: Host, rule: Rule, source: Source) -> None:
+        self.host, self.rule, self.source = host, rule, source
+        self.listed: set[str] = set()
+        # By path: its size, and when it was first missed.
+        self.behind: dict[str, tuple[int, float]] = {}
+        # By path; "" for the source as a whole.
+        self.troubles: dict[str, Trouble] = {}
+        self.checked_at: float | None = None
+        self.copied_files = self.copied_bytes = 0
+        self.is_cancelled = False
+        self._receipts: dict[str, Receipt] = {}
+        self._used: int | None = None
+
+    @property
+    def place(self) -> str | None:
+        return self.rule.into and f"{self.rule.into}/{self.source.name}"
+
+    def compare(self) -> list[Entry]:
+        """The files that this host lacks. Raises Busy."""
+        try:
+            listing = self.source.list_files(self.rule)
+            if self.place is None and not listing.leads:
+                raise Problem("leader", "it does not lead; nothing is copied until a node does")
+            service = self.host.access().service
+        except (Problem, Denied) as error:
+            self.note("", error)
+            return []
+        self._used, self.checked_at = None, time.time()
+        self.listed = {entry.path for entry in listing.entries}
+        self._load()
+        lacking = [entry for entry in listing.entries if not self._has(service, entry)]
+        self.behind = {
+            one.path: (one.size, self.behind.get(one.path, (0, self.checked_at))[1])
+            for one in lacking
+        }
+        kept = {"", *self.behind} if listing.problems else set(self.behind)
+        self.troubles = {path: one for path, one in self.troubles.items() if path in kept}
+        if listing.problems:
+            self.note("", Problem("error", "; ".join(listing.problems)))
+        return lacking
+
+    def without_the_daemons(self, entries: list[Entry]) -> list[Entry]:
+        """Where the daemon has brought games of this source, it gets time to bring the new ones."""
+        if self.place is None or not entries:
+            return entries
+        service, due = self.host.access().service, time.time() - DAEMON_SYNC_SECONDS
+        games = [path for path in self.listed if path.startswith(DAEMON_SYNCS)]
+        if not any(os.path.exists(os.path.join(service, path)) for path in games):
+            return entries
+        return [
+            one
+            for one in entries
+            if not one.path.startswith(DAEMON_SYNCS) or self.behind[one.path][1] < due
+        ]
+
+    def copy_all(self, entries: list[Entry], deadline: float = float("inf")) -> bool:
+        """False if the time was over before the last file. Raises Busy."""
+        before = dict(self._receipts)
+        # What failed before comes last, so that it cannot use up the time of every round.
+        ordered = sorted(entries, key=lambda one: (self._subject(one) in self.troubles, one.path))
+        try:
+            for entry in ordered:
+                if self.is_cancelled or time.monotonic() > deadline:
+                    return False
+                # A new checksum beside an old model would make that model unusable.
+                if self._subject(entry) != entry.path:
+                    continue
+                try:
+                    self._copy(entry)
+                except (Problem, Denied, OSError) as error:
+                    if self.note(entry.path, error).kind == "unreachable":
+                        break
+                else:
+                    del self.behind[entry.path]
+                    self.troubles.pop(entry.path, None)
+            return True
+        finally:
+            if self._receipts != before:
+                self.host.save(self._receipts_file(), self._receipts)
+
+    def note(self, path: str, error: Exception) -> Trouble:
+        problem = error if isinstance(error, Problem) else Problem("error", str(error))
+        old = self.troubles.get(path)
+        text = f"{path}: {problem}" if path else str(problem)
+        if old is None or old.kind != problem.kind:
+            self._say(text)
+        self.troubles[path] = Trouble(problem.kind, text, old.since if old else time.time())
+        return self.troubles[path]
+
+    def _subject(self, entry: Entry) -> str:
+        """For a checksum whose file is still missing, that file's path; else the entry's own."""
+        summed = entry.path[: -len(CHECKSUM)]
+        return summed if entry.path.endswith(CHECKSUM) and summed in self.behind else entry.path
+
+    def _has(self, service: str, entry: Entry) -> bool:
+        receipt = self._receipts.get(entry.path)
+        own = os.path.join(self.place or "", entry.path)
+        if receipt and receipt.version == entry.version:
+            stamp = stamp_of(os.path.join(service, receipt.file))
+            # Opening a database may write to it, which is no reason to copy it again.
+            is_own_database = entry.is_database and receipt.file == own and stamp is not None
+            return stamp == receipt.stamp or is_own_database
+        return False
+
+    def _copy(self, entry: Entry) -> None:
+        if not entry.is_quiet and not entry.is_database:
+            raise Problem("changing", "it is still being written at the source")
+        access = self.host.access()
+        own = os.path.join(self.place or "", entry.path)
+        target = landing.destination(access, self.place, entry.path)
+        holder = self._twin(access, entry, own) or own
+        if holder == own and not self._is_same(access, entry, own):
+            size = self._fetch(entry, target)
+            self.copied_files += 1
+            self.copied_bytes += size
+            self._say(f"copied {entry.path} ({size_text(size)})")
+        stamp = stamp_of(os.path.join(access.service, holder)) or ""
+        self._receipts[entry.path] = Receipt(entry.version, holder, stamp)
+
+    def _twin(self, access: Access, entry: Entry, own: str) -> str | None:
+        """A worker's file that the daemon has brought here, itself or by way of another worker."""
+        if self.rule.into is None:
+            return None
+        paths = [entry.path]
+        if entry.path.startswith(DAEMON_SYNCS):
+            into = glob.escape(os.path.join(access.service, self.rule.into))
+            found = glob.glob(f"{into}/*/{glob.escape(entry.path)}")
+            paths += [os.path.relpath(one, access.service) for one in found[:MAX_TWINS]]
+        return next(
+            (one for one in paths if one != own and self._is_same(access, entry, one)), None
+        )
+
+    def _is_same(self, access: Access, entry: Entry, path: str) -> bool:
+        """Only for a file that no copy of this job has written: that one is known to be older."""
+        full, receipt = os.path.join(access.service, path), self._receipts.get(entry.path)
+        if receipt and receipt.file == path and receipt.stamp == stamp_of(full):
+            return False
+        if not entry.is_quiet or not os.path.isfile(full) or not access.allows(full):
+            return False
+        if os.path.getsize(full) != entry.size:
+            return False
+        with staging(self.host.state, self.host.state) as folder:
+            try:
+                return self.source.has_same(entry, os.path.realpath(full), folder)
+            except Problem as problem:
+                if entry.is_database and problem.kind in ("changing", "size"):
+                    return False
+                raise
+
+    def _fetch(self, entry: Entry, target: str) -> int:
+        if entry.is_database:
+            landing.require_closed(target)
+        folder, old = os.path.dirname(target), landing.counted_size(target)
+        with self._room(entry, target) as (most, limit):
+            os.makedirs(folder, exist_ok=True)
+            with staging(self.host.state, folder) as stage:
+                part = stage + "/part"
+                try:
+                    self._download(entry, most, part, target)
+                except Problem as problem:
+                    raise limit if problem.kind == "size" else problem from None
+                if self.is_cancelled:
+                    raise Problem("leader", "the leader or the rule changed during the copy")
+                size = landing.land(part, target, entry, most)
+        if self._used is not None:
+            self._used += max(size, landing.BLOCK) - old + self._folders_size(entry) * (not old)
+        return size
+
+    def _download(self, entry: Entry, most: int, part: str, target: str) -> None:
+        if entry.is_database and os.path.isfile(target) and not os.path.islink(target):
+            # The basis. rsync writes another file, and renames that one to `part`.
+            with contextlib.suppress(OSError):
+                os.link(target, part)
+        try:
+            self.source.fetch(entry, most, part)
+        except Problem as problem:
+            if not entry.is_database or problem.kind != "changing":
+                raise
+            # No file has this version, so the source makes a snapshot.
+            self.source.fetch(entry._replace(version="+"), most, part)
+
+    @contextlib.contextmanager
+    def _room(self, entry: Entry, target: str) -> Iterator[tuple[int, Problem]]:
+        """Reserves the most bytes that may arrive. The problem is that of a larger snapshot."""
+        limits = [(entry.size, Problem("changing", "it has grown at the source"))]
+        if entry.is_database:
+            text = f"the database is larger than maxDatabase, {size_text(self.rule.max_database)}"
+            limits = [
+                (entry.size * 5 // 4 + GROWTH, limits[0][1]),
+                (self.rule.max_database, Problem("size", text)),
+            ]
+        if self.place is not None:
+            if self._used is None:
+                self._used = landing.usage(os.path.join(self.host.access().service, self.place))
+            left = self.rule.quota - self._used - self._folders_size(entry) - landing.BLOCK
+            text = f"{self.place} would exceed its quota of {size_text(self.rule.quota)}"
+            limits.append((left + landing.counted_size(target), Problem("quota", text)))
+        most, limit = min(limits, key=lambda one: one[0])
+        if entry.size > most:
+            raise limit
+        with _promising:
+            most = min(most, self.host.disk_room(target, entry.size, sum(_promised)))
+            _promised.append(most)
+        try:
+            yield most, limit
+        finally:
+            with _promising:
+                _promised.remove(most)
+
+    def _folders_size(self, entry: Entry) -> int:
+        return landing.BLOCK * (entry.path.count("/") + 1)
+
+    def _receipts_file(self) -> str:
+        return f"{self.rule.name}@{(self.place or '').replace('/', '@')}.json"
+
+    def _load(self) -> None:
+        """Without receipts, files are compared by their checksums."""
+        try:
+            stored = self.host.read(os.path.join(self.host.state, self._receipts_file()))
+            self._receipts = {path: Receipt(*stored[path]) for path in self.listed & set(stored)}
+        except (OSError, ValueError, TypeError):
+            self._receipts = {}
+
+    def _say(self, text: str) -> None:
+        with contextlib.suppress(OSError):
+            os.write(2, os.fsencode(f"{self.rule.name} from {self.source.name}: {text}\n"))

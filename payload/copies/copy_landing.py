@@ -1,0 +1,130 @@
+"""Where a copy may land, and how a whole file takes the place of the old one."""
+
+from __future__ import annotations
+
+import contextlib
+import fcntl
+import os
+import stat
+import threading
+import time
+from urllib.parse import quote
+
+from copy_rules import Problem
+from open_files import is_open
+
+from rsync_command import Access
+from rsync_links import is_within
+from transfer_listing import COMPANIONS, SQLITE_HEADER, Entry, log_of
+
+# What a file or folder counts at least, so that a quota also limits their number.
+BLOCK = 4096
+PROTECTED = ("models", "data/training", "data/models")
+
+# Closing any descriptor of a file ends all of this process's locks on it.
+_databases = threading.Lock()
+
+
+def destination(access: Access, place: str | None, path: str) -> str:
+    """`place` is INTO/NODE for a worker's file. Raises Problem."""
+    full = os.path.join(access.service, place or "", path)
+    folder = os.path.realpath(os.path.dirname(full))
+    if not access.allows(os.path.dirname(full)):
+        raise Problem("error", "its folder here is behind a link that is not followed")
+    if place is not None:
+        into, node = os.path.split(os.path.join(access.service, place))
+        if folder != os.path.dirname(os.path.join(os.path.realpath(into), node, path)):
+            raise Problem("error", f"there is a link in {place}")
+        for name in PROTECTED:
+            if is_within(folder, os.path.realpath(os.path.join(access.service, name))):
+                raise Problem("error", f"{place} leads into {name}, where no worker may write")
+    return os.path.join(folder, os.path.basename(path))
+
+
+def usage(folder: str) -> int:
+    total = 0
+    for parent, _, names in os.walk(folder):
+        total += BLOCK + sum(counted_size(os.path.join(parent, name)) for name in names)
+    return total
+
+
+def counted_size(path: str) -> int:
+    try:
+        return max(BLOCK, os.lstat(path).st_size)
+    except (FileNotFoundError, NotADirectoryError):
+        return 0
+
+
+def is_database(path: str) -> bool:
+    if not os.path.isfile(path):
+        return False
+    with open(path, "rb") as stream:
+        return stream.read(len(SQLITE_HEADER)) == SQLITE_HEADER
+
+
+def require_closed(target: str) -> None:
+    if is_open(target):
+        raise Problem("open", "the database is open here, and is not replaced until it is closed")
+
+
+def land(part: str, target: str, entry: Entry, most: int) -> int:
+    """Checks what has arrived, and gives it its name. Returns its size. Raises Problem."""
+    info = os.lstat(part) if os.path.lexists(part) else None
+    if info is None or not stat.S_ISREG(info.st_mode):
+        raise Problem("error", "the source sent no regular file")
+    if info.st_size > most or (not entry.is_database and info.st_size != entry.size):
+        raise Problem("error", f"the source announced {entry.size} bytes and sent {info.st_size}")
+    with _databases:
+        if is_database(part) != entry.is_database:
+            raise Problem("error", "the source sent another kind of file than it announced")
+    os.chmod(part, 0o644)
+    os.utime(part, (time.time(), max(0.0, min(entry.modified, time.time()))))
+    with open(part, "rb") as stream:
+        os.fsync(stream.fileno())
+    with _databases:
+        if entry.is_database or is_database(target):
+            replace_database(part, target)
+        else:
+            os.replace(part, target)
+    return info.st_size
+
+
+def replace_database(part: str, target: str) -> None:
+    """SQLite would apply an old log or journal to the new file, and so corrupt it."""
+    with contextlib.ExitStack() as held:
+        if os.path.isfile(target):
+            require_closed(target)
+            if leftovers(target):
+                recover(target)
+            try:
+                # SQLite's locks also show other users' connections, and keep new ones waiting.
+                fcntl.lockf(held.enter_context(open(target, "r+b")), fcntl.LOCK_EX | fcntl.LOCK_NB)
+            except BlockingIOError as error:
+                raise Problem("open", "the database is in use here") from error
+        for path in leftovers(target):
+            raise Problem("open", f"an old {os.path.basename(path)} is in the way; remove it")
+        for suffix in COMPANIONS:
+            with contextlib.suppress(FileNotFoundError):
+                os.unlink(target + suffix)
+        os.replace(part, target)
+
+
+def leftovers(database: str) -> list[str]:
+    """A log or journal that still holds changes. A finished journal is empty or zeroed."""
+    found = [database + "-wal"] if log_of(database) else []
+    with contextlib.suppress(FileNotFoundError), open(database + "-journal", "rb") as journal:
+        if any(journal.read(8)):
+            found.append(database + "-journal")
+    return found
+
+
+def recover(database: str) -> None:
+    """Lets SQLite finish what a killed program left, so that the old file is whole by itself."""
+    import sqlite3
+
+    uri = f"file:{quote(os.fsencode(database))}?mode=rw"
+    # What is left after an error is reported by the caller.
+    with contextlib.suppress(sqlite3.Error):
+        with contextlib.closing(sqlite3.connect(uri, 0, uri=True)) as connection:
+            connection.execute("PRAGMA page_count")
+            connection.execute("PRAGMA wal_checkpoint(TRUNCATE)")

@@ -1,0 +1,50 @@
+"""A rule of `p2p:copies` as a receiver gets it, and what can keep a file from being copied."""
+
+from __future__ import annotations
+
+from typing import Any, NamedTuple
+
+MAX_ERROR = 300
+
+
+class Rule(NamedTuple):
+    name: str
+    files: list[str]
+    exclude: list[str]
+    interval: float
+    max_database: int
+    # For files from workers, which land in INTO/NODE/; None for files from the leader.
+    into: str | None = None
+    quota: int = 0
+
+
+def parse_rules(document: Any) -> list[Rule]:
+    return [
+        Rule(
+            *(one[key] for key in ("name", "files", "exclude", "interval", "maxDatabase")),
+            **{key: one[key] for key in ("into", "quota") if key in one},
+        )
+        for one in document["rules"]
+    ]
+
+
+class Problem(Exception):
+    """Why a copy did not happen. components/transfers/facts.ts lists the kinds."""
+
+    def __init__(self, kind: str, text: str) -> None:
+        # The text may come from another node.
+        line = "".join(one if one.isprintable() else " " for one in text[:MAX_ERROR])
+        super().__init__(line)
+        self.kind = kind
+
+
+class Busy(Exception):
+    """The source is serving others. It is no failure."""
+
+
+def size_text(size: float) -> str:
+    for unit in ("B", "KiB", "MiB", "GiB"):
+        if size < 1024:
+            return f"{size:.0f} B" if unit == "B" else f"{size:.1f} {unit}"
+        size /= 1024
+    return f"{size:.1f} TiB"

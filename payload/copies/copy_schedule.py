@@ -1,0 +1,178 @@
+"""The copier as a service: which jobs there are, when each runs, and the status of all."""
+
+from __future__ import annotations
+
+import contextlib
+import os
+import queue
+import random
+import threading
+import time
+import traceback
+from typing import Any
+
+from copy_host import Host
+from copy_job import Job, Trouble
+from copy_rules import Busy, Rule, parse_rules
+from copy_source import Source
+from copy_staging import sweep
+
+# Jobs at a time, and the seconds after which one lets others run before its next file.
+MAX_RUNNING, TURN_SECONDS = 16, 60
+# Seconds until a job runs again whose source was busy, or whose trouble has just begun.
+SOON, NEW_TROUBLE_SECONDS = 3.0, 30
+# A trouble persists after this many intervals, and at least this many seconds.
+PERSISTS_INTERVALS, PERSISTS_SECONDS = 3, 600
+STATUS_SECONDS, SHOWN_PROBLEMS = 15, 5
+WATCHED = ("copies.json", "nodes.json", "state/leader.json")
+
+
+def sources_of(
+    rule: Rule, own: str, leader: str | None, leads: bool, peers: list[str]
+) -> list[str]:
+    """A leader that was replaced, or whose daemon has not started as the leader, gets nothing."""
+    if rule.into is not None:
+        return peers if leads else []
+    return [leader] if leader in peers and leader != own and leader is not None else []
+
+
+def rule_status(rule: Rule, jobs: list[Job], idle: Trouble | None, now: float) -> dict[str, Any]:
+    """payload/host/copy_status.py reads it."""
+    patience = max(PERSISTS_SECONDS, PERSISTS_INTERVALS * rule.interval)
+    behind = [one for job in jobs for one in list(job.behind.values())]
+    oldest = [("", idle)] if idle else []
+    for job in jobs:
+        if troubles := list(job.troubles.values()):
+            oldest.append((job.source.name, min(troubles, key=lambda one: one.since)))
+    problems = [
+        {"source": source, **one._asdict(), "persists": now - one.since >= patience}
+        for source, one in sorted(oldest, key=lambda pair: pair[1].since)
+    ]
+    return {
+        "name": rule.name,
+        "behindFiles": len(behind),
+        # The sizes are the sources' claims.
+        "behindBytes": min(sum(size for size, _ in behind), 1 << 50),
+        "behindSince": min((since for _, since in behind), default=None),
+        "checkedAt": max((job.checked_at for job in jobs if job.checked_at), default=None),
+        "copiedFiles": sum(job.copied_files for job in jobs),
+        "copiedBytes": sum(job.copied_bytes for job in jobs),
+        "failingSources": sum(one["persists"] is True for one in problems),
+        "problems": problems[:SHOWN_PROBLEMS],
+    }
+
+
+class Schedule:
+    def __init__(self, host: Host) -> None:
+        self._host = host
+        self._rules: list[Rule] = []
+        self._jobs: dict[tuple[str, str], Job] = {}
+        self._due: dict[Job, float] = {}
+        self._running: set[Job] = set()
+        self._ended: queue.SimpleQueue[tuple[Job, float]] = queue.SimpleQueue()
+        # Why rules have no source.
+        self._idle: dict[str, Trouble] = {}
+        self._stamps: list[int] = []
+
+    def run(self) -> None:
+        written: tuple[object, float] = (None, 0.0)
+        while True:
+            self._reload()
+            self._start_due()
+            with contextlib.suppress(queue.Empty):
+                job, pause = self._ended.get(timeout=1)
+                self._running.remove(job)
+                if not job.is_cancelled:
+                    self._due[job] = time.monotonic() + pause
+            if time.monotonic() - written[1] < 1:
+                continue
+            rules = self._status()
+            if rules != written[0] or time.monotonic() - written[1] > STATUS_SECONDS:
+                # On a full disk the status grows old, which shows as a copier that is not running.
+                with contextlib.suppress(OSError):
+                    sweep(self._host.state)
+                    self._host.save("status.json", {"at": time.time(), "rules": rules})
+                written = rules, time.monotonic()
+
+    def _status(self) -> list[dict[str, Any]]:
+        return [
+            rule_status(
+                rule,
+                [job for (name, _), job in self._jobs.items() if name == rule.name],
+                self._idle.get(rule.name),
+                time.time(),
+            )
+            for rule in self._rules
+        ]
+
+    def _reload(self) -> None:
+        paths = [os.path.join(self._host.folder, name) for name in WATCHED]
+        stamps = [os.stat(path).st_mtime_ns if os.path.exists(path) else 0 for path in paths]
+        if stamps == self._stamps:
+            return
+        self._stamps = stamps
+        try:
+            rules = parse_rules(self._host.read("copies.json")) if stamps[0] else []
+            peers = self._host.peers()
+        except (OSError, ValueError, KeyError, TypeError) as error:
+            print(f"the rules or the list of nodes cannot be read, and stay as they were: {error}")
+            return
+        self._rules = rules
+        self._assign(peers)
+
+    def _assign(self, peers: dict[str, tuple[str, int]]) -> None:
+        own, record = self._host.name, self._host.leader()
+        leader = record.leader.node if record else None
+        leads = leader == own and record is not None and record.confirmed
+        old, self._jobs = self._jobs, {}
+        idle, self._idle = self._idle, {}
+        for rule in self._rules:
+            sources = sources_of(rule, own, leader, leads, list(peers))
+            if not sources and not leads:
+                text = f"{leader} leads now" if leader not in (None, own) else "no node leads yet"
+                since = idle[rule.name].since if rule.name in idle else time.time()
+                self._idle[rule.name] = Trouble("leader", text, since)
+            for name in sources:
+                job = old.get((rule.name, name))
+                if job and (job.rule, job.source.address) == (rule, peers[name]):
+                    del old[rule.name, name]
+                else:
+                    job = Job(self._host, rule, Source(self._host, name, peers[name]))
+                    self._due[job] = time.monotonic()
+                self._jobs[rule.name, name] = job
+        for job in old.values():
+            job.is_cancelled = True
+            self._due.pop(job, None)
+
+    def _start_due(self) -> None:
+        now = time.monotonic()
+        due = [job for job, moment in self._due.items() if moment <= now]
+        for job in sorted(due, key=self._due.__getitem__):
+            # Sources in trouble get half of the turns, so that they do not hold up the others.
+            troubled = sum(bool(one.troubles) for one in self._running)
+            if len(self._running) >= MAX_RUNNING:
+                return
+            if job.troubles and troubled >= MAX_RUNNING // 2:
+                continue
+            del self._due[job]
+            self._running.add(job)
+            threading.Thread(target=self._work, args=(job,), daemon=True).start()
+
+    def _work(self, job: Job) -> None:
+        pause = soon = min(SOON, job.rule.interval) * random.uniform(0.2, 1)
+        try:
+            entries = job.without_the_daemons(job.compare())
+            if job.copy_all(entries, time.monotonic() + TURN_SECONDS):
+                ages = [time.time() - one.since for one in job.troubles.values()]
+                is_new = bool(ages) and max(ages) < NEW_TROUBLE_SECONDS
+                # Spread out, so that receivers which started together do not stay in step.
+                pause = soon if is_new else job.rule.interval * random.uniform(0.8, 1)
+        except Busy:
+            pass
+        except Exception as error:
+            # One source must not end the copies from all others.
+            traceback.print_exc()
+            job.note("", error)
+            pause = job.rule.interval
+        finally:
+            self._ended.put((job, pause))

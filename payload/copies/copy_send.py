@@ -1,0 +1,90 @@
+"""The source's side of one copy. The forwarder starts it in place of rsync's sender."""
+
+from __future__ import annotations
+
+import contextlib
+import os
+import subprocess
+import sys
+from urllib.parse import quote
+
+from copy_host import Host
+from copy_rules import Problem, size_text
+from copy_staging import locked, staging, sweep
+from open_files import is_open
+
+from transfer_listing import entry_of, log_of
+
+# Begins the line of standard error from which the receiver reads a problem's kind and text.
+MARK = "p2p-copy:"
+LOCK_SECONDS = 30
+
+
+def send(host: Host, path: str, terms: str, rsync: list[str]) -> int:
+    """
+    `terms` has the version that the receiver saw, and the most bytes that it takes. An exit code
+    other than 0 makes it discard what it got.
+    """
+    version, _, most = terms.partition(",")
+    try:
+        return send_version(host, path, version, int(most), rsync)
+    except FileNotFoundError:
+        problem = Problem("changing", "it was removed at the source")
+    except OSError as error:
+        problem = Problem("error", str(error))
+    except Problem as error:
+        problem = error
+    print(MARK, problem.kind, problem, file=sys.stderr)
+    return 1
+
+
+def send_version(host: Host, path: str, version: str, most: int, rsync: list[str]) -> int:
+    service = host.access().service
+    real, entry = os.path.realpath(os.path.join(service, path)), entry_of(service, path)
+    is_at_rest = entry.version == version and entry.is_quiet and not is_open(real, for_writing=True)
+    if entry.is_database and (not is_at_rest or log_of(real) or has_journal(real)):
+        sweep(host.state)
+        with staging(host.state, os.path.dirname(real)) as folder:
+            # One at a time, so that each sees the space that the others take.
+            with locked(host.state + "/snapshot.lock"):
+                snapshot(host, real, folder + "/snapshot", most)
+            return subprocess.call([*rsync, folder + "/snapshot"])
+    if not is_at_rest:
+        raise Problem("changing", "it is still being written at the source")
+    code = subprocess.call([*rsync, real])
+    if entry_of(service, path).version != version:
+        raise Problem("changing", "it changed at the source during the copy")
+    return code
+
+
+def has_journal(database: str) -> bool:
+    try:
+        return os.path.getsize(database + "-journal") > 0
+    except FileNotFoundError:
+        return False
+
+
+def snapshot(host: Host, database: str, target: str, most: int) -> None:
+    """Writes the database as of one moment, with what is only in its log. Raises Problem."""
+    # Not at the top: a Python without this module still copies all other files.
+    try:
+        import sqlite3
+    except ImportError as error:
+        raise Problem("error", f"the Python of {host.name} has no sqlite3 module") from error
+    try:
+        uri = f"file:{quote(os.fsencode(database))}?mode=ro"
+        opened = sqlite3.connect(uri, LOCK_SECONDS, isolation_level=None, uri=True)
+        with contextlib.closing(opened) as source:
+            # One transaction for the size and the pages; a writer cannot make it start over.
+            source.execute("BEGIN")
+            pages = source.execute("PRAGMA page_count").fetchone()[0]
+            size = pages * source.execute("PRAGMA page_size").fetchone()[0]
+            if size > most:
+                raise Problem("size", f"the database has {size_text(size)}")
+            host.disk_room(target, size)
+            with contextlib.closing(sqlite3.connect(target)) as copy:
+                copy.execute("PRAGMA journal_mode=OFF")
+                copy.execute("PRAGMA synchronous=OFF")
+                source.backup(copy)
+    except sqlite3.Error as error:
+        raise Problem("error", f"no snapshot could be made: {error}") from error

@@ -1,0 +1,145 @@
+"""Another node as a receiver sees it. Nothing that it says or sends is trusted."""
+
+from __future__ import annotations
+
+import contextlib
+import http.client
+import json
+import os
+import re
+import signal
+import subprocess
+import time
+from typing import NamedTuple
+from urllib.parse import quote
+
+from copy_host import Host
+from copy_rules import Busy, Problem, Rule
+from copy_send import MARK
+
+from rsync_command import SYSTEM_PATH, find_rsync
+from transfer_client import Channel, TransferError
+from transfer_listing import MAX_FILES, MAX_PROBLEMS, Entry, Patterns
+
+MAX_LISTING, LISTING_SECONDS = 12 << 20, 120
+VERSION = re.compile(r"[0-9a-f+-]{1,120}")
+# A copy has this long to begin, which includes a snapshot, and then has to keep this speed.
+START_SECONDS, LEAST_BYTES_PER_SECOND = 600, 20 << 10
+# The kernel stops an rsync that is sent more than was announced, or an endless list of files.
+LIMITED = 'ulimit -c 0; ulimit -f "$0" || exit; ulimit -v 2097152 2>/dev/null; exec "$@"'
+BLOCK, MAX_OUTPUT = 512, 8192
+SOURCE_PROBLEM = re.compile(rf"^{MARK} (changing|disk|size|error) (.*)", re.MULTILINE)
+TRANSFER_PROBLEM = re.compile(r"^p2p-fleet transfers: (?:\S+: )?(.*)", re.MULTILINE)
+
+
+class Listing(NamedTuple):
+    leads: bool
+    entries: list[Entry]
+    problems: list[str]
+
+
+def parse_listing(text: bytes, patterns: Patterns) -> Listing:
+    """Raises Problem for anything but files that were asked for."""
+    try:
+        answer = json.loads(text)
+        entries = [Entry(*one) for one in answer["files"][:MAX_FILES]]
+        problems = [str(one) for one in answer["problems"][:MAX_PROBLEMS]]
+        leads = answer["leads"] is True
+    except (ValueError, KeyError, TypeError, RecursionError) as error:
+        raise Problem("error", "its list of files cannot be read") from error
+    for entry in entries:
+        is_sound = (
+            [type(value) for value in entry] == [str, int, float, str, bool, bool]
+            and 0 <= entry.size < 1 << 50
+            and abs(entry.modified) < 1 << 40
+            and VERSION.fullmatch(entry.version)
+        )
+        if not is_sound or not patterns.matches(entry.path):
+            raise Problem("error", f"it lists what was not asked for: {entry.path!r:.100}")
+    return Listing(leads, sorted({entry.path: entry for entry in entries}.values()), problems)
+
+
+def failure_in(output: str, code: int) -> Problem | Busy:
+    at_source, on_the_way = SOURCE_PROBLEM.search(output), TRANSFER_PROBLEM.search(output)
+    if at_source:
+        return Problem(at_source[1], at_source[2])
+    if on_the_way:
+        return (
+            Busy() if on_the_way[1].startswith("busy:") else Problem("unreachable", on_the_way[1])
+        )
+    return Problem("error", f"rsync ended with {code}: {output.strip()}")
+
+
+class Source:
+    # Process groups of the copies under way.
+    running: set[int] = set()
+
+    def __init__(self, host: Host, name: str, address: tuple[str, int]) -> None:
+        self.name, self.address = name, address
+        self._ssh = os.path.join(host.folder, "bin", "ssh")
+
+    def list_files(self, rule: Rule) -> Listing:
+        """Raises Problem and Busy."""
+        channel = Channel(*self.address, "/.p2p/transfers/list")
+        request = json.dumps({"files": rule.files, "exclude": rule.exclude}).encode()
+        text, deadline = bytearray(), time.monotonic() + LISTING_SECONDS
+        try:
+            response = channel.request("POST", 0, request, patience=0)
+            while part := response.read1(64 << 10):
+                text += part
+                if len(text) > MAX_LISTING or time.monotonic() > deadline:
+                    raise Problem("error", "its list of files is too long, or comes too slowly")
+        except (TransferError, OSError, http.client.HTTPException) as error:
+            if str(error).startswith("busy:"):
+                raise Busy from error
+            if "no request of a transfer" in str(error):
+                raise Problem("error", "its forwarder is too old; run `up` for it") from error
+            raise Problem("unreachable", str(error)) from error
+        finally:
+            channel.connection.close()
+        return parse_listing(bytes(text), Patterns(rule.files, rule.exclude))
+
+    def fetch(self, entry: Entry, most: int, target: str) -> None:
+        """A file that is at `target` is the basis, so only the differences travel."""
+        options = ["--ignore-times", "-z" if entry.is_database else "--whole-file"]
+        self._rsync(entry, most, options, target, os.path.dirname(target))
+
+    def has_same(self, entry: Entry, local: str, folder: str) -> bool:
+        """Compares checksums; no contents travel. `folder` is for rsync's messages."""
+        options = ["--dry-run", "--checksum", "--out-format=differs"]
+        return "differs" not in self._rsync(entry, 2 * entry.size, options, local, folder)
+
+    def _rsync(self, entry: Entry, most: int, options: list[str], target: str, folder: str) -> str:
+        """Without -r, -l and -D, rsync makes nothing but a regular file. Returns its output."""
+        copy = f"rsync --copy={quote(entry.path, safe='')},{entry.version},{most}"
+        rsync = [find_rsync(), *options, "-e", self._ssh, "--rsync-path", copy]
+        blocks = max(most, MAX_OUTPUT) // BLOCK + 1
+        seconds = START_SECONDS + most / LEAST_BYTES_PER_SECOND
+        with open(os.path.join(folder, "output"), "w+b") as output:
+            process = subprocess.Popen(
+                ["/bin/sh", "-c", LIMITED, str(blocks), *rsync, f"{self.address[0]}:*", target],
+                stdin=subprocess.DEVNULL,
+                stdout=output,
+                stderr=output,
+                env={"PATH": SYSTEM_PATH, "LANG": "C.UTF-8"},
+                start_new_session=True,
+            )
+            self.running.add(process.pid)
+            try:
+                code = process.wait(seconds)
+            except subprocess.TimeoutExpired as error:
+                raise Problem("unreachable", f"the copy took more than {seconds:.0f} s") from error
+            finally:
+                end_group(process.pid)
+                process.wait()
+                self.running.discard(process.pid)
+            output.seek(0)
+            text = output.read(MAX_OUTPUT).decode(errors="replace")
+        if code != 0 or MARK in text:
+            raise failure_in(text, code)
+        return text
+
+
+def end_group(pid: int) -> None:
+    with contextlib.suppress(ProcessLookupError, PermissionError):
+        os.killpg(pid, signal.SIGKILL)

@@ -1,0 +1,65 @@
+"""
+Decides which links below the shared folders lead on. A team links a folder to another disk; a
+planted link, such as a "model" that a worker delivered as a link, must lead nowhere.
+"""
+
+from __future__ import annotations
+
+import os
+
+VOLUMES = ("/mnt", "/media", "/Volumes")
+HOMES = ("/root", "/home", "/Users")
+SYSTEM = (
+    *("/etc", "/var", "/usr", "/boot", "/proc", "/sys", "/dev", "/run", "/opt/ringrift-p2p"),
+    *("/private/etc", "/private/var", "/Library", "/System"),
+)
+
+
+def is_within(path: str, folder: str) -> bool:
+    return (path + "/").startswith(folder.rstrip("/") + "/")
+
+
+def leads_inside(path: str, folders: list[str], home: str) -> bool:
+    """Whether an absolute path ends in a shared folder, or in a data folder that one links to."""
+    roots = [os.path.realpath(folder) for folder in folders]
+
+    def is_shared(one: str) -> bool:
+        real = os.path.realpath(one)
+        return any(is_within(real, root) for root in roots)
+
+    if is_shared(path):
+        return True
+    step = "/"
+    for name in filter(None, path.split("/")):
+        parent, step = step, os.path.join(step, name)
+        is_shared_link = os.path.islink(step) and is_shared(parent)
+        if is_shared_link and is_data_link(step, os.path.dirname(folders[0]), home):
+            roots.append(os.path.realpath(step))
+    return is_shared(path)
+
+
+def is_data_link(link: str, service: str, home: str) -> bool:
+    """A link without a file's extension, to a folder on a volume or to one of the same name."""
+    name = os.path.basename(link)
+    target, service, home = map(os.path.realpath, (link, service, home))
+    if "." in name or not os.path.isdir(target) or is_private(target, service, home):
+        return False
+    own_disks = {os.stat(one).st_dev for one in ("/", service, home) if os.path.exists(one)}
+    return (
+        os.path.basename(target) == name
+        or os.stat(target).st_dev not in own_disks
+        or any(is_within(os.path.dirname(target), volume) for volume in VOLUMES)
+    )
+
+
+def is_private(target: str, service: str, home: str) -> bool:
+    """The system's folders, the checkout, homes, hidden folders, and all that contain one."""
+    parent = os.path.dirname(service)
+    checkout = parent if os.path.exists(parent + "/.git") else service
+    if "/." in target or is_within(target, checkout):
+        return True
+    if any(is_within(one, target) for one in (*SYSTEM, *HOMES, checkout, home)):
+        return True
+    if home != "/" and is_within(target, home):
+        return is_within(target, home + "/Library")
+    return any(is_within(target, one) for one in (*SYSTEM, *HOMES))

@@ -1,0 +1,164 @@
+"""Lists the files that a rule of copies matches, with what tells a receiver that one changed."""
+
+from __future__ import annotations
+
+import fnmatch
+import json
+import os
+import stat
+import time
+from typing import NamedTuple
+
+from rsync_command import Access, Denied
+
+SQLITE_HEADER = b"SQLite format 3\0"
+# They belong to a database, and are never copied by themselves.
+COMPANIONS = ("-wal", "-shm", "-journal")
+# A file that changed more recently may still be in the middle of a write.
+QUIET_SECONDS = 2.0
+MAX_FILES, MAX_DEPTH, MAX_PATH, MAX_PROBLEMS = 20_000, 16, 400, 5
+# Many stars make a match take very long.
+MAX_PATTERNS, MAX_STARS = 32, 4
+WALK_SECONDS = 20.0
+
+
+class Entry(NamedTuple):
+    # Below the ai-service folder.
+    path: str
+    # Of a database: with its write-ahead log.
+    size: int
+    modified: float
+    version: str
+    is_database: bool
+    is_quiet: bool
+
+
+def entry_of(service: str, path: str) -> Entry:
+    """Raises OSError, also for anything but a regular file."""
+    real = os.path.realpath(os.path.join(service, path))
+    info = os.stat(real)
+    if not stat.S_ISREG(info.st_mode):
+        raise OSError(f"{path} is not a regular file")
+    with open(os.open(real, os.O_RDONLY | os.O_NONBLOCK), "rb", buffering=0) as stream:
+        header = stream.read(28)
+    size, modified, version = info.st_size, info.st_mtime, f"{info.st_size}-{info.st_mtime_ns}"
+    is_database = header.startswith(SQLITE_HEADER)
+    if is_database:
+        # The change counter, for file systems with coarse times.
+        version += "-" + header[24:].hex()
+        log = log_of(real)
+        if log:
+            size, modified = size + log.st_size, max(modified, log.st_mtime)
+            version += f"-{log.st_size}-{log.st_mtime_ns}"
+    is_quiet = abs(time.time() - modified) >= QUIET_SECONDS
+    # A commit may be on the disk and not yet visible, so such a version never counts as final.
+    return Entry(path, size, modified, version + "+" * (not is_quiet), is_database, is_quiet)
+
+
+def log_of(database: str) -> os.stat_result | None:
+    """None also for the empty write-ahead log that any reader makes."""
+    try:
+        info = os.stat(database + "-wal")
+    except FileNotFoundError:
+        return None
+    return info if info.st_size else None
+
+
+class Patterns:
+    """Matches a path name by name. A state is a pattern's names that are still to be matched."""
+
+    def __init__(self, files: list[str], exclude: list[str]) -> None:
+        self._files = [tuple(one.split("/")) for one in files]
+        self._exclude = [tuple((one if "/" in one else "**/" + one).split("/")) for one in exclude]
+
+    def matches(self, path: str) -> bool:
+        names = path.split("/")
+        if len(names) > MAX_DEPTH or len(path) > MAX_PATH or not path.isprintable():
+            return False
+        if path.lower().endswith(COMPANIONS) or any(name[:1] in ("", ".") for name in names):
+            return False
+        return () in rests(self._files, names) and () not in rests(self._exclude, names)
+
+    def may_match_below(self, folder: str) -> bool:
+        names = folder.split("/")
+        is_excluded = ("**",) in rests(self._exclude, names)
+        return len(names) < MAX_DEPTH and not is_excluded and any(rests(self._files, names))
+
+
+def rests(patterns: list[tuple[str, ...]], names: list[str]) -> set[tuple[str, ...]]:
+    """What is left of the patterns after these names; an empty rest is a match."""
+    states = set(patterns)
+    for name in names:
+        pending, states = list(states), set()
+        for state in pending:
+            if state[:1] == ("**",):
+                states.update([state, ()] if len(state) == 1 else [state])
+                if state[1:] not in pending:
+                    pending.append(state[1:])
+            elif state and fnmatch.fnmatchcase(name, state[0]):
+                states.add(state[1:])
+    return states
+
+
+class Walk:
+    def __init__(self, patterns: Patterns, access: Access) -> None:
+        self.entries: list[Entry] = []
+        self.problems: list[str] = []
+        self._patterns, self._access = patterns, access
+        self._deadline = time.monotonic() + WALK_SECONDS
+        for folder in access.folders:
+            self._visit(os.path.basename(folder), ())
+        if time.monotonic() > self._deadline:
+            self.problems.insert(0, f"the files could not be listed in {WALK_SECONDS:.0f} s")
+        if len(self.entries) > MAX_FILES:
+            self.problems.insert(0, f"more than {MAX_FILES} files match; the newest are copied")
+            self.entries.sort(key=lambda entry: -entry.modified)
+
+    def _visit(self, path: str, above: tuple[tuple[int, int], ...]) -> None:
+        full = os.path.join(self._access.service, path)
+        try:
+            info = os.stat(full)
+            is_folder, identity = stat.S_ISDIR(info.st_mode), (info.st_dev, info.st_ino)
+            if is_folder:
+                is_wanted = identity not in above and self._patterns.may_match_below(path)
+            else:
+                is_wanted = stat.S_ISREG(info.st_mode) and self._patterns.matches(path)
+            if not is_wanted:
+                return
+            if os.path.islink(full) and not self._access.allows(full):
+                self.problems.append(f"{path} is a link that is not followed")
+            elif is_folder:
+                for name in os.listdir(full):
+                    if not name.startswith(".") and time.monotonic() < self._deadline:
+                        self._visit(f"{path}/{name}", (*above, identity))
+            else:
+                self.entries.append(entry_of(self._access.service, path))
+        except FileNotFoundError:
+            # Removed meanwhile, or a link to nothing.
+            return
+        except OSError as error:
+            self.problems.append(f"{path}: {error.strerror or error}")
+
+
+def listing(body: bytes, access: Access, leads: bool) -> bytes:
+    """The answer to a request with `files` and `exclude`. Raises Denied."""
+    try:
+        request = json.loads(body)
+        patterns = Patterns(checked(request["files"]), checked(request["exclude"]))
+    except (ValueError, KeyError, TypeError, RecursionError) as error:
+        raise Denied("this is no request for a list of files") from error
+    walk = Walk(patterns, access)
+    files, problems = walk.entries[:MAX_FILES], walk.problems[:MAX_PROBLEMS]
+    answer = {"leads": leads, "files": files, "problems": problems}
+    return json.dumps(answer, separators=(",", ":")).encode()
+
+
+def checked(patterns: object) -> list[str]:
+    if not isinstance(patterns, list) or len(patterns) > MAX_PATTERNS:
+        raise ValueError("no list of patterns")
+    for pattern in patterns:
+        if not isinstance(pattern, str) or len(pattern) > MAX_PATH:
+            raise ValueError("no pattern")
+        if any(name.count("*") > MAX_STARS for name in pattern.split("/")):
+            raise ValueError("too many stars")
+    return patterns

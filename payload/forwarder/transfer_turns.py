@@ -1,0 +1,42 @@
+"""Lets only a few requests run at a time, in the order of their arrival."""
+
+from __future__ import annotations
+
+import asyncio
+
+
+class Turns:
+    """One node never has all turns, so that a slow one does not hold up the others."""
+
+    def __init__(self, most: int, most_per_node: int) -> None:
+        self._most, self._most_per_node = most, most_per_node
+        self._holders: list[str] = []
+        self._waiting: dict[asyncio.Future[None], str] = {}
+
+    async def take(self, node: str, seconds: float) -> bool:
+        """False if the turn has not come in time."""
+        turn: asyncio.Future[None] = asyncio.get_running_loop().create_future()
+        self._waiting[turn] = node
+        self._hand_out()
+        try:
+            await asyncio.wait([turn], timeout=seconds)
+        except asyncio.CancelledError:
+            if turn.done():
+                self.give_back(node)
+            raise
+        finally:
+            self._waiting.pop(turn, None)
+        return turn.done()
+
+    def give_back(self, node: str) -> None:
+        self._holders.remove(node)
+        self._hand_out()
+
+    def _hand_out(self) -> None:
+        for turn, node in list(self._waiting.items()):
+            if len(self._holders) >= self._most:
+                return
+            if self._holders.count(node) < self._most_per_node:
+                del self._waiting[turn]
+                self._holders.append(node)
+                turn.set_result(None)
