@@ -28,6 +28,7 @@ export function restartCommand(): Command {
     .description("Restart the daemon on hosts, in waves that keep the quorum.")
     .argument("<hosts...>", HOSTS)
     .option("--end-jobs", END_JOBS)
+    .option("--service <name>", "restart this service of p2p:services instead; no daemon restarts")
     .addHelpText("after", notes(WAVES, EXIT_CODES, "Example: fleet restart 'vast-*' --stack prod"))
     .action(async (hosts: string[], options: RestartOptions) => {
       const { restart } = await import("./restart");
@@ -56,6 +57,7 @@ export function rollbackCommand(): Command {
 }
 
 interface DrainFlags extends OperateOptions {
+  readonly collect?: boolean;
   readonly end?: boolean;
   readonly timeout?: string;
 }
@@ -70,24 +72,28 @@ export function drainCommand(): Command {
       "--timeout <seconds>",
       "stop waiting after this time; 0 does not wait (default: no limit)",
     )
+    .option("--collect", "then copy the games and models that only they have to the leader")
     .option("--end", "let the hosts take work again")
     .addHelpText(
       "after",
       notes(
         "The host's path forwarder refuses new work; without p2p:paths, the command only waits. Selfplay that the daemon starts by itself goes on. A drain lasts until --end, also over a reboot or an `up`. Ctrl-C ends the waiting, not the drain.",
-        "Exit codes: 0 the jobs have ended (data may still exist only there), 1 not confirmed, or a host failed or could not be reached, 2 wrong usage, 3 jobs still run after --timeout, 130 interrupted.",
+        "Exit codes: 0 the jobs have ended (data may still exist only there), 1 not confirmed, or a host failed or could not be reached, or --collect could not copy a file, 2 wrong usage, 3 jobs still run after --timeout, 130 interrupted.",
         "Example: fleet drain vast-3 --timeout 7200",
       ),
     )
     .action(async (hosts: string[], options: DrainFlags) => {
-      const { end = false, timeout } = options;
+      const { collect = false, end = false, timeout } = options;
+      if (end && collect) throw new UsageError("--end copies nothing: omit --collect");
       if (end && timeout !== undefined) throw new UsageError("--end does not wait: omit --timeout");
       if (timeout !== undefined && !/^\d{1,9}$/.test(timeout))
         throw new UsageError(`--timeout: expected a number of seconds, got ${timeout}`);
       const { drain, endDrain } = await import("./drain");
       if (end) await withOpenLogins(() => endDrain(patternsOf(hosts), options));
       else
-        await withOpenLogins(() => drain(patternsOf(hosts), options, Number(timeout ?? Infinity)));
+        await withOpenLogins(() =>
+          drain(patternsOf(hosts), options, Number(timeout ?? Infinity), collect),
+        );
     });
 }
 

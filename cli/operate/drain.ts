@@ -1,5 +1,6 @@
 /** `fleet drain`: keeps new work away, waits for what runs, and lists the data that only these hosts have. */
 
+import { type Collected } from "../../components/drain/collect";
 import {
   describeDrain,
   isAllCopied,
@@ -13,7 +14,9 @@ import { type DrainFact } from "../../components/host/drainFacts";
 import { type Facts } from "../../components/host/facts";
 import { describeJobs } from "../../components/host/jobFacts";
 import { makeDialContext } from "../../components/host/probe/dialContext";
+import { type DeployHostPlan } from "../../hosts/plan/types";
 import { approve, interruptibly } from "./approval";
+import { collect, collectingLeader, describeCollected } from "./collect";
 import { Fleet, partition, type Reached, runAgent } from "./fleet";
 import { type OperateOptions } from "./options";
 import { type HostResult, printReport, type Report, tell } from "./results";
@@ -25,9 +28,14 @@ interface DrainResult extends HostResult {
   readonly jobs?: Waited["jobs"];
   /** null if the command was interrupted before it compared the files. */
   readonly data?: UniqueData | null;
+  /** With `--collect`, if there was something to collect. */
+  readonly collected?: Collected;
 }
 
 const SHOWN_FILES = 10;
+const COPY_FIRST = "Copy what you need before you give this machine back.";
+const STILL_WRITTEN =
+  "These were written since, or are databases in use, of which the leader has a snapshot.";
 const INTERRUPT_NOTICE = "no longer waiting; the drain stays until `fleet drain --end`";
 
 /** @param timeout seconds to wait for jobs */
@@ -35,11 +43,13 @@ export async function drain(
   patterns: readonly string[],
   options: OperateOptions,
   timeout: number,
+  collects = false,
 ): Promise<void> {
   const fleet = Fleet.open(patterns, options);
   if (!fleet) return;
+  const leader = collects ? collectingLeader(fleet) : null;
   const { reached, unusable } = await survey(fleet);
-  const plan = [...reached.map(planDrain), ...unusable];
+  const plan = [...reached.map((one) => planDrain(one, leader)), ...unusable];
   if (!(await approve("drain", plan, options))) return printReport(unconfirmed(plan), options.json);
   const report = await interruptibly(
     INTERRUPT_NOTICE,
@@ -47,7 +57,7 @@ export async function drain(
       const failures = await record("begin", reached);
       const drained = reached.filter(({ host }) => !failures.some((one) => one.host === host.name));
       const waited = await Promise.all(drained.map((one) => wait(fleet, one, timeout, signal)));
-      const results = signal.aborted ? waited : await withData(fleet, waited, signal);
+      const results = signal.aborted ? waited : await withData(fleet, waited, leader, signal);
       return {
         confirmed: true,
         interrupted: signal.aborted,
@@ -96,12 +106,13 @@ function unconfirmed(hosts: readonly HostResult[]): Report {
   return { confirmed: false, interrupted: false, hosts, advice: [] };
 }
 
-function planDrain({ host, facts }: Reached): HostResult {
+function planDrain({ host, facts }: Reached, leader: DeployHostPlan | null): HostResult {
   const jobs = facts.runningJobs ?? [];
   const remarks = [
     facts.drain ? describeDrain(facts.drain) : "",
     jobs.length > 0 ? `waits for ${describeJobs(jobs)}` : "no job runs",
     facts.drain ? "" : onlyWaits(facts.paths === null ? { forwarder: "absent" } : null),
+    leader ? `then copies what only it has to ${leader.name}` : "",
   ];
   return { host: host.name, outcome: "planned", detail: remarks.filter(Boolean).join("; ") };
 }
@@ -158,27 +169,40 @@ function describeRest(facts: Facts, awaited: Waited["jobs"]): string {
     : "no job runs";
 }
 
+/** @param leader collects the files first; null: they are only listed */
 async function withData(
-  { chosen, plan }: Fleet,
+  fleet: Fleet,
   results: readonly DrainResult[],
+  leader: DeployHostPlan | null,
   signal: AbortSignal,
 ): Promise<readonly DrainResult[]> {
-  const hosts = chosen
+  const hosts = fleet.chosen
     .filter(({ name }) => results.some((one) => one.host === name && one.outcome !== "unreachable"))
     .map(({ name, connection, aiServicePath }) => ({ name, connection, folder: aiServicePath }));
   for (const { name } of hosts) tell(name, "looking for copies of its games and models");
   const interrupted = new Promise<undefined>((resolve) =>
     signal.addEventListener("abort", () => resolve(undefined)),
   );
-  const found = await Promise.race([findUniqueData(hosts, plan), interrupted]);
-  return results.map((one) => ({ ...one, data: found?.get(one.host) ?? null }));
+  const copies =
+    leader && (await Promise.race([collect(fleet, leader, hosts, signal), interrupted]));
+  const found = signal.aborted
+    ? undefined
+    : await Promise.race([findUniqueData(hosts, fleet.plan), interrupted]);
+  return results.map((one): DrainResult => {
+    const [data, collected] = [found?.get(one.host) ?? null, copies?.get(one.host)];
+    if (!collected?.failed) return { ...one, data, ...(collected ? { collected } : {}) };
+    const detail = `${one.detail}; not everything was collected`;
+    return { ...one, outcome: "failed", detail, data, collected };
+  });
 }
 
-function adviceOn({ host, data }: DrainResult): string[] {
+function adviceOn({ host, data, collected }: DrainResult): string[] {
   if (!data) return [];
+  const rest = collected?.failed === 0 ? STILL_WRITTEN : COPY_FIRST;
   return [
+    ...(collected ? describeCollected(collected) : []).map((line) => `${host}: ${line}`),
     `${host}: ${summarizeData(data)}`,
     ...listFiles(data, SHOWN_FILES).map((line) => `  ${line}`),
-    ...(isAllCopied(data) ? [] : ["  Copy what you need before you give this machine back."]),
+    ...(isAllCopied(data) ? [] : [`  ${rest}`]),
   ];
 }

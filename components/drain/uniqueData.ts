@@ -11,6 +11,7 @@ import { selfManagedHosts } from "../../hosts/plan/selfManaged";
 
 /** Time limit for one scan of a host's folders. */
 const SCAN_SECONDS = 120;
+const MOST_PAGES = 100;
 
 export interface DataHost {
   readonly name: string;
@@ -35,12 +36,19 @@ const restAnswer = z.object({
   notCompared: count,
 });
 
+/** One page of the files without a copy. */
+const namesAnswer = z.object({ paths: list(text(400), 1000), isLast: z.boolean() });
+
 interface Search {
   /** Hosts that were searched for copies. */
   readonly comparedWith: readonly string[];
   /** Hosts that could not be searched, and may have copies. */
   readonly notAsked: readonly string[];
 }
+
+type Plan = Pick<FleetPlan, "hosts" | "coordinator">;
+/** `copied`: fingerprints of the host's files that another host has. */
+type Comparison = Parsed<Search & { readonly copied: readonly string[] }>;
 
 export type UniqueData =
   | ({ readonly known: true } & z.infer<typeof restAnswer> & Search)
@@ -50,10 +58,43 @@ export type UniqueData =
  * @param leaving hosts whose data is in question. Their copies do not count for each other, nor do those of drained hosts.
  * @returns a result for each of them; never rejects because of a host
  */
-export async function findUniqueData(
+export function findUniqueData(
   leaving: readonly DataHost[],
-  plan: Pick<FleetPlan, "hosts" | "coordinator">,
+  plan: Plan,
 ): Promise<Map<string, UniqueData>> {
+  return search(leaving, plan, async (host, found, context): Promise<UniqueData> => {
+    if (!found.ok) return { known: false, reason: found.error };
+    const { copied, ...searched } = found.value;
+    const rest = await ask(host, "describe", copied, restAnswer, context);
+    if (!rest.ok) return { known: false, reason: rest.error };
+    return { known: true, ...rest.value, ...searched };
+  });
+}
+
+/** The paths of all these files, relative to the ai-service folder. */
+export function findUniquePaths(
+  leaving: readonly DataHost[],
+  plan: Plan,
+): Promise<Map<string, Parsed<string[]>>> {
+  return search(leaving, plan, async (host, found, context): Promise<Parsed<string[]>> => {
+    if (!found.ok) return found;
+    const paths: string[] = [];
+    for (let page = 0; page < MOST_PAGES; page++) {
+      const after = paths.at(-1) ?? "";
+      const more = await ask(host, "name", found.value.copied, namesAnswer, context, after);
+      if (!more.ok) return more;
+      paths.push(...more.value.paths);
+      if (more.value.isLast) return { ok: true, value: paths };
+    }
+    return { ok: false, error: "there are too many" };
+  });
+}
+
+async function search<T>(
+  leaving: readonly DataHost[],
+  plan: Plan,
+  conclude: (host: DataHost, found: Comparison, context: DialContext) => Promise<T>,
+): Promise<Map<string, T>> {
   const staying = [...plan.hosts.values()].flatMap((host): DataHost[] =>
     host.action === "deploy" && !host.selfManaged && !leaving.some(({ name }) => name === host.name)
       ? [{ name: host.name, connection: host.connection, folder: host.aiServicePath }]
@@ -66,7 +107,10 @@ export async function findUniqueData(
   const closed = selfManagedHosts(plan).map(({ name }) => name);
   const context = makeDialContext();
   const results = await Promise.all(
-    leaving.map(async (host) => [host.name, await compare(host, rounds, closed, context)] as const),
+    leaving.map(async (host) => {
+      const found = await compare(host, rounds, closed, context);
+      return [host.name, await conclude(host, found, context)] as const;
+    }),
   );
   await context.credentials.close();
   return new Map(results);
@@ -78,9 +122,9 @@ async function compare(
   rounds: readonly (readonly DataHost[])[],
   closed: readonly string[],
   context: DialContext,
-): Promise<UniqueData> {
+): Promise<Comparison> {
   const own = await ask(host, "list", [], fingerprintsAnswer, context);
-  if (!own.ok) return { known: false, reason: own.error };
+  if (!own.ok) return own;
   const missing = new Set(own.value.fingerprints);
   const comparedWith: string[] = [];
   const notAsked: string[] = [];
@@ -99,24 +143,19 @@ async function compare(
     );
   }
   const copied = own.value.fingerprints.filter((fingerprint) => !missing.has(fingerprint));
-  const rest = await ask(host, "describe", copied, restAnswer, context);
-  if (!rest.ok) return { known: false, reason: rest.error };
-  return {
-    known: true,
-    ...rest.value,
-    comparedWith: comparedWith.sort(),
-    notAsked: [...notAsked, ...(missing.size > 0 ? closed : [])].sort(),
-  };
+  const unknown = [...notAsked, ...(missing.size > 0 ? closed : [])].sort();
+  return { ok: true, value: { copied, comparedWith: comparedWith.sort(), notAsked: unknown } };
 }
 
 async function ask<T extends z.ZodType>(
   { connection, folder }: DataHost,
-  action: "list" | "find" | "describe",
+  action: "list" | "find" | "describe" | "name",
   fingerprints: readonly string[],
   schema: T,
   context: DialContext,
+  after = "",
 ): Promise<Parsed<z.infer<T>>> {
-  const request = JSON.stringify({ action, folder, fingerprints, seconds: SCAN_SECONDS });
+  const request = JSON.stringify({ action, folder, fingerprints, after, seconds: SCAN_SECONDS });
   const stdin = `${readSource("payload/drain/data_files.py")}\nmain(${JSON.stringify(request)})\n`;
   const command = `exec ${PYTHON} -IB -`;
   const deadline = SCAN_SECONDS * 1000;

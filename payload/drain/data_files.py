@@ -10,6 +10,7 @@ from __future__ import annotations
 import hashlib
 import json
 import os
+import re
 import signal
 import stat
 from typing import Any, Iterator, NamedTuple
@@ -27,6 +28,8 @@ NOT_DATA = (".log", ".lock", ".tmp", ".pid", "-shm")
 SAMPLE_BYTES = 64 << 10
 MAX_FINGERPRINTS = 8000
 MAX_LISTED = 100
+PAGE_FILES, PAGE_BYTES = 1000, 200_000
+COLLECTED = "data/collected"
 
 
 class DataFile(NamedTuple):
@@ -39,7 +42,7 @@ class DataFile(NamedTuple):
 class Scan:
     """The files below a host's data folders: models first, then the newest."""
 
-    def __init__(self, service: str) -> None:
+    def __init__(self, service: str, more: tuple[str, ...] = ()) -> None:
         self.unreadable = 0
         self._seen: set[tuple[int, int]] = set()
         # Parts of the daemon append "ai-service" to its folder.
@@ -47,7 +50,7 @@ class Scan:
         found = [
             file
             for root in roots
-            for folder, kind in FOLDERS.items()
+            for folder, kind in {**dict.fromkeys(more, "games"), **FOLDERS}.items()
             for file in self._walk(f"{root}/{folder}", kind)
         ]
         self.files = sorted(found, key=lambda file: (file.kind != "model", -file.modified))
@@ -96,8 +99,29 @@ def find_copies(service: str, wanted: set[str]) -> dict[str, object]:
     if os.path.exists(BASE + "/paths/drain/operator.json"):
         return {"fingerprints": [], "drained": True}
     sizes = {one.partition("-")[0] for one in wanted}
-    found = {fingerprint(file) for file in Scan(service).files if f"{file.size:x}" in sizes}
+    files = Scan(service, (COLLECTED, *_places_of_copies())).files
+    found = {fingerprint(file) for file in files if f"{file.size:x}" in sizes}
     return {"fingerprints": sorted(wanted & found)}
+
+
+def _places_of_copies() -> list[str]:
+    """Where the rules of p2p:copies put the workers' files."""
+    try:
+        with open(BASE + "/paths/copies.json") as stream:
+            return [rule["into"] for rule in json.load(stream)["rules"] if "into" in rule]
+    except FileNotFoundError:
+        return []
+
+
+def name_rest(service: str, copied: set[str], after: str) -> dict[str, object]:
+    """A page of the paths without a copy. A log or a journal stands for its database."""
+    rest = (file for file in Scan(service).files if not copied or fingerprint(file) not in copied)
+    paths = {re.sub(r"-(wal|journal)$", "", _shown(file.path, service, 400)) for file in rest}
+    left = sorted(path for path in paths if path > after)
+    page = left[:PAGE_FILES]
+    while len(json.dumps(page)) > PAGE_BYTES:
+        page = page[: len(page) // 2]
+    return {"paths": page, "isLast": len(page) == len(left)}
 
 
 def describe_rest(service: str, copied: set[str]) -> dict[str, object]:
@@ -117,9 +141,9 @@ def describe_rest(service: str, copied: set[str]) -> dict[str, object]:
     }
 
 
-def _shown(path: str, service: str) -> str:
+def _shown(path: str, service: str, longest: int = 300) -> str:
     relative = path[len(service) + 1 :] if path.startswith(service + "/") else path
-    return os.fsencode(relative).decode("utf-8", "replace")[:300]
+    return os.fsencode(relative).decode("utf-8", "replace")[:longest]
 
 
 def _service_folder(given: str | None) -> str:
@@ -138,6 +162,8 @@ def _answer(request: dict[str, Any]) -> dict[str, object]:
         return list_fingerprints(Scan(service))
     if request["action"] == "find":
         return find_copies(service, fingerprints)
+    if request["action"] == "name":
+        return name_rest(service, fingerprints, request["after"])
     return describe_rest(service, fingerprints)
 
 

@@ -1,0 +1,55 @@
+/** `fleet drain --collect`: brings the games and models that only a host has to the leader. */
+
+import { type Collected, collectAt, notCollected } from "../../components/drain/collect";
+import { oneLine, plural, size } from "../../components/drain/text";
+import { type DataHost, findUniquePaths } from "../../components/drain/uniqueData";
+import { makeDialContext } from "../../components/host/probe/dialContext";
+import { carriesTransfers, stepsToTransfers } from "../../components/transfers/mode";
+import { type DeployHostPlan } from "../../hosts/plan/types";
+import { UsageError } from "../usageError";
+import { type Fleet } from "./fleet";
+import { tell } from "./results";
+
+/** @throws UsageError if nothing could be collected, before any host is drained */
+export function collectingLeader({ plan, settings, chosen }: Fleet): DeployHostPlan {
+  if (!carriesTransfers(settings))
+    throw new UsageError(`--collect needs transfers: ${stepsToTransfers(settings)}`);
+  const leader = plan.hosts.get(plan.coordinator ?? "");
+  if (leader?.action !== "deploy") throw new UsageError("--collect: the fleet has no leader");
+  if (chosen.some(({ name }) => name === leader.name))
+    throw new UsageError(
+      `--collect brings files to the leader, and that is ${leader.name}`,
+      "Leave it out, or move the leader first: fleet leader NAME",
+    );
+  return leader;
+}
+
+/** One host after the other, so that each sees the disk space that the others have left. */
+export async function collect(
+  { plan }: Fleet,
+  leader: DeployHostPlan,
+  hosts: readonly DataHost[],
+  signal: AbortSignal,
+): Promise<Map<string, Collected>> {
+  const results = new Map<string, Collected>();
+  const context = makeDialContext();
+  for (const [name, found] of await findUniquePaths(hosts, plan)) {
+    if (signal.aborted) break;
+    if (!found.ok) results.set(name, notCollected(`its files could not be listed: ${found.error}`));
+    else if (found.value.length > 0) {
+      tell(name, `copying ${plural(found.value.length, "file")} to ${leader.name}`);
+      results.set(name, await collectAt(leader, name, found.value, context));
+    }
+  }
+  await context.credentials.close();
+  return results;
+}
+
+export function describeCollected({ files, bytes, folder, failed, problems }: Collected): string[] {
+  const copied = `collected ${plural(files, "file")} (${size(bytes)}) in ${folder} on the leader`;
+  return [
+    ...(files > 0 ? [copied] : []),
+    ...problems.map((problem) => `not collected: ${oneLine(problem)}`),
+    ...(failed > problems.length ? [`not collected: ${failed - problems.length} more`] : []),
+  ];
+}
