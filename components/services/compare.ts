@@ -6,7 +6,6 @@ import { type Drift } from "../host/drift";
 import { type Facts } from "../host/facts";
 import { type ActivateSpec, type Release, type ReleasedService } from "../host/spec";
 import { teamName } from "./names";
-import { isFault } from "./status";
 
 const label = (name: string): string => `p2p:services.${name}`;
 
@@ -22,7 +21,9 @@ function compareService(service: ReleasedService, facts: Facts): Drift[] {
   const name = teamName(service.name);
   const [what, found] = [label(name), facts.teamServices?.[name]];
   if (!found?.installed) return [{ what, want: "running", is: "absent" }];
-  if (isFault(found)) return [{ what, want: "running", is: `${found.condition}: ${found.why}` }];
+  // Also a standby: the host that is to run the service leads again.
+  if (found.condition !== "running")
+    return [{ what, want: "running", is: `${found.condition}: ${found.why}` }];
   return compareInstalled(what, service, found.installed, facts);
 }
 

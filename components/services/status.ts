@@ -24,14 +24,10 @@ export function judgeServices(facts: Pick<Facts, "teamServices">): ServiceStatus
     .map(([name, found]) => ({
       name,
       state: found.condition,
-      isFault: isFault(found),
+      isFault: found.condition !== "running" && found.condition !== "standby",
       detail: found.why ?? "",
       restarts: found.exits,
       startedAt: found.since,
       leaderOnly: found.leaderOnly,
     }));
-}
-
-export function isFault({ condition }: TeamServiceFact): boolean {
-  return condition !== "running" && condition !== "standby";
 }

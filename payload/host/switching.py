@@ -183,6 +183,9 @@ def roll_back(run: Run, switch: dict[str, Any], spec: dict[str, Any], service: A
     digest, began = switch["fallback"]["digest"], time.time()
     is_done = undo(run, switch, service, switch["restarts"])
     is_done = is_done and run.step("rollback health", wait_for_health, service, spec)
+    if not is_done:
+        # A move goes on without an old leader whose daemon is down, so its loop must not return.
+        team_control.remove_others(run, switch["target"]["digest"])
     is_done = is_done and not team_control.wait_for_all(run, digest, switch["services"], began)
     run.more["rollback"] = {"to": digest, "ok": is_done}
     if not is_done:

@@ -22,7 +22,6 @@ TYPE_CHECKING = False
 if TYPE_CHECKING:
     from typing import Any, Collection
 
-WELL = ("running", "standby")
 # For the supervisor and the runner, on top of a service's own `startSeconds`.
 SLACK_SECONDS = 30
 
@@ -80,7 +79,7 @@ def refuse_second_loop(spec: dict[str, Any]) -> None:
 def start(run: Run, spec: dict[str, Any], is_forced: bool = False) -> bool:
     """Installs a service, and restarts it unless it runs as the release describes it."""
     name = label(spec["name"])
-    is_current = support.started(spec["name"]) == spec["digest"] and condition_of(spec) in WELL
+    is_current = support.started(spec["name"]) == spec["digest"] and condition_of(spec) == "running"
     is_due = is_forced or not is_current
     if is_due and not run.step(name, refuse_second_loop, spec):
         return False

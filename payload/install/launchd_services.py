@@ -51,7 +51,7 @@ def is_current(spec: dict[str, Any]) -> bool:
     record = service_record.load(name)
     condition = service_record.condition(supervised, record, spec["readySeconds"], time.time())
     started = state.load().get("launchdStarted", {}).get(name)
-    return started == spec["digest"] and condition in team_control.WELL
+    return started == spec["digest"] and condition == "running"
 
 
 def install(spec: dict[str, Any]) -> tuple[str, str] | None:

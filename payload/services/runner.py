@@ -77,24 +77,25 @@ def successor(program: dict[str, Any]) -> str | None:
     return leader_start.successor(*program["leader"]) if program.get("leader") else None
 
 
-def wait_for_turn(name: str) -> tuple[dict[str, Any], dict[str, Any]]:
-    """Returns the release and its program, once that may start."""
-    told = None
+def wait_for_release(name: str) -> tuple[dict[str, Any], dict[str, Any]]:
+    """Returns the release and its program, once they are whole."""
+    is_told = False
     while True:
+        is_whole = not is_switching()
         with open(CURRENT + "/release.json", "rb") as stream:
             release = json.load(stream)
         programs = {one["name"]: one["program"] for one in release.get("services", [])}
-        if is_switching() or name not in programs:
-            wait = "waiting", "a switch of releases is unfinished"
-        elif leader := successor(programs[name]):
-            wait = "standby", f"{leader} leads now"
-        else:
+        if is_whole and name in programs:
             return release, programs[name]
-        if wait != told:
-            told = wait
-            say(f"not started: {wait[1]}")
-            record(name, wait[0], why=wait[1])
+        if not is_told:
+            is_told = True
+            tell_pause(name, "waiting", "a switch of releases is unfinished")
         time.sleep(POLL_SECONDS)
+
+
+def tell_pause(name: str, state: str, why: str) -> None:
+    say(f"not running: {why}")
+    record(name, state, why=why)
 
 
 def relay(source: IO[bytes], kept: bytearray) -> None:
@@ -160,9 +161,13 @@ def serve(name: str) -> None:
     """Returns when the program has ended by itself. The supervisor then starts the next runner."""
     # What a runner that was killed has left behind.
     family.end(FAMILY_STOP_SECONDS)
-    ending = None
-    while ending is None:
-        ending, output = run_once(name, *wait_for_turn(name))
+    release, program = wait_for_release(name)
+    ending, output = (None, "") if successor(program) else run_once(name, release, program)
+    if ending is None:
+        tell_pause(name, "standby", f"{successor(program) or 'another host'} leads now")
+        # If this host is chosen again, a run restarts the runner, after the other has stopped.
+        while True:
+            signal.pause()
     say(f"the program {ending}")
     exits = [*service_record.recent_exits(service_record.load(name), time.time()), time.time()]
     record(name, "ended", exits=exits, ending=ending, output=output)

@@ -38,6 +38,8 @@ onLab(title, () => {
 
   const install = (options = "") => atConsole(`sh /root/h4-node/install.sh ${options}`);
 
+  const services = async () => (await atConsole("pgrep -cxf 'sleep 86399'")).split("\n")[0];
+
   async function copyFolder(): Promise<void> {
     const out = join(folder, "h4-node");
     const written = await fleet.command(
@@ -83,6 +85,8 @@ onLab(title, () => {
     await fleet.setSecret("p2p:identitySecret", IDENTITY);
     fleet.configure("p2p:identity", "required");
     fleet.configure("p2p:relay", "on");
+    const idle = { command: "sleep 86399", hosts: "leader", startSeconds: 1 };
+    fleet.configure("p2p:services", { idle });
   });
   afterAll(async () => {
     await (fleet as LabFleet | undefined)?.lab.down();
@@ -155,7 +159,9 @@ onLab(title, () => {
     await atConsole(`rm ${MODEL}`);
     expect(await trainOnce(fleet.lab, silent)).toMatchObject({ leader: "h4" });
     expect(await install()).not.toContain("changed");
+    expect(await services()).toBe("1");
     expect(await install("--uninstall --end-jobs")).toMatch(/exit 0$/);
+    expect(await services()).toBe("0");
     expect(await fleet.startedAt("h4")).toBeNull();
     const left = `ls -d /opt/ringrift-p2p /etc/ringrift /Library/LaunchDaemons/* ${MODEL} 2> /dev/null`;
     expect(await atConsole(left)).toBe(`${MODEL}\nexit 2`);

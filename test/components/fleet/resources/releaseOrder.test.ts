@@ -10,6 +10,7 @@ import { hold, type Work } from "../../../../components/fleet/work";
 import { type Facts, NOTHING_FOUND } from "../../../../components/host/facts";
 import { type RunningJob } from "../../../../components/host/jobFacts";
 import { renderActivate, renderPrepare } from "../../../../components/host/render";
+import { specsWith } from "../../services/read";
 import { planOf } from "../../host/plans";
 import { CONNECTION, dialled, ON_MOCKS, quietly, startMocks } from "../../mocks";
 
@@ -72,7 +73,7 @@ const withWork = (task: Task, work: Work): Task => ({
   activate: { ...task.activate, work },
 });
 
-type Reply = "failed" | "lost" | "deferred" | "not soaked";
+type Reply = "failed" | "service failed" | "lost" | "deferred" | "not soaked";
 
 /**
  * @param replies by command, for its first runs; all others succeed
@@ -92,7 +93,8 @@ async function ship(
     const reply = replies[name]?.shift();
     const verdict = {
       phase: "activate",
-      ok: reply !== "failed",
+      ok: reply !== "failed" && reply !== "service failed",
+      switched: reply === "service failed",
       outcome: reply === "deferred" ? reply : undefined,
       soaked: soakSeconds > 0 && reply === undefined ? soakSeconds : undefined,
     };
@@ -328,5 +330,34 @@ describe("a change of voters", () => {
     const { order, waiting } = await ship(steps({ jobs: [TRAINING] }));
     expect(order).toEqual(["v3 soaks"]);
     expect(waiting["v2"]).toBe("deferred: the change of voters waits for v1");
+  });
+});
+
+describe("services", () => {
+  const changing = (name: string): Task => {
+    const { activate } = specsWith(planOf({ name }), { a: { command: "a", hosts: "all" } });
+    return host(name, {}, { activate: { spec: activate, work: NEEDED }, keepsRunning: true });
+  };
+
+  it("change on one worker first, whose failure holds the others", async () => {
+    const hosts = ["v1", "w1", "w2"].map(changing);
+    const many = { maxParallel: 10 };
+    expect((await ship(hosts, {}, many)).order).toEqual([
+      "w1",
+      expect.anything(),
+      expect.anything(),
+    ]);
+    const { order, waiting } = await ship(hosts, { "w1-activate": ["service failed"] }, many);
+    expect([order, waiting["w2"]]).toEqual([["w1"], expect.stringContaining("w1 failed")]);
+  });
+
+  it("that fail on the old leader do not leave the fleet without one", async () => {
+    const hosts = [
+      host("v1", { commit: NEW }, { handover: "from" }),
+      host("v2", { commit: NEW }, { handover: "to" }),
+      withWork(host("v3", { commit: NEW }), { kind: "in-order" }),
+    ];
+    expect((await ship(hosts, { "v1-activate": ["service failed"] })).order).toEqual(["v1", "v2"]);
+    expect((await ship(hosts, { "v1-activate": ["failed"] })).order).toEqual(["v1"]);
   });
 });
