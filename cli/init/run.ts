@@ -98,6 +98,9 @@ export async function runInit(given: string, options: InitOptions): Promise<void
     source
       ? `Hosts get the daemon's code at commit ${source.commit}.`
       : "Each host needs the daemon's code at its ringrift_path; p2p:source can put it there.",
+    ...(written.includes(`Pulumi.${stack}.yaml`)
+      ? ["The leader also runs the training loop: see p2p:services."]
+      : []),
   ];
   process.stdout.write(renderResult(result, written.includes(DEFAULT_INVENTORY) ? about : []));
 }

@@ -1,8 +1,9 @@
-/** Creates a stack's settings file that lists every setting with its meaning and default, commented out. */
+/** Creates a stack's settings file that lists every setting with its meaning, and with its default where it is not set. */
 
-import { parse, stringify } from "yaml";
+import { parse } from "yaml";
 import { SECRETS } from "../../components/fleet/settings/secrets";
 import { DEFAULT_INVENTORY } from "../inventoryFile";
+import { renderSetting, RINGRIFT_SETTINGS } from "./ringrift";
 import { type Source } from "./source";
 
 interface ConfigKey {
@@ -20,8 +21,7 @@ const WIDTH = 100;
 export function renderStackFile(project: string, stack: string, source?: Source): string {
   const { config } = parse(project) as { config: Readonly<Record<string, ConfigKey>> };
   const keys = Object.entries(config).filter(([name]) => name !== "inventory");
-  const yaml = (name: string, value: unknown): string =>
-    stringify({ [`p2p:${name}`]: value }, { compat: "yaml-1.1", lineWidth: 0 }).trim();
+  const chosen: Readonly<Record<string, unknown>> = { ...RINGRIFT_SETTINGS, source };
   return [
     `# Settings of the stack ${stack}. Uncomment a key to set it; the value shown is its default.`,
     "# Keys that commands have set are at the end of the file: change those there.",
@@ -29,9 +29,9 @@ export function renderStackFile(project: string, stack: string, source?: Source)
     "config:",
     ...keys.flatMap(([name, { default: value, description }]) => [
       ...wrap(description),
-      name === "source" && source
-        ? yaml(name, source).replace(/^/gm, "  ")
-        : `  # ${yaml(name, value)}`,
+      chosen[name]
+        ? renderSetting(name, chosen[name]).replace(/^/gm, "  ")
+        : `  # ${renderSetting(name, value)}`,
       "",
     ]),
     "  # `npx fleet secrets` makes the random secrets. Others are set by command, which asks for them:",

@@ -15,6 +15,8 @@ import { dependencyFor, projectAround, whyNotInCi } from "../../cli/init/depende
 import { firstInventory } from "../../cli/init/inventory";
 import { nextCommands } from "../../cli/init/next";
 import { findSource } from "../../cli/init/source";
+import { RINGRIFT_COPIES } from "../../components/copies/ringrift";
+import { RINGRIFT_SERVICES } from "../../components/services/ringrift";
 import { loadInventory } from "../../hosts/inventory";
 import { dependencies } from "../../package.json";
 import { fleet } from "./run";
@@ -59,6 +61,18 @@ describe("fleet init", () => {
       expect(check).toMatchObject({ code: 0, stderr: "" });
       expect(check.stdout).toContain("1 host: 1 deploy");
     }
+  });
+
+  it("sets the training loop with its guards, the copies and a long claim", () => {
+    init();
+    const { config } = parse(read("Pulumi.prod.yaml"), { version: "1.1" }) as { config: object };
+    expect(config).toEqual({
+      "p2p:inventory": "distributed_hosts.yaml",
+      "p2p:env": { RINGRIFT_QUEUE_MAX_CLAIMED_AGE_HOURS: "6" },
+      "p2p:services": RINGRIFT_SERVICES,
+      "p2p:copies": RINGRIFT_COPIES,
+    });
+    expect(read("Pulumi.prod.yaml")).toMatch(/# .* destroy Vast.*\n +VAST_IDLE_ENABLED: "false"/);
   });
 
   it("never changes an existing file, and names it", () => {
