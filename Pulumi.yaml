@@ -150,6 +150,12 @@ config:
     default: "on"
     description: >-
       Nodes fetch models and training data from each other, through the forwarders (docs/transfers.md).
+  copies:
+    type: object
+    default: {}
+    description: >-
+      Rules, by name, for files that nodes keep current: models to the workers, games to the leader
+      (docs/transfers.md).
   env:
     type: object
     default: {}
@@ -175,6 +181,10 @@ config:
     description: >-
       Limits for the daemon with its jobs, on hosts with systemd. A change restarts these daemons
       (docs/limits.md). Keys: memory (no limit), processes (systemd's default).
+  services:
+    type: object
+    default: {}
+    description: The team's own programs beside the daemon, by name (docs/services.md).
   selfProvisioning:
     type: object
     default: {}
@@ -190,7 +200,8 @@ config:
       (true), prometheus (required), alertmanager (required), hosts (the leader, and a voter of another
       provider), port (8777), retention.days (30), retention.size (2GB), runbook (docs/runbook.md), receiver
       (none), alerts.noWorkMinutes (10), alerts.gpuIdleMinutes (30), alerts.stalledMinutes (10),
-      alerts.gameMinutes (120), alerts.modelMinutes (1440).
+      alerts.gameMinutes (120), alerts.modelMinutes (1440), alerts.trainingFileMinutes (1440),
+      alerts.promotedModelMinutes (4320), alerts.completionMinutes (60), alerts.claimMinutes (10).
   shard:
     type: object
     default: {}

@@ -275,6 +275,32 @@ export interface Settings {
   >;
   /** Nodes fetch models and training data from each other, through the forwarders ([docs/transfers.md](docs/transfers.md)). */
   readonly transfers?: Input<boolean | "true" | "on" | "false" | "off">;
+  /** Rules, by name, for files that nodes keep current: models to the workers, games to the leader ([docs/transfers.md](docs/transfers.md#copies)). */
+  readonly copies?: Input<
+    Readonly<
+      Record<
+        string,
+        Input<{
+          /** The source: `leader`, or `workers` for every other node. */
+          readonly from: Input<"leader" | "workers">;
+          /** The receivers: `leader`, `workers`, `trainers`, or host patterns. */
+          readonly to: Input<string | readonly Input<string>[]>;
+          /** Patterns below `models/` and `data/`, with `*`, `?` and `**`. */
+          readonly files: Input<readonly Input<string>[]>;
+          /** Patterns for names or paths that are left out. */
+          readonly exclude?: Input<readonly Input<string>[]>;
+          /** For files from workers: they land in `INTO/NODE/` at the leader. */
+          readonly into?: Input<string>;
+          /** Seconds between two looks at a source. */
+          readonly interval?: Input<number>;
+          /** A larger SQLite database is not copied. */
+          readonly maxDatabase?: Input<string>;
+          /** For files from workers: the most in `INTO/NODE/`. */
+          readonly quota?: Input<string>;
+        }>
+      >
+    >
+  >;
   /** Environment variables of every daemon and its jobs: [docs/jobs.md](docs/jobs.md). */
   readonly env?: Input<Readonly<Record<string, unknown>>>;
   /** Python packages for jobs: a requirements file in the checkout, or a list ([docs/jobs.md](docs/jobs.md)). */
@@ -290,6 +316,28 @@ export interface Settings {
     /** Processes and threads of the daemon and its jobs together. */
     readonly processes?: Input<number>;
   }>;
+  /** The team's own programs beside the daemon, by name ([docs/services.md](docs/services.md)). */
+  readonly services?: Input<
+    Readonly<
+      Record<
+        string,
+        Input<{
+          /** Runs in the daemon's folder, without a shell; `python` is the daemon's. */
+          readonly command: Input<string | readonly string[]>;
+          /** `leader`, `all`, or host patterns. */
+          readonly hosts: Input<string | readonly string[]>;
+          /** Variables on top of the daemon's. */
+          readonly env?: Input<Readonly<Record<string, unknown>>>;
+          /** Limit for it and its children, on hosts with systemd: `8G`, or `25%`. */
+          readonly memory?: Input<string>;
+          /** Ports that the firewall covers like the daemon's. */
+          readonly ports?: Input<readonly Input<number>[]>;
+          /** It counts as started when it has run for this long. */
+          readonly startSeconds?: Input<number>;
+        }>
+      >
+    >
+  >;
   /** Lets rented machines join without a run: [docs/rentals.md](docs/rentals.md). */
   readonly selfProvisioning?: Input<{
     /** `false` turns it off without deleting the settings. */
@@ -358,6 +406,14 @@ export interface Settings {
       readonly gameMinutes?: Input<number>;
       /** The leader gets no new model: `NoNewResults`. */
       readonly modelMinutes?: Input<number>;
+      /** No training file changes at the leader: `NoNewResults`. */
+      readonly trainingFileMinutes?: Input<number>;
+      /** No promoted model changes at the leader: `NoNewResults`. */
+      readonly promotedModelMinutes?: Input<number>;
+      /** Jobs fail or wait, and none is completed: `NothingCompletes`. */
+      readonly completionMinutes?: Input<number>;
+      /** A claimed job may be without a process: `JobAbandoned`. */
+      readonly claimMinutes?: Input<number>;
     }>;
   } | null>;
   /** Splits the fleet over several stacks: [docs/scale.md](docs/scale.md). */
