@@ -1,8 +1,8 @@
 import { type Command } from "commander";
 import { type CloudflareStatus } from "../../lab/fleet/cloudflare";
 import { type Lab } from "../../lab/fleet/lab";
+import { type Round } from "../../lab/fleet/round";
 import { type TailnetStatus } from "../../lab/fleet/tailnet";
-import { type TrainedModel } from "../../lab/fleet/training";
 import { guarded, labSubcommand } from "./action";
 
 /** `fleet lab status` */
@@ -22,7 +22,7 @@ export function statusCommand(): Command {
 export async function statusReport(
   lab: Lab,
   json: boolean,
-  training: TrainedModel | null = null,
+  training: Round | null = null,
 ): Promise<string> {
   const [hosts, tailnet, cloudflare] = await Promise.all([
     lab.status(),

@@ -1,7 +1,7 @@
 import { type Command } from "commander";
 import { type Lab } from "../../lab/fleet/lab";
 import { LabError } from "../../lab/fleet/labError";
-import { type TrainedModel } from "../../lab/fleet/training";
+import { type Round } from "../../lab/fleet/round";
 import { guarded, labSubcommand } from "./action";
 import { converge } from "./converge";
 import { progress, type VisibleProgress } from "./progress";
@@ -66,23 +66,26 @@ async function up(options: UpOptions): Promise<void> {
   }
 }
 
-/** Trains if the lab has forwarders and the stand-in. Returns a failure, so that the recap comes first. */
-async function train(lab: Lab, shown: VisibleProgress): Promise<TrainedModel | LabError | null> {
-  if (lab.record.paths !== true || lab.record.checkout !== undefined) return null;
-  const { trainOnce } = await import("../../lab/fleet/training");
+/** Runs the round if the lab was booted for it. Returns a failure, so that the recap comes first. */
+async function train(lab: Lab, shown: VisibleProgress): Promise<Round | LabError | null> {
+  if (lab.record.trainer === undefined) return null;
+  const { goRound } = await import("../../lab/fleet/round");
   try {
-    return await trainOnce(lab, shown);
+    return await goRound(lab, lab.record.trainer, shown);
   } catch (error) {
     if (error instanceof LabError) return error;
     throw error;
   }
 }
 
-function trainingReport({ leader, worker, model, sha256 }: TrainedModel): string {
+function trainingReport(round: Round): string {
+  const { leader, worker, game, model, sha256, promoted, receivers } = round;
   return `
 Leader: ${leader}, and every other daemon follows it.
+Game: the container ${worker} played one, and ${leader} has it in ${game}.
 Model: the container ${worker} trained ${model}, and ${leader} fetched it.
 SHA-256 on both: ${sha256}
+Promoted: ${promoted} is that model, on every worker: ${receivers.join(", ")}.
 `;
 }
 

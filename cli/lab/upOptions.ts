@@ -31,6 +31,7 @@ export interface UpOptions {
 export function labOptions(options: UpOptions): LabOptions {
   const { id, inventory, machines, checkout, requirements: file } = options;
   const listed = file === undefined ? [] : parseRequirements(readInput(file), file);
+  const paths = options.paths ?? inventory === undefined;
   return {
     id,
     inventory,
@@ -38,7 +39,8 @@ export function labOptions(options: UpOptions): LabOptions {
     checkout: checkout === undefined ? undefined : findAiService(checkout),
     python: options.python === undefined ? undefined : readPython(options.python),
     requirements: checkout === undefined ? listed : withDaemonPackages(listed),
-    paths: options.paths ?? inventory === undefined,
+    paths,
+    round: paths && options.converge && checkout === undefined,
     diskSize: options.disk === undefined ? undefined : positive("--disk", options.disk),
     with: options.with === undefined ? undefined : parseServices(options.with),
   };

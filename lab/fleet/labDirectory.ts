@@ -42,6 +42,8 @@ export interface LabRecord {
   // These are absent in labs that an older version started.
   readonly requirements?: readonly string[];
   readonly paths?: boolean;
+  /** The container that plays and trains in a lab with the training loop and copies. */
+  readonly trainer?: string;
   readonly python?: SharedPython;
   /** MiB. */
   readonly diskSize?: number;

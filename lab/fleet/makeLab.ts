@@ -21,6 +21,7 @@ import { type Progress, silent } from "./progress";
 import { projectRoot } from "../../cli/projectRoot";
 import { checkPythonOnHosts, describePython } from "./python";
 import { fillTeamWheels, type TeamWheels } from "./requirements";
+import { trainingContainer } from "./roundSettings";
 import { assertIsolated } from "./isolation";
 import { startTailnet } from "./tailnet";
 import { fillTailnetCache } from "./tailnetCache";
@@ -97,6 +98,7 @@ export async function makeLab(options: LabOptions): Promise<MadeLab> {
       python,
       requirements,
       paths,
+      trainer: options.round ? trainingContainer(inventory, machines) : undefined,
       diskSize,
     };
     await startPackageIndex(directory, guard.init.pid, cache, wheels?.folder);

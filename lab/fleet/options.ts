@@ -17,6 +17,8 @@ export interface LabOptions {
   readonly requirements?: readonly string[];
   /** Whether the stack gets path forwarders, relays and a fleet secret. @default false */
   readonly paths?: boolean;
+  /** Whether the stack gets the training loop and copies, if a container can train. Needs `paths`. @default false */
+  readonly round?: boolean;
   /** Size of each host's disk in MiB; the used part takes memory. @default 768, more with a checkout or requirements */
   readonly diskSize?: number;
   /** Services besides the hosts. @default none */

@@ -18,6 +18,7 @@ import { type LabRecord } from "./labDirectory";
 import { labEngine } from "./labEngine";
 import { LabError } from "./labError";
 import { projectRoot } from "../../cli/projectRoot";
+import { roundSettings } from "./roundSettings";
 import { tailnetSettings } from "./tailnet";
 
 /**
@@ -41,11 +42,12 @@ export function stackConfig(
 }
 
 /** The stack settings that follow from the options a lab was booted with. */
-function optionSettings({ paths, requirements = [] }: LabRecord): Record<string, unknown> {
+function optionSettings({ paths, requirements = [], trainer }: LabRecord): Record<string, unknown> {
   return {
     // Containers accept no connections, so they need the relay.
     ...(paths === true && { "p2p:paths": { enabled: true }, "p2p:relay": "on" }),
     ...(requirements.length > 0 && { "p2p:requirements": requirements }),
+    ...(trainer !== undefined && roundSettings(trainer)),
   };
 }
 

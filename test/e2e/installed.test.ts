@@ -46,7 +46,7 @@ onLab(title, () => {
 
   let files: readonly string[];
 
-  it("boots hosts, converges them, and ends with one leader that has a container's model", async () => {
+  it("boots hosts, converges them, and ends with the round from a container's game to a promoted model", async () => {
     const { inventory, machines } = smallLab(folder, { hosts, voters });
     files = ["--inventory", inventory, "--machines", machines];
     // The lab's own fleet has paths by default.
@@ -55,13 +55,24 @@ onLab(title, () => {
     for (const host of hosts) expect(up.stdout).toMatch(new RegExp(`│ ${host} .* healthy `));
 
     const closing =
-      /^Leader: h1,.*\nModel: the container c1 trained (\S+), .*\nSHA-256 on both: (\w{64})\n$/m;
+      /^Leader: h1,.*\nGame: the container c1 .* in (\S+)\.\nModel: the container c1 trained (\S+), .*\nSHA-256 on both: (\w{64})\nPromoted: (\S+) .*: h2, c1\.\n$/m;
     expect(up.stdout).toMatch(closing);
-    const [, model = "", sha256 = ""] = closing.exec(up.stdout) ?? [];
+    const [, game = "", model = "", sha256 = "", promoted = ""] = closing.exec(up.stdout) ?? [];
     const file = `ringrift/ai-service/${model}`;
     const { stdout } = await lab("ssh", "h1", `sha256sum ${file}; head -n 1 ${file}`);
     expect(stdout).toContain(sha256);
     expect(stdout).toContain('"host": "c1"');
+
+    expect(game).toMatch(/^data\/games\/synced\/c1\/.*\/games\.db$/);
+    const read = `cd ringrift/ai-service; test -s ${game} && grep -ao '{"c1": 1}' data/training/*.npz && sha256sum data/training/*.npz`;
+    const [games, data] = (await lab("ssh", "h1", read)).stdout.split(/\n| {2}/);
+    expect(games).toBe('{"c1": 1}');
+    expect(stdout).toContain(`"data_sha256": "${data}"`);
+    const checkouts = { h2: "ringrift", c1: "/workspace/ringrift" };
+    for (const [host, checkout] of Object.entries(checkouts))
+      expect(
+        (await lab("ssh", host, `sha256sum ${checkout}/ai-service/${promoted}`)).stdout,
+      ).toContain(sha256);
   });
 
   it("takes the daemon's port without killing the forwarder, which has it at other addresses", async () => {

@@ -7,7 +7,6 @@ import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { type FleetStatus } from "../../cli/status/look";
 import { machineFacts, whyNoLab } from "../../lab/fleet/machineCheck";
-import { silent } from "../../lab/fleet/progress";
 import { trainOnce } from "../../lab/fleet/training";
 import { until } from "../../lab/fleet/until";
 import { LabFleet } from "./labFleet";
@@ -108,7 +107,7 @@ onLab(title, () => {
     await copyFolder();
     expect(await install()).toMatch(/h4 is installed, and its daemon is healthy\nexit 0$/);
     expect(await fleet.leadership(HOSTS)).toEqual({ leaders: ["h4"], granted: true });
-    expect(await trainOnce(fleet.lab, silent)).toMatchObject({ leader: "h4", worker: "c1" });
+    expect(await trainOnce(fleet.lab, "c1")).toMatchObject({ leader: "h4", worker: "c1" });
     expect(await statusWhen(({ leader }) => leader?.state === "one")).toMatchObject({
       voters: { alive: 2, quorum: 2 },
       leader: { state: "one", leaders: ["h4"] },
@@ -157,7 +156,7 @@ onLab(title, () => {
     expect(await install()).toMatch(/its daemon is healthy\nexit 0$/);
     expect(await fleet.leadership(HOSTS)).toEqual({ leaders: ["h4"], granted: true });
     await atConsole(`rm ${MODEL}`);
-    expect(await trainOnce(fleet.lab, silent)).toMatchObject({ leader: "h4" });
+    expect(await trainOnce(fleet.lab, "c1")).toMatchObject({ leader: "h4" });
     expect(await install()).not.toContain("changed");
     expect(await services()).toBe("1");
     expect(await install("--uninstall --end-jobs")).toMatch(/exit 0$/);

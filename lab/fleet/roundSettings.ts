@@ -1,0 +1,42 @@
+/** The stack settings with which a lab's work goes round: RingRift's own entries, at a faster pace. */
+
+import { RINGRIFT_COPIES } from "../../components/copies/ringrift";
+import { RINGRIFT_SERVICES } from "../../components/services/ringrift";
+import { loadInventory } from "../../hosts/inventory";
+import { isAlive, type Machine } from "../hosts/machine";
+
+const COPY_SECONDS = 5;
+
+/** The first container that the program deploys, and that has a GPU for games and training. */
+export function trainingContainer(
+  inventory: string,
+  machines: readonly Machine[],
+): string | undefined {
+  const { fleet, plan } = loadInventory(inventory, "inventory");
+  const found = machines.find((machine) => {
+    const { name, kind, gpus } = machine;
+    const host = fleet?.hosts.get(name);
+    const isWorker = plan?.hosts.get(name)?.action === "deploy" && name !== plan.coordinator;
+    const isEnabled = host?.trainingEnabled !== false && host?.selfplayEnabled !== false;
+    return isAlive(machine) && kind !== "systemd" && gpus && isWorker && isEnabled;
+  });
+  return found?.name;
+}
+
+/** @param trainer the node that gets the loop's training jobs */
+export function roundSettings(trainer: string): Record<string, unknown> {
+  const loop = RINGRIFT_SERVICES["training-loop"];
+  const knobs = { RINGRIFT_STANDIN_LOOP_SECONDS: "1", RINGRIFT_STANDIN_LOOP_TARGET_NODE: trainer };
+  const copies = Object.entries(RINGRIFT_COPIES).map(([name, rule]) => [
+    name,
+    { ...rule, interval: COPY_SECONDS },
+  ]);
+  return {
+    "p2p:services": {
+      "training-loop": { ...loop, env: { ...loop.env, ...knobs }, startSeconds: 2 },
+    },
+    "p2p:copies": Object.fromEntries(copies),
+    // Other games begin only after the first round, so that its model is not replaced while it is on its way.
+    "p2p:env": { RINGRIFT_STANDIN_CLAIM_SECONDS: "3", RINGRIFT_STANDIN_JOBS_SECONDS: "900" },
+  };
+}
