@@ -2,18 +2,13 @@
 
 import os
 from contextlib import suppress
-from typing import Tuple
-
-
-def _no_load() -> Tuple[float, float, float]:
-    return 0.0, 0.0, 0.0
 
 
 def _idle(interval: object = None, percpu: bool = False) -> object:
     return [0.0] * (os.cpu_count() or 1) if percpu else 0.0
 
 
-os.getloadavg = _no_load
+os.getloadavg = lambda: (0.0, 0.0, 0.0)
 with suppress(ImportError):
     import psutil
 

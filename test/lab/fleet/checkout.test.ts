@@ -91,7 +91,7 @@ describe("a team's checkout", () => {
     const ask = ["-Bc", "import os; print(os.getloadavg.__name__, os.getloadavg())"];
     const env = { ...process.env, PYTHONPATH: copy };
     expect(execFileSync("python3", ask, { env, encoding: "utf8" })).toBe(
-      "own\n_no_load (0.0, 0.0, 0.0)\n",
+      "own\n<lambda> (0.0, 0.0, 0.0)\n",
     );
   });
 

@@ -39,7 +39,7 @@ def replace_daemon() -> None:
 
 
 def watch_daemon(node: OwnNode) -> None:
-    """Replaces a daemon that has too few peers or does not answer, or sees under half of the hosts."""
+    """Replaces a daemon that has too few peers, or sees under half of the hosts."""
     limit = environment.number("RINGRIFT_P2P_MAX_FAILURES", 3)
     if node.hosts.is_relayed(node.node_id):
         limit = FAILURES_BEHIND_NAT
