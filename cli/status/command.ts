@@ -55,7 +55,7 @@ export function statusCommand(): Command {
       "after",
       notes(
         "For a healthy node, the time is the start of its daemon. For others, it is the first of the successive probes that found this state; results are stored in ~/.cache/p2p-fleet.",
-        "Exit codes: 0 every node is HEALTHY, 1 some are not, there is no leader or more than one, a tunnel's name is open to everybody, or --strict finds problems (docs/work.md), 2 wrong usage, 3 the voters have no quorum.",
+        "Exit codes: 0 every node is HEALTHY, 1 some are not, there is no leader or more than one, a tunnel's name is open to everybody, or --strict finds problems (docs/queue.md), 2 wrong usage, 3 the voters have no quorum.",
         "Example: fleet status --watch --html /srv/www/fleet.html",
       ),
     )

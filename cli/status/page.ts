@@ -43,7 +43,8 @@ ${refresh === undefined ? "" : `<meta http-equiv="refresh" content="${refresh}">
 <p>As of ${time(at.toISOString())}</p>
 <div class="cards">
 ${leaderCard(status)}
-${workCard(status)}${queueCard(status)}
+${workCard(status)}
+${queueCard(status)}
 ${costCard(cost)}${checksCard(status)}
 </div>
 ${problemList(problems)}<h2>By provider</h2>

@@ -17,6 +17,8 @@ import {
 import { moreRows, SHOWN_ROWS } from "./section";
 
 const SHOWN_HOSTS = 3;
+/** A longer table is folded, so that the table of hosts stays near the top. */
+const OPEN_ROWS = 5;
 
 export function problemList(problems: readonly Problem[]): string {
   if (problems.length === 0) return "";
@@ -92,5 +94,7 @@ export function copyTable(hosts: readonly RoundHost[]): string {
 
 function shortTable<Row>(columns: Column<Row>[], rows: readonly Row[], omitted = 0): string {
   if (rows.length === 0) return "";
-  return table(columns, rows.slice(0, SHOWN_ROWS)) + small(moreRows(rows.length + omitted));
+  const html = table(columns, rows.slice(0, SHOWN_ROWS)) + small(moreRows(rows.length + omitted));
+  if (rows.length <= OPEN_ROWS) return html;
+  return `<details><summary>${rows.length + omitted} rows</summary>${html}</details>`;
 }

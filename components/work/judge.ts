@@ -34,7 +34,9 @@ export function judgeWork(
   ofLeader: WorkLimits | undefined,
 ): WorkStatus | undefined {
   if (!facts?.work) return undefined;
-  const { expected, isCoordinator, limits: own, queue: _, ...figures } = facts.work;
+  const { expected, isCoordinator, limits: own, ...figures } = facts.work;
+  // It belongs to the fleet, not to the host that has read it.
+  delete figures.queue;
   const limits = effectiveLimits(own, ofLeader ?? own);
   const isExpected = expected.selfplay || expected.training;
   const switchedOff = isCoordinator ? "coordinator" : "disabled";

@@ -1,4 +1,4 @@
-"""On a monitor: reads the leader's queue, in a thread of its own, so that a busy leader delays no other metric."""
+"""On a monitor: reads the leader's queue in a thread, so that a busy leader delays no metric."""
 
 from __future__ import annotations
 

@@ -15,9 +15,9 @@ import http_get
 # Importing `typing` would slow every probe down.
 TYPE_CHECKING = False
 if TYPE_CHECKING:
-    from typing import Any
+    from typing import Any, Dict
 
-    Item = dict[str, Any]
+    Item = Dict[str, Any]
 
 # The daemon's own totals span its whole life, and it may delete jobs that are older than this.
 WINDOW_SECONDS = 2 * 3600

@@ -2,6 +2,7 @@
 
 import { type FleetStatus, type HostStatus } from "../../cli/status/look";
 import { fleetCost, priceOf } from "../../components/cost/cost";
+import { type Queue } from "../../components/work/queueFacts";
 import { type WorkStatus } from "../../components/work/types";
 import { loadInventory } from "../../hosts/inventory";
 
@@ -32,6 +33,49 @@ const IDLE: WorkStatus = {
 };
 const FULL = "disk 74 % full (limit 70 %)";
 
+const ERROR = "subprocess_failed:rc=1:hex8_2p";
+const NONE = { running: 0, completed: 0, failed: 0, lastError: null };
+const QUEUE: Queue = {
+  ...{ leader: "hetzner-1", error: null, windowSeconds: 7200, lastError: ERROR },
+  ...{ pending: 12, running: 1, completed: 14, failed: 3, failedInARow: 0 },
+  ...{ completedAgeSeconds: 40, pendingAgeSeconds: 300, nodesOmitted: 0, claims: [] },
+  types: [
+    { ...NONE, type: "selfplay", pending: 12, completed: 12 },
+    { type: "training", pending: 0, running: 1, completed: 2, failed: 3, lastError: ERROR },
+  ],
+  nodes: [
+    { ...NONE, node: "vast-1", type: "training", failed: 3, ownFailures: 3, lastError: ERROR },
+    { ...NONE, node: "lambda-1", type: "training", running: 1, completed: 2, ownFailures: 0 },
+    { ...NONE, node: "lambda-2", type: "selfplay", completed: 12, ownFailures: 0 },
+  ],
+};
+const FAILURES = `3 training jobs in a row have failed, while other nodes complete them; last error: ${ERROR}`;
+const LOOP = {
+  name: "training-loop",
+  state: "running",
+  isFault: false,
+  detail: "",
+  restarts: 0,
+  startedAt: 1,
+  leaderOnly: true,
+} as const;
+const CURRENT = {
+  files: 0,
+  bytes: 0,
+  seconds: 0,
+  text: "current",
+  failing: [],
+  waiting: [],
+  rules: [],
+};
+const BEHIND = {
+  ...CURRENT,
+  files: 1,
+  bytes: 98e6,
+  seconds: 70,
+  text: "1 file (93 MiB) behind for 1 min",
+};
+
 export type ExampleHost = Partial<HostStatus> & { readonly host: string; readonly costs?: string };
 
 export const EXAMPLE_HOSTS: readonly ExampleHost[] = [
@@ -39,11 +83,16 @@ export const EXAMPLE_HOSTS: readonly ExampleHost[] = [
     host: "hetzner-1",
     costs: "0.05 EUR",
     voter: true,
+    services: [LOOP],
     work: { ...IDLE, gpuPercent: null, memoryPercent: 23, excused: "coordinator" },
   },
   { host: "lambda-1", costs: "1.49", work: { ...WORKING, selfplayJobs: 0, trainingJobs: 1 } },
-  { host: "lambda-2", work: { ...WORKING, gpuPercent: 78, memoryPercent: 58, diskPercent: 47 } },
-  { host: "vast-1", costs: "0.34", work: WORKING },
+  {
+    host: "lambda-2",
+    copies: CURRENT,
+    work: { ...WORKING, gpuPercent: 78, memoryPercent: 58, diskPercent: 47 },
+  },
+  { host: "vast-1", costs: "0.34", work: WORKING, copies: BEHIND },
   {
     host: "vast-2",
     costs: "0.41",
@@ -89,6 +138,8 @@ export function exampleStatus(examples: readonly ExampleHost[] = EXAMPLE_HOSTS):
       silent: [],
       warnings: [],
     },
+    queue: QUEUE,
+    problems: [{ kind: "jobs-fail", host: "vast-1", text: FAILURES }],
     cost: fleetCost(hosts, plan, fleet),
     tunnels: null,
   };

@@ -7,19 +7,22 @@ const textOf = (html: string) => html.replace(/(<[^>]*>)+/g, "|");
 
 describe("the status page", () => {
   const page = renderPage(exampleStatus(), EXAMPLE_TIME);
-  const lineWith = (start: string) => page.split("\n").find((line) => line.startsWith(start)) ?? "";
+  const hostTable = page.slice(page.indexOf("<h2>Hosts"));
+  const lineWith = (start: string) =>
+    hostTable.split("\n").find((line) => line.startsWith(start)) ?? "";
 
-  it("has leader, work and cost at the top", () => {
+  it("has leader, work, queue and cost at the top", () => {
     const cards = page.slice(0, page.indexOf("<table>")).match(/<section>.*/g) ?? [];
     expect(cards.map(textOf)).toEqual([
       "|Leader|hetzner-1|1 of 1 voters alive, quorum 1, margin 0|",
       "|Work|9 jobs on 3 of 5 nodes|gets no work: vast-2|",
+      "|Queue|12 pending, 1 running|14 completed and 3 failed in the last 2 h|",
       "|Cost|at least $69.60 + €1.20 a day|unreachable: $6.96 a day (vast-4)|broken: $8.88 a day (vast-3)|idle: $9.84 a day (vast-2)|price unknown: lambda-2|",
     ]);
   });
 
   it("lists broken hosts first, then those without work", () => {
-    const names = [...page.matchAll(/^<tr><td>(\w+-\d)</gm)].map(([, name]) => name);
+    const names = [...hostTable.matchAll(/^<tr><td>(\w+-\d)</gm)].map(([, name]) => name);
     expect(names.join(" ")).toBe("vast-3 vast-4 vast-2 hetzner-1 lambda-1 lambda-2 vast-1");
   });
 
@@ -64,7 +67,7 @@ interface Measured {
 const MEASURE = `(frame) => {
   const { documentElement: root, body, images } = frame.document;
   const { backgroundColor, color } = frame.getComputedStyle(body);
-  const rows = [...body.querySelector("table:last-of-type tbody").rows];
+  const rows = [...body.querySelector("body > table:last-of-type tbody").rows];
   const width = (element) => element.getBoundingClientRect().width;
   return {
     isTooWide: root.scrollWidth > root.clientWidth,
@@ -114,8 +117,8 @@ const MEASURE = `(frame) => {
           bars: [91, 42, 31],
         });
         expect(tallestRow).toBeLessThan(250);
-        // The summary does not grow with the fleet: it fits three screens.
-        expect(hostsAt).toBeLessThan(2400);
+        // The summary does not grow with the fleet: it fits four screens.
+        expect(hostsAt).toBeLessThan(3200);
       }
     });
   },

@@ -31,6 +31,7 @@ import {
   queryOn,
   withReceiver,
 } from "./monitoringLab";
+import { queueAlertTests } from "./queueAlerts";
 import { type Message, type Receiver } from "./receiver";
 import { breakHosts, expectVerdicts, faultsFor, type Round } from "./verdicts";
 import { workAlertTests } from "./workAlerts";
@@ -374,6 +375,11 @@ const asOver = (title: string): string => title.replace(/^\d+ ×/, "OK:");
 });
 
 (why === null && isLong ? describe : describe.skip)("the alerts about work", workAlertTests);
+
+(why === null && isLong ? describe : describe.skip)(
+  "status and alerts about the queue",
+  queueAlertTests,
+);
 
 (why === null && process.env["FAULT_MATRIX"] === "1" ? describe : describe.skip)(
   "preview, status and the metrics",

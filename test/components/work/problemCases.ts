@@ -13,13 +13,17 @@ const [MINUTE, HOUR, DAY] = [60, 3600, 86_400];
 /** As the daemon lists it, but its times are seconds before now. */
 type Job = Readonly<Record<string, string | number>>;
 
-const ended = (status: string) => (node: string, type: string, ...ages: number[]): Job[] =>
-  ages.map((age) => ({ status, claimed_by: node, work_type: type, completed_at: age }));
+const ended =
+  (status: string) =>
+  (node: string, type: string, ...ages: number[]): Job[] =>
+    ages.map((age) => ({ status, claimed_by: node, work_type: type, completed_at: age }));
 const [completed, failed, timedOut] = [ended("completed"), ended("failed"), ended("timeout")];
 const claimed = (node: string, type: string, age: number): Job[] => [
   { status: "claimed", claimed_by: node, work_type: type, claimed_at: age, work_id: `j${age}` },
 ];
-const pending = (age: number): Job[] => [{ status: "pending", work_type: "selfplay", created_at: age }];
+const pending = (age: number): Job[] => [
+  { status: "pending", work_type: "selfplay", created_at: age },
+];
 
 type Host = Partial<WorkFact> & {
   readonly uptime?: number;
@@ -51,12 +55,18 @@ export const PROBLEM_CASES: Readonly<Record<string, Case>> = {
 
   "a node that fails where another completes": { jobs: V1_FAILS, problems: [["jobs-fail", "v1"]] },
   "that node, drained": { jobs: V1_FAILS, v1: { isDrained: true }, problems: [] },
-  "that node, after it has completed one": { jobs: [...V1_FAILS, completed("v1", "training", 5)], problems: [] },
+  "that node, after it has completed one": {
+    jobs: [...V1_FAILS, completed("v1", "training", 5)],
+    problems: [],
+  },
   "a node outside the inventory whose jobs time out": {
     jobs: [timedOut("guest", "training", 90, 60, 30), completed("v2", "training", 600)],
     problems: [["jobs-fail", "guest"]],
   },
-  "two failures": { jobs: [failed("v1", "training", 60, 30), completed("v2", "training", 10)], problems: [] },
+  "two failures": {
+    jobs: [failed("v1", "training", 60, 30), completed("v2", "training", 10)],
+    problems: [],
+  },
   "failures from before the window": {
     jobs: [failed("v1", "training", 3 * HOUR, 4 * HOUR, 30), completed("v2", "training", 10)],
     problems: [],
@@ -66,11 +76,19 @@ export const PROBLEM_CASES: Readonly<Record<string, Case>> = {
     problems: [],
   },
   "tournaments that failed everywhere until there was a model": {
-    jobs: [failed("v1", "tournament", 90, 80, 70), failed("v2", "tournament", 60), completed("v2", "tournament", 10)],
+    jobs: [
+      failed("v1", "tournament", 90, 80, 70),
+      failed("v2", "tournament", 60),
+      completed("v2", "tournament", 10),
+    ],
     problems: [],
   },
   "a type that has begun to fail everywhere": {
-    jobs: [completed("v2", "training", 900), failed("v1", "training", 90, 80, 70), failed("v2", "training", 60)],
+    jobs: [
+      completed("v2", "training", 900),
+      failed("v1", "training", 90, 80, 70),
+      failed("v2", "training", 60),
+    ],
     problems: [],
   },
 
@@ -89,10 +107,21 @@ export const PROBLEM_CASES: Readonly<Record<string, Case>> = {
     v1: { claimProcesses: 1 },
     problems: [],
   },
-  "jobs that wait while no node is meant to work": { jobs: [pending(HOUR + 60)], v1: OFF, v2: { isDrained: true }, problems: [] },
+  "jobs that wait while no node is meant to work": {
+    jobs: [pending(HOUR + 60)],
+    v1: OFF,
+    v2: { isDrained: true },
+    problems: [],
+  },
 
-  "a claim without a process": { jobs: [claimed("v1", "training", 11 * MINUTE)], problems: ABANDONED },
-  "a claim that may still be fetching its data": { jobs: [claimed("v1", "training", 9 * MINUTE)], problems: [] },
+  "a claim without a process": {
+    jobs: [claimed("v1", "training", 11 * MINUTE)],
+    problems: ABANDONED,
+  },
+  "a claim that may still be fetching its data": {
+    jobs: [claimed("v1", "training", 9 * MINUTE)],
+    problems: [],
+  },
   "claims that wait behind the training of their batch": {
     jobs: [claimed("v1", "training", HOUR), claimed("v1", "selfplay", HOUR - 1)],
     v1: { claimProcesses: 1 },
@@ -104,20 +133,50 @@ export const PROBLEM_CASES: Readonly<Record<string, Case>> = {
     problems: ABANDONED,
   },
   "a gauntlet, which runs in the daemon": { jobs: [claimed("v1", "gauntlet", HOUR)], problems: [] },
-  "a gauntlet from before the daemon's restart": { jobs: [claimed("v1", "gauntlet", HOUR)], v1: { uptime: 30 * MINUTE }, problems: ABANDONED },
-  "a claim of a node whose processes are unknown": { jobs: [claimed("guest", "training", HOUR)], problems: [] },
+  "a gauntlet from before the daemon's restart": {
+    jobs: [claimed("v1", "gauntlet", HOUR)],
+    v1: { uptime: 30 * MINUTE },
+    problems: ABANDONED,
+  },
+  "a claim of a node whose processes are unknown": {
+    jobs: [claimed("guest", "training", HOUR)],
+    problems: [],
+  },
 
-  "a daemon that sees no GPU": { v1: { seesGpu: false }, v2: { seesGpu: true }, problems: [["gpu-unseen", "v1"]] },
-  "a GPU that is broken, or not meant to work": { v1: { seesGpu: false, isGpuBroken: true }, v2: { seesGpu: false, ...OFF }, problems: [] },
+  "a daemon that sees no GPU": {
+    v1: { seesGpu: false },
+    v2: { seesGpu: true },
+    problems: [["gpu-unseen", "v1"]],
+  },
+  "a GPU that is broken, or not meant to work": {
+    v1: { seesGpu: false, isGpuBroken: true },
+    v2: { seesGpu: false, ...OFF },
+    problems: [],
+  },
 
-  "old files of the loop beside new candidates": { h1: { ...STALE, modelAgeSeconds: 60 }, problems: BOTH_STALE },
-  "files of the loop just within their limits": { h1: { trainingFileAgeSeconds: DAY - 60, promotedModelAgeSeconds: 3 * DAY - 60 }, v1: STALE, problems: [] },
-  "candidates, of which none was ever promoted": { h1: { modelAgeSeconds: 60 }, problems: [["promoted-models-stale"]] },
+  "old files of the loop beside new candidates": {
+    h1: { ...STALE, modelAgeSeconds: 60 },
+    problems: BOTH_STALE,
+  },
+  "files of the loop just within their limits": {
+    h1: { trainingFileAgeSeconds: DAY - 60, promotedModelAgeSeconds: 3 * DAY - 60 },
+    v1: STALE,
+    problems: [],
+  },
+  "candidates, of which none was ever promoted": {
+    h1: { modelAgeSeconds: 60 },
+    problems: [["promoted-models-stale"]],
+  },
   "the first candidates": { h1: { modelAgeSeconds: 60, uptime: DAY }, problems: [] },
   "old files where nobody trains": { h1: STALE, v1: NO_TRAINING, v2: NO_TRAINING, problems: [] },
   "old files on a drained leader": { h1: { ...STALE, isDrained: true }, problems: [] },
   "old copies of a self-managed leader's files": { h1: null, v1: STALE, problems: BOTH_STALE },
-  "new copies of them on one host": { h1: null, v1: STALE, v2: { trainingFileAgeSeconds: 60, promotedModelAgeSeconds: 60 }, problems: [] },
+  "new copies of them on one host": {
+    h1: null,
+    v1: STALE,
+    v2: { trainingFileAgeSeconds: 60, promotedModelAgeSeconds: 60 },
+    problems: [],
+  },
 };
 
 /** The probe's summary and the exporter's page for each list of jobs, from the code that runs on hosts. */
@@ -141,19 +200,26 @@ print(json.dumps({name: read(jobs) for name, jobs in json.load(sys.stdin).items(
 let summaries: Record<string, { queue: unknown; page: string }> | undefined;
 
 function summaryOf(name: string): { queue: QueueFact; page: string } {
-  const lists = Object.entries(PROBLEM_CASES).map(([key, { jobs = [] }]) => [key, jobs?.flat() ?? null]);
+  const lists = Object.entries(PROBLEM_CASES).map(([key, { jobs = [] }]) => [
+    key,
+    jobs?.flat() ?? null,
+  ]);
   const input = JSON.stringify(Object.fromEntries(lists));
-  summaries ??= JSON.parse(execFileSync("python3", ["-Bc", SUMMARIZE], { input, encoding: "utf8" })) as typeof summaries;
+  summaries ??= JSON.parse(
+    execFileSync("python3", ["-Bc", SUMMARIZE], { input, encoding: "utf8" }),
+  ) as typeof summaries;
   const { queue, page = "" } = summaries?.[name] ?? {};
   return { queue: queueFact.parse(queue), page };
 }
 
 function hostsOf({ h1 = {}, v1 = {}, v2 = {} }: Case) {
   const hosts: Record<string, Host> = { ...(h1 && { h1: { ...OFF, ...h1 } }), v1, v2 };
-  return Object.entries(hosts).map(([name, { uptime = 9 * DAY, isDrained, isGpuBroken, ...work }]) => ({
-    ...{ name, uptime, isDrained, isGpuBroken },
-    work: { ...WORKING, claimProcesses: 0, ...work },
-  }));
+  return Object.entries(hosts).map(
+    ([name, { uptime = 9 * DAY, isDrained, isGpuBroken, ...work }]) => ({
+      ...{ name, uptime, isDrained, isGpuBroken },
+      work: { ...WORKING, claimProcesses: 0, ...work },
+    }),
+  );
 }
 
 export function viewOf(name: string): WorkView {
@@ -174,13 +240,22 @@ export function viewOf(name: string): WorkView {
 /** Long enough for every alert. Ages stay the same all the time. */
 const MINUTES = 17;
 
-function hostSeries({ name, uptime, isDrained, isGpuBroken, work }: ReturnType<typeof hostsOf>[number]): object[] {
+function hostSeries({
+  name,
+  uptime,
+  isDrained,
+  isGpuBroken,
+  work,
+}: ReturnType<typeof hostsOf>[number]): object[] {
   const node = `job="node",node="${name}",provider="p",role="${name === "h1" ? "voter" : "worker"}"`;
   const level = (metric: string, value: number | boolean | null | undefined, labels = "") =>
-    value === null || value === undefined ? [] : [{ series: `${metric}{${node}${labels}}`, values: `${Number(value)}x${MINUTES}` }];
+    value === null || value === undefined
+      ? []
+      : [{ series: `${metric}{${node}${labels}}`, values: `${Number(value)}x${MINUTES}` }];
   const time = (metric: string, age: number | null | undefined, labels = "") =>
     level(metric, age, labels).map(({ series }) => ({ series, values: `-${age}+60x${MINUTES}` }));
-  const file = (kind: string, age: number | null | undefined) => time("p2p_newest_file_timestamp_seconds", age, `,kind="${kind}"`);
+  const file = (kind: string, age: number | null | undefined) =>
+    time("p2p_newest_file_timestamp_seconds", age, `,kind="${kind}"`);
   return [
     ...level("up", 1),
     ...level("p2p_daemon_is_leader", name === "h1"),
@@ -188,7 +263,9 @@ function hostSeries({ name, uptime, isDrained, isGpuBroken, work }: ReturnType<t
     ...level("p2p_gpu_healthy", !isGpuBroken),
     ...level("p2p_daemon_sees_gpu", work.seesGpu),
     ...level("p2p_claim_processes", work.claimProcesses),
-    ...Object.entries(work.expected).flatMap(([kind, is]) => level("p2p_work_expected", is && !isDrained, `,kind="${kind}"`)),
+    ...Object.entries(work.expected).flatMap(([kind, is]) =>
+      level("p2p_work_expected", is && !isDrained, `,kind="${kind}"`),
+    ),
     ...time("p2p_daemon_start_time_seconds", uptime),
     ...file("model", work.modelAgeSeconds),
     ...file("training-file", work.trainingFileAgeSeconds),
@@ -200,7 +277,10 @@ function hostSeries({ name, uptime, isDrained, isGpuBroken, work }: ReturnType<t
 function queueSeries(page: string): object[] {
   const samples = [...page.matchAll(/^(p2p_\w+)(?:\{(.*)\})? (\S+)$/gm)];
   return ["h2", "h3"].flatMap((monitor) =>
-    samples.map(([, metric, labels = "", value]) => ({ series: `${metric}{node="${monitor}",${labels}}`, values: `${value}x${MINUTES}` })),
+    samples.map(([, metric, labels = "", value]) => ({
+      series: `${metric}{node="${monitor}",${labels}}`,
+      values: `${value}x${MINUTES}`,
+    })),
   );
 }
 
@@ -219,7 +299,11 @@ export function problemRuleTests(): object {
   const member = { series: 'p2p:member_leads{node="h1",provider="local"}', values: `1x${MINUTES}` };
   const tests = Object.entries(PROBLEM_CASES).map(([name, found]) => ({
     name,
-    input_series: [...hostsOf(found).flatMap(hostSeries), ...queueSeries(summaryOf(name).page), ...(found.h1 === null ? [member] : [])],
+    input_series: [
+      ...hostsOf(found).flatMap(hostSeries),
+      ...queueSeries(summaryOf(name).page),
+      ...(found.h1 === null ? [member] : []),
+    ],
     promql_expr_test: Object.entries(ALERTS).map(([kind, selector]) => {
       const hosts = found.problems.filter(([other]) => other === kind).map(([, host]) => host);
       const isOfHost = hosts.some((host) => host !== undefined);

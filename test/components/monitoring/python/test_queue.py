@@ -1,4 +1,4 @@
-"""What probe and exporter read from a leader's queue. test/components/work/problemCases.ts has the verdicts."""
+"""What probe and exporter read from a leader's queue. work/problemCases.ts has the verdicts."""
 
 import http.server
 import json
