@@ -33,11 +33,13 @@ sys.path[:0] = folders
 import paths
 vars(paths).update(values)
 import runner
+runner.PROGRAM_STOP_SECONDS = runner.FAMILY_STOP_SECONDS = 0.1
 runner.main([])"""
 WORK = private.ROOT + "/work"
 SECRETS = paths.SECRET_ENV + "test"
-# It leaves a child in another session, as the training loop does.
-SLEEPER = """import os, subprocess, time
+# As the training loop does, it ignores SIGTERM and has a child in another session.
+SLEEPER = """import os, signal, subprocess, time
+signal.signal(signal.SIGTERM, signal.SIG_IGN)
 child = subprocess.Popen(["sleep", "600"], start_new_session=True)
 open("pids.new", "w").write(f"{os.getpid()} {child.pid}")
 os.rename("pids.new", "pids")
