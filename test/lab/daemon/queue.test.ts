@@ -88,7 +88,8 @@ print(*sqlite3.connect(sys.argv[1]).execute("SELECT journal_mode, count(*) FROM 
 it("gives no training to a node whose nvidia-smi failed at its start", async () => {
   const tools = program("nvidia-smi", "#!/bin/sh\nexit 9\n");
   const a = await node("a", A, LEADS);
-  const b = await node("b", B, { ...CLAIMS, PATH: `${tools}:/usr/bin:/bin` }, a.at);
+  const env = { ...CLAIMS, PATH: `${tools}:/usr/bin:/bin`, RINGRIFT_STANDIN_TRAINING_SECONDS: "1" };
+  const b = await node("b", B, env, a.at);
   fs.writeFileSync(join(tools, "nvidia-smi"), "#!/bin/sh\necho Some GPU\n");
   await eventually(async () => (await get(a, "/status?no_cache=true")).alive_peers || undefined);
   const training = await add(a, "training", { priority: 200 });

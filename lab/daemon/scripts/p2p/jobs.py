@@ -72,7 +72,7 @@ class Jobs:
             if error:
                 raise JobError(f"no_training_data:{key}: {error}")
         model = f"models/candidate_{key}.pth"
-        seconds = knobs.text("TRAINING_SECONDS")
+        seconds = knobs.text("TRAINING_SECONDS") or "0"
         await self._run("training", sys.executable, "train_model.py", data, root / model, seconds)
         return {"model_path": model}
 

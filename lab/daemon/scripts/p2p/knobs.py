@@ -26,7 +26,7 @@ KNOBS: dict[str, tuple[str, str]] = {
     "CLAIM_SECONDS": ("10", "time between two requests for work"),
     "JOBS_SECONDS": ("60", "time between two rounds in which the leader starts selfplay"),
     "GAME_SECONDS": ("0", "how long a game takes"),
-    "TRAINING_SECONDS": ("0", "how long training takes"),
+    "TRAINING_SECONDS": ("", "how long training takes; without nvidia-smi, on a simulated GPU"),
     "FAIL_JOBS": ("", "comma list of the types of job that fail on this node"),
     "LOOP_SECONDS": ("30", "time between two rounds of master_loop.py"),
     "LOOP_PORTS": ("8766,8771,8790", "ports on which master_loop.py listens"),

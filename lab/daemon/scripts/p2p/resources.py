@@ -38,6 +38,8 @@ def gets_selfplay(node: NodeInfo) -> bool:
 
 def first_gpu() -> str:
     """Returns the name of the first GPU; empty if nvidia-smi is missing, fails or hangs."""
+    if shutil.which(GPU_NAMES[0]) is None:
+        return "Simulated GPU" if knobs.text("TRAINING_SECONDS") else ""
     try:
         names = subprocess.check_output(GPU_NAMES, text=True, timeout=5, stderr=subprocess.DEVNULL)
     except (OSError, subprocess.SubprocessError):
