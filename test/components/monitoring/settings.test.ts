@@ -35,6 +35,10 @@ describe("p2p:monitoring", () => {
           stalledMinutes: 10,
           gameMinutes: 120,
           modelMinutes: 1440,
+          trainingFileMinutes: 1440,
+          promotedModelMinutes: 4320,
+          completionMinutes: 60,
+          claimMinutes: 10,
         },
       },
     });

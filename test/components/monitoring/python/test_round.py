@@ -1,0 +1,65 @@
+"""What the exporter reports about the team's services and about copies."""
+
+import sys
+import unittest
+from pathlib import Path
+from unittest import mock
+
+sys.dont_write_bytecode = True
+PAYLOAD = Path(__file__).resolve().parents[4] / "payload"
+sys.path[:0] = [str(PAYLOAD / "host"), str(PAYLOAD / "exporter")]
+
+import exposition
+import round_watch
+import surroundings
+
+
+def page(samples):
+    return [line for line in exposition.render(samples).splitlines() if not line.startswith("#")]
+
+
+class Services(unittest.TestCase):
+    def test_an_error_is_the_same_at_each_crash_and_a_standby_has_none(self):
+        found = {
+            "loop": {"condition": "crashed", "why": "pid 812: KeyError", "exits": 3},
+            "web": {"condition": "standby", "why": "h2 leads", "exits": 0},
+        }
+        with mock.patch.object(round_watch.team_services, "conditions", lambda: found):
+            lines = page(round_watch.services())
+        self.assertIn('p2p_team_service_state{service="web",state="standby"} 1', lines)
+        self.assertEqual(
+            [line for line in lines if "error" in line],
+            ['p2p_team_service_error_info{error="pid ~: KeyError",service="loop"} 1'],
+        )
+
+    def test_they_are_not_also_reported_as_support_services(self):
+        with mock.patch.object(surroundings.support, "known", lambda: ["exporter", "team-loop"]):
+            self.assertEqual(surroundings.SupportWatch().look(), [])
+
+
+class Copies(unittest.TestCase):
+    def lines(self, fact):
+        with mock.patch.object(round_watch.copy_status, "fact", lambda: fact):
+            return page(round_watch.copies())
+
+    def test_a_rule_has_five_samples_however_many_sources_fail(self):
+        rule = {"name": "games", "behindFiles": 2, "behindBytes": 9, "behindSeconds": 70}
+        problems = [{"source": f"v{index}", "error": "timed out"} for index in range(5)]
+        rules = [{**rule, "failingSources": 400, "problems": problems}]
+        self.assertEqual(
+            self.lines({"running": True, "rules": rules}),
+            [
+                "p2p_copier_running 1",
+                'p2p_copy_behind_files{rule="games"} 2',
+                'p2p_copy_behind_bytes{rule="games"} 9',
+                'p2p_copy_behind_seconds{rule="games"} 70',
+                'p2p_copy_failing_sources{rule="games"} 400',
+                'p2p_copy_error_info{error="v0: timed out",rule="games"} 1',
+            ],
+        )
+        self.assertEqual(self.lines({"running": False, "rules": rules}), ["p2p_copier_running 0"])
+        self.assertEqual(self.lines(None), [])
+
+
+if __name__ == "__main__":
+    unittest.main()
