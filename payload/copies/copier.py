@@ -43,7 +43,7 @@ def collect(host: Host, node: str, wanted: set[str] | None) -> int:
     copied: set[str] = set()
     while attempts < COLLECT_ATTEMPTS:
         try:
-            entries = [one for one in job.compare() if wanted is None or one.path in wanted]
+            entries = job.compare(wanted)
             # A database in use differs at every look, and one snapshot of it is enough.
             job.copy_all([one for one in entries if one.path not in copied])
         except Busy:

@@ -69,8 +69,8 @@ class Job:
     def place(self) -> str | None:
         return self.rule.into and f"{self.rule.into}/{self.source.name}"
 
-    def compare(self) -> list[Entry]:
-        """The files that this host lacks. Raises Busy."""
+    def compare(self, only: set[str] | None = None) -> list[Entry]:
+        """The files that this host lacks, of all or of some. Raises Busy."""
         try:
             listing = self.source.list_files(self.rule)
             if self.place is None and not listing.leads:
@@ -80,9 +80,10 @@ class Job:
             self.note("", error)
             return []
         self._used, self.checked_at = None, time.time()
-        self.listed = {entry.path for entry in listing.entries}
-        self._load()
-        lacking = [entry for entry in listing.entries if not self._has(service, entry)]
+        self._load({entry.path for entry in listing.entries})
+        entries = [entry for entry in listing.entries if only is None or entry.path in only]
+        self.listed = {entry.path for entry in entries}
+        lacking = [entry for entry in entries if not self._has(service, entry)]
         self.behind = {
             one.path: (one.size, self.behind.get(one.path, (0, self.checked_at))[1])
             for one in lacking
@@ -225,6 +226,8 @@ class Job:
             # The basis. rsync writes another file, and renames that one to `part`.
             with contextlib.suppress(OSError):
                 os.link(target, part)
+        # Without a file of this name, rsync would make a folder for a source that sends many.
+        os.close(os.open(part, os.O_RDONLY | os.O_CREAT, 0o600))
         try:
             self.source.fetch(entry, most, part)
         except Problem as problem:
@@ -267,11 +270,11 @@ class Job:
     def _receipts_file(self) -> str:
         return f"{self.rule.name}@{(self.place or '').replace('/', '@')}.json"
 
-    def _load(self) -> None:
+    def _load(self, paths: set[str]) -> None:
         """Without receipts, files are compared by their checksums."""
         try:
             stored = self.host.read(os.path.join(self.host.state, self._receipts_file()))
-            self._receipts = {path: Receipt(*stored[path]) for path in self.listed & set(stored)}
+            self._receipts = {path: Receipt(*stored[path]) for path in paths & set(stored)}
         except (OSError, ValueError, TypeError):
             self._receipts = {}
 

@@ -12,7 +12,7 @@ import os
 import shutil
 from typing import Iterator
 
-PREFIX = ".p2p-copy-"
+PREFIX, NOTE = ".p2p-copy-", "staged-"
 
 
 @contextlib.contextmanager
@@ -25,8 +25,8 @@ def locked(path: str) -> Iterator[None]:
 
 @contextlib.contextmanager
 def staging(state: str, parent: str) -> Iterator[str]:
-    name = PREFIX + os.urandom(8).hex()
-    folder, note_path = os.path.join(parent, name), os.path.join(state, name)
+    key = os.urandom(8).hex()
+    folder, note_path = os.path.join(parent, PREFIX + key), os.path.join(state, NOTE + key)
     with contextlib.ExitStack() as cleanup:
         with locked(state + "/notes.lock"):
             note = cleanup.enter_context(open(note_path, "wb", buffering=0))
@@ -42,10 +42,10 @@ def sweep(state: str) -> None:
     with locked(state + "/notes.lock"):
         for name in os.listdir(state):
             path = os.path.join(state, name)
-            if name.startswith(PREFIX):
+            if name.startswith(NOTE):
                 with contextlib.suppress(OSError), open(path, "rb") as note:
                     fcntl.flock(note, fcntl.LOCK_EX | fcntl.LOCK_NB)
-                    remove(path, os.path.join(os.fsdecode(note.read()), name))
+                    remove(path, os.path.join(os.fsdecode(note.read()), PREFIX + name[len(NOTE) :]))
 
 
 def remove(note_path: str, folder: str) -> None:
