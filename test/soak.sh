@@ -47,6 +47,7 @@ long=(
   test/e2e/installed
   test/components/relay/redisDrops.test.ts
   test/components/relay/brokers.test.ts
+  test/components/services/releases.test.ts
   test/components/paths/cutBodies.test.ts
 )
 npx jest --runInBand --testTimeout=7200000 --testPathPatterns "${long[@]}" || status=1

@@ -42,6 +42,11 @@ def is_loop(argv: list[str]) -> bool:
     return "--status" not in argv and any(map(search, running_jobs.programs_of(argv)))
 
 
+def may_start(line: str) -> bool:
+    is_mention = line.lstrip().startswith(("Description=", "Documentation=", "alias "))
+    return old_lines.is_code(line) and not is_mention and "--status" not in line
+
+
 def entry(kind: str, name: str, text: str) -> dict[str, Any]:
     settings = re.findall(SETTING, text)
     known = {key: value for key, value in settings if any(word in key for word in ABOUT_RESTARTS)}
@@ -70,7 +75,7 @@ def configured() -> list[dict[str, Any]]:
         paths = {path for pattern in patterns for path in files.matching(pattern)}
         for path in filter(os.path.isfile, sorted(paths)):
             text = files.text_of(path)
-            code = "\n".join(filter(old_lines.is_code, text.split("\n"))) if search(text) else ""
+            code = "\n".join(filter(may_start, text.split("\n"))) if search(text) else ""
             if search(code):
                 found.append(entry(kind, os.path.basename(path) if kind == "unit" else path, code))
     return found

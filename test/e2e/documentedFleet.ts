@@ -27,6 +27,8 @@ const ELSEWHERE: readonly string[] = [
   "nvidia-smi",
   // Needs a self-managed node: selfManaged.test.ts.
   "node",
+  // Needs a service: services.test.ts.
+  "--service",
 ];
 /** Mentioned in a sentence without its hosts, which are required. */
 const NAMED = "fleet trust";

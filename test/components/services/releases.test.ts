@@ -11,6 +11,7 @@ import {
   stageScript,
 } from "../../../components/host/remoteText";
 import { parseFacts, parseVerdict, type Verdict } from "../../../components/host/verdict";
+import { isSoak } from "../../e2e/soak";
 import { Box } from "../host/box";
 import { planOf } from "../host/plans";
 import { specsWith } from "./read";
@@ -110,7 +111,7 @@ cat running; rm running`);
     expect(started()).toBe("one 4.0");
   });
 
-  it("comes back when the agent is killed in a switch", () => {
+  (isSoak ? it : it.skip)("comes back when the agent is killed in a switch", () => {
     const { prepare, activate } = specsOf("two");
     run("prepare", prepare);
     box.sh(

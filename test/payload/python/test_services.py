@@ -226,7 +226,7 @@ class OwnLoops(unittest.TestCase):
         self.addCleanup(shutil.rmtree, WORK)
         line = "@reboot RINGRIFT_RECOVERY_KEY=s3cret VAST_IDLE_ENABLED=false python master_loop.py"
         write(WORK + "/a.cron", line)
-        write(WORK + "/b.cron", "# " + line)
+        write(WORK + "/b.cron", f"# {line}\n{line} --status\nDescription=Watches master_loop.py")
         job = "<string>master_loop.py</string><key>VAST_IDLE_ENABLED</key>\n <string>true</string>"
         write(WORK + "/c.plist", job)
         places = {"cron": [WORK + "/*.cron"], "launchd": [WORK + "/*.plist"]}

@@ -70,6 +70,8 @@ describe("readConfig", () => {
       requirements: null,
       watchdogUrl: undefined,
       limits: { memory: null, processes: null },
+      services: {},
+      copies: {},
       proxy: null,
       noProxy: [],
     };
