@@ -137,7 +137,8 @@ class Job:
         problem = error if isinstance(error, Problem) else Problem("error", str(error))
         old = self.troubles.get(path)
         text = f"{path}: {problem}" if path else str(problem)
-        if old is None or old.kind != problem.kind:
+        # Every new file is changing for a moment, which is not worth a line.
+        if problem.kind != "changing" and (old is None or old.kind != problem.kind):
             self._say(text)
         self.troubles[path] = Trouble(problem.kind, text, old.since if old else time.time())
         return self.troubles[path]

@@ -103,6 +103,8 @@ describe("fleet restart", () => {
     [["restart", "w1", "x*"], '"x*" matches no deployed host'],
     [["restart", "gateway"], '"gateway" matches no deployed host'],
     [["rollback", ""], '"" names no host'],
+    [["drain", "w1", "--collect"], "--collect needs transfers: turn on the path forwarders"],
+    [["drain", "w1", "--collect", "--end"], "omit --collect"],
     [["drain", "w1", "--timeout", "1h"], "expected a number of seconds"],
   ])("refuses %j", async (args, message) => {
     const { code, stderr } = await fleet(...args, "--yes");
@@ -305,6 +307,8 @@ TIME                  RELEASE  COMMIT        OPERATOR  OUTCOME
 it.each(["rollback", "restart", "drain"])("the documented fleet %s runs", async (part) => {
   for (const name of NAMES) deploy(name, BAD, OLD, "2026-01-02T00:00:00Z");
   for (const [, , ...words] of commandsToRun("fleet", part)) {
+    // restartService.test.ts runs these.
+    if (words.includes("--service")) continue;
     const isHost = (word: string, index: number) =>
       !word.startsWith("-") && !["--stack", "--timeout"].includes(words[index - 1] ?? "");
     const args = words.map((word, index) => (isHost(word, index) ? "w1" : word));

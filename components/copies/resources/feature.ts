@@ -13,7 +13,8 @@ export const copiesFeature: Feature = ({ config, plan, previous }): Promise<Feat
   if (!carriesTransfers(config)) return Promise.resolve({ notices });
   return Promise.resolve({
     staged: new Map([[sha256(copierProgram()), copierProgram()]]),
-    part: (host) => copiesPart(host, config.copies),
+    // The placeholder of self-provisioned machines is not in the plan, and a guest may use no transfers.
+    part: (host) => (plan.hosts.has(host.name) ? copiesPart(host, config.copies) : undefined),
     notices,
     outputs: () => Promise.resolve({ copies: Object.keys(config.copies).sort() }),
   });
