@@ -5,8 +5,9 @@ import { eventually } from "../eventually";
 import { type LabFleet } from "./labFleet";
 import { type SharedLab } from "./sharedLab";
 
-const SERVICE = "~/ringrift/ai-service";
-const TRAINER = "grep -l 'train_mode[l]' /proc/[0-9]*/cmdline 2> /dev/null | cut -d/ -f3";
+export const SERVICE = "~/ringrift/ai-service";
+export const TRAINER = "grep -l 'train_mode[l]' /proc/[0-9]*/cmdline 2> /dev/null | cut -d/ -f3";
+export const QUEUE_TRAINING = `curl -sf 127.0.0.1:8770/work/add -d '{"work_type": "training", "config": {"target_node": "c2"}}'`;
 
 /** Before the daemons first start: they claim work and train quickly. */
 export async function prepareTraining(fleet: LabFleet): Promise<void> {
@@ -30,11 +31,7 @@ export function hostCommandTests(lab: SharedLab): void {
     return { ...(JSON.parse(stdout) as Report), code };
   }
 
-  const queueTraining = () =>
-    fleet.on(
-      "h4",
-      `curl -sf 127.0.0.1:8770/work/add -d '{"work_type": "training", "config": {"target_node": "c2"}}'`,
-    );
+  const queueTraining = () => fleet.on("h4", QUEUE_TRAINING);
   const trainer = () => eventually(async () => (await fleet.on("c2", TRAINER)) || undefined, 300);
 
   beforeAll(() => {

@@ -1,4 +1,5 @@
 import { hostCommandTests, prepareTraining } from "./hostCommands";
+import { keptResultTests } from "./keptResult";
 import { withSharedLab } from "./sharedLab";
 import { transferTests } from "./transfers";
 
@@ -12,6 +13,7 @@ withSharedLab("a leader and a container", { hosts: ["h4", "c2"], voters: ["h4"] 
   beforeAll(() => prepareTraining(lab()));
 
   describe("transfers", () => transferTests(lab));
+  describe("results", () => keptResultTests(lab));
   describe("commands on hosts", () => hostCommandTests(lab));
 
   it("warns of a retiring host's data, and ends its drain and all access for transfers", async () => {
