@@ -11,6 +11,8 @@ import { type CopyRule, type CopyRules } from "./settings";
 /** In the forwarder's folder, where it finds the list of nodes, and where the forwarder finds it. */
 export const COPIER = `${BASE}/paths/copier.py`;
 const RULES = `${BASE}/paths/copies.json`;
+/** payload/host/copy_status.py knows this text. */
+const NO_RULES = '{"rules": []}\n';
 const GROUPS = ["leader", "workers", "trainers"];
 
 type Receiver = Pick<DeployHostPlan, "name" | "coordinator" | "trains">;
@@ -61,7 +63,8 @@ export function renderRules(host: Receiver, rules: CopyRules): string | null {
 export function copiesPart(host: DeployHostPlan, rules: CopyRules): HostPart {
   const text = renderRules(host, rules);
   const copier = staged(COPIER, copierProgram());
-  if (text === null) return { ...EMPTY_PART, files: [copier] };
+  // A run removes no file, so a former receiver gets an empty one.
+  if (text === null) return { ...EMPTY_PART, files: [copier, plain(RULES, NO_RULES, "root")] };
   return {
     ...EMPTY_PART,
     files: [copier, plain(RULES, text, "root")],

@@ -13,6 +13,7 @@ if TYPE_CHECKING:
 
 # The forwarder's folder.
 PATHS = "/opt/ringrift-p2p/paths"
+NO_RULES = b'{"rules": []}'
 MAX_BYTES = 1 << 20
 # The copier writes its status every 15 s at least.
 SILENT_SECONDS = 60
@@ -20,7 +21,7 @@ SILENT_SECONDS = 60
 
 def fact(folder: str = PATHS) -> dict[str, Any] | None:
     """None on a host without rules. Times become ages here, so that no two clocks are compared."""
-    if not os.path.exists(folder + "/copies.json"):
+    if not _has_rules(folder):
         return None
     now = time.time()
     try:
@@ -32,6 +33,16 @@ def fact(folder: str = PATHS) -> dict[str, Any] | None:
         return {"running": abs(now - status["at"]) < SILENT_SECONDS, "rules": rules}
     except (OSError, ValueError, KeyError, TypeError):
         return {"running": False, "rules": []}
+
+
+def _has_rules(folder: str) -> bool:
+    """The rules stay behind when transfers are turned off."""
+    try:
+        with open(folder + "/copies.json", "rb") as stream:
+            is_empty = stream.read(len(NO_RULES)) == NO_RULES
+    except OSError:
+        return False
+    return not is_empty and os.path.exists(folder + "/transfers.json")
 
 
 def _rule(rule: dict[str, Any], now: float) -> dict[str, Any]:
