@@ -1,3 +1,4 @@
+import { copyTests } from "./copies";
 import { hostCommandTests, prepareTraining } from "./hostCommands";
 import { keptResultTests } from "./keptResult";
 import { withSharedLab } from "./sharedLab";
@@ -13,6 +14,7 @@ withSharedLab("a leader and a container", { hosts: ["h4", "c2"], voters: ["h4"] 
   beforeAll(() => prepareTraining(lab()));
 
   describe("transfers", () => transferTests(lab));
+  describe("copies", () => copyTests(lab));
   describe("results", () => keptResultTests(lab));
   describe("commands on hosts", () => hostCommandTests(lab));
 

@@ -59,7 +59,10 @@ export function transferTests(lab: SharedLab): void {
     fleet.configure("p2p:relay", "on");
     const { stdout } = await fleet.pulumi("preview", "--diff");
     expect(oneLine(stdout)).toContain("other nodes may read /root/ringrift/ai-service/models and");
-    expect(await fleet.mustUp()).not.toContain("will not reach");
+    const printed = oneLine(await fleet.mustUp());
+    expect(printed).not.toContain("will not reach");
+    expect(printed).toContain("p2p:copies has no rules");
+    expect(oneLine((await fleet.pulumi("preview")).stdout)).not.toContain("has no rules");
     expect(await fleet.steps()).toEqual([]);
     expect(await fleet.on("c2", `cd ${SERVICE}; ls data/games/old.* models/old.*`)).toBe(
       "data/games/old.jsonl\nmodels/old.pth",

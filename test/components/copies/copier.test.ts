@@ -5,10 +5,12 @@ import { once } from "node:events";
 import * as fs from "node:fs";
 import { join } from "node:path";
 import { lagOf } from "../../../components/copies/lag";
+import { copiesPart } from "../../../components/copies/part";
 import { RINGRIFT_COPIES } from "../../../components/copies/ringrift";
+import { type DeployHostPlan } from "../../../hosts/plan/types";
 import { eventually } from "../../eventually";
 import { ask, cleanUp, temporaryFolder } from "../paths/forwarders";
-import { age, background, end, type Node, python, startNodes, write } from "./nodes";
+import { age, background, end, type Node, PAUSE, python, startNodes, write } from "./nodes";
 
 const { games: GAMES, "promoted-models": MODELS, "training-files": TRAINING } = RINGRIFT_COPIES;
 const MODEL = "models/canonical_hex8_2p.pth";
@@ -48,7 +50,7 @@ function inspect(path: string): { integrity: string; games: number } {
 }
 
 const hasGames = (leader: Node, count: number) =>
-  eventually(async () => inspect(leader.path(LANDED)).games === count || undefined);
+  eventually(async () => inspect(leader.path(LANDED)).games === count || undefined, PAUSE);
 
 afterEach(cleanUp);
 
@@ -126,7 +128,7 @@ describe("from the leader", () => {
       await end(copier, "SIGKILL");
       const found = fs.readFileSync(w.path(MODEL));
       expect(found.equals(before) || found.equals(after)).toBe(true);
-      expect(w.files().filter((name) => name.endsWith(".pth"))).toEqual([MODEL]);
+      expect(w.files({ hidden: true }).filter((name) => name.endsWith(".pth"))).toEqual([MODEL]);
     }
     w.start();
     await w.gets(MODEL, after);
@@ -143,6 +145,11 @@ describe("from the leader", () => {
     expect(w.files()).toEqual([]);
     w.limitDisk(100);
     await w.gets(MODEL, "model");
+    // A former receiver has no status, instead of one that grows old.
+    const host = { name: "w", coordinator: false } as DeployHostPlan;
+    const rules = copiesPart(host, {}).files.find(({ path }) => path.endsWith("copies.json"));
+    write(join(w.folder, "copies.json"), rules && "text" in rules ? rules.text : "");
+    expect(w.fact()).toBeUndefined();
   });
 
   it("follows a move that only other nodes know of; the old leader receives no more", async () => {
@@ -197,7 +204,7 @@ describe("from workers", () => {
       await eventually(async () => {
         const { games, integrity } = inspect(l.path(LANDED));
         return seen.set(games, integrity).size >= 3 || undefined;
-      });
+      }, PAUSE);
       // A transaction adds two games.
       expect([...seen].filter(([games, integrity]) => games % 2 || integrity !== "ok")).toEqual([]);
       expect(writer.exitCode).toBeNull();
@@ -219,7 +226,7 @@ describe("from workers", () => {
     const sent = await w.sent();
     await l.rounds();
     expect([await w.sent(), l.files()]).toEqual([sent, [LANDED]]);
-    expect(w.files()).toEqual([DB, `${DB}-shm`, `${DB}-wal`]);
+    expect(w.files({ hidden: true })).toEqual([DB, `${DB}-shm`, `${DB}-wal`]);
   });
 
   it.each(["wal", "delete"])(
@@ -298,7 +305,8 @@ describe("from workers", () => {
   it.each([
     ["more than it announced", "huge", ""],
     ["less than it announced", "small", "announced 5 bytes and sent 1"],
-    ["a link", "link", "no regular file"],
+    ["a link", "link", "announced 5 bytes and sent 0"],
+    ["many files", "[hs]*", "must be a directory"],
     ["a folder", "folder/", ""],
   ])("discards %s", async (_, name, reason) => {
     const { l, w } = (await startNodes("l", "w")).all;
@@ -310,14 +318,14 @@ describe("from workers", () => {
     const other = JSON.stringify(join(w.home, name));
     write(
       join(w.folder, "copier.py"),
-      `import os, sys\nos.execv(sys.argv[5], sys.argv[5:] + [${other}])`,
+      `import glob, os, sys\nos.execv(sys.argv[5], sys.argv[5:] + glob.glob(${other}))`,
     );
     const { code, result } = await l.collect("w");
     expect([code, result]).toMatchObject([
       1,
       { files: 0, problems: [expect.stringContaining(reason)] },
     ]);
-    expect(l.files()).toEqual([]);
+    expect(l.files({ hidden: true })).toEqual([]);
   });
 
   it("collects the named files once, and names those that it cannot", async () => {
@@ -329,7 +337,7 @@ describe("from workers", () => {
       code: 0,
       result: { files: 2, folder: "data/collected/w", problems: [] },
     });
-    expect(l.files()).toEqual(
+    expect(l.files({ hidden: true })).toEqual(
       [DB, "models/candidate_x.pth"].map((one) => `data/collected/w/${one}`),
     );
     expect(inspect(l.path(`data/collected/w/${DB}`)).games).toBe(1);

@@ -5,7 +5,7 @@ import * as fs from "node:fs";
 import { dirname, join } from "node:path";
 import { copierProgram, renderRules } from "../../../components/copies/part";
 import { copiesSettings } from "../../../components/copies/settings";
-import { type CopiesFact, transfersFact } from "../../../components/transfers/facts";
+import { type CopiesFact, NO_TRANSFERS, transfersFact } from "../../../components/transfers/facts";
 import { sshProgram } from "../../../components/transfers/part";
 import { loopbackAddress } from "../../../hosts/plan/number";
 import { eventually } from "../../eventually";
@@ -20,6 +20,8 @@ import {
   temporaryFolder,
 } from "../paths/forwarders";
 
+/** Milliseconds between two looks that start a program. */
+export const PAUSE = 400;
 const PAYLOAD = join(__dirname, "../../../payload");
 
 /** Writes a file that has been at rest for a minute. */
@@ -87,12 +89,16 @@ export class Node {
     this.write(".env.local", `RINGRIFT_P2P_DISK_WARNING_THRESHOLD=${percent}\n`);
   }
 
-  /** Everything but folders below models and data, hidden files too. */
-  files(): string[] {
+  /** Everything but folders below models and data. @param hidden also the parts of copies that are under way */
+  files({ hidden = false } = {}): string[] {
     const found = execFileSync("find", ["models", "data", "!", "-type", "d"], {
       cwd: this.service,
     });
-    return found.toString().split("\n").filter(Boolean).sort();
+    return found
+      .toString()
+      .split("\n")
+      .filter((name) => name !== "" && (hidden || !name.includes("/.")))
+      .sort();
   }
 
   /** Resolves when a file has this content. */
@@ -100,13 +106,17 @@ export class Node {
     await eventually(async () => {
       if (fs.readFileSync(this.path(relative)).equals(Buffer.from(content))) return true;
       throw new Error(`${relative} differs: ${JSON.stringify(this.fact())}`);
-    });
+    }, PAUSE);
   }
 
   /** Gives it one rule, from the setting's own form. */
   follow(rule: Readonly<Record<string, unknown>>): void {
     const rules = copiesSettings.copies.parse({ one: { interval: 1, ...rule }, candidates: "off" });
-    const host = { name: this.forwarder.name, coordinator: rule["from"] === "workers" };
+    const host = {
+      name: this.forwarder.name,
+      coordinator: rule["from"] === "workers",
+      trains: true,
+    };
     write(join(this.folder, "copies.json"), renderRules(host, rules) ?? "");
   }
 
@@ -129,8 +139,7 @@ export class Node {
     const program = `import json, sys; sys.path.insert(0, sys.argv[1]); import copy_status
 print(json.dumps(copy_status.fact(sys.argv[2])))`;
     const copies: unknown = JSON.parse(python(program, join(PAYLOAD, "host"), this.folder));
-    return transfersFact.parse({ access: "current", rsync: true, inbox: true, guard: null, copies })
-      .copies;
+    return transfersFact.parse({ ...NO_TRANSFERS, copies }).copies;
   }
 
   /** Resolves with the first problem of this kind. */
@@ -140,7 +149,7 @@ print(json.dumps(copy_status.fact(sys.argv[2])))`;
       const found = fact?.rules[0]?.problems.find((one) => one.kind === kind);
       if (!found) throw new Error(JSON.stringify(fact));
       return found;
-    });
+    }, PAUSE);
   }
 
   /** Resolves when it has looked at its sources twice more. */
@@ -175,36 +184,30 @@ export interface Nodes<Name extends string> {
 
 export async function startNodes<Name extends string>(...names: Name[]): Promise<Nodes<Name>> {
   const port = await freePort();
-  const nodes: Record<string, NodeEntry & { inbound: number }> = {};
-  for (const name of names) {
-    const inbound = await freePort();
-    nodes[name] = {
-      number: freeNumber(),
-      port,
-      watch: true,
-      inbound,
-      direct: `127.0.0.1:${inbound}`,
-    };
-  }
+  const inbounds = new Map<Name, number>();
+  for (const name of names) inbounds.set(name, await freePort());
   const head = { leader: { node: names[0], term: 1 } };
   const all = {} as Record<Name, Node>;
-  for (const [name, { inbound, number }] of Object.entries(nodes)) {
-    const started = await forwarder({
-      name,
-      daemonPort: (await daemon()).port,
-      inbound,
-      nodes,
-      head,
-    });
-    all[name as Name] = new Node(started, { host: loopbackAddress(number), port });
+  const lists = new Map<Name, Record<string, NodeEntry>>();
+  for (const [name, inbound] of inbounds) {
+    // They share one loopback, so each has its own addresses for all nodes.
+    const nodes: Record<string, NodeEntry> = {};
+    for (const [one, at] of inbounds)
+      nodes[one] = { number: freeNumber(), port, watch: true, direct: `127.0.0.1:${at}` };
+    lists.set(name, nodes);
+    const daemonPort = (await daemon()).port;
+    const started = await forwarder({ name, daemonPort, inbound, nodes, head });
+    all[name] = new Node(started, { host: loopbackAddress(nodes[name]?.number ?? 0), port });
   }
   all[names[0] as Name].lead();
   return {
     all,
-    move(leader, reached) {
-      const list = { methods: ["direct"], nodes, leader: { node: leader, term: 2 } };
-      for (const name of reached) all[name].forwarder.configure({}, list);
-      all[leader].lead();
+    move(node, reached) {
+      for (const name of reached) {
+        const list = { methods: ["direct"], nodes: lists.get(name), leader: { node, term: 2 } };
+        all[name].forwarder.configure({}, list);
+      }
+      all[node].lead();
     },
   };
 }

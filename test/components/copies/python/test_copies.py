@@ -1,0 +1,186 @@
+"""The copier's decisions, and which links the transfers follow. Run by units.test.ts."""
+
+import asyncio
+import json
+import os
+import pathlib
+import sys
+import tempfile
+import types
+import unittest
+from unittest import mock
+
+sys.dont_write_bytecode = True
+PAYLOAD = pathlib.Path(__file__).resolve().parents[4] / "payload"
+sys.path[:0] = [str(PAYLOAD / name) for name in ("copies", "forwarder", "transfers")]
+
+import copy_landing
+import copy_send
+from copy_job import Trouble
+from copy_rules import Problem, Rule
+from copy_schedule import rule_status
+from copy_source import parse_listing
+
+import transfer_listing
+from rsync_command import Access, Denied, copy_sender_for
+from transfer_listing import Patterns, entry_of, listing
+from transfer_turns import Turns
+
+
+class Checkout(unittest.TestCase):
+    def setUp(self):
+        folder = tempfile.TemporaryDirectory()
+        self.addCleanup(folder.cleanup)
+        self.root = pathlib.Path(folder.name).resolve()
+        self.home = self.root / "home"
+        self.service = self.home / "ringrift/ai-service"
+        folders = [self.service / "models", self.service / "data"]
+        for one in (*folders, self.home / "ringrift/.git"):
+            one.mkdir(parents=True)
+        self.access = Access([str(one) for one in folders], str(self.home))
+
+    def write(self, path):
+        path = self.service / path
+        path.parent.mkdir(parents=True, exist_ok=True)
+        path.write_text("content")
+        os.utime(path, (1000, 1000))
+
+    def listed(self, *files):
+        request = json.dumps({"files": files, "exclude": []}).encode()
+        answer = json.loads(listing(request, self.access, True))
+        return sorted(one[0] for one in answer["files"]), answer["problems"]
+
+
+class Links(Checkout):
+    def follows(self, name, target):
+        link = self.service / name
+        if str(target).startswith(str(self.root)):
+            target.mkdir(parents=True, exist_ok=True)
+        link.symlink_to(target)
+        try:
+            return self.access.allows(f"{link}/file")
+        finally:
+            link.unlink()
+
+    def test_a_folder_of_the_same_name_or_on_a_volume(self):
+        self.assertTrue(self.follows("data/training", self.root / "big/training"))
+        self.assertTrue(self.follows("data/games", self.home / "big/games"))
+        self.assertFalse(self.follows("data/training", self.root / "big/npz"))
+        with mock.patch("rsync_links.VOLUMES", (str(self.root / "big"),)):
+            self.assertTrue(self.follows("data/training", self.root / "big/npz"))
+            self.assertFalse(self.follows("models/candidate.pth", self.root / "big/npz"))
+
+    def test_planted_links_lead_nowhere_even_under_the_name_of_their_target(self):
+        for target in (
+            *map(pathlib.Path, ("/etc", "/usr/share", "/var/log", "/proc/1", "/dev", "/opt")),
+            *(self.root, self.home, self.home / ".ssh", self.home / ".config/gcloud"),
+            *(self.service, self.service.parent, self.service / "config"),
+            *(self.service.parent / "src", self.home / "Library"),
+        ):
+            with self.subTest(target):
+                self.assertFalse(self.follows("data/" + target.name.replace(".", ""), target))
+
+    def test_a_link_inside_a_linked_folder_is_judged_by_itself(self):
+        self.write(".env.local")
+        self.write(self.root / "big/training/a.npz")
+        (self.service / "data/training").symlink_to(self.root / "big/training")
+        (self.service / "data/training/b.npz").symlink_to(self.service / ".env.local")
+        (self.service / "data/training/c.npz").symlink_to("a.npz")
+        (self.service / "data/training/loop").symlink_to(".")
+        os.mkfifo(self.service / "data/training/pipe.npz")
+        self.assertEqual(
+            self.listed("data/**/*.npz"),
+            (
+                ["data/training/a.npz", "data/training/c.npz"],
+                ["data/training/b.npz is a link that is not followed"],
+            ),
+        )
+
+    def test_a_copy_is_confined_like_any_transfer(self):
+        (self.root / "copier.py").touch()
+        for path in (".env.local", "data%2F..%2F.env.local", "%2Fetc%2Fpasswd"):
+            with self.subTest(path), self.assertRaises(Denied):
+                command = f"rsync --copy={path},1,5 --server --sender . *"
+                copy_sender_for(command, self.access, str(self.root))
+
+    def test_no_place_of_a_worker_leads_to_the_models(self):
+        (self.service / "data/inbox").symlink_to("../models")
+        with self.assertRaisesRegex(Problem, "leads into models"):
+            copy_landing.destination(self.access, "data/inbox/w", "models/a.pth")
+
+
+class Listings(Checkout):
+    def test_patterns(self):
+        patterns = Patterns(["data/s/**/*.db", "models/**"], ["tmp*", "data/s/old/**"])
+        wanted = ["data/s/a.db", "data/s/x/y/a.db", "models/a", "models/x/a", "data/s/tmp/a.db"]
+        others = ["data/a.db", "data/s/tmp1.db", "data/s/old/a.db", "data/s/.x/a.db", "models"]
+        others += ["models/../a", "models//a", "/models/a", "models/a.db-wal", "models/a\nb"]
+        self.assertEqual([path for path in wanted + others if patterns.matches(path)], wanted)
+
+    def test_too_many_files_are_named(self):
+        for name in "abc":
+            self.write("models/" + name)
+        os.utime(self.service / "models/b", (2000, 2000))
+        with mock.patch.object(transfer_listing, "MAX_FILES", 1):
+            files, problems = self.listed("models/*")
+        self.assertEqual(files, ["models/b"])
+        self.assertIn("the newest are copied", problems[0])
+
+    def test_a_list_with_anything_but_the_wanted_files_is_refused(self):
+        def parse(*entry):
+            text = json.dumps({"leads": False, "problems": [], "files": [entry]})
+            return parse_listing(text.encode(), Patterns(["data/**"], []))
+
+        good = ["data/a.db", 5, 1.5, "5-1", False, True]
+        self.assertEqual(len(parse(*good).entries), 1)
+        for at, value in (
+            *(
+                (0, path)
+                for path in ("../x", "data/../../x", "/etc/x", "models/x", "data/a-wal", 7)
+            ),
+            *((0, "data/" + "a/" * 20 + "a"), (0, "data/\udc80"), (1, -1), (1, 1 << 60), (1, "5")),
+            *((2, float("nan")), (3, "1 --delete"), (4, None)),
+        ):
+            with self.subTest(value), self.assertRaises(Problem):
+                parse(*good[:at], value, *good[at + 1 :])
+
+    def test_a_file_that_changes_during_its_copy_fails_it(self):
+        self.write("models/a")
+        host = types.SimpleNamespace(access=lambda: self.access)
+        version = entry_of(str(self.service), "models/a").version
+        self.assertEqual(copy_send.send_version(host, "models/a", version, 7, ["true"]), 0)
+        with self.assertRaisesRegex(Problem, "changed at the source"):
+            copy_send.send_version(host, "models/a", version, 7, ["touch"])
+
+    def test_a_log_without_its_database_is_not_removed(self):
+        self.write("data/part")
+        self.write("data/a.db-wal")
+        with self.assertRaisesRegex(Problem, "an old a.db-wal is in the way"):
+            copy_landing.replace_database(f"{self.service}/data/part", f"{self.service}/data/a.db")
+        self.assertEqual(sorted(os.listdir(self.service / "data")), ["a.db-wal", "part"])
+
+
+class Status(unittest.TestCase):
+    def test_a_problem_persists_after_three_intervals_and_ten_minutes(self):
+        job = types.SimpleNamespace(
+            source=types.SimpleNamespace(name="w"),
+            behind={"a": (5, 0.0)},
+            troubles={"a": Trouble("open", "it is open", 0.0)},
+            **{"checked_at": 1.0, "copied_files": 0, "copied_bytes": 0},
+        )
+        for interval, now, failing in ((60, 599, 0), (60, 600, 7), (900, 2699, 0), (900, 2700, 7)):
+            status = rule_status(Rule("r", [], [], interval, 1), [job] * 7, None, now)
+            self.assertEqual((status["failingSources"], len(status["problems"])), (failing, 5))
+
+
+class Admission(unittest.IsolatedAsyncioTestCase):
+    async def test_turns_come_in_order_and_no_node_has_all(self):
+        turns = Turns(3, 2)
+        taken = [await turns.take(node, 0) for node in "aaabc"]
+        self.assertEqual(taken, [True, True, False, True, False])
+        waiting = {node: asyncio.ensure_future(turns.take(node, 60)) for node in "acd"}
+        await asyncio.sleep(0)
+        for leaves, gets in ("bc", "aa", "cd"):
+            turns.give_back(leaves)
+            self.assertTrue(await waiting.pop(gets))
+            self.assertFalse(any(one.done() for one in waiting.values()))
