@@ -80,7 +80,7 @@ class Schedule:
             self._reload()
             self._start_due()
             with contextlib.suppress(queue.Empty):
-                job, pause = self._ended.get(timeout=1)
+                job, pause = self._ended.get(timeout=self._rest())
                 self._running.remove(job)
                 if not job.is_cancelled:
                     self._due[job] = time.monotonic() + pause
@@ -93,6 +93,11 @@ class Schedule:
                     sweep(self._host.state)
                     self._host.save("status.json", {"at": time.time(), "rules": rules})
                 written = rules, time.monotonic()
+
+    def _rest(self) -> float:
+        """Seconds until the next job is due; files are looked at once a second."""
+        now = time.monotonic()
+        return min([1.0, *(moment - now for moment in self._due.values() if moment > now)])
 
     def _status(self) -> list[dict[str, Any]]:
         return [

@@ -20,7 +20,7 @@ const LEADER = "n0";
 const MODELS = "/root/ringrift/ai-service/models";
 const MODEL = `${MODELS}/canonical_bench.pth`;
 /** The wait for the next look counts as part of a copy's time. */
-const INTERVAL = 2;
+const INTERVAL = 1;
 const IDLE_SECONDS = 20;
 /** The hosts share one clock. */
 const NOW = "date +%s.%N";
