@@ -102,8 +102,9 @@ print(json.dumps({name: plistlib.load(open(name, "rb")) for name in sorted(glob.
       "services/ringrift-p2p-forwarder.service",
       "files/srv/ai-service/config/distributed_hosts.yaml",
       "files/opt/ringrift-p2p/paths/bin/ssh",
+      "files/opt/ringrift-p2p/paths/copier.py",
     ];
-    expect(wanted.map(modeOf)).toEqual(["644", "644", "644", "644"]);
+    expect(wanted.map(modeOf)).toEqual(["644", "644", "644", "644", "644"]);
     const secrets = fs.readdirSync(join(path, "secrets/etc/ringrift"));
     const modes = secrets.map((name) => modeOf(`secrets/etc/ringrift/${name}`));
     expect(new Set([...modes, modeOf("node.json")])).toEqual(new Set(["600"]));

@@ -39,6 +39,7 @@ const PARTS: readonly (readonly [RegExp, string])[] = [
   [/^tailnet|tailscale/, "tailnet"],
   [/cloudflared/, "tunnel"],
   [/^service relay-|ringrift-p2p\/relay\/|nats|redis|rabbitmq/, "relay"],
+  [/copier|\/paths\/copies\.json/, "copies"],
   [/forwarder|ringrift-p2p\/paths\//, "forwarder"],
   [/ringrift-p2p\/monitoring\/|exporter|prometheus|alertmanager/, "monitoring"],
   [/watchdog/, "watchdog"],
