@@ -1,4 +1,4 @@
-/** The rules of one monitor, from components/monitoring/rules.yml. Pure. */
+/** The rules of one monitor, from rules.yml and workRules.yml. Pure. */
 
 import { parse, stringify } from "yaml";
 import { type FleetPlan } from "../../hosts/plan/types";
@@ -97,16 +97,17 @@ function fillIn(text: string, options: RulesOptions): string {
   };
   return text.replace(/@([A-Z_]+)@/g, (_, name: string) => {
     const value = values[name];
-    if (value === undefined) throw new Error(`rules.yml: there is no @${name}@`);
+    if (value === undefined) throw new Error(`the rules: there is no @${name}@`);
     return value;
   });
 }
 
 export function renderRules(options: RulesOptions): string {
   const { other, standsBy, voters, runbook, lapses } = options;
-  const { groups } = parse(fillIn(readSource("components/monitoring/rules.yml"), options)) as {
-    groups: Group[];
-  };
+  const groups = ["rules.yml", "workRules.yml"].flatMap((file) => {
+    const text = fillIn(readSource(`components/monitoring/${file}`), options);
+    return (parse(text) as { groups: Group[] }).groups;
+  });
   const isWanted: Readonly<Record<string, boolean>> = {
     quorum: voters.declared.length > 0,
     pair: other !== null,

@@ -1,5 +1,5 @@
 /**
- * Whether a node works, and why it gets no work. Pure. The group `work` of components/monitoring/rules.yml decides the
+ * Whether a node works, and why it gets no work. Pure. The group `work` of components/monitoring/workRules.yml decides the
  * same from the metrics; test/components/work/cases.ts is run against both.
  */
 

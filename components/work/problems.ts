@@ -1,6 +1,6 @@
 /**
  * What keeps the work from going round although the daemons are healthy. Pure. The groups `work` and `queue` of
- * components/monitoring/rules.yml decide the same from the metrics; test/components/work/problemCases.ts is run against both.
+ * components/monitoring/workRules.yml decide the same from the metrics; test/components/work/problemCases.ts is run against both.
  */
 
 import { gpuStatus } from "../gpu/health";

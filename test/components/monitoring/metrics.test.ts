@@ -28,7 +28,9 @@ describe("the metrics that Prometheus takes from a node", () => {
   });
 
   it("include all that the rules read", () => {
-    const rules = read("components/monitoring/rules.yml") + read("components/monitoring/rules.ts");
+    const rules = ["rules.yml", "workRules.yml", "rules.ts"]
+      .map((file) => read(`components/monitoring/${file}`))
+      .join();
     expect(matches(rules, /\b(p2p_\w+)/g).filter((name) => !(name in KNOWN))).toEqual([]);
   });
 });
