@@ -307,8 +307,8 @@ TIME                  RELEASE  COMMIT        OPERATOR  OUTCOME
 it.each(["rollback", "restart", "drain"])("the documented fleet %s runs", async (part) => {
   for (const name of NAMES) deploy(name, BAD, OLD, "2026-01-02T00:00:00Z");
   for (const [, , ...words] of commandsToRun("fleet", part)) {
-    // restartService.test.ts runs these.
-    if (words.includes("--service")) continue;
+    // restartService.test.ts and test/e2e/copies.ts run these, on fleets that have services and transfers.
+    if (words.includes("--service") || words.includes("--collect")) continue;
     const isHost = (word: string, index: number) =>
       !word.startsWith("-") && !["--stack", "--timeout"].includes(words[index - 1] ?? "");
     const args = words.map((word, index) => (isHost(word, index) ? "w1" : word));
