@@ -180,7 +180,7 @@ export class Turns {
     if (host.task.handover === "from" && isActivated(host.result)) return;
     // A lost session says nothing about the release.
     if (ending.kind !== "lost" || !this.mayLose(host))
-      this.stopped ??= `${turn} ${host.name} failed`;
+      this.stopped ??= `${turn === "services" ? "a service on" : turn} ${host.name} failed`;
     else if (this.takesVote(host, turn)) await this.awaitLostVoter(host);
   }
 
