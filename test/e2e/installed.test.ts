@@ -73,8 +73,7 @@ onLab(title, () => {
       expect(
         (await lab("ssh", host, `sha256sum ${checkout}/ai-service/${promoted}`)).stdout,
       ).toContain(sha256);
-    // Longer than the round's own deadlines, so that it can name the step that failed.
-  }, 900_000);
+  });
 
   it("takes the daemon's port without killing the forwarder, which has it at other addresses", async () => {
     const forwarder = async () =>
