@@ -46,7 +46,7 @@ export function copyTests(lab: SharedLab): void {
     fleet.configure("p2p:copies", Object.fromEntries(rules));
     await on("h4", "head -c 3M /dev/urandom > models/canonical_hex8_2p.pth");
     await on("c2", `mkdir -p $(dirname ${GAMES}); python3 -c '${PLAY}'`);
-    await on("c2", "echo weights > models/candidate_hex8_2p.pth");
+    await on("c2", "echo never reported > models/candidate_hex8_2p.pth");
     await fleet.mustUp();
     for (const [from, to, path, place] of [
       ["h4", "c2", "models/canonical_hex8_2p.pth", "."],
