@@ -99,12 +99,36 @@ it("gives no training to a node whose nvidia-smi failed at its start", async () 
   expect((await get(b, "/status")).self).toMatchObject({ has_gpu: false });
 });
 
-it("sends no report once it names no leader", async () => {
-  const a = await node("a", A, LEADS);
-  const env = { ...CLAIMS, PATH: withGpu(), RINGRIFT_P2P_PEER_TIMEOUT: "3" };
+/** A checkout whose games last until it has a file `go`. */
+function withSlowGames(): string {
   const dir = checkout();
   const gate = "import os, time\nwhile not os.path.exists('go'): time.sleep(0.1)\n";
   fs.writeFileSync(join(dir, "scripts/play_game.py"), gate);
+  return dir;
+}
+
+it("never reports a job that outlasts the worker's patience, and claims the next", async () => {
+  const a = await node("a", A, LEADS);
+  const env = { ...CLAIMS, PATH: withGpu(), RINGRIFT_STANDIN_JOB_WAIT_SECONDS: "0.5" };
+  const b = await node("b", B, env, a.at, withSlowGames());
+  const games = async () => (await get(b, "/health")).selfplay_jobs;
+  const long = await add(a, "selfplay");
+  try {
+    await eventually(async () => (await games()) || undefined);
+    await add(a, "tournament");
+    await firstInHistory(a, "failed");
+    expect(await games()).toBe(1);
+  } finally {
+    fs.writeFileSync(join(b.dir, "go"), "");
+  }
+  await eventually(async () => (await games()) === 0 || undefined);
+  expect((await get(a, "/work/status")).running).toMatchObject([long]);
+});
+
+it("sends no report once it names no leader", async () => {
+  const a = await node("a", A, LEADS);
+  const env = { ...CLAIMS, PATH: withGpu(), RINGRIFT_P2P_PEER_TIMEOUT: "3" };
+  const dir = withSlowGames();
   const b = await node("b", B, env, a.at, dir);
   await add(a, "selfplay");
   try {

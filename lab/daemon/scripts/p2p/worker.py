@@ -41,10 +41,11 @@ async def _execute(node_id: str, jobs: Jobs, work: dict[str, Any]) -> tuple[str,
 
 
 async def run_worker(settings: Settings, members: Members, client: Client, jobs: Jobs) -> None:
-    """Asks the current leader for work in a loop, and runs one item at a time."""
+    """Asks the current leader for work in a loop, and waits a limited time for each item."""
     entry = settings.hosts_at_start.hosts.get(settings.node_id, {})
     kinds = ",".join(k for k in CAPABILITIES if entry.get(f"{k}_enabled", True))
     claim = f"/work/claim?node_id={settings.node_id}&capabilities={kinds}"
+    running: set[asyncio.Task[Any]] = set()
     while True:
         await asyncio.sleep(knobs.seconds("CLAIM_SECONDS"))
         leader = _leader_address(members)
@@ -53,7 +54,15 @@ async def run_worker(settings: Settings, members: Members, client: Client, jobs:
         work = ((await client.get(leader, claim)).body or {}).get("work")
         if not work:
             continue
-        route, report = await _execute(settings.node_id, jobs, work)
+        job = asyncio.create_task(_execute(settings.node_id, jobs, work))
+        running.add(job)
+        job.add_done_callback(running.discard)
+        await asyncio.wait([job], timeout=knobs.seconds("JOB_WAIT_SECONDS"))
+        if not job.done():
+            # The job goes on, and its claim stays.
+            LOG.warning("work %s is not reported: it takes too long", work["work_id"])
+            continue
+        route, report = job.result()
         # One attempt, and none without a leader: the result is lost otherwise.
         leader = _leader_address(members)
         if leader is None:
