@@ -13,6 +13,9 @@ VARIABLE = "RINGRIFT_P2P_SERVICE"
 
 def is_member(pid: int, mark: bytes) -> bool:
     try:
+        # A container on this machine may be another node, with a service of the same name.
+        if os.readlink(f"/proc/{pid}/ns/pid") != os.readlink("/proc/self/ns/pid"):
+            return False
         with open(f"/proc/{pid}/environ", "rb") as stream:
             variables = stream.read()
         # A process that has ended has no command line.
