@@ -53,7 +53,7 @@ class Bench {
   async prepare(megabytes: number): Promise<void> {
     const { fleet } = this;
     const rule = { ...RINGRIFT_COPIES["promoted-models"], interval: INTERVAL };
-    await fleet.setSecret("p2p:fleetSecret", randomBytes(32).toString("hex"));
+    await fleet.setSecret("p2p:identitySecret", randomBytes(32).toString("hex"));
     fleet.configure("p2p:paths", { enabled: true });
     fleet.configure("p2p:copies", { models: rule, candidates: "off" });
     await fleet.mustUp();
