@@ -3,6 +3,8 @@
 import { type Collected, collectAt, notCollected } from "../../components/drain/collect";
 import { oneLine, plural, size } from "../../components/drain/text";
 import { type DataHost, findUniquePaths } from "../../components/drain/uniqueData";
+import { whyTooNew } from "../../components/fleet/version";
+import { factsOf } from "../../components/fleet/work";
 import { makeDialContext } from "../../components/host/probe/dialContext";
 import { carriesTransfers, stepsToTransfers } from "../../components/transfers/mode";
 import { type DeployHostPlan } from "../../hosts/plan/types";
@@ -11,7 +13,8 @@ import { type Fleet } from "./fleet";
 import { tell } from "./results";
 
 /** @throws UsageError if nothing could be collected, before any host is drained */
-export function collectingLeader({ plan, settings, chosen }: Fleet): DeployHostPlan {
+export async function collectingLeader(fleet: Fleet): Promise<DeployHostPlan> {
+  const { plan, settings, chosen } = fleet;
   if (!carriesTransfers(settings))
     throw new UsageError(`--collect needs transfers: ${stepsToTransfers(settings)}`);
   const leader = plan.hosts.get(plan.coordinator ?? "");
@@ -21,6 +24,9 @@ export function collectingLeader({ plan, settings, chosen }: Fleet): DeployHostP
       `--collect brings files to the leader, and that is ${leader.name}`,
       "Leave it out, or move the leader first: fleet leader NAME",
     );
+  const facts = factsOf(await fleet.probeOne(leader.name));
+  const tooNew = whyTooNew(`the leader ${leader.name}`, facts?.writtenBy);
+  if (tooNew !== undefined) throw new UsageError(`--collect: ${tooNew}`);
   return leader;
 }
 

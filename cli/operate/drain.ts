@@ -47,7 +47,7 @@ export async function drain(
 ): Promise<void> {
   const fleet = Fleet.open(patterns, options);
   if (!fleet) return;
-  const leader = collects ? collectingLeader(fleet) : null;
+  const leader = collects ? await collectingLeader(fleet) : null;
   const { reached, unusable } = await survey(fleet);
   const plan = [...reached.map((one) => planDrain(one, leader)), ...unusable];
   if (!(await approve("drain", plan, options))) return printReport(unconfirmed(plan), options.json);

@@ -3,6 +3,7 @@
 import { setTimeout as sleep } from "node:timers/promises";
 import { matchesLimit, uselessPatterns } from "../../components/fleet/limit";
 import { type FleetSettings } from "../../components/fleet/settings/fleetSettings";
+import { whyTooNew } from "../../components/fleet/version";
 import { factsOf } from "../../components/fleet/work";
 import { packAgent } from "../../components/host/agent";
 import { type Facts } from "../../components/host/facts";
@@ -144,7 +145,9 @@ export function partition(
   for (const host of hosts) {
     const probe = probes.get(host.name);
     const facts = factsOf(probe);
-    if (facts && facts.release.current !== null) reached.push({ host, facts });
+    const tooNew = whyTooNew("it", facts?.writtenBy);
+    if (tooNew !== undefined) unusable.push({ host: host.name, outcome: "held", detail: tooNew });
+    else if (facts && facts.release.current !== null) reached.push({ host, facts });
     else if (facts) unusable.push({ host: host.name, outcome: "failed", detail: NOT_INSTALLED });
     else
       unusable.push({

@@ -24,6 +24,10 @@ export async function runOrphans({ file, stack, remove, json }: OrphansOptions):
       "the stack's last run was interrupted, or one is running: what it has created may not be in the state yet",
       "let it finish, or run fleet up; then try again",
     );
+  if (known.whyTooNew !== undefined) {
+    if (remove) throw new UsageError(known.whyTooNew);
+    process.stderr.write(`warning: ${known.whyTooNew}\n`);
+  }
   const settings = settingsIn(known.config);
   const inventory = file ?? settings.inventory;
   const planned = planOrErrors(readInventory(inventory), inventory, planOptionsOf(settings));

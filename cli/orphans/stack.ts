@@ -1,6 +1,7 @@
 /** Reads a stack from Pulumi: its settings with secrets, and the resources in its state. */
 
 import * as z from "zod";
+import { whyStackTooNew } from "../../components/fleet/record";
 import { parsePulumi, readStackConfig, type StackConfig } from "../stack/config";
 import { runPulumi } from "../stack/pulumi";
 import { UsageError } from "../usageError";
@@ -14,6 +15,8 @@ export interface StackKnowledge {
   readonly names: readonly string[];
   /** A run was interrupted or is in progress, so its objects may not be in the state. */
   readonly isInterrupted: boolean;
+  /** Set for a newer format, whose objects this version may take for orphans. */
+  readonly whyTooNew?: string;
 }
 
 const exportSchema = z.object({
@@ -46,6 +49,7 @@ export function stateOf(state: unknown): Omit<StackKnowledge, "config"> {
     managed: new Set((resources ?? []).flatMap(({ id }) => id ?? [])),
     names: [...new Set([ofStack, ...recordedOutputs(state).values()].flatMap(namesIn))],
     isInterrupted: (pending_operations ?? []).length > 0,
+    whyTooNew: whyStackTooNew(resources ?? []),
   };
 }
 

@@ -10,6 +10,7 @@ import { isBroken, judgeLeadership, type Leadership } from "../../components/lea
 import { formerLeaderWarning } from "../../components/leader/leadershipText";
 import { isAlive, isWitnessed } from "../../components/fleet/quorum";
 import { type NodeStatus, stateOf, withRemarks } from "../../components/fleet/report/state";
+import { whyTooNew, type WrittenBy } from "../../components/fleet/version";
 import { type FleetCost, fleetCost, type Price, priceOf } from "../../components/cost/cost";
 import { describeDrain } from "../../components/drain/text";
 import { type GpuStatus, gpuStatus } from "../../components/gpu/health";
@@ -44,6 +45,8 @@ export interface HostStatus extends NodeStatus, HostRound {
   readonly listens: Bound | null;
   /** How it reaches the voters and relays; null without path forwarders. */
   readonly paths: PathsStatus | null;
+  /** Left out unless it could be probed, and a version has recorded itself there. */
+  readonly writtenBy?: WrittenBy;
   /** Left out unless `fleet drain` keeps work away from it. */
   readonly drain?: DrainFact;
   /** Left out unless its entry names an NVIDIA GPU, and it could be probed. */
@@ -169,6 +172,8 @@ export function judgeFleet(
     const since = started ? new Date(started * 1000).toISOString() : null;
     const warnings = facts ? [...jobWarnings(host, facts), ...volumeWarnings(facts)] : [];
     if (facts) warnings.unshift(...startWarnings(facts), ...diskWarnings(facts));
+    const tooNew = whyTooNew("it", facts?.writtenBy);
+    if (tooNew !== undefined) warnings.unshift(tooNew);
     const gpu = gpuStatus(facts?.gpu);
     if (gpu?.problem) warnings.unshift(`GPU: ${gpu.problem}`);
     const drain = facts?.drain;
@@ -180,6 +185,7 @@ export function judgeFleet(
       {
         ...status,
         detail,
+        ...(facts?.writtenBy ? { writtenBy: facts.writtenBy } : {}),
         ...(drain ? { drain } : {}),
         ...(gpu ? { gpu } : {}),
         ...(work ? { work } : {}),

@@ -2,6 +2,7 @@
 
 import { gunzipSync, gzipSync } from "node:zlib";
 import * as z from "zod";
+import { whyTooNew } from "./version";
 
 export const FLEET_TYPE = "p2p:components:Fleet";
 
@@ -47,9 +48,29 @@ export function recordIn(name: string, outputs: Outputs | undefined): FleetRecor
     return { ...record, outputs: { ...short, ...record.outputs } };
   } catch {
     throw new Error(
-      `the state of the fleet ${name} cannot be read: it is damaged, or a newer version of p2p-fleet wrote it; upgrade the package, or restore the stack's state with pulumi stack import`,
+      whyTooNew(`the state of the fleet ${name}`, short["writtenBy"]) ??
+        `the state of the fleet ${name} cannot be read: it is damaged, or a newer version of p2p-fleet wrote it; upgrade the package, or restore the stack's state with pulumi stack import`,
     );
   }
+}
+
+interface Stored {
+  readonly type: string;
+  readonly outputs?: Outputs | undefined;
+}
+
+/** The `writtenBy` of each fleet among a stack's resources. It is outside `record`, which a newer format may pack otherwise. */
+export function writersOf(resources: readonly Stored[]): unknown[] {
+  return resources
+    .filter(({ type }) => type === FLEET_TYPE)
+    .map(({ outputs }) => outputs?.["writtenBy"]);
+}
+
+/** Why this version must not change a stack with these resources; undefined if it may. */
+export function whyStackTooNew(resources: readonly Stored[]): string | undefined {
+  return writersOf(resources)
+    .map((writer) => whyTooNew("the stack", writer))
+    .find(Boolean);
 }
 
 export function nameInUrn(urn: string): string {

@@ -1,4 +1,5 @@
 import { deflateSync } from "node:zlib";
+import { THIS_VERSION } from "../fleet/version";
 import { shortDigest } from "./digest";
 import { BASE } from "./names";
 import { START_FILE, startFile } from "./shell";
@@ -14,6 +15,7 @@ export const MODULES = [
   "journal",
   "shell",
   "state",
+  "written_by",
   "modes",
   "files",
   "foreign_files",
@@ -128,12 +130,18 @@ let cached: PackedAgent | undefined;
 /** Reads and packs the agent; once per process. */
 export function packAgent(): PackedAgent {
   if (cached) return cached;
-  const modules = MODULES.map((name) => [name, readSource(`payload/host/${name}.py`)]);
+  const modules = MODULES.map((name) => [name, sourceOf(name)]);
   modules.push([START_FILE, startFile()]);
   const [[, boot] = [], ...others] = modules;
   const bytes = deflateSync(`${boot}\0${JSON.stringify(others)}`, { level: 9 });
   cached = { digest: shortDigest(modules), packed: bytes.toString("base64") };
   return cached;
+}
+
+function sourceOf(module: string): string {
+  const source = readSource(`payload/host/${module}.py`);
+  if (module !== "written_by") return source;
+  return source.replace(/^(OWN\b.* = ).*$/m, `$1${JSON.stringify(THIS_VERSION)}`);
 }
 
 /** Folder of the installed agent. */

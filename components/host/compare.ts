@@ -9,6 +9,7 @@ import {
   compareSupport,
   compareTools,
   compareUnit,
+  compareVersion,
 } from "./compareParts";
 import { type Drift } from "./drift";
 import { type Facts, type FileFact } from "./facts";
@@ -113,6 +114,7 @@ export function comparePrepare(spec: PrepareSpec, facts: Facts): Drift[] {
   drift.push(...compareVenv(facts), ...compareLinger(facts));
   drift.push(...compareSwitch(facts), ...compareFiles(spec.files, facts));
   drift.push(
+    ...compareVersion(facts),
     ...compareDoubled(spec, facts),
     ...compareTransfers(spec, facts),
     ...compareLeaving(spec, facts),

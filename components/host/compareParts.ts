@@ -1,3 +1,4 @@
+import { FORMAT, VERSION } from "../fleet/version";
 import { sha256, shortDigest } from "./digest";
 import { type Drift } from "./drift";
 import { type Alteration, type Facts, type SupportFact } from "./facts";
@@ -119,4 +120,11 @@ function unwanted(
   return found
     .filter((name) => !wanted.some((item) => item.name === name))
     .map((name) => ({ what: name, want: "absent", is: is(name) }));
+}
+
+/** Every command records its version, so a first installation needs no mention of it. */
+export function compareVersion({ writtenBy, release }: Facts): Drift[] {
+  if (writtenBy === undefined || (writtenBy === null && release.current === null)) return [];
+  if (writtenBy?.version === VERSION && writtenBy.format === FORMAT) return [];
+  return [{ what: "p2p-fleet version", want: VERSION, is: writtenBy?.version ?? "not recorded" }];
 }

@@ -1,5 +1,6 @@
 import * as z from "zod";
 import { checksFact } from "../checks/facts";
+import { writtenBySchema } from "../fleet/version";
 import { gpuFact } from "../gpu/health";
 import { proxyFact } from "../proxy/facts";
 import { ownLoopsFact, teamServicesFact } from "../services/facts";
@@ -78,6 +79,8 @@ export const factsSchema = z.object({
   disk: list(z.object({ path: text(300), freeBytes: count, totalBytes: count }), 8),
   /** Digest of the installed agent, if it is complete. */
   installedAgent: text(64).nullable(),
+  /** The version that has last changed it; null: none has recorded itself. */
+  writtenBy: writtenBySchema.nullish().catch(null),
   lastRun: z
     .object({
       id: text(64),

@@ -9,6 +9,8 @@ const entry = z.object({
   operator: text(128).nullable(),
   /** Names the run of `up`, and is the same on all of its hosts. */
   run: text(64).nullish(),
+  /** Of p2p-fleet; left out before 0.4.0. */
+  version: text(40).optional(),
   action: z.enum(["up", "rollback"]),
   /** `rolled-back`: it failed, and the release before is healthy again. `interrupted`: undone after a crash. */
   outcome: z.enum(["ok", "failed", "rolled-back", "interrupted", "deferred"]),

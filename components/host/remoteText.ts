@@ -56,10 +56,12 @@ export function packContent(text: string): string {
  * `activate` run what it installed. Only for hosts that are about to be changed: it writes.
  * @param contents digest → packed content of the files that are `staged`
  * @param aptMirror `p2p:aptMirror`, for Python
+ * @param allowDowngrade a host of a newer format gets this version's, instead of refusing
  */
 export function stageScript(
   contents: Readonly<Record<string, string>> = {},
   aptMirror: string | null = null,
+  allowDowngrade = false,
 ): RemoteScript {
   const command = throughSh([
     ...elevated("stage", 300),
@@ -69,7 +71,8 @@ export function stageScript(
   ]);
   const { packed, digest } = packAgent();
   const mirror = aptMirror === null ? "" : `${aptMirror.replace(/\s/g, " ")}\n`;
-  return { command, stdin: `${mirror}${packed}\n${JSON.stringify({ digest, contents })}\n` };
+  const request = { digest, contents, ...(allowDowngrade && { allowDowngrade }) };
+  return { command, stdin: `${mirror}${packed}\n${JSON.stringify(request)}\n` };
 }
 
 /** The same on a host that has this very agent, which then is neither sent nor compiled again. */

@@ -5,7 +5,7 @@ probe, so modules of the standard library that only changes need are imported wh
 import os, sys
 import built_on, checks, handover, program_text, upkeep
 import drain, gpu, hangs, history, old_loops, proxy_services, running_jobs, team_services, workload
-import competitors, contents, doubled, files, firewall, forwarder_status, health, host_keys, inspection, linger, machine, needrestart, ports, release, root_python, runtime, service_systemd, services, stage, state, support, tailnet, tools, transfers, unmanaged, venv, versions, work
+import competitors, contents, doubled, files, firewall, forwarder_status, health, host_keys, inspection, linger, machine, needrestart, ports, release, root_python, runtime, service_systemd, services, stage, state, support, tailnet, tools, transfers, unmanaged, venv, versions, work, written_by
 from journal import now
 from packages import which
 from paths import BASE, LOG_DIR, MARK, PYTHON, SERVICE, START_SCRIPTS, UNIT
@@ -119,6 +119,7 @@ def collect(request, modules, packed):
     guarded(facts, "python", python)
     guarded(facts, "checks", lambda: checks.fact(request.get("check")))
     guarded(facts, "paths", forwarder_status.fact)
+    guarded(facts, "writtenBy", written_by.fact)
     if "check" in request:
         return facts
     guarded(facts, "disk", lambda: disk(["/", BASE, request["aiServicePath"] or "/"]))

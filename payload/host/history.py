@@ -5,6 +5,7 @@ from __future__ import annotations
 import json
 
 import files
+import written_by
 from journal import now, say
 from paths import STATE
 
@@ -36,9 +37,8 @@ def add(switch: dict[str, Any], outcome: str, error: str | None = None) -> None:
     entries = fact()
     if outcome == "deferred" and entries and entry.items() <= entries[0].items():
         return
-    entry.update(
-        at=now(), operator=switch["operator"], run=switch["run"], error=error and error[:160]
-    )
+    entry.update(at=now(), operator=switch["operator"], run=switch["run"])
+    entry.update(version=written_by.OWN["version"], error=error and error[:160])
     try:
         files.write(FILE, json.dumps([entry, *entries][:MOST]).encode(), 0o600)
     except OSError as failure:

@@ -1,7 +1,7 @@
 """Runs one phase: JSON on stdin, one line of JSON on stdout. Exits 0 whenever it could print that line."""
 # Not `signal`, which loads `enum` only to give these numbers names.
 import _signal as signal, json, os, sys
-import absent, activate, built_on, contents, deadman, drain, facts, files, firewall, join, machine, prepare, rollback, running_jobs, secrets_files, stage, state, switch_journal, switching, undo
+import absent, activate, built_on, contents, deadman, drain, facts, files, firewall, join, machine, prepare, rollback, running_jobs, secrets_files, stage, state, switch_journal, switching, undo, written_by
 from journal import MOST_OF_SUCCESS, MOST_OF_VERDICT, Failed, OutOfTime, Run, brief, now, open_log, reply_with
 
 # Phases that first undo a switch that was interrupted.
@@ -42,6 +42,11 @@ def perform(doing, request, modules, packed):
         return
     if not doing.step("lock", take_lock, doing):
         return
+    # A switch is undone by the agent that began it, whichever version has come since.
+    if doing.phase != "recover":
+        guard(doing, lambda run, spec: written_by.admit(run, request.get("allowDowngrade", False)), {})
+        if doing.error:
+            return
     if doing.node and not machine.is_copy(doing.node):
         machine.remember()
     if doing.phase == "stage":

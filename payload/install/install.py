@@ -62,6 +62,7 @@ def run_phase(folder: NodeFolder, phase: str, text: str) -> None:
 
 def stage(folder: NodeFolder, contents: dict[str, str]) -> None:
     request = {"digest": folder.manifest["agent"], "contents": contents}
+    request["allowDowngrade"] = folder.allows_downgrade
     run_phase(folder, "stage", f"{folder.agent()}\n{json.dumps(request)}\n")
 
 
@@ -74,12 +75,14 @@ def on_macos(folder: NodeFolder, action: str, *arguments: object) -> dict[str, A
 
         import journal
         import state
+        import written_by
 
         os.makedirs(os.path.dirname(LOG), exist_ok=True)
         with open(LOG, "a", encoding="utf-8") as log, contextlib.redirect_stdout(log):
             run = journal.Run(action, folder.node)
             try:
                 state.lock()
+                written_by.admit(run, folder.allows_downgrade)
                 getattr(launchd, action)(run, folder, *arguments)
             except journal.Failed as error:
                 run.error = run.error or str(error)
@@ -121,13 +124,18 @@ def main() -> int:
     parser = argparse.ArgumentParser(prog="install.sh", description=__doc__, epilog=EXIT_CODES)
     parser.add_argument("--uninstall", action="store_true", help="remove the node; its data stays")
     parser.add_argument("--end-jobs", action="store_true", help="also if that ends training")
+    parser.add_argument(
+        "--allow-downgrade", action="store_true", help="also if a newer format is installed here"
+    )
     options = parser.parse_args()
     os.umask(0o022)
     try:
         if os.geteuid() != 0:
             raise InstallError("this needs root: sudo sh install.sh")
-        folder = NodeFolder(os.path.dirname(os.path.dirname(os.path.abspath(__file__))))
+        place = os.path.dirname(os.path.dirname(os.path.abspath(__file__)))
+        folder = NodeFolder(place, options.allow_downgrade)
         folder.verify()
+        preflight.check_format(folder)
         preflight.check_manager(folder)
         (uninstall if options.uninstall else install)(folder, options.end_jobs)
     except (InstallError, OSError) as error:

@@ -19,8 +19,9 @@ class InstallError(Exception):
 
 
 class NodeFolder:
-    def __init__(self, path: str) -> None:
+    def __init__(self, path: str, allows_downgrade: bool = False) -> None:
         self.path = path
+        self.allows_downgrade = allows_downgrade
         try:
             self.manifest: dict[str, Any] = json.loads(self.read("node.json"))
         except ValueError as error:

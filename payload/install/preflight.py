@@ -12,6 +12,7 @@ from node_folder import InstallError, NodeFolder
 
 NODE_ID = "/etc/ringrift/node-id"
 INSTALLED = "/opt/ringrift-p2p/current"
+STATE = "/opt/ringrift-p2p/state/state.json"
 ASK = """
 import json, sys
 try:
@@ -25,6 +26,23 @@ OTHER_PYTHON = (
     "install Python 3.10 or newer (on a Mac from Homebrew or python.org, not Apple's own),"
     " or name a venv of one with venv_activate in the inventory"
 )
+
+
+def check_format(folder: NodeFolder) -> None:
+    """The agent would refuse too, but cannot tell the owner of a folder what to do."""
+    own = folder.manifest["writtenBy"]
+    try:
+        with open(STATE, encoding="utf-8") as stream:
+            found = json.load(stream)["writtenBy"]
+        is_newer = found["format"] > own["format"]
+    except (OSError, ValueError, LookupError, TypeError):
+        return
+    if is_newer and not folder.allows_downgrade:
+        raise InstallError(
+            f"this machine has format {found['format']}, and this folder of p2p-fleet"
+            f" {own['version']} knows formats up to {own['format']}: use a folder of p2p-fleet"
+            f" {found.get('version')} or newer, or go back with --allow-downgrade"
+        )
 
 
 def check_identity(folder: NodeFolder) -> None:

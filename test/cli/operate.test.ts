@@ -6,6 +6,8 @@ import { symlinkSync } from "node:fs";
 import { join } from "node:path";
 import { text } from "node:stream/consumers";
 import { type Report } from "../../cli/operate/results";
+import { type FleetStatus } from "../../cli/status/look";
+import { FORMAT } from "../../components/fleet/version";
 import { type Facts } from "../../components/host/facts";
 import { type HistoryEntry } from "../../components/host/historyFacts";
 import { type RunningJob } from "../../components/host/jobFacts";
@@ -87,6 +89,29 @@ function deploy(host: string, commit: string, before: string, at: string): void 
 beforeAll(() => hosts.start());
 beforeEach(() => hosts.reset());
 afterAll(() => hosts.close());
+
+describe("a host of a newer format", () => {
+  const writtenBy = { version: "9.0.0", format: FORMAT + 1 };
+
+  it.each([["restart"], ["rollback"], ["drain"], ["drain", "--end"]])(
+    "is left alone by %s, which names the version to install",
+    async (...words) => {
+      deploy("w1", BAD, OLD, "2026-01-02T00:00:00Z");
+      hosts.change("w1", { writtenBy, installedAgent: null });
+      const { code, report, outcomes } = await json(...words, "w1");
+      expect([code, outcomes, hosts.calls]).toEqual([1, { w1: "held" }, []]);
+      expect(report.hosts[0]?.detail).toContain("install p2p-fleet 9.0.0 or newer");
+    },
+  );
+
+  it("is still shown by status", async () => {
+    hosts.change("w1", { writtenBy });
+    const status = JSON.parse((await fleet("status", "--json")).stdout) as FleetStatus;
+    const shown = status.hosts.find(({ host }) => host === "w1");
+    expect(shown).toMatchObject({ state: "HEALTHY", writtenBy });
+    expect(shown?.detail).toContain("install p2p-fleet 9.0.0 or newer");
+  });
+});
 
 describe("fleet restart", () => {
   it("only shows its plan without a terminal and --yes", async () => {

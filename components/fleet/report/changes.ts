@@ -33,6 +33,7 @@ const PACKAGES = "packages";
 /** The part of a host that a difference belongs to; the first match counts. */
 const PARTS: readonly (readonly [RegExp, string])[] = [
   [/^p2p:services|service-runner/, "services"],
+  [/^p2p-fleet version/, "version record"],
   [/^firewall/, "firewall"],
   [/distributed_hosts\.yaml|\/paths\/nodes\.json|\/monitoring\/nodes\.json/, "node list"],
   [/^(python3|interpreter|import |venv|root's venv)/, PACKAGES],

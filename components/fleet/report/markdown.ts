@@ -21,6 +21,7 @@ export function renderMarkdown(whole: Recap): string {
     "",
     `Voters: ${declared} declared, ${effective} effective, quorum ${quorum}, margin ${margin}.`,
     ...(recap.leader ? ["", `Leader: ${inline(recap.leader.text)}.`] : []),
+    ...(recap.version ? ["", `Version: p2p-fleet ${recap.version}.`] : []),
     ...table(
       ["Outcome", "Hosts", "", "Detail"],
       recap.groups.map(({ kind, detail, hosts }) => [

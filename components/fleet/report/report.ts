@@ -14,6 +14,8 @@ export interface RecapLeader extends Pick<Leadership, "state" | "planned" | "lea
 }
 
 export interface Recap {
+  /** Of p2p-fleet; missing in the recap of an older version. */
+  readonly version?: string;
   readonly light: Judgement["light"];
   readonly reasons: readonly string[];
   readonly voters: {
@@ -50,7 +52,7 @@ export interface Recap {
   readonly retry: string | null;
 }
 
-export interface RecapInput extends Pick<Recap, "leader" | "notices" | "failedChecks"> {
+export interface RecapInput extends Pick<Recap, "version" | "leader" | "notices" | "failedChecks"> {
   readonly outcomes: readonly Outcome[];
   readonly debts: Readonly<Record<string, Debt>>;
   /** Pending hosts before this run. @default none */
@@ -115,6 +117,7 @@ export function makeRecap(input: RecapInput): Recap {
     return debt && PAID.includes(kind) ? [{ host, since: debt.since }] : [];
   });
   return {
+    version: input.version,
     light,
     reasons,
     voters: { declared: declared.length, effective: effective.length, quorum, margin },

@@ -41,6 +41,7 @@ export function renderText(
       "  ",
     ),
     ...(recap.leader ? wrap(`Leader: ${recap.leader.text}`, width, "", "  ") : []),
+    ...(recap.version ? [`Version: p2p-fleet ${recap.version}`] : []),
     ...groupsOf(recap, width, indent, details ? Infinity : SHOWN_DETAIL),
     ...section(
       "Not working",

@@ -3,7 +3,8 @@
 import * as pulumi from "@pulumi/pulumi";
 import { readFleetConfig } from "../../shard/resources/fromVoters";
 import { pathInFleet, placeFleet, type Placement, resourcesOf } from "../placement";
-import { FLEET_TYPE, nameInUrn, type Outputs, packRecord } from "../record";
+import { FLEET_TYPE, nameInUrn, type Outputs, packRecord, whyStackTooNew } from "../record";
+import { STACK_ADVICE } from "../version";
 import { type FleetConfig } from "./config";
 import { type CommonOutputs } from "./feature";
 import { convergeFleet } from "./fleet";
@@ -143,8 +144,11 @@ async function prepare(
   { source, isProgram }: FleetRequest,
 ): Promise<Prepared> {
   const [name = "", ...formerNames] = await names;
-  const work = await readWork(name, await source());
   const state = await stackState();
+  // Before the settings, which may be those of the newer version too.
+  const tooNew = whyStackTooNew(Object.values(state));
+  if (tooNew !== undefined) throw new pulumi.RunError(`${tooNew}. ${STACK_ADVICE}`);
+  const work = await readWork(name, await source());
   const run = stackRun();
   const others = (await Promise.all(run.fleets.filter((one) => one !== names))).flat();
   const hosts = work && [...work.planned.plan.hosts.keys()];

@@ -6,6 +6,7 @@ import { renderNodeConf } from "../../../hosts/plan/nodeConf";
 import { type Inventory } from "../../../hosts/inventory";
 import { type DeployHostPlan, type FleetPlan } from "../../../hosts/plan/types";
 import { type Debt } from "../report/outcome";
+import { type WrittenBy } from "../version";
 import { type Recap } from "../report/report";
 import { type TailnetFact } from "../../host/facts";
 import { type Machine } from "../../host/machine";
@@ -91,6 +92,8 @@ export interface FleetOutputs {
   readonly leader?: LeaderMemory;
   /** The list of nodes with its serial, for the next run; left out with `p2p:identity: off`. */
   readonly identity?: IdentityMemory;
+  /** The version of the last run, and the format of what it has stored; left out before 0.4.0. */
+  readonly writtenBy?: WrittenBy;
   /** Left out where it is 1. */
   readonly stateFormat?: 2;
   /** Why others than the fleet can reach a daemon, by host. The policy pack reads it. */

@@ -10,6 +10,7 @@ import { renderMarkdown } from "../report/markdown";
 import { debtsOf, type Outcome } from "../report/outcome";
 import { judge, type Judgement, worsen } from "../report/policy";
 import { makeRecap } from "../report/report";
+import { THIS_VERSION, VERSION } from "../version";
 import { versionNotes } from "../report/versions";
 import { type FleetPlan } from "../../../hosts/plan/types";
 import { waitsForVoters } from "../../membership/messages";
@@ -91,6 +92,7 @@ export async function report(
   if (notWorking !== undefined) problems.unshift({ light: "yellow", reason: notWorking });
   const judgement = judgeRun(outcomes, config, [...notices, ...problems]);
   const recap = makeRecap({
+    version: VERSION,
     outcomes,
     debts: debt,
     previous: previous.debt,
@@ -107,6 +109,7 @@ export async function report(
     exposed: exposedHosts(plan, tasks),
     plannedVoters: { declared: plan.voters.declared, effective: plan.voters.effective },
     ...(previous.stateFormat === 2 ? { stateFormat: 2 } : {}),
+    writtenBy: THIS_VERSION,
     hosts: hostOutputs(plan, outcomes, tasks, previous.machines),
     debt,
     recap,

@@ -1,6 +1,7 @@
 /** Compares every host with its goal, which makes its task. */
 
 import { matchesLimit } from "../limit";
+import { allowsDowngrade, DOWNGRADE_VARIABLE, whyTooNew } from "../version";
 import { decideWork, factsOf, hold, type Work } from "../work";
 import { compareActivate, comparePrepare, compareSecrets, type Drift } from "../../host/compare";
 import { FORWARDER_SERVICE } from "../../paths/part";
@@ -87,6 +88,9 @@ function restartDrift({ activate }: HostGoal, { service }: Facts): Drift[] {
 
 /** Why a reachable host is not changed at all; undefined if it is. */
 function whyNotHere({ prepare, target }: HostGoal, facts: Facts): string | undefined {
+  const tooNew = whyTooNew("it", facts.writtenBy);
+  if (tooNew !== undefined && !allowsDowngrade())
+    return `${tooNew}, or take the host back with ${DOWNGRADE_VARIABLE}=true`;
   return whyNoTool(prepare, facts) ?? leavingHold(prepare, target.connection, facts);
 }
 

@@ -3,6 +3,7 @@
  * SSH instead of being stored in every resource's state.
  */
 
+import { allowsDowngrade, FORMAT } from "../../fleet/version";
 import { nonceOf } from "../../fleet/work";
 import { packAgent } from "../agent";
 import { briefOf, joinDetails } from "../brief";
@@ -23,7 +24,11 @@ export function hasWork({ prepare, secrets, join, activate }: Task): boolean {
 
 /** True when one of the host's commands needs the agent and the probe did not find it there. */
 function needsAgent(task: Task): boolean {
-  return hasWork(task) && task.facts?.installedAgent !== packAgent().digest;
+  return hasWork(task) && (task.facts?.installedAgent !== packAgent().digest || isDowngrade(task));
+}
+
+function isDowngrade({ facts }: Task): boolean {
+  return allowsDowngrade() && (facts?.writtenBy?.format ?? 0) > FORMAT;
 }
 
 /** Contents by digest that the host's commands will need in this run. */
@@ -76,7 +81,9 @@ async function stage(
   board: DialContext,
 ): Promise<string | undefined> {
   const deadline = task.facts?.python ? STAGE_DEADLINE : STAGE_DEADLINE_WITHOUT_PYTHON;
-  const script = needsAgent(task) ? stageScript(contents) : briefStageScript(contents);
+  const script = needsAgent(task)
+    ? stageScript(contents, null, isDowngrade(task))
+    : briefStageScript(contents);
   return runStage(task.connection, { ...script, deadline }, board);
 }
 

@@ -3,6 +3,7 @@
 import { posix } from "node:path";
 import { type DeployHostPlan } from "../../../hosts/plan/types";
 import { type HostGoal } from "../../fleet/resources/goals";
+import { THIS_VERSION } from "../../fleet/version";
 import { packAgent } from "../../host/agent";
 import { sha256, shortDigest } from "../../host/digest";
 import { LAUNCHD_LABEL, SERVICE, supportName } from "../../host/names";
@@ -56,6 +57,7 @@ export function renderFolder(
   files["secrets/logins.json"] = { text: `${JSON.stringify(logins)}\n`, mode: "0600" };
   const manifest = {
     node: host.name,
+    writtenBy: THIS_VERSION,
     digest,
     agent: agent.digest,
     prepare,

@@ -8,6 +8,7 @@ import { knownNumbers } from "../../fleet/resources/previousRun";
 import { textOf } from "../../fleet/resources/secretText";
 import { type FromVoters, type Shared } from "./types";
 import { type Outputs } from "../../fleet/record";
+import { whyTooNew } from "../../fleet/version";
 import { type ConfigSource, resolveInput } from "../../fleet/resources/source";
 import { referenceTo } from "../../fleet/resources/stackRun";
 
@@ -25,6 +26,8 @@ async function takeFrom(stack: string, config: ConfigSource): Promise<FromVoters
     throw new ConfigError("p2p:shard.voters: names this stack: set p2p:shard.stacks instead");
   const { value } = await resolveInput(referenceTo(stack).outputs);
   const outputs = (value ?? {}) as Outputs;
+  const tooNew = whyTooNew(`the stack ${stack}`, outputs["writtenBy"]);
+  if (tooNew !== undefined) throw new ConfigError(`p2p:shard.voters: ${tooNew}`);
   const shared = outputs["shared"] as Shared | undefined;
   if (shared === undefined)
     throw new ConfigError(

@@ -4,6 +4,7 @@ import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { PROVIDERS } from "../../../hosts/providers";
 import { shortDigest } from "../../../components/host/digest";
+import { THIS_VERSION } from "../../../components/fleet/version";
 import { MODULES, packAgent } from "../../../components/host/agent";
 import * as names from "../../../components/host/names";
 import { phaseText, stageScript, probeScript } from "../../../components/host/remoteText";
@@ -56,7 +57,13 @@ describe("the agent's modules", () => {
 
 describe("D remote commands", () => {
   it("identify the agent by the digest of its modules", () => {
-    const modules = MODULES.map((name) => [name, readSource(`payload/host/${name}.py`)]);
+    const modules = MODULES.map((name) => [
+      name,
+      readSource(`payload/host/${name}.py`).replace(
+        '{"version": "0", "format": 0}',
+        JSON.stringify(THIS_VERSION),
+      ),
+    ]);
     expect(packAgent().digest).toBe(shortDigest([...modules, ["start.sh", startFile()]]));
     expect(phaseText("activate")).toContain(
       `sh /opt/ringrift-p2p/agent/${packAgent().digest}/start.sh activate||`,

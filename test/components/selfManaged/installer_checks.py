@@ -1,6 +1,7 @@
 """The installer's checks, on the folder of a Mac that nodeFolder.test.ts names in NODE_FOLDER."""
 
 import getpass
+import json
 import os
 import shutil
 import subprocess
@@ -59,6 +60,19 @@ class Checks(unittest.TestCase):
         (self.place / "id").write_text("h7\n")
         with mock.patch.multiple(preflight, NODE_ID=self.place / "id", INSTALLED=self.place):
             self.assertRaisesRegex(InstallError, "node h7", preflight.check_identity, self.folder)
+
+    def test_a_newer_format_is_refused_unless_a_downgrade_is_allowed(self):
+        own, state = self.folder.manifest["writtenBy"], self.place / "state.json"
+        with mock.patch.object(preflight, "STATE", state):
+            preflight.check_format(self.folder)
+            for kept in ("{", "{}", json.dumps({"writtenBy": dict(own, version="9.0.0")})):
+                state.write_text(kept)
+                preflight.check_format(self.folder)
+            newer = {"version": "9.0.0", "format": own["format"] + 1}
+            state.write_text(json.dumps({"writtenBy": newer}))
+            with self.assertRaisesRegex(InstallError, "a folder of p2p-fleet 9.0.0 or newer"):
+                preflight.check_format(self.folder)
+            preflight.check_format(NodeFolder(str(self.path), allows_downgrade=True))
 
     def test_the_loopback_gets_missing_addresses_of_nodes_only(self):
         listed = "echo '\tinet 127.0.0.1 netmask 0xff000000'; echo '\tinet 127.64.0.7 netmask 0'"

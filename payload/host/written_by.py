@@ -1,0 +1,58 @@
+"""Which version of p2p-fleet has last changed this host, and in which format it left it."""
+
+from __future__ import annotations
+
+import os
+
+import state
+from journal import Failed, Run, say
+from paths import CURRENT
+
+TYPE_CHECKING = False
+if TYPE_CHECKING:
+    from typing import Any
+
+# components/host/agent.ts puts the package's own values here.
+OWN: dict[str, Any] = {"version": "0", "format": 0}
+
+
+def fact() -> dict[str, Any] | None:
+    """None where no version has recorded itself."""
+    found = state.load().get("writtenBy")
+    return found if isinstance(found, dict) and isinstance(found.get("format"), int) else None
+
+
+def refuse_newer() -> None:
+    found = fact()
+    if found and found["format"] > OWN["format"]:
+        raise Failed(
+            f"this host has format {found['format']}, and p2p-fleet {OWN['version']} knows formats"
+            f" up to {OWN['format']}: install p2p-fleet {found.get('version')} or newer"
+        )
+
+
+def record() -> tuple[str, str] | None:
+    before = fact() or {}
+    try:
+        state.update(writtenBy=OWN)
+    except OSError as error:
+        # A full disk must not stop a run that may free space.
+        say("the version could not be recorded:", error)
+        return None
+    return before.get("version") or "not recorded", OWN["version"]
+
+
+def admit(run: Run, allows_downgrade: bool = False) -> None:
+    """
+    Comes before any change, so that an interrupted run has left its format too.
+    Raises Failed on a host of a newer format.
+    """
+    if not allows_downgrade:
+        refuse_newer()
+    # Staging changes only the agent, and nobody sees its steps.
+    if fact() == OWN or (run.phase == "stage" and not allows_downgrade):
+        return
+    if os.path.lexists(CURRENT):
+        run.step("p2p-fleet version", record)
+    else:
+        record()
