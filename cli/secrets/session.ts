@@ -44,7 +44,7 @@ export class PulumiSession {
   }
 }
 
-async function askForPassphrase(isNew: boolean): Promise<string> {
+export async function askForPassphrase(isNew: boolean): Promise<string> {
   const hidden = new Writable({ write: (_chunk, _encoding, done) => done() });
   const terminal = createInterface({ input: process.stdin, output: hidden, terminal: true });
   const ask = (question: string): Promise<string> => {

@@ -1,5 +1,5 @@
 /**
- * `fleet upgrade`: installs a newer version of the package in a team's project, and shows what it changes on the hosts.
+ * `fleet upgrade`: saves the stack's state, installs a newer version, and shows what that changes on the hosts.
  */
 
 import { Command } from "commander";
@@ -8,21 +8,22 @@ import { type UpgradeOptions } from "./run";
 
 export function upgradeCommand(): Command {
   return new Command("upgrade")
-    .description("Install a newer version into this project, and preview what it would change.")
+    .description("Save the stack's state, install a newer version, and say what it would change.")
     .argument(
       "[package]",
       "what npm installs: a tarball, or a git URL with #TAG; without it, the newest of the repository that package.json names",
     )
     .option(
       "-s, --stack <name>",
-      "the stack to preview (default: the selected one, or the only one)",
+      "the stack to save and to preview (default: the selected one, or the only one)",
     )
+    .option("--diff", "show the whole preview instead of a summary")
     .addHelpText(
       "after",
       notes(
-        "No host is changed: fleet up does that. To go back: git restore package.json package-lock.json && npm ci",
+        "No host is changed: fleet up does that. The state goes into saved-states/, which git ignores. To go back after an up, import it: see docs/install.md.",
         "Exit codes: those of npm and of pulumi preview; 2 wrong usage.",
-        "Example: fleet upgrade ../p2p-fleet-0.2.0.tgz --stack prod",
+        "Example: fleet upgrade ../p2p-fleet-0.4.0.tgz --stack prod",
       ),
     )
     .action(async (spec: string | undefined, options: UpgradeOptions) => {

@@ -1,12 +1,17 @@
-/** Installs a version with npm or pnpm, and previews the fleet with it. */
+/** Saves the stack's state, installs a version with npm or pnpm, and previews the fleet with it. */
 
 import { existsSync, readFileSync } from "node:fs";
 import { join } from "node:path";
 import { foreground } from "../foreground";
+import { stackForPulumi } from "../stack/choice";
 import { UsageError } from "../usageError";
+import { previewBriefly } from "./preview";
+import { saveState } from "./saveState";
 
 export interface UpgradeOptions {
   readonly stack?: string;
+  /** Shows the whole preview. */
+  readonly diff?: boolean;
 }
 
 interface Manifest {
@@ -25,7 +30,7 @@ const SDK = "@pulumi/pulumi";
 export async function upgrade(
   folder: string,
   given: string | undefined,
-  { stack }: UpgradeOptions,
+  options: UpgradeOptions,
 ): Promise<number> {
   const present = readManifest(folder).dependencies?.[PACKAGE];
   if (present === undefined)
@@ -33,26 +38,57 @@ export async function upgrade(
       `no package.json here names ${PACKAGE}`,
       "run this in your project's folder; fleet init makes one",
     );
+  const wanted = given ?? newestOf(present);
+  const stack = options.stack ?? stackForPulumi(folder).name;
+  const stackWords = stack === undefined ? [] : ["--stack", stack];
+  const saving = trySaving(folder, stack);
+  const failure = await install(folder, wanted);
+  if (failure !== 0) return failure;
+
+  const installed = join("node_modules", PACKAGE);
+  const { version } = readManifest(join(folder, installed));
+  say(`${PACKAGE} ${version} is installed; ${join(installed, "CHANGELOG.md")} says what is new`);
+  const fleet = join(folder, installed, "bin", "fleet.js");
+  const preview = [process.execPath, fleet, "preview"];
+  const code = await (options.diff
+    ? foreground([...preview, "--diff", ...stackWords], { cwd: folder })
+    : previewBriefly([...preview, ...stackWords], folder));
+  const command = (...words: string[]) => [...words, ...stackWords].join(" ");
+  if (!options.diff) say(`the whole preview: ${command("npx fleet preview --diff")}`);
+  if ("file" in saving) {
+    say(`the stack's state is saved in ${saving.file}`);
+    say(`the way back: ${join(installed, "docs", "install.md")}#going-back`);
+  } else {
+    say(`warning: the stack's state is NOT saved: ${saving.why}`);
+    say(`for a way back, save it before up: ${command("pulumi stack export --file FILE")}`);
+  }
+  return code;
+}
+
+function say(text: string): void {
+  process.stderr.write(`fleet: ${text}\n`);
+}
+
+/** A failure does not stop the installation, because only `up` changes the state. */
+function trySaving(folder: string, stack: string | undefined): { file: string } | { why: string } {
+  try {
+    return { file: saveState(folder, stack) };
+  } catch (error) {
+    return { why: (error as Error).message };
+  }
+}
+
+/** @returns the package manager's exit code */
+async function install(folder: string, wanted: string): Promise<number> {
   const manager = existsSync(join(folder, "pnpm-lock.yaml")) ? ["pnpm", "add"] : ["npm", "install"];
   const add = (...words: string[]) => foreground([...manager, ...words], { cwd: folder });
-  const code = await add(given ?? newestOf(present));
+  const code = await add(wanted);
   if (code !== 0) return code;
-  const installed = join(folder, "node_modules", PACKAGE);
-  const { version, dependencies } = readManifest(installed);
   // The program and its runner need the same SDK: outputs of one copy are not recognized by another.
-  const sdk = dependencies?.[SDK];
+  const sdk = readManifest(join(folder, "node_modules", PACKAGE)).dependencies?.[SDK];
   const pinned = readManifest(folder).dependencies?.[SDK];
-  if (sdk !== undefined && pinned !== undefined && pinned !== sdk) {
-    const moved = await add("--save-exact", `${SDK}@${sdk}`);
-    if (moved !== 0) return moved;
-  }
-  process.stderr.write(
-    `fleet: ${PACKAGE} ${version} is installed; ${join("node_modules", PACKAGE, "CHANGELOG.md")} says what is new\n`,
-  );
-  const preview = ["preview", "--diff", ...(stack === undefined ? [] : ["--stack", stack])];
-  return foreground([process.execPath, join(installed, "bin", "fleet.js"), ...preview], {
-    cwd: folder,
-  });
+  const isOther = sdk !== undefined && pinned !== undefined && pinned !== sdk;
+  return isOther ? add("--save-exact", `${SDK}@${sdk}`) : 0;
 }
 
 function readManifest(folder: string): Manifest {

@@ -1,0 +1,42 @@
+/** Runs the preview of the version that was just installed. It may be any version, so only public options are used. */
+
+import { canAsk } from "../confirm";
+import { foreground } from "../foreground";
+import { askForPassphrase } from "../secrets/session";
+import { summarizePreview } from "./summary";
+
+/**
+ * Prints the summary, then the recap.
+ * @param command that version's `fleet preview`
+ * @returns its exit code
+ */
+export async function previewBriefly(
+  command: readonly string[],
+  cwd: string,
+  passphrase?: string,
+): Promise<number> {
+  const chunks = { stdout: [] as Buffer[], stderr: [] as Buffer[] };
+  const code = await foreground([...command, "--json"], {
+    cwd,
+    env: {
+      ...process.env,
+      ...(passphrase !== undefined && { PULUMI_CONFIG_PASSPHRASE: passphrase }),
+    },
+    print: (stream, text) => chunks[stream].push(text),
+  });
+  const json = Buffer.concat(chunks.stdout).toString();
+  // With --json, the recap is here.
+  const rest = Buffer.concat(chunks.stderr).toString();
+  // Pulumi asks only if its output is a terminal.
+  if (
+    code !== 0 &&
+    passphrase === undefined &&
+    /passphrase must be set/.test(json + rest) &&
+    canAsk()
+  )
+    return previewBriefly(command, cwd, await askForPassphrase(false));
+  const summary = summarizePreview(json);
+  process.stdout.write(summary?.map((line) => `${line}\n`).join("") ?? json);
+  process[summary ? "stdout" : "stderr"].write(rest);
+  return code;
+}

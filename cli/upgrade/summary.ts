@@ -1,0 +1,59 @@
+/** A few lines in place of `pulumi preview --json`, however many hosts there are. Pure. */
+
+import * as z from "zod";
+import { nameInUrn } from "../../components/fleet/record";
+
+const previewSchema = z.object({
+  steps: z.array(z.object({ op: z.string(), urn: z.string() })).default([]),
+  diagnostics: z
+    .array(z.object({ urn: z.string().default(""), message: z.string(), severity: z.string() }))
+    .default([]),
+  changeSummary: z.record(z.string(), z.number()).default({}),
+});
+
+type Preview = z.infer<typeof previewSchema>;
+
+/** Entries of one list. */
+const SHOWN = 8;
+
+/** @returns undefined if the text is no preview, as when Pulumi could not start */
+export function summarizePreview(json: string): string[] | undefined {
+  const preview = parsePreview(json);
+  if (!preview) return undefined;
+  const { steps, diagnostics, changeSummary } = preview;
+  const lost = steps.filter(({ op }) => op === "delete" || op === "replace");
+  const counts = Object.entries(changeSummary).map(([op, count]) =>
+    op === "same" ? `${count} unchanged` : `${count} to ${op}`,
+  );
+  return [
+    ...(counts.length > 0 ? [`Resources: ${counts.join(", ")}`] : []),
+    ...shortened(lost.map(({ op, urn }) => `  ${op} ${typeIn(urn)} ${nameInUrn(urn)}`)),
+    ...shortened(messages(preview, "warning")),
+    ...shortened(messages(preview, "error")),
+    // The recaps of a program with several fleets.
+    ...diagnostics.flatMap(({ message }) => (/^Fleet: /.test(message) ? message.trimEnd() : [])),
+  ];
+}
+
+function parsePreview(json: string): Preview | undefined {
+  try {
+    return previewSchema.parse(JSON.parse(json));
+  } catch {
+    return undefined;
+  }
+}
+
+const typeIn = (urn: string): string => urn.split("::")[2]?.split(":").at(-1) ?? "";
+
+/** Each text once. Those about a host are left out, because the recap has them by groups of hosts. */
+function messages({ diagnostics }: Preview, wanted: "warning" | "error"): string[] {
+  const texts = diagnostics
+    .filter(({ severity, urn }) => severity === wanted && typeIn(urn) !== "P2pHost")
+    .map(({ message }) => `${wanted}: ${message.trim().replace(`${wanted}: `, "")}`);
+  return [...new Set(texts)];
+}
+
+function shortened(lines: readonly string[]): readonly string[] {
+  const more = lines.length - SHOWN;
+  return more > 1 ? [...lines.slice(0, SHOWN), `  and ${more} more`] : lines;
+}
