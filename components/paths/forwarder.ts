@@ -37,6 +37,7 @@ export const FORWARDER_MODULES = [
   "trust",
   "question",
   "mutual_tls",
+  "direct_certificates",
   "encryption",
   "secret_files",
   "request_server",

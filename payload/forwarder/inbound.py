@@ -9,7 +9,7 @@ from exchange import Exchange, reply
 from http1 import Malformed, write_head
 from identity import NODES, PING, Identity, Refused, answer_line, certified
 from join_server import JoinServer, is_join
-from mutual_tls import MTLS, Acceptor
+from mutual_tls import MTLS, Acceptor, is_carried
 from token_check import settle
 from pool import Pool
 from relay_hub import MAILBOX
@@ -70,6 +70,10 @@ class Inbound(RequestServer):
         now = fleet.clock.now()
         if request.target == MTLS and fleet.trust.credentials is not None:
             return await self.acceptor.accept(wire, request)
+        if request.target == MTLS and fleet.trust.has_lost_identity() and is_carried(wire, request):
+            # Without a proof, so that the sender does not fall back to signed requests.
+            exchange.refuse(503, "this node cannot encrypt", [b"X-P2P-Fault: encryption"])
+            return False
         if is_join(request.target):
             return await self.joins.answer(wire, request)
         try:

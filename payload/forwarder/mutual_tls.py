@@ -14,7 +14,7 @@ from http1 import Length, Malformed, Request, Response, read_response, write_hea
 from identity import ANYBODY, read_answer, sign
 from identity_settings import VOTER
 from question import AGENT, Again
-from upgrade import Offer, accept_upgrade
+from upgrade import WEBSOCKET, Offer, accept_upgrade
 from wire import Gone, Wire
 
 MTLS = b"/.p2p/mtls"
@@ -126,6 +126,12 @@ def _declined(route: Any, response: Response, secret: bytes | None, nonce: bytes
     if route.is_shared():
         return Again("only others answer at the entry")
     return Failed(f"{name} answered, not {peer.node.name}")
+
+
+def is_carried(wire: Wire, request: Request) -> bool:
+    """Whether an upgrade has come through a tunnel's edge, or as a stream over a relay."""
+    is_websocket = (request.value(b"upgrade") or b"").lower() == WEBSOCKET
+    return is_websocket or wire.transport.get_extra_info("socket") is None
 
 
 class Acceptor:

@@ -3,7 +3,7 @@ What a machine gets that comes with a start key and nothing else: all that makes
 an edge on the way can neither read nor change it.
 """
 import hashlib, hmac, json, os, re, time, zlib
-from encryption import END
+from direct_certificates import END
 from identity import Refused
 
 START, HEADER = b"/.p2p/start", b"x-p2p-start"

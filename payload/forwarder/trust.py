@@ -2,12 +2,15 @@
 
 from __future__ import annotations
 
+import contextlib
 import errno
+import os
 import time
 from typing import Any
 
 from admission import admit, allows_signatures
 from credentials import Credentials, load_credentials
+from events import write_whole
 from identity_settings import BOTH, GUEST
 from roles import Refusals
 from watch import stamp
@@ -28,6 +31,9 @@ class Trust:
         self.failure: str | None = None
         self.refusals = Refusals()
         self._seen: object = None
+        # Whether the identity has ever worked. A file tells the next process.
+        self._mark = fleet.state and os.path.join(fleet.state, "had-identity")
+        self._had_identity = self._is_marked = bool(self._mark) and os.path.exists(self._mark)
         # (peer, is inbound) → time of the last signed request.
         self._plain: dict[tuple[str, bool], float] = {}
 
@@ -39,7 +45,20 @@ class Trust:
             self.credentials = self.failure = self._seen = None
         elif seen != self._seen or self.credentials is None:
             self._load(files, seen)
+        self._remember(files is not None and (self._had_identity or self.credentials is not None))
         self.review()
+
+    def _remember(self, had_identity: bool) -> None:
+        self._had_identity = had_identity
+        if not self._mark or had_identity == self._is_marked:
+            return
+        # The next look tries again.
+        with contextlib.suppress(OSError):
+            if had_identity:
+                write_whole(self._mark, b"")
+            elif os.path.exists(self._mark):
+                os.unlink(self._mark)
+            self._is_marked = had_identity
 
     def _load(self, files: Any, seen: object) -> None:
         try:
@@ -64,6 +83,10 @@ class Trust:
             return self.failure or "cannot encrypt: the identity has not been read yet"
         return None if self.fleet.secrets.keys else "no fleet secret"
 
+    def has_lost_identity(self) -> bool:
+        """Such a node avoids tunnels and relays, which could read what mutual TLS has hidden."""
+        return self._had_identity and self.credentials is None
+
     def may_sign_to(self, name: str) -> bool:
         settings = self.fleet.settings
         has_secret = bool(self.fleet.secrets.keys)
@@ -75,6 +98,8 @@ class Trust:
         if settings.identity is None:
             return True
         if not self.may_sign_to(peer.node.name):
+            return False
+        if self.has_lost_identity() and (route.way.tls or route.way.relay):
             return False
         is_listed = settings.by_fingerprint if peer.is_entry else peer.node.listing.fingerprints
         return self.credentials is None or not is_listed or time.monotonic() < route.signed_until

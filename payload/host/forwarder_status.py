@@ -5,7 +5,7 @@ from paths import BASE
 
 FOLDER = BASE + "/paths"
 # Problems that do not stop the forwarder, but that people should know about.
-TROUBLES = (("tailnetProblem", "tailscaled does not say where nodes are"), ("tokenProblem", "the cluster token is not added to requests"), ("eventsProblem", "events cannot be written"))
+TROUBLES = (("encryptionProblem", "the direct path is closed"), ("tailnetProblem", "tailscaled does not say where nodes are"), ("tokenProblem", "the cluster token is not added to requests"), ("eventsProblem", "events cannot be written"))
 
 
 def fact():

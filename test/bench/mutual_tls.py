@@ -63,8 +63,8 @@ def write_nodes(folder, ports, count, fingerprints):
         f"n{index}": {"fingerprint": f"{index:064x}", "role": "worker"} for index in range(2, count)
     }
     for index, name in enumerate("ab"):
-        direct = f"127.0.0.1:{ports + index}"
-        nodes[name] = {"fingerprint": fingerprints[name], "role": "voter", "direct": direct}
+        address = f"127.0.0.1:{ports + index}"
+        nodes[name] = {"fingerprint": fingerprints[name], "role": "voter", "tailscale": address}
     for index, name in enumerate(sorted(nodes)):
         nodes[name].update(number=FIRST_NUMBER + index)
     # Both forwarders listen on the same addresses, so each has a port of its own for them.
@@ -78,7 +78,8 @@ def start(stack, options, folder, mode, ports, name):
     index = "ab".index(name)
     own = {"node": name, "daemonPort": options.port, "inboundHost": "127.0.0.1"}
     own.update(inboundPort=ports + index, adminPort=ports + 2 + index)
-    own["secretFile"] = str(folder.parent / "secret")
+    # The tailnet's path, on which the mode `off` adds no encryption of its own.
+    own.update(secretFile=str(folder.parent / "secret"), tailnet="tun")
     files = {"file": str(folder.parent / f"{name}.pem"), "roots": str(folder.parent / "root.crt")}
     own["identity"] = {"mode": mode, **files}
     (folder / f"{name}.json").write_text(json.dumps(own))

@@ -176,7 +176,7 @@ def start_forwarders(folder, base, python):
         stream.write("a secret of the bench, for loopback\n")
     nodes = {
         "nodes": {
-            name: {"number": 4000000 + index, "port": base + 50, "direct": "127.0.0.1:%d" % (base + 10 + index)}
+            name: {"number": 4000000 + index, "port": base + 50, "tailscale": "127.0.0.1:%d" % (base + 10 + index)}
             for index, name in enumerate(("a", "b"))
         }
     }
@@ -189,7 +189,7 @@ def start_forwarders(folder, base, python):
         with open(own, "w") as stream:
             json.dump({
                 "node": name, "daemonPort": base, "inboundHost": "127.0.0.1", "inboundPort": base + 10 + index,
-                "adminPort": base + 20 + index, "secretFile": secret,
+                "adminPort": base + 20 + index, "secretFile": secret, "tailnet": "tun",
             }, stream)
         argv = [python, "-IB", os.path.join(ROOT, "payload", "forwarder"), "--settings", own, "--nodes", nodes_file]
         argv += ["--state", os.path.join(folder, "state-" + name)]

@@ -8,6 +8,7 @@ forwarders runs the code of that revision or folder on the same brokers, and the
 """
 import argparse
 import glob
+import hmac
 import itertools
 import json
 import multiprocessing
@@ -24,6 +25,7 @@ from paths import ROOT, connect, download, latency, serve_origin, upload
 
 ASKER, RELAY = "asker", "relay"
 # Path in the table → the node to which it leads.
+SECRET = "a secret of the bench, for loopback"
 PATHS = {"direct": "neighbour", "own relay": "hidden", "nats": "hidden-nats", "redis": "hidden-redis", "rabbitmq": "hidden-rabbitmq"}
 SCHEMES = {"nats": "nats", "redis": "redis", "rabbitmq": "amqp"}
 FIRST_NUMBER = 4000100
@@ -68,7 +70,9 @@ def certificate(folder):
     """What the stack writes on hosts, with which forwarders encrypt the direct path."""
     names = ["-subj", "/CN=p2p-relay", "-addext", "subjectAltName=DNS:p2p-relay"]
     key, found = os.path.join(folder, "key.pem"), os.path.join(folder, "certificate.pem")
-    subprocess.run(["openssl", "req", "-x509", "-newkey", "ed25519", "-nodes", *names, "-keyout", key, "-out", found], check=True, stderr=subprocess.DEVNULL)
+    seed = hmac.digest(SECRET.encode(), b'["p2p relay certificate","direct"]', "sha256")
+    subprocess.run(["openssl", "pkey", "-inform", "der", "-out", key], input=bytes.fromhex("302e020100300506032b657004220420") + seed, check=True)
+    subprocess.run(["openssl", "req", "-x509", "-key", key, *names, "-out", found], check=True, stderr=subprocess.DEVNULL)
     with open(found) as one, open(key) as other:
         return one.read() + other.read()
 
@@ -190,7 +194,6 @@ def main():
     parser.add_argument("--port", type=int, default=23200, help="first of a range of 140")
     parser.add_argument("--brokers", default=unpacked[-1] if unpacked else None, help="folder with the unpacked packages")
     parser.add_argument("--python", default=sys.executable)
-    parser.add_argument("--plain", action="store_true", help="nothing is encrypted, as with forwarders of older releases")
     parser.add_argument("--against", metavar="REVISION", help="compare with the forwarder of this revision, or of this checkout")
     parser.add_argument("--only", nargs="+", choices=list(PATHS), default=list(PATHS), metavar="PATH", help="measure only these paths")
     parser.add_argument("--wheels", default=wheels[-1] if wheels else "", help="folder with the brokers' libraries; default: the lab's")
@@ -208,9 +211,8 @@ def main():
                 brokers[kind] = start_broker(kind, options.brokers, folder, port)
                 user = "" if kind == "redis" else "fleet"
                 urls["broker:" + kind] = {"url": "%s://%s:%s@127.0.0.1:%d" % (SCHEMES[kind], user, PASSWORD, port)}
-            write(os.path.join(folder, "secret"), "a secret of the bench, for loopback\n")
-            if not options.plain:
-                write(os.path.join(folder, "secret.pem"), certificate(folder))
+            write(os.path.join(folder, "secret"), SECRET + "\n")
+            write(os.path.join(folder, "secret.pem"), certificate(folder))
             write(os.path.join(folder, "brokers"), json.dumps(urls))
             roots = [ROOT, checkout(options.against, folder)] if options.against else [ROOT]
             for variant, root in enumerate(roots):

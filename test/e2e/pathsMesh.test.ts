@@ -2,6 +2,7 @@ import { type ChildProcess, spawn, spawnSync } from "node:child_process";
 import { randomBytes } from "node:crypto";
 import * as fs from "node:fs";
 import * as path from "node:path";
+import { certificatesOf } from "../../components/paths/certificates";
 import { loopbackAddress } from "../../hosts/plan/number";
 import { checkout, cleanUp, temporaryFolder } from "../lab/daemon/standIn";
 import { ensurePython } from "../lab/daemon/venv";
@@ -157,6 +158,7 @@ onMesh(
       const folder = temporaryFolder();
       const file = (name: string): string => path.join(folder, name);
       fs.writeFileSync(file("secret"), `${SECRET}\n`, { mode: 0o600 });
+      fs.writeFileSync(file("secret.pem"), await certificatesOf(SECRET), { mode: 0o600 });
       const nodes = Object.fromEntries(
         NODES.map((name, index) => [
           name,

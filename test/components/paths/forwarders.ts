@@ -329,6 +329,7 @@ export interface Admin {
   readonly settings: string;
   readonly mistake: string | null;
   readonly waiting: string[];
+  readonly encryptionProblem: string | null;
   readonly eventsProblem: string | null;
   readonly tailnetProblem: string | null;
   readonly refused: Record<string, number>;
@@ -417,7 +418,7 @@ export interface ForwarderOptions {
   readonly program?: string;
   readonly own?: Record<string, unknown>;
   readonly secret?: string;
-  /** False for a forwarder that an older release set up. @default true */
+  /** False for a forwarder like that of 0.1.0, which knows no encryption. @default true */
   readonly encrypts?: boolean;
   readonly access?: string;
   /** Clock offset in seconds; `writeRaw("clock", …)` sets it. */
@@ -427,10 +428,22 @@ export interface ForwarderOptions {
   readonly ownAddress?: boolean;
   /** Limit of open files and connections. */
   readonly descriptors?: number;
+  /** No byte can be written to any file. @default false */
+  readonly fullDisk?: boolean;
 }
 
 function ofEach<T extends object, K extends keyof T>(all: Readonly<Record<string, T>>, key: K) {
   return Object.fromEntries(Object.entries(all).map(([name, one]) => [name, one[key]]));
+}
+
+/** A copy of the program that never asks for encryption, and passes that question on to its daemon. */
+function withoutEncryption(): string {
+  const folder = temporaryFolder();
+  fs.cpSync(FORWARDER, folder, { recursive: true });
+  const older =
+    "ENCRYPT = None\ndef connect(route, make, seconds): return route.dial(make, seconds)\n";
+  fs.appendFileSync(path.join(folder, "encryption.py"), older);
+  return folder;
 }
 
 /** Starts a forwarder and waits until it is ready. */
@@ -477,6 +490,7 @@ export async function forwarder(options: ForwarderOptions): Promise<Forwarder> {
   const kinds = Object.values(options.brokers ?? {}).map(({ kind }) => kind);
   const libraries = options.libraries ?? (await wheelsOf(kinds));
 
+  const code = options.program ?? (options.encrypts === false ? withoutEncryption() : FORWARDER);
   let child: ChildProcess | undefined;
   let output = "";
   const get = async (page: string): Promise<Record<string, unknown>> => {
@@ -492,7 +506,7 @@ export async function forwarder(options: ForwarderOptions): Promise<Forwarder> {
     arguments_.push(...libraries.flatMap((wheel) => ["--library", wheel]));
     const program =
       options.clock === undefined
-        ? ["-IB", options.program ?? FORWARDER]
+        ? ["-IB", code]
         : [
             "-IBc",
             `import sys, time; real = time.time; ` +
@@ -500,7 +514,8 @@ export async function forwarder(options: ForwarderOptions): Promise<Forwarder> {
               `sys.path.insert(0, ${JSON.stringify(FORWARDER)}); import main; main.main(sys.argv[1:])`,
           ];
     const limit = options.descriptors === undefined ? "" : `ulimit -n ${options.descriptors}; `;
-    const shell = ["-c", `${limit}exec python3 "$@"`, "sh", ...program, ...arguments_];
+    const disk = options.fullDisk ? "ulimit -f 0; " : "";
+    const shell = ["-c", `${limit}${disk}exec python3 "$@"`, "sh", ...program, ...arguments_];
     child = spawn("sh", shell, { stdio: ["ignore", "ignore", "pipe"] });
     child.stderr?.on("data", (data: Buffer) => (output += data.toString()));
   };

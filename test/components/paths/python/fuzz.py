@@ -401,7 +401,7 @@ class Run:
             port, *others = free_ports(5)
             ports = {"a": others[:2], "b": others[2:]}
             nodes = {
-                name: {"number": number, "port": port, "direct": "127.0.0.1:%d" % ports[name][0], "watch": True}
+                name: {"number": number, "port": port, "tailscale": "127.0.0.1:%d" % ports[name][0], "watch": True}
                 for name, number in zip("ab", self.numbers)
             }
             write(folder, "nodes", json.dumps({"nodes": nodes}))
@@ -411,7 +411,7 @@ class Run:
                 for name in "ab":
                     own = {
                         "node": name, "daemonPort": daemon, "inboundHost": "127.0.0.1", "inboundPort": ports[name][0],
-                        "adminPort": ports[name][1], "secretFile": os.path.join(folder, "secret"), "headSeconds": 2,
+                        "adminPort": ports[name][1], "secretFile": os.path.join(folder, "secret"), "headSeconds": 2, "tailnet": "tun",
                         "stallSeconds": 2, "answerSeconds": 4, "holdSeconds": 0, "requestsPerPeer": 512,
                     }
                     write(folder, name, json.dumps(own))

@@ -1,0 +1,74 @@
+"""The direct path's certificates: one for each line of the fleet's secret, in a file beside it."""
+
+from __future__ import annotations
+
+import base64
+import contextlib
+import hashlib
+import hmac
+import os
+import re
+import ssl
+import tempfile
+from typing import Iterator, NamedTuple
+
+from credentials import NO_CHECK_TIME
+from tls_stream import describe
+from values import Mistake
+
+END = b"-----END PRIVATE KEY-----\n"
+ENTRY = re.compile(
+    rb"-----BEGIN CERTIFICATE-----\n[A-Za-z0-9+/=\n]{1,2000}-----END CERTIFICATE-----\n"
+    rb"-----BEGIN PRIVATE KEY-----\n(?P<key>[A-Za-z0-9+/]{64})\n" + END
+)
+SEED_BYTES = 32
+
+
+class Contexts(NamedTuple):
+    server: ssl.SSLContext
+    # Trusts this certificate only.
+    client: ssl.SSLContext
+
+
+def seed_of(secret: bytes) -> bytes:
+    """The Ed25519 key that components/paths/certificates.ts derives from a line of the secret."""
+    return hmac.new(secret, b'["p2p relay certificate","direct"]', hashlib.sha256).digest()
+
+
+def read_certificates(data: bytes) -> dict[bytes, Contexts]:
+    """By their keys' seeds, because the file may be older than the secret. Raises Mistake, OSError."""
+    try:
+        return {
+            base64.b64decode(entry["key"])[-SEED_BYTES:]: _contexts(entry[0])
+            for entry in ENTRY.finditer(data)
+        }
+    except ssl.SSLError as error:
+        raise Mistake(f"it is damaged: {describe(error)}") from error
+
+
+def _contexts(text: bytes) -> Contexts:
+    server = ssl.SSLContext(ssl.PROTOCOL_TLS_SERVER)
+    # OpenSSL reads only from paths. Pipes need no room on any disk.
+    try:
+        with _piped(text) as certificate, _piped(text) as key:
+            server.load_cert_chain(certificate, key)
+    except (FileNotFoundError, PermissionError):
+        # A sandbox without /dev/fd.
+        with tempfile.NamedTemporaryFile(buffering=0) as file:
+            file.write(text)
+            server.load_cert_chain(file.name)
+    client = ssl.create_default_context(cadata=text.decode("ascii"))
+    client.verify_flags |= NO_CHECK_TIME
+    return Contexts(server, client)
+
+
+@contextlib.contextmanager
+def _piped(text: bytes) -> Iterator[str]:
+    """A path from which the text can be read once. ENTRY keeps it smaller than any pipe."""
+    reading, writing = os.pipe()
+    try:
+        with open(writing, "wb") as stream:
+            stream.write(text)
+        yield f"/dev/fd/{reading}"
+    finally:
+        os.close(reading)
