@@ -1,3 +1,7 @@
+import { execFileSync } from "node:child_process";
+import { mkdirSync, mkdtempSync, realpathSync, rmSync } from "node:fs";
+import { tmpdir } from "node:os";
+import { join } from "node:path";
 import * as pulumi from "@pulumi/pulumi";
 
 describe("the program", () => {
@@ -14,4 +18,33 @@ describe("the program", () => {
       stack: undefined,
     });
   });
+});
+
+describe("in a process that Pulumi has started below the project's folder", () => {
+  const project = realpathSync(mkdtempSync(join(tmpdir(), "fleet-program-")));
+  const source = join(project, "src");
+  beforeAll(() => mkdirSync(source));
+  afterAll(() => rmSync(project, { recursive: true }));
+
+  /** Loads the sources as the Pulumi.yaml of 0.1.0 and 0.2.0 does. */
+  function folderAfter(call: string): string {
+    const root = join(__dirname, "..");
+    const program = `const fleet = require(${JSON.stringify(join(root, "index.ts"))});
+      ${call}; require("node:fs").writeSync(1, process.cwd()); process.reallyExit(0);`;
+    const args = ["--require", join(root, "scripts", "transpile.js"), "-e", program];
+    const env = { ...process.env, PULUMI_NODEJS_ROOT_DIRECTORY: project };
+    return execFileSync(process.execPath, args, { cwd: source, env, encoding: "utf8" });
+  }
+
+  it(
+    "the function changes into that folder",
+    () => expect(folderAfter("fleet()")).toBe(project),
+    120_000,
+  );
+
+  it(
+    "the component does not",
+    () => expect(folderAfter("new fleet.Fleet('a')")).toBe(source),
+    120_000,
+  );
 });

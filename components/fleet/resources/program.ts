@@ -6,11 +6,14 @@ import { type CommonOutputs } from "./feature";
 import { FleetResource } from "./fleetResource";
 import { endWithEngine, limitEnd } from "./runEnd";
 import { keepHeapSmall } from "./smallerHeap";
-import { checkedStackSource } from "./source";
+import { checkedStackSource, stackSource } from "./source";
 import { hasRunFailed, isInline, stackState } from "./stackRun";
 
 /** @returns the stack's outputs */
 export async function runProgram(): Promise<CommonOutputs> {
+  // Programs around the function rely on it, wherever their `main` is. An inline program's process is not ours.
+  const { directory } = stackSource();
+  if (!isInline() && directory !== process.cwd()) process.chdir(directory);
   const source = () => Promise.resolve(checkedStackSource());
   const fleet = new FleetResource(PROGRAM_FLEET, { source, isProgram: true });
   // The stack's configuration is always known.
