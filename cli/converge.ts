@@ -37,6 +37,7 @@ export function convergeCommand(name: keyof typeof COMMANDS): Command {
       const { SAVE_ONCE } = await import("../components/fleet/report/stateSaves");
       const { savesOnce } = await import("./savesOnce");
       const { showsProgress, withProgress } = await import("./upProgress");
+      const { withCurrentUrns } = await import("./targets/arguments");
       const pulumi = choosePulumi();
       const given = wordsOf(STACK, args);
       const retry = {
@@ -53,14 +54,14 @@ export function convergeCommand(name: keyof typeof COMMANDS): Command {
         savesOnce(chosen?.name ?? valueIn(STACK, given))
           ? { [SAVE_ONCE]: "true" }
           : {};
+      const words = await withCurrentUrns([...added, ...args], (...asked) =>
+        runPulumi(asked, undefined, "no state"),
+      );
       const run = (more: Record<string, string>) =>
-        recapLast(
-          [name, ...added, ...args, ...(details ? ["--details"] : [])],
-          retry,
-          (words, environment) =>
-            foreground([pulumi.command, ...words], {
-              env: { ...SMALLER_HEAP, ...saving, ...pulumi.env, ...environment, ...more },
-            }),
+        recapLast([name, ...words, ...(details ? ["--details"] : [])], retry, (all, environment) =>
+          foreground([pulumi.command, ...all], {
+            env: { ...SMALLER_HEAP, ...saving, ...pulumi.env, ...environment, ...more },
+          }),
         );
       const { code, recap } = await (name === "up" && showsProgress(args)
         ? withProgress(run)

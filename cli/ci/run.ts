@@ -7,7 +7,8 @@ import { foreground } from "../foreground";
 import { tellOfPreview } from "../monitors/tellPreview";
 import { projectRoot } from "../projectRoot";
 import { recapOf } from "../recapLast";
-import { choosePulumi } from "../stack/pulumi";
+import { choosePulumi, runPulumi } from "../stack/pulumi";
+import { withCurrentUrns } from "../targets/arguments";
 import { UsageError } from "../usageError";
 import { describeChanges } from "./changes";
 import { readSteps, recordTo } from "./events";
@@ -167,8 +168,12 @@ async function preview(args: readonly string[], stack: string): Promise<PreviewR
   const recording = recordTo(record);
   try {
     const pulumi = choosePulumi();
+    const given = await withCurrentUrns(
+      ["--stack", stack, ...recording.args, ...args],
+      (...asked) => runPulumi(asked, undefined, "no state"),
+    );
     const { code, recap } = await recapOf("preview", (environment) =>
-      foreground([pulumi.command, ...words, "--stack", stack, ...recording.args, ...args], {
+      foreground([pulumi.command, ...words, ...given], {
         env: { ...pulumi.env, ...recording.environment, ...environment },
         onOutput,
       }),

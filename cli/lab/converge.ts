@@ -3,6 +3,7 @@ import { run, runChecked } from "../../lab/fleet/run";
 import { foreground } from "../foreground";
 import { clearPendingCreates } from "../pendingCreates";
 import { type ProgramRun, recapLast } from "../recapLast";
+import { withCurrentUrns } from "../targets/arguments";
 
 /**
  * Runs the Pulumi program on a lab, on this process's terminal.
@@ -14,7 +15,8 @@ export async function converge(
   stdout: "inherit" | 2,
 ): Promise<ProgramRun> {
   const retry = { up: `npx fleet lab up --id ${lab.id}`, outputs: null };
-  const ended = await recapLast(args, retry, (words, environment) =>
+  const given = await withCurrentUrns(args, (...words) => quietly(lab, words));
+  const ended = await recapLast(given, retry, (words, environment) =>
     start(lab, words, environment, stdout),
   );
   if (args[0] === "up" && ended.recap !== "")

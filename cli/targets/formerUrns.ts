@@ -1,0 +1,82 @@
+/**
+ * Before the fleet was a component, its resources were directly below the stack. Pulumi follows their aliases, but not in
+ * `--target` and its relatives, so these get the URNs that the engine compares. Pure.
+ */
+
+import { pathInFleet, resourcesOf } from "../../components/fleet/placement";
+import { FLEET_TYPE } from "../../components/fleet/record";
+
+/** The used part of a resource in `pulumi stack export`. */
+export interface Stored {
+  readonly urn: string;
+  readonly type: string;
+  readonly parent?: string;
+  readonly provider?: string;
+  readonly deletedWith?: string;
+  readonly dependencies?: readonly string[];
+}
+
+/** A pattern, because the component may have any name and parent, and Pulumi demands that a full URN exists. */
+export const ANY_FLEET = `**${FLEET_TYPE}::*`;
+
+const BELOW_FLEET = `${FLEET_TYPE}$`;
+const OUR_TYPES = "p2p:components:";
+
+/** `urn:pulumi:STACK::PROJECT::` */
+const headOf = (urn: string): string => `${urn.split("::", 2).join("::")}::`;
+
+const isOfFleet = (urn: string): boolean =>
+  Object.keys(resourcesOf({ [urn]: { type: "" } }, "")).length > 0 &&
+  !urn.includes(`${FLEET_TYPE}::`);
+
+/** It has not moved below the component yet. */
+export const isFormer = (urn: string): boolean => isOfFleet(urn) && !urn.includes(BELOW_FLEET);
+
+/**
+ * @param wanted a URN or a pattern
+ * @returns what selects the same resources, before they have moved and afterwards
+ */
+export function spellingsOf(wanted: string, state: readonly Stored[]): string[] {
+  if (wanted.includes("*")) return [wanted, ...movedPatterns(wanted)];
+  if (!isOfFleet(wanted)) return [wanted];
+  const [head, path] = [headOf(wanted), pathInFleet(wanted)];
+  const stored = state.find(({ urn }) => urn.startsWith(head) && pathInFleet(urn) === path)?.urn;
+  if (stored !== undefined && isFormer(stored)) return [stored, `${head}**${BELOW_FLEET}${path}`];
+  return [isFormer(wanted) ? (stored ?? `${head}${BELOW_FLEET}${path}`) : wanted];
+}
+
+/** The pattern with the component in front of the types, for each place at which those may begin. */
+function movedPatterns(pattern: string): string[] {
+  if (pattern.includes(FLEET_TYPE)) return [];
+  return [...pattern.matchAll(/::/g)].flatMap(({ index }, count) => {
+    const [head, rest] = [pattern.slice(0, index + 2), pattern.slice(index + 2)];
+    const [start = ""] = rest.split("*");
+    const mayEndHead = count === 1 || head.includes("**");
+    const mayBeOurs = start.startsWith(OUR_TYPES) || OUR_TYPES.startsWith(start);
+    // A leading `**` takes in the component by itself.
+    const hasTypes = !rest.startsWith("**") && /::|\*\*/.test(rest);
+    return mayEndHead && mayBeOurs && hasTypes ? [`${head}**${BELOW_FLEET}${rest}`] : [];
+  });
+}
+
+/** As in Pulumi: `*` stops at a colon, and `**` does not. */
+function matcher(pattern: string): RegExp {
+  const parts = pattern
+    .split(/(\*\*?)/)
+    .map((part) =>
+      part === "**" ? ".*" : part === "*" ? "[^:]*" : part.replace(/[^\w]/g, "\\$&"),
+    );
+  return new RegExp(`^${parts.join("")}$`);
+}
+
+/** What `--target-dependents` adds to the targets. A state lists each resource after those that it depends on. */
+export function dependentsOf(targets: readonly string[], state: readonly Stored[]): string[] {
+  const matchers = targets.map(matcher);
+  const isTarget = (urn: string): boolean => matchers.some((one) => one.test(urn));
+  const reached = new Set<string | undefined>();
+  for (const { urn, parent, provider, deletedWith, dependencies = [] } of state) {
+    const needed = [parent, provider?.replace(/::[^:]*$/, ""), deletedWith, ...dependencies];
+    if (isTarget(urn) || needed.some((one) => reached.has(one))) reached.add(urn);
+  }
+  return state.map(({ urn }) => urn).filter((urn) => reached.has(urn) && !isTarget(urn));
+}
