@@ -97,6 +97,10 @@ const rules = {
     severity: "warning",
     rule: "An active host's `note` does not say that the machine is gone.",
   },
+  "value-ignored": {
+    severity: "warning",
+    rule: "`p2p_managed`, `p2p_env`, `p2p_proxy`, `p2p_key_generation` and `provider_scope` have their types. A team may have used these names before they had a meaning, so another value is ignored.",
+  },
   "price-unreadable": {
     severity: "warning",
     rule: "`cost_per_hour` is a number, perhaps with a currency; otherwise the price counts as unknown.",

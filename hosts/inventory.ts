@@ -87,7 +87,7 @@ interface Checked {
 }
 
 function checkFleet(root: unknown, options: PlanOptions): Checked {
-  const { fleet: raw, reports } = readUnvalidated(root);
+  const { fleet: raw, reports } = readUnvalidated(root, options.hasIdentities);
   if (!raw) return { plan: undefined, fleet: undefined, reports };
   const known = [
     ...reports,

@@ -230,6 +230,15 @@ export const HOST_SCHEMA = {
 export type HostKey = keyof typeof HOST_SCHEMA;
 export type HostValues = { readonly [K in HostKey]?: z.output<(typeof HOST_SCHEMA)[K]> };
 
+/**
+ * 0.2.0 kept these keys and did not use them, so a team may have them with a meaning of its own. A value that does not fit
+ * is ignored with a warning. Every key that is added belongs here.
+ */
+export const LATER_KEYS: ReadonlySet<string> = new Set<HostKey>([
+  ...(["p2p_managed", "p2p_key_generation", "p2p_env", "p2p_proxy", "cost_per_hour"] as const),
+  ...(["training_enabled", "selfplay_enabled", "provider_scope"] as const),
+]);
+
 /** Keys of a host that only the daemon or other tools use; they cause no finding. */
 export const FOREIGN_HOST_KEYS: ReadonlySet<string> = new Set(
   `region memory_gb cpus gpu_vram_gb disable_gpu_tree

@@ -8,9 +8,9 @@ import { HOST_SCHEMA, type HostKey, type HostValues } from "./schema";
 
 type Mapping = Readonly<Record<string, unknown>>;
 
-/** Keys that `skipReason` and `isManaged` depend on. */
+/** Keys that `skipReason` depends on. `p2p_managed` is not among them: `managed` may be a team's own key. */
 const DECISIVE: ReadonlySet<string> = new Set<HostKey>([
-  ...(["status", "p2p_enabled", "p2p_managed", "role", "ringrift_path", "ssh_host"] as const),
+  ...(["status", "p2p_enabled", "role", "ringrift_path", "ssh_host"] as const),
 ]);
 
 /** Names of a host's keys in Ansible, ssh_config and spreadsheets. */
@@ -100,6 +100,6 @@ function changesTreatment(name: string, values: HostValues, key: string, value: 
 
 function treatmentOf(name: string, values: HostValues): string {
   const host = toHost(name, values);
-  if (skipReason(host, name) === undefined) return isManaged(host) ? "deployed" : "member";
+  if (skipReason(host, name) === undefined) return "deployed";
   return host.status.word === "retired" && isManaged(host) ? "taken down" : "left alone";
 }

@@ -14,6 +14,7 @@ import {
   HOST_SCHEMA,
   type HostKey,
   type HostValues,
+  LATER_KEYS,
   PATH_KINDS,
   VOTER_SCHEMA,
 } from "./schema";
@@ -56,8 +57,9 @@ const isMapping = (value: unknown): value is UnvalidatedMapping =>
 /**
  * Converts the file to typed values and reports values of a wrong type. The valid values of an invalid host are kept
  * for other rules.
+ * @param hasIdentities an invalid `p2p_key_generation` is then an error, because the default may be a revoked key
  */
-export function readUnvalidated(root: unknown): Read {
+export function readUnvalidated(root: unknown, hasIdentities = false): Read {
   if (!isMapping(root)) {
     const what = Array.isArray(root) ? "a list" : root === null ? "empty" : "a single value";
     return fail("not-a-mapping", [], `the file is ${what}, not a mapping with \`hosts\``);
@@ -78,7 +80,7 @@ export function readUnvalidated(root: unknown): Read {
   const findNearKey = findNearIn(HOST_KEYS);
   for (const [name, body] of Object.entries(hosts)) {
     reports.push(...nameReports(name));
-    if (isMapping(body)) read.set(name, readHost(name, body, reports, findNearKey));
+    if (isMapping(body)) read.set(name, readHost(name, body, reports, findNearKey, hasIdentities));
     else {
       const what = body === null ? "nothing" : Array.isArray(body) ? "a list" : quote(body);
       reports.push({
@@ -150,6 +152,7 @@ function readHost(
   body: UnvalidatedMapping,
   reports: Report[],
   findNearKey: FindNear,
+  hasIdentities: boolean,
 ): ReadHost {
   const path = ["hosts", name];
   const values: Record<string, unknown> = {};
@@ -159,8 +162,12 @@ function readHost(
     if (typeof value === "string") written.set(key, value);
     if (!Object.hasOwn(HOST_SCHEMA, key)) continue;
     const result = HOST_SCHEMA[key as HostKey].safeParse(value);
+    const isLater = LATER_KEYS.has(key);
     if (result.success) values[key] = result.data;
-    else if (!isPlaceholder(key, value)) {
+    else if (isLater && !(hasIdentities && key === "p2p_key_generation")) {
+      reports.push(...issueReports(result.error, [...path, key]).map(ignored));
+      if (key === "p2p_env" && isMapping(value)) values[key] = withoutInvalid(value, result.error);
+    } else if (isLater || !isPlaceholder(key, value)) {
       const hint = key === "ssh_host" ? addressAdvice(value) : undefined;
       for (const report of issueReports(result.error, [...path, key]))
         reports.push(hint === undefined ? report : { ...report, hint });
@@ -168,6 +175,17 @@ function readHost(
   }
   reports.push(...unknownHostKeyReports(name, body, values as HostValues, HOST_KEYS, findNearKey));
   return { ...toHost(name, values as HostValues), written };
+}
+
+function ignored(report: Report): Report {
+  const hint = "correct it, or rename the key if it is your own";
+  return { ...report, code: "value-ignored", message: `${report.message}; it is ignored`, hint };
+}
+
+/** One wrong variable does not take the others from the daemon. */
+function withoutInvalid(variables: UnvalidatedMapping, { issues }: z.ZodError): UnvalidatedMapping {
+  const invalid = new Set(issues.map(({ path }) => path[0]));
+  return Object.fromEntries(Object.entries(variables).filter(([name]) => !invalid.has(name)));
 }
 
 /** What to write for `root@host:2222`, `[2001:db8::1]` and `ssh://host`. */
@@ -190,8 +208,8 @@ function addressAdvice(value: unknown): string | undefined {
 const PLACEHOLDER =
   /<[^<>\s]*>|^<[^<>]*>$|^(.*[@/])?your[-_ ]|^(changeme|todo|tbd|fixme|xxx+)$|^(?=.*x)(\d{1,3}|x{1,3})(\.(\d{1,3}|x{1,3})){3}$/i;
 
-/** Keys with free text, in which such words are not placeholders, and the price, which may stay open. */
-const PROSE_KEYS: ReadonlySet<string> = new Set(["note", "gpu", "cost_per_hour"]);
+/** Keys with free text, in which such words are not placeholders. */
+const PROSE_KEYS: ReadonlySet<string> = new Set(["note", "gpu"]);
 
 export function isPlaceholder(key: string, value: unknown): value is string {
   return (

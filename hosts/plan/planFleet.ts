@@ -40,6 +40,8 @@ export interface PlanOptions {
   readonly broker?: Broker;
   /** `p2p:firewall`; null: off. @default on, open to the fleet only */
   readonly firewall?: FirewallSettings | null;
+  /** Nodes have certificates (`p2p:identity`). @default false */
+  readonly hasIdentities?: boolean;
   /** `p2p:env`. @default none */
   readonly env?: Readonly<Record<string, string>>;
 }

@@ -28,6 +28,8 @@ export interface FleetSettings extends Omit<Values, "paths"> {
   readonly paths: PathsSettings | null;
   /** Secret: taken out of the addresses in the other settings. @default none */
   readonly logins?: readonly SettingLogin[];
+  /** `p2p:identitySecret` is set, and `p2p:identity` is not off. */
+  readonly hasIdentities?: true;
 }
 
 export interface ReadSettings {
@@ -67,13 +69,20 @@ export function readSettings(source: SettingsSource): ReadSettings {
   const hasNetwork =
     values.relay !== null ||
     [given("tailnet"), given("cloudflare")].some((value) => Object.keys(Object(value)).length > 0);
-  const hasSecret = has("fleetSecret") || (has("identitySecret") && values.identity !== "off");
+  const hasIdentities = has("identitySecret") && values.identity !== "off";
+  const hasSecret = has("fleetSecret") || hasIdentities;
   const paths = activePaths(values.paths, { hasSecret, hasNetwork }, fail);
   const rollout = withEndJobs(values.rollout, fail);
   checkSoak(rollout, values.healthSeconds, fail);
   mistakes.push(...unknownSettings(source.names, [...Object.keys(SETTINGS.shape), ...SECRETS]));
   return {
-    settings: { ...values, ...separateLogins(values), paths, rollout },
+    settings: {
+      ...values,
+      ...separateLogins(values),
+      paths,
+      rollout,
+      ...(hasIdentities ? { hasIdentities } : {}),
+    },
     mistakes,
     missing: missingSecrets({ ...values, paths }, has),
   };

@@ -12,6 +12,7 @@ export function planOptionsOf(config: {
   readonly cloudflare: CloudflareSettings | null;
   readonly env?: Readonly<Record<string, string>>;
   readonly firewall: FirewallSettings | null;
+  readonly hasIdentities?: true;
   readonly paths: PathsSettings | null;
   readonly relay: RelaySettings | null;
   readonly tailnet: TailnetSettings | null;
@@ -26,6 +27,7 @@ export function planOptionsOf(config: {
     relay: relay !== null,
     ...(broker === null ? {} : { broker }),
     firewall,
+    ...(config.hasIdentities ? { hasIdentities: true } : {}),
     ...(Object.keys(env).length === 0 ? {} : { env }),
   };
 }

@@ -35,7 +35,8 @@ done with every host.
 
 Values are read as they are written, by the type of their key: \`vast_instance_id: 007\` is the text \`007\`, and
 \`gpu: no\` is the text \`no\`; a warning says that the daemon reads a number and a boolean there. Null and an empty text mean the same as an absent key. Keys marked **New key.** are this
-project's own; all of them are optional, and other readers of the file ignore them.
+project's own; all of them are optional, and other readers of the file ignore them. A team may have used some of these names for
+something else, so for those a value that does not fit is ignored with the warning \`value-ignored\` ([findings.md](findings.md)).
 
 The [README](../README.md#your-own-fleet) has a complete example. \`fleet import FILE\` turns an Ansible inventory or an ssh_config into such a file ([import.md](import.md)).
 

@@ -68,7 +68,7 @@ describe("p2p:env and p2p_env", () => {
     expect(read("env", value).mistakes).toEqual([expect.stringContaining(message)]);
   });
 
-  it("refuse a host that sets one of the stack's variables, with its line", () => {
+  it("leave out one of the stack's variables that a host sets, and name its line", () => {
     const { findings, plan } = load("p2p_env:\n  A: 1\n  RINGRIFT_RAFT_ENABLED: true");
     const errors = findings.filter(({ path }) => path.includes("p2p_env")).map(formatFinding);
     expect(errors).toEqual([
@@ -76,7 +76,9 @@ describe("p2p:env and p2p_env", () => {
         /^hosts\.yaml:9:\d+ hosts\.h1\.p2p_env\.RINGRIFT_RAFT_ENABLED: .* stack does not set itself/,
       ),
     ]);
-    expect(plan?.hosts.get("h1")?.action).toBe("refused");
+    expect(plan?.hosts.get("h1")).toMatchObject({
+      environment: { A: "1", RINGRIFT_RAFT_ENABLED: "false" },
+    });
   });
 
   it("cannot name any variable that the stack sets on some host", () => {

@@ -1,0 +1,68 @@
+import { loadInventory } from "../../hosts/inventory";
+import { type PlanOptions } from "../../hosts/plan/planFleet";
+import { LATER_KEYS } from "../../hosts/schema";
+
+// 0.2.0 kept these keys and did not use them, so a team may have given them any value.
+
+function load(line: string, options?: PlanOptions) {
+  const text = `p2p_voters: [h1]
+hosts:
+  h1:
+    ssh_host: 203.0.113.10
+    role: coordinator
+    p2p_enabled: true
+    ringrift_path: /opt/ringrift/ai-service
+    ${line}
+`;
+  const { plan, findings } = loadInventory(text, "hosts.yaml", options);
+  const about = findings.filter(({ line: number }) => number === 8);
+  return { host: plan?.hosts.get("h1"), findings, codes: about.map(({ code }) => code) };
+}
+
+const VALUES = [
+  "production",
+  "TODO",
+  "<fill-in>",
+  "0",
+  "[a, b]",
+  "{team: {a: 1}}",
+  '"two\\nlines"',
+];
+
+describe("a key of the team's own", () => {
+  it.each([...LATER_KEYS])("is at most a warning if it is called %s", (key) => {
+    for (const value of VALUES) {
+      const { host, findings } = load(`${key}: ${value}`);
+      const errors = findings.filter(({ severity }) => severity === "error");
+      expect([value, host?.action, errors]).toEqual([value, "deploy", []]);
+    }
+  });
+
+  it.each(["managed", "Managed", "p2p_manage"])(
+    "is kept and not used if it is called %s",
+    (key) => {
+      const { host, codes } = load(`${key}: false`);
+      expect([host, codes]).toEqual([load("").host, ["misspelt-key"]]);
+    },
+  );
+
+  it("changes nothing if its value does not fit", () => {
+    for (const key of ["p2p_managed", "p2p_env", "p2p_proxy", "p2p_key_generation"]) {
+      const { host, codes } = load(`${key}: ansible`);
+      expect([host, codes]).toEqual([load("").host, ["value-ignored"]]);
+    }
+  });
+});
+
+it("one wrong variable of p2p_env leaves the others in place", () => {
+  const { host, codes } = load("p2p_env: {RINGRIFT_NODE_ID: x, A-B: 1, BATCH: 8}");
+  expect([host, codes]).toEqual([
+    load("p2p_env: {BATCH: 8}").host,
+    ["value-ignored", "value-ignored"],
+  ]);
+});
+
+it.each(["3x", "TODO"])("p2p_key_generation: %s does not bring a revoked key back", (value) => {
+  const { host, codes } = load(`p2p_key_generation: ${value}`, { hasIdentities: true });
+  expect([host?.action, codes]).toEqual(["refused", ["invalid-value"]]);
+});
