@@ -16,6 +16,7 @@ import { PROVIDERS } from "../hosts/providers";
 import { briefKey, joinSecretOf } from "../components/rentals/startKey";
 import { readStackConfig, settingsIn, type StackConfig } from "./stack/config";
 import { EXPORT_ADVICE, readFleetOutputs } from "./stack/fleetOutputs";
+import { NETWORK } from "./stack/mistakes";
 import { UsageError } from "./usageError";
 
 const IDENTITY_SECRET = "p2p:identitySecret";
@@ -34,7 +35,7 @@ export function startScript(options: OnstartOptions): string {
   const provider = providerOf(options);
   const isWhole = hasKeysInside(provider);
   const config = configOf(options.stack, isWhole);
-  const settings = settingsIn(config);
+  const settings = settingsIn(config, [...NETWORK, "identity", "mirror", "selfProvisioning"]);
   const { tailnet, mirror, paths, cloudflare, selfProvisioning } = settings;
   const entry = cloudflare && entryHostname(cloudflare);
   const tunnels =
@@ -66,7 +67,7 @@ export function startVariables(options: OnstartOptions): string {
       `fleet outputs --format onstart --provider ${provider}`,
     );
   const own = variables(provider, options.stack);
-  const login = mirrorVariable(settingsIn(configOf(options.stack, false)));
+  const login = mirrorVariable(settingsIn(configOf(options.stack, false), ["mirror"]));
   const found = Object.entries({ ...own, ...login });
   return found.map(([name, key]) => `${name}=${key}\n`).join("");
 }

@@ -8,6 +8,7 @@ import { type FleetPlan } from "../../hosts/plan/types";
 import { suggestFrom } from "../../hosts/suggestions";
 import { planOrErrors, readInventory } from "../inventoryFile";
 import { type InventoryOptions } from "../remote/target";
+import { NETWORK } from "../stack/mistakes";
 import { subjectOf } from "../stack/settings";
 import { printJson } from "../terminal";
 import { chooseHosts } from "../trust/choose";
@@ -24,7 +25,7 @@ export interface EnableOptions extends InventoryOptions {
 }
 
 export async function runEnable(words: readonly string[], options: EnableOptions): Promise<void> {
-  const { file, planOptions, reportFaults } = subjectOf(options.file, options);
+  const { file, planOptions, reportFaults } = subjectOf(options.file, options, NETWORK);
   if (file === "-") throw new UsageError("--file: the inventory is edited, so a file is needed");
   if (options.path?.trim() === "") throw new UsageError("--path: expected a folder on the hosts");
   const before = readInventory(file);

@@ -15,6 +15,7 @@ import { type Facts } from "../../components/host/facts";
 import { describeJobs } from "../../components/host/jobFacts";
 import { makeDialContext } from "../../components/host/probe/dialContext";
 import { type DeployHostPlan } from "../../hosts/plan/types";
+import { NETWORK } from "../stack/mistakes";
 import { approve, interruptibly } from "./approval";
 import { collect, collectingLeader, describeCollected } from "./collect";
 import { Fleet, partition, type Reached, runAgent } from "./fleet";
@@ -45,7 +46,7 @@ export async function drain(
   timeout: number,
   collects = false,
 ): Promise<void> {
-  const fleet = Fleet.open(patterns, options);
+  const fleet = Fleet.open(patterns, options, collects ? [...NETWORK, "transfers"] : []);
   if (!fleet) return;
   const leader = collects ? await collectingLeader(fleet) : null;
   const { reached, unusable } = await survey(fleet);

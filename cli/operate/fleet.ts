@@ -18,6 +18,7 @@ import { suggestFrom } from "../../hosts/suggestions";
 import { planOrErrors, readInventory } from "../inventoryFile";
 import { probeHosts } from "../probeHosts";
 import { probeProgress } from "../progress";
+import { type Setting } from "../stack/mistakes";
 import { subjectOf } from "../stack/settings";
 import { requestOf } from "../statusRequest";
 import { UsageError } from "../usageError";
@@ -44,11 +45,20 @@ export class Fleet {
 
   /**
    * @param patterns none: every deployed host of the stack, within `p2p:limit`
+   * @param needs the command's settings, besides those that choose the hosts
    * @returns undefined, with errors printed and exit code 1 set, if the inventory is unusable
    * @throws UsageError for a pattern that matches no deployed host
    */
-  static open(patterns: readonly string[], options: OperateOptions): Fleet | undefined {
-    const { file, planOptions, settings, divide } = subjectOf(options.file, options);
+  static open(
+    patterns: readonly string[],
+    options: OperateOptions,
+    needs: readonly Setting[] = [],
+  ): Fleet | undefined {
+    const { file, planOptions, settings, divide } = subjectOf(options.file, options, [
+      ...(patterns.length > 0 ? [] : ["limit" as const]),
+      "shard",
+      ...needs,
+    ]);
     const planned = planOrErrors(readInventory(file), file, planOptions);
     if (!planned) return undefined;
     const { plan, fleet } = planned;

@@ -10,6 +10,7 @@ import { makeDialContext } from "../../components/host/probe/dialContext";
 import { reachableFromItself } from "../../components/host/render";
 import { type RestartRequest } from "../../components/host/spec";
 import { leads } from "../../components/leader/leadership";
+import { NETWORK } from "../stack/mistakes";
 import { approve, interruptibly } from "./approval";
 import { Fleet, partition, type Probes, type Reached, runAgent } from "./fleet";
 import { type RestartOptions } from "./options";
@@ -40,8 +41,14 @@ const WORDS = {
   rollback: { verb: "roll back", doing: "rolling back", done: "rolled back" },
 } as const;
 
+/** They decide who votes, and how the waves keep the quorum. */
+export const WAVE_SETTINGS = [
+  ...NETWORK,
+  ...(["maxParallel", "allowQuorumLoss", "healthSeconds", "voterReturnSeconds"] as const),
+];
+
 export async function restart(patterns: readonly string[], options: RestartOptions): Promise<void> {
-  const fleet = Fleet.open(patterns, options);
+  const fleet = Fleet.open(patterns, options, WAVE_SETTINGS);
   if (!fleet) return;
   if (options.service !== undefined)
     return printReport(await restartService(fleet, options.service, options), options.json);

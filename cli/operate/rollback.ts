@@ -3,7 +3,7 @@
 import { type Facts } from "../../components/host/facts";
 import { Fleet, NOT_INSTALLED, partition, type Reached } from "./fleet";
 import { type RestartOptions } from "./options";
-import { applyChange, type Change, surveyWithVoters } from "./restart";
+import { applyChange, type Change, surveyWithVoters, WAVE_SETTINGS } from "./restart";
 import { type HostResult, printReport } from "./results";
 import { adviceAfter, describeMove, type Move, moveOf, onNewestRelease } from "./rollbackPlan";
 
@@ -11,7 +11,7 @@ export async function rollback(
   patterns: readonly string[],
   options: RestartOptions,
 ): Promise<void> {
-  const fleet = Fleet.open(patterns, options);
+  const fleet = Fleet.open(patterns, options, WAVE_SETTINGS);
   if (!fleet) return;
   const probes = await surveyWithVoters(fleet);
   const { reached, unusable } = partition(fleet.chosen, probes);

@@ -5,6 +5,7 @@ import { planOrErrors, readInventory } from "../inventoryFile";
 import { settingsIn } from "../stack/config";
 import { renderTable } from "../table";
 import { printJson, tableWidth } from "../terminal";
+import { NETWORK } from "../stack/mistakes";
 import { UsageError } from "../usageError";
 import { type Orphan } from "./orphan";
 import { type OrphanService, orphanServices } from "./services";
@@ -28,7 +29,7 @@ export async function runOrphans({ file, stack, remove, json }: OrphansOptions):
     if (remove) throw new UsageError(known.whyTooNew);
     process.stderr.write(`warning: ${known.whyTooNew}\n`);
   }
-  const settings = settingsIn(known.config);
+  const settings = settingsIn(known.config, [...NETWORK, "inventory", "controller", "shard"]);
   const inventory = file ?? settings.inventory;
   const planned = planOrErrors(readInventory(inventory), inventory, planOptionsOf(settings));
   if (!planned) return;

@@ -4,7 +4,7 @@ import { existsSync, readdirSync, readFileSync, realpathSync } from "node:fs";
 import { basename, dirname, join, resolve, sep } from "node:path";
 import { escapeControls } from "../../hosts/finding";
 import { DEFAULT_INVENTORY } from "../inventoryFile";
-import { readStackFiles } from "./files";
+import { peekStackFiles } from "./files";
 import { findProjectFile, isRecord, parseYaml, readSettingsBlock } from "./projectFile";
 import { selectedStacks } from "./selection";
 
@@ -92,7 +92,7 @@ function belongsTo(choice: Choice, file: string): boolean {
     return true;
   return (choice.kind === "several" ? choice.stacks : [choice.stack]).some((stack) => {
     try {
-      const inventory = readStackFiles(stack).values.get("inventory") || DEFAULT_INVENTORY;
+      const inventory = peekStackFiles(stack).values.get("inventory") || DEFAULT_INVENTORY;
       return realPath(resolve(choice.root, inventory)) === path;
     } catch {
       return false;

@@ -2,6 +2,7 @@
 
 import * as z from "zod";
 import { type FleetSettings, readSettings } from "../../components/fleet/settings/fleetSettings";
+import { mistakeOf, type Needs, refuseOrWarn } from "./mistakes";
 import { runPulumi } from "./pulumi";
 import { UsageError } from "../usageError";
 
@@ -35,10 +36,13 @@ export function parsePulumi(text: string): unknown {
   }
 }
 
-/** @throws UsageError with every mistake */
-export function settingsIn(config: StackConfig): FleetSettings {
+/** @throws UsageError with every mistake, if one is in a needed setting */
+export function settingsIn(config: StackConfig, needs: Needs): FleetSettings {
   const names = [...config.keys()].flatMap((key) => (key.startsWith("p2p:") ? key.slice(4) : []));
   const { settings, mistakes } = readSettings({ names, get: (name) => config.get(`p2p:${name}`) });
-  if (mistakes.length > 0) throw new UsageError(mistakes.join("\n"));
+  refuseOrWarn(
+    mistakes.map((text) => mistakeOf(text)),
+    needs,
+  );
   return settings;
 }

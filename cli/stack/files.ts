@@ -3,7 +3,7 @@
 import { readFileSync } from "node:fs";
 import { basename, dirname, join, relative } from "node:path";
 import { whyUnreadable } from "../../hosts/unreadable";
-import { openConfig } from "./openConfig";
+import { openConfig, type Refuse } from "./openConfig";
 import {
   findProjectFile,
   isRecord,
@@ -30,9 +30,10 @@ const CLOSED = { decrypt: () => "[secret]" };
 
 /**
  * @param stack its name, also as `organization/project/name`
+ * @param refuse is told of single settings that Pulumi would refuse, in place of an error
  * @throws UsageError if a file cannot be read, or Pulumi would refuse it
  */
-export function readStackFiles(stack: string): StackFiles {
+export function readStackFiles(stack: string, refuse?: Refuse): StackFiles {
   const here = process.cwd();
   const projectFile = findProjectFile(here);
   const root = projectFile === undefined ? here : dirname(projectFile);
@@ -48,6 +49,7 @@ export function readStackFiles(stack: string): StackFiles {
       { name: projectName, file: projectFile ?? "Pulumi.yaml", config },
       { config: isRecord(own) ? own : {} },
       CLOSED,
+      refuse,
     );
     return {
       file,
@@ -60,6 +62,9 @@ export function readStackFiles(stack: string): StackFiles {
     throw error;
   }
 }
+
+/** For a caller that wants one setting, whatever is wrong with the others. */
+export const peekStackFiles = (stack: string): StackFiles => readStackFiles(stack, () => undefined);
 
 function readYaml(file: string): Record<string, unknown> {
   try {

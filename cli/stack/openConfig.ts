@@ -14,6 +14,12 @@ export interface ProgramConfig {
   secretKeys: string[];
 }
 
+export type Refuse = (key: string, message: string) => void;
+
+const throwRefusal: Refuse = (_, message) => {
+  throw new StackFileError(message);
+};
+
 /** True when a value is or contains `{ secure: … }`. */
 export function hasSecure(value: unknown): boolean {
   if (Array.isArray(value)) return value.some(hasSecure);
@@ -27,18 +33,20 @@ function isSecure(value: Record<string, unknown>): value is { secure: string } {
 
 /**
  * Merges a stack's values over the project's defaults and decrypts the secrets.
+ * @param refuse is told what Pulumi would refuse; if it returns, the value is taken as it is
  * @throws StackFileError naming every declared key without a value, and for secrets without a passphrase
  */
 export function openConfig(
   project: { name: string; file: string; config: ProjectSettings["config"] },
   stackFile: { config: Record<string, unknown> },
   cipher: Decrypter | undefined,
+  refuse: Refuse = throwRefusal,
 ): ProgramConfig {
   const values: Record<string, string> = {};
   const secretKeys: string[] = [];
   for (const [rawKey, value] of Object.entries(stackFile.config)) {
     const key = normalizeKey(project.name, rawKey);
-    checkStructure(key, value, project.config[key]?.type);
+    checkStructure(key, value, project.config[key]?.type, refuse);
     values[key] = configText(openValue(value, cipher));
     if (hasSecure(value)) secretKeys.push(key);
   }
@@ -52,7 +60,8 @@ export function openConfig(
   );
   if (missing.length > 0) {
     const keys = missing.map(([key]) => key).join(", ");
-    throw new StackFileError(
+    refuse(
+      keys,
       `missing configuration: ${keys}, declared in ${project.file} without a default; ` +
         `set it with \`pulumi config set\``,
     );
@@ -60,17 +69,17 @@ export function openConfig(
   return { values, secretKeys };
 }
 
-/**
- * Like the CLI, does not accept JSON in a string as an object.
- * @throws StackFileError in the CLI's words
- */
-function checkStructure(key: string, value: unknown, type: string | undefined): void {
+/** Like the CLI and in its words, does not accept JSON in a string as an object. */
+function checkStructure(
+  key: string,
+  value: unknown,
+  type: string | undefined,
+  refuse: Refuse,
+): void {
   if (type !== "object" && type !== "array") return;
   if (type === "array" ? Array.isArray(value) : isRecord(value)) return;
   const name = key.slice(key.indexOf(":") + 1);
-  throw new StackFileError(
-    `validating stack config: configuration key '${name}' must be of type '${type}'`,
-  );
+  refuse(key, `validating stack config: configuration key '${name}' must be of type '${type}'`);
 }
 
 interface Decrypter {

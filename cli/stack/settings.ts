@@ -24,6 +24,8 @@ import { planTunnels } from "../../components/tunnels/plan";
 import { DEFAULT_INVENTORY } from "../inventoryFile";
 import { stackForInventory } from "./choice";
 import { readStackFiles } from "./files";
+import { type Mistake, mistakeOf, type Needs, refuseOrWarn } from "./mistakes";
+import { type Refuse } from "./openConfig";
 import { UsageError } from "../usageError";
 
 export const stackOption = (): Option =>
@@ -65,11 +67,13 @@ export interface Subject {
 
 /**
  * @param inventory path of the inventory; else the stack's, or the default one
- * @throws UsageError with every mistake in the stack's settings
+ * @param needs besides the inventory's path. Other settings with a mistake have their defaults, and get a warning.
+ * @throws UsageError with every mistake in the stack's settings, if one is in a needed setting
  */
 export function subjectOf(
   inventory: string | undefined,
   { stack: named, controller }: { readonly stack?: string; readonly controller?: string },
+  needs: Needs = [],
 ): Subject {
   const { stack, file: given } =
     named === undefined ? stackForInventory(inventory) : { stack: named, file: inventory };
@@ -87,13 +91,22 @@ export function subjectOf(
       reportFaults: () => false,
     };
   }
-  const { file, folder, values, encrypted } = readStackFiles(stack);
+  const refusals: Mistake[] = [];
+  const refuse: Refuse = (key, message) => refusals.push(mistakeOf(message, key));
+  const { file, folder, values, encrypted } = readStackFiles(stack, refuse);
   const names = [...values.keys()];
   const name = basename(stack);
-  const read = readOf({ names, get: (name) => values.get(name) });
+  const read = readOf({ names, get: (name) => values.get(name) }, refuse);
   const { settings, mistakes, missing } = read;
-  if (mistakes.length > 0)
-    throw new UsageError([...mistakes, ...missing].map((text) => `${file}: ${text}`).join("\n"));
+  const inFile = (text: string): string => `${file}: ${text}`;
+  refuseOrWarn(
+    [...refusals, ...mistakes.map((text) => mistakeOf(text))].map((one) => ({
+      ...one,
+      text: inFile(one.text),
+    })),
+    needs === "all" || given !== undefined ? needs : ["inventory", ...needs],
+    missing.map(inFile),
+  );
   const isEncrypted = (setting: string): boolean => encrypted.includes(setting);
   const inClear = [
     ...secretsInClear(names, isEncrypted),
@@ -127,13 +140,19 @@ export function subjectOf(
 }
 
 /** With `p2p:shard.voters`, most settings are in the file of the stack with the voters. */
-export function readOf(own: SettingsSource): ReadSettings {
+export function readOf(own: SettingsSource, refuse?: Refuse): ReadSettings {
   const read = readSettings(own);
   const voters = read.settings.shard?.voters ?? null;
   if (voters === null) return read;
-  const { values } = readStackFiles(voters);
-  const shared = { names: [...values.keys()], get: (name: string) => values.get(name) };
-  return readPartSettings(own, shared, voters);
+  try {
+    const { values } = readStackFiles(voters, refuse);
+    const shared = { names: [...values.keys()], get: (name: string) => values.get(name) };
+    return readPartSettings(own, shared, voters);
+  } catch (error) {
+    if (!refuse || !(error instanceof UsageError)) throw error;
+    refuse("p2p:shard", `p2p:shard.voters: ${error.message}`);
+    return { ...read, settings: { ...read.settings, shard: null } };
+  }
 }
 
 function guardedNames(

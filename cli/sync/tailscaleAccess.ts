@@ -3,7 +3,7 @@
 import { readFileSync } from "node:fs";
 import { type ApiAccess, apiAccess, SETTINGS } from "../../components/tailnet/credentials";
 import { readStackConfig } from "../stack/config";
-import { readStackFiles } from "../stack/files";
+import { peekStackFiles } from "../stack/files";
 import { UsageError } from "../usageError";
 
 /**
@@ -20,7 +20,7 @@ export function tailscaleAccess(stack: string | undefined): ApiAccess {
 }
 
 function accessOfStack(stack: string): ApiAccess | null {
-  const { file, folder } = readStackFiles(stack);
+  const { file, folder } = peekStackFiles(stack);
   if (!/^[^#\n]*\btailscale:\w/m.test(readFileSync(file, "utf8"))) return null;
   const config = readStackConfig(stack, true);
   const configured = SETTINGS.map((key) => [key, config.get(`tailscale:${key}`)]);

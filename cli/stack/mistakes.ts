@@ -1,0 +1,49 @@
+/** A mistake in the stack's settings stops only the commands that need that setting. */
+
+import { SETTINGS } from "../../components/fleet/settings/schema";
+import { findNearIn } from "../../hosts/suggestions";
+import { UsageError } from "../usageError";
+
+export type Setting = keyof typeof SETTINGS.shape;
+
+/** The settings without which a command would do the wrong thing, or print it. */
+export type Needs = "all" | readonly Setting[];
+
+/** They decide how nodes reach each other, and with that which ones are deployed and vote. */
+export const NETWORK = ["tailnet", "cloudflare", "paths", "relay"] as const;
+
+export interface Mistake {
+  /** Without `p2p:`; undefined for a key of another program. */
+  readonly setting: string | undefined;
+  readonly text: string;
+}
+
+/** @param text a sentence of `readSettings`, which starts with its key. A misspelt key counts as the one that was meant. */
+export function mistakeOf(text: string, key = text): Mistake {
+  const name = /^p2p:([^\s.:[]+)/.exec(key)?.[1];
+  if (name === undefined || Object.hasOwn(SETTINGS.shape, name)) return { setting: name, text };
+  return { setting: findNearIn(Object.keys(SETTINGS.shape))(name), text };
+}
+
+/** `status --watch` reads the settings again and again. */
+const warned = new Set<string>();
+
+/**
+ * Warns on standard error of mistakes in other settings than those needed.
+ * @param more further lines for the error
+ * @throws UsageError with every mistake, if one is in a needed setting
+ */
+export function refuseOrWarn(
+  mistakes: readonly Mistake[],
+  needs: Needs,
+  more: readonly string[] = [],
+): void {
+  const texts = mistakes.map(({ text }) => text);
+  const isNeeded = ({ setting }: Mistake) => needs === "all" || needs.some((n) => n === setting);
+  if (mistakes.some(isNeeded)) throw new UsageError([...texts, ...more].join("\n"));
+  const fresh = texts.filter((text) => !warned.has(text));
+  if (fresh.length === 0) return;
+  for (const text of fresh) warned.add(text);
+  const lines = fresh.map((text) => `warning: ${text}\n`);
+  process.stderr.write(`${lines.join("")}  this command goes on without it; fleet up would stop\n`);
+}
