@@ -34,7 +34,7 @@ describe("a stack of a newer format", () => {
     if (code !== 0) throw new Error(`${line}: ${code}\n${said}`);
     return said;
   }
-  const state = async () => JSON.parse(await must("pulumi stack export")) as State;
+  const state = async () => JSON.parse(await must("pulumi stack export --show-secrets")) as State;
   const standing = async () =>
     (await state()).deployment.resources.map(({ urn, outputs }) => ({ urn, outputs }));
 
@@ -65,7 +65,7 @@ describe("a stack of a newer format", () => {
   afterAll(() => rmSync(files, { recursive: true }));
 
   it("was saved by fleet upgrade, which printed a summary", async () => {
-    expect(upgraded).toMatch(/\nResources: \d+ unchanged\n(.*\n)*Fleet: /);
+    expect(upgraded).toMatch(/^Resources: \d+ unchanged\n(.*\n)*Fleet: /);
     expect(upgraded.split("\n").length).toBeLessThan(30);
     expect(await must("git status --porcelain")).toBe("");
     const [saved = ""] = /saved-states\/\S+/.exec(upgraded) ?? [];

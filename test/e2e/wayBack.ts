@@ -35,7 +35,7 @@ export function writePrograms(folder: string): string {
  */
 export function wayBack(upgrade: string): string[] {
   const page = readFileSync(join(projectRoot(), "docs", "install.md"), "utf8");
-  const [, block] = /## Going back\n[^`]*```bash\n([^`]+)\n```/.exec(page) ?? [];
+  const [, block] = /## Going back\n[^]*?```bash\n([^`]+)\n```/.exec(page) ?? [];
   const [saved] = /saved-states\/\S+\.json/.exec(upgrade) ?? [];
   if (block === undefined || saved === undefined) throw new Error(`no way back after: ${upgrade}`);
   return block.replace("COMMIT", "HEAD").replace("SAVED", saved).split("\n");
