@@ -30,6 +30,7 @@ const slow = [
   "test/components/host/supervisors.test.ts",
   "test/components/host/otherHosts/",
   "test/components/jobs/host.test.ts",
+  "test/compat/hosts.e2e.test.ts",
 ];
 
 /** They start no programs, but compute for too long for `npm run test:quick`. */
@@ -42,17 +43,24 @@ const heavy = [
   "test/hosts/properties.test.ts",
 ];
 
+/** Unit tests that only `npm run test:all` runs: they wait long for servers, or need Go or other Pythons. */
+const long = ["test/cli/workflowLint.test.ts"];
+
+/** The only end-to-end file of `npm test`, which runs its main job (test/size.ts). */
+const mainJob = ["test/e2e/installed.test.ts"];
+const isShort = process.env.TEST_SIZE === "short";
+
 /** Limits the unit tests to one group of test/groups.js. */
 const group = process.env.TEST_GROUP;
 const unitFiles = group ? filesOf(group, `${__dirname}/test`) : ["**/*.test.ts"];
-const notUnit = [...slow, ...alone, ...(group === "quick" ? heavy : [])];
+const notUnit = [...slow, ...alone, ...(group === "quick" ? heavy : []), ...(isShort ? long : [])];
 
 const common = {
   testEnvironment: "<rootDir>/test/environment.js",
   transform,
   // These are published only as ES modules.
   transformIgnorePatterns: ["/node_modules/(?!ky/|@peculiar/|asn1js/)"],
-  modulePathIgnorePatterns: ["<rootDir>/.cache"],
+  modulePathIgnorePatterns: ["<rootDir>/.cache", "<rootDir>/test/compat/fixtures"],
 };
 
 module.exports = {
@@ -70,7 +78,9 @@ module.exports = {
     {
       ...common,
       displayName: "e2e",
-      testMatch: slow.map((path) => `<rootDir>/${path}${path.endsWith("/") ? "**/*.test.ts" : ""}`),
+      testMatch: (isShort ? mainJob : slow).map(
+        (path) => `<rootDir>/${path}${path.endsWith("/") ? "**/*.test.ts" : ""}`,
+      ),
       testPathIgnorePatterns: ["/node_modules/", ...alone.map((path) => `<rootDir>/${path}`)],
     },
     {

@@ -45,6 +45,7 @@ long=(
   test/e2e/relay
   test/e2e/workflow
   test/e2e/installed
+  test/e2e/wayBackToRelease
   test/components/relay/redisDrops.test.ts
   test/components/relay/brokers.test.ts
   test/components/services/releases.test.ts

@@ -1,22 +1,25 @@
 #!/usr/bin/env bash
-# The whole test suite, from a fresh machine: installs what it needs, says so, and counts at the end.
-#   test/test.sh           everything that this machine can run
+# The tests, from a fresh machine: installs what they need, says so, and counts at the end.
+#   test/test.sh           the unit tests except the long ones of jest.config.js, and the main job on one lab
+#   test/test.sh all       everything that this machine can run
 #   test/test.sh unit      only what needs no lab
 #   test/test.sh e2e       only what boots hosts or drives an engine for minutes
 #
 # Each phase pairs work that mostly waits with work that mostly computes, to keep two cores busy:
-#   1. unit tests with servers, beside the Go builds
+#   1. unit tests with servers, beside the lab's set-up and the Go builds
 #   2. end-to-end tests, beside the other unit tests
 #   3. tests that measure, and the second try of failed files, with nothing beside them
 set -uo pipefail
 cd "$(dirname "$0")/.." || exit 1
 . lab/scripts/common.sh
 
-part=${1:-all}
+part=${1:-short}
 case $part in
-  all | unit | e2e) ;;
-  *) echo "usage: $0 [unit|e2e]" >&2 && exit 2 ;;
+  short) services=() compute_workers=2 ;;
+  all | unit | e2e) services=(--with "tailnet,pulumi,monitoring") compute_workers=1 ;;
+  *) echo "usage: $0 [all|unit|e2e]" >&2 && exit 2 ;;
 esac
+export TEST_SIZE=$part
 ensure_node_modules
 ensure_debian_packages
 mkdir -p .cache
@@ -46,7 +49,7 @@ timed() {
 # Tests ask nobody but package registries. Less garbage collection makes the Go compiler faster.
 build() {
   FLEET_PULUMI_DOWNLOAD=off GOGC=400 GOMEMLIMIT=1500MiB \
-    node bin/fleet.js lab setup --with tailnet,pulumi,monitoring >.cache/setup.txt 2>&1 </dev/null
+    node bin/fleet.js lab setup "${services[@]}" >.cache/setup.txt 2>&1 </dev/null
 }
 
 # run_jest NAME OPTION...: NAME is a project of jest.config.js, or a group of its unit tests (test/groups.js).
@@ -86,34 +89,36 @@ if [ "$part" = unit ]; then
   run unit --maxWorkers=2
   settle unit $?
 else
-  say "in the background: the lab's tailnet, its monitors and the real Pulumi CLI (minutes, once; .cache/setup.txt)"
+  say "in the background: fleet lab setup ${services[*]} (minutes, once; .cache/setup.txt)"
   timed builds build &
   builds=$!
-  if [ "$part" = all ]; then
+  if [ "$part" != e2e ]; then
     say "unit tests with servers"
     run servers --maxWorkers=2
     servers_code=$?
     say "in the background: the other unit tests"
     # With a memory limit, jest uses a worker that it can replace, even if there is only one.
-    run compute --maxWorkers=1 --workerIdleMemoryLimit=1GB --testTimeout=600000 &
+    run compute --maxWorkers="$compute_workers" --workerIdleMemoryLimit=1GB --testTimeout=600000 &
     compute=$!
   fi
   if ! wait "$builds"; then
     tail -n 5 .cache/setup.txt
     say "not all of it could be built here; tests that need the rest are skipped by name, or build it themselves"
   fi
-  say "end-to-end tests: the engine's conformance and the lab (three at a time, each with a lab of its own)"
+  say "end-to-end tests (up to three files at a time, each with a lab of its own)"
   run e2e --maxWorkers=3
   e2e_code=$?
-  if [ "$part" = all ]; then
+  if [ "$part" != e2e ]; then
     wait "$compute"
     settle compute $?
     settle servers "$servers_code"
   fi
   settle e2e "$e2e_code"
-  say "tests that measure"
-  run alone --maxWorkers=1
-  settle alone $?
+  if [ "$part" != short ]; then
+    say "tests that measure"
+    run alone --maxWorkers=1
+    settle alone $?
+  fi
 fi
 say "slowest files"
 node test/count.js --slowest "${results[@]}"

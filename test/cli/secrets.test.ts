@@ -9,6 +9,7 @@ import { pulumiEnv } from "../../lab/fleet/program";
 import { silent } from "../../lab/fleet/progress";
 import { ensurePulumi } from "../../lab/fleet/pulumiCli";
 import { commandsToRun } from "../docs/commandsToRun";
+import { describeInAll } from "../size";
 import { fleet, root } from "./run";
 
 describe("the secrets that a stack needs", () => {
@@ -37,7 +38,7 @@ describe("the secrets that a stack needs", () => {
   );
 });
 
-describe("a new project on the real CLI", () => {
+describeInAll("a new project on the real CLI", () => {
   const folder = mkdtempSync(join(tmpdir(), "secrets-"));
   const file = join(folder, "Pulumi.prod.yaml");
   const read = () => readFileSync(file, "utf8");

@@ -121,7 +121,7 @@ const RUN_BY: Readonly<Record<string, { readonly test?: string; readonly why?: s
     ]),
   ),
   ...Object.fromEntries(
-    ["run test:quick", "run test:unit", "run test:soak"].map((part) => [
+    ["run test:quick", "run test:all", "run test:unit", "run test:soak"].map((part) => [
       `npm ${part}`,
       { why: "runs these tests" },
     ]),

@@ -27,6 +27,7 @@ const PARTS: readonly string[] = [
 /** Commands that cannot run here, and why. */
 const NOT_RUN: Readonly<Record<string, string>> = {
   login: "needs an account with Pulumi Cloud",
+  "stack import --stack prod --file SAVED": "needs a saved state: test/e2e/wayBack.test.ts",
   "state delete": "a sentence names it without the resource that it needs",
   "stack output startKeys --show-secrets": "needs a tailnet: test/e2e/provisioning.test.ts",
 };

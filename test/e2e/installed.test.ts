@@ -9,6 +9,7 @@ import { projectRoot } from "../../cli/projectRoot";
 import { commandsToRun } from "../docs/commandsToRun";
 import { commandsOfMarkdown } from "../docs/documentedCommands";
 import { installed, installPackage } from "../package/installed";
+import { describeInAll } from "../size";
 import { smallLab } from "./smallLab";
 import { takeoverTest, tutorialTests } from "./tutorial";
 
@@ -115,31 +116,34 @@ onLab(title, () => {
     .filter(([, words]) => !words.includes(OWN_DAEMON));
   const needServices = ([, words]: (typeof others)[number]): boolean =>
     words.some((word) => SERVICES.includes(word));
-  it.each(others.filter((one) => !needServices(one)))(
-    "accepts the documented %s",
-    async (_, [, , ...words]) => expect(await lab(...words)).toMatchObject({ code: 0 }),
-    // This builds the real CLI if it is missing.
-    900_000,
-  );
 
-  it("stops them", async () => expect(await lab("down")).toMatchObject({ code: 0 }));
+  describeInAll("as the manual shows", () => {
+    it.each(others.filter((one) => !needServices(one)))(
+      "accepts the documented %s",
+      async (_, [, , ...words]) => expect(await lab(...words)).toMatchObject({ code: 0 }),
+      // This builds the real CLI if it is missing.
+      900_000,
+    );
 
-  it("adds a tailnet and Cloudflare, as the docs show", async () => {
-    const commands = others.filter(needServices).map(([, [, , ...words]]) => words);
-    const [tailnet = [], cloudflare = [], request = [], ...rest] = commands;
-    expect([tailnet.at(-1), cloudflare.at(-1), request[2], rest]).toEqual([
-      ...["tailnet", "cloudflare", "curl"],
-      [],
-    ]);
-    // test/e2e/tailnet.test.ts and tunnels.test.ts converge such labs.
-    const boot = (words: readonly string[]) => lab(...words, "--no-converge", ...files);
-    expect(await boot(tailnet)).toMatchObject({ code: 0 });
-    expect(await lab("down")).toMatchObject({ code: 0 });
-    expect(await boot(cloudflare)).toMatchObject({ code: 0 });
-    expect(await lab(...request)).toMatchObject({ code: 0 });
-    expect(await lab("down")).toMatchObject({ code: 0 });
+    it("stops them", async () => expect(await lab("down")).toMatchObject({ code: 0 }));
+
+    it("adds a tailnet and Cloudflare, as the docs show", async () => {
+      const commands = others.filter(needServices).map(([, [, , ...words]]) => words);
+      const [tailnet = [], cloudflare = [], request = [], ...rest] = commands;
+      expect([tailnet.at(-1), cloudflare.at(-1), request[2], rest]).toEqual([
+        ...["tailnet", "cloudflare", "curl"],
+        [],
+      ]);
+      // test/e2e/tailnet.test.ts and tunnels.test.ts converge such labs.
+      const boot = (words: readonly string[]) => lab(...words, "--no-converge", ...files);
+      expect(await boot(tailnet)).toMatchObject({ code: 0 });
+      expect(await lab("down")).toMatchObject({ code: 0 });
+      expect(await boot(cloudflare)).toMatchObject({ code: 0 });
+      expect(await lab(...request)).toMatchObject({ code: 0 });
+      expect(await lab("down")).toMatchObject({ code: 0 });
+    });
+
+    describe("the tutorial", () => tutorialTests(folder));
+    describe("the takeover page", () => takeoverTest(folder));
   });
-
-  describe("the tutorial", () => tutorialTests(folder));
-  describe("the takeover page", () => takeoverTest(folder));
 });

@@ -41,7 +41,7 @@ describe.each(engines)("D the output for 50 hosts, on $name", (engine) => {
       // The summary is the end of the output.
       expect(stdout.slice(stdout.indexOf("\nFleet: "))).toMatch(
         new RegExp(
-          `^\nFleet: green\nVoters: .*\nLeader: .*\n${kind} +3 ${changed.join(", ")}\n +${summary}\nhealthy +47 .*\n`,
+          `^\nFleet: green\nVoters: .*\nLeader: .*\nVersion: .*\n${kind} +3 ${changed.join(", ")}\n +${summary}\nhealthy +47 .*\n`,
         ),
       );
     }
