@@ -22,6 +22,10 @@ esac
 export TEST_SIZE=$part
 ensure_node_modules
 ensure_debian_packages
+# Tests start Python thousands of times, and a shim of pyenv takes longer than Python itself.
+case $(command -v python3) in
+  */shims/*) PATH=$(dirname "$(python3 -c 'import sys; print(sys.executable)')"):$PATH ;;
+esac
 mkdir -p .cache
 rm -f .cache/results-*.json .cache/phases.txt
 trap 'exit 130' INT
