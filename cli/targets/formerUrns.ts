@@ -37,10 +37,16 @@ export const isFormer = (urn: string): boolean => isOfFleet(urn) && !urn.include
  * @returns what selects the same resources, before they have moved and afterwards
  */
 export function spellingsOf(wanted: string, state: readonly Stored[]): string[] {
-  if (wanted.includes("*")) return [wanted, ...movedPatterns(wanted)];
+  // Resources stay where they are for as long as their parent is no target, and new ones join them there.
+  const isMoving = state.some(({ urn }) => isFormer(urn));
+  if (wanted.includes("*")) {
+    const former = isMoving ? [wanted.replace(`::${BELOW_FLEET}`, "::")] : [];
+    return [...new Set([wanted, ...former, ...movedPatterns(wanted)])];
+  }
   if (!isOfFleet(wanted)) return [wanted];
   const [head, path] = [headOf(wanted), pathInFleet(wanted)];
   const stored = state.find(({ urn }) => urn.startsWith(head) && pathInFleet(urn) === path)?.urn;
+  if (stored === undefined && isMoving) return [`${head}**${path}`];
   if (stored !== undefined && isFormer(stored)) return [stored, `${head}**${BELOW_FLEET}${path}`];
   return [isFormer(wanted) ? (stored ?? `${head}${BELOW_FLEET}${path}`) : wanted];
 }

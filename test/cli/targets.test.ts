@@ -123,6 +123,13 @@ describe("on a stack that has had no up since", () => {
     },
   );
 
+  it("a new resource, and a pattern of today, are found in both places", async () => {
+    for (const wanted of [former("h3-activate"), moved(former("h3-*"))]) {
+      const urns = [former("h3-activate"), moved(former("h3-activate"))];
+      expect(selected(await translate(BEFORE, "--exclude", wanted), urns)).toEqual(urns);
+    }
+  });
+
   it("the component is a target too, because it has to be created", async () => {
     expect(await translate(BEFORE, "-t", "**h1-*")).toEqual(["-t", "**h1-*", ANY_FLEET]);
     expect(await translate([], "-t", "**h1*")).toEqual(["-t", "**h1*", ANY_FLEET]);
