@@ -152,13 +152,13 @@ print(json.dumps(copy_status.fact(sys.argv[2])))`;
     }, PAUSE);
   }
 
-  /** Resolves when it has looked at its sources twice more. */
+  /** Resolves after a whole round that began after this call: the first look may be under way, and a copy follows its look. */
   async rounds(): Promise<void> {
     const file = join(this.folder, "state/copies/status.json");
     const seen = new Set<unknown>();
     await eventually(async () => {
       const status = JSON.parse(fs.readFileSync(file, "utf8")) as { rules: { checkedAt: null }[] };
-      return seen.add(status.rules[0]?.checkedAt).size > 2 || undefined;
+      return seen.add(status.rules[0]?.checkedAt).size > 3 || undefined;
     });
   }
 
@@ -196,7 +196,7 @@ export async function startNodes<Name extends string>(...names: Name[]): Promise
       nodes[one] = { number: freeNumber(), port, watch: true, direct: `127.0.0.1:${at}` };
     lists.set(name, nodes);
     const daemonPort = (await daemon()).port;
-    const started = await forwarder({ name, daemonPort, inbound, nodes, head });
+    const started = await forwarder({ name, daemonPort, inbound, nodes, head, ownAddress: true });
     all[name] = new Node(started, { host: loopbackAddress(nodes[name]?.number ?? 0), port });
   }
   all[names[0] as Name].lead();
