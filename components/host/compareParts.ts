@@ -126,5 +126,5 @@ function unwanted(
 export function compareVersion({ writtenBy, release }: Facts): Drift[] {
   if (writtenBy === undefined || (writtenBy === null && release.current === null)) return [];
   if (writtenBy?.version === VERSION && writtenBy.format === FORMAT) return [];
-  return [{ what: "p2p-fleet version", want: VERSION, is: writtenBy?.version ?? "not recorded" }];
+  return [{ what: "p2p-fleet version", want: VERSION, is: writtenBy?.version ?? "unknown" }];
 }

@@ -39,7 +39,7 @@ def record() -> tuple[str, str] | None:
         # A full disk must not stop a run that may free space.
         say("the version could not be recorded:", error)
         return None
-    return before.get("version") or "not recorded", OWN["version"]
+    return before.get("version") or "unknown", OWN["version"]
 
 
 def admit(run: Run, allows_downgrade: bool = False) -> None:

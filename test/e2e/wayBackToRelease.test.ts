@@ -129,6 +129,7 @@ jest.setTimeout(1_800_000);
       );
       expect(lines(upgraded)).toBeLessThan(40);
       expect(upgraded).not.toContain("to delete");
+      expect(upgraded.replace(/\s+/g, " ")).toMatch(/update [^;]*version record/);
       expect(await up()).toContain(`Version: p2p-fleet ${VERSION}`);
       if (hasComponent) expect(await fleet.startTimes(HOSTS)).toEqual(daemons);
       for (const host of HOSTS) {
@@ -163,7 +164,7 @@ jest.setTimeout(1_800_000);
       process.stdout.write(stringify({ "deleted without the import": deleted }));
       expect(deleted.some((urn) => urn.includes("Tunnel"))).toBe(!hasComponent);
 
-      process.stdout.write(await sh(rest.join("\n")));
+      await sh(rest.join("\n"));
       expect(await kept()).toEqual(before);
       expect(await helpers()).toEqual(["0", "0"]);
       expect(await inCheckout("c1", `cat ${MODEL}`)).toBe("weights");
