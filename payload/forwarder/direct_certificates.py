@@ -36,7 +36,7 @@ def seed_of(secret: bytes) -> bytes:
 
 
 def read_certificates(data: bytes) -> dict[bytes, Contexts]:
-    """By their keys' seeds, because the file may be older than the secret. Raises Mistake, OSError."""
+    """By seed, because the file may be older than the secret. Raises Mistake or OSError."""
     try:
         return {
             base64.b64decode(entry["key"])[-SEED_BYTES:]: _contexts(entry[0])

@@ -150,7 +150,7 @@ describe("on a stack that has had no up since", () => {
 
 describe("the state", () => {
   it("is that of the run's stack and folder, and is read only if resources are named", async () => {
-    const pulumi = jest.fn((..._: string[]) => "{}");
+    const pulumi = jest.fn<string, string[]>(() => "{}");
     await withCurrentUrns(["--yes", "-s", "prod"], pulumi);
     expect(pulumi).not.toHaveBeenCalled();
     await withCurrentUrns(["-ysprod", "-C", "infra", "-t", OWN], pulumi);

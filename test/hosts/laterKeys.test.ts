@@ -1,3 +1,5 @@
+import { readSettings } from "../../components/fleet/settings/fleetSettings";
+import { planOptionsOf } from "../../components/fleet/settings/planOptions";
 import { loadInventory } from "../../hosts/inventory";
 import { type PlanOptions } from "../../hosts/plan/planFleet";
 import { LATER_KEYS } from "../../hosts/schema";
@@ -63,6 +65,7 @@ it("one wrong variable of p2p_env leaves the others in place", () => {
 });
 
 it.each(["3x", "TODO"])("p2p_key_generation: %s does not bring a revoked key back", (value) => {
-  const { host, codes } = load(`p2p_key_generation: ${value}`, { hasIdentities: true });
+  const { settings } = readSettings({ names: ["identitySecret"], get: () => undefined });
+  const { host, codes } = load(`p2p_key_generation: ${value}`, planOptionsOf(settings));
   expect([host?.action, codes]).toEqual(["refused", ["invalid-value"]]);
 });
