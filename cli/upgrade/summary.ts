@@ -13,6 +13,9 @@ const previewSchema = z.object({
 
 type Preview = z.infer<typeof previewSchema>;
 
+/** Our components and the hosts' commands, whose deletion removes nothing. They are named last. */
+const ONLY_IN_STATE = /p2p:components:\w+(\$command:remote:Command)?::/;
+
 /** Entries of one list. */
 const SHOWN = 8;
 
@@ -21,7 +24,9 @@ export function summarizePreview(json: string): string[] | undefined {
   const preview = parsePreview(json);
   if (!preview) return undefined;
   const { steps, diagnostics, changeSummary } = preview;
-  const lost = steps.filter(({ op }) => op === "delete" || op === "replace");
+  const lost = steps
+    .filter(({ op }) => op === "delete" || op === "replace")
+    .sort((a, b) => Number(ONLY_IN_STATE.test(a.urn)) - Number(ONLY_IN_STATE.test(b.urn)));
   const counts = Object.entries(changeSummary).map(([op, count]) =>
     op === "same" ? `${count} unchanged` : `${count} to ${op}`,
   );

@@ -57,11 +57,14 @@ describe("the summary of a preview", () => {
 
   it("names what would be deleted, in a few lines", () => {
     const type = "cloudflare:index/dnsRecord:DnsRecord";
-    const lines = summary({ steps: hosts.map((host) => ({ op: "delete", urn: urn(type, host) })) });
+    const steps = ["p2p:components:P2pHost$command:remote:Command", type].flatMap((one) =>
+      hosts.map((host) => ({ op: "delete", urn: urn(one, host) })),
+    );
+    const lines = summary({ steps });
     expect([lines?.length, lines?.[0], lines?.at(-1)]).toEqual([
       9,
       "  delete DnsRecord h0",
-      "  and 292 more",
+      "  and 592 more",
     ]);
   });
 });
