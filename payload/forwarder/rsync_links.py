@@ -1,6 +1,6 @@
 """
 Decides which links below the shared folders lead on. A team links a folder to another disk; a
-planted link, such as a "model" that a worker delivered as a link, must lead nowhere.
+link to other files, such as a "model" that a worker delivered as a link, must lead nowhere.
 """
 
 from __future__ import annotations
