@@ -9,6 +9,8 @@ export function publicPage(surface: PublicSurface = publicSurface()): string {
 
 Versions are semantic. What is on this page, the inventory's keys ([inventory.md](inventory.md)) and the JSON that commands
 print ([json.md](json.md)) keep working within a major version; everything else may change at any time.
+The tests run a project of every release on today's code, with the stack and the hosts that the release left behind. The
+[changelog](../CHANGELOG.md) names the few exceptions, with their remedies.
 
 ## Commands
 

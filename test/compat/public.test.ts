@@ -1,19 +1,13 @@
-/** The public interface of November 2026 is still supported. Add new commands and settings to the list at their release. */
+/** Every command, option, setting and output that a release called public is still there. */
 
 import { readFileSync } from "node:fs";
-import { join } from "node:path";
-import { publicSurface } from "../../docs/generator/publicSurface";
+import { projectRoot } from "../../cli/projectRoot";
 import { readSettings } from "../../components/fleet/settings/fleetSettings";
+import { publicSurface } from "../../docs/generator/publicSurface";
+import { versions } from "./releases";
+import { type Surface, surfaceFile } from "./surface";
 
-const before = JSON.parse(
-  readFileSync(join(__dirname, "fixtures", "public-2026-11.json"), "utf8"),
-) as {
-  /** Command with its arguments → flags of its options. */
-  readonly commands: Readonly<Record<string, readonly string[]>>;
-  readonly settings: Readonly<Record<string, string>>;
-  readonly outputs: readonly string[];
-};
-const now = publicSurface(join(__dirname, "..", ".."));
+const now = publicSurface(projectRoot());
 
 /** `-s, --stack <name>` as `-s <>` and `--stack <>`: each flag, and whether it takes a value. */
 function spellings(flags: string): string[] {
@@ -21,7 +15,8 @@ function spellings(flags: string): string[] {
   return [...flags.matchAll(/(?:^|\s)(--?[\w-]+)/g)].map(([, flag]) => `${flag}${value}`);
 }
 
-describe("D the public interface", () => {
+describe.each(versions())("the public interface of %s", (version) => {
+  const before = JSON.parse(readFileSync(surfaceFile(version), "utf8")) as Surface;
   it.each(Object.entries(before.commands))(
     "%s accepts everything it did in the release",
     (command, flags) => {

@@ -1,0 +1,75 @@
+/** Where today's code differs from a release on purpose. The changelog names each difference, with its remedy. */
+
+import { type Project, type Script } from "./releases";
+
+interface Exception {
+  readonly reason: string;
+  /** As `VERSION/PROJECT SCRIPT`. */
+  readonly scripts: readonly string[];
+  /** Each has to match a fault of each script, so an exception ends with its cause. */
+  readonly faults: readonly RegExp[];
+  /** Variables that the changelog tells the scripts' users to set. */
+  readonly remedy?: Readonly<Record<string, string>>;
+}
+
+/**
+ * No script meets the following ones, all of 0.3.0:
+ * - For safety: pip does not run as root for another user, a restart waits for training, hosts' git and pip settings cannot
+ *   redirect a download, and a real stack never falls back to the embedded engine.
+ * - Corrected results: a fleet without one leader is red, and so are an exposed container and an incomplete provider list.
+ * - Requirements: Node 20.19, Python 3.10, and the wheel of a relay's broker.
+ */
+export const EXCEPTIONS: readonly Exception[] = [
+  {
+    reason:
+      "Corrected in 0.2.0: a container without a tailnet got its proxy, which isolated the daemon.",
+    scripts: ["0.1.0/checkout plan", "0.1.0/checkout plan-of-stack"],
+    faults: [/^\.hosts\.(runpod-1|c1)\.environment\.\w*(SOCKS|TAILSCALE)\w* is missing$/],
+  },
+  {
+    reason:
+      "Since 0.3.0, a command without --stack takes the selected stack and its settings. Its users rely on that.",
+    scripts: ["0.2.0/wrapper plan-without-stack"],
+    faults: [/^\.hosts\.\w+\.[\w.]+ was /],
+  },
+  {
+    reason: "For the same reason, fleet check finds the mistakes in these settings.",
+    scripts: ["0.2.0/wrapper check-reads-no-settings"],
+    faults: [/^exit code 2,/],
+  },
+  {
+    reason:
+      "Since 0.3.0 the program runs the hosts' commands (decision 0036), so their resources have no create, and get no result in stdout.",
+    scripts: ["0.2.0/wrapper policies"],
+    faults: [/^does not say: runs-the-agent/],
+  },
+  {
+    reason:
+      "Before 0.3.0 the daemons ran with Raft on, and each could become leader. Turning it off takes a restart.",
+    scripts: ["0.1.0/checkout up", "0.2.0/wrapper up"],
+    faults: [/^restarts the daemon of /],
+    // Their only voter has no vote to spare.
+    remedy: { P2P_ALLOW_QUORUM_LOSS: "true" },
+  },
+];
+
+export const titleOf = (project: Project, script: Script): string => `${project.id} ${script.name}`;
+
+export function remediesFor(title: string): Record<string, string> {
+  const own = EXCEPTIONS.filter(({ scripts }) => scripts.includes(title));
+  return Object.fromEntries(own.flatMap(({ remedy = {} }) => Object.entries(remedy)));
+}
+
+/** @returns the faults that no exception covers, and the exceptions that are no longer needed */
+export function unexcused(
+  title: string,
+  faults: readonly string[],
+  exceptions = EXCEPTIONS,
+): string[] {
+  const patterns = exceptions.flatMap((one) => (one.scripts.includes(title) ? one.faults : []));
+  const unused = patterns.filter((pattern) => !faults.some((fault) => pattern.test(fault)));
+  return [
+    ...faults.filter((fault) => !patterns.some((pattern) => pattern.test(fault))),
+    ...unused.map((pattern) => `no longer needs the exception ${String(pattern)}`),
+  ];
+}

@@ -1,0 +1,41 @@
+/** Today's code continues the stack and the hosts that each release stored, on the real CLI. */
+
+import { projectRoot } from "../../cli/projectRoot";
+import { machineFacts, whyNoLab } from "../../lab/fleet/machineCheck";
+import { remediesFor, titleOf } from "./exceptions";
+import { bootLab, restoreHosts, watchingDaemons } from "./hosts";
+import { projectsOf, versions } from "./releases";
+import { expectAsReleased } from "./today";
+import { type OnLab, Workspace } from "./workspace";
+
+const why = whyNoLab(machineFacts());
+const withLab = why === null ? describe : describe.skip;
+const title =
+  why === null ? "the hosts of a release" : `the hosts of a release (skipped here: ${why})`;
+const projects = versions()
+  .flatMap(projectsOf)
+  .filter(({ lab }) => lab.length > 0);
+
+withLab(title, () => {
+  let onLab: OnLab;
+  beforeAll(async () => {
+    onLab = await bootLab();
+  });
+  afterAll(() => (onLab as OnLab | undefined)?.lab.down());
+
+  describe.each(projects)("$id", (project) => {
+    let workspace: Workspace;
+    beforeAll(async () => {
+      workspace = new Workspace(project, projectRoot(), onLab);
+      await Promise.all([workspace.restore(), restoreHosts(onLab.lab, project)]);
+    });
+    afterAll(() => workspace.remove());
+
+    it.each(project.lab)("$name", async (script) => {
+      const [ran, restarts] = await watchingDaemons(onLab.lab, project, () =>
+        workspace.run(script, remediesFor(titleOf(project, script))),
+      );
+      expectAsReleased(project, script, ran, restarts);
+    });
+  });
+});
