@@ -15,7 +15,7 @@ import { type Machine } from "../hosts/machine";
 import { LabError } from "./labError";
 import { identify, isRunning, parseIdentity, type ProcessIdentity } from "./processes";
 import { projectRoot } from "../../cli/projectRoot";
-import { type SharedPython } from "./python";
+import { type SharedPython } from "./sharedPython";
 import { type LabService } from "./services";
 
 /** Directory of all labs; on a tmpfs, so that a reboot of the machine empties it. */

@@ -1,5 +1,5 @@
 import { type Progress } from "./progress";
-import { type SharedPython } from "./python";
+import { type SharedPython } from "./sharedPython";
 import { type LabService } from "./services";
 
 export interface LabOptions {

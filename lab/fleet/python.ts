@@ -8,6 +8,7 @@ import { PYTHON_MOUNT } from "../hosts/container";
 import { isAlive } from "../hosts/machine";
 import { LabError } from "./labError";
 import { run } from "./run";
+import { type SharedPython } from "./sharedPython";
 
 const OLDEST_MINOR = 10;
 const DESCRIBE = `import importlib.util, json, os, sys
@@ -24,16 +25,6 @@ const SYSTEM_PREFIX = /^\/(usr(\/local)?)?$/;
 interface Description {
   readonly prefix: string;
   readonly base: string;
-  readonly minor: number;
-  readonly hasTorch: boolean;
-}
-
-export interface SharedPython {
-  /** Real path of the environment. */
-  readonly folder: string;
-  /** The Python that a venv was made from, such as one of pyenv; hosts see it at the same path. */
-  readonly base?: string;
-  /** Of Python 3. */
   readonly minor: number;
   readonly hasTorch: boolean;
 }

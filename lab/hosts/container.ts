@@ -1,5 +1,5 @@
 import { type LabCache } from "../fleet/cache";
-import { type SharedPython } from "../fleet/python";
+import { type SharedPython } from "../fleet/sharedPython";
 import { type Machine } from "./machine";
 
 /** Paths of one host within the lab's mount namespace. */
