@@ -43,8 +43,24 @@ const heavy = [
   "test/hosts/properties.test.ts",
 ];
 
-/** Unit tests that only `npm run test:all` runs: they wait long for servers, or need Go or other Pythons. */
-const long = ["test/cli/workflowLint.test.ts"];
+/** Patterns for the unit tests that only `npm run test:all` runs: they wait long for servers, or need Go or other Pythons. */
+const long = [
+  "test/cli/(doctor|monitors|operate|pin|restartService|statusRound|why).test.ts",
+  "test/cli/workflow(Lint|Run).test.ts",
+  "test/components/copies/copier.test.ts",
+  "test/components/paths/(bounds|cutBodies|failover|forwarderSettings|hostFaults).test.ts",
+  "test/components/paths/(identity|migration|mutualTls|properties|revocation).test.ts",
+  "test/components/relay/(brokers|failover|install|libraries|limits|otherServers).test.ts",
+  "test/components/relay/(redisDrops|servers|streams).test.ts",
+  "test/components/rentals/join.test.ts",
+  "test/components/services/releases.test.ts",
+  "test/components/transfers/rsync.test.ts",
+  "test/components/watchdog/watchdog.test.ts",
+  "test/lab/cloudflare/(connector|edge).test.ts",
+  "test/lab/providers/command/hang.test.ts",
+  "test/package/",
+  "test/payload/oldestPython.test.ts",
+];
 
 /** The only end-to-end file of `npm test`, which runs its main job (test/size.ts). */
 const mainJob = ["test/e2e/installed.test.ts"];

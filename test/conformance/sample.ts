@@ -1,4 +1,4 @@
-/** `npm test` runs a seeded sample of the long lists; `npm run test:soak` runs all of them. */
+/** `npm run test:all` runs a seeded sample of the long lists; `npm run test:soak` runs all of them. */
 
 import { randomNumbers } from "./random";
 

@@ -112,6 +112,7 @@ const RUN_BY: Readonly<Record<string, { readonly test?: string; readonly why?: s
   "npm ci": { why: "test/test.sh runs it before the tests" },
   "npm install": { why: "test/package installs the same package, with linked dependencies" },
   "npm run lab": { why: "is fleet lab up, which test/e2e/installed.test.ts runs" },
+  "npm run compat:record": { why: "changes the checkout; test/compat runs what it has recorded" },
   "npm run format": { why: "changes the checkout; npm run lint checks the result" },
   "npm run bench": { why: "needs a machine without other load" },
   ...Object.fromEntries(

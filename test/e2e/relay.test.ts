@@ -37,7 +37,7 @@ const MOST_MEMORY = 160;
 const LOAD = ["--parallel", "--parallel-immediate", "--parallel-max", "100", "-m", "15"];
 const ALL_KINDS: readonly Kind[] = ["nats", "redis", "rabbitmq"];
 const isLong = Boolean(process.env["RELAY_LONG"]);
-/** Each takes one to two minutes, so `npm test` has every kind once: run by the stack, or by the user. */
+/** Each takes one to two minutes, so `npm run test:all` has every kind once: run by the stack, or by the user. */
 const KINDS: readonly Kind[] = isLong ? ALL_KINDS : ["nats", "rabbitmq"];
 const USERS: readonly Kind[] = isLong ? ALL_KINDS : ["redis"];
 onLab(title, () => {

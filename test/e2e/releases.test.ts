@@ -7,7 +7,7 @@ import { type Killed, Observer, withoutQuorum } from "./observer";
 import { planKills, shipAndKill } from "./releasesKills";
 import { type Commit, type HostRelease, HOSTS, ReleasesLab, VOTERS, WORKERS } from "./releasesLab";
 
-// `npm test` ships one bad commit and kills twice; `npm run test:soak` (RELEASE_KILLS=20) ships all three.
+// `npm run test:all` ships one bad commit and kills twice; `npm run test:soak` (RELEASE_KILLS=20) ships all three.
 // Not covered: a power cut that loses unwritten disk blocks, since a killed lab host keeps its page cache.
 
 const why = whyNoLab(machineFacts());

@@ -24,7 +24,7 @@ import { AgentOnLab } from "./agentOnLab";
 
 const why = whyNoLab(machineFacts());
 const onLab = why === null ? describe : describe.skip;
-/** `npm run test:soak` runs every test on every kind; `npm test` runs the less common ones on one kind. */
+/** `npm run test:soak` runs every test on every kind; `npm run test:all` runs the less common ones on one kind. */
 const isSoak = process.env["FAULT_KILLS"] !== undefined;
 const title = why === null ? "support services" : `support services (skipped here: ${why})`;
 

@@ -13,7 +13,7 @@ const linesOf = (text: string): string[] =>
 
 const real = presentPulumi();
 const engines: Engine[] = real === null ? [] : [{ name: "the real CLI", pulumi: real }];
-// Real stacks never run on the embedded engine, so `npm test` uses it only where there is no CLI.
+// Real stacks never run on the embedded engine, so `npm run test:all` uses it only where there is no CLI.
 if (real === null || process.env["CONFORMANCE_ALL"] !== undefined)
   engines.push({ name: "the embedded engine", pulumi: undefined });
 
