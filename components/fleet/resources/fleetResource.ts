@@ -144,11 +144,16 @@ async function prepare(
   { source, isProgram }: FleetRequest,
 ): Promise<Prepared> {
   const [name = "", ...formerNames] = await names;
+  const work = await Promise.resolve()
+    .then(source)
+    .then((given) => readWork(name, given))
+    .catch(async (error: unknown) => {
+      // The mistake may be a setting of the newer version.
+      refuseNewer(await stackState().catch(() => ({})));
+      throw error;
+    });
   const state = await stackState();
-  // Before the settings, which may be those of the newer version too.
-  const tooNew = whyStackTooNew(Object.values(state));
-  if (tooNew !== undefined) throw new pulumi.RunError(`${tooNew}. ${STACK_ADVICE}`);
-  const work = await readWork(name, await source());
+  refuseNewer(state);
   const run = stackRun();
   const others = (await Promise.all(run.fleets.filter((one) => one !== names))).flat();
   const hosts = work && [...work.planned.plan.hosts.keys()];
@@ -210,4 +215,9 @@ function withoutStack(error: unknown): pulumi.RunError {
     : new pulumi.RunError(error instanceof Error ? (error.stack ?? error.message) : String(error));
   bare.stack = undefined;
   return bare;
+}
+
+function refuseNewer(state: Awaited<ReturnType<typeof stackState>>): void {
+  const tooNew = whyStackTooNew(Object.values(state));
+  if (tooNew !== undefined) throw new pulumi.RunError(`${tooNew}. ${STACK_ADVICE}`);
 }
