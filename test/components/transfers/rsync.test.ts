@@ -63,17 +63,18 @@ function daemonOf({ folder }: Forwarder) {
         resolve({ code: error?.code ?? 0, text: stdout + stderr }),
       );
     });
-  const fetch = async (address: string, path: string, ...options: string[]) => {
-    const into = temporaryFolder();
+  const fetchInto = async (into: string, address: string, path: string, ...options: string[]) => {
     const args = ["-az", "--timeout=120", ...options, `root@${address}:${path}`, `${into}/`];
     return { ...(await run("rsync", ...args)), into, files: fs.readdirSync(into).sort() };
   };
+  const fetch = (address: string, path: string, ...options: string[]) =>
+    fetchInto(temporaryFolder(), address, path, ...options);
   const fetchesModel = async (address: string, ...options: string[]) => {
     const { code, text, into } = await fetch(address, MODEL_PATH, ...options);
     expect({ code, text }).toEqual({ code: 0, text: "" });
     expect(digest(fs.readFileSync(join(into, "candidate.pth")))).toBe(digest(MODEL));
   };
-  return { run, fetch, fetchesModel };
+  return { run, fetch, fetchInto, fetchesModel };
 }
 
 withRsync(`over the direct path${skipped}`, () => {
@@ -252,8 +253,10 @@ withRsync(`over other paths${skipped}`, () => {
   it("fails, and leaves no half model, when the sender's forwarder restarts", async () => {
     const { a, b, toB } = await pair();
     serve(b);
-    const fetching = daemonOf(a).fetch(toB.host, MODEL_PATH, "--bwlimit=100");
-    await eventually(async () => (await a.status()).peers["b"]?.requests || undefined);
+    const into = temporaryFolder();
+    const fetching = daemonOf(a).fetchInto(into, toB.host, MODEL_PATH, "--bwlimit=100");
+    // rsync's temporary file. Before it exists, the transfer would just begin after the restart.
+    await eventually(() => fs.readdirSync(into)[0]);
     await b.kill("SIGKILL");
     await b.start();
     expect(await fetching).toMatchObject({ files: [], text: expect.stringContaining("restarted") });
