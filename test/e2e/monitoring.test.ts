@@ -91,6 +91,11 @@ const asOver = (title: string): string => title.replace(/^\d+ ×/, "OK:");
   const isQuiet = async (host: string) =>
     (await alerts(host)).join() === (host === FIRST ? "Watchdog" : "StandBy,Watchdog");
 
+  const hasReportedEveryEnd = () => {
+    const last = new Map(receiver.told("/slack").map(({ title }) => [asOver(title), title]));
+    return [...last].every(([over, title]) => title === over);
+  };
+
   /** Waits for each of the messages. @returns all messages received until then, except those about `left` */
   const heard = async (wanted: readonly string[], from: number, left = /^$/) => {
     const told = () => receiver.told("/slack", from).filter(({ title }) => !left.test(title));
@@ -263,8 +268,8 @@ const asOver = (title: string): string => title.replace(/^\d+ ×/, "OK:");
     await tokenFor("120h");
     await onEach(MONITORS, LOOK);
     await until(async () => (await isQuiet(FIRST)) && (await isQuiet(SECOND)), 300_000, 2_000);
-    // Alertmanager may still report the end of earlier faults.
-    await sleep(90_000);
+    // Alertmanager may still report the end of earlier faults. It never does if their monitor was down.
+    await until(hasReportedEveryEnd, 90_000, 500);
     const from = receiver.messages.length;
     await onEach(MONITORS, `${HURRY}; ${LOOK}`);
     await fleet.on("h6", cut(DIRECT));

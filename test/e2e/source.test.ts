@@ -40,7 +40,7 @@ for package in $packages; do
   dpkg -L $package | while read -r file; do
     if [ -L "$file" ] || [ -f "$file" ]; then mkdir -p "$copy\${file%/*}"; cp -a "$file" "$copy$file"; fi
   done
-  dpkg-deb --build $copy /srv/debs/$package.deb > /dev/null
+  dpkg-deb -Znone --build $copy /srv/debs/$package.deb > /dev/null
 done
 cd /srv/debs
 for file in *.deb; do
