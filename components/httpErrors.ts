@@ -1,6 +1,6 @@
 /** Explains failed API requests: with the service's own reason, and without the request's credentials. Pure. */
 
-import { singleLine } from "./host/untrusted";
+import { singleLine } from "./untrusted";
 
 const MAX_REASON = 200;
 /** Names of headers and form fields that carry credentials. */

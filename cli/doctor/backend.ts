@@ -3,7 +3,7 @@
 import { existsSync, readFileSync } from "node:fs";
 import { basename, join, resolve } from "node:path";
 import * as z from "zod";
-import { expandHome } from "../../components/host/probe/keyFile";
+import { expandHome } from "../../components/ssh/keyFile";
 import { secretsCommandLine } from "../init/next";
 import { parseJson } from "../pin/site";
 import { describeLock, findLocks, hereNow, isStale } from "../stack/locks";

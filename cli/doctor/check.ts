@@ -1,6 +1,6 @@
 /** One line of `fleet doctor`, and how the lines are shown. Pure. */
 
-import { singleLine } from "../../components/host/untrusted";
+import { singleLine } from "../../components/untrusted";
 import { maskLogins } from "../../hosts/logins";
 import { colour } from "../terminal";
 

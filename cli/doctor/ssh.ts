@@ -1,9 +1,9 @@
 /** The keys with which the hosts would be logged in to. No host is contacted. */
 
 import { hostList } from "../../components/fleet/report/hostList";
-import { type Credential, Credentials } from "../../components/host/probe/credentials";
-import { readKeyFile } from "../../components/host/probe/keyFile";
-import { Agent } from "../../components/host/probe/sshAgent";
+import { type Credential, Credentials } from "../../components/ssh/credentials";
+import { readKeyFile } from "../../components/ssh/keyFile";
+import { Agent } from "../../components/ssh/sshAgent";
 import { isSelfManaged } from "../../hosts/plan/selfManaged";
 import { type Connection, type FleetPlan } from "../../hosts/plan/types";
 import { findExecutable } from "../stack/executables";

@@ -1,7 +1,7 @@
 /** Sends the result of a scheduled preview to the monitors as an alert, because exporters cannot see changes at an API. */
 
 import { ALERTMANAGER_PORT } from "../../components/monitoring/prometheus";
-import { clean } from "../../components/host/untrusted";
+import { clean } from "../../components/untrusted";
 import { readSettings } from "../../components/fleet/settings/fleetSettings";
 import { readStackFiles } from "../stack/files";
 import { findMonitors } from "./find";

@@ -3,9 +3,9 @@
 import { type Collected, collectAt, notCollected } from "../../components/drain/collect";
 import { oneLine, plural, size } from "../../components/drain/text";
 import { type DataHost, findUniquePaths } from "../../components/drain/uniqueData";
-import { whyTooNew } from "../../components/fleet/version";
+import { whyTooNew } from "../../components/version";
 import { factsOf } from "../../components/fleet/work";
-import { makeDialContext } from "../../components/host/probe/dialContext";
+import { makeDialContext } from "../../components/ssh/dialContext";
 import { carriesTransfers, stepsToTransfers } from "../../components/transfers/mode";
 import { type DeployHostPlan } from "../../hosts/plan/types";
 import { UsageError } from "../usageError";

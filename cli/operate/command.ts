@@ -99,7 +99,7 @@ export function drainCommand(): Command {
 
 /** These commands ask the same hosts many times. */
 async function withOpenLogins(work: () => Promise<void>): Promise<void> {
-  const { keepingLogins } = await import("../../components/host/probe/logins");
+  const { keepingLogins } = await import("../../components/ssh/connectionPool");
   await keepingLogins(work);
 }
 

@@ -13,7 +13,7 @@ import { operatorName } from "../../components/fleet/operator";
 import { type DrainFact } from "../../components/host/drainFacts";
 import { type Facts } from "../../components/host/facts";
 import { describeJobs } from "../../components/host/jobFacts";
-import { makeDialContext } from "../../components/host/probe/dialContext";
+import { makeDialContext } from "../../components/ssh/dialContext";
 import { type DeployHostPlan } from "../../hosts/plan/types";
 import { NETWORK } from "../stack/mistakes";
 import { approve, interruptibly } from "./approval";

@@ -3,7 +3,7 @@
 import { setTimeout as sleep } from "node:timers/promises";
 import { matchesLimit, uselessPatterns } from "../../components/fleet/limit";
 import { type FleetSettings } from "../../components/fleet/settings/fleetSettings";
-import { whyTooNew } from "../../components/fleet/version";
+import { whyTooNew } from "../../components/version";
 import { factsOf } from "../../components/fleet/work";
 import { packAgent } from "../../components/host/agent";
 import { type Facts } from "../../components/host/facts";
@@ -12,7 +12,7 @@ import { type ProbeResult } from "../../components/host/probe/types";
 import { type Phase, stageScript } from "../../components/host/remoteText";
 import { type PhaseEnding, runPhase } from "../../components/host/runPhase";
 import { parseVerdict } from "../../components/host/verdict";
-import { type DialContext } from "../../components/host/probe/dialContext";
+import { type DialContext } from "../../components/ssh/dialContext";
 import { type DeployHostPlan, type FleetPlan } from "../../hosts/plan/types";
 import { suggestFrom } from "../../hosts/suggestions";
 import { planOrErrors, readInventory } from "../inventoryFile";

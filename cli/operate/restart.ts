@@ -6,7 +6,7 @@ import { VoterWatch } from "../../components/fleet/voterWatch";
 import { factsOf } from "../../components/fleet/work";
 import { type Facts } from "../../components/host/facts";
 import { describeJobs, interruptedJobs, trainingOf } from "../../components/host/jobFacts";
-import { makeDialContext } from "../../components/host/probe/dialContext";
+import { makeDialContext } from "../../components/ssh/dialContext";
 import { reachableFromItself } from "../../components/host/render";
 import { type RestartRequest } from "../../components/host/spec";
 import { leads } from "../../components/leader/leadership";

@@ -1,6 +1,6 @@
 /** `fleet restart --service`: restarts one of the team's services. No daemon restarts, so the quorum plays no part. */
 
-import { makeDialContext } from "../../components/host/probe/dialContext";
+import { makeDialContext } from "../../components/ssh/dialContext";
 import { judgeServices } from "../../components/services/status";
 import { suggestFrom } from "../../hosts/suggestions";
 import { UsageError } from "../usageError";

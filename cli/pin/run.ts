@@ -3,7 +3,7 @@
 import { readFileSync } from "node:fs";
 import { textDiff } from "../../components/diff";
 import { MACHINE_TYPES, type ProgramName } from "../../components/host/pinnedPrograms";
-import { singleLine } from "../../components/host/untrusted";
+import { singleLine } from "../../components/untrusted";
 import { printJson } from "../terminal";
 import { replaceFile } from "../trust/replaceFile";
 import { UsageError } from "../usageError";

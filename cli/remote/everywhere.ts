@@ -6,7 +6,7 @@ import { groupBy } from "../../components/fleet/report/groupBy";
 import { hostList } from "../../components/fleet/report/hostList";
 import { type Outcome } from "../../components/fleet/report/outcome";
 import { judge, type Judgement } from "../../components/fleet/report/policy";
-import { makeDialContext } from "../../components/host/probe/dial";
+import { makeDialContext } from "../../components/ssh/dial";
 import { probeProgress } from "../progress";
 import { colour, printJson } from "../terminal";
 import { HostOutput, isDataOutput } from "./hostOutput";

@@ -2,11 +2,11 @@
 
 import { type Client } from "ssh2";
 import { boundToLogin } from "../../components/host/operatorText";
-import { singleLine } from "../../components/host/untrusted";
-import { Budget } from "../../components/host/probe/budget";
-import { type DialContext, withLogin } from "../../components/host/probe/dial";
-import { DialFailure, seconds, Untrusted } from "../../components/host/probe/failure";
-import { DEADLINE } from "../../components/host/probe/limits";
+import { singleLine } from "../../components/untrusted";
+import { Budget } from "../../components/ssh/budget";
+import { type DialContext, withLogin } from "../../components/ssh/dial";
+import { DialFailure, seconds, Untrusted } from "../../components/ssh/failure";
+import { DEADLINE } from "../../components/ssh/limits";
 import { type Target } from "./target";
 
 export type Stream = "stdout" | "stderr";

@@ -4,7 +4,7 @@ import { mkdtempSync, rmSync, writeFileSync } from "node:fs";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { boundToLogin } from "../../components/host/operatorText";
-import { Credentials } from "../../components/host/probe/credentials";
+import { Credentials } from "../../components/ssh/credentials";
 import { foreground } from "../foreground";
 import { UsageError } from "../usageError";
 import { type HostOutput } from "./hostOutput";

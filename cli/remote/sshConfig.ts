@@ -3,7 +3,7 @@
  */
 
 import { type Connection } from "../../hosts/plan/types";
-import { expandHome } from "../../components/host/probe/keyFile";
+import { expandHome } from "../../components/ssh/keyFile";
 
 type Place = Omit<Connection, "jump">;
 

@@ -3,8 +3,8 @@
 import { matchesLimit, uselessPatterns } from "../../components/fleet/limit";
 import { suggestFrom } from "../../hosts/suggestions";
 import { type Connection } from "../../hosts/plan/types";
-import { Untrusted } from "../../components/host/probe/failure";
-import { pinnedJumpKey, pinnedKey } from "../../components/host/probe/pins";
+import { Untrusted } from "../../components/ssh/failure";
+import { pinnedJumpKey, pinnedKey } from "../../components/ssh/pins";
 import { planOrErrors, readInventory } from "../inventoryFile";
 import { type Subject, subjectOf } from "../stack/settings";
 import { chooseHosts } from "../trust/choose";

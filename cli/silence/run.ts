@@ -3,7 +3,7 @@
 import { userInfo } from "node:os";
 import { type DeployHostPlan } from "../../hosts/plan/types";
 import { ALERTMANAGER_PORT } from "../../components/monitoring/prometheus";
-import { clean } from "../../components/host/untrusted";
+import { clean } from "../../components/untrusted";
 import { findMonitors } from "../monitors/find";
 import { type AskMonitor, withMonitor } from "../../components/monitoring/request";
 import { type InventoryOptions } from "../remote/target";

@@ -3,7 +3,7 @@
 import * as z from "zod";
 import { minute } from "../../components/fleet/report/text";
 import { PROMETHEUS_PORT } from "../../components/monitoring/prometheus";
-import { clean, record, text } from "../../components/host/untrusted";
+import { clean, record, text } from "../../components/untrusted";
 import { oneLine } from "../../components/drain/text";
 import { type HistoryEntry } from "../../components/host/historyFacts";
 import { chooseMonitors, type Monitors } from "../../components/monitoring/monitors";

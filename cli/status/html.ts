@@ -1,7 +1,7 @@
 /** Building blocks of the status page. Arguments and results are HTML, except for those of `escape` and `time`. */
 
 import { minute } from "../../components/fleet/report/text";
-import { clean } from "../../components/host/untrusted";
+import { clean } from "../../components/untrusted";
 
 export interface Column<Row> {
   readonly title: string;

@@ -10,7 +10,7 @@ import { isBroken, judgeLeadership, type Leadership } from "../../components/lea
 import { formerLeaderWarning } from "../../components/leader/leadershipText";
 import { isAlive, isWitnessed } from "../../components/fleet/quorum";
 import { type NodeStatus, stateOf, withRemarks } from "../../components/fleet/report/state";
-import { whyTooNew, type WrittenBy } from "../../components/fleet/version";
+import { whyTooNew, type WrittenBy } from "../../components/version";
 import { type FleetCost, fleetCost, type Price, priceOf } from "../../components/cost/cost";
 import { describeDrain } from "../../components/drain/text";
 import { type GpuStatus, gpuStatus } from "../../components/gpu/health";

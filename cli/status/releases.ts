@@ -4,7 +4,7 @@ import { oneLine } from "../../components/drain/text";
 import { minute } from "../../components/fleet/report/text";
 import { type HistoryEntry } from "../../components/host/historyFacts";
 import { probeHost } from "../../components/host/probe/probe";
-import { type Parsed } from "../../components/host/untrusted";
+import { type Parsed } from "../../components/untrusted";
 import { factsOf } from "../../components/fleet/work";
 import { type DeployHostPlan } from "../../hosts/plan/types";
 import { requestOf } from "../statusRequest";

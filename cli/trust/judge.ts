@@ -5,8 +5,8 @@ import {
   formatHostKey,
   type HostKey,
   parseHostKey,
-} from "../../components/host/probe/hostKey";
-import { type ScanResult } from "../../components/host/probe/scan";
+} from "../../components/ssh/hostKey";
+import { type ScanResult } from "../../components/ssh/scan";
 
 export interface ShownKey {
   readonly type: string;

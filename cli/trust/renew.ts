@@ -5,9 +5,9 @@
 
 import { setTimeout } from "node:timers/promises";
 import { keepHostKeysText, renewHostKeysText } from "../../components/host/operatorText";
-import { makeDialContext } from "../../components/host/probe/dial";
-import { fingerprint, parseHostKey } from "../../components/host/probe/hostKey";
-import { singleLine } from "../../components/host/untrusted";
+import { makeDialContext } from "../../components/ssh/dial";
+import { fingerprint, parseHostKey } from "../../components/ssh/hostKey";
+import { singleLine } from "../../components/untrusted";
 import { readInventory } from "../inventoryFile";
 import { runCommand, type Stream } from "../remote/runCommand";
 import { findTarget, type InventoryOptions, type Target } from "../remote/target";

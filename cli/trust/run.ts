@@ -1,7 +1,7 @@
 /** Scans the hosts, compares their keys, asks for confirmation and records them. */
 
-import { parseHostKey } from "../../components/host/probe/hostKey";
-import { scanHostKeys, type ScanResult } from "../../components/host/probe/scan";
+import { parseHostKey } from "../../components/ssh/hostKey";
+import { scanHostKeys, type ScanResult } from "../../components/ssh/scan";
 import { canAsk, confirm } from "../confirm";
 import { planOrErrors, readInventory } from "../inventoryFile";
 import { probeProgress } from "../progress";

@@ -4,7 +4,7 @@ import { chmodSync, mkdirSync, rmSync, writeFileSync } from "node:fs";
 import { basename, join } from "node:path";
 import * as z from "zod";
 import { writersOf } from "../../components/fleet/record";
-import { writtenBySchema } from "../../components/fleet/version";
+import { writtenBySchema } from "../../components/version";
 import { parsePulumi } from "../stack/config";
 import { runPulumi } from "../stack/pulumi";
 import { UsageError } from "../usageError";

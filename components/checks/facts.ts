@@ -1,7 +1,7 @@
 /** What a host's forwarder and Prometheus report about the requests that they have sent. */
 
 import * as z from "zod";
-import { count, list, record, text } from "../host/untrusted";
+import { count, list, record, text } from "../untrusted";
 
 /** `untried`: no request has succeeded or failed yet. */
 const attempt = z.object({ state: z.enum(["fails", "untried"]), reason: text(300) });

@@ -4,9 +4,9 @@ import * as z from "zod";
 import { type DeployHostPlan } from "../../hosts/plan/types";
 import { COPIER } from "../copies/part";
 import { VENV_PYTHON } from "../host/names";
-import { type DialContext } from "../host/probe/dialContext";
+import { type DialContext } from "../ssh/dialContext";
 import { runOnHost } from "../host/probe/probe";
-import { count, list, parseOutput, singleLine, text } from "../host/untrusted";
+import { count, list, parseOutput, singleLine, text } from "../untrusted";
 
 /** The copier ends a copy that stalls; this only has to outlast 100 GB on a slow line. */
 const DEADLINE_MILLISECONDS = 24 * 3600 * 1000;

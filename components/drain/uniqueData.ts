@@ -2,11 +2,11 @@
 
 import * as z from "zod";
 import { type Connection, type FleetPlan } from "../../hosts/plan/types";
-import { type DialContext, makeDialContext } from "../host/probe/dialContext";
+import { type DialContext, makeDialContext } from "../ssh/dialContext";
 import { runOnHost } from "../host/probe/probe";
 import { PYTHON } from "../host/shell";
 import { readSource } from "../host/sources";
-import { count, list, type Parsed, parseOutput, text } from "../host/untrusted";
+import { count, list, type Parsed, parseOutput, text } from "../untrusted";
 import { selfManagedHosts } from "../../hosts/plan/selfManaged";
 
 /** Time limit for one scan of a host's folders. */

@@ -2,7 +2,7 @@
 
 import { spawnSync } from "node:child_process";
 import { userInfo } from "node:os";
-import { clean } from "../host/untrusted";
+import { clean } from "../untrusted";
 
 const CI_ACTORS = ["GITHUB_TRIGGERING_ACTOR", "GITHUB_ACTOR", "GITLAB_USER_LOGIN"];
 const LONGEST_NAME = 64;

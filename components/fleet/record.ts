@@ -2,7 +2,7 @@
 
 import { gunzipSync, gzipSync } from "node:zlib";
 import * as z from "zod";
-import { whyTooNew } from "./version";
+import { whyTooNew } from "../version";
 
 export const FLEET_TYPE = "p2p:components:Fleet";
 

@@ -1,7 +1,7 @@
 /** Whether a host has the working GPUs that its entry lists. Pure. */
 
 import * as z from "zod";
-import { count, text } from "../host/untrusted";
+import { count, text } from "../untrusted";
 
 /** What payload/host/gpu.py reports; absent where the probe did not ask. */
 export const gpuFact = z

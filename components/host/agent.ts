@@ -1,5 +1,5 @@
 import { deflateSync } from "node:zlib";
-import { THIS_VERSION } from "../fleet/version";
+import { THIS_VERSION } from "../version";
 import { shortDigest } from "./digest";
 import { BASE } from "./names";
 import { START_FILE, startFile } from "./shell";

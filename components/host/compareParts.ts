@@ -1,4 +1,4 @@
-import { FORMAT, VERSION } from "../fleet/version";
+import { FORMAT, VERSION } from "../version";
 import { sha256, shortDigest } from "./digest";
 import { type Drift } from "./drift";
 import { type Alteration, type Facts, type SupportFact } from "./facts";

@@ -1,5 +1,5 @@
 import * as z from "zod";
-import { count, list, record, text } from "./untrusted";
+import { count, list, record, text } from "../untrusted";
 
 /** What the daemon reports in `/health`, and in `/status` below it. */
 export const health = z.object({

@@ -1,5 +1,5 @@
 import * as z from "zod";
-import { text } from "./untrusted";
+import { text } from "../untrusted";
 
 /** An operator's drain (`fleet drain`). */
 const drain = z.object({

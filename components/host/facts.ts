@@ -1,6 +1,6 @@
 import * as z from "zod";
 import { checksFact } from "../checks/facts";
-import { writtenBySchema } from "../fleet/version";
+import { writtenBySchema } from "../version";
 import { gpuFact } from "../gpu/health";
 import { proxyFact } from "../proxy/facts";
 import { ownLoopsFact, teamServicesFact } from "../services/facts";
@@ -14,7 +14,7 @@ import { drainFact } from "./drainFacts";
 import { jobsFact } from "./jobFacts";
 import { firewall, pathsFact, tailnetFact } from "./networkFacts";
 import { alteration, fileFact, service, support, tool } from "./serviceFacts";
-import { count, lines, list, record, text } from "./untrusted";
+import { count, lines, list, record, text } from "../untrusted";
 
 export { tailnetFact };
 

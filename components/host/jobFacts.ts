@@ -1,7 +1,7 @@
 /** The job processes that a probe finds on a host (payload/host/running_jobs.py). */
 
 import * as z from "zod";
-import { count, list, text } from "./untrusted";
+import { count, list, text } from "../untrusted";
 
 const job = z.object({
   pid: count,

@@ -2,7 +2,7 @@
 
 import * as z from "zod";
 import { identityFact } from "../identity/facts";
-import { count, lines, list, record, text } from "./untrusted";
+import { count, lines, list, record, text } from "../untrusted";
 
 export const firewall = z.object({
   /** The agent may change the firewall here. */

@@ -1,5 +1,5 @@
 import * as z from "zod";
-import { list, parseOutput, text, type Parsed } from "./untrusted";
+import { list, parseOutput, text, type Parsed } from "../untrusted";
 import { factsSchema, type Facts, tailnetFact } from "./facts";
 
 const wholeStep = z.object({

@@ -1,7 +1,7 @@
 /** What a forwarder reports about its identity. */
 
 import * as z from "zod";
-import { count, list, text } from "../host/untrusted";
+import { count, list, text } from "../untrusted";
 
 export const identityFact = z.object({
   mode: text(16),

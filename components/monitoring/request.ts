@@ -5,10 +5,10 @@ import { type Duplex } from "node:stream";
 import { buffer } from "node:stream/consumers";
 import { type Client } from "ssh2";
 import { type DeployHostPlan } from "../../hosts/plan/types";
-import { clean } from "../host/untrusted";
-import { Budget } from "../host/probe/budget";
-import { makeDialContext, withLogin } from "../host/probe/dial";
-import { DEADLINE } from "../host/probe/limits";
+import { clean } from "../untrusted";
+import { Budget } from "../ssh/budget";
+import { makeDialContext, withLogin } from "../ssh/dial";
+import { DEADLINE } from "../ssh/limits";
 import { sendRequest } from "../http";
 import { serviceReason, whyNoAnswer } from "../httpErrors";
 

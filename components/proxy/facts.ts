@@ -2,7 +2,7 @@
 
 import * as z from "zod";
 import { alteration } from "../host/serviceFacts";
-import { list, text } from "../host/untrusted";
+import { list, text } from "../untrusted";
 
 /** null or absent: the host has no proxy. */
 export const proxyFact = z

@@ -2,7 +2,7 @@
 
 import * as z from "zod";
 import { support } from "../host/serviceFacts";
-import { count, list, record, text } from "../host/untrusted";
+import { count, list, record, text } from "../untrusted";
 
 const teamService = z.object({
   /** `standby`: a service of the leader after a step-down. */

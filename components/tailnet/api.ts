@@ -1,7 +1,7 @@
 /** Requests to the Tailscale API that Pulumi's provider does not make. */
 
 import * as z from "zod";
-import { text } from "../host/untrusted";
+import { text } from "../untrusted";
 import { type ApiAccess } from "./credentials";
 import { type LiveDns } from "./dns";
 import { jsonOf, TailnetApiError, TailnetHttp } from "./http";

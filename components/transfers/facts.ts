@@ -2,7 +2,7 @@
 
 import * as z from "zod";
 import { alteration } from "../host/serviceFacts";
-import { count, list, text } from "../host/untrusted";
+import { count, list, text } from "../untrusted";
 
 export const NO_TRANSFERS = { access: "absent", rsync: false, inbox: false, guard: null } as const;
 

@@ -1,7 +1,7 @@
 /** What payload/host/workload.py reports; absent where the probe did not ask, or no daemon answers. */
 
 import * as z from "zod";
-import { count } from "../host/untrusted";
+import { count } from "../untrusted";
 import { queueFact } from "./queueFacts";
 
 const percent = z.number().min(0).max(100).nullable();

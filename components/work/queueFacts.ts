@@ -1,7 +1,7 @@
 /** What payload/host/job_queue.py reports. It is also the key `queue` of `fleet status --json`. */
 
 import * as z from "zod";
-import { count, list, text } from "../host/untrusted";
+import { count, list, text } from "../untrusted";
 
 const lastError = text(200).nullable().default(null);
 const jobs = count.default(0);

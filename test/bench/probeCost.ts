@@ -11,7 +11,7 @@ import { factsRequest } from "../../components/host/compare";
 import { briefProbeScript, probeScript } from "../../components/host/remoteText";
 import { renderAbsent } from "../../components/host/render";
 import { type FactsRequest } from "../../components/host/spec";
-import { HANDSHAKES_PER_CORE } from "../../components/host/probe/limits";
+import { HANDSHAKES_PER_CORE } from "../../components/ssh/limits";
 import { probeFleet } from "../../components/host/probe/probe";
 import { type ProbeTarget } from "../../components/host/probe/types";
 

@@ -14,7 +14,7 @@ import { hostname, tmpdir } from "node:os";
 import { join } from "node:path";
 import { type Check } from "../../cli/doctor/check";
 import { LAB_ACCOUNT_ID, LAB_ZONE } from "../../lab/cloudflare/names";
-import { makeKeys, pinOf } from "../components/host/probe/sshServer";
+import { makeKeys, pinOf } from "../components/ssh/sshServer";
 import { commandsToRun } from "../docs/commandsToRun";
 import { API_TOKEN, Loopback } from "../lab/cloudflare/loopback";
 import { fleetAsync, root } from "./run";

@@ -13,8 +13,8 @@ import { loadInventory } from "../../hosts/inventory";
 import { makeToken } from "../../lab/cloudflare/api/admin";
 import { LAB_ACCOUNT_ID, LAB_ZONE } from "../../lab/cloudflare/names";
 import { dependencies } from "../../package.json";
-import { startRealAgent } from "../components/host/probe/realAgent";
-import { makeKeys } from "../components/host/probe/sshServer";
+import { startRealAgent } from "../components/ssh/realAgent";
+import { makeKeys } from "../components/ssh/sshServer";
 import { Loopback } from "../lab/cloudflare/loopback";
 
 const folder = mkdtempSync(join(tmpdir(), "doctor-"));

@@ -4,7 +4,7 @@ import { join } from "node:path";
 import { enableHosts } from "../../cli/enable/edit";
 import { loadInventory } from "../../hosts/inventory";
 import { run } from "../../lab/fleet/run";
-import { makeKeys, pinOf, startServer } from "../components/host/probe/sshServer";
+import { makeKeys, pinOf, startServer } from "../components/ssh/sshServer";
 import { commandsToRun } from "../docs/commandsToRun";
 import { fleet, root } from "./run";
 

@@ -12,7 +12,7 @@ import { type Series, stretches } from "../../cli/status/history";
 import { type FleetPlan } from "../../hosts/plan/types";
 import { run } from "../../lab/fleet/run";
 import { commandsToRun } from "../docs/commandsToRun";
-import { makeKeys, pinOf, startServer, type TestServer } from "../components/host/probe/sshServer";
+import { makeKeys, pinOf, startServer, type TestServer } from "../components/ssh/sshServer";
 import { root } from "./run";
 
 interface Alert {

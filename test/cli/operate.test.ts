@@ -7,7 +7,7 @@ import { join } from "node:path";
 import { text } from "node:stream/consumers";
 import { type Report } from "../../cli/operate/results";
 import { type FleetStatus } from "../../cli/status/look";
-import { FORMAT } from "../../components/fleet/version";
+import { FORMAT } from "../../components/version";
 import { type Facts } from "../../components/host/facts";
 import { type HistoryEntry } from "../../components/host/historyFacts";
 import { type RunningJob } from "../../components/host/jobFacts";

@@ -14,7 +14,7 @@ import {
   pinOf,
   startServer,
   type TestServer,
-} from "../components/host/probe/sshServer";
+} from "../components/ssh/sshServer";
 import { root } from "./run";
 
 describe("commands on hosts", () => {

@@ -14,14 +14,14 @@ import { chooseHosts } from "../../cli/trust/choose";
 import { recordHostKeys } from "../../cli/trust/record";
 import { UsageError } from "../../cli/usageError";
 import { loadInventory } from "../../hosts/inventory";
-import { fingerprint, parseHostKey } from "../../components/host/probe/hostKey";
+import { fingerprint, parseHostKey } from "../../components/ssh/hostKey";
 import {
   makeKeys,
   pinOf,
   startRaw,
   startServer,
   type TestServer,
-} from "../components/host/probe/sshServer";
+} from "../components/ssh/sshServer";
 
 const KEY = "ssh-ed25519 AAAAC3NzaC1lZDI1NTE5AAAAIAABAgMEBQYHCAkKCwwNDg8QERITFBUWFxgZGhscHR4f";
 const OTHER = "ssh-ed25519 AAAAC3NzaC1lZDI1NTE5AAAAIP/+/fz7+vn49/b19PPy8fDv7u3s6+rp6Ofm5eTj4uHg";

@@ -11,7 +11,7 @@ import { type NextStep } from "../../cli/why/next";
 import { type Facts } from "../../components/host/facts";
 import { type WorkFact } from "../../components/work/facts";
 import { run } from "../../lab/fleet/run";
-import { makeKeys, pinOf } from "../components/host/probe/sshServer";
+import { makeKeys, pinOf } from "../components/ssh/sshServer";
 import { commandsToRun } from "../docs/commandsToRun";
 import { mistakeIn } from "../docs/fleetParser";
 import { healthy, MockFleet, NAMES, VOTERS } from "./mockFleet";

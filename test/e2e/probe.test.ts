@@ -7,8 +7,8 @@ import { parseDocument, stringify } from "yaml";
 import { Lab } from "../../lab/fleet/lab";
 import { machineFacts, whyNoLab } from "../../lab/fleet/machineCheck";
 import { type RunOptions } from "../../lab/fleet/run";
-import { type RealAgent, startRealAgent } from "../components/host/probe/realAgent";
-import { makeKeys } from "../components/host/probe/sshServer";
+import { type RealAgent, startRealAgent } from "../components/ssh/realAgent";
+import { makeKeys } from "../components/ssh/sshServer";
 import { eventually } from "../eventually";
 
 const why = whyNoLab(machineFacts());

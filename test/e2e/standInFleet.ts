@@ -17,7 +17,7 @@ import { pulumiEnv } from "../../lab/fleet/program";
 import { run, type RunResult } from "../../lab/fleet/run";
 import { type Facts } from "../../components/host/facts";
 import { factsInOrder } from "../components/host/facts";
-import { makeKeys, pinOf } from "../components/host/probe/sshServer";
+import { makeKeys, pinOf } from "../components/ssh/sshServer";
 import { NO_SETTINGS } from "../components/noSettings";
 
 export interface Engine {

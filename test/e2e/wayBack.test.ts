@@ -4,7 +4,7 @@ import { mkdirSync, mkdtempSync, readFileSync, rmSync, symlinkSync, writeFileSyn
 import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { projectRoot } from "../../cli/projectRoot";
-import { FORMAT, THIS_VERSION } from "../../components/fleet/version";
+import { FORMAT, THIS_VERSION } from "../../components/version";
 import { pathForRealCli } from "../../lab/engine/launch/plugins";
 import { pulumiEnv } from "../../lab/fleet/program";
 import { silent } from "../../lab/fleet/progress";

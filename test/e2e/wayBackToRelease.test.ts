@@ -4,7 +4,7 @@ import { cpSync, mkdirSync, mkdtempSync, readFileSync, rmSync, symlinkSync } fro
 import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { projectRoot } from "../../cli/projectRoot";
-import { FORMAT, THIS_VERSION, VERSION } from "../../components/fleet/version";
+import { FORMAT, THIS_VERSION, VERSION } from "../../components/version";
 import { cloudflareSettings } from "../../lab/fleet/cloudflare";
 import { labEngine } from "../../lab/fleet/labEngine";
 import { machineFacts, whyNoLab } from "../../lab/fleet/machineCheck";

@@ -1,6 +1,6 @@
 /** Text of hosts in Markdown for GitHub and GitLab, where it must cause no mention, reference, link or command. */
 
-import { clean, singleLine } from "../../host/untrusted";
+import { clean, singleLine } from "../../untrusted";
 
 /** Characters that mean nothing in running text, or nothing after a backslash. */
 const PLAIN = /^[\p{L}\p{N} ,.;:()'"/=+?%\u2192\u2026\\|<>_-]*$/u;

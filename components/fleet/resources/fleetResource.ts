@@ -4,7 +4,7 @@ import * as pulumi from "@pulumi/pulumi";
 import { readFleetConfig } from "../../shard/resources/fromVoters";
 import { pathInFleet, placeFleet, type Placement, resourcesOf } from "../placement";
 import { FLEET_TYPE, nameInUrn, type Outputs, packRecord, whyStackTooNew } from "../record";
-import { STACK_ADVICE } from "../version";
+import { STACK_ADVICE } from "../../version";
 import { type FleetConfig } from "./config";
 import { type CommonOutputs } from "./feature";
 import { convergeFleet } from "./fleet";

@@ -6,7 +6,7 @@ import { renderNodeConf } from "../../../hosts/plan/nodeConf";
 import { type Inventory } from "../../../hosts/inventory";
 import { type DeployHostPlan, type FleetPlan } from "../../../hosts/plan/types";
 import { type Debt } from "../report/outcome";
-import { type WrittenBy } from "../version";
+import { type WrittenBy } from "../../version";
 import { type Recap } from "../report/report";
 import { type TailnetFact } from "../../host/facts";
 import { type Machine } from "../../host/machine";

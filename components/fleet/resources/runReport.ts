@@ -10,7 +10,7 @@ import { renderMarkdown } from "../report/markdown";
 import { debtsOf, type Outcome } from "../report/outcome";
 import { judge, type Judgement, worsen } from "../report/policy";
 import { makeRecap } from "../report/report";
-import { THIS_VERSION, VERSION } from "../version";
+import { THIS_VERSION, VERSION } from "../../version";
 import { versionNotes } from "../report/versions";
 import { type FleetPlan } from "../../../hosts/plan/types";
 import { waitsForVoters } from "../../membership/messages";

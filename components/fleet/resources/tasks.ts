@@ -1,7 +1,7 @@
 /** Compares every host with its goal, which makes its task. */
 
 import { matchesLimit } from "../limit";
-import { allowsDowngrade, DOWNGRADE_VARIABLE, whyTooNew } from "../version";
+import { allowsDowngrade, DOWNGRADE_VARIABLE, whyTooNew } from "../../version";
 import { decideWork, factsOf, hold, type Work } from "../work";
 import { compareActivate, comparePrepare, compareSecrets, type Drift } from "../../host/compare";
 import { FORWARDER_SERVICE } from "../../paths/part";

@@ -6,7 +6,7 @@
 import * as z from "zod";
 import { splitLogins } from "../../../hosts/logins";
 import { type PackageIndex } from "../../host/spec";
-import { LONGEST } from "../../host/probe/limits";
+import { LONGEST } from "../../ssh/limits";
 import { FEATURE_SETTINGS } from "./featureSettings";
 import { firewall } from "./firewall";
 import { choice, count, flag, isEmpty, mapping, onOff, optional, patterns, text } from "./kinds";

@@ -3,16 +3,16 @@
 import { type Client } from "ssh2";
 import { type Connection } from "../../../hosts/plan/types";
 import { briefProbeScript, probeScript } from "../remoteText";
-import { clean } from "../untrusted";
+import { clean } from "../../untrusted";
 import { parseFacts } from "../verdict";
-import { Budget, budgetOf } from "./budget";
-import { type LoginOptions, withLogin } from "./dial";
-import { execute, NoAnswer, type RemoteCommand, type RemoteResult } from "./exec";
-import { DialFailure, TooSlow, Untrusted } from "./failure";
-import { DEADLINE } from "./limits";
-import { saying } from "./output";
-import { endpointOf, noteLimit } from "./recentAnswers";
-import { makeDialContext, type DialContext } from "./dialContext";
+import { Budget, budgetOf } from "../../ssh/budget";
+import { type LoginOptions, withLogin } from "../../ssh/dial";
+import { execute, NoAnswer, type RemoteCommand, type RemoteResult } from "../../ssh/exec";
+import { DialFailure, TooSlow, Untrusted } from "../../ssh/failure";
+import { DEADLINE } from "../../ssh/limits";
+import { saying } from "../../ssh/output";
+import { endpointOf, noteLimit } from "../../ssh/recentAnswers";
+import { makeDialContext, type DialContext } from "../../ssh/dialContext";
 import {
   type TimeLimits,
   type ProbeOptions,

@@ -3,13 +3,13 @@
  * SSH instead of being stored in every resource's state.
  */
 
-import { allowsDowngrade, FORMAT } from "../../fleet/version";
+import { allowsDowngrade, FORMAT } from "../../version";
 import { nonceOf } from "../../fleet/work";
 import { packAgent } from "../agent";
 import { briefOf, joinDetails } from "../brief";
 import { briefStageScript, packContent, stageScript } from "../remoteText";
 import { parseVerdict } from "../verdict";
-import { makeDialContext, type DialContext } from "../probe/dialContext";
+import { makeDialContext, type DialContext } from "../../ssh/dialContext";
 import { runOnHost } from "../probe/probe";
 import { type Task } from "../../fleet/resources/task";
 

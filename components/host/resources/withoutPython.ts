@@ -9,7 +9,7 @@ import { type FleetConfig } from "../../fleet/resources/config";
 import { type HostGoal } from "../../fleet/resources/goals";
 import { factsOf } from "../../fleet/work";
 import { withProxy } from "../../proxy/shell";
-import { makeDialContext } from "../probe/dialContext";
+import { makeDialContext } from "../../ssh/dialContext";
 import { mirrorWithLogin } from "../installPython";
 import { type ProbeResult } from "../probe/types";
 import { stageScript } from "../remoteText";

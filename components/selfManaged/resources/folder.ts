@@ -3,7 +3,7 @@
 import { posix } from "node:path";
 import { type DeployHostPlan } from "../../../hosts/plan/types";
 import { type HostGoal } from "../../fleet/resources/goals";
-import { THIS_VERSION } from "../../fleet/version";
+import { THIS_VERSION } from "../../version";
 import { packAgent } from "../../host/agent";
 import { sha256, shortDigest } from "../../host/digest";
 import { LAUNCHD_LABEL, SERVICE, supportName } from "../../host/names";

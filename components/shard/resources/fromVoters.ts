@@ -8,7 +8,7 @@ import { knownNumbers } from "../../fleet/resources/previousRun";
 import { textOf } from "../../fleet/resources/secretText";
 import { type FromVoters, type Shared } from "./types";
 import { type Outputs } from "../../fleet/record";
-import { whyTooNew } from "../../fleet/version";
+import { whyTooNew } from "../../version";
 import { type ConfigSource, resolveInput } from "../../fleet/resources/source";
 import { referenceTo } from "../../fleet/resources/stackRun";
 

@@ -4,7 +4,7 @@ import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { PROVIDERS } from "../../../hosts/providers";
 import { shortDigest } from "../../../components/host/digest";
-import { THIS_VERSION } from "../../../components/fleet/version";
+import { THIS_VERSION } from "../../../components/version";
 import { MODULES, packAgent } from "../../../components/host/agent";
 import * as names from "../../../components/host/names";
 import { phaseText, stageScript, probeScript } from "../../../components/host/remoteText";

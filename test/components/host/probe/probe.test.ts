@@ -4,7 +4,7 @@ import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { type ServerChannel, utils } from "ssh2";
 import { type Connection } from "../../../../hosts/plan/types";
-import { fingerprint, parseHostKey } from "../../../../components/host/probe/hostKey";
+import { fingerprint, parseHostKey } from "../../../../components/ssh/hostKey";
 import { probeFleet, probeHost } from "../../../../components/host/probe/probe";
 import { type ProbeResult, type ProbeTarget } from "../../../../components/host/probe/types";
 import { FACTS, REQUEST } from "./facts";
@@ -17,7 +17,7 @@ import {
   type ServerOptions,
   startRaw,
   startServer,
-} from "./sshServer";
+} from "../../ssh/sshServer";
 
 const directory = mkdtempSync(join(tmpdir(), "probe-"));
 const operator = makeKeys();

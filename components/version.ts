@@ -1,7 +1,7 @@
 /** This package's version, and the format in which it stores a stack and a host. Pure. */
 
 import * as z from "zod";
-import { version } from "../../package.json";
+import { version } from "../package.json";
 
 export const VERSION: string = version;
 

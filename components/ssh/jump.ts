@@ -2,7 +2,7 @@
 
 import { type Duplex } from "node:stream";
 import { type Client } from "ssh2";
-import { type Connection } from "../../../hosts/plan/types";
+import { type Connection } from "../../hosts/plan/types";
 import { type Budget } from "./budget";
 import { DialFailure, seconds } from "./failure";
 import { CONNECT } from "./limits";

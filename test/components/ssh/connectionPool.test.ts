@@ -3,10 +3,10 @@ import { connect, type Socket } from "node:net";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { setTimeout as sleep } from "node:timers/promises";
-import { keepingLogins } from "../../../../components/host/probe/logins";
-import { probeFleet, type RunArgs, runOnHost } from "../../../../components/host/probe/probe";
-import { type Connection } from "../../../../hosts/plan/types";
-import { FACTS, REQUEST } from "./facts";
+import { keepingLogins } from "../../../components/ssh/connectionPool";
+import { probeFleet, type RunArgs, runOnHost } from "../../../components/host/probe/probe";
+import { type Connection } from "../../../hosts/plan/types";
+import { FACTS, REQUEST } from "../host/probe/facts";
 import {
   answer,
   connectionTo,

@@ -1,6 +1,6 @@
 /** Checks that host keys are pinned before anything is sent to a host. */
 
-import { type Connection, type Jump } from "../../../hosts/plan/types";
+import { type Connection, type Jump } from "../../hosts/plan/types";
 import { Untrusted } from "./failure";
 import { type HostKey, parseHostKey } from "./hostKey";
 

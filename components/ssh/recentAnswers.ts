@@ -7,8 +7,8 @@ import { mkdirSync, readFileSync, renameSync, writeFileSync } from "node:fs";
 import { homedir } from "node:os";
 import { dirname, join } from "node:path";
 import * as z from "zod";
-import { type Connection } from "../../../hosts/plan/types";
-import { shortDigest } from "../digest";
+import { type Connection } from "../../hosts/plan/types";
+import { shortDigest } from "../host/digest";
 import { REMEMBERED } from "./limits";
 
 /** Identifies an sshd. The key is part of it, because private addresses repeat from one network to another. */

@@ -4,7 +4,7 @@ import { setTimeout as sleep } from "node:timers/promises";
 import { type Budget } from "./budget";
 import { DialFailure, type Rejection, seconds } from "./failure";
 import { JUST_ANSWERED, REMEMBERED } from "./limits";
-import { answersOverOpenLogin } from "./logins";
+import { answersOverOpenLogin } from "./connectionPool";
 import { noteDown, noteLimit, type RecentAnswer, recentAnswer } from "./recentAnswers";
 
 /**

@@ -2,8 +2,8 @@ import { execFileSync } from "node:child_process";
 import { mkdirSync, mkdtempSync, readFileSync, rmSync, writeFileSync } from "node:fs";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
-import { readKeyFile } from "../../../../components/host/probe/keyFile";
-import { runOnHost } from "../../../../components/host/probe/probe";
+import { readKeyFile } from "../../../components/ssh/keyFile";
+import { runOnHost } from "../../../components/host/probe/probe";
 import { type RealAgent, startRealAgent } from "./realAgent";
 import { answer, connectionTo, type Keys, makeKeys, pinOf, startServer } from "./sshServer";
 

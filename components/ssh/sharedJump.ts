@@ -1,6 +1,6 @@
 /** One login at a jump host for all hosts behind it, so that its limits see a single connection. */
 
-import { type Login } from "./logins";
+import { type Login } from "./connectionPool";
 
 interface Shared {
   readonly login: Promise<Login>;

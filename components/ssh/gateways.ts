@@ -1,7 +1,7 @@
 /** Hosts behind one address share a gateway's sshd, so they are dialled one after the other, with pauses. */
 
 import { setTimeout as sleep } from "node:timers/promises";
-import { type Connection } from "../../../hosts/plan/types";
+import { type Connection } from "../../hosts/plan/types";
 import { GATEWAY_PAUSE } from "./limits";
 
 /** The address that the controller itself dials. */

@@ -1,4 +1,4 @@
-import { Budget } from "../../../../components/host/probe/budget";
+import { Budget } from "../../../components/ssh/budget";
 
 const late = (milliseconds: number) => new Error(`nothing within ${milliseconds} ms`);
 

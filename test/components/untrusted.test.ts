@@ -1,10 +1,10 @@
-import { renderPreview } from "../../../cli/ci/markdown";
-import { HostOutput } from "../../../cli/remote/hostOutput";
-import { safeJson } from "../../../cli/terminal";
-import { renderMarkdown } from "../../../components/fleet/report/markdown";
-import { type Recap } from "../../../components/fleet/report/report";
-import { DialFailure } from "../../../components/host/probe/failure";
-import { clean, lines, text } from "../../../components/host/untrusted";
+import { renderPreview } from "../../cli/ci/markdown";
+import { HostOutput } from "../../cli/remote/hostOutput";
+import { safeJson } from "../../cli/terminal";
+import { renderMarkdown } from "../../components/fleet/report/markdown";
+import { type Recap } from "../../components/fleet/report/report";
+import { DialFailure } from "../../components/ssh/failure";
+import { clean, lines, text } from "../../components/untrusted";
 
 describe("a host's text on a terminal", () => {
   it.each([

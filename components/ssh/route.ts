@@ -2,7 +2,7 @@
 
 import { setTimeout as sleep } from "node:timers/promises";
 import { type Duplex } from "node:stream";
-import { type Connection, type Jump } from "../../../hosts/plan/types";
+import { type Connection, type Jump } from "../../hosts/plan/types";
 import { type Budget } from "./budget";
 import { type DialContext } from "./dialContext";
 import { DialFailure } from "./failure";
@@ -12,7 +12,7 @@ import { forward } from "./jump";
 import { RETRY_PAUSE } from "./limits";
 import { Line } from "./line";
 import { login } from "./login";
-import { Login, takeIdle } from "./logins";
+import { Login, takeIdle } from "./connectionPool";
 import { pinnedJumpKey } from "./pins";
 import { waitingOutLimits } from "./rateLimit";
 import { endpointOf, noteAnswer } from "./recentAnswers";

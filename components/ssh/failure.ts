@@ -1,5 +1,5 @@
 import { singleLine } from "../untrusted";
-import { type UnreachableKind } from "./types";
+import { type UnreachableKind } from "../host/probe/types";
 
 /** How a connection was turned away, if a limit could have done it: by a firewall, or by sshd before its banner. */
 export type Rejection = "refused" | "dropped" | "busy";

@@ -6,7 +6,7 @@
 
 import { TooSlow } from "./failure";
 import { DEADLINE, LONGEST } from "./limits";
-import { type TimeLimits } from "./types";
+import { type TimeLimits } from "../host/probe/types";
 
 /** Milliseconds between two ticks, and the most that one counts: a longer gap means that this process did not run. */
 const BEAT = 100;

@@ -1,5 +1,5 @@
 import * as z from "zod";
-import { maskLogins } from "../../hosts/logins";
+import { maskLogins } from "../hosts/logins";
 
 /** Makes the output of hosts safe to print, and schema parts that do so and limit its size. */
 

@@ -1,11 +1,11 @@
 /** One login over SSH: TCP, banner, key exchange, login; through a jump host, twice. */
 
 import { type Client } from "ssh2";
-import { type Connection } from "../../../hosts/plan/types";
+import { type Connection } from "../../hosts/plan/types";
 import { type Budget } from "./budget";
 import { type DialContext } from "./dialContext";
 import { NotStarted } from "./exec";
-import { type Login, takeIdle } from "./logins";
+import { type Login, takeIdle } from "./connectionPool";
 import { pinnedKey } from "./pins";
 import { loginKey, newLogin } from "./route";
 

@@ -3,10 +3,10 @@ import { createServer, type Server } from "node:net";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { AgentProtocol, utils } from "ssh2";
-import { type Connection, type Jump } from "../../../../hosts/plan/types";
-import { probeFleet, runOnHost } from "../../../../components/host/probe/probe";
-import { scanHostKeys } from "../../../../components/host/probe/scan";
-import { FACTS, REQUEST } from "./facts";
+import { type Connection, type Jump } from "../../../hosts/plan/types";
+import { probeFleet, runOnHost } from "../../../components/host/probe/probe";
+import { scanHostKeys } from "../../../components/ssh/scan";
+import { FACTS, REQUEST } from "../host/probe/facts";
 import {
   answer,
   connectionTo,

@@ -1,7 +1,7 @@
-import { Budget } from "../../../../components/host/probe/budget";
-import { DialFailure } from "../../../../components/host/probe/failure";
-import { reportWaitsTo, waitingOutLimits } from "../../../../components/host/probe/rateLimit";
-import { noteAnswer, noteLimit } from "../../../../components/host/probe/recentAnswers";
+import { Budget } from "../../../components/ssh/budget";
+import { DialFailure } from "../../../components/ssh/failure";
+import { reportWaitsTo, waitingOutLimits } from "../../../components/ssh/rateLimit";
+import { noteAnswer, noteLimit } from "../../../components/ssh/recentAnswers";
 
 jest.mock("node:timers/promises", () => ({
   setTimeout: (milliseconds: number) => new Promise((resolve) => setTimeout(resolve, milliseconds)),
