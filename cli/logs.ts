@@ -2,7 +2,7 @@
 
 import { Command } from "commander";
 import { splitPatterns } from "../components/fleet/limit";
-import { isServiceName, NAME_RULE } from "../components/services/names";
+import { isServiceName, NAME_RULE } from "../components/host/serviceNames";
 import { notes } from "./helpText";
 import { positive } from "./positive";
 import { type InventoryOptions } from "./remote/target";

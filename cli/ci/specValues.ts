@@ -9,7 +9,7 @@ import {
   type ReleasedService,
   type RenderedService,
 } from "../../components/host/spec";
-import { teamName } from "../../components/services/names";
+import { teamName } from "../../components/host/serviceNames";
 
 /** A list is compared item by item; of a file there is only a digest. */
 export type Value = string | readonly string[] | { readonly digest: string };

@@ -7,7 +7,7 @@ import { outsideConfigOf } from "../../components/fleet/settings/outsideConfig";
 import { planOptionsOf } from "../../components/fleet/settings/planOptions";
 import { SECRETS, secretsInClear } from "../../components/fleet/settings/secrets";
 import { MACHINE_TYPES, programPinnedBy } from "../../components/host/pinnedPrograms";
-import { loginsInClear } from "../../components/logins/settings";
+import { loginsInClear } from "../../components/host/urlCredentials";
 import { type Finding } from "../../hosts/finding";
 import { type Fleet } from "../../hosts/fleet";
 import { loadInventory } from "../../hosts/inventory";

@@ -10,9 +10,9 @@ import {
 } from "../../components/drain/text";
 import { findUniqueData, type UniqueData } from "../../components/drain/uniqueData";
 import { operatorName } from "../../components/fleet/operator";
-import { type DrainFact } from "../../components/host/drainFacts";
+import { type DrainFact } from "../../components/host/facts/drain";
 import { type Facts } from "../../components/host/facts";
-import { describeJobs } from "../../components/host/jobFacts";
+import { describeJobs } from "../../components/host/facts/jobs";
 import { makeDialContext } from "../../components/ssh/dialContext";
 import { type DeployHostPlan } from "../../hosts/plan/types";
 import { NETWORK } from "../stack/mistakes";

@@ -5,7 +5,7 @@ import { votesOf, whyNotDown } from "../../components/fleet/quorum";
 import { VoterWatch } from "../../components/fleet/voterWatch";
 import { factsOf } from "../../components/fleet/work";
 import { type Facts } from "../../components/host/facts";
-import { describeJobs, interruptedJobs, trainingOf } from "../../components/host/jobFacts";
+import { describeJobs, interruptedJobs, trainingOf } from "../../components/host/facts/jobs";
 import { makeDialContext } from "../../components/ssh/dialContext";
 import { reachableFromItself } from "../../components/host/render";
 import { type RestartRequest } from "../../components/host/spec";

@@ -3,7 +3,7 @@
 import { setTimeout as sleep } from "node:timers/promises";
 import { factsOf } from "../../components/fleet/work";
 import { type Facts } from "../../components/host/facts";
-import { describeJobs, type RunningJob } from "../../components/host/jobFacts";
+import { describeJobs, type RunningJob } from "../../components/host/facts/jobs";
 import { type ProbeResult } from "../../components/host/probe/types";
 
 type Jobs = readonly RunningJob[];

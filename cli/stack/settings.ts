@@ -17,7 +17,7 @@ import { planOptionsOf } from "../../components/fleet/settings/planOptions";
 import { secretsInClear } from "../../components/fleet/settings/secrets";
 import { strayNames } from "../../components/fleet/settings/strayNames";
 import { checkSecretEnv } from "../../components/jobs/secretEnv";
-import { loginsInClear } from "../../components/logins/settings";
+import { loginsInClear } from "../../components/host/urlCredentials";
 import { type Division, divisionOf, shardFaults } from "../../components/shard/parts";
 import { readPartSettings } from "../../components/shard/sharedSettings";
 import { planTunnels } from "../../components/tunnels/plan";

@@ -5,7 +5,7 @@ import { minute } from "../../components/fleet/report/text";
 import { PROMETHEUS_PORT } from "../../components/monitoring/prometheus";
 import { clean, record, text } from "../../components/untrusted";
 import { oneLine } from "../../components/drain/text";
-import { type HistoryEntry } from "../../components/host/historyFacts";
+import { type HistoryEntry } from "../../components/host/facts/history";
 import { chooseMonitors, type Monitors } from "../../components/monitoring/monitors";
 import { planOrErrors, readInventory } from "../inventoryFile";
 import { subjectOf } from "../stack/settings";

@@ -1,7 +1,7 @@
 /** The status page's problems, and its tables of the queue, services and copies. Pure. */
 
 import { hostList } from "../../components/fleet/report/hostList";
-import { type Queue, type QueueFact } from "../../components/work/queueFacts";
+import { type Queue, type QueueFact } from "../../components/host/facts/queue";
 import { describeAge } from "../../components/work/text";
 import { type Problem } from "../../components/work/types";
 import { type Column, escape, small, table } from "./html";

@@ -2,7 +2,7 @@
 
 import { oneLine } from "../../components/drain/text";
 import { minute } from "../../components/fleet/report/text";
-import { type HistoryEntry } from "../../components/host/historyFacts";
+import { type HistoryEntry } from "../../components/host/facts/history";
 import { probeHost } from "../../components/host/probe/probe";
 import { type Parsed } from "../../components/untrusted";
 import { factsOf } from "../../components/fleet/work";

@@ -5,9 +5,9 @@ import { type Facts } from "../../components/host/facts";
 import { type Leadership } from "../../components/leader/leadership";
 import { workAlerts, type WorkAlerts } from "../../components/monitoring/settings";
 import { judgeServices, type ServiceStatus } from "../../components/services/status";
-import { type CopiesFact } from "../../components/transfers/facts";
+import { type CopiesFact } from "../../components/host/facts/transfers";
 import { queueOf, workProblems } from "../../components/work/problems";
-import { type QueueFact } from "../../components/work/queueFacts";
+import { type QueueFact } from "../../components/host/facts/queue";
 import { describeAge } from "../../components/work/text";
 import { type Problem } from "../../components/work/types";
 

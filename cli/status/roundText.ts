@@ -1,7 +1,7 @@
 /** The sections `queue`, `services` and `copies` of `fleet status`. Each ends with an empty line. */
 
 import { hostList } from "../../components/fleet/report/hostList";
-import { type Queue, type QueueFact } from "../../components/work/queueFacts";
+import { type Queue, type QueueFact } from "../../components/host/facts/queue";
 import { describeQueue } from "../../components/work/queueText";
 import { colour } from "../terminal";
 import { copyRows, describeLag, type RoundHost, serviceRows } from "./round";

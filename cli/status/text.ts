@@ -3,7 +3,7 @@
 import { describeCheck } from "../../components/checks/text";
 import { describeCost } from "../../components/cost/text";
 import { hostList } from "../../components/fleet/report/hostList";
-import { GPU_REMEDY } from "../../components/gpu/health";
+import { GPU_REMEDY } from "../../components/host/facts/gpu";
 import { describeIdentity } from "../../components/identity/status";
 import { isBroken } from "../../components/leader/leadership";
 import { describeLeadership } from "../../components/leader/leadershipText";

@@ -3,13 +3,13 @@
 import { type FailedCheck } from "../../components/checks/text";
 import { describeDrain } from "../../components/drain/text";
 import { type Facts } from "../../components/host/facts";
-import { type HistoryEntry } from "../../components/host/historyFacts";
-import { type RunningJob } from "../../components/host/jobFacts";
+import { type HistoryEntry } from "../../components/host/facts/history";
+import { type RunningJob } from "../../components/host/facts/jobs";
 import { type ProbeResult, type UnreachableKind } from "../../components/host/probe/types";
 import { isBroken } from "../../components/leader/leadership";
 import { describeLeadership } from "../../components/leader/leadershipText";
 import { type Sighting, sightingOf } from "../../components/selfManaged/sighting";
-import { type QueueNodeRow } from "../../components/work/queueFacts";
+import { type QueueNodeRow } from "../../components/host/facts/queue";
 import { type NoWorkCause, type Problem } from "../../components/work/types";
 import { hostPort } from "../../hosts/plan/addresses";
 import { type Finding, formatPath } from "../../hosts/finding";

@@ -1,7 +1,7 @@
 /** The command with which to go on after `fleet why`. Pure. */
 
 import { type NodeState } from "../../components/fleet/report/state";
-import { GPU_REMEDY } from "../../components/gpu/health";
+import { GPU_REMEDY } from "../../components/host/facts/gpu";
 import { remedyOf } from "../../components/work/text";
 import { type Problem } from "../../components/work/types";
 import { shellWord } from "../../hosts/finding";

@@ -4,7 +4,7 @@ import { describeCheck } from "../../components/checks/text";
 import { oneLine } from "../../components/drain/text";
 import { hostList } from "../../components/fleet/report/hostList";
 import { minute } from "../../components/fleet/report/text";
-import { describeJobs } from "../../components/host/jobFacts";
+import { describeJobs } from "../../components/host/facts/jobs";
 import { describeLeadership } from "../../components/leader/leadershipText";
 import { describePaths } from "../../components/paths/health";
 import { describeNodeJobs } from "../../components/work/queueText";

@@ -1,7 +1,7 @@
 /** Which paths, relays and monitors carry no requests. Pure: `up`, preview and status all judge with this. */
 
 import { type Facts } from "../host/facts";
-import { type Attempt, type ForwarderReport } from "./facts";
+import { type Attempt, type ForwarderReport } from "../host/facts/checks";
 
 export type CheckedFacts = Pick<Facts, "checks" | "paths">;
 /** This stack's hosts; undefined for one that could not be probed. */

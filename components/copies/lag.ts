@@ -1,7 +1,7 @@
 /** How far a receiver of copies is behind, and what keeps failing. Pure. */
 
 import { plural, size } from "../drain/text";
-import { type CopiesFact } from "../transfers/facts";
+import { type CopiesFact } from "../host/facts/transfers";
 import { describeAge } from "../work/text";
 
 export interface Lag {

@@ -2,7 +2,7 @@
 
 import { hostList } from "../fleet/report/hostList";
 import { minute } from "../fleet/report/text";
-import { type DrainFact } from "../host/drainFacts";
+import { type DrainFact } from "../host/facts/drain";
 import { type UniqueData } from "./uniqueData";
 
 const SHOWN_HOSTS = 6;

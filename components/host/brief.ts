@@ -14,7 +14,7 @@ import {
   type RenderedService,
   type SecretsSpec,
 } from "./spec";
-import { type JoinSpec } from "../tailnet/join";
+import { type JoinSpec } from "./join";
 
 /** Longer lists keep only their ranges. */
 const MOST_ADDRESSES = 20;

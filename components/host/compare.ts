@@ -1,6 +1,6 @@
 import { packAgent } from "./agent";
-import { compareLinger, compareVenv } from "../jobs/compare";
-import { compareServices } from "../services/compare";
+import { compareLinger, compareVenv } from "./compareJobs";
+import { compareServices } from "./compareServices";
 import { canonicalJson, sha256 } from "./digest";
 import { compareDoubled, compareTransfers } from "./compareData";
 import {
@@ -26,7 +26,7 @@ import {
   type SecretFile,
   type SecretsSpec,
 } from "./spec";
-import { compareLeaving } from "../tailnet/join";
+import { compareLeaving } from "./join";
 
 export { type Drift } from "./drift";
 

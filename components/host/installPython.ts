@@ -1,6 +1,6 @@
 /** Lines of sh that install Python, without which the agent cannot. They follow `elevated`. */
 
-import { type SettingLogin } from "../logins/settings";
+import { type SettingLogin } from "./urlCredentials";
 import { lastWords } from "./shell";
 
 /** python3-minimal lacks these modules. */

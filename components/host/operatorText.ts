@@ -1,6 +1,6 @@
 /** Commands that `fleet exec`, `fleet ssh` and `fleet logs` run on hosts, with sh, so that any login shell works. */
 
-import { installedName } from "../services/names";
+import { installedName } from "./serviceNames";
 import { BASE, LOG_DIR, SERVICE, supportName, UNIT_PATH } from "./names";
 import { readSource } from "./sources";
 import { SUDO } from "./shell";

@@ -2,7 +2,7 @@ import { hasLogin } from "../../hosts/logins";
 import { renderNodeConf } from "../../hosts/plan/nodeConf";
 import { type DeployHostPlan } from "../../hosts/plan/types";
 import { findProvider } from "../../hosts/providers";
-import { withServices } from "../services/release";
+import { withServices } from "./renderTeamServices";
 import { sha256, shortDigest } from "./digest";
 import { type Facts } from "./facts";
 import { joinParts, SOCKS_CLIENT } from "./hostPart";

@@ -1,4 +1,4 @@
-import { unitLines } from "../limits/unit";
+import { unitLines } from "./unitLimits";
 import { readSource } from "./sources";
 import { shortDigest } from "./digest";
 import { supportName } from "./names";

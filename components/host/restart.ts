@@ -1,6 +1,6 @@
 /** Whether a run restarts a daemon that is running, and what it would start instead. */
 
-import { compareVenv } from "../jobs/compare";
+import { compareVenv } from "./compareJobs";
 import { sha256, shortDigest } from "./digest";
 import { type Facts } from "./facts";
 import { type ActivateSpec, type Release } from "./spec";

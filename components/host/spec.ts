@@ -3,7 +3,7 @@
  * carry no secret, because their difference is read by a person in preview.
  */
 
-import { type ProxyRequest, type ProxySpec } from "../proxy/spec";
+import { type ProxyRequest, type ProxySpec } from "./proxy";
 
 /** The text itself, or staged with the agent where many hosts share a long text (the inventory). */
 export type FileContent = { readonly text: string } | { readonly staged: true };

@@ -1,7 +1,7 @@
 /** Identities in `fleet status`: who still depends on the fleet's secret, whose list is old, and what was refused. Pure. */
 
 import { hostList } from "../fleet/report/hostList";
-import { type IdentityFact } from "./facts";
+import { type IdentityFact } from "../host/facts/identity";
 import { isReady, type Seen } from "./members";
 
 export interface Straggler {

@@ -4,7 +4,7 @@ import { createHmac } from "node:crypto";
 import { EMPTY_PART, plain } from "../host/hostPart";
 import { BASE } from "../host/names";
 import { type HostPart } from "../host/spec";
-import { type SettingLogin } from "./settings";
+import { type SettingLogin } from "../host/urlCredentials";
 
 /** Voters pass this file to machines that join by themselves, which no run logs in to. */
 export const GUEST_LOGINS = "/etc/ringrift/address-logins";

@@ -2,7 +2,7 @@
 
 import { parse, stringify } from "yaml";
 import { type FleetPlan } from "../../hosts/plan/types";
-import { DISK_FREE_SHARE } from "../host/diskWarnings";
+import { DISK_FREE_SHARE } from "../host/notes/disk";
 import { readSource } from "../host/sources";
 import { type AlertedMember, memberRules } from "../selfManaged/alertRules";
 import { GPU_IDLE_PERCENT, GPU_STALLED_PERCENT } from "../work/judge";

@@ -7,7 +7,7 @@ import { count, mapping, optional, orAbsent } from "../fleet/settings/kinds";
 import { env } from "../jobs/settings";
 import { memory } from "../limits/settings";
 import { splitCommand } from "./command";
-import { isServiceName, NAME_RULE } from "./names";
+import { isServiceName, NAME_RULE } from "../host/serviceNames";
 
 /** The probe reports twice as many, which leaves room for those that are being removed. */
 const MOST_SERVICES = 16;

@@ -1,7 +1,7 @@
 /** The state of the team's services on a host, from its facts alone. Pure. */
 
 import { type Facts } from "../host/facts";
-import { type TeamServiceFact } from "./facts";
+import { type TeamServiceFact } from "../host/facts/teamServices";
 
 export interface ServiceStatus {
   readonly name: string;

@@ -6,7 +6,7 @@ import { suggestFrom } from "../../hosts/suggestions";
 import { uselessPatterns } from "../fleet/limit";
 import { hostList } from "../fleet/report/hostList";
 import { type Facts } from "../host/facts";
-import { isLoop, loopDanger } from "./loop";
+import { isLoop, loopDanger } from "../host/notes/loop";
 import { runsOn } from "./part";
 import { type Services, type ServiceSettings } from "./settings";
 

@@ -2,7 +2,7 @@
 
 import { minute } from "../fleet/report/text";
 import { type Facts } from "../host/facts";
-import { type HangRestart } from "../host/hangFacts";
+import { type HangRestart } from "../host/facts/hang";
 
 const DAY_MS = 24 * 3600 * 1000;
 

@@ -4,7 +4,7 @@
  */
 
 import { type Facts } from "../host/facts";
-import { type WorkFact } from "./facts";
+import { type WorkFact } from "../host/facts/work";
 import { type NoWorkCause, type WorkLimits, type WorkStatus } from "./types";
 
 /** A GPU below this is idle. */

@@ -3,11 +3,11 @@
  * components/monitoring/workRules.yml decide the same from the metrics; test/components/work/problemCases.ts is run against both.
  */
 
-import { gpuStatus } from "../gpu/health";
+import { gpuStatus } from "../host/facts/gpu";
 import { type Facts } from "../host/facts";
 import { type WorkAlerts } from "../monitoring/settings";
-import { type WorkFact } from "./facts";
-import { type Claim, type Queue, type QueueFact } from "./queueFacts";
+import { type WorkFact } from "../host/facts/work";
+import { type Claim, type Queue, type QueueFact } from "../host/facts/queue";
 import { describeAge } from "./text";
 import { type Problem } from "./types";
 

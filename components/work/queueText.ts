@@ -1,6 +1,6 @@
 /** The leader's queue in words. Pure. */
 
-import { type Queue, type QueueNodeRow } from "./queueFacts";
+import { type Queue, type QueueNodeRow } from "../host/facts/queue";
 import { describeAge } from "./text";
 
 /** `873 pending, 2 running` */

@@ -2,7 +2,7 @@
 
 import { type FleetStatus, type HostStatus } from "../../cli/status/look";
 import { fleetCost, priceOf } from "../../components/cost/cost";
-import { type Queue } from "../../components/work/queueFacts";
+import { type Queue } from "../../components/host/facts/queue";
 import { type WorkStatus } from "../../components/work/types";
 import { loadInventory } from "../../hosts/inventory";
 

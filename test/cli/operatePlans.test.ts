@@ -5,8 +5,8 @@ import { waitForJobs } from "../../cli/operate/waitForJobs";
 import { runWaves, type WaveOptions } from "../../cli/operate/waves";
 import { withReleases } from "../../cli/status/history";
 import { type Facts } from "../../components/host/facts";
-import { type HistoryEntry } from "../../components/host/historyFacts";
-import { type RunningJob } from "../../components/host/jobFacts";
+import { type HistoryEntry } from "../../components/host/facts/history";
+import { type RunningJob } from "../../components/host/facts/jobs";
 import { type ProbeResult } from "../../components/host/probe/types";
 import { BAD, healthy, OLD, OLDER } from "./mockFleet";
 

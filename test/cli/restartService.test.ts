@@ -2,7 +2,7 @@
 
 import { join } from "node:path";
 import { type Report } from "../../cli/operate/results";
-import { type TeamServiceFact } from "../../components/services/facts";
+import { type TeamServiceFact } from "../../components/host/facts/teamServices";
 import { run } from "../../lab/fleet/run";
 import { commandsToRun } from "../docs/commandsToRun";
 import { MockFleet } from "./mockFleet";

@@ -4,7 +4,7 @@ import { readFileSync } from "node:fs";
 import { join } from "node:path";
 import { type FleetStatus } from "../../cli/status/look";
 import { type Facts } from "../../components/host/facts";
-import { type WorkFact } from "../../components/work/facts";
+import { type WorkFact } from "../../components/host/facts/work";
 import { run } from "../../lab/fleet/run";
 import { WORKING } from "../components/work/cases";
 import { viewOf } from "../components/work/problemCases";

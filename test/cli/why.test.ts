@@ -9,7 +9,7 @@ import { type FleetStatus } from "../../cli/status/look";
 import { type Explanation } from "../../cli/why/explain";
 import { type NextStep } from "../../cli/why/next";
 import { type Facts } from "../../components/host/facts";
-import { type WorkFact } from "../../components/work/facts";
+import { type WorkFact } from "../../components/host/facts/work";
 import { run } from "../../lab/fleet/run";
 import { makeKeys, pinOf } from "../components/ssh/sshServer";
 import { commandsToRun } from "../docs/commandsToRun";

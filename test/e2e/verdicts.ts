@@ -5,7 +5,7 @@ import { isDeepStrictEqual } from "node:util";
 import { type FleetStatus, type HostStatus } from "../../cli/status/look";
 import { recapVariable } from "../../components/fleet/report/recapFile";
 import { type Recap } from "../../components/fleet/report/report";
-import { DISK_FREE_SHARE } from "../../components/host/diskWarnings";
+import { DISK_FREE_SHARE } from "../../components/host/notes/disk";
 import { until } from "../../lab/fleet/until";
 import { type FaultName, FAULTS } from "../../lab/hosts/faults";
 import { type LabFleet } from "./labFleet";

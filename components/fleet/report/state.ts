@@ -5,7 +5,7 @@
  */
 
 import { type Facts } from "../../host/facts";
-import { jobRemarks } from "../../host/jobFacts";
+import { jobRemarks } from "../../host/facts/jobs";
 import { type ProbeResult } from "../../host/probe/types";
 import { hangRemark } from "../../watchdog/remark";
 import { workRemark } from "../../work/text";

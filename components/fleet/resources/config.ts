@@ -1,7 +1,7 @@
 /** A fleet's configuration as the program uses it; all mistakes are reported in one message. */
 
 import * as pulumi from "@pulumi/pulumi";
-import { loginsInClear } from "../../logins/settings";
+import { loginsInClear } from "../../host/urlCredentials";
 import { type FromVoters } from "../../shard/resources/types";
 import { readPartSettings } from "../../shard/sharedSettings";
 import { type FleetSettings, readSettings } from "../settings/fleetSettings";

@@ -15,8 +15,8 @@ import {
   type PrepareSpec,
   type SecretsSpec,
 } from "../../host/spec";
-import { type ProxyRequest } from "../../proxy/spec";
-import { type JoinSpec } from "../../tailnet/join";
+import { type ProxyRequest } from "../../host/proxy";
+import { type JoinSpec } from "../../host/join";
 import { withNetworking } from "../../tailnet/part";
 import { renderVoterFile } from "../../host/voterFile";
 import { type ProbeResult, type ProbeTarget } from "../../host/probe/types";

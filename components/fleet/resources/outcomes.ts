@@ -3,7 +3,7 @@
 import { type Work } from "../work";
 import { type FleetPlan, type HostPlan } from "../../../hosts/plan/types";
 import { commitOf, SERVICE_RESTART } from "../../host/restart";
-import { compareVenv } from "../../jobs/compare";
+import { compareVenv } from "../../host/compareJobs";
 import { type HostChange, summarizeChange } from "../report/changes";
 import { type Outcome, type OutcomeKind } from "../report/outcome";
 import { failureOf, type Task, type TaskResult } from "./rollout";

@@ -1,6 +1,6 @@
 /** Which hosts would get code that no host has soaked, from their tasks. Pure. */
 
-import { trainingOf } from "../../host/jobFacts";
+import { trainingOf } from "../../host/facts/jobs";
 import { bringsNewCode, hasFailedBefore, runsWantedCode } from "../../host/restart";
 import { leads } from "../../leader/leadership";
 import { type CanaryHost } from "../canary";

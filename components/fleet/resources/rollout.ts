@@ -2,11 +2,11 @@
 
 import * as pulumi from "@pulumi/pulumi";
 import pLimit from "p-limit";
-import { trainingOf } from "../../host/jobFacts";
+import { trainingOf } from "../../host/facts/jobs";
 import { HostParent } from "../../host/resources/p2pHost";
 import { hasWork } from "../../host/resources/stage";
 import { newLeaderNotReady, oldLeaderStays } from "../../leader/handover";
-import { changesServices } from "../../services/compare";
+import { changesServices } from "../../host/compareServices";
 import { type CanaryChoice, type CanaryHost, chooseCanary } from "../canary";
 import { orderRestarts, type Turn } from "../waves";
 import { defer, hold, type Work } from "../work";

@@ -1,6 +1,6 @@
 /** What a run does about the jobs that its restarts would end, and what it says about them. Pure. */
 
-import { describeJobs, interruptedJobs, trainingOf } from "../../host/jobFacts";
+import { describeJobs, interruptedJobs, trainingOf } from "../../host/facts/jobs";
 import { undoesRollback } from "../../host/restart";
 import { hostList } from "../report/hostList";
 import { type RolloutSettings } from "../settings/rollout";

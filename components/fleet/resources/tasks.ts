@@ -16,7 +16,7 @@ import {
   type JoinSpec,
   leavingHold,
   restartWarnings,
-} from "../../tailnet/join";
+} from "../../host/join";
 import { whyNoTool } from "../../host/toolSource";
 import { type ProbeResult } from "../../host/probe/types";
 import { type FleetConfig } from "./config";

@@ -3,17 +3,17 @@
 import { type Work } from "../work";
 import { refusalOf } from "../report/work";
 import { isLoopback } from "../../../hosts/fleet";
-import { gpuNotes } from "../../gpu/health";
+import { gpuNotes } from "../../host/facts/gpu";
 import { isYielded } from "../../host/compare";
-import { diskWarnings } from "../../host/diskWarnings";
+import { diskWarnings } from "../../host/notes/disk";
 import { type Competitor, type Facts } from "../../host/facts";
-import { jobWarnings } from "../../jobs/warnings";
+import { jobWarnings } from "../../host/notes/jobs";
 import { oldDaemonNote } from "../../host/oldDaemon";
 import { type ActivatePresent, type ActivateSpec, type PrepareSpec } from "../../host/spec";
-import { volumeWarnings } from "../../host/volumeWarnings";
-import { proxyNotes } from "../../proxy/notes";
-import { loopNotes } from "../../services/loop";
-import { tailnetNotes } from "../../tailnet/join";
+import { volumeWarnings } from "../../host/notes/volume";
+import { proxyNotes } from "../../host/notes/proxy";
+import { loopNotes } from "../../host/notes/loop";
+import { tailnetNotes } from "../../host/join";
 
 /** The specs for a host. */
 export interface HostSpecs {

@@ -4,7 +4,7 @@ import type * as z from "zod";
 import { encodeLogin, maskLogins } from "../../../hosts/logins";
 import { maskProxyLogin } from "../../../hosts/proxy";
 import { programPinnedBy } from "../../host/pinnedPrograms";
-import { ADDRESS_SETTINGS, separateLogins, type SettingLogin } from "../../logins/settings";
+import { ADDRESS_SETTINGS, separateLogins, type SettingLogin } from "../../host/urlCredentials";
 import { missingForIdentity } from "../../identity/settings";
 import { activePaths, type PathsSettings } from "../../paths/settings";
 import { type Fail, readSetting, unknownSettings } from "./readSetting";

@@ -2,7 +2,7 @@
 
 import { hostList } from "../../fleet/report/hostList";
 import { type Feature } from "../../fleet/resources/feature";
-import { gpuNotes } from "../health";
+import { gpuNotes } from "../../host/facts/gpu";
 
 const SHOWN_HOSTS = 6;
 

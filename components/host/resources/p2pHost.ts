@@ -11,8 +11,8 @@ import {
   type PrepareSpec,
   type SecretsSpec,
 } from "../spec";
-import { type SettingLogin } from "../../logins/settings";
-import { type JoinSpec } from "../../tailnet/join";
+import { type SettingLogin } from "../urlCredentials";
+import { type JoinSpec } from "../join";
 import { acceptedInput, type Ending } from "./ending";
 import { connectionInputs } from "./connection";
 import { type Scope, TOP_LEVEL } from "../../fleet/resources/scope";

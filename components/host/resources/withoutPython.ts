@@ -8,7 +8,7 @@ import { matchesLimit } from "../../fleet/limit";
 import { type FleetConfig } from "../../fleet/resources/config";
 import { type HostGoal } from "../../fleet/resources/goals";
 import { factsOf } from "../../fleet/work";
-import { withProxy } from "../../proxy/shell";
+import { withProxy } from "../proxyShell";
 import { makeDialContext } from "../../ssh/dialContext";
 import { mirrorWithLogin } from "../installPython";
 import { type ProbeResult } from "../probe/types";

@@ -3,7 +3,7 @@
 import { hostList } from "../../fleet/report/hostList";
 import { type Feature, type FeatureRun } from "../../fleet/resources/feature";
 import { EMPTY_PART } from "../../host/hostPart";
-import { unenforced, unitLines } from "../unit";
+import { unenforced, unitLines } from "../../host/unitLimits";
 
 export const limitsFeature: Feature = ({ config, plan }): Promise<FeatureRun> => {
   const { limits, state } = config;

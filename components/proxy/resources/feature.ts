@@ -4,7 +4,7 @@ import { ConfigError, type FleetConfig } from "../../fleet/resources/config";
 import { type Feature } from "../../fleet/resources/feature";
 import { textOf } from "../../fleet/resources/secretText";
 import { type Task } from "../../fleet/resources/task";
-import { fleetAddresses, proxyOf, type ProxyRequest, readProxyLogins } from "../spec";
+import { fleetAddresses, proxyOf, type ProxyRequest, readProxyLogins } from "../../host/proxy";
 
 const WRONG_LOGINS =
   "p2p:proxyLogins: expected addresses such as http://user:password@proxy.example.com:3128, separated by spaces";

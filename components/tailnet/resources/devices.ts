@@ -1,7 +1,7 @@
 /** Deletes the devices of hosts that left the tailnet in this run, and reports those that cannot be deleted. */
 
 import * as pulumi from "@pulumi/pulumi";
-import { isLeaving } from "../join";
+import { isLeaving } from "../../host/join";
 import { type TailnetApi } from "../api";
 import { TailnetApiError } from "../http";
 import { type Task, type TaskResult } from "../../fleet/resources/rollout";

@@ -1,7 +1,7 @@
 /** Decides which hosts' joins need an auth key, and postpones those that cannot get one. Pure. */
 
 import { hold } from "../../fleet/work";
-import { needsKey } from "../join";
+import { needsKey } from "../../host/join";
 import { type Task } from "../../fleet/resources/rollout";
 
 export type JoiningTask = Task & { readonly join: NonNullable<Task["join"]> };

@@ -8,7 +8,7 @@ import { deviceName } from "../../../hosts/plan/deviceName";
 import { type DeployHostPlan } from "../../../hosts/plan/types";
 import { type Machine } from "../../host/machine";
 import { type HostPart } from "../../host/spec";
-import { type JoinSpec } from "../join";
+import { type JoinSpec } from "../../host/join";
 import { tailnetPart } from "../part";
 import { type TailnetApi } from "../api";
 import { type AskedKey, askedKeys, lapsesOf, type WantedKey } from "../classKeys";

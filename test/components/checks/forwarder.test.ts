@@ -1,4 +1,4 @@
-import { checksFact, type ForwarderReport } from "../../../components/checks/facts";
+import { checksFact, type ForwarderReport } from "../../../components/host/facts/checks";
 import { eventually } from "../../eventually";
 import { ask, cleanUp, type Forwarder, link, type Link, pair } from "../paths/forwarders";
 

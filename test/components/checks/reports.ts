@@ -1,4 +1,4 @@
-import { type ForwarderReport } from "../../../components/checks/facts";
+import { type ForwarderReport } from "../../../components/host/facts/checks";
 import { type CheckedFacts } from "../../../components/checks/judge";
 
 export const SILENCE = "no connection within 3 s";

@@ -14,7 +14,7 @@ import {
 import { renderActivate, renderPrepare, type RenderOptions } from "../../../components/host/render";
 import { type HostPart } from "../../../components/host/spec";
 import { parseFacts, parseVerdict, type Verdict } from "../../../components/host/verdict";
-import { separateLogins, type SettingLogin } from "../../../components/logins/settings";
+import { separateLogins, type SettingLogin } from "../../../components/host/urlCredentials";
 import { exporterProgram } from "../../../components/monitoring/exporter";
 import { exporterPart } from "../../../components/monitoring/part";
 import { sha256 } from "../../../components/host/digest";

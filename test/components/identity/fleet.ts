@@ -1,6 +1,6 @@
 /** A small plan, and forwarders' reports, for the tests of this folder. */
 
-import { type IdentityFact } from "../../../components/identity/facts";
+import { type IdentityFact } from "../../../components/host/facts/identity";
 import { loadInventory } from "../../../hosts/inventory";
 import { type FleetPlan } from "../../../hosts/plan/types";
 

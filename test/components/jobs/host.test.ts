@@ -5,7 +5,7 @@ import { join } from "node:path";
 import { secretEnvPart } from "../../../components/jobs/part";
 import { compareActivate, comparePrepare, factsRequest } from "../../../components/host/compare";
 import { type Facts } from "../../../components/host/facts";
-import { jobWarnings, NO_TORCH } from "../../../components/jobs/warnings";
+import { jobWarnings, NO_TORCH } from "../../../components/host/notes/jobs";
 import {
   type Phase,
   phaseText,

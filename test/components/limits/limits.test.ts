@@ -4,7 +4,7 @@ import { renderSupport } from "../../../components/host/renderService";
 import { readSource } from "../../../components/host/sources";
 import { type Limits } from "../../../components/host/spec";
 import { limitsSettings } from "../../../components/limits/settings";
-import { unenforced } from "../../../components/limits/unit";
+import { unenforced } from "../../../components/host/unitLimits";
 import { planOf } from "../host/plans";
 
 const read = (value: unknown) => limitsSettings.limits.safeParse(value);

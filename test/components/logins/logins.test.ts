@@ -2,7 +2,7 @@ import { mkdtempSync, rmSync } from "node:fs";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { readSettings } from "../../../components/fleet/settings/fleetSettings";
-import { loginsInClear } from "../../../components/logins/settings";
+import { loginsInClear } from "../../../components/host/urlCredentials";
 import { quietly } from "../mocks";
 import { preview } from "../preview";
 

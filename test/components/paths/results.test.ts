@@ -3,7 +3,7 @@
 import * as fs from "node:fs";
 import type * as http from "node:http";
 import * as path from "node:path";
-import { pathsFact } from "../../../components/host/networkFacts";
+import { pathsFact } from "../../../components/host/facts/network";
 import { eventually } from "../../eventually";
 import { ask, cleanUp, daemon, pair, type Pair } from "./forwarders";
 

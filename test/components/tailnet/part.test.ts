@@ -11,7 +11,7 @@ import {
   needsKey,
   restartWarnings,
   tailnetNotes,
-} from "../../../components/tailnet/join";
+} from "../../../components/host/join";
 import { type PrepareSpec } from "../../../components/host/spec";
 import { stateDirectory, tailnetPart, withNetworking } from "../../../components/tailnet/part";
 import { planOf } from "../host/plans";

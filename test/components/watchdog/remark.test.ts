@@ -1,4 +1,4 @@
-import { hangFact } from "../../../components/host/hangFacts";
+import { hangFact } from "../../../components/host/facts/hang";
 import { hangRemark } from "../../../components/watchdog/remark";
 import { watchdogSettings } from "../../../components/watchdog/settings";
 

@@ -7,7 +7,7 @@ import { type AddressInfo, createServer } from "node:net";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { setTimeout as sleep } from "node:timers/promises";
-import { hangFact } from "../../../components/host/hangFacts";
+import { hangFact } from "../../../components/host/facts/hang";
 import { starterScript, watchdogProgram } from "../../../components/watchdog/part";
 
 const PYTHON = execFileSync("python3", ["-c", "import sys; print(sys.executable, end='')"], {

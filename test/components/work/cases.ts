@@ -1,6 +1,6 @@
 /** Workers near the daemon's limits. Both `fleet status` and Prometheus' rules have to find these causes. */
 
-import { type WorkFact } from "../../../components/work/facts";
+import { type WorkFact } from "../../../components/host/facts/work";
 import { type NoWorkCause, type WorkLimits } from "../../../components/work/types";
 
 export const LIMITS: WorkLimits = { diskPercent: 70, memoryPercent: 75, minMemoryGb: 64 };

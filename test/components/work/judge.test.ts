@@ -1,7 +1,7 @@
 import { workLines } from "../../../cli/status/work";
 import { type HostStatus } from "../../../cli/status/look";
 import { type Facts } from "../../../components/host/facts";
-import { type WorkFact } from "../../../components/work/facts";
+import { type WorkFact } from "../../../components/host/facts/work";
 import { judgeWork, leaderLimits } from "../../../components/work/judge";
 import { describeWork, workRemark } from "../../../components/work/text";
 import { type WorkLimits, type WorkStatus } from "../../../components/work/types";

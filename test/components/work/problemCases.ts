@@ -2,9 +2,9 @@
 
 import { execFileSync } from "node:child_process";
 import { type Facts } from "../../../components/host/facts";
-import { type WorkFact } from "../../../components/work/facts";
+import { type WorkFact } from "../../../components/host/facts/work";
 import { type WorkView } from "../../../components/work/problems";
-import { queueFact, type QueueFact } from "../../../components/work/queueFacts";
+import { queueFact, type QueueFact } from "../../../components/host/facts/queue";
 import { type Problem } from "../../../components/work/types";
 import { WORKING } from "./cases";
 

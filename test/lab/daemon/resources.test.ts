@@ -3,7 +3,7 @@
 import { spawnSync } from "node:child_process";
 import { writeFileSync } from "node:fs";
 import { join } from "node:path";
-import { workFact } from "../../../components/work/facts";
+import { workFact } from "../../../components/host/facts/work";
 import { eventually } from "../../eventually";
 import { LEADS, type Node, node, program } from "./nodes";
 import { checkout, cleanUp, getJson, prepareStandIns } from "./standIn";

@@ -2,7 +2,7 @@ import { type HostChange, summarizeChange } from "../../../../components/fleet/r
 import { progressLine } from "../../../../components/fleet/report/progress";
 import { type Recap } from "../../../../components/fleet/report/report";
 import { renderText } from "../../../../components/fleet/report/text";
-import { NO_TORCH } from "../../../../components/jobs/warnings";
+import { NO_TORCH } from "../../../../components/host/notes/jobs";
 
 const drift = (...items: string[]) =>
   items

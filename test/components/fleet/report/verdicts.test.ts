@@ -1,6 +1,6 @@
 import { stateOf } from "../../../../components/fleet/report/state";
 import { compareDaemon } from "../../../../components/host/compare";
-import { diskWarnings } from "../../../../components/host/diskWarnings";
+import { diskWarnings } from "../../../../components/host/notes/disk";
 import { DAEMON_CASES, exportedSamples, NODE, PSUTIL, type Sample } from "./daemonCases";
 
 // test/lab/monitoring/tools.test.ts runs the same cases through Prometheus' rules.

@@ -8,7 +8,7 @@ import {
 import { keepRunningWork } from "../../../../components/fleet/resources/runningWork";
 import { hold, type Work } from "../../../../components/fleet/work";
 import { type Facts, NOTHING_FOUND } from "../../../../components/host/facts";
-import { type RunningJob } from "../../../../components/host/jobFacts";
+import { type RunningJob } from "../../../../components/host/facts/jobs";
 import { renderActivate, renderPrepare } from "../../../../components/host/render";
 import { specsWith } from "../../services/read";
 import { planOf } from "../../host/plans";

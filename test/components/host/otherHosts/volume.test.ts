@@ -1,7 +1,7 @@
 /** Network volumes, as bindfs imitates them. */
 
 import { existsSync } from "node:fs";
-import { volumeWarnings } from "../../../../components/host/volumeWarnings";
+import { volumeWarnings } from "../../../../components/host/notes/volume";
 import { fromDebian } from "../../../payload/otherPrograms";
 import { describeInBox, SETTLED } from "../boxAgent";
 

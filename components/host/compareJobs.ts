@@ -1,0 +1,17 @@
+/** Drift of what jobs run on: the venv's interpreter and packages, the image's variables, and logind's settings. */
+
+import { asDrift } from "./compareParts";
+import { type Drift } from "./drift";
+import { type Facts } from "./facts";
+
+const UNFINISHED: Drift = { what: "venv", want: "in use", is: "a new one is waiting" };
+
+/** `prepare` builds a new venv beside the one in use, and `activate` switches to it and restarts the daemon. */
+export function compareVenv({ jobs }: Facts): Drift[] {
+  if (jobs.changes.length > 0) return jobs.changes.map(asDrift);
+  return jobs.isPending ? [UNFINISHED] : [];
+}
+
+export function compareLinger({ jobs }: Facts): Drift[] {
+  return jobs.linger === null ? [] : [asDrift(jobs.linger)];
+}

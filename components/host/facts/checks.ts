@@ -1,0 +1,42 @@
+/** What a host's forwarder and Prometheus report about the requests that they have sent. */
+
+import * as z from "zod";
+import { count, list, record, text } from "../../untrusted";
+
+/** `untried`: no request has succeeded or failed yet. */
+const attempt = z.object({ state: z.enum(["fails", "untried"]), reason: text(300) });
+const problem = attempt.extend({ peers: list(text(128), 600) });
+
+/** The service itself does not answer. */
+const silent = z.object({ silent: attempt });
+
+const forwarder = z.object({
+  /** The nodes that it checks; null: all. */
+  peers: list(text(128), 64).nullable(),
+  /** Its host has a public address, so the others' firewalls admit it. */
+  hasAddress: z.boolean(),
+  /** By path: the number of nodes that it has reached. */
+  working: record(count, 64),
+  problems: list(problem.extend({ path: text(160) }), 24),
+  /** There are more problems than listed. */
+  isCut: z.boolean(),
+  /** Every relay of the fleet; null: connected, else why not. */
+  relays: record(text(300).nullable(), 64),
+});
+
+const monitor = z.object({
+  /** Nodes whose metrics it has not read. */
+  problems: list(problem, 16),
+  alertmanager: attempt.nullable(),
+});
+
+/** null: the host has no such service. */
+export const checksFact = z
+  .object({
+    forwarder: z.union([silent, forwarder]).nullable(),
+    monitor: z.union([silent, monitor]).nullable(),
+  })
+  .optional();
+
+export type Attempt = z.infer<typeof attempt>;
+export type ForwarderReport = z.infer<typeof forwarder>;

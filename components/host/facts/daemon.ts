@@ -1,0 +1,45 @@
+import * as z from "zod";
+import { count, list, record, text } from "../../untrusted";
+
+/** What the daemon reports in `/health`, and in `/status` below it. */
+export const health = z.object({
+  /** HTTP status, 0 when nothing answered. */
+  status: count,
+  nodeId: text(128).nullable(),
+  /** As the daemon reports it; `false` means busy, not down. */
+  healthy: z.boolean().nullable(),
+  role: text(32).nullable(),
+  leaderId: text(128).nullable(),
+  activePeers: count.nullable(),
+  uptimeSeconds: z.number().nullable(),
+  error: text(300).nullable(),
+});
+
+export const daemonStatus = z.object({
+  nodeId: text(128).nullable(),
+  role: text(32).nullable(),
+  leaderId: text(128).nullable(),
+  /** The leader that it really uses: itself if `preferred_leader` names it. */
+  effectiveLeaderId: text(128).nullable().optional(),
+  version: text(128).nullable(),
+  alivePeers: count.nullable(),
+  voters: list(text(128), 256),
+  /** The daemon's count of voters it believes alive. */
+  votersAlive: count.nullable(),
+  /** Node ids it believes alive, itself not among them. */
+  alive: list(text(128), 1024),
+  /** Seconds since it last exchanged a heartbeat with a voter, or its leader, that it believes alive. */
+  heard: record(z.number().nonnegative(), 256),
+  error: text(300).nullable(),
+});
+
+/** A daemon on the port that we did not start. */
+export const oldDaemon = z.object({
+  /** Its systemd unit; null where it has none. */
+  manager: text(128).nullable(),
+  user: text(64),
+  /** Its working directory. */
+  folder: text(300),
+  /** Options of its command line and variables of its environment, without those that may contain a secret. */
+  told: record(text(4096), 16),
+});

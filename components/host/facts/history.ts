@@ -1,0 +1,23 @@
+import * as z from "zod";
+import { list, text } from "../../untrusted";
+
+const entry = z.object({
+  at: text(40),
+  digest: text(64),
+  /** null: `p2p:source` was not set. */
+  commit: text(64).nullable(),
+  operator: text(128).nullable(),
+  /** Names the run of `up`, and is the same on all of its hosts. */
+  run: text(64).nullish(),
+  /** Of p2p-fleet; left out before 0.4.0. */
+  version: text(40).optional(),
+  action: z.enum(["up", "rollback"]),
+  /** `rolled-back`: it failed, and the release before is healthy again. `interrupted`: undone after a crash. */
+  outcome: z.enum(["ok", "failed", "rolled-back", "interrupted", "deferred"]),
+  error: text(200).nullable(),
+});
+
+/** The last releases of a host, the newest first. A damaged record does not hide the other facts. */
+export const historyFact = list(entry, 10).catch([]).optional();
+
+export type HistoryEntry = z.infer<typeof entry>;

@@ -1,0 +1,230 @@
+import * as z from "zod";
+import { checksFact } from "./checks";
+import { writtenBySchema } from "../../version";
+import { gpuFact } from "./gpu";
+import { proxyFact } from "./proxy";
+import { ownLoopsFact, teamServicesFact } from "./teamServices";
+import { NO_TRANSFERS, transfersFact } from "./transfers";
+import { workFact } from "./work";
+import { daemonStatus, health, oldDaemon } from "./daemon";
+import { historyFact } from "./history";
+import { upkeepFact } from "./upkeep";
+import { hangFact } from "./hang";
+import { drainFact } from "./drain";
+import { jobsFact } from "./jobs";
+import { firewall, pathsFact, tailnetFact } from "./network";
+import { alteration, fileFact, service, support, tool } from "./service";
+import { count, lines, list, record, text } from "../../untrusted";
+
+export { tailnetFact };
+
+/** What a probe found on a host. The host is not trusted, so the size of every field is limited. */
+
+const competitor = z.object({
+  kind: z.enum(["unit", "cron", "starter", "process", "program", "launchd"]),
+  /** Unit name, file path with line, or process id. */
+  id: text(300),
+  detail: text(300),
+  /** Other units that require, want or are part of this one. */
+  dependents: list(text(128), 32).optional(),
+});
+
+const portOwner = z.object({
+  pid: count.nullable(),
+  /** True when the process belongs to our service. */
+  ours: z.boolean(),
+  /** Unit, container or command, to name who it is. */
+  name: text(200),
+});
+
+const version = z.object({ digest: text(64), commit: text(64).nullable() });
+
+/** What jobs run on. */
+const jobs = z.object({
+  /** How the venv in use differs from the wanted one. */
+  changes: list(alteration.extend({ want: text(300), is: text(300) }), 32),
+  /** A new venv was built, and the daemon has not been restarted on it. */
+  isPending: z.boolean(),
+  /** Set where a logout would make logind delete the shared memory of jobs. */
+  linger: alteration.nullable(),
+  /** null: not checked, or `prepare` is going to make a new venv and will report it. */
+  hasTorch: z.boolean().nullable(),
+});
+
+const NO_JOB_FACTS = { changes: [], isPending: false, linger: null, hasTorch: null };
+
+export const factsSchema = z.object({
+  at: text(40),
+  node: text(128),
+  /** Digest of the agent that collected the facts: the controller's. */
+  agent: text(64).nullable(),
+  /** Root, directly or by sudo; without it, owners of ports and files of mode 0600 are not visible. */
+  elevated: z.boolean(),
+  user: text(64),
+  hostname: text(253),
+  os: text(120),
+  arch: text(32),
+  init: z.enum(["systemd", "supervisord", "launchd", "none"]),
+  container: z.boolean(),
+  bootId: text(64),
+  uptimeSeconds: z.number(),
+  cores: count,
+  /** A TUN device can be opened. */
+  tun: z.boolean(),
+  python: z.object({ path: text(300), version: text(32) }).nullable(),
+  /** Interpreter that would run the daemon now, and the modules that it cannot import (module → error). */
+  runner: text(300).nullable(),
+  missing: record(text(300), 64),
+  jobs: jobs.default(NO_JOB_FACTS),
+  disk: list(z.object({ path: text(300), freeBytes: count, totalBytes: count }), 8),
+  /** Digest of the installed agent, if it is complete. */
+  installedAgent: text(64).nullable(),
+  /** The version that has last changed it; null: none has recorded itself. */
+  writtenBy: writtenBySchema.nullish().catch(null),
+  lastRun: z
+    .object({
+      id: text(64),
+      phase: text(16),
+      at: text(40),
+      ok: z.boolean(),
+      error: text(600).nullable(),
+    })
+    .nullable(),
+  release: z.object({
+    current: text(64).nullable(),
+    good: text(64).nullable(),
+    kept: list(text(64), 16),
+    /** False when a file inside the current release was changed. */
+    intact: z.boolean(),
+    /** Changed files, as far as the host can find them. */
+    altered: list(alteration, 8).default([]),
+    /** Text of release.json where it was changed. */
+    text: lines(16384).nullable().default(null),
+    /** Keyed digest of the cluster token that it requires; null: none. */
+    requires: text(128).nullable(),
+    /** The process was started from it; null when unknown. */
+    runs: z.boolean().nullable().default(null),
+    /** `startDigest` of it; null: there is none, or it was changed. */
+    starts: text(64).nullable().default(null),
+    /** The commit of `p2p:source` that `good` was healthy on. */
+    goodCommit: text(64).nullish(),
+    /** Where `fleet rollback` goes. `at`: when it was replaced; `otherPackages`: it has a venv of its own. */
+    previous: version.extend({ at: text(40).nullable(), otherPackages: z.boolean() }).nullish(),
+    /** What `fleet rollback` has left, until the next release. */
+    rolledBackFrom: version.extend({ at: text(40) }).nullish(),
+    /** Releases that failed here and were not healthy since, with their commit if that was new. */
+    failed: list(version, 8).optional(),
+    /** A switch is under way, or was interrupted. */
+    unfinished: z.boolean().optional(),
+  }),
+  files: record(fileFact, 64),
+  /** Keyed digest as given when the file was written; null when it has been changed since. */
+  secrets: record(z.object({ digest: text(128).nullable(), mode: text(4), owner: text(64) }), 32),
+  service: service.nullable(),
+  port: list(portOwner, 8),
+  health: health.nullable(),
+  status: daemonStatus.nullable(),
+  /** Last error of the service from the journal or its log. */
+  lastError: text(600).nullable(),
+  source: z.object({ commit: text(64), dirty: z.boolean() }).nullable(),
+  competitors: list(competitor, 64),
+  oldDaemon: oldDaemon.nullable().default(null),
+  /** null: not checked, or there is no tailscale. */
+  tailnet: tailnetFact.nullable().default(null),
+  /** null: no path forwarder. */
+  paths: pathsFact.nullable().default(null),
+  /** By name: what is in `bin`. */
+  tools: record(tool, 16),
+  /** By name without `ringrift-p2p-`: every support service of ours on the host, wanted or not. */
+  services: record(support, 16),
+  /** By the team's name: the services of the current release, and others that are still installed. */
+  teamServices: teamServicesFact,
+  /** Training loops that the team runs itself. */
+  ownLoops: ownLoopsFact,
+  /** null where there is no rule of ours, and none is wanted. */
+  firewall: firewall.nullable(),
+  listening: list(z.object({ address: text(64), port: count }), 256),
+  /** Everything of ours on the host, which has to be removed when it leaves. */
+  traces: list(text(300), 64),
+  /** SSH host keys of a container with a persistent volume: where they are kept, and why they would not be restored. */
+  hostKeys: z
+    .object({ folder: text(300), fault: text(200).nullable(), exposed: z.boolean().optional() })
+    .nullable(),
+  /** Where needrestart is installed, and would restart services of ours. */
+  needrestart: alteration.nullable().default(null),
+  /** `<ai-service>/ai-service`, with the number of files in it; null: it leads to the true folders. */
+  doubled: z.object({ files: count }).nullable().default(null),
+  transfers: transfersFact,
+  history: historyFact,
+  hang: hangFact,
+  upkeep: upkeepFact,
+  drain: drainFact,
+  runningJobs: jobsFact,
+  gpu: gpuFact,
+  checks: checksFact,
+  work: workFact,
+  proxy: proxyFact,
+  /** Our own supervisord would run on the venv of a user other than root. */
+  lacksRootVenv: z.boolean().optional(),
+  /** Its firewall counts new connections by address, as for `ufw limit ssh`. */
+  limitsConnections: z.boolean().optional(),
+  /** Its disk was copied from another machine, and still has that machine's identity. */
+  isCopy: z.boolean().default(false),
+  /** Folder on a container's volume for its tailscaled's state. */
+  tailnetFolder: text(300).nullable().default(null),
+  /** Nodes that get no work from its daemon, which is the leader. */
+  refusedWork: list(text(64), 64).default([]),
+  /** Nodes that its daemon knows and the inventory does not, with their tailnet addresses. */
+  unmanaged: list(z.object({ name: text(128), address: text(64).nullable() }), 64).default([]),
+  error: text(600).nullable(),
+});
+
+export type Facts = z.infer<typeof factsSchema>;
+
+/** Facts of a host on which nothing of ours is installed or running. */
+export const NOTHING_FOUND = {
+  runner: null,
+  missing: {},
+  jobs: NO_JOB_FACTS,
+  disk: [],
+  installedAgent: null,
+  lastRun: null,
+  release: {
+    ...{ current: null, good: null, kept: [], intact: true, altered: [], text: null },
+    ...{ requires: null, runs: null, starts: null },
+  },
+  files: {},
+  secrets: {},
+  service: null,
+  port: [],
+  health: null,
+  status: null,
+  lastError: null,
+  source: null,
+  competitors: [],
+  oldDaemon: null,
+  tailnet: null,
+  paths: null,
+  tools: {},
+  services: {},
+  firewall: null,
+  listening: [],
+  traces: [],
+  hostKeys: null,
+  needrestart: null,
+  doubled: null,
+  transfers: NO_TRANSFERS,
+  isCopy: false,
+  tailnetFolder: null,
+  refusedWork: [],
+  unmanaged: [],
+} satisfies Partial<Facts>;
+
+export type FileFact = z.infer<typeof fileFact>;
+export type TailnetFact = z.infer<typeof tailnetFact>;
+export type OldDaemon = z.infer<typeof oldDaemon>;
+export type Competitor = z.infer<typeof competitor>;
+export type ServiceFact = z.infer<typeof service>;
+export type SupportFact = z.infer<typeof support>;
+export type Alteration = z.infer<typeof alteration>;
+export type ToolFact = z.infer<typeof tool>;

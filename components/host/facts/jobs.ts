@@ -1,0 +1,61 @@
+/** The job processes that a probe finds on a host (payload/host/running_jobs.py). */
+
+import * as z from "zod";
+import { count, list, text } from "../../untrusted";
+
+const job = z.object({
+  pid: count,
+  kind: z.enum(["training", "selfplay", "other"]),
+  /** Its script or module, without arguments. */
+  program: text(80),
+  /** ISO 8601. */
+  startedAt: text(32),
+  ageSeconds: count,
+  /** A running daemon has started it. */
+  accounted: z.boolean(),
+  /** A restart of the daemon ends it. */
+  endsWithDaemon: z.boolean(),
+});
+
+export const jobsFact = list(job, 64).optional();
+
+export type RunningJob = z.infer<typeof job>;
+
+interface JobFacts {
+  readonly runningJobs?: readonly RunningJob[];
+}
+
+const SHOWN_JOBS = 4;
+
+/** The jobs that a restart of the daemon would end. */
+export function interruptedJobs(facts: JobFacts | undefined): RunningJob[] {
+  return (facts?.runningJobs ?? []).filter(({ endsWithDaemon }) => endsWithDaemon);
+}
+
+/** The training that a restart of the daemon would end. */
+export function trainingOf(facts: JobFacts | undefined): RunningJob[] {
+  return interruptedJobs(facts).filter(({ kind }) => kind === "training");
+}
+
+/** `training app.training.train (pid 812, 3 h 5 min), selfplay …` */
+export function describeJobs(jobs: readonly RunningJob[]): string {
+  const shown = jobs.slice(0, SHOWN_JOBS).map(({ kind, program, pid, ageSeconds }) => {
+    return `${kind === "other" ? "" : `${kind} `}${program} (pid ${pid}, ${age(ageSeconds)})`;
+  });
+  const more = jobs.length - shown.length;
+  return shown.join(", ") + (more > 0 ? ` and ${more} more` : "");
+}
+
+/** Names the job processes that no daemon accounts for. Nobody reports their results. */
+export function jobRemarks(facts: JobFacts): string[] {
+  const strays = (facts.runningJobs ?? []).filter(({ accounted }) => !accounted);
+  return strays.length === 0 ? [] : [`jobs that no daemon accounts for: ${describeJobs(strays)}`];
+}
+
+function age(seconds: number): string {
+  const minutes = Math.floor(seconds / 60);
+  const hours = Math.floor(minutes / 60);
+  if (minutes === 0) return `${seconds} s`;
+  if (hours === 0) return `${minutes} min`;
+  return hours < 48 ? `${hours} h ${minutes % 60} min` : `${Math.floor(hours / 24)} days`;
+}

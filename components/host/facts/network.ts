@@ -1,0 +1,100 @@
+/** Facts about the firewall, the tailnet and the paths. */
+
+import * as z from "zod";
+import { identityFact } from "./identity";
+import { count, lines, list, record, text } from "../../untrusted";
+
+export const firewall = z.object({
+  /** The agent may change the firewall here. */
+  able: z.boolean(),
+  backend: z.enum(["nft", "iptables"]).nullable(),
+  /** Our rules in the kernel: as applied, changed, or missing. */
+  state: z.enum(["intact", "edited", "absent"]),
+  /** Of the spec that was applied last. */
+  digest: text(64).nullable(),
+  /** They are loaded at boot. */
+  boot: z.boolean(),
+  /** Changed lines, as `-is` and `+want`. */
+  edits: lines(16384).nullable(),
+  /** Other active firewalls. */
+  managers: list(text(32), 8),
+});
+
+/** tailscaled's status. */
+export const tailnetFact = z.object({
+  /** Ours, not one that the system runs by itself. */
+  ours: z.boolean(),
+  /** Joined by us, according to the host's records. */
+  joined: z.boolean(),
+  /** We logged it in. */
+  loggedIn: z.boolean().default(false),
+  /** NeedsLogin, NeedsMachineAuth, Stopped, Starting, Running …; null where it does not answer. */
+  backend: text(32).nullable(),
+  version: text(32).nullable(),
+  nodeId: text(64).nullable(),
+  /** MagicDNS name. */
+  name: text(253).nullable(),
+  hostname: text(253).nullable(),
+  addresses: list(text(64), 8),
+  /** Sorted. */
+  tags: list(text(128), 32),
+  /** When the device's node key expires; null for tagged devices. */
+  keyExpiry: text(40).nullable(),
+  /** False: userspace networking. */
+  tun: z.boolean().nullable(),
+  online: z.boolean().nullable(),
+  loginServer: text(300).nullable(),
+  acceptDns: z.boolean().nullable(),
+  health: list(text(300), 8),
+  error: text(600).nullable(),
+});
+
+/** The path forwarder's report. */
+export const pathsFact = z.object({
+  /** For voters and relays: the path in use, the paths that work, and why the others do not. */
+  watched: record(
+    z.object({
+      // The path over a relay has the relay's name, which may be as long as a node's.
+      active: text(160).nullable(),
+      up: list(text(160), 8),
+      down: record(text(300), 8),
+      daemon: text(200).nullable(),
+      /** Digest of the folder that a self-managed node was installed from. */
+      folder: text(16).optional(),
+    }),
+    64,
+  ),
+  /** Nodes without a working path. */
+  cutOff: list(text(128), 1024),
+  /** What does not work yet. */
+  waiting: list(text(300), 16),
+  /** Why its newest settings were refused; the last good ones are in use. */
+  mistake: text(600).nullable(),
+  /** Problems that do not stop it, such as a tailscaled that does not answer. */
+  troubles: list(text(600), 8).default([]),
+  /** It adds the cluster token to requests that it forwards to this host's daemon. */
+  lendsToken: z.boolean().default(false),
+  /** Relays over which others reach this node; null: connected, else why not. */
+  relays: record(text(300).nullable(), 8).default({}),
+  /** Results of this node's jobs that the leader has not taken; absent where there are none. */
+  results: z
+    .object({
+      waiting: count,
+      /** The leader can never take these. Only those with a model are kept. */
+      refused: count,
+      newest: list(
+        z.object({
+          workId: text(200),
+          model: text(200).nullable(),
+          ageSeconds: count,
+          refused: z.boolean(),
+          reason: text(200),
+        }),
+        8,
+      ),
+    })
+    .optional(),
+  /** Absent with `p2p:identity: off`. */
+  identity: identityFact.optional(),
+  error: text(300).nullable(),
+});

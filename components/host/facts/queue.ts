@@ -1,0 +1,57 @@
+/** What payload/host/job_queue.py reports. It is also the key `queue` of `fleet status --json`. */
+
+import * as z from "zod";
+import { count, list, text } from "../../untrusted";
+
+const lastError = text(200).nullable().default(null);
+const jobs = count.default(0);
+/** Completed and failed jobs are those of the window. A job that has timed out has failed. */
+const counts = { running: jobs, completed: jobs, failed: jobs };
+
+const typeRow = z.object({ type: text(32), pending: jobs, ...counts, lastError });
+
+const nodeRow = z.object({
+  node: text(64),
+  type: text(32),
+  ...counts,
+  /** Failures since its last completed job of the type, while another node has completed them. */
+  ownFailures: jobs,
+  lastError,
+});
+
+/** Stands for all jobs that the node has claimed together with this one. */
+const claim = z.object({
+  node: text(64),
+  type: text(32),
+  id: text(64),
+  ageSeconds: count,
+  /** False if the daemon itself may be working on it. */
+  needsProcess: z.boolean(),
+});
+
+const summary = z.object({
+  leader: text(128),
+  error: z.null(),
+  windowSeconds: count,
+  pending: count,
+  ...counts,
+  /** Failures in the window since the last completed job. */
+  failedInARow: count,
+  /** Of the last completed job, and of the oldest pending one. */
+  completedAgeSeconds: count.nullable(),
+  pendingAgeSeconds: count.nullable(),
+  lastError,
+  types: list(typeRow, 16),
+  /** The worst first. */
+  nodes: list(nodeRow, 4000),
+  nodesOmitted: count,
+  /** The oldest first. */
+  claims: list(claim, 1000),
+});
+
+export const queueFact = z.union([summary, z.object({ leader: text(128), error: text(200) })]);
+
+export type QueueFact = z.infer<typeof queueFact>;
+export type Queue = z.infer<typeof summary>;
+export type QueueNodeRow = z.infer<typeof nodeRow>;
+export type Claim = z.infer<typeof claim>;

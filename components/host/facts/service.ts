@@ -1,0 +1,70 @@
+/** Facts about files, tools and services. */
+
+import * as z from "zod";
+import { count, lines, list, text } from "../../untrusted";
+
+export const fileFact = z.object({
+  kind: z.enum(["file", "link", "directory", "other"]),
+  digest: text(64).nullable(),
+  mode: text(4),
+  owner: text(64),
+  /** Present where the content differs from the wanted one, to show manual edits. */
+  text: lines(8192).optional(),
+  /** For staged contents that differ: the digest of the content that we last made the file from… */
+  madeFrom: text(64).optional(),
+  /** …and the edits since. */
+  edits: lines(16384).optional(),
+});
+
+/** A difference that the host finds by itself, as a `Drift`. */
+export const alteration = z.object({
+  what: text(300),
+  want: text(64),
+  is: text(64),
+  detail: lines(16384).optional(),
+});
+
+/** What the service manager reports about a service. */
+const managed = z.object({
+  state: z.enum(["running", "starting", "restarting", "failed", "stopped", "absent"]),
+  /** Started at boot; null when unknown. */
+  enabled: z.boolean().nullable(),
+  pid: count.nullable(),
+  /** Seconds since 1970. */
+  startedAt: z.number().nullable(),
+  restarts: count,
+  /** The service manager's message: `failed (Result: exit-code, status 1)`. */
+  detail: text(300),
+  /** Drop-ins that change its unit, and edited files of ours beside it. */
+  alterations: list(alteration, 8).default([]),
+  /** The manager has not loaded its file since the last change. */
+  stale: z.boolean().default(false),
+});
+
+export const service = managed.extend({
+  manager: z.enum(["systemd", "supervisord", "launchd", "own"]),
+  /** What starts it at boot: a unit, an include file or a start script. */
+  boot: text(300).nullable(),
+  /** Its unit or program differs from the one in the host's current release. */
+  edited: z.boolean().optional(),
+});
+
+export const tool = z.object({
+  /** Version that `bin/<name>` links to. */
+  version: text(64),
+  /** sha256 of the binary. */
+  digest: text(64).nullable(),
+  /** The binary is unchanged since its installation. */
+  intact: z.boolean(),
+});
+
+export const support = managed.extend({
+  /** `RenderedService.digest` of its last start; null when it was never started, or was edited since. */
+  digest: text(64).nullable(),
+  /** Unit or program. */
+  file: fileFact.nullable(),
+  /** null: not checked, because it does not run or has no readiness check. */
+  ready: z.boolean().nullable(),
+  /** Why it is not ready, or the last error of its log. */
+  lastError: text(600).nullable(),
+});

@@ -1,0 +1,58 @@
+/** What payload/host/transfers.py and copy_status.py report. */
+
+import * as z from "zod";
+import { alteration } from "./service";
+import { count, list, text } from "../../untrusted";
+
+export const NO_TRANSFERS = { access: "absent", rsync: false, inbox: false, guard: null } as const;
+
+const copyProblem = z.object({
+  /** The node that is copied from; empty while no leader is known. */
+  source: text(128),
+  /** `unreachable`, `leader`, `disk`, `quota`, `size`, `open`, `changing` or `error`. */
+  kind: text(20),
+  error: text(400),
+  /** For how long it has lasted. */
+  seconds: count,
+  /** It has lasted for three intervals, and at least ten minutes. */
+  persists: z.boolean(),
+});
+
+const copyRule = z.object({
+  name: text(64),
+  /** What the sources had at the last look, and this host lacks. */
+  behindFiles: count,
+  behindBytes: count,
+  /** Since the oldest of these was first seen; 0 if there is none. */
+  behindSeconds: count,
+  /** Since a source last answered; null if none has yet. */
+  checkedSeconds: count.nullable(),
+  /** Since the copier's start. */
+  copiedFiles: count,
+  copiedBytes: count,
+  /** The number of sources with a problem that persists. */
+  failingSources: count,
+  /** One for each source, the oldest first. */
+  problems: list(copyProblem, 5),
+});
+
+const copiesFact = z.object({
+  /** False if the copier has not written its status for a minute; the figures are then old. */
+  running: z.boolean(),
+  rules: list(copyRule, 40),
+});
+
+export type CopiesFact = z.infer<typeof copiesFact>;
+
+export const transfersFact = z
+  .object({
+    /** The list of folders that other nodes may read. */
+    access: z.enum(["absent", "current", "other"]),
+    rsync: z.boolean(),
+    inbox: z.boolean(),
+    /** How our file in ssh_config.d differs. */
+    guard: alteration.nullable(),
+    /** Only on a host that receives copies. */
+    copies: copiesFact.optional().catch(undefined),
+  })
+  .default(NO_TRANSFERS);

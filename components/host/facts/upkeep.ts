@@ -1,0 +1,10 @@
+import * as z from "zod";
+import { list, text } from "../../untrusted";
+
+/** What `prepare` repairs or checks without a restart, and the keys of `p2p:limits` that the host can enforce. */
+export const upkeepFact = z
+  .object({
+    changes: list(z.object({ what: text(300), want: text(300), is: text(300) }), 32),
+    enforces: list(text(32), 8),
+  })
+  .optional();

@@ -1,0 +1,36 @@
+/** What payload/host/workload.py reports; absent where the probe did not ask, or no daemon answers. */
+
+import * as z from "zod";
+import { count } from "../../untrusted";
+import { queueFact } from "./queue";
+
+const percent = z.number().min(0).max(100).nullable();
+
+export const workFact = z
+  .object({
+    selfplayJobs: count.nullable(),
+    trainingJobs: count.nullable(),
+    gpuPercent: percent,
+    gpuMemoryPercent: percent,
+    cpuPercent: percent,
+    memoryPercent: percent,
+    diskPercent: percent,
+    memoryGb: count.nullable(),
+    gameAgeSeconds: count.nullable(),
+    modelAgeSeconds: count.nullable(),
+    agesEstimated: z.boolean(),
+    trainingFileAgeSeconds: count.nullable().optional(),
+    promotedModelAgeSeconds: count.nullable().optional(),
+    seesGpu: z.boolean().nullable().optional(),
+    claimProcesses: count.optional(),
+    /** From the leader, and from the hosts that were asked to read a self-managed leader's. */
+    queue: queueFact.optional(),
+    /** This daemon's own. */
+    limits: z.object({ diskPercent: count, memoryPercent: count, minMemoryGb: count }),
+    /** The kinds of jobs that it is meant to run. */
+    expected: z.object({ selfplay: z.boolean(), training: z.boolean() }),
+    isCoordinator: z.boolean(),
+  })
+  .optional();
+
+export type WorkFact = NonNullable<z.infer<typeof workFact>>;

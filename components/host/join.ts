@@ -1,0 +1,171 @@
+/** The wanted state of a device in the tailnet, and how a probe's facts differ from it. */
+
+import { isTailnetIPv4, isTailnetIPv6 } from "../../hosts/fields";
+import { type Connection } from "../../hosts/plan/types";
+import { type Drift } from "./drift";
+import { type Facts } from "./facts";
+import { TAILSCALED } from "./names";
+import { type PrepareSpec } from "./spec";
+
+/** Input of `join`, besides the key. */
+export interface JoinSpec {
+  readonly node: string;
+  /** The device's name. */
+  readonly hostname: string;
+  /** Sorted. */
+  readonly tags: readonly string[];
+  /** null: Tailscale's own. */
+  readonly loginServer: string | null;
+  readonly acceptDns: boolean;
+}
+
+const LOGGED_OUT: readonly string[] = ["NeedsLogin", "NoState"];
+
+/** Drift of `join`; empty when the device is in the tailnet with the wanted settings. */
+export function compareJoin(spec: JoinSpec, { tailnet }: Facts): Drift[] {
+  const drift = (what: string, want: string, is: string): Drift => ({
+    what: `tailnet ${what}`,
+    want,
+    is,
+  });
+  if (!tailnet) return [drift("login", "joined", "no tailscale")];
+  if (tailnet.backend === null) {
+    // `prepare` repairs its services; the login can be checked once tailscaled answers again.
+    if (tailnet.joined) return [];
+    return [drift("login", "joined", tailnet.error ?? "tailscaled does not answer")];
+  }
+  if (LOGGED_OUT.includes(tailnet.backend))
+    return [
+      drift(
+        "login",
+        "joined",
+        tailnet.joined ? `logged out (${tailnet.backend})` : (tailnet.error ?? "never joined"),
+      ),
+    ];
+  if (tailnet.backend === "Stopped") return [drift("state", "up", "down")];
+  if (tailnet.backend === "NeedsMachineAuth") return [];
+  const found: Drift[] = [];
+  if (isAnotherLogin(spec, tailnet)) {
+    const is = tailnet.tags.join(",") || "none";
+    const want = spec.tags.join(",");
+    if (is !== want) found.push(drift("tags", want, is));
+    else found.push(drift("login server", spec.loginServer ?? "", tailnet.loginServer ?? "none"));
+  }
+  // Other nodes find the device by its name.
+  if (tailnet.hostname !== spec.hostname)
+    found.push(drift("hostname", spec.hostname, tailnet.hostname ?? "none"));
+  // The DNS setting of the system's own tailscaled is left to its owner.
+  if (tailnet.ours && tailnet.acceptDns !== spec.acceptDns)
+    found.push(drift("accept-dns", String(spec.acceptDns), String(tailnet.acceptDns)));
+  return found;
+}
+
+type TailnetFact = NonNullable<Facts["tailnet"]>;
+
+/** True where only a new login of a device that is in the tailnet can fix the difference. */
+function isAnotherLogin(spec: JoinSpec, tailnet: TailnetFact): boolean {
+  const server = spec.loginServer;
+  return (
+    [...tailnet.tags].sort().join() !== [...spec.tags].sort().join() ||
+    (server !== null && tailnet.loginServer !== server)
+  );
+}
+
+/** True where the join needs an auth key. */
+export function needsKey(spec: JoinSpec, { tailnet }: Facts): boolean {
+  if (!tailnet?.backend) return true;
+  if (LOGGED_OUT.includes(tailnet.backend)) return true;
+  return tailnet.backend !== "Stopped" && isAnotherLogin(spec, tailnet);
+}
+
+/** True for a host that we joined and that no longer belongs to our tailnet. */
+export function isLeaving(spec: PrepareSpec, { tailnet }: Facts): boolean {
+  if (!tailnet?.joined) return false;
+  // The system's own tailscaled is only logged out if we logged it in, and only when the host leaves.
+  if (!tailnet.ours) return tailnet.loggedIn && spec.state === "absent";
+  return spec.state === "absent" || !spec.services.some(({ name }) => name === TAILSCALED);
+}
+
+/** Drift for the logout of a host that stays in the fleet without a tailnet. */
+export function compareLeaving(spec: PrepareSpec, facts: Facts): Drift[] {
+  const { tailnet } = facts;
+  if (!tailnet || spec.state === "absent" || !isLeaving(spec, facts)) return [];
+  const is = `joined as ${tailnet.name ?? tailnet.nodeId ?? "a device"}`;
+  return [{ what: "tailnet login", want: "none", is }];
+}
+
+/** True where the controller connects to the host's tailnet address or name. */
+export function isOverTailnet({ host }: Connection, { tailnet }: Facts): boolean {
+  const names = [tailnet?.name, ...(tailnet?.addresses ?? [])].map((name) => name?.toLowerCase());
+  const dialled = host.toLowerCase().replace(/\.$/, "");
+  return names.includes(dialled) || isTailnetIPv4(host) || isTailnetIPv6(host);
+}
+
+/** Warning before a restart of tailscaled on a host that is reached over it. */
+export function restartWarnings(
+  drift: readonly Drift[],
+  connection: Connection,
+  facts: Facts,
+): string[] {
+  const isStarted = drift.some(({ what }) => RESTARTING.test(what));
+  if (!isStarted || !isOverTailnet(connection, facts)) return [];
+  return [
+    "its tailscaled restarts, and the host is reached through it. If no new connection succeeds, the host restores the old one after 2 minutes, and the next run continues",
+  ];
+}
+
+/** Drift of `prepare` that causes a restart of tailscaled. */
+const RESTARTING = /^(tailscaled?|service tailscaled.*)$/;
+
+/** Why a host that has to leave the tailnet, or needs a new device there, cannot be changed from here. */
+export function leavingHold(
+  spec: PrepareSpec,
+  connection: Connection,
+  facts: Facts,
+): string | undefined {
+  if (!isOverTailnet(connection, facts)) return undefined;
+  if (facts.isCopy)
+    return "its disk was copied from another machine, and both have one tailnet address; give it another ssh_host for that run";
+  if (!isLeaving(spec, facts)) return undefined;
+  return "tailnet: the logout would cut the tailnet address it is reached by; give it another ssh_host for that run";
+}
+
+/** Why the join cannot run: the login is not ours, or it would cut our own connection. */
+export function joinHold(
+  spec: JoinSpec,
+  facts: Facts,
+  options: { readonly overTailnet: boolean; readonly takeover: boolean },
+): string | undefined {
+  const { tailnet } = facts;
+  if (tailnet?.backend === "Stopped" && !tailnet.ours && !tailnet.joined && !options.takeover)
+    return "its own tailscaled is logged in and stopped (tailscale down); run tailscale up or tailscale logout there, or set p2p:takeover to start it";
+  const isRunning = tailnet?.backend === "Running" || tailnet?.backend === "Starting";
+  if (!tailnet || !isRunning || !needsKey(spec, facts)) return undefined;
+  if (!tailnet.ours && !options.takeover)
+    return `its own tailscaled is logged in with the tags ${tailnet.tags.join(",") || "none"}; p2p:takeover logs it in again`;
+  if (options.overTailnet)
+    return "the new login would cut the tailnet address it is reached by; give it another ssh_host for that run";
+  return undefined;
+}
+
+/** Tailscale adds a number to a name that is already in use: `gpu-7-1`. */
+function isRenamed({ backend, name, hostname }: TailnetFact): boolean {
+  const label = name?.split(".")[0]?.toLowerCase();
+  return backend === "Running" && Boolean(label && hostname) && label !== hostname?.toLowerCase();
+}
+
+/** Notes about a device that needs no change. */
+export function tailnetNotes({ tailnet }: Facts): string[] {
+  if (!tailnet) return [];
+  return [
+    ...(tailnet.backend === "NeedsMachineAuth"
+      ? ["the device waits for approval in the tailnet's admin console"]
+      : []),
+    ...(isRenamed(tailnet)
+      ? [
+          `the tailnet calls it ${tailnet.name}, not ${tailnet.hostname}: another device has that name (see fleet sync tailscale), or it was renamed in the admin console`,
+        ]
+      : []),
+    ...(tailnet.ours || tailnet.backend === null ? [] : ["uses the system's own tailscaled"]),
+  ];
+}

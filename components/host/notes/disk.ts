@@ -1,0 +1,11 @@
+import { type Facts } from "../facts";
+
+/** Share of free space below which preview, status and the alert DiskNearlyFull warn. */
+export const DISK_FREE_SHARE = 0.1;
+
+/** Without the current figure, so that the note is the same in the next run. */
+export function diskWarnings({ disk = [] }: Partial<Pick<Facts, "disk">>): string[] {
+  return disk
+    .filter(({ freeBytes, totalBytes }) => freeBytes < totalBytes * DISK_FREE_SHARE)
+    .map(({ path }) => `the disk of ${path} has less than ${DISK_FREE_SHARE * 100} % free`);
+}

@@ -1,0 +1,55 @@
+/** What a training loop would do without its protective variables, and loops that the team runs itself. Pure. */
+
+import { type Facts } from "../facts";
+import { type ReleasedService } from "../spec";
+import { teamName } from "../serviceNames";
+import { LOOP_GUARDS } from "../../services/ringrift";
+
+/** host/old_loops.py has the same. */
+const LOOP = /(?<![\w.-])(master_loop\.py|scripts\.master_loop)(?![\w.-])/;
+
+type Variables = Readonly<Record<string, string>>;
+
+export const isLoop = (argv: readonly string[]): boolean => argv.some((word) => LOOP.test(word));
+
+/** Whether a value works like the recommended one, as the loop reads it. */
+function protects(name: string, value: string | undefined): boolean {
+  if (value === undefined) return false;
+  // An empty value leaves these switches on.
+  if (name.startsWith("RINGRIFT_") && name.endsWith("_ENABLED")) return !["", "1"].includes(value);
+  if (name.endsWith("_ENABLED")) return value.toLowerCase() !== "true";
+  // This interval is counted from 1970; for the others, a million is never reached.
+  const least = name === "RINGRIFT_CLUSTER_P2P_RECOVERY_INTERVAL" ? 4e9 : 1e6;
+  return /^\d+$/.test(value) && Number(value) >= least;
+}
+
+/** Such as `may replace the daemon; set A=1`; undefined if the loop has all variables. */
+export function loopDanger(variables: Variables): string | undefined {
+  const open = Object.entries(LOOP_GUARDS).flatMap(([danger, guards]) => {
+    const lacking = Object.entries(guards).filter(([name]) => !protects(name, variables[name]));
+    return lacking.length === 0 ? [] : [{ danger, lacking }];
+  });
+  if (open.length === 0) return undefined;
+  const settings = open.flatMap(({ lacking }) =>
+    lacking.map(([name, value]) => `${name}=${value}`),
+  );
+  return `may ${open.map(({ danger }) => danger).join(", ")}; set ${settings.join(" ")}`;
+}
+
+/** @param services those that the host is to run */
+export function loopNotes(
+  { ownLoops = [] }: Pick<Facts, "ownLoops">,
+  services: readonly ReleasedService[] = [],
+): string[] {
+  const ours = services.find(({ program }) => isLoop(program.argv));
+  return ownLoops.flatMap(({ kind, id, variables }) => {
+    const danger = loopDanger(variables);
+    const advice = ours
+      ? `the service ${teamName(ours.name)} does not start until you stop and disable it`
+      : "it is left alone, and does not move with the leader (docs/services.md)";
+    return [
+      `${kind} ${id} runs a training loop outside p2p:services: ${advice}`,
+      ...(danger === undefined ? [] : [`the training loop of ${kind} ${id} ${danger}`]),
+    ];
+  });
+}

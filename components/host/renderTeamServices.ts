@@ -1,0 +1,61 @@
+/** The team's services in a release: their units, and the runner that these start. Pure. */
+
+import { shortDigest } from "./digest";
+import { plain } from "./hostPart";
+import { BASE, VENV_PYTHON } from "./names";
+import { onePythonFile } from "./onePythonFile";
+import { renderSupport, withUnitLines } from "./renderService";
+import { type Release, type ReleasedService, type TeamService } from "./spec";
+import { unitLines } from "./unitLimits";
+import { installedName } from "./serviceNames";
+
+const RUNNER = `${BASE}/service-runner.py`;
+
+let text: string | undefined;
+
+export function runnerProgram(): string {
+  text ??= onePythonFile("The runner of the team's services", [
+    "host/paths.py",
+    "host/daemon_env.py",
+    "host/service_record.py",
+    "forwarder/leader_record.py",
+    "forwarder/leader_start.py",
+    "services/family.py",
+    "services/runner.py",
+  ]);
+  return text;
+}
+
+export function withServices(release: Release, services: readonly TeamService[]): Release {
+  if (services.length === 0) return release;
+  return {
+    ...release,
+    files: [...release.files, plain(RUNNER, runnerProgram(), "root")],
+    services: services.map((service) => renderTeamService(service, release)),
+  };
+}
+
+function renderTeamService(service: TeamService, release: Release): ReleasedService {
+  const { name, program, memory, startSeconds } = service;
+  const { manager, user, launch, secrets } = release;
+  const runner = {
+    ...{ name: installedName(name), argv: [VENV_PYTHON, "-IB", RUNNER], environment: {}, user },
+    ...{ tools: [], files: [], secrets: {} },
+    ...{ ready: null, readySeconds: startSeconds, cutsOff: false },
+  };
+  const rendered = renderSupport(manager, runner, { tools: [], files: [] });
+  const limits = unitLines({ memory, processes: null });
+  const { workingDirectory, environment } = launch;
+  return {
+    ...rendered,
+    service: withUnitLines(afterDaemon(rendered.service), limits),
+    // A new commit is among the daemon's variables.
+    digest: shortDigest({ program, user, workingDirectory, environment, secrets }),
+    program,
+  };
+}
+
+/** A support service starts before the daemon. */
+function afterDaemon(unit: string): string {
+  return unit.replace(/^Before=/m, "After=").replace(/^;.*\npriority=\d+$/m, "priority=1000");
+}

@@ -1,0 +1,36 @@
+/** `p2p:limits` in the daemon's unit, and what a host cannot enforce of it. Pure. */
+
+import { type Facts } from "./facts";
+import { type Limits } from "./spec";
+
+const KEYS = ["memory", "processes"] as const;
+
+/** Lines of the `[Service]` section; none without limits, so that the unit stays the same. */
+export function unitLines({ memory, processes }: Limits): string[] {
+  return [
+    // Otherwise jobs at the limit would fill the swap space, and stall the machine.
+    ...(memory === null ? [] : [`MemoryMax=${memory}`, "MemorySwapMax=0"]),
+    ...(processes === null ? [] : [`TasksMax=${processes}`]),
+  ];
+}
+
+/** Hosts that do not enforce a limit, by the sentence that says why. */
+export function unenforced(
+  limits: Limits,
+  seen: ReadonlyMap<string, Pick<Facts, "init" | "upkeep"> | undefined>,
+): Map<string, string[]> {
+  const hosts = new Map<string, string[]>();
+  for (const [name, facts] of seen) {
+    if (!facts?.upkeep) continue;
+    const { enforces } = facts.upkeep;
+    const keys = KEYS.filter((key) => limits[key] !== null && !enforces.includes(key));
+    if (keys.length === 0) continue;
+    const why =
+      facts.init === "systemd"
+        ? "systemd has no cgroup controller for that"
+        : "supervisord cannot enforce limits; set them on the container";
+    const text = `p2p:limits (${keys.join(", ")}) is not enforced: ${why}`;
+    hosts.set(text, [...(hosts.get(text) ?? []), name]);
+  }
+  return hosts;
+}
