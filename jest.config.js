@@ -35,7 +35,7 @@ const slow = [
 
 /** They start no programs, but compute for too long for `npm run test:quick`. */
 const heavy = [
-  "test/components/fleet/resources/rollout.test.ts",
+  "test/components/fleet/rollout/resources/rollout.test.ts",
   "test/components/fleet/resources/stateSize.test.ts",
   "test/components/tunnels/resources/tunnels.test.ts",
   "test/lab/engine/crypto.test.ts",

@@ -1,6 +1,6 @@
 /** Probes hosts for a command. Like `up`, it asks about the supervisor that a host really has. */
 
-import { factsOf } from "../components/fleet/work";
+import { factsOf } from "../components/fleet/commandDecision";
 import { probeFleet } from "../components/host/probe/probe";
 import { type ProbeOptions, type ProbeResult } from "../components/host/probe/types";
 import { managerOf } from "../components/host/render";

@@ -4,7 +4,7 @@ import { type Collected, collectAt, notCollected } from "../../components/drain/
 import { oneLine, plural, size } from "../../components/drain/text";
 import { type DataHost, findUniquePaths } from "../../components/drain/uniqueData";
 import { whyTooNew } from "../../components/version";
-import { factsOf } from "../../components/fleet/work";
+import { factsOf } from "../../components/fleet/commandDecision";
 import { makeDialContext } from "../../components/ssh/dialContext";
 import { carriesTransfers, stepsToTransfers } from "../../components/transfers/mode";
 import { type DeployHostPlan } from "../../hosts/plan/types";

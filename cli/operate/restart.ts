@@ -2,8 +2,8 @@
 
 import { operatorName } from "../../components/fleet/operator";
 import { votesOf, whyNotDown } from "../../components/fleet/quorum";
-import { VoterWatch } from "../../components/fleet/voterWatch";
-import { factsOf } from "../../components/fleet/work";
+import { VoterWatch } from "../../components/fleet/rollout/voterWatch";
+import { factsOf } from "../../components/fleet/commandDecision";
 import { type Facts } from "../../components/host/facts";
 import { describeJobs, interruptedJobs, trainingOf } from "../../components/host/facts/jobs";
 import { makeDialContext } from "../../components/ssh/dialContext";

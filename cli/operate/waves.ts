@@ -2,8 +2,8 @@
 
 import pLimit from "p-limit";
 import { isAlive, isSilent } from "../../components/fleet/quorum";
-import { type VoterWatch } from "../../components/fleet/voterWatch";
-import { orderRestarts, type Restarts, type Turn } from "../../components/fleet/waves";
+import { type VoterWatch } from "../../components/fleet/rollout/voterWatch";
+import { orderRestarts, type Restarts, type Turn } from "../../components/fleet/rollout/waves";
 import { leads } from "../../components/leader/leadership";
 import { type VoterPlan } from "../../hosts/plan/types";
 import { type Reached } from "./fleet";

@@ -5,7 +5,7 @@ import { minute } from "../../components/fleet/report/text";
 import { type HistoryEntry } from "../../components/host/facts/history";
 import { probeHost } from "../../components/host/probe/probe";
 import { type Parsed } from "../../components/untrusted";
-import { factsOf } from "../../components/fleet/work";
+import { factsOf } from "../../components/fleet/commandDecision";
 import { type DeployHostPlan } from "../../hosts/plan/types";
 import { requestOf } from "../statusRequest";
 import { renderTable } from "../table";

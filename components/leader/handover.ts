@@ -1,6 +1,6 @@
 /** Whether a run moves the leader, and which hosts must wait for each other. Pure. */
 
-import { type Work } from "../fleet/work";
+import { type Work } from "../fleet/commandDecision";
 import { leads, leadsUnseen } from "./leadership";
 import { isAlive, isSilent } from "../fleet/quorum";
 import { type Facts } from "../host/facts";

@@ -3,7 +3,7 @@
 import { isGone } from "../../hosts/plan/action";
 import { type HostPlan } from "../../hosts/plan/types";
 import { matchesLimit } from "../fleet/limit";
-import { type Work } from "../fleet/work";
+import { type Work } from "../fleet/commandDecision";
 
 /** `later`: this run has to leave the host alone. */
 export type Revocation = "now" | "later" | "no";

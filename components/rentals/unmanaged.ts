@@ -1,6 +1,6 @@
 /** Nodes that joined the mesh by themselves and are not in the inventory. Pure. */
 
-import { factsOf } from "../fleet/work";
+import { factsOf } from "../fleet/commandDecision";
 import { type Fleet } from "../../hosts/fleet";
 import { type ProviderName, PROVIDERS } from "../../hosts/providers";
 import { type Facts } from "../host/facts";

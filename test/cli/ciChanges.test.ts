@@ -5,7 +5,7 @@ import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { describeChanges } from "../../cli/ci/changes";
 import { readSteps } from "../../cli/ci/events";
-import { describeDrift } from "../../components/fleet/work";
+import { describeDrift } from "../../components/fleet/commandDecision";
 import { briefOf } from "../../components/host/brief";
 import { type Drift } from "../../components/host/drift";
 import { lineDiff } from "../../components/diff";

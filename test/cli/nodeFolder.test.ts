@@ -11,7 +11,7 @@ import { findTargets } from "../../cli/remote/target";
 import { showHistory } from "../../cli/status/history";
 import { chooseHosts } from "../../cli/trust/choose";
 import { readConfig } from "../../components/fleet/resources/config";
-import { convergeFleet } from "../../components/fleet/resources/fleet";
+import { convergeFleet } from "../../components/fleet/resources/converge";
 import { textOf } from "../../components/fleet/resources/secretText";
 import { type Fleet as Hosts } from "../../hosts/fleet";
 import { loadInventory } from "../../hosts/inventory";

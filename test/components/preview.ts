@@ -1,7 +1,7 @@
 import { writeFileSync } from "node:fs";
 import { join } from "node:path";
 import * as pulumi from "@pulumi/pulumi";
-import { convergeFleet } from "../../components/fleet/resources/fleet";
+import { convergeFleet } from "../../components/fleet/resources/converge";
 import { readConfig } from "../../components/fleet/resources/config";
 import { startStrictMocks } from "./mocks";
 

@@ -7,7 +7,7 @@ import { type Outcome, type OutcomeKind } from "../../fleet/report/outcome";
 import { type RunEnd, type RunStart } from "../../fleet/resources/feature";
 import { progress } from "../../fleet/resources/progress";
 import { type Task } from "../../fleet/resources/task";
-import { factsOf } from "../../fleet/work";
+import { factsOf } from "../../fleet/commandDecision";
 import { probeFleet, withoutGpuCheck } from "../../host/probe/probe";
 import { chooseMonitors } from "../../monitoring/monitors";
 import { isWatched } from "../../paths/nodes";

@@ -9,7 +9,7 @@ import { type Machine } from "../../host/machine";
 import { type HostPart } from "../../host/spec";
 import { type FleetOutputs } from "./outputs";
 import { type PreviousRun } from "./previousRun";
-import { type Task, type TaskResult } from "./rollout";
+import { type Task, type TaskResult } from "../rollout/resources/rollout";
 import { type GoalOptions } from "./goals";
 import { type Member } from "../../selfManaged/member";
 

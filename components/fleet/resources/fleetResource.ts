@@ -7,7 +7,7 @@ import { FLEET_TYPE, nameInUrn, type Outputs, packRecord, whyStackTooNew } from 
 import { STACK_ADVICE } from "../../version";
 import { type FleetConfig } from "./config";
 import { type CommonOutputs } from "./feature";
-import { convergeFleet } from "./fleet";
+import { convergeFleet } from "./converge";
 import { planInventory, type Planned } from "./inventory";
 import { type ConfigSource, resolveInput, type UnknownArguments } from "./source";
 import {

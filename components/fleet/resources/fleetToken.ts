@@ -4,7 +4,7 @@ import * as pulumi from "@pulumi/pulumi";
 import { ConfigError, type FleetConfig } from "./config";
 import { matchesLimit } from "../limit";
 import { decideToken, type TokenDecision, type TokenHolder } from "../token";
-import { factsOf } from "../work";
+import { factsOf } from "../commandDecision";
 import { isLoopback } from "../../../hosts/fleet";
 import { type FleetPlan } from "../../../hosts/plan/types";
 import { type ProbeResult } from "../../host/probe/types";

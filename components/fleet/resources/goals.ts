@@ -1,6 +1,6 @@
 /** The wanted state of every host, from the plan and what the features add. */
 
-import { factsOf } from "../work";
+import { factsOf } from "../commandDecision";
 import { type DeployHostPlan, type FleetPlan, type HostPlan } from "../../../hosts/plan/types";
 import { factsRequest } from "../../host/compare";
 import { sha256 } from "../../host/digest";

@@ -1,13 +1,13 @@
 /** Combines plan and results into one outcome for every host of the file. */
 
-import { type Work } from "../work";
+import { type Work } from "../commandDecision";
 import { type FleetPlan, type HostPlan } from "../../../hosts/plan/types";
 import { commitOf, SERVICE_RESTART } from "../../host/restart";
 import { compareVenv } from "../../host/compareJobs";
 import { type HostChange, summarizeChange } from "../report/changes";
 import { type Outcome, type OutcomeKind } from "../report/outcome";
-import { failureOf, type Task, type TaskResult } from "./rollout";
-import { TRAINING } from "./runningWork";
+import { failureOf, type Task, type TaskResult } from "../rollout/resources/rollout";
+import { TRAINING } from "../rollout/resources/runningWork";
 import { notesOf } from "./warnings";
 import { type Member } from "../../selfManaged/member";
 

@@ -30,7 +30,7 @@ import { type FleetOutputs, planOutputs } from "./outputs";
 import { type PreviousRun } from "./previousRun";
 import { progress } from "./progress";
 import { writeRecap } from "./recapOutput";
-import { type Task, type TaskResult } from "./rollout";
+import { type Task, type TaskResult } from "../rollout/resources/rollout";
 import { shownAction } from "../../../hosts/plan/selfManaged";
 import { failRun, logError } from "./stackRun";
 

@@ -1,7 +1,7 @@
 /** A fleet's place in its stack, which its resources need. */
 
 import * as pulumi from "@pulumi/pulumi";
-import { valueOf } from "../../host/resources/ending";
+import { valueOf } from "./commandResult";
 import { type Outputs } from "../record";
 import { textOf } from "./secretText";
 

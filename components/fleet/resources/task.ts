@@ -1,7 +1,7 @@
 /** What a run does on one host, and how it ended. */
 
 import type * as pulumi from "@pulumi/pulumi";
-import { type Work } from "../work";
+import { type Work } from "../commandDecision";
 import { type Connection } from "../../../hosts/plan/types";
 import { type Facts } from "../../host/facts";
 import { type ActivateSpec, type PrepareSpec, type SecretsSpec } from "../../host/spec";
@@ -9,8 +9,8 @@ import { type SettingLogin } from "../../host/urlCredentials";
 import { type VoterStep } from "../../membership/voterStep";
 import { type JoinSpec } from "../../host/join";
 import { type ProbeTarget } from "../../host/probe/types";
-import { type Ending } from "../../host/resources/ending";
-import { type Step } from "../../host/resources/p2pHost";
+import { type Ending } from "./commandResult";
+import { type Step } from "./p2pHost";
 
 /** One host with all decisions about it. */
 export interface Task {

@@ -2,7 +2,7 @@
 
 import { matchesLimit } from "../limit";
 import { allowsDowngrade, DOWNGRADE_VARIABLE, whyTooNew } from "../../version";
-import { decideWork, factsOf, hold, type Work } from "../work";
+import { decideWork, factsOf, hold, type Work } from "../commandDecision";
 import { compareActivate, comparePrepare, compareSecrets, type Drift } from "../../host/compare";
 import { FORWARDER_SERVICE } from "../../paths/part";
 import { restartsDaemon, SERVICE_RESTART } from "../../host/restart";
@@ -20,7 +20,7 @@ import {
 import { whyNoTool } from "../../host/toolSource";
 import { type ProbeResult } from "../../host/probe/types";
 import { type FleetConfig } from "./config";
-import { type Task } from "./rollout";
+import { type Task } from "../rollout/resources/rollout";
 import { joinWarnings, warningsOf } from "./warnings";
 import { type HostGoal } from "./goals";
 

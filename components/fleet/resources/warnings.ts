@@ -1,6 +1,6 @@
 /** Warnings and notes about a host. Pure. */
 
-import { type Work } from "../work";
+import { type Work } from "../commandDecision";
 import { refusalOf } from "../report/work";
 import { isLoopback } from "../../../hosts/fleet";
 import { gpuNotes } from "../../host/facts/gpu";

@@ -1,6 +1,6 @@
 /** Exactly one leader: its part on the hosts, the order of a move, and what the stack remembers. */
 
-import { hold, type Work } from "../../fleet/work";
+import { hold, type Work } from "../../fleet/commandDecision";
 import { type Handover, isFlagged, planHandover } from "../handover";
 import { assignLeader, type FormerLeader, type LeaderMemory } from "../memory";
 import { leaderPart, starterProgram } from "../part";

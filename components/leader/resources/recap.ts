@@ -1,7 +1,7 @@
 /** Leadership for the recap: as it is after `up`, or as a preview finds it. */
 
 import * as pulumi from "@pulumi/pulumi";
-import { factsOf } from "../../fleet/work";
+import { factsOf } from "../../fleet/commandDecision";
 import { isBroken, judgeLeadership, type Leadership, leads } from "../leadership";
 import { describeLeadership } from "../leadershipText";
 import { type RecapLeader } from "../../fleet/report/report";

@@ -5,7 +5,7 @@ import { type FleetPlan } from "../../../hosts/plan/types";
 import { type RunStart } from "../../fleet/resources/feature";
 import { type Task } from "../../fleet/resources/task";
 import { planOptionsOf } from "../../fleet/settings/planOptions";
-import { hold, type Work } from "../../fleet/work";
+import { hold, type Work } from "../../fleet/commandDecision";
 import { sha256 } from "../../host/digest";
 import { renderVoterFile, voterFilePath } from "../../host/voterFile";
 import { isSameList, leaderList } from "../lease";

@@ -1,7 +1,7 @@
 /** A move of the leader from or to a self-managed node, which changes only when its team installs its folder. Pure. */
 
 import { type Task } from "../../fleet/resources/task";
-import { defer, type Work } from "../../fleet/work";
+import { defer, type Work } from "../../fleet/commandDecision";
 import { leads, leadsUnseen } from "../../leader/leadership";
 import { type Member } from "../member";
 

@@ -4,7 +4,7 @@ import * as pulumi from "@pulumi/pulumi";
 import { isLeaving } from "../../host/join";
 import { type TailnetApi } from "../api";
 import { TailnetApiError } from "../http";
-import { type Task, type TaskResult } from "../../fleet/resources/rollout";
+import { type Task, type TaskResult } from "../../fleet/rollout/resources/rollout";
 import { tailnetApi } from "./settings";
 import { type FleetConfig } from "../../fleet/resources/config";
 

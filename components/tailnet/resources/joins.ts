@@ -1,8 +1,8 @@
 /** Decides which hosts' joins need an auth key, and postpones those that cannot get one. Pure. */
 
-import { hold } from "../../fleet/work";
+import { hold } from "../../fleet/commandDecision";
 import { needsKey } from "../../host/join";
-import { type Task } from "../../fleet/resources/rollout";
+import { type Task } from "../../fleet/rollout/resources/rollout";
 
 export type JoiningTask = Task & { readonly join: NonNullable<Task["join"]> };
 

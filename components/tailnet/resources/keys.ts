@@ -4,7 +4,7 @@ import * as pulumi from "@pulumi/pulumi";
 import { keyName, keysOf, type WantedKey } from "../classKeys";
 import { type TailnetMemory } from "../plannedKeys";
 import { type Survey } from "../survey";
-import { valueOf } from "../../host/resources/ending";
+import { valueOf } from "../../fleet/resources/commandResult";
 import { type JoinKey, type Tailnet, type TailnetKey } from "./tailnet";
 import { type PolicyContext } from "./policy";
 

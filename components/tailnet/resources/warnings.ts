@@ -15,7 +15,7 @@ import { sharedDeviceWarnings } from "../sharedDevices";
 import { otherTailnetWarnings } from "../otherTailnets";
 import { type Survey } from "../survey";
 import { deployedHosts } from "../tags";
-import { type Task } from "../../fleet/resources/rollout";
+import { type Task } from "../../fleet/rollout/resources/rollout";
 import { isJoining } from "./joins";
 import { type TailnetContext } from "./policy";
 

@@ -2,7 +2,7 @@ import * as cloudflare from "@pulumi/cloudflare";
 import * as pulumi from "@pulumi/pulumi";
 import { type Groups } from "../access";
 import { type Kind, type KnownObjects, type Role } from "../stateEntries";
-import { valueOf } from "../../host/resources/ending";
+import { valueOf } from "../../fleet/resources/commandResult";
 import { type Scope, TOP_LEVEL } from "../../fleet/resources/scope";
 
 export interface TunnelAccessArgs {

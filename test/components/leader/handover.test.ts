@@ -1,4 +1,4 @@
-import { hold, type Work } from "../../../components/fleet/work";
+import { hold, type Work } from "../../../components/fleet/commandDecision";
 import { planHandover } from "../../../components/leader/handover";
 import { assignLeader, memoryFromNodeConf } from "../../../components/leader/memory";
 import { type Facts } from "../../../components/host/facts";

@@ -1,4 +1,4 @@
-import { defer, hold, type Work } from "../../../components/fleet/work";
+import { defer, hold, type Work } from "../../../components/fleet/commandDecision";
 import { revocationOf } from "../../../components/membership/revoked";
 import { planOf } from "../identity/fleet";
 

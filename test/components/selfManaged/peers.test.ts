@@ -1,7 +1,7 @@
 /** How a self-managed node, studio, is judged by what the other nodes see. */
 
 import { type Task } from "../../../components/fleet/resources/task";
-import { VoterWatch } from "../../../components/fleet/voterWatch";
+import { VoterWatch } from "../../../components/fleet/rollout/voterWatch";
 import { type Facts } from "../../../components/host/facts";
 import { runningOf } from "../../../components/membership/running";
 import { awaitingFolders } from "../../../components/selfManaged/resources/handover";

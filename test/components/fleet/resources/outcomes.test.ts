@@ -1,6 +1,6 @@
 import { outcomesOf } from "../../../../components/fleet/resources/outcomes";
-import { type Ending } from "../../../../components/host/resources/ending";
-import { type Task, type TaskResult } from "../../../../components/fleet/resources/rollout";
+import { type Ending } from "../../../../components/fleet/resources/commandResult";
+import { type Task, type TaskResult } from "../../../../components/fleet/rollout/resources/rollout";
 import { type FleetPlan } from "../../../../hosts/plan/types";
 import { parseVerdict } from "../../../../components/host/verdict";
 import { renderAbsent } from "../../../../components/host/render";

@@ -1,9 +1,9 @@
-import { type PhaseRunner } from "../../host/runPhase";
-import { type FleetPolicy } from "../report/policy";
-import { type RolloutSettings } from "../settings/rollout";
+import { type PhaseRunner } from "../../../host/runPhase";
+import { type FleetPolicy } from "../../report/policy";
+import { type RolloutSettings } from "../../settings/rollout";
 import { type VoterWatchOptions } from "../voterWatch";
-import { type StateFormat } from "./previousRun";
-import { type Scope } from "./scope";
+import { type StateFormat } from "../../resources/previousRun";
+import { type Scope } from "../../resources/scope";
 
 export interface RolloutOptions extends VoterWatchOptions {
   /** @default directly below the stack */

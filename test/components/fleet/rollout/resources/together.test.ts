@@ -3,10 +3,10 @@ import {
   rollOut,
   type RolloutOptions,
   type Task,
-} from "../../../../components/fleet/resources/rollout";
-import { type Work } from "../../../../components/fleet/work";
-import { type Facts } from "../../../../components/host/facts";
-import { type Answer, dialled, ON_MOCKS, startMocks, quietly, CONNECTION } from "../../mocks";
+} from "../../../../../components/fleet/rollout/resources/rollout";
+import { type Work } from "../../../../../components/fleet/commandDecision";
+import { type Facts } from "../../../../../components/host/facts";
+import { type Answer, dialled, ON_MOCKS, startMocks, quietly, CONNECTION } from "../../../mocks";
 
 const NEEDED: Work = { kind: "needed", drift: [], nonce: "2026-01-01T00:00:00.000Z" };
 const IN_ORDER: Work = { kind: "in-order" };

@@ -1,8 +1,8 @@
 /** `p2p:probe: off`: replaces the probe's results with the last run's outcomes. */
 
-import { type ProbeResult } from "../probe/types";
-import { type PreviousRun } from "../../fleet/resources/previousRun";
-import { type HostGoal } from "../../fleet/resources/goals";
+import { type ProbeResult } from "../../host/probe/types";
+import { type PreviousRun } from "./previousRun";
+import { type HostGoal } from "./goals";
 
 /**
  * A host whose release was healthy in the last run counts as up to date; every other one as unreachable, so that

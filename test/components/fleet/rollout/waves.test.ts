@@ -1,5 +1,5 @@
 import fc from "fast-check";
-import { orderRestarts, type Restart } from "../../../components/fleet/waves";
+import { orderRestarts, type Restart } from "../../../../components/fleet/rollout/waves";
 
 const worker = (name: string, isAlive = true): Restart => ({
   ...{ name, isVoter: false, isAlive, keepsRunning: false },

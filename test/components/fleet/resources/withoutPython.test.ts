@@ -1,10 +1,10 @@
 import * as pulumi from "@pulumi/pulumi";
 import { type HostGoal } from "../../../../components/fleet/resources/goals";
 import { type ProbeResult } from "../../../../components/host/probe/types";
-import { runStage } from "../../../../components/host/resources/stage";
-import { withPython } from "../../../../components/host/resources/withoutPython";
+import { runStage } from "../../../../components/fleet/resources/stage";
+import { withPython } from "../../../../components/fleet/resources/withoutPython";
 
-jest.mock("../../../../components/host/resources/stage");
+jest.mock("../../../../components/fleet/resources/stage");
 
 const found = (facts: object) =>
   ({ class: "degraded", facts, reason: "", milliseconds: 1 }) as ProbeResult;

@@ -1,4 +1,4 @@
-import { connectionInputs } from "../../../../components/host/resources/connection";
+import { connectionInputs } from "../../../../components/fleet/resources/connection";
 
 it("keeps the operator's keys out of a command's connection, and so out of the state", () => {
   const gateway = { host: "192.0.2.1", port: 22, user: "jump" };

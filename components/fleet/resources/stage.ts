@@ -4,14 +4,14 @@
  */
 
 import { allowsDowngrade, FORMAT } from "../../version";
-import { nonceOf } from "../../fleet/work";
-import { packAgent } from "../agent";
-import { briefOf, joinDetails } from "../brief";
-import { briefStageScript, packContent, stageScript } from "../remoteText";
-import { parseVerdict } from "../verdict";
+import { nonceOf } from "../commandDecision";
+import { packAgent } from "../../host/agent";
+import { briefOf, joinDetails } from "../../host/brief";
+import { briefStageScript, packContent, stageScript } from "../../host/remoteText";
+import { parseVerdict } from "../../host/verdict";
 import { makeDialContext, type DialContext } from "../../ssh/dialContext";
-import { runOnHost } from "../probe/probe";
-import { type Task } from "../../fleet/resources/task";
+import { runOnHost } from "../../host/probe/probe";
+import { type Task } from "./task";
 
 /** Milliseconds. Generous, because a host without Python gets Python first. */
 const STAGE_DEADLINE = 60_000;

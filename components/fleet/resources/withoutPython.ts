@@ -4,15 +4,15 @@
  */
 
 import * as pulumi from "@pulumi/pulumi";
-import { matchesLimit } from "../../fleet/limit";
-import { type FleetConfig } from "../../fleet/resources/config";
-import { type HostGoal } from "../../fleet/resources/goals";
-import { factsOf } from "../../fleet/work";
-import { withProxy } from "../proxyShell";
+import { matchesLimit } from "../limit";
+import { type FleetConfig } from "./config";
+import { type HostGoal } from "./goals";
+import { factsOf } from "../commandDecision";
+import { withProxy } from "../../host/proxyShell";
 import { makeDialContext } from "../../ssh/dialContext";
-import { mirrorWithLogin } from "../installPython";
-import { type ProbeResult } from "../probe/types";
-import { stageScript } from "../remoteText";
+import { mirrorWithLogin } from "../../host/installPython";
+import { type ProbeResult } from "../../host/probe/types";
+import { stageScript } from "../../host/remoteText";
 import { runStage, STAGE_DEADLINE_WITHOUT_PYTHON } from "./stage";
 
 type Probes = ReadonlyMap<string, ProbeResult>;

@@ -1,7 +1,7 @@
 /** How a command ended, so that the program can decide what to register next. */
 
 import * as pulumi from "@pulumi/pulumi";
-import { LONGEST_COMMAND_MS, type PhaseEnding } from "../runPhase";
+import { LONGEST_COMMAND_MS, type PhaseEnding } from "../../host/runPhase";
 
 export type Ending =
   /** Nothing was run: there was no work, it has to wait, the command before it was lost, or this is a preview. */

@@ -1,8 +1,8 @@
 /** Watches the live voters during a rollout: whether one may be restarted now, and whether it has returned. */
 
-import { counts, hasMet, isAlive, isWitnessed, votesOf, whyNotDown } from "./quorum";
-import { type Facts } from "../host/facts";
-import { type VoterStep } from "../membership/voterStep";
+import { counts, hasMet, isAlive, isWitnessed, votesOf, whyNotDown } from "../quorum";
+import { type Facts } from "../../host/facts";
+import { type VoterStep } from "../../membership/voterStep";
 
 export interface VoterWatchOptions {
   readonly allowQuorumLoss: boolean;

@@ -1,21 +1,21 @@
 import * as command from "@pulumi/command";
 import * as pulumi from "@pulumi/pulumi";
-import { describeDrift, nonceOf, type Work } from "../../fleet/work";
+import { describeDrift, nonceOf, type Work } from "../commandDecision";
 import { type Connection } from "../../../hosts/plan/types";
-import { briefOf, joinDetails } from "../brief";
-import { type Phase } from "../remoteText";
-import { type PhaseRunner } from "../runPhase";
+import { briefOf, joinDetails } from "../../host/brief";
+import { type Phase } from "../../host/remoteText";
+import { type PhaseRunner } from "../../host/runPhase";
 import {
   type ActivatePresent,
   type ActivateSpec,
   type PrepareSpec,
   type SecretsSpec,
-} from "../spec";
-import { type SettingLogin } from "../urlCredentials";
-import { type JoinSpec } from "../join";
-import { acceptedInput, type Ending } from "./ending";
+} from "../../host/spec";
+import { type SettingLogin } from "../../host/urlCredentials";
+import { type JoinSpec } from "../../host/join";
+import { acceptedInput, type Ending } from "./commandResult";
 import { connectionInputs } from "./connection";
-import { type Scope, TOP_LEVEL } from "../../fleet/resources/scope";
+import { type Scope, TOP_LEVEL } from "./scope";
 
 const COMPONENT = "p2p:components:P2pHost";
 
@@ -160,7 +160,7 @@ export class P2pHost {
       {
         parent: this.parent,
         dependsOn: this.last,
-        // Only a command with work to do may change: see components/fleet/work.ts.
+        // Only a command with work to do may change: see components/fleet/commandDecision.ts.
         ignoreChanges: work.kind === "needed" || isReplaced ? [] : ["*"],
         ...(isReplaced ? { hideDiffs: ["stdin"] } : {}),
         ...(phase === "join" ? { additionalSecretOutputs: ["stdin"] } : {}),

@@ -1,16 +1,16 @@
 /** One host's turn in a rollout: whether it may restart now, and what its ending means for the others. */
 
-import { type Ending } from "../../host/resources/ending";
-import { whyNotStep } from "../../membership/voterStep";
-import { allowed } from "../report/policy";
+import { type Ending } from "../../resources/commandResult";
+import { whyNotStep } from "../../../membership/voterStep";
+import { allowed } from "../../report/policy";
 import { VoterWatch } from "../voterWatch";
 import { type Turn } from "../waves";
-import { hold, type Work } from "../work";
+import { hold, type Work } from "../../commandDecision";
 import { failureOf, type HostRun } from "./hostRun";
-import { progress } from "./progress";
-import { restartOf } from "./proof";
+import { progress } from "../../resources/progress";
+import { restartOf } from "./soak";
 import { type RolloutOptions } from "./rolloutOptions";
-import { isActivated, type Task } from "./task";
+import { isActivated, type Task } from "../../resources/task";
 
 /** How a host's turn ended. */
 export type Turned = "done" | "failed" | "held" | "deferred";

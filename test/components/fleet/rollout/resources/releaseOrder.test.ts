@@ -1,18 +1,18 @@
-import { type Outcome, debtsOf } from "../../../../components/fleet/report/outcome";
-import { judge } from "../../../../components/fleet/report/policy";
+import { type Outcome, debtsOf } from "../../../../../components/fleet/report/outcome";
+import { judge } from "../../../../../components/fleet/report/policy";
 import {
   rollOut,
   type RolloutOptions,
   type Task,
-} from "../../../../components/fleet/resources/rollout";
-import { keepRunningWork } from "../../../../components/fleet/resources/runningWork";
-import { hold, type Work } from "../../../../components/fleet/work";
-import { type Facts, NOTHING_FOUND } from "../../../../components/host/facts";
-import { type RunningJob } from "../../../../components/host/facts/jobs";
-import { renderActivate, renderPrepare } from "../../../../components/host/render";
-import { specsWith } from "../../services/read";
-import { planOf } from "../../host/plans";
-import { CONNECTION, dialled, ON_MOCKS, quietly, startMocks } from "../../mocks";
+} from "../../../../../components/fleet/rollout/resources/rollout";
+import { keepRunningWork } from "../../../../../components/fleet/rollout/resources/runningWork";
+import { hold, type Work } from "../../../../../components/fleet/commandDecision";
+import { type Facts, NOTHING_FOUND } from "../../../../../components/host/facts";
+import { type RunningJob } from "../../../../../components/host/facts/jobs";
+import { renderActivate, renderPrepare } from "../../../../../components/host/render";
+import { specsWith } from "../../../services/read";
+import { planOf } from "../../../host/plans";
+import { CONNECTION, dialled, ON_MOCKS, quietly, startMocks } from "../../../mocks";
 
 const [OLD, NEW] = ["a".repeat(40), "b".repeat(40)];
 const VOTERS = ["v1", "v2", "v3"];

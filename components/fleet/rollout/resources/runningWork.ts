@@ -1,11 +1,11 @@
 /** What a run does about the jobs that its restarts would end, and what it says about them. Pure. */
 
-import { describeJobs, interruptedJobs, trainingOf } from "../../host/facts/jobs";
-import { undoesRollback } from "../../host/restart";
-import { hostList } from "../report/hostList";
-import { type RolloutSettings } from "../settings/rollout";
-import { defer, type Work } from "../work";
-import { type Task } from "./task";
+import { describeJobs, interruptedJobs, trainingOf } from "../../../host/facts/jobs";
+import { undoesRollback } from "../../../host/restart";
+import { hostList } from "../../report/hostList";
+import { type RolloutSettings } from "../../settings/rollout";
+import { defer, type Work } from "../../commandDecision";
+import { type Task } from "../../resources/task";
 
 /** Without the job's age, so that the next run has the same outputs. */
 export const TRAINING =

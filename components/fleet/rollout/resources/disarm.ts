@@ -3,12 +3,12 @@
  * otherwise undo the change.
  */
 
-import { type Connection } from "../../../hosts/plan/types";
-import { phaseText } from "../../host/remoteText";
-import { type PrepareSpec } from "../../host/spec";
-import { parseVerdict } from "../../host/verdict";
-import { runOnHost } from "../../host/probe/probe";
-import { type Ending } from "../../host/resources/ending";
+import { type Connection } from "../../../../hosts/plan/types";
+import { phaseText } from "../../../host/remoteText";
+import { type PrepareSpec } from "../../../host/spec";
+import { parseVerdict } from "../../../host/verdict";
+import { runOnHost } from "../../../host/probe/probe";
+import { type Ending } from "../../resources/commandResult";
 
 /** Time limit for new connections in milliseconds, shorter than the host's timer (payload/host/undo.py). */
 const PATIENCE_MS = 75_000;

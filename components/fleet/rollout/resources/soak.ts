@@ -1,14 +1,14 @@
 /** Which hosts would get code that no host has soaked, from their tasks. Pure. */
 
-import { trainingOf } from "../../host/facts/jobs";
-import { bringsNewCode, hasFailedBefore, runsWantedCode } from "../../host/restart";
-import { leads } from "../../leader/leadership";
+import { trainingOf } from "../../../host/facts/jobs";
+import { bringsNewCode, hasFailedBefore, runsWantedCode } from "../../../host/restart";
+import { leads } from "../../../leader/leadership";
 import { type CanaryHost } from "../canary";
-import { matchesLimit } from "../limit";
-import { isAlive, isSilent } from "../quorum";
+import { matchesLimit } from "../../limit";
+import { isAlive, isSilent } from "../../quorum";
 import { type Restart } from "../waves";
 import { type RolloutOptions } from "./rolloutOptions";
-import { type Task } from "./task";
+import { type Task } from "../../resources/task";
 
 export function restartOf(task: Task, { declared = [], leader }: RolloutOptions): Restart {
   const { name, facts } = task;

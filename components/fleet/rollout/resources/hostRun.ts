@@ -1,14 +1,14 @@
 /** One host in a rollout: its registered commands, and how they ended. */
 
 import * as pulumi from "@pulumi/pulumi";
-import { type Ending } from "../../host/resources/ending";
-import { type ActivateOptions, type HostParent, P2pHost } from "../../host/resources/p2pHost";
-import { type PhaseRunner } from "../../host/runPhase";
-import { hold, type Work } from "../work";
+import { type Ending } from "../../resources/commandResult";
+import { type ActivateOptions, type HostParent, P2pHost } from "../../resources/p2pHost";
+import { type PhaseRunner } from "../../../host/runPhase";
+import { hold, type Work } from "../../commandDecision";
 import { confirmReachable, mayCutOff } from "./disarm";
-import { progress } from "./progress";
-import { type Task, type TaskResult } from "./task";
-import { logError } from "./stackRun";
+import { progress } from "../../resources/progress";
+import { type Task, type TaskResult } from "../../resources/task";
+import { logError } from "../../resources/stackRun";
 
 const LEFT_OUT = "outside --target";
 

@@ -1,13 +1,13 @@
 import * as pulumi from "@pulumi/pulumi";
-import { missingContents } from "../../../../components/host/resources/stage";
+import { missingContents } from "../../../../../components/fleet/resources/stage";
 import {
   rollOut,
   type RolloutOptions,
   type Task,
-} from "../../../../components/fleet/resources/rollout";
-import { type Work } from "../../../../components/fleet/work";
-import { type Facts } from "../../../../components/host/facts";
-import { type Verdict } from "../../../../components/host/verdict";
+} from "../../../../../components/fleet/rollout/resources/rollout";
+import { type Work } from "../../../../../components/fleet/commandDecision";
+import { type Facts } from "../../../../../components/host/facts";
+import { type Verdict } from "../../../../../components/host/verdict";
 import {
   type Answer,
   isSecret,
@@ -18,7 +18,7 @@ import {
   CONNECTION,
   dialled,
   ON_MOCKS,
-} from "../../mocks";
+} from "../../../mocks";
 
 const NEEDED: Work = {
   kind: "needed",

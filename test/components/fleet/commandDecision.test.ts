@@ -1,4 +1,4 @@
-import { decideWork, describeDrift, factsOf } from "../../../components/fleet/work";
+import { decideWork, describeDrift, factsOf } from "../../../components/fleet/commandDecision";
 import { type Facts } from "../../../components/host/facts";
 import { type ProbeResult } from "../../../components/host/probe/types";
 

@@ -2,24 +2,24 @@
 
 import * as pulumi from "@pulumi/pulumi";
 import pLimit from "p-limit";
-import { trainingOf } from "../../host/facts/jobs";
-import { HostParent } from "../../host/resources/p2pHost";
-import { hasWork } from "../../host/resources/stage";
-import { newLeaderNotReady, oldLeaderStays } from "../../leader/handover";
-import { changesServices } from "../../host/compareServices";
+import { trainingOf } from "../../../host/facts/jobs";
+import { HostParent } from "../../resources/p2pHost";
+import { hasWork } from "../../resources/stage";
+import { newLeaderNotReady, oldLeaderStays } from "../../../leader/handover";
+import { changesServices } from "../../../host/compareServices";
 import { type CanaryChoice, type CanaryHost, chooseCanary } from "../canary";
 import { orderRestarts, type Turn } from "../waves";
-import { defer, hold, type Work } from "../work";
+import { defer, hold, type Work } from "../../commandDecision";
 import { HostRun } from "./hostRun";
-import { progress } from "./progress";
-import { canaryHosts, restartOf } from "./proof";
+import { progress } from "../../resources/progress";
+import { canaryHosts, restartOf } from "./soak";
 import { type RolloutOptions } from "./rolloutOptions";
-import { isActivated, type Task, type TaskResult } from "./task";
+import { isActivated, type Task, type TaskResult } from "../../resources/task";
 import { type Turned, Turns } from "./turns";
 
 export { failureOf } from "./hostRun";
 export { type RolloutOptions } from "./rolloutOptions";
-export { type Task, type TaskResult } from "./task";
+export { type Task, type TaskResult } from "../../resources/task";
 
 /** @returns the results of all tasks, including postponed ones */
 export async function rollOut(

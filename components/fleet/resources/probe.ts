@@ -1,15 +1,15 @@
 /** Probes the fleet, and once more those hosts of which something else has to be known than was assumed. */
 
 import { isDeepStrictEqual } from "node:util";
-import { type FleetConfig } from "../../fleet/resources/config";
-import { progress } from "../../fleet/resources/progress";
-import { factsOf } from "../../fleet/work";
+import { type FleetConfig } from "./config";
+import { progress } from "./progress";
+import { factsOf } from "../commandDecision";
 import { type FleetPlan } from "../../../hosts/plan/types";
-import { type Facts } from "../facts";
-import { probeFleet, withoutGpuCheck } from "../probe/probe";
-import { type ProbeResult } from "../probe/types";
+import { type Facts } from "../../host/facts";
+import { probeFleet, withoutGpuCheck } from "../../host/probe/probe";
+import { type ProbeResult } from "../../host/probe/types";
 import { withPython } from "./withoutPython";
-import { correctedGoal, type HostGoal, type GoalOptions } from "../../fleet/resources/goals";
+import { correctedGoal, type HostGoal, type GoalOptions } from "./goals";
 
 async function probe(
   goals: readonly HostGoal[],
