@@ -1,6 +1,6 @@
 /** Entry point of the package: the Pulumi program, and the component that it wraps. */
 
-import { Fleet } from "./components/fleet/resources/component";
-import { runProgram } from "./components/fleet/resources/program";
+import { Fleet } from "./components/program/component";
+import { runProgram } from "./components/program/program";
 
 export = Object.assign(() => runProgram(), { Fleet });

@@ -9,7 +9,7 @@ import {
   type FleetPlan,
   type HostPlan,
 } from "../hosts/plan/types";
-import { type Division } from "../components/shard/parts";
+import { type Division } from "../components/fleet/shard/parts";
 import { describeRelayed } from "../components/relay/relayed";
 import { notes } from "./helpText";
 import { INVENTORY_ARGUMENT, readInventory, printErrors } from "./inventoryFile";

@@ -1,6 +1,6 @@
 /** The stable JSON of `fleet plan --json` (docs/json.md): every host has the same keys. */
 
-import { type Division } from "../components/shard/parts";
+import { type Division } from "../components/fleet/shard/parts";
 import { NO_ADDRESSES } from "../hosts/plan/addresses";
 import { type FleetPlan, type HostPlan } from "../hosts/plan/types";
 import { maskLogins } from "../hosts/logins";

@@ -1,6 +1,6 @@
 /** The probe of `fleet status`: only the daemon's state. Compares nothing, so no release is rendered. */
 
-import { FORMER_LEADERS } from "../components/leader/part";
+import { FORMER_LEADERS } from "../components/fleet/leader/part";
 import { type DeployHostPlan } from "../hosts/plan/types";
 import { factsRequest } from "../components/host/compare";
 import { reachableFromItself, renderAbsent, startScriptOf } from "../components/host/render";

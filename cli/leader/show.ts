@@ -1,6 +1,6 @@
 /** `fleet leader` without a name: who leads, and who follows whom. */
 
-import { judgeLeadership } from "../../components/leader/leadership";
+import { judgeLeadership } from "../../components/fleet/leader/leadership";
 import { look } from "../status/command";
 import { type HostStatus, type LeaderStatus } from "../status/look";
 import { leaderLines } from "../status/text";

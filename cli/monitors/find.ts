@@ -1,7 +1,7 @@
 /** The fleet's monitors, as a command reaches them. */
 
 import { type FleetPlan } from "../../hosts/plan/types";
-import { chooseMonitors, type Monitors } from "../../components/monitoring/monitors";
+import { chooseMonitors, type Monitors } from "../../components/fleet/monitors";
 import { planOrErrors, readInventory } from "../inventoryFile";
 import { type InventoryOptions } from "../remote/target";
 import { subjectOf } from "../stack/settings";

@@ -9,7 +9,7 @@ import { describeJobs, interruptedJobs, trainingOf } from "../../components/host
 import { makeDialContext } from "../../components/ssh/dialContext";
 import { reachableFromItself } from "../../components/host/render";
 import { type RestartRequest } from "../../components/host/spec";
-import { leads } from "../../components/leader/leadership";
+import { leads } from "../../components/fleet/leader/leadership";
 import { NETWORK } from "../stack/mistakes";
 import { approve, interruptibly } from "./approval";
 import { Fleet, partition, type Probes, type Reached, runAgent } from "./fleet";

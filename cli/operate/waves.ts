@@ -4,7 +4,7 @@ import pLimit from "p-limit";
 import { isAlive, isSilent } from "../../components/fleet/quorum";
 import { type VoterWatch } from "../../components/fleet/rollout/voterWatch";
 import { orderRestarts, type Restarts, type Turn } from "../../components/fleet/rollout/waves";
-import { leads } from "../../components/leader/leadership";
+import { leads } from "../../components/fleet/leader/leadership";
 import { type VoterPlan } from "../../hosts/plan/types";
 import { type Reached } from "./fleet";
 import { type HostResult } from "./results";

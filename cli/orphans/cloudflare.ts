@@ -6,7 +6,7 @@ import {
   type CloudflareApi,
   type FoundTunnel,
 } from "../../components/tunnels/api";
-import { ENTRY_KEY, nodeKey } from "../../components/tunnels/memory";
+import { ENTRY_KEY, nodeKey } from "../../components/fleet/state/tunnels";
 import { tunnelHostname } from "../../hosts/plan/tunnelNames";
 import { recordComment, type Survey, surveyAccount } from "../../components/tunnels/survey";
 import { ownerMark, secretInToken, tunnelSecret } from "../../components/tunnels/token";

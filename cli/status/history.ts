@@ -6,7 +6,7 @@ import { PROMETHEUS_PORT } from "../../components/monitoring/prometheus";
 import { clean, record, text } from "../../components/untrusted";
 import { oneLine } from "../../components/drain/text";
 import { type HistoryEntry } from "../../components/host/facts/history";
-import { chooseMonitors, type Monitors } from "../../components/monitoring/monitors";
+import { chooseMonitors, type Monitors } from "../../components/fleet/monitors";
 import { planOrErrors, readInventory } from "../inventoryFile";
 import { subjectOf } from "../stack/settings";
 import { readReleases, type Releases, renderReleases } from "./releases";

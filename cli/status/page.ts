@@ -1,13 +1,13 @@
 /** `fleet status --html`: a page without scripts and external resources. Pure. */
 
-import { describeCheck } from "../../components/checks/text";
+import { describeCheck } from "../../components/fleet/checks/text";
 import { type FleetCost } from "../../components/cost/cost";
 import { describeSum, hasPrices, PRICE_REMEDY, unusedSums } from "../../components/cost/text";
 import { hostList } from "../../components/fleet/report/hostList";
-import { isBroken } from "../../components/leader/leadership";
-import { describeLeadership } from "../../components/leader/leadershipText";
-import { describeEndedJobs, describeOpenJobs } from "../../components/work/queueText";
-import { summarizeWork } from "../../components/work/text";
+import { isBroken } from "../../components/fleet/leader/leadership";
+import { describeLeadership } from "../../components/fleet/leader/leadershipText";
+import { describeEndedJobs, describeOpenJobs } from "../../components/fleet/work/queueText";
+import { summarizeWork } from "../../components/fleet/work/text";
 import { type Column, escape, table, time } from "./html";
 import { type FleetStatus } from "./look";
 import { hostTable } from "./pageHosts";

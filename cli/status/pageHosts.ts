@@ -8,8 +8,8 @@ import {
   describeAge,
   describeJobCounts,
   describePercent,
-} from "../../components/work/text";
-import { type NoWorkCause, type WorkStatus } from "../../components/work/types";
+} from "../../components/fleet/work/text";
+import { type NoWorkCause, type WorkStatus } from "../../components/fleet/work/types";
 import { type Column, escape, small, table, time } from "./html";
 import { type HostStatus } from "./look";
 import { byNumber } from "./providers";

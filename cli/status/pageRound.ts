@@ -2,8 +2,8 @@
 
 import { hostList } from "../../components/fleet/report/hostList";
 import { type Queue, type QueueFact } from "../../components/host/facts/queue";
-import { describeAge } from "../../components/work/text";
-import { type Problem } from "../../components/work/types";
+import { describeAge } from "../../components/fleet/work/text";
+import { type Problem } from "../../components/fleet/work/types";
 import { type Column, escape, small, table } from "./html";
 import { groupProblems, REMEDIES } from "./problems";
 import {

@@ -1,7 +1,7 @@
 /** The section `problems` of `fleet status`, and what to do about each kind. */
 
 import { hostList } from "../../components/fleet/report/hostList";
-import { type Problem } from "../../components/work/types";
+import { type Problem } from "../../components/fleet/work/types";
 import { renderTable } from "../table";
 import { colour } from "../terminal";
 import { INDENT } from "./section";

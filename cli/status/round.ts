@@ -2,14 +2,14 @@
 
 import { type Lag, lagOf } from "../../components/copies/lag";
 import { type Facts } from "../../components/host/facts";
-import { type Leadership } from "../../components/leader/leadership";
+import { type Leadership } from "../../components/fleet/leader/leadership";
 import { workAlerts, type WorkAlerts } from "../../components/monitoring/settings";
 import { judgeServices, type ServiceStatus } from "../../components/services/status";
 import { type CopiesFact } from "../../components/host/facts/transfers";
-import { queueOf, workProblems } from "../../components/work/problems";
+import { queueOf, workProblems } from "../../components/fleet/work/problems";
 import { type QueueFact } from "../../components/host/facts/queue";
-import { describeAge } from "../../components/work/text";
-import { type Problem } from "../../components/work/types";
+import { describeAge } from "../../components/fleet/work/text";
+import { type Problem } from "../../components/fleet/work/types";
 
 type Results = NonNullable<NonNullable<Facts["paths"]>["results"]>;
 

@@ -2,7 +2,7 @@
 
 import { hostList } from "../../components/fleet/report/hostList";
 import { type Queue, type QueueFact } from "../../components/host/facts/queue";
-import { describeQueue } from "../../components/work/queueText";
+import { describeQueue } from "../../components/fleet/work/queueText";
 import { colour } from "../terminal";
 import { copyRows, describeLag, type RoundHost, serviceRows } from "./round";
 import { INDENT, indentedTable, moreRows, SHOWN_ROWS } from "./section";

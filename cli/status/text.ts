@@ -1,12 +1,12 @@
 /** `fleet status` as text for a terminal. */
 
-import { describeCheck } from "../../components/checks/text";
+import { describeCheck } from "../../components/fleet/checks/text";
 import { describeCost } from "../../components/cost/text";
 import { hostList } from "../../components/fleet/report/hostList";
 import { GPU_REMEDY } from "../../components/host/facts/gpu";
 import { describeIdentity } from "../../components/identity/status";
-import { isBroken } from "../../components/leader/leadership";
-import { describeLeadership } from "../../components/leader/leadershipText";
+import { isBroken } from "../../components/fleet/leader/leadership";
+import { describeLeadership } from "../../components/fleet/leader/leadershipText";
 import { describePaths, lastOf, type PathsStatus } from "../../components/paths/health";
 import { describeRelayed } from "../../components/relay/relayed";
 import { minute } from "../../components/fleet/report/text";

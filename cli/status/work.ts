@@ -1,14 +1,14 @@
 /** The section `work` of `fleet status`. */
 
-import { jobCount } from "../../components/work/judge";
+import { jobCount } from "../../components/fleet/work/judge";
 import {
   describeActivity,
   describeAge,
   describePercent,
   remedyOf,
   summarizeWork,
-} from "../../components/work/text";
-import { type WorkStatus } from "../../components/work/types";
+} from "../../components/fleet/work/text";
+import { type WorkStatus } from "../../components/fleet/work/types";
 import { colour } from "../terminal";
 import { type HostStatus } from "./look";
 import { INDENT, indentedTable } from "./section";

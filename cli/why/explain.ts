@@ -1,16 +1,16 @@
 /** Gathers what status has found about one host. Pure; every verdict is that of `fleet status`. */
 
-import { type FailedCheck } from "../../components/checks/text";
+import { type FailedCheck } from "../../components/fleet/checks/text";
 import { describeDrain } from "../../components/drain/text";
 import { type Facts } from "../../components/host/facts";
 import { type HistoryEntry } from "../../components/host/facts/history";
 import { type RunningJob } from "../../components/host/facts/jobs";
 import { type ProbeResult, type UnreachableKind } from "../../components/host/probe/types";
-import { isBroken } from "../../components/leader/leadership";
-import { describeLeadership } from "../../components/leader/leadershipText";
+import { isBroken } from "../../components/fleet/leader/leadership";
+import { describeLeadership } from "../../components/fleet/leader/leadershipText";
 import { type Sighting, sightingOf } from "../../components/selfManaged/sighting";
 import { type QueueNodeRow } from "../../components/host/facts/queue";
-import { type NoWorkCause, type Problem } from "../../components/work/types";
+import { type NoWorkCause, type Problem } from "../../components/fleet/work/types";
 import { hostPort } from "../../hosts/plan/addresses";
 import { type Finding, formatPath } from "../../hosts/finding";
 import { type ShownAction, shownAction } from "../../hosts/plan/selfManaged";

@@ -2,8 +2,8 @@
 
 import { type NodeState } from "../../components/fleet/report/state";
 import { GPU_REMEDY } from "../../components/host/facts/gpu";
-import { remedyOf } from "../../components/work/text";
-import { type Problem } from "../../components/work/types";
+import { remedyOf } from "../../components/fleet/work/text";
+import { type Problem } from "../../components/fleet/work/types";
 import { shellWord } from "../../hosts/finding";
 import { type InventoryOptions } from "../remote/target";
 import { REMEDIES } from "../status/problems";

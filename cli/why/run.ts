@@ -3,8 +3,8 @@
 import { isAlive, isWitnessed } from "../../components/fleet/quorum";
 import { type Facts } from "../../components/host/facts";
 import { type ProbeResult } from "../../components/host/probe/types";
-import { stacksOfHosts } from "../../components/shard/parts";
-import { dependsOnAllHosts } from "../../components/work/problems";
+import { stacksOfHosts } from "../../components/fleet/shard/parts";
+import { dependsOnAllHosts } from "../../components/fleet/work/problems";
 import { formatFinding, quote } from "../../hosts/finding";
 import { type Inventory, loadInventory } from "../../hosts/inventory";
 import { isSelfManaged } from "../../hosts/plan/selfManaged";

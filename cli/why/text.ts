@@ -1,14 +1,14 @@
 /** `fleet why` as text for a terminal. */
 
-import { describeCheck } from "../../components/checks/text";
+import { describeCheck } from "../../components/fleet/checks/text";
 import { oneLine } from "../../components/drain/text";
 import { hostList } from "../../components/fleet/report/hostList";
 import { minute } from "../../components/fleet/report/text";
 import { describeJobs } from "../../components/host/facts/jobs";
-import { describeLeadership } from "../../components/leader/leadershipText";
+import { describeLeadership } from "../../components/fleet/leader/leadershipText";
 import { describePaths } from "../../components/paths/health";
-import { describeNodeJobs } from "../../components/work/queueText";
-import { describeActivity, describePercent, describeWork } from "../../components/work/text";
+import { describeNodeJobs } from "../../components/fleet/work/queueText";
+import { describeActivity, describePercent, describeWork } from "../../components/fleet/work/text";
 import { escapeControls } from "../../hosts/finding";
 import { describeLag, describeService as describeTeamService } from "../status/round";
 import { renderTable } from "../table";

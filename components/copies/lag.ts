@@ -2,7 +2,7 @@
 
 import { plural, size } from "../drain/text";
 import { type CopiesFact } from "../host/facts/transfers";
-import { describeAge } from "../work/text";
+import { describeAge } from "../fleet/work/text";
 
 export interface Lag {
   readonly files: number;

@@ -7,7 +7,7 @@ import { findProvider } from "../../hosts/providers";
 import { isGoneWord } from "../../hosts/status";
 import { groupBy } from "../fleet/report/groupBy";
 import { type NodeState } from "../fleet/report/state";
-import { type WorkStatus } from "../work/types";
+import { type WorkStatus } from "../fleet/work/types";
 
 export interface Price {
   readonly perHour: number;

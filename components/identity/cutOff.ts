@@ -2,7 +2,7 @@
 
 import { hostList } from "../fleet/report/hostList";
 import { type Entries, isReady, type Seen } from "./members";
-import { type IdentityMemory } from "./memory";
+import { type IdentityMemory } from "../fleet/state/identity";
 
 export interface Change {
   readonly last: Pick<IdentityMemory, "mode" | "roots" | "nodes"> | undefined;

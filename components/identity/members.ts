@@ -3,8 +3,8 @@
 import { losesCertificate } from "../../hosts/plan/action";
 import { type DeployHostPlan, type FleetPlan } from "../../hosts/plan/types";
 import { type Facts } from "../host/facts";
-import { type NodeEntry, type Role } from "../paths/nodes";
-import { type ActiveMode } from "./memory";
+import { type NodeEntry, type Role } from "../fleet/nodes/list";
+import { type ActiveMode } from "../fleet/state/identity";
 
 /** The probe's facts by host; undefined if a host could not be probed. */
 export type Seen = ReadonlyMap<string, Pick<Facts, "paths"> | undefined>;

@@ -1,6 +1,6 @@
 /** The mode of a run, where `p2p:identity` may be unset. Pure. */
 
-import { type ActiveMode } from "./memory";
+import { type ActiveMode } from "../fleet/state/identity";
 import { type IdentityConditions, type IdentityMode } from "./settings";
 
 export interface ModeConditions extends IdentityConditions {

@@ -2,7 +2,7 @@
 
 import { type FleetPlan } from "../../hosts/plan/types";
 import { hostList } from "../fleet/report/hostList";
-import { type IdentityMemory } from "./memory";
+import { type IdentityMemory } from "../fleet/state/identity";
 
 interface Notice {
   readonly light: "green" | "yellow";

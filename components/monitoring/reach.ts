@@ -6,7 +6,7 @@ import { type DeployHostPlan, type FleetPlan } from "../../hosts/plan/types";
 import { type ReservedPort } from "../host/spec";
 import { type FleetSettings } from "../fleet/settings/fleetSettings";
 import { type MonitoringSettings } from "./settings";
-import { type Monitors } from "./monitors";
+import { type Monitors } from "../fleet/monitors";
 
 /** A monitor's own host answers at `ownPort` of its loopback: no path leads from a node to itself. */
 export type Reach = {

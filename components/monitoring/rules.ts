@@ -5,8 +5,8 @@ import { type FleetPlan } from "../../hosts/plan/types";
 import { DISK_FREE_SHARE } from "../host/notes/disk";
 import { readSource } from "../host/sources";
 import { type AlertedMember, memberRules } from "../selfManaged/alertRules";
-import { GPU_IDLE_PERCENT, GPU_STALLED_PERCENT } from "../work/judge";
-import { FAILURES_IN_A_ROW, START_MARGIN_SECONDS } from "../work/problems";
+import { GPU_IDLE_PERCENT, GPU_STALLED_PERCENT } from "../fleet/work/judge";
+import { FAILURES_IN_A_ROW, START_MARGIN_SECONDS } from "../fleet/work/problems";
 import { workAlerts, type WorkAlerts } from "./settings";
 
 export interface RulesOptions {

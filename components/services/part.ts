@@ -5,7 +5,7 @@ import { matchesLimit } from "../fleet/limit";
 import { EMPTY_PART } from "../host/hostPart";
 import { VENV_PYTHON } from "../host/names";
 import { type HostPart, type TeamService } from "../host/spec";
-import { FORWARDER_STATE } from "../leader/part";
+import { FORWARDER_STATE } from "../fleet/leader/part";
 import { NODES } from "../paths/part";
 import { type Services, type ServiceSettings } from "./settings";
 

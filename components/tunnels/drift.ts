@@ -5,7 +5,7 @@ import { type Groups } from "./access";
 import { type FoundPolicy } from "./api";
 import { ingressRules, type IngressRule } from "./ingress";
 import { recordDifferences, wantedRecord } from "./make";
-import { type RememberedTunnel } from "./memory";
+import { type RememberedTunnel } from "../fleet/state/tunnels";
 import { type FoundAccess, type Survey } from "./survey";
 
 /** A tunnel's state after the last run. */

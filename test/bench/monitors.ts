@@ -32,7 +32,7 @@ import {
   renderAlertmanager,
   SLACK_WEBHOOK,
 } from "../../components/monitoring/alertmanager";
-import { chooseMonitors } from "../../components/monitoring/monitors";
+import { chooseMonitors } from "../../components/fleet/monitors";
 import { renderPrometheus, renderTargets } from "../../components/monitoring/prometheus";
 import { renderRules } from "../../components/monitoring/rules";
 import { inventoryOf } from "./syntheticInventory";

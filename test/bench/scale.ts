@@ -7,8 +7,8 @@
 
 import { gzipSync } from "node:zlib";
 import { planOutputs } from "../../components/fleet/resources/outputs";
-import { renderNodes } from "../../components/paths/nodes";
-import { divisionOf } from "../../components/shard/parts";
+import { renderNodes } from "../../components/fleet/nodes/list";
+import { divisionOf } from "../../components/fleet/shard/parts";
 import { loadInventory } from "../../hosts/inventory";
 import { inventoryOf } from "./syntheticInventory";
 

@@ -3,7 +3,7 @@
 import { type FleetStatus, type HostStatus } from "../../cli/status/look";
 import { fleetCost, priceOf } from "../../components/cost/cost";
 import { type Queue } from "../../components/host/facts/queue";
-import { type WorkStatus } from "../../components/work/types";
+import { type WorkStatus } from "../../components/fleet/work/types";
 import { loadInventory } from "../../hosts/inventory";
 
 export const EXAMPLE_TIME = new Date("2026-12-01T09:30:00Z");

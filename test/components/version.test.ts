@@ -5,7 +5,7 @@ import * as pulumi from "@pulumi/pulumi";
 import { stateOf } from "../../cli/orphans/stack";
 import { FLEET_TYPE, packRecord, recordIn } from "../../components/fleet/record";
 import { renderText } from "../../components/fleet/report/text";
-import { Fleet } from "../../components/fleet/resources/component";
+import { Fleet } from "../../components/program/component";
 import { readConfig } from "../../components/fleet/resources/config";
 import { FleetResource } from "../../components/fleet/resources/fleetResource";
 import { argumentSource } from "../../components/fleet/resources/source";

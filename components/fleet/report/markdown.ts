@@ -1,6 +1,6 @@
 /** The recap as Markdown, for a pull request or a wiki. */
 
-import { describeCheck } from "../../checks/text";
+import { describeCheck } from "../checks/text";
 import { foldRecap } from "./foldRecap";
 import { hostList } from "./hostList";
 import { cell, inline } from "./markdownText";

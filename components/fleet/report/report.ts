@@ -1,9 +1,9 @@
 /** The recap of a run as one object, from which the terminal and Markdown texts are made. */
 
 import { type VoterPlan } from "../../../hosts/plan/types";
-import { type FailedCheck } from "../../checks/text";
+import { type FailedCheck } from "../checks/text";
 import { groupBy } from "./groupBy";
-import { type Leadership } from "../../leader/leadership";
+import { type Leadership } from "../leader/leadership";
 import { type Debt, type Outcome, type OutcomeKind } from "./outcome";
 import { type Judgement } from "./policy";
 import { limitFor } from "./retry";

@@ -7,9 +7,9 @@
 import { type Facts } from "../../host/facts";
 import { jobRemarks } from "../../host/facts/jobs";
 import { type ProbeResult } from "../../host/probe/types";
-import { hangRemark } from "../../watchdog/remark";
-import { workRemark } from "../../work/text";
-import { type WorkStatus } from "../../work/types";
+import { hangRemark } from "./hangRemark";
+import { workRemark } from "../work/text";
+import { type WorkStatus } from "../work/types";
 import { CRASH_LOOP, isAlive, isSilent } from "../quorum";
 import { refusalOf } from "./work";
 

@@ -1,6 +1,6 @@
 /** The recap as text for a terminal. */
 
-import { describeCheck } from "../../checks/text";
+import { describeCheck } from "../checks/text";
 import { ALIKE, foldRecap } from "./foldRecap";
 import { groupBy } from "./groupBy";
 import { hostList } from "./hostList";

@@ -2,8 +2,8 @@
 
 import * as pulumi from "@pulumi/pulumi";
 import { loginsInClear } from "../../host/urlCredentials";
-import { type FromVoters } from "../../shard/resources/types";
-import { readPartSettings } from "../../shard/sharedSettings";
+import { type FromVoters } from "../shard/resources/types";
+import { readPartSettings } from "../shard/sharedSettings";
 import { type FleetSettings, readSettings } from "../settings/fleetSettings";
 import { type SecretName, secretsInClear } from "../settings/secrets";
 import { type Scope, TOP_LEVEL } from "./scope";

@@ -16,7 +16,7 @@ import { runPhase } from "../../host/runPhase";
 import { operatorName } from "../operator";
 import { factsOf } from "../commandDecision";
 import { type ProbeResult } from "../../host/probe/types";
-import { partOf } from "../../shard/parts";
+import { partOf } from "../shard/parts";
 import { carriesTransfers } from "../../transfers/mode";
 import { strayNames } from "../settings/strayNames";
 import { type CommonOutputs, Features, type RunStart } from "./feature";

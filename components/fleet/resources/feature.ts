@@ -3,7 +3,7 @@
 import { type FleetConfig } from "./config";
 import { type Inventory } from "../../../hosts/inventory";
 import { type DeployHostPlan, type FleetPlan } from "../../../hosts/plan/types";
-import { type KnownAddresses } from "../../paths/routes";
+import { type KnownAddresses } from "../nodes/routes";
 import { type Facts } from "../../host/facts";
 import { type Machine } from "../../host/machine";
 import { type HostPart } from "../../host/spec";

@@ -1,7 +1,7 @@
-/** Loads what the features of components/features.ts add to a run. */
+/** Loads what the features of components/program/features.ts add to a run. */
 
 import { basename } from "node:path";
-import { FEATURES } from "../../features";
+import { FEATURES } from "../../program/features";
 import { type Feature } from "./feature";
 
 export function loadFeatures(): Feature[] {

@@ -1,7 +1,7 @@
 /** A fleet's resource: the parent of all others, and where its state is kept from one run to the next. */
 
 import * as pulumi from "@pulumi/pulumi";
-import { readFleetConfig } from "../../shard/resources/fromVoters";
+import { readFleetConfig } from "../shard/resources/fromVoters";
 import { pathInFleet, placeFleet, type Placement, resourcesOf } from "../placement";
 import { FLEET_TYPE, nameInUrn, type Outputs, packRecord, whyStackTooNew } from "../record";
 import { STACK_ADVICE } from "../../version";

@@ -12,11 +12,11 @@ import { type TailnetFact } from "../../host/facts";
 import { type Machine } from "../../host/machine";
 import { type TailnetMemory } from "../../tailnet/plannedKeys";
 import { type GuestsOutput } from "../../rentals/guestList";
-import { type IdentityMemory } from "../../identity/memory";
-import { type LeaderMemory } from "../../leader/memory";
-import { type LeftNumber } from "../../paths/numbers";
-import { isMapped, type KnownAddresses, type Route, routesTo } from "../../paths/routes";
-import { type TunnelMemory } from "../../tunnels/memory";
+import { type IdentityMemory } from "../state/identity";
+import { type LeaderMemory } from "../leader/memory";
+import { type LeftNumber } from "../nodes/numbers";
+import { isMapped, type KnownAddresses, type Route, routesTo } from "../nodes/routes";
+import { type TunnelMemory } from "../state/tunnels";
 import { type ShownAction } from "../../../hosts/plan/selfManaged";
 import { type FolderOutput } from "../../selfManaged/member";
 

@@ -2,14 +2,14 @@
 
 import { type Outputs } from "../record";
 import { type Debt } from "../report/outcome";
-import { type IdentityMemory } from "../../identity/memory";
-import { type LeaderMemory, memoryFromNodeConf } from "../../leader/memory";
+import { type IdentityMemory } from "../state/identity";
+import { type LeaderMemory, memoryFromNodeConf } from "../leader/memory";
 import { NO_MEMORY, type TailnetMemory } from "../../tailnet/plannedKeys";
-import { type KnownNumbers, type LeftNumber } from "../../paths/numbers";
+import { type KnownNumbers, type LeftNumber } from "../nodes/numbers";
 import { type GuestsOutput } from "../../rentals/guestList";
 import { type Machine } from "../../host/machine";
 import { type DeviceOutput, type HostOutput, type VoterOutputs } from "./outputs";
-import { type TunnelMemory } from "../../tunnels/memory";
+import { type TunnelMemory } from "../state/tunnels";
 
 /**
  * What the stack's state looks like: 1 has a component for each host, 2 one for all of them, which makes runs faster. A

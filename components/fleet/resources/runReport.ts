@@ -1,8 +1,8 @@
 /** The result of a run: the outcome of every host, the recap and the stack's outputs. */
 
 import * as pulumi from "@pulumi/pulumi";
-import { checkFleet } from "../../checks/resources/afterRun";
-import { summarizeChecks } from "../../checks/text";
+import { checkFleet } from "../checks/resources/afterRun";
+import { summarizeChecks } from "../checks/text";
 import { exposedHosts } from "./exposed";
 import { type FleetConfig } from "./config";
 import { isolatedNodes, withIsolated } from "../report/isolation";
@@ -13,7 +13,7 @@ import { makeRecap } from "../report/report";
 import { THIS_VERSION, VERSION } from "../../version";
 import { versionNotes } from "../report/versions";
 import { type FleetPlan } from "../../../hosts/plan/types";
-import { waitsForVoters } from "../../membership/messages";
+import { waitsForVoters } from "../membership/messages";
 import { machineOf } from "../../host/machine";
 import {
   type CommonOutputs,
@@ -24,7 +24,7 @@ import {
   type RunStart,
 } from "./feature";
 import { TOKEN_MISSING } from "./fleetToken";
-import { judgeLeader } from "../../leader/resources/recap";
+import { judgeLeader } from "../leader/resources/recap";
 import { outcomesOf, withMember } from "./outcomes";
 import { type FleetOutputs, planOutputs } from "./outputs";
 import { type PreviousRun } from "./previousRun";

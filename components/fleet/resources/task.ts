@@ -6,7 +6,7 @@ import { type Connection } from "../../../hosts/plan/types";
 import { type Facts } from "../../host/facts";
 import { type ActivateSpec, type PrepareSpec, type SecretsSpec } from "../../host/spec";
 import { type SettingLogin } from "../../host/urlCredentials";
-import { type VoterStep } from "../../membership/voterStep";
+import { type VoterStep } from "../membership/voterStep";
 import { type JoinSpec } from "../../host/join";
 import { type ProbeTarget } from "../../host/probe/types";
 import { type Ending } from "./commandResult";

@@ -2,7 +2,7 @@
 
 import { counts, hasMet, isAlive, isWitnessed, votesOf, whyNotDown } from "../quorum";
 import { type Facts } from "../../host/facts";
-import { type VoterStep } from "../../membership/voterStep";
+import { type VoterStep } from "../membership/voterStep";
 
 export interface VoterWatchOptions {
   readonly allowQuorumLoss: boolean;

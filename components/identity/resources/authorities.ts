@@ -4,10 +4,10 @@ import * as pulumi from "@pulumi/pulumi";
 import { ConfigError } from "../../fleet/resources/config";
 import { type RunStart } from "../../fleet/resources/feature";
 import { textOf } from "../../fleet/resources/secretText";
-import { wasDeployed } from "../../membership/dropped";
+import { wasDeployed } from "../../fleet/membership/dropped";
 import { type Authority, authorityOf } from "../certificates";
 import { secretLines, whyUnusableSecret } from "../keys";
-import { type ActiveMode } from "../memory";
+import { type ActiveMode } from "../../fleet/state/identity";
 import { decideMode } from "../mode";
 
 export interface Authorities {

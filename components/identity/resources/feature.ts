@@ -2,7 +2,7 @@
 
 import * as pulumi from "@pulumi/pulumi";
 import { type Feature, type FeatureRun } from "../../fleet/resources/feature";
-import { isChangeHeld } from "../../membership/resources/feature";
+import { isChangeHeld } from "../../fleet/membership/resources/feature";
 import { splitWarning } from "../cutOff";
 import { rentedVotersWarning, workerRelaysWarning } from "../warnings";
 import { openAuthorities } from "./authorities";

@@ -12,13 +12,13 @@ import {
 import { ConfigError } from "../../fleet/resources/config";
 import { type Task } from "../../fleet/resources/task";
 import { canonicalJson, sha256 } from "../../host/digest";
-import { assignLeader } from "../../leader/memory";
-import { wasDeployed } from "../../membership/dropped";
-import { type NodeList } from "../../paths/nodes";
+import { assignLeader } from "../../fleet/leader/memory";
+import { wasDeployed } from "../../fleet/membership/dropped";
+import { type NodeList } from "../../fleet/nodes/list";
 import { type Issued, nodeCertificate } from "../certificates";
 import { cutOffNodes, describeCutOff, hasOldForwarders, splitWarning } from "../cutOff";
 import { type Seen, withIdentities } from "../members";
-import { type ActiveMode, type IdentityMemory } from "../memory";
+import { type ActiveMode, type IdentityMemory } from "../../fleet/state/identity";
 import { listNotices, type ListReach } from "../notices";
 import { type HostIdentity } from "../part";
 import { decideSerial } from "../serial";

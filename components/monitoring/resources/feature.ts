@@ -4,7 +4,7 @@ import * as pulumi from "@pulumi/pulumi";
 import { hasLogin, splitLogins } from "../../../hosts/logins";
 import { type FleetConfig } from "../../fleet/resources/config";
 import { DISCORD_WEBHOOK, RECEIVER_SECRET, SLACK_WEBHOOK, WATCHDOG_URL } from "../alertmanager";
-import { chooseMonitors, unusableMonitors } from "../monitors";
+import { chooseMonitors, unusableMonitors } from "../../fleet/monitors";
 import {
   alertmanagerConfig,
   SECRET_CONFIG,
@@ -17,7 +17,7 @@ import { renderTargets } from "../prometheus";
 import { monitoringNotes, reachOf } from "../reach";
 import { renderRules } from "../rules";
 import { exporterProgram } from "../exporter";
-import { isWatched } from "../../paths/nodes";
+import { isWatched } from "../../fleet/nodes/list";
 import { sha256 } from "../../host/digest";
 import { joinParts } from "../../host/hostPart";
 import { type Feature } from "../../fleet/resources/feature";

@@ -1,6 +1,6 @@
 /** Path forwarders on every host, and node numbers. */
 
-import { rememberLeft } from "../numbers";
+import { rememberLeft } from "../../fleet/nodes/numbers";
 import { type Feature } from "../../fleet/resources/feature";
 import { identityOf } from "../../identity/resources/feature";
 import { guestsHead } from "../../rentals/guestList";

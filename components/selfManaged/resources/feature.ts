@@ -4,7 +4,7 @@ import * as pulumi from "@pulumi/pulumi";
 import { selfManagedHosts } from "../../../hosts/plan/selfManaged";
 import { type Feature, type FeatureRun, type Notice } from "../../fleet/resources/feature";
 import { type GoalOptions, presentGoal } from "../../fleet/resources/goals";
-import { wasDeployed } from "../../membership/dropped";
+import { wasDeployed } from "../../fleet/membership/dropped";
 import { renderFolder } from "./folder";
 import { awaitingFolders } from "./handover";
 import { judgeMember, type Member } from "../member";

@@ -2,13 +2,13 @@
 
 import * as pulumi from "@pulumi/pulumi";
 import { type FleetConfig } from "../../fleet/resources/config";
-import { shardFaults } from "../parts";
-import { isShared, SHARED_SECRETS } from "../sharedSettings";
+import { shardFaults } from "../../fleet/shard/parts";
+import { isShared, SHARED_SECRETS } from "../../fleet/shard/sharedSettings";
 import { SETTINGS } from "../../fleet/settings/schema";
 import { type CommonOutputs, type Feature, type FeatureRun } from "../../fleet/resources/feature";
 import { textOf } from "../../fleet/resources/secretText";
 import { accessTokenOf } from "../../tunnels/resources/feature";
-import { type Shared } from "./types";
+import { type Shared } from "../../fleet/shard/resources/types";
 
 export const shardFeature: Feature = ({ config, plan, part }, before = []) => {
   const { shard } = config;

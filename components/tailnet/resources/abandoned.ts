@@ -5,7 +5,7 @@ import { isGone } from "../../../hosts/plan/action";
 import { findProvider } from "../../../hosts/providers";
 import { type RunEnd, type RunStart } from "../../fleet/resources/feature";
 import { isForeign } from "../../host/machine";
-import { type Revocation } from "../../membership/revoked";
+import { type Revocation } from "../../fleet/membership/revoked";
 import { TailnetApiError } from "../http";
 import { devicesOfLeftHost, type KnownDevices } from "../leftDevices";
 import { tailnetApi } from "./settings";

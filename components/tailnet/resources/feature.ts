@@ -1,8 +1,8 @@
 /** Joins every host to a tailnet. */
 
 import { isGone } from "../../../hosts/plan/action";
-import { isChangeHeld } from "../../membership/resources/feature";
-import { revocationsIn } from "../../membership/resources/revoked";
+import { isChangeHeld } from "../../fleet/membership/resources/feature";
+import { revocationsIn } from "../../identity/resources/revoked";
 import { openAuthorities } from "../../identity/resources/authorities";
 import { type Feature, type RunEnd } from "../../fleet/resources/feature";
 import {

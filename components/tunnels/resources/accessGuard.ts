@@ -7,7 +7,7 @@ import { type AccessSettings } from "../settings";
 import { type Groups, groupNames, standingTokens } from "../access";
 import { type AccessKind, type CloudflareApi } from "../api";
 import { accessDrift, type AccessDrift } from "../drift";
-import { type TunnelMemory } from "../memory";
+import { type TunnelMemory } from "../../fleet/state/tunnels";
 import { type Kind, type KnownObjects } from "../stateEntries";
 import { type FoundAccess } from "../survey";
 import { type Guards, roleOf, type ServiceToken, TunnelAccess } from "./access";

@@ -4,7 +4,7 @@ import * as pulumi from "@pulumi/pulumi";
 import { CloudflareApi } from "../api";
 import { CloudflareError } from "../http";
 import { CLOUDFLARE_SETTINGS, type CloudflareSetting, cloudflareCredentials } from "../credentials";
-import { type RememberedTunnel } from "../memory";
+import { type RememberedTunnel } from "../../fleet/state/tunnels";
 import { providerSettings, type Scope } from "../../fleet/resources/scope";
 import { messageOf, report } from "./ownership";
 

@@ -1,8 +1,8 @@
 /** A Cloudflare tunnel and a DNS name for every node. */
 
 import { type Feature, type FeatureRun } from "../../fleet/resources/feature";
-import { isChangeHeld } from "../../membership/resources/feature";
-import { revocationsIn } from "../../membership/resources/revoked";
+import { isChangeHeld } from "../../fleet/membership/resources/feature";
+import { revocationsIn } from "../../identity/resources/revoked";
 import { openFleetTunnels } from "./fleetTunnels";
 import { hasRunFailed } from "../../fleet/resources/stackRun";
 

@@ -7,7 +7,7 @@ import * as pulumi from "@pulumi/pulumi";
 import { type Facts } from "../../host/facts";
 import { type Secret } from "../part";
 import { type CloudflareApi } from "../api";
-import { type TunnelMemory } from "../memory";
+import { type TunnelMemory } from "../../fleet/state/tunnels";
 import { recordComment, type Survey } from "../survey";
 import { contentDigest } from "../token";
 import { type Guards } from "./access";

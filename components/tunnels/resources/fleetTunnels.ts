@@ -2,7 +2,7 @@
 
 import { type FleetConfig } from "../../fleet/resources/config";
 import { type FleetPlan } from "../../../hosts/plan/types";
-import { type TunnelMemory } from "../memory";
+import { type TunnelMemory } from "../../fleet/state/tunnels";
 import { NO_TUNNELS, planTunnels } from "../plan";
 import { textOf } from "../../fleet/resources/secretText";
 import { otherStacks } from "./otherStacks";

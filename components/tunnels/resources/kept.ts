@@ -1,7 +1,7 @@
 /** Which tunnels of the last run stay although their host is not deployed, and which go while it may still run. */
 
 import { isGone } from "../../../hosts/plan/action";
-import { ENTRY_KEY, nodeOfKey, type RememberedTunnel } from "../memory";
+import { ENTRY_KEY, nodeOfKey, type RememberedTunnel } from "../../fleet/state/tunnels";
 import { type Survey } from "../survey";
 import { type TunnelsArgs } from "./types";
 

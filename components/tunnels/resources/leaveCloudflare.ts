@@ -1,7 +1,7 @@
 /** For a stack without tunnels: prepares the remaining ones for their deletion by the engine. */
 
 import * as pulumi from "@pulumi/pulumi";
-import { type TunnelMemory } from "../memory";
+import { type TunnelMemory } from "../../fleet/state/tunnels";
 import { KnownObjects } from "../stateEntries";
 import { existing, surveyAccount } from "../survey";
 import { forget, stateEntries } from "./engineState";

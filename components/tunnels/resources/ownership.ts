@@ -3,7 +3,7 @@
 import * as pulumi from "@pulumi/pulumi";
 import { adoptionOf } from "../settings";
 import { adoptableRecord, checkAdoptableTunnel } from "../make";
-import { ENTRY_KEY, nodeKey, nodeOfKey } from "../memory";
+import { ENTRY_KEY, nodeKey, nodeOfKey } from "../../fleet/state/tunnels";
 import {
   KnownObjects,
   type Registration,

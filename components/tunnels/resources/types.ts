@@ -5,7 +5,7 @@ import { type Facts } from "../../host/facts";
 import { type HostPart } from "../../host/spec";
 import { type CloudflareSettings } from "../settings";
 import { type CloudflareApi } from "../api";
-import { type TunnelMemory } from "../memory";
+import { type TunnelMemory } from "../../fleet/state/tunnels";
 import { type Secret } from "../part";
 import { type TunnelPlan } from "../plan";
 import { type Notice } from "../../fleet/resources/feature";

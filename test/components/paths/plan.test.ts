@@ -2,7 +2,7 @@ import { readdirSync } from "node:fs";
 import { join } from "node:path";
 import { loadInventory } from "../../../hosts/inventory";
 import { type DeployHostPlan, type FleetPlan } from "../../../hosts/plan/types";
-import { renderNodes } from "../../../components/paths/nodes";
+import { renderNodes } from "../../../components/fleet/nodes/list";
 import {
   FLEET_CERTIFICATES,
   FLEET_SECRET,

@@ -3,14 +3,14 @@
 import { type Task } from "../../../components/fleet/resources/task";
 import { VoterWatch } from "../../../components/fleet/rollout/voterWatch";
 import { type Facts } from "../../../components/host/facts";
-import { runningOf } from "../../../components/membership/running";
+import { runningOf } from "../../../components/fleet/membership/running";
 import { awaitingFolders } from "../../../components/selfManaged/resources/handover";
 import { judgeMember, type MemberInput } from "../../../components/selfManaged/member";
 import { type Sighting, sightingOf } from "../../../components/selfManaged/sighting";
 import { loadInventory } from "../../../hosts/inventory";
 import { type FleetPlan } from "../../../hosts/plan/types";
-import { daemon, stopped } from "../leader/daemons";
-import { judgeLeadership } from "../../../components/leader/leadership";
+import { daemon, stopped } from "../fleet/leader/daemons";
+import { judgeLeadership } from "../../../components/fleet/leader/leadership";
 
 interface View {
   /** Age of studio's last heartbeat. */

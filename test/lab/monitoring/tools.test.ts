@@ -13,8 +13,8 @@ import { renderPrometheus, renderTargets } from "../../../components/monitoring/
 import { renderRules } from "../../../components/monitoring/rules";
 import { type FleetPlan } from "../../../hosts/plan/types";
 import { daemonRuleTests } from "../../components/fleet/report/daemonCases";
-import { limitRuleTests } from "../../components/work/cases";
-import { problemRuleTests } from "../../components/work/problemCases";
+import { limitRuleTests } from "../../components/fleet/work/cases";
+import { problemRuleTests } from "../../components/fleet/work/problemCases";
 import { PAIR } from "../../components/monitoring/pair";
 import { planOf } from "../../components/host/plans";
 
@@ -79,13 +79,13 @@ const ALL: AlertmanagerOptions = {
     });
 
     it("tell of nodes that do not work, with the causes that fleet status names", () => {
-      cpSync("test/components/work/alerts.test.yml", join(folder, "work.test.yml"));
+      cpSync("test/components/fleet/work/alerts.test.yml", join(folder, "work.test.yml"));
       write("limits.test.yml", JSON.stringify(limitRuleTests()));
       expectWell("promtool", "test", "rules", "work.test.yml", "limits.test.yml");
     });
 
     it("tell of the problems that fleet status --strict fails for", () => {
-      cpSync("test/components/work/problemAlerts.test.yml", join(folder, "messages.test.yml"));
+      cpSync("test/components/fleet/work/problemAlerts.test.yml", join(folder, "messages.test.yml"));
       write("problems.test.yml", JSON.stringify(problemRuleTests()));
       expectWell("promtool", "test", "rules", "messages.test.yml", "problems.test.yml");
     });

@@ -5,7 +5,7 @@ import pLimit from "p-limit";
 import { trainingOf } from "../../../host/facts/jobs";
 import { HostParent } from "../../resources/p2pHost";
 import { hasWork } from "../../resources/stage";
-import { newLeaderNotReady, oldLeaderStays } from "../../../leader/handover";
+import { newLeaderNotReady, oldLeaderStays } from "../../leader/handover";
 import { changesServices } from "../../../host/compareServices";
 import { type CanaryChoice, type CanaryHost, chooseCanary } from "../canary";
 import { orderRestarts, type Turn } from "../waves";

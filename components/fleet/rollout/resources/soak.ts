@@ -2,7 +2,7 @@
 
 import { trainingOf } from "../../../host/facts/jobs";
 import { bringsNewCode, hasFailedBefore, runsWantedCode } from "../../../host/restart";
-import { leads } from "../../../leader/leadership";
+import { leads } from "../../leader/leadership";
 import { type CanaryHost } from "../canary";
 import { matchesLimit } from "../../limit";
 import { isAlive, isSilent } from "../../quorum";

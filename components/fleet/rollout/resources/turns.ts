@@ -1,7 +1,7 @@
 /** One host's turn in a rollout: whether it may restart now, and what its ending means for the others. */
 
 import { type Ending } from "../../resources/commandResult";
-import { whyNotStep } from "../../../membership/voterStep";
+import { whyNotStep } from "../../membership/voterStep";
 import { allowed } from "../../report/policy";
 import { VoterWatch } from "../voterWatch";
 import { type Turn } from "../waves";

@@ -1,8 +1,8 @@
 import { stateOf } from "../../../../components/fleet/report/state";
 import { type Facts } from "../../../../components/host/facts";
 import { type ProbeResult } from "../../../../components/host/probe/types";
-import { judgeWork } from "../../../../components/work/judge";
-import { WORKING } from "../../work/cases";
+import { judgeWork } from "../../../../components/fleet/work/judge";
+import { WORKING } from "../work/cases";
 
 const REASON = "u is neither root nor has passwordless sudo";
 const running = {

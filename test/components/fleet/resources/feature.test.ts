@@ -12,9 +12,9 @@ import { sha256, shortened } from "../../../../components/host/digest";
 import { preview } from "../../preview";
 
 // The one line.
-jest.mock("../../../../components/features", () => ({
+jest.mock("../../../../components/program/features", () => ({
   FEATURES: {
-    ...jest.requireActual<{ FEATURES: object }>("../../../../components/features").FEATURES,
+    ...jest.requireActual<{ FEATURES: object }>("../../../../components/program/features").FEATURES,
     "../test/components/motd": jest.requireActual<{ motdSettings: object }>("../../motd/settings")
       .motdSettings,
   },

@@ -8,7 +8,7 @@ import { ACCESS_TOKEN, ENTRY_TOKEN, TUNNEL_TOKEN } from "../../../../components/
 import { type CloudflareSettings } from "../../../../components/tunnels/settings";
 import { ingressRules } from "../../../../components/tunnels/ingress";
 import { wantedRecord } from "../../../../components/tunnels/make";
-import { type TunnelMemory } from "../../../../components/tunnels/memory";
+import { type TunnelMemory } from "../../../../components/fleet/state/tunnels";
 import { NO_TUNNELS, planTunnels } from "../../../../components/tunnels/plan";
 import { recordComment } from "../../../../components/tunnels/survey";
 import { TYPES } from "../../../../components/tunnels/stateEntries";

@@ -1,0 +1,81 @@
+/** Failed checks in words, with the cause where the error shows it. Pure. */
+
+import { groupBy } from "../report/groupBy";
+import { hostList } from "../report/hostList";
+import { type Unproven } from "./judge";
+
+export type Cause =
+  | "login refused"
+  | "certificate refused"
+  | "name not resolved"
+  | "refused"
+  | "filtered"
+  | "no route"
+  | "timed out"
+  | "not tried"
+  | "failed";
+
+/** One failure with all hosts that have it. */
+export interface FailedCheck extends Pick<Unproven, "kind" | "name" | "direction" | "reason"> {
+  readonly cause: Cause;
+  readonly hosts: readonly string[];
+}
+
+const CAUSES: readonly (readonly [Cause, RegExp])[] = [
+  ["certificate refused", /certificate/i],
+  [
+    "login refused",
+    /authoriz|authenticat|WRONGPASS|NOAUTH|NOPERM|ACCESS.REFUSED|password|refused it|(answered|status) 40[13]/i,
+  ],
+  ["name not resolved", /does not resolve|no such host/i],
+  ["refused", /connection refused/i],
+  // A monitor gets 502 from its own forwarder if no path leads to the node.
+  ["no route", /no route|unreachable|status 502/i],
+  ["timed out", /within [\d.]+ s|timed out|timeout|deadline exceeded|nothing was heard/i],
+];
+
+export function causeOf(check: Pick<Unproven, "kind" | "name" | "state" | "reason">): Cause {
+  const { kind, name, state, reason } = check;
+  // Both hosts answer over SSH, so something drops the packets.
+  if (kind === "path" && name === "direct" && reason.startsWith("no connection within"))
+    return "filtered";
+  const [cause] = CAUSES.find(([, pattern]) => pattern.test(reason)) ?? [];
+  return cause ?? (state === "untried" ? "not tried" : "failed");
+}
+
+export function groupChecks(checks: readonly Unproven[]): FailedCheck[] {
+  const keyOf = (check: Unproven): string =>
+    [check.kind, check.name, check.direction, causeOf(check)].join(" ");
+  const order = (check: Unproven): string => `${keyOf(check)} ${check.host}`;
+  const sorted = [...checks].sort((a, b) => (order(a) < order(b) ? -1 : 1));
+  return groupBy(sorted, keyOf, ([first], members) => {
+    const { kind, name, direction, reason } = first;
+    const hosts = members.map(({ host }) => host);
+    return { kind, name, direction, cause: causeOf(first), reason, hosts };
+  });
+}
+
+/** Such as `relay h1 from c2, c3: refused (connection refused)`. */
+export function describeCheck(check: FailedCheck, shownHosts = 12): string {
+  const { kind, direction, cause, reason, hosts } = check;
+  const place = `${kind === "service" ? "on" : direction} ${hostList(hosts, shownHosts)}`;
+  return `${titleOf(check)} ${place}: ${cause}${reason === "" ? "" : ` (${reason})`}`;
+}
+
+/** The reason for a yellow light; undefined if nothing has failed. */
+export function summarizeChecks(checks: readonly FailedCheck[]): string | undefined {
+  const titles = [...new Set(checks.map(titleOf))];
+  return titles.length === 0 ? undefined : `not working: ${hostList(titles, 4)}`;
+}
+
+/** What `up` is waiting for, for its progress line. */
+export function waitsOf(open: readonly Unproven[]): { what: string; hosts: string[] }[] {
+  return groupBy(open, titleOf, ([first], members) => ({
+    what: titleOf(first),
+    hosts: [...new Set(members.map(({ host }) => host))],
+  }));
+}
+
+function titleOf({ kind, name }: Pick<Unproven, "kind" | "name">): string {
+  return kind === "service" ? name : `${kind} ${name}`;
+}

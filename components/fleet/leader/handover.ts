@@ -1,0 +1,81 @@
+/** Whether a run moves the leader, and which hosts must wait for each other. Pure. */
+
+import { type Work } from "../commandDecision";
+import { leads, leadsUnseen } from "./leadership";
+import { isAlive, isSilent } from "../quorum";
+import { type Facts } from "../../host/facts";
+import { NODE_CONF } from "../../host/names";
+import { hasFlag } from "./memory";
+
+export interface HandoverHost {
+  readonly name: string;
+  readonly facts: Facts | undefined;
+  /** The work of its `activate`. */
+  readonly work: Work;
+  /** Our software is to be removed from it. */
+  readonly isLeaving: boolean;
+}
+
+export interface Handover {
+  readonly to: string;
+  /** Running daemons that have to stop leading first. */
+  readonly from: readonly string[];
+  /** Hosts that must not change in this run, with the reason. */
+  readonly held: ReadonlyMap<string, string>;
+}
+
+/**
+ * Whether a host's present release has the coordinator flag. The probe returns node.conf only where it differs from
+ * the wanted one.
+ * @param wanted whether the host is to have the flag
+ */
+export function isFlagged(facts: Facts, wanted: boolean): boolean {
+  const file = facts.files[NODE_CONF];
+  return file !== undefined && (file.text === undefined ? wanted : hasFlag(file.text));
+}
+
+/**
+ * @param former leaders that the stack remembers, and that may still have their flag
+ * @returns undefined if leadership does not move
+ */
+export function planHandover(
+  hosts: readonly HandoverHost[],
+  planned: string | null,
+  former: readonly string[],
+): Handover | undefined {
+  const next = hosts.find(({ name }) => name === planned);
+  if (!next || next.isLeaving || hasTakenOver(next, hosts)) return undefined;
+  const old = hosts.filter((host) => host !== next && isOldLeader(host, former));
+  const isPromoted = next.facts?.files[NODE_CONF]?.text !== undefined;
+  if (old.length === 0 && former.length === 0 && !isPromoted) return undefined;
+  return { to: next.name, from: old.map(({ name }) => name), held: holds(next, old) };
+}
+
+function hasTakenOver({ name, facts }: HandoverHost, hosts: readonly HandoverHost[]): boolean {
+  if (facts) return isFlagged(facts, true);
+  return leadsUnseen(name, new Map(hosts.map((host) => [host.name, host.facts])));
+}
+
+/** A daemon that is down does not lead, so the move does not wait for it. */
+function isOldLeader(host: HandoverHost, former: readonly string[]): boolean {
+  const { name, facts, work, isLeaving } = host;
+  if (!facts || work.kind === "in-order") return false;
+  // The probe of a leaving host does not look at its daemon.
+  if (isLeaving) return former.includes(name);
+  const isRunning = isAlive(name, facts) || isSilent(facts);
+  return isRunning && (isFlagged(facts, false) || leads(name, facts));
+}
+
+/** Half a move would leave two leaders or none. */
+function holds(next: HandoverHost, old: readonly HandoverHost[]): Map<string, string> {
+  const stuck = old.find(({ work }) => work.kind === "waiting");
+  if (next.work.kind !== "waiting")
+    return new Map(stuck ? [[next.name, oldLeaderStays(stuck.name)]] : []);
+  const staying = old.filter(({ isLeaving }) => !isLeaving);
+  return new Map(staying.map(({ name }) => [name, newLeaderNotReady(next.name)]));
+}
+
+export const oldLeaderStays = (host: string): string => `the old leader ${host} has to stop first`;
+
+export const newLeaderNotReady = (host: string): string =>
+  `it keeps leading until ${host} can take over`;

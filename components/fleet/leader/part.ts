@@ -1,0 +1,66 @@
+/** What leadership adds to a host: the leader's name, and what a replaced leader needs to step down. Pure. */
+
+import { type DeployHostPlan } from "../../../hosts/plan/types";
+import { sha256 } from "../../host/digest";
+import { type Facts } from "../../host/facts";
+import { EMPTY_PART } from "../../host/hostPart";
+import { BASE, VENV_PYTHON } from "../../host/names";
+import { onePythonFile } from "../../host/onePythonFile";
+import { type HostPart, type ManagedFile } from "../../host/spec";
+import { NODES } from "../../paths/part";
+import { type LeaderMemory } from "./memory";
+
+const STARTER = `${BASE}/paths/leader-start.py`;
+export const FORWARDER_STATE = `${BASE}/paths/state`;
+/** On the leader, for `fleet status`: former leaders that cannot step down by themselves, one name a line. */
+export const FORMER_LEADERS = `${BASE}/former-leaders`;
+
+let program: string | undefined;
+
+/** Text of the program that starts the leader's daemon. */
+export function starterProgram(): string {
+  program ??= onePythonFile("The start of the leader's daemon", [
+    "forwarder/leader_record.py",
+    "forwarder/leader_start.py",
+  ]);
+  return program;
+}
+
+/** @param hasCopy whether the stack manages the daemon's copy of the inventory */
+export function leaderPart(host: DeployHostPlan, memory: LeaderMemory, hasCopy: boolean): HostPart {
+  const { node } = memory;
+  const copy = hasCopy ? `${host.aiServicePath}/config/distributed_hosts.yaml` : "";
+  return {
+    ...EMPTY_PART,
+    // The starter is on every host, because a former leader needs it until its release has changed.
+    files: [...(host.forwarded ? [starterFile()] : []), ...formerLeadersFile(host, memory)],
+    // The daemon reads `preferred_leader` once, and fetches training data from that host. So a move restarts it.
+    environment: hasCopy && node !== null ? { P2P_FLEET_LEADER: node } : {},
+    ...(host.coordinator && host.forwarded ? { starter: starterCommand(host.name, copy) } : {}),
+  };
+}
+
+/** A release must still start after paths were turned off and the starter was removed. */
+function starterCommand(node: string, copy: string): string[] {
+  const script = `[ -r "$0" ] && exec ${VENV_PYTHON} -IB "$0" "$@"; shift 4; exec "$@"`;
+  return ["/bin/sh", "-c", script, STARTER, node, NODES, FORWARDER_STATE, copy];
+}
+
+function starterFile(): ManagedFile {
+  const digest = sha256(starterProgram());
+  return { path: STARTER, staged: true, digest, mode: "0644", owner: "root" };
+}
+
+function formerLeadersFile(host: DeployHostPlan, { movedFrom }: LeaderMemory): ManagedFile[] {
+  const text = movedFrom
+    .filter(({ stepsDown }) => !stepsDown || !host.forwarded)
+    .map((former) => `${former.host}\n`)
+    .join("");
+  if (!host.coordinator || text === "") return [];
+  return [{ path: FORMER_LEADERS, text, digest: sha256(text), mode: "0644", owner: "root" }];
+}
+
+/** The names in a host's FORMER_LEADERS, if the probe has asked for its text. */
+export function formerLeadersOn(facts: Facts | undefined): string[] {
+  return (facts?.files[FORMER_LEADERS]?.text ?? "").split("\n").filter((name) => name !== "");
+}

@@ -1,0 +1,97 @@
+/** Leadership for the recap: as it is after `up`, or as a preview finds it. */
+
+import * as pulumi from "@pulumi/pulumi";
+import { factsOf } from "../../commandDecision";
+import { isBroken, judgeLeadership, type Leadership, leads } from "../leadership";
+import { describeLeadership } from "../leadershipText";
+import { type RecapLeader } from "../../report/report";
+import { type Facts } from "../../../host/facts";
+import { probeFleet, withoutGpuCheck } from "../../../host/probe/probe";
+import { type RunEnd, type RunStart } from "../../resources/feature";
+import { isActivated, type Task } from "../../resources/task";
+
+/** Restarted followers that are asked again. Asking all of a large fleet would repeat the whole probe. */
+const SAMPLE = 8;
+
+export interface LeaderVerdict {
+  /** null where no daemon is meant to run. */
+  readonly leader: RecapLeader | null;
+  /** Why the run is red; undefined if leadership gives no reason. */
+  readonly reason?: string;
+}
+
+export async function judgeLeader(start: RunStart, end: RunEnd): Promise<LeaderVerdict> {
+  const planned = start.plan.coordinator;
+  const tasks = [...end.tasks.values()].filter(({ activate }) => activate.spec.state === "present");
+  if (tasks.length === 0) return { leader: null };
+  const isPreview = pulumi.runtime.isDryRun();
+  const restarted = tasks.filter(
+    (task) => restarts(task) && ["verdict", "lost"].includes(activateOf(task, end)),
+  );
+  const facts = new Map([
+    ...tasks.map(({ name, facts: found }) => [name, found] as const),
+    ...[...(end.members?.keys() ?? [])].map((name) => [name, undefined] as const),
+    ...(isPreview ? [] : await probeAfterRun(restarted, start)),
+  ]);
+  const started = restarted.map(({ name }) => name).filter((n) => isActivated(end.results.get(n)));
+  const leadership = judgeLeadership({ planned, facts, started: new Set(started) });
+  const { state, leaders } = leadership;
+  const change =
+    awaitedLeader(leadership, start, end) ??
+    (isPreview ? plannedChange(leadership, tasks) : undefined);
+  const leader = { state, planned, leaders, text: change ?? describeLeadership(leadership) };
+  if (change !== undefined || !isBroken(leadership)) return { leader };
+  return { leader, reason: state === "none" ? "no leader" : "several leaders" };
+}
+
+/** A self-managed leader can only be installed after the run, so that run has not failed. */
+function awaitedLeader(
+  { planned, leaders }: Leadership,
+  { previous }: RunStart,
+  { members }: RunEnd,
+): string | undefined {
+  const member = members?.get(planned ?? "");
+  if (!member || leaders.length > 0) return undefined;
+  const isPromoted = !member.isCurrent && previous.leader?.node !== planned;
+  return isPromoted || member.outcome.kind === "awaited"
+    ? `none until the folder of ${planned} is installed`
+    : undefined;
+}
+
+function activateOf({ name }: Task, { results }: RunEnd): string {
+  return results.get(name)?.activate.kind ?? "not run";
+}
+
+function restarts({ activate, keepsRunning }: Task): boolean {
+  return activate.work.kind === "needed" && keepsRunning !== true;
+}
+
+/** Asks the restarted hosts that led or should lead, and a sample of the others. */
+async function probeAfterRun(
+  restarted: readonly Task[],
+  { config, plan }: RunStart,
+): Promise<(readonly [string, Facts | undefined])[]> {
+  const matters = ({ name, facts }: Task) => name === plan.coordinator || leads(name, facts);
+  const others = restarted.filter((task) => !matters(task)).slice(0, SAMPLE);
+  const targets = [...restarted.filter(matters), ...others].flatMap(({ target }) => target ?? []);
+  if (targets.length === 0) return [];
+  const options = { parallel: config.probeParallel, longest: config.probeSeconds * 1000 };
+  const probes = await probeFleet(targets.map(withoutGpuCheck), options);
+  return [...probes].map(([name, probe]) => [name, factsOf(probe)]);
+}
+
+/** What `up` would do about the present state; undefined if it is right, or would stay wrong. */
+function plannedChange(leadership: Leadership, tasks: readonly Task[]): string | undefined {
+  const { state, planned, leaders } = leadership;
+  const restarting = new Set(tasks.filter(restarts).map(({ name }) => name));
+  if (planned === null) {
+    const startsAll = state === "none" && leadership.followers.length === 0 && restarting.size > 0;
+    return startsAll ? "none: no deployed host has role: coordinator" : undefined;
+  }
+  const others = leaders.filter((node) => node !== planned);
+  if (!others.every((node) => restarting.has(node))) return undefined;
+  const now = leaders.length === 0 ? "none" : leaders.join(", ");
+  if (leaders.includes(planned))
+    return others.length === 0 ? undefined : `${now} now; up leaves ${planned} as the only one`;
+  return restarting.has(planned) ? `${now} now; up makes ${planned} the leader` : undefined;
+}

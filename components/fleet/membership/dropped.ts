@@ -1,0 +1,57 @@
+/** Hosts that are missing from the inventory although our daemon may still run on them. Pure. */
+
+import { type FleetPlan } from "../../../hosts/plan/types";
+import { isGoneWord } from "../../../hosts/status";
+
+/** What the last run's output `hosts` says about one. */
+export interface LastHost {
+  readonly state?: string;
+  readonly detail?: string;
+  readonly machine?: object | null;
+  readonly deployed?: boolean;
+}
+
+/** Outputs of older versions have no `deployed`; there, a host that was ever probed counts unless it was left alone. */
+export function wasDeployed(host: LastHost | undefined): boolean {
+  if (host === undefined) return false;
+  const { state = "", detail = "", machine, deployed } = host;
+  if (deployed !== undefined) return deployed;
+  if (state === "healthy") return true;
+  if (isGoneWord(detail.replace(/^status: /, ""))) return false;
+  return Boolean(machine) && state !== "absent" && state !== "blocked";
+}
+
+/** @param plan of the whole fleet, so that a host that moves to another stack is not among them */
+export function droppedHosts(plan: FleetPlan, last: Readonly<Record<string, LastHost>>): string[] {
+  return Object.keys(last)
+    .filter((name) => !plan.hosts.has(name) && wasDeployed(last[name]))
+    .sort();
+}
+
+export interface DroppedNotice {
+  readonly light: "green" | "yellow";
+  readonly reason: string;
+}
+
+/** @param voters of the last run and of the file */
+export function droppedNotices(
+  plan: FleetPlan,
+  last: Readonly<Record<string, LastHost>>,
+  voters: readonly string[],
+): DroppedNotice[] {
+  const dropped = droppedHosts(plan, last);
+  if (dropped.length === 0) return [];
+  const note: DroppedNotice = {
+    light: "green",
+    reason: `dropped from the inventory, but not stopped: ${dropped.join(", ")}; put an entry back to restore its host, or with status: retired to remove the daemon`,
+  };
+  const total = Object.values(last).filter(wasDeployed).length;
+  const lost = dropped.filter((name) => voters.includes(name));
+  const signs = [
+    ...(dropped.length * 3 > total ? [`${dropped.length} of ${total} running hosts`] : []),
+    ...(lost.length > 0 ? [`${lost.length > 1 ? "voters" : "voter"} ${lost.join(", ")}`] : []),
+  ];
+  if (signs.length === 0) return [note];
+  const reason = `the inventory file may have been cut short: it drops ${signs.join(", among them ")}`;
+  return [{ light: "yellow", reason }, note];
+}

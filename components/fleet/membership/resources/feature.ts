@@ -1,0 +1,144 @@
+/** Dangerous edits of the inventory: hosts that are dropped, and changes of the voters. */
+
+import * as pulumi from "@pulumi/pulumi";
+import { matchesLimit } from "../../limit";
+import {
+  type CommonOutputs,
+  type Feature,
+  type FeatureRun,
+  type Members,
+  type Notice,
+  type RunEnd,
+  type RunStart,
+} from "../../resources/feature";
+import { type Task } from "../../resources/task";
+import { type Decision, decideVoters } from "../decision";
+import { droppedHosts, droppedNotices } from "../dropped";
+import { isSameList, leaderList } from "../lease";
+import { HELD, votersLine } from "../messages";
+import { runningOf, type Seen } from "../running";
+import { type Running } from "../voterChange";
+import { hasSwitched, outputsWith, withDeployed } from "./outputs";
+import { holdTask, inSafeOrder } from "./tasks";
+
+/**
+ * Whether nothing may be taken from the running fleet in this run, at a cloud either. Known from `publish` on.
+ * @param runs the features before the caller
+ */
+export function isChangeHeld(runs: readonly FeatureRun[]): boolean {
+  return runs.some((run) => run instanceof Membership && run.isHeld);
+}
+
+export const membershipFeature: Feature = (start) => Promise.resolve(new Membership(start));
+
+class Membership implements FeatureRun {
+  private seen: Seen = new Map();
+  private running: Running | undefined;
+  private decision: Decision | undefined;
+  /** The leader's list after the run, if it is not the inventory's. */
+  private remaining: readonly string[] | undefined;
+
+  constructor(private readonly start: RunStart) {}
+
+  get isHeld(): boolean {
+    return this.decision?.kind === "held" && !this.start.config.allowQuorumLoss;
+  }
+
+  /** Decides from the facts alone, because tunnels are published before the tasks are known. */
+  publish(seen: Seen, members: Members = new Map()): Promise<void> {
+    const { config, plan, previous } = this.start;
+    this.seen = seen;
+    const installed = [...members].flatMap(([name, { isCurrent }]) => (isCurrent ? [name] : []));
+    if (config.state === "present" && !config.fromVoters)
+      this.running = runningOf(plan, seen, previous.voters, installed);
+    const within = [...seen].filter(([name, facts]) => facts && matchesLimit(name, config.limit));
+    this.decide(within.map(([name]) => name));
+    return Promise.resolve();
+  }
+
+  register(tasks: readonly Task[]): Promise<readonly Task[]> {
+    const free = tasks.filter(({ facts, activate }) => facts && activate.work.kind !== "waiting");
+    if (!this.isHeld) this.decide(free.map(({ name }) => name));
+    return Promise.resolve(this.apply(tasks));
+  }
+
+  finish({ results }: RunEnd): Promise<void> {
+    const { running, decision } = this;
+    const { plan } = this.start;
+    if (!running || !decision) return Promise.resolve();
+    const list = leaderList(running);
+    const isApplied =
+      isSameList(list, plan.voters.declared) ||
+      plan.coordinator === null ||
+      pulumi.runtime.isDryRun() ||
+      hasSwitched(results.get(plan.coordinator));
+    if (this.isHeld || !isApplied) this.remaining = list;
+    return Promise.resolve();
+  }
+
+  notices(): Notice[] {
+    const { plan, previous } = this.start;
+    const voters = [...(previous.voters ?? []), ...plan.voters.declared];
+    return [...droppedNotices(plan, previous.hosts, voters), ...this.voterNotices()];
+  }
+
+  outputs(end: RunEnd, common: CommonOutputs): Promise<Partial<CommonOutputs>> {
+    const { start } = this;
+    const { plan, previous } = start;
+    // While nothing is changed, dropped hosts are still part of the fleet, and the next run names them again.
+    const dropped = this.isHeld ? droppedHosts(plan, previous.hosts) : [];
+    const kept = Object.entries(previous.hosts).filter(([name]) => dropped.includes(name));
+    const voters = this.remaining ?? this.votersElsewhere();
+    return Promise.resolve({
+      hosts: { ...withDeployed(common.hosts, start, end), ...Object.fromEntries(kept) },
+      ...(voters ? outputsWith(voters, start, common) : {}),
+    });
+  }
+
+  private decide(hosts: readonly string[]): void {
+    const { plan } = this.start;
+    const changeable = new Set(hosts.filter((name) => plan.hosts.get(name)?.action === "deploy"));
+    this.decision = this.running && decideVoters(plan, this.running, this.seen, changeable);
+  }
+
+  private apply(tasks: readonly Task[]): readonly Task[] {
+    // Every host's `prepare` has a part of the change: addresses, firewall rules, the forwarder's list.
+    if (this.isHeld) return tasks.map((task) => holdTask(task, HELD));
+    if (this.decision?.kind === "safe") return inSafeOrder(tasks, this.decision, this.start);
+    const voters = this.votersElsewhere() ?? [];
+    return tasks.map((task) =>
+      voters.includes(task.name) ? holdTask(task, "it is still a voter") : task,
+    );
+  }
+
+  /** The voters of the stack that has them, while it has not applied the inventory's. */
+  private votersElsewhere(): readonly string[] | undefined {
+    const { config, plan } = this.start;
+    const voters = config.state === "present" ? config.fromVoters?.numbers.voters : undefined;
+    return voters && !isSameList(voters, plan.voters.declared) ? voters : undefined;
+  }
+
+  private voterNotices(): Notice[] {
+    const { decision, remaining } = this;
+    const note = (reason: string): Notice => ({ light: "green", reason });
+    const yellow = (reason: string): Notice => ({ light: "yellow", reason });
+    const elsewhere = this.votersElsewhere();
+    if (elsewhere) {
+      const stack = this.start.config.fromVoters?.stack ?? "";
+      return [yellow(`the stack ${stack} still has ${votersLine(elsewhere)}: run up there first`)];
+    }
+    if (decision?.kind === "held")
+      return this.isHeld
+        ? [yellow(`${HELD}: ${decision.loss}`), ...decision.advice.map(note)]
+        : [note(`allowed by p2p:allowQuorumLoss: ${decision.loss}`)];
+    if (remaining)
+      return [
+        yellow(`the change of voters is not finished: the leader has ${remaining.join(", ")}`),
+      ];
+    if (!decision || decision.steps.size === 0) return [];
+    const order = `the voters change with restarts in this order: ${[...decision.steps.keys()].join(", ")}`;
+    const { stillAsked } = decision;
+    const cleanup = `${stillAsked} stays in the leader's config/cluster.yaml until the next up`;
+    return [order, ...(stillAsked === undefined ? [] : [cleanup])].map(note);
+  }
+}

@@ -1,0 +1,54 @@
+/** What membership changes in the stack's outputs. */
+
+import { isGone } from "../../../../hosts/plan/action";
+import { type CommonOutputs, type RunEnd, type RunStart } from "../../resources/feature";
+import { type HostOutput, planOutputs, type VoterOutputs } from "../../resources/outputs";
+import { type TaskResult } from "../../resources/task";
+import { wasDeployed } from "../dropped";
+import { isSameList } from "../lease";
+import { planWith } from "./tasks";
+
+/** True when this run has activated the wanted release; a deferred host has not failed, but still runs its old one. */
+export function hasSwitched(result: TaskResult | undefined): boolean {
+  return result?.activate.kind === "verdict" && result.activate.verdict.outcome === "ok";
+}
+
+/** Adds `deployed` to every host whose state does not imply it. */
+export function withDeployed(
+  hosts: CommonOutputs["hosts"],
+  { plan, previous }: RunStart,
+  { tasks, results }: RunEnd,
+): CommonOutputs["hosts"] {
+  const isDeployed = (name: string, { state }: HostOutput): boolean => {
+    if (state === "absent" || isGone(plan.hosts.get(name))) return false;
+    if (state === "member" || hasSwitched(results.get(name))) return true;
+    const facts = tasks.get(name)?.facts;
+    return facts ? facts.release.current !== null : wasDeployed(previous.hosts[name]);
+  };
+  return Object.fromEntries(
+    Object.entries(hosts).map(([name, host]) => [
+      name,
+      host.state === "healthy" ? host : { ...host, deployed: isDeployed(name, host) },
+    ]),
+  );
+}
+
+/** The outputs that name voters, for the list that the leader still has. */
+export function outputsWith(
+  voters: readonly string[],
+  start: RunStart,
+  { p2pDiscovery }: CommonOutputs,
+): Partial<CommonOutputs> {
+  const last = start.previous.voterOutputs;
+  const { entry, ...outputs } =
+    last && isSameList(last.voters, voters) ? last : replanned(voters, start);
+  return { ...outputs, p2pDiscovery: { ...p2pDiscovery, entry } };
+}
+
+/** After an interrupted run, the last outputs are older than the leader's list. */
+function replanned(list: readonly string[], start: RunStart): VoterOutputs {
+  const plan = planWith(start, list);
+  const outputs = planOutputs(plan, start.inventory, { nodes: {}, entry: null });
+  const { voters, quorum, peers, seeds, nodeConf } = outputs;
+  return { voters, quorum, peers, seeds, nodeConf, entry: plan.entry };
+}

@@ -1,0 +1,76 @@
+/** Applies a decision about the voters to the hosts' tasks. */
+
+import { planFleet } from "../../../../hosts/plan/planFleet";
+import { type FleetPlan } from "../../../../hosts/plan/types";
+import { type RunStart } from "../../resources/feature";
+import { type Task } from "../../resources/task";
+import { planOptionsOf } from "../../settings/planOptions";
+import { hold, type Work } from "../../commandDecision";
+import { sha256 } from "../../../host/digest";
+import { renderVoterFile, voterFilePath } from "../../../host/voterFile";
+import { isSameList, leaderList } from "../lease";
+import { OVERRIDE } from "../messages";
+import { type SafeChange } from "../voterChange";
+
+/** Nothing is changed on the host. */
+export function holdTask(task: Task, why: string): Task {
+  const held = <T extends { readonly work: Work }>(step: T): T =>
+    step.work.kind === "needed" ? { ...step, work: hold(why) } : step;
+  return {
+    ...task,
+    prepare: held(task.prepare),
+    secrets: task.secrets && held(task.secrets),
+    ...(task.join ? { join: held(task.join) } : {}),
+    activate: held(task.activate),
+  };
+}
+
+export function inSafeOrder(tasks: readonly Task[], change: SafeChange, start: RunStart): Task[] {
+  return tasks.map((task) => {
+    // Daemons that have to restart together lose their quorum anyway, and the run says so.
+    if (task.together !== undefined) return task;
+    if (change.waiting.includes(task.name) && !start.config.allowQuorumLoss) {
+      const work = hold(`the leader needs its vote, so it keeps the old voters; ${OVERRIDE}`);
+      return { ...task, activate: { ...task.activate, work } };
+    }
+    // A leader that cannot restart now goes on asking its old voters, so it keeps their addresses.
+    const { work } = task.activate;
+    const isOld = !isSameList(leaderList(change.after), start.plan.voters.declared);
+    if (task.name === change.after.leader && isOld && work.kind === "waiting")
+      return holdTask(task, "it gets the new voters when it can restart");
+    const voterStep = change.steps.get(task.name);
+    const ordered = voterStep ? { ...task, voterStep } : task;
+    const isAsking = change.stillAsked !== undefined && task.name === change.after.leader;
+    return isAsking ? stillAsking(ordered, change.stillAsked, start) : ordered;
+  });
+}
+
+/** The plan of the same file with another `p2p_voters`. */
+export function planWith(
+  { inventory, config, plan }: RunStart,
+  voters: readonly string[],
+): FleetPlan {
+  const { fleet } = inventory;
+  if (!fleet) return plan;
+  const listed = voters.map((node, index) => ({ node, index }));
+  return planFleet({ ...fleet, voters: listed }, planOptionsOf(config));
+}
+
+/** Leaves a former voter in the leader's config/cluster.yaml; the next run removes it. */
+function stillAsking(task: Task, former: string, start: RunStart): Task {
+  const host = planWith(start, [...start.plan.voters.declared, former]).hosts.get(task.name);
+  const { spec } = task.prepare;
+  if (host?.action !== "deploy" || spec.state !== "present") return task;
+  const text = renderVoterFile(host);
+  if (text === null) return task;
+  const path = voterFilePath(host);
+  const digest = sha256(text);
+  const owner = host.connection.user;
+  const file = { path, staged: true, digest, mode: "0644", owner, yields: true } as const;
+  const files = [...spec.files.filter((other) => other.path !== path), file];
+  return {
+    ...task,
+    prepare: { ...task.prepare, spec: { ...spec, files } },
+    contents: new Map([...task.contents, [digest, text]]),
+  };
+}

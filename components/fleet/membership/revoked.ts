@@ -1,0 +1,40 @@
+/** Which hosts lose their device, tunnel and name in a run, even if nobody could stop their software. Pure. */
+
+import { isGone } from "../../../hosts/plan/action";
+import { type HostPlan } from "../../../hosts/plan/types";
+import { matchesLimit } from "../limit";
+import { type Work } from "../commandDecision";
+
+/** `later`: this run has to leave the host alone. */
+export type Revocation = "now" | "later" | "no";
+
+export interface Departure {
+  readonly name: string;
+  /** undefined: it was dropped from the inventory. */
+  readonly host: HostPlan | undefined;
+  /** What became of its removal; undefined where none is tried. */
+  readonly removal: Work | undefined;
+  /** It is retired, and this run has not found it clean. */
+  readonly mayStillRun: boolean;
+}
+
+export interface RevocationRules {
+  readonly limit: readonly string[];
+  /** `p2p:identity` is not off. */
+  readonly hasIdentity: boolean;
+  /** The run changes no host. */
+  readonly isHeld: boolean;
+  /** Voters that the stack with the voters still has; empty in that stack itself. */
+  readonly votersElsewhere: readonly string[];
+}
+
+export function revocationOf(departure: Departure, rules: RevocationRules): Revocation {
+  const { name, host, removal, mayStillRun } = departure;
+  if (!isGone(host) || !(rules.hasIdentity || mayStillRun)) return "no";
+  if (rules.isHeld || !matchesLimit(name, rules.limit) || rules.votersElsewhere.includes(name))
+    return "later";
+  if (removal?.kind !== "waiting") return "now";
+  if (removal.why.endsWith("outside --target")) return "later";
+  // With an identity it is out of the fleet anyway, and a compromised host must not be able to delay the rest.
+  return !rules.hasIdentity && ["held", "deferred"].includes(removal.cause) ? "later" : "now";
+}

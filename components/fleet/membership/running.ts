@@ -1,0 +1,106 @@
+/** Reads from the probe's facts which voters the daemons really run with. Pure. */
+
+import { type FleetPlan } from "../../../hosts/plan/types";
+import { isAlive, isSilent, isWitnessed } from "../quorum";
+import { sha256 } from "../../host/digest";
+import { type Facts } from "../../host/facts";
+import { NODE_CONF } from "../../host/names";
+import { renderVoterFile, voterFilePath } from "../../host/voterFile";
+import { leads, leadsUnseen } from "../leader/leadership";
+import { type Running } from "./voterChange";
+
+/** Four heartbeats. Daemons list a dead peer as alive for minutes. */
+const RECENT_SECONDS = 60;
+
+/** Facts of this stack's hosts; undefined for one that could not be probed. */
+export type Seen = ReadonlyMap<string, Facts | undefined>;
+
+/**
+ * @param lastVoters of the last run, for daemons that do not report theirs
+ * @param installed self-managed nodes that run their present folder, and so the plan's voters
+ * @returns undefined if no leader is up, so that there is no majority to lose
+ */
+export function runningOf(
+  plan: FleetPlan,
+  seen: Seen,
+  lastVoters: readonly string[] | undefined,
+  installed: readonly string[] = [],
+): Running | undefined {
+  const leader = findLeader(plan, seen);
+  if (leader === undefined) return undefined;
+  const assumed = lastVoters ?? plan.voters.declared;
+  const own = installed.includes(leader)
+    ? plan.voters.declared
+    : (listOf(seen.get(leader), plan) ?? assumed);
+  const lists = new Map([[leader, own]]);
+  for (const name of new Set([...own, ...plan.voters.declared])) {
+    if (name === leader) continue;
+    const facts = seen.get(name);
+    if (isProbed(name, plan, seen)) {
+      if (isUp(name, seen)) lists.set(name, listOf(facts, plan) ?? assumed);
+    } else if (installed.includes(name) && isWitnessed(name, seen))
+      lists.set(name, plan.voters.declared);
+    else if (own.includes(name) && isHeard(name, seen)) lists.set(name, own);
+  }
+  return { leader, lists, reached: new Set(reachedNow(leader, [...lists.keys()], plan, seen)) };
+}
+
+/** A daemon that is too busy to answer still votes as long as its peers hear from it. */
+function isUp(name: string, seen: Seen): boolean {
+  const facts = seen.get(name);
+  return isAlive(name, facts) || (isSilent(facts) && isHeard(name, seen));
+}
+
+/** False for hosts that are skipped, dropped, leaving or in another stack: their daemon is not asked. */
+function isProbed(name: string, plan: FleetPlan, seen: Seen): boolean {
+  return seen.has(name) && plan.hosts.get(name)?.action === "deploy";
+}
+
+function findLeader(plan: FleetPlan, seen: Seen): string | undefined {
+  const planned = plan.coordinator;
+  const leading = [...seen].flatMap(([name, facts]) => (leads(name, facts) ? [name] : []));
+  if (leading.length > 0) return leading.find((name) => name === planned) ?? leading[0];
+  const named = new Set([...seen.values()].flatMap((facts) => facts?.health?.leaderId ?? []));
+  // An unreachable leader that the inventory replaces counts as down.
+  const candidates = [...named].filter((name) => name === planned || !isProbed(name, plan, seen));
+  const probed = new Map([...seen].filter(([name]) => isProbed(name, plan, seen)));
+  const unseen = candidates.find((name) => leadsUnseen(name, probed));
+  // A coordinator that has just started, or is busy, does not claim the role yet.
+  return unseen ?? (planned !== null && isUp(planned, seen) ? planned : undefined);
+}
+
+/** The daemon's own word, else its node.conf, whose text the probe returns only if it is not the wanted one. */
+function listOf(facts: Facts | undefined, plan: FleetPlan): readonly string[] | undefined {
+  // A daemon that lists no voters says nothing about them.
+  if (facts?.status?.error === null && facts.status.voters.length > 0) return facts.status.voters;
+  const file = facts?.files[NODE_CONF];
+  if (file === undefined) return undefined;
+  if (file.text === undefined) return plan.voters.declared;
+  const names = /^P2P_VOTERS="(.*)"$/m.exec(file.text)?.[1];
+  return names?.split(",").filter((name) => name !== "");
+}
+
+function isHeard(name: string, seen: Seen): boolean {
+  return [...seen.values()].some(
+    (facts) =>
+      (facts?.status?.heard[name] ?? Infinity) <= RECENT_SECONDS &&
+      facts?.paths?.watched[name]?.up.length !== 0,
+  );
+}
+
+/** An interrupted run may have given the leader the new config/cluster.yaml already. */
+function reachedNow(
+  leader: string,
+  alive: readonly string[],
+  plan: FleetPlan,
+  seen: Seen,
+): readonly string[] {
+  const host = plan.hosts.get(leader);
+  const text = host?.action === "deploy" ? renderVoterFile(host) : null;
+  if (host?.action === "deploy" && text !== null) {
+    const file = seen.get(leader)?.files[voterFilePath(host)];
+    if (file?.digest === sha256(text)) return plan.voters.effective;
+  }
+  const rejected = new Set(plan.voters.rejected.map(({ node }) => node));
+  return alive.filter((name) => !rejected.has(name) || isHeard(name, seen));
+}

@@ -1,0 +1,119 @@
+/** The forwarders' list of nodes, the same text on all hosts. */
+
+import { hostPort } from "../../../hosts/plan/addresses";
+import { brokersAmong } from "../../../hosts/plan/mailboxes";
+import { alikeDevices, deviceName } from "../../../hosts/plan/deviceName";
+import { type DeployHostPlan, type FleetPlan } from "../../../hosts/plan/types";
+import { isMapped, knownAddresses, type KnownAddresses } from "./routes";
+
+/** `voter`: voters and the leader. payload/forwarder/roles.py has what each role may ask. */
+export type Role = "voter" | "worker";
+
+export interface NodeEntry {
+  readonly number: number;
+  readonly port: number;
+  /** Voters, relays, the leader and self-managed nodes: their paths are probed all the time, those of other nodes only after a failure. */
+  readonly watch?: true;
+  readonly methods?: readonly string[];
+  /** Name and tag of the device in the tailnet; forwarders find it by them. */
+  readonly device?: string;
+  readonly deviceTag?: string;
+  readonly tailscale?: string;
+  readonly cloudflare?: string;
+  /** Without a port if it is the forwarders' own. */
+  readonly direct?: string;
+  /** Nodes over which this one is reached, preferred first. */
+  readonly relay?: readonly string[];
+  /** Of its certificate. This key and the following ones are absent with `p2p:identity: off`. */
+  readonly fingerprint?: string;
+  /** While the root is replaced: of its certificate under the other root. */
+  readonly fingerprints?: readonly string[];
+  readonly keyGeneration?: number;
+  readonly role?: Role;
+  /** The fleet's secret does not count in its name. */
+  readonly tlsOnly?: true;
+}
+
+export interface NodeList {
+  readonly head: {
+    readonly methods: readonly string[];
+    readonly entry?: string;
+    readonly leader?: { readonly node: string; readonly term: number };
+    readonly brokers?: object;
+    /** Which nodes that joined by a start script are admitted. */
+    readonly guests?: object;
+    readonly serial?: number;
+    /** The fleet's secret counts in no name; for hosts that missed the run which made identities required. */
+    readonly tlsOnly?: true;
+  };
+  readonly nodes: Readonly<Record<string, NodeEntry>>;
+}
+
+/**
+ * @param learn for hosts that only know the shared entry: they get the list of nodes from there
+ * @param term of the plan's leader; without it the list names no leader
+ * @returns JSON with sorted names: the same plan gives the same bytes
+ */
+export function renderNodes(
+  plan: FleetPlan,
+  known: KnownAddresses,
+  learn = false,
+  term?: number,
+): string {
+  return formatNodes(listNodes(plan, known, term), learn);
+}
+
+export function listNodes(plan: FleetPlan, known: KnownAddresses, term?: number): NodeList {
+  const deployed = [...plan.hosts.values()].filter((host) => host.action === "deploy");
+  const alike = alikeDevices(plan);
+  const relays = [...new Set(deployed.flatMap(({ mailboxes }) => mailboxes))].sort();
+  const brokers = brokersAmong(relays, known.broker ?? null);
+  const entries = deployed.map((host): [string, NodeEntry] => {
+    // If two devices have the same name, the inventory's address is used.
+    const device = known.joins === true && !alike.has(deviceName(host.name));
+    return [host.name, nodeEntry(host, known, device)];
+  });
+  const head = {
+    methods: plan.methods.filter(
+      (method) => method !== "none" && (method !== "relay" || relays.length > 0),
+    ),
+    ...(known.entry === null ? {} : { entry: known.entry }),
+    ...(term === undefined || plan.coordinator === null
+      ? {}
+      : { leader: { node: plan.coordinator, term } }),
+    ...(Object.keys(brokers).length === 0 ? {} : { brokers }),
+  };
+  return { head, nodes: Object.fromEntries(entries) };
+}
+
+/** One line per node, so that a diff shows which nodes differ. */
+export function formatNodes({ head, nodes }: NodeList, learn: boolean): string {
+  const { brokers, ...rest } = head;
+  const start = JSON.stringify({ ...rest, ...(learn ? { learn } : {}), brokers });
+  const lines = Object.keys(nodes)
+    .sort()
+    .map((name) => `  ${JSON.stringify(name)}: ${JSON.stringify(nodes[name])}`);
+  return `${start.slice(0, -1)},"nodes":{\n${lines.join(",\n")}\n}}\n`;
+}
+
+/** Every forwarder measures its paths to these nodes, and has metrics for them. */
+export function isWatched(host: DeployHostPlan): boolean {
+  return Boolean(host.voter || host.relayHub || host.coordinator || host.selfManaged);
+}
+
+function nodeEntry(host: DeployHostPlan, known: KnownAddresses, device: boolean): NodeEntry {
+  const { tailscale, cloudflare, direct } = knownAddresses(host, known);
+  return {
+    number: host.number,
+    port: host.port,
+    ...(isWatched(host) ? { watch: true } : {}),
+    ...(host.methods === null ? {} : { methods: host.methods }),
+    ...(device ? { device: deviceName(host.name), deviceTag: `tag:${host.authKey.class}` } : {}),
+    ...(tailscale === null ? {} : { tailscale }),
+    ...(cloudflare === null ? {} : { cloudflare }),
+    ...(direct === null
+      ? {}
+      : { direct: isMapped(host) ? hostPort(direct, host.directPort) : direct }),
+    ...(host.mailboxes.length === 0 ? {} : { relay: host.mailboxes }),
+  };
+}

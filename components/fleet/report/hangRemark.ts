@@ -1,0 +1,27 @@
+/** What `fleet status` says about a host whose watchdog has restarted the daemon. */
+
+import { minute } from "./text";
+import { type Facts } from "../../host/facts";
+import { type HangRestart } from "../../host/facts/hang";
+
+const DAY_MS = 24 * 3600 * 1000;
+
+const CAUSES: Record<HangRestart["cause"], string> = {
+  stopped: "the process was stopped",
+  blocked: "its event loop was blocked",
+  spinning: "its event loop was spinning",
+  disk: "it was stuck in disk I/O",
+};
+
+/** Describes the last restart, if there was one in the last 24 hours by the host's clock. */
+export function hangRemark(facts: Pick<Facts, "at" | "hang">): string | undefined {
+  const since = Date.parse(facts.at) - DAY_MS;
+  const recent = (facts.hang?.restarts ?? []).filter(({ at }) => Date.parse(at) >= since);
+  const last = recent.at(-1);
+  if (last === undefined) return undefined;
+  const reason = last.starting
+    ? `no answer in the ${last.silentSeconds} s after its start`
+    : `no answer for ${last.silentSeconds} s, ${CAUSES[last.cause]}`;
+  const repeats = recent.length > 1 ? ` (at least ${recent.length} times in 24 hours)` : "";
+  return `the watchdog restarted the hung daemon at ${minute(last.at)}: ${reason}${repeats}`;
+}

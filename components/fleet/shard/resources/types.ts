@@ -1,0 +1,24 @@
+/** What the stack with the voters gives the others. */
+
+import type * as pulumi from "@pulumi/pulumi";
+import { type SettingsSource } from "../../settings/fleetSettings";
+import { type SecretName } from "../../settings/secrets";
+import { type FleetMemory } from "../../resources/previousRun";
+
+/** The secret output `shared` of the stack with the voters. */
+export interface Shared {
+  /** Setting → text, as Pulumi gives it to the program. */
+  readonly settings: Readonly<Record<string, string>>;
+  readonly secrets: Readonly<Partial<Record<SecretName, string>>>;
+  /** What opens every tunnel's name; null where there is none. */
+  readonly accessToken: string | null;
+}
+
+export interface FromVoters {
+  /** Name of the stack. */
+  readonly stack: string;
+  readonly settings: SettingsSource;
+  readonly secrets: Readonly<Partial<Record<SecretName, pulumi.Output<string>>>>;
+  readonly accessToken: string | null;
+  readonly numbers: FleetMemory;
+}

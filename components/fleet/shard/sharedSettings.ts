@@ -1,0 +1,93 @@
+/** Which settings a stack without the voters has for itself, and which it takes from the stack with them. Pure. */
+
+import { isDeepStrictEqual } from "node:util";
+import {
+  type FleetSettings,
+  type ReadSettings,
+  readSettings,
+  type SettingsSource,
+} from "../settings/fleetSettings";
+import { type SecretName } from "../settings/secrets";
+
+/** Settings of a run. All others are those of the stack with the voters: parts with different ones would not fit together. */
+const OWN: ReadonlySet<string> = new Set([
+  ...["inventory", "probe", "probeParallel", "probeSeconds", "limit", "maxParallel", "policy"],
+  ...["allowQuorumLoss", "healthSeconds", "voterReturnSeconds", "takeover", "state", "shard"],
+  "rollout",
+]);
+
+/** Secrets that every stack needs; those of the monitors stay with the voters. */
+export const SHARED_SECRETS = [
+  "clusterToken",
+  "cloudflareSecret",
+  "fleetSecret",
+  "identitySecret",
+  "joinAccess",
+  "proxyLogins",
+  "relaySecret",
+  "relayUrl",
+  "secretEnv",
+  "tailnetAuthKey",
+] as const satisfies readonly SecretName[];
+
+export function isShared(name: string): boolean {
+  return !OWN.has(name);
+}
+
+/**
+ * The settings of a stack without the voters.
+ * @param shared those of the stack with them
+ * @param voters its name
+ */
+export function readPartSettings(
+  own: SettingsSource,
+  shared: SettingsSource,
+  voters: string,
+): ReadSettings {
+  const secrets: readonly string[] = SHARED_SECRETS;
+  const names = [...own.names, ...shared.names.filter((name) => secrets.includes(name))];
+  const { settings, mistakes, missing } = readSettings({
+    names: [...new Set(names)],
+    get: (name) => (isShared(name) ? shared.get(name) : own.get(name)),
+  });
+  const stacks = meaningOf("shard", shared.get("shard")).shard?.stacks ?? {};
+  const without =
+    Object.keys(stacks).length > 0
+      ? []
+      : [`p2p:shard.voters: the stack ${voters} has no p2p:shard.stacks`];
+  const differing = own.names
+    .filter((name) => isShared(name) && isOther(name, own.get(name), shared.get(name)))
+    .map((name) => `p2p:${name}: is that of the stack ${voters}, and another one here: remove it`);
+  return {
+    settings: withoutCommon({ ...settings, shard: { voters, stacks } }),
+    mistakes: [...without, ...differing, ...mistakes],
+    missing,
+  };
+}
+
+/** What the whole fleet has once is made by the stack with the voters. */
+function withoutCommon(settings: FleetSettings): FleetSettings {
+  const { tailnet } = settings;
+  return {
+    ...settings,
+    tailnet: tailnet && {
+      ...tailnet,
+      policy: { ...tailnet.policy, manage: false },
+      dns: null,
+      classes: {},
+    },
+    selfProvisioning: null,
+  };
+}
+
+/** Neither the default nor what the other stack has. */
+function isOther(name: string, own: string | undefined, shared: string | undefined): boolean {
+  const found = meaningOf(name, own);
+  return ![shared, undefined].some((text) => isDeepStrictEqual(found, meaningOf(name, text)));
+}
+
+/** One setting as it is read, among defaults. */
+function meaningOf(name: string, text: string | undefined): FleetSettings {
+  const source = { names: [], get: (key: string) => (key === name ? text : undefined) };
+  return readSettings(source).settings;
+}

@@ -1,0 +1,151 @@
+/**
+ * What keeps the work from going round although the daemons are healthy. Pure. The groups `work` and `queue` of
+ * components/monitoring/workRules.yml decide the same from the metrics; test/components/fleet/work/problemCases.ts is run against both.
+ */
+
+import { gpuStatus } from "../../host/facts/gpu";
+import { type Facts } from "../../host/facts";
+import { type WorkAlerts } from "../../monitoring/settings";
+import { type WorkFact } from "../../host/facts/work";
+import { type Claim, type Queue, type QueueFact } from "../../host/facts/queue";
+import { describeAge } from "./text";
+import { type Problem } from "./types";
+
+/** Each of them has had all its attempts. Fewer may be the fault of the jobs. */
+export const FAILURES_IN_A_ROW = 3;
+/** A claim is from before the daemon's start only beyond this, because the two times come from different clocks. */
+export const START_MARGIN_SECONDS = 60;
+
+type HostFacts = Pick<Facts, "work" | "drain" | "health" | "gpu">;
+type FleetFacts = ReadonlyMap<string, HostFacts | undefined>;
+
+export interface WorkView {
+  readonly facts: FleetFacts;
+  readonly queue: QueueFact | undefined;
+  /** Only some hosts were asked; the others are taken to be meant to work. */
+  readonly isPartial?: boolean;
+  /** Undefined unless exactly one node leads. */
+  readonly leader: { readonly name: string; readonly selfManaged: boolean } | undefined;
+}
+
+/** The queue of the node that leads: its own report, or else that of a host which could read it. */
+export function queueOf(facts: FleetFacts, leader: string | undefined): QueueFact | undefined {
+  if (leader === undefined) return undefined;
+  const reports = [facts.get(leader), ...facts.values()].flatMap((found) =>
+    found?.work?.queue?.leader === leader ? [found.work.queue] : [],
+  );
+  return reports.find(({ error }) => error === null) ?? reports[0];
+}
+
+/** Those of the whole fleet come first. */
+export function workProblems(view: WorkView, limits: WorkAlerts): Problem[] {
+  const { facts, queue } = view;
+  const rest = [...staleFiles(view, limits), ...unseenGpus(facts)];
+  if (queue === undefined) return rest;
+  if (queue.error !== null) {
+    const text = `the queue of ${queue.leader} cannot be read: ${queue.error}`;
+    return [{ kind: "queue-unreadable", host: null, text }, ...rest];
+  }
+  return [
+    ...nothingCompletes(queue, view, limits.completionMinutes * 60),
+    ...rest,
+    ...failingNodes(queue, facts),
+    ...abandonedJobs(queue, facts, limits.claimMinutes * 60),
+  ];
+}
+
+/** A partial view may find these where the whole fleet has none. */
+export function dependsOnAllHosts({ kind }: Problem): boolean {
+  return ["nothing-completes", "training-files-stale", "promoted-models-stale"].includes(kind);
+}
+
+type JobKind = keyof WorkFact["expected"];
+
+function isExpected(found: HostFacts | undefined, ...kinds: JobKind[]): boolean {
+  return !found?.drain && kinds.some((kind) => found?.work?.expected[kind]);
+}
+
+function isAnyExpected({ facts, isPartial = false }: WorkView, ...kinds: JobKind[]): boolean {
+  return isPartial || [...facts.values()].some((found) => isExpected(found, ...kinds));
+}
+
+const withError = (text: string, error: string | null): string =>
+  error === null ? text : `${text}; last error: ${error}`;
+
+function nothingCompletes(queue: Queue, view: WorkView, seconds: number): Problem[] {
+  const { completedAgeSeconds: completed, pendingAgeSeconds: waited, failedInARow } = queue;
+  if (completed !== null && completed <= seconds) return [];
+  const problem = (cause: string): Problem[] => {
+    const since = completed === null ? "" : ` for ${describeAge(completed)}`;
+    const text = withError(`the fleet has completed no job${since}: ${cause}`, queue.lastError);
+    return [{ kind: "nothing-completes", host: null, text }];
+  };
+  if (failedInARow >= FAILURES_IN_A_ROW) return problem(`${failedInARow} in a row have failed`);
+  const hasWorkers = isAnyExpected(view, "selfplay", "training");
+  if (waited === null || waited <= seconds || queue.running > 0 || !hasWorkers) return [];
+  return problem(`jobs have waited for up to ${describeAge(waited)}, and no node takes them`);
+}
+
+function failingNodes({ nodes }: Queue, facts: FleetFacts): Problem[] {
+  return nodes
+    .filter(({ node, ownFailures }) => ownFailures >= FAILURES_IN_A_ROW && !facts.get(node)?.drain)
+    .map(({ node, type, ownFailures, lastError }) => {
+      const text = `${ownFailures} ${type} jobs in a row have failed, while other nodes complete them`;
+      return { kind: "jobs-fail", host: node, text: withError(text, lastError) };
+    });
+}
+
+/** The oldest one of each node whose processes are known. */
+function abandonedJobs({ claims }: Queue, facts: FleetFacts, seconds: number): Problem[] {
+  return [...facts].flatMap(([host, found]): Problem[] => {
+    const processes = found?.work?.claimProcesses;
+    if (processes === undefined) return [];
+    const overdue = claims.filter(({ node, ageSeconds }) => node === host && ageSeconds > seconds);
+    const uptime = found?.health?.uptimeSeconds ?? Infinity;
+    const hasTooFew = overdue.filter(({ needsProcess }) => needsProcess).length > processes;
+    const isAbandoned = ({ ageSeconds, needsProcess }: Claim) =>
+      ageSeconds > uptime + START_MARGIN_SECONDS || (needsProcess && hasTooFew);
+    const claim = overdue.find(isAbandoned);
+    if (claim === undefined) return [];
+    const { type, id, ageSeconds } = claim;
+    const text = `it claimed the ${type} job ${id} ${describeAge(ageSeconds)} ago, but no process works on it`;
+    return [{ kind: "job-abandoned", host, text }];
+  });
+}
+
+/** A GPU that does not work is another problem, with another remedy. */
+function unseenGpus(facts: FleetFacts): Problem[] {
+  const text = "the daemon found no GPU at its start, so it gets no training";
+  return [...facts]
+    .filter(([, found]) => found?.work?.seesGpu === false && !gpuStatus(found.gpu)?.problem)
+    .filter(([, found]) => isExpected(found, "selfplay", "training"))
+    .map(([host]) => ({ kind: "gpu-unseen", host, text }));
+}
+
+function staleFiles(view: WorkView, limits: WorkAlerts): Problem[] {
+  const { facts, leader } = view;
+  if (!leader || !isAnyExpected(view, "training")) return [];
+  const own = facts.get(leader.name);
+  if (own?.drain) return [];
+  // The files of a self-managed leader are judged by their copies.
+  const newest = (key: "trainingFileAgeSeconds" | "promotedModelAgeSeconds") => {
+    const ages = (leader.selfManaged ? [...facts.values()] : [own]).flatMap(
+      (found) => found?.work?.[key] ?? [],
+    );
+    return ages.length === 0 ? null : Math.min(...ages);
+  };
+  // Without any such file a fleet is new, unless it has models and promotes none.
+  const hasModels = (own?.work?.modelAgeSeconds ?? null) !== null;
+  const waited = hasModels ? (own?.health?.uptimeSeconds ?? null) : null;
+  const stale = (kind: Problem["kind"], what: string, age: number | null, minutes: number) => {
+    if (age === null || age <= minutes * 60) return [];
+    const text = `the leader has got no new ${what} for ${describeAge(Math.floor(age))}`;
+    return [{ kind, host: null, text }];
+  };
+  const training = newest("trainingFileAgeSeconds");
+  const promoted = newest("promotedModelAgeSeconds") ?? waited;
+  return [
+    ...stale("training-files-stale", "training file", training, limits.trainingFileMinutes),
+    ...stale("promoted-models-stale", "promoted model", promoted, limits.promotedModelMinutes),
+  ];
+}

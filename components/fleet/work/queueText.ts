@@ -1,0 +1,27 @@
+/** The leader's queue in words. Pure. */
+
+import { type Queue, type QueueNodeRow } from "../../host/facts/queue";
+import { describeAge } from "./text";
+
+/** `873 pending, 2 running` */
+export function describeOpenJobs({ pending, running }: Queue): string {
+  return `${pending} pending, ${running} running`;
+}
+
+/** `14 completed and 3 failed in the last 2 h` */
+export function describeEndedJobs({ completed, failed, windowSeconds }: Queue): string {
+  return `${completed} completed and ${failed} failed in the last ${describeAge(windowSeconds)}`;
+}
+
+export function describeQueue(queue: Queue): string {
+  return `${describeOpenJobs(queue)}; ${describeEndedJobs(queue)}`;
+}
+
+/** `training: 1 running, 3 failed; last error: out of memory` */
+export function describeNodeJobs(row: QueueNodeRow): string {
+  const counts = (["running", "completed", "failed"] as const).flatMap((state) =>
+    row[state] === 0 ? [] : [`${row[state]} ${state}`],
+  );
+  const error = row.lastError === null ? "" : `; last error: ${row.lastError}`;
+  return `${row.type}: ${counts.join(", ")}${error}`;
+}

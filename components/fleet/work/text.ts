@@ -1,0 +1,105 @@
+/** A node's work in words. Pure. */
+
+import { hostList } from "../report/hostList";
+import { GPU_STALLED_PERCENT, jobCount } from "./judge";
+import { type NoWorkCause, type WorkStatus } from "./types";
+
+const SHOWN_HOSTS = 6;
+
+const REMEDIES: Readonly<Record<NoWorkCause["kind"], string>> = {
+  disk: "delete old games and checkpoints, or raise RINGRIFT_P2P_DISK_WARNING_THRESHOLD in p2p:env",
+  memory: "end what holds the memory; the daemon accepts no limit above 75 %",
+  "memory-installed":
+    "lower RINGRIFT_P2P_MIN_MEMORY_GB in p2p:env, or set selfplay_enabled and training_enabled to false for the host",
+};
+
+const EXCUSES: Readonly<Record<NonNullable<WorkStatus["excused"]>, string>> = {
+  drained: "drained",
+  coordinator: "coordinates only",
+  disabled: "jobs are disabled",
+};
+
+export function remedyOf({ kind }: NoWorkCause): string {
+  return REMEDIES[kind];
+}
+
+/** For a host's detail: why it gets no work; empty if it does. @param isHealthy as its daemon reports it */
+export function workRemark(work: WorkStatus, isHealthy: boolean): string {
+  if (work.causes.length > 0)
+    return `gets no work: ${work.causes.map(({ text }) => text).join(", ")}`;
+  if (isHealthy) return "";
+  // The daemon's remaining limit is its load.
+  return `takes no new jobs (CPU ${describePercent(work.cpuPercent)}, ${describeJobCounts(work)})`;
+}
+
+/** Rounded down, so that a figure below a limit never looks like the limit. */
+export function describePercent(percent: number | null): string {
+  return percent === null ? "-" : `${Math.floor(percent)} %`;
+}
+
+export function describeAge(seconds: number | null, isEstimate = false): string {
+  if (seconds === null) return "-";
+  const about = isEstimate ? "~" : "";
+  if (seconds < 60) return `${about}${seconds} s`;
+  if (seconds < 2 * 3600) return `${about}${Math.floor(seconds / 60)} min`;
+  if (seconds < 2 * 86_400) return `${about}${Math.floor(seconds / 3600)} h`;
+  return `${about}${Math.floor(seconds / 86_400)} days`;
+}
+
+/** `3 selfplay, 1 training` */
+export function describeJobCounts(work: WorkStatus): string {
+  if (jobCount(work) === null) return "jobs unknown";
+  const counts = [
+    work.selfplayJobs ? `${work.selfplayJobs} selfplay` : "",
+    work.trainingJobs ? `${work.trainingJobs} training` : "",
+  ];
+  return counts.filter(Boolean).join(", ") || "no jobs";
+}
+
+/** A few words on what the node does; empty if it simply works. */
+export function describeActivity(work: WorkStatus): string {
+  if (work.excused !== null) return EXCUSES[work.excused];
+  if (work.causes.length > 0) return "gets no work";
+  if (work.idle) return "idle";
+  const isStalled = work.gpuPercent !== null && work.gpuPercent < GPU_STALLED_PERCENT;
+  return isStalled && jobCount(work) ? "GPU unused" : "";
+}
+
+/** One line with all figures of a node. */
+export function describeWork(work: WorkStatus): string {
+  const newest = (kind: string, seconds: number | null) =>
+    seconds === null
+      ? `no ${kind}`
+      : `newest ${kind} ${describeAge(seconds, work.agesEstimated)} old`;
+  return [
+    describeJobCounts(work),
+    ...(work.gpuPercent === null ? [] : [`GPU ${describePercent(work.gpuPercent)}`]),
+    `memory ${describePercent(work.memoryPercent)}${work.memoryGb ? ` of ${work.memoryGb} GB` : ""}`,
+    `disk ${describePercent(work.diskPercent)}`,
+    newest("game", work.gameAgeSeconds),
+    newest("model", work.modelAgeSeconds),
+  ].join(", ");
+}
+
+/** One line for the fleet; empty if no daemon has answered. */
+export function summarizeWork(
+  hosts: readonly { readonly host: string; readonly work?: WorkStatus }[],
+): string {
+  const known = hosts.flatMap(({ host, work }) => (work ? [{ host, work }] : []));
+  if (known.length === 0) return "";
+  const counts = known.map(({ work }) => jobCount(work) ?? 0);
+  const jobs = counts.reduce((sum, count) => sum + count, 0);
+  const busy = counts.filter((count) => count > 0).length;
+  const groups = ["gets no work", "idle", "GPU unused"].flatMap((activity) => {
+    const names = known.flatMap(({ host, work }) =>
+      describeActivity(work) === activity ? [host] : [],
+    );
+    return names.length === 0 ? [] : [`${activity}: ${hostList(names, SHOWN_HOSTS)}`];
+  });
+  const total = `${plural(jobs, "job")} on ${busy} of ${plural(known.length, "node")}`;
+  return [total, ...groups].join("; ");
+}
+
+function plural(count: number, noun: string): string {
+  return `${count} ${noun}${count === 1 ? "" : "s"}`;
+}

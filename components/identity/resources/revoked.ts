@@ -1,0 +1,27 @@
+import { type FeatureRun, type RunEnd, type RunStart } from "../../fleet/resources/feature";
+import { openAuthorities } from "./authorities";
+import { type Revocation, revocationOf } from "../../fleet/membership/revoked";
+import { isChangeHeld } from "../../fleet/membership/resources/feature";
+
+/**
+ * Whether a host loses its device, tunnel and name in this run, without contact with it.
+ * @param before the features before the caller
+ */
+export async function revocationsIn(
+  start: RunStart,
+  before: readonly FeatureRun[],
+  end: RunEnd,
+): Promise<(name: string) => Revocation> {
+  const { config, plan } = start;
+  const rules = {
+    limit: config.limit,
+    hasIdentity: (await openAuthorities(start)).mode !== "off",
+    isHeld: isChangeHeld(before) || !config.probe,
+    votersElsewhere: config.fromVoters?.numbers.voters ?? [],
+  };
+  return (name) => {
+    const removal = end.results.get(name)?.activateWork;
+    const mayStillRun = end.mayStillRun(name);
+    return revocationOf({ name, host: plan.hosts.get(name), removal, mayStillRun }, rules);
+  };
+}

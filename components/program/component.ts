@@ -1,0 +1,70 @@
+/** `new Fleet(name, args, opts)`; bin/program.d.ts has its public types. */
+
+import * as pulumi from "@pulumi/pulumi";
+import { FleetResource, RUN_FAILED } from "../fleet/resources/fleetResource";
+import { type FleetOutputs } from "../fleet/resources/outputs";
+import { type Arguments, argumentSource, stackArguments, stackSource } from "../fleet/resources/source";
+import { hasRunFailed, isInline, stackRun } from "../fleet/resources/stackRun";
+
+type Property<Key extends keyof FleetOutputs> = pulumi.Output<pulumi.Unwrap<FleetOutputs[Key]>>;
+
+export class Fleet extends FleetResource {
+  readonly peers = this.#output("peers");
+  readonly seeds = this.#output("seeds");
+  readonly voters = this.#output("voters");
+  readonly quorum = this.#output("quorum");
+  readonly hosts = this.#output("hosts");
+  readonly nodeConf = this.#output("nodeConf");
+  readonly p2pDiscovery = this.#output("p2pDiscovery");
+  readonly debt = this.#output("debt");
+  readonly recap = this.#output("recap");
+  readonly report = this.#output("report");
+  readonly startKeys = this.#output("startKeys");
+  readonly nodeKeys = this.#output("nodeKeys");
+  readonly nodeFolders = this.#output("nodeFolders");
+
+  constructor(name: string, args: Arguments = {}, opts: pulumi.ComponentResourceOptions = {}) {
+    const source = () => {
+      warnOfIgnoredSettings(name, args);
+      return argumentSource(args);
+    };
+    super(name, { source, isProgram: false }, opts);
+    // The SDK reports a rejection that nobody handles, lets the program finish, and then fails the run.
+    void this.result().then(() => {
+      if (hasRunFailed() && !isInline())
+        throw Object.assign(new pulumi.RunError(RUN_FAILED), { stack: undefined });
+    });
+  }
+
+  /** The stack's `p2p:` settings as arguments. */
+  static stackSettings(): Arguments {
+    return stackArguments();
+  }
+
+  /** Everything that the package's function returns; empty in a preview with unknown arguments. */
+  get outputs(): Promise<Partial<FleetOutputs>> {
+    return this.result().then((outputs) => outputs ?? {});
+  }
+
+  #output<Key extends keyof FleetOutputs>(key: Key): Property<Key> {
+    const value = this.result().then((outputs: Partial<FleetOutputs> | undefined) =>
+      outputs ? outputs[key] : UNKNOWN,
+    );
+    return pulumi.output(value) as Property<Key>;
+  }
+}
+
+/** The SDK's marker for a value that a preview does not know. */
+const { unknown: UNKNOWN } = pulumi as unknown as { unknown: unknown };
+
+/** Settings in the stack's file look as if they applied, and the CLI reads them. */
+function warnOfIgnoredSettings(name: string, args: Arguments): void {
+  const run = stackRun();
+  if (run.names.size > 1) return;
+  const source = stackSource();
+  const ignored = source.names.filter((key) => !(key in args) && source.get(key) !== "");
+  if (ignored.length === 0) return;
+  void pulumi.log.warn(
+    `the fleet ${name} takes its settings from its arguments, and ignores ${ignored.map((key) => `p2p:${key}`).join(", ")} of the stack; to use them, pass { ...Fleet.stackSettings() }`,
+  );
+}

@@ -1,0 +1,47 @@
+/** The package's function: one fleet with the stack's `p2p:` settings. */
+
+import * as pulumi from "@pulumi/pulumi";
+import { hasOtherResources, PROGRAM_FLEET } from "../fleet/placement";
+import { type CommonOutputs } from "../fleet/resources/feature";
+import { FleetResource } from "../fleet/resources/fleetResource";
+import { endWithEngine, limitEnd } from "./runEnd";
+import { keepHeapSmall } from "../fleet/resources/smallerHeap";
+import { checkedStackSource, stackSource } from "../fleet/resources/source";
+import { hasRunFailed, isInline, stackState } from "../fleet/resources/stackRun";
+
+/** @returns the stack's outputs */
+export async function runProgram(): Promise<CommonOutputs> {
+  // Programs around the function rely on it, wherever their `main` is. An inline program's process is not ours.
+  const { directory } = stackSource();
+  if (!isInline() && directory !== process.cwd()) process.chdir(directory);
+  const source = () => Promise.resolve(checkedStackSource());
+  const fleet = new FleetResource(PROGRAM_FLEET, { source, isProgram: true });
+  // The stack's configuration is always known.
+  const outputs = fleet.result() as Promise<CommonOutputs>;
+  if (isInline()) return outputs;
+  // Pulumi has started this process for this run alone.
+  keepHeapSmall();
+  endWithEngine();
+  try {
+    return await outputs;
+  } catch (error) {
+    // Also if the caller catches it, because the engine would delete the fleet's resources.
+    if (pulumi.runtime.hasEngine()) process.exitCode = 1;
+    throw error;
+  } finally {
+    if (hasRunFailed()) process.exitCode = 1;
+    limitEnd(() => isAlone(fleet));
+  }
+}
+
+/** Whether the providers work for nothing but this fleet, in the program and in the state. */
+async function isAlone(fleet: pulumi.Resource): Promise<boolean> {
+  const childrenOf = (parent: unknown): pulumi.Resource[] => [
+    ...((parent as { __childResources?: Set<pulumi.Resource> }).__childResources ?? []),
+  ];
+  const resources = childrenOf(pulumi.runtime.getStackResource() ?? {});
+  const isOurs = (one: pulumi.Resource) => one === fleet || one instanceof pulumi.StackReference;
+  return (
+    resources.includes(fleet) && resources.every(isOurs) && !hasOtherResources(await stackState())
+  );
+}

@@ -1,0 +1,84 @@
+import { hold, type Work } from "../../../../components/fleet/commandDecision";
+import { planHandover } from "../../../../components/fleet/leader/handover";
+import { assignLeader, memoryFromNodeConf } from "../../../../components/fleet/leader/memory";
+import { type Facts } from "../../../../components/host/facts";
+import { daemon, stopped } from "./daemons";
+
+const NEEDED: Work = { kind: "needed", drift: [], nonce: "n" };
+const host = (name: string, facts: Facts | undefined, work: Work = NEEDED) => ({
+  name,
+  facts,
+  work,
+  isLeaving: false,
+});
+const OLD = daemon("a", { leader: "a", flag: true });
+const NEW = daemon("b", { leader: "a", flag: false });
+const UNREACHABLE: Work = { kind: "waiting", cause: "unreachable", why: "timed out" };
+
+describe("a handover", () => {
+  it("is found from the hosts alone, without the stack's memory", () => {
+    expect(planHandover([host("a", OLD), host("b", NEW)], "b", [])).toEqual({
+      to: "b",
+      from: ["a"],
+      held: new Map(),
+    });
+  });
+
+  it("is not needed where the leader has its flag, even if others lead by Raft", () => {
+    const hosts = [
+      host("a", daemon("a", { leader: "a" })),
+      host("b", daemon("b", { leader: "b" })),
+    ];
+    expect(planHandover(hosts, "b", [])).toBeUndefined();
+  });
+
+  it("is not needed in a new fleet", () => {
+    expect(planHandover([host("b", { ...stopped("b"), files: {} })], "b", [])).toBeUndefined();
+  });
+
+  it.each([
+    ["unreachable", host("a", undefined, UNREACHABLE)],
+    ["not running", host("a", stopped("a", { flag: true }), hold("limit"))],
+  ])("does not wait for an old leader that is %s", (_, old) => {
+    expect(planHandover([old, host("b", NEW)], "b", ["a"])).toEqual({
+      to: "b",
+      from: [],
+      held: new Map(),
+    });
+  });
+
+  it("holds the new leader while the old one cannot be changed", () => {
+    const { held } = planHandover([host("a", OLD, hold("limit")), host("b", NEW)], "b", ["a"])!;
+    expect([...held]).toEqual([["b", "the old leader a has to stop first"]]);
+  });
+
+  it("holds the old leader while the new one cannot be reached", () => {
+    const { held } = planHandover([host("a", OLD), host("b", undefined, UNREACHABLE)], "b", [])!;
+    expect([...held]).toEqual([["a", "it keeps leading until b can take over"]]);
+  });
+});
+
+describe("the stack's memory of the leader", () => {
+  it("keeps the term until the leader moves, and collects former leaders", () => {
+    const first = { ...assignLeader("a"), stepsDown: true };
+    expect(assignLeader("a", first)).toBe(first);
+    const third = assignLeader("c", assignLeader("b", first));
+    expect(third).toMatchObject({ node: "c", term: 3, stepsDown: false });
+    expect(third.pending).toEqual([
+      { host: "a", stepsDown: true },
+      { host: "b", stepsDown: false },
+    ]);
+    expect(assignLeader("a", third).pending.map(({ host }) => host)).toEqual(["b", "c"]);
+  });
+
+  it("finds the leader of an older stack in its nodeConf, as one that cannot step down", () => {
+    const older = memoryFromNodeConf({
+      a: 'IS_COORDINATOR="false"\n',
+      b: 'IS_COORDINATOR="true"\n',
+    });
+    expect(assignLeader("a", older)).toMatchObject({
+      term: 2,
+      pending: [{ host: "b", stepsDown: false }],
+    });
+  });
+});
