@@ -2,10 +2,10 @@
 
 import { apiAccess, SETTINGS } from "../../components/tailnet/credentials";
 import { TailnetApiError, TailnetHttp } from "../../components/tailnet/http";
-import { type TailnetSettings } from "../../components/tailnet/settings";
+import { type TailnetSettings } from "../../components/fleet/settings/features/tailnet";
 import { CLOUDFLARE_SETTINGS, cloudflareCredentials } from "../../components/tunnels/credentials";
 import { CloudflareError, CloudflareHttp } from "../../components/tunnels/http";
-import { type CloudflareSettings } from "../../components/tunnels/settings";
+import { type CloudflareSettings } from "../../components/fleet/settings/features/tunnels";
 import { type ProviderName } from "../../hosts/providers";
 import { fetchPages, LIST_APIS } from "../sync/fetchPages";
 import { type Check, failed, ok, reasonOf, skipped, warning } from "./check";

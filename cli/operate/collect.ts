@@ -6,7 +6,7 @@ import { type DataHost, findUniquePaths } from "../../components/drain/uniqueDat
 import { whyTooNew } from "../../components/version";
 import { factsOf } from "../../components/fleet/commandDecision";
 import { makeDialContext } from "../../components/ssh/dialContext";
-import { carriesTransfers, stepsToTransfers } from "../../components/transfers/mode";
+import { carriesTransfers, stepsToTransfers } from "../../components/fleet/settings/transfersMode";
 import { type DeployHostPlan } from "../../hosts/plan/types";
 import { UsageError } from "../usageError";
 import { type Fleet } from "./fleet";

@@ -1,6 +1,6 @@
 /** Objects at Cloudflare that no host uses. */
 
-import { type CloudflareSettings } from "../../components/tunnels/settings";
+import { type CloudflareSettings } from "../../components/fleet/settings/features/tunnels";
 import {
   type AccessKind,
   type CloudflareApi,

@@ -3,7 +3,7 @@
 import { type Lag, lagOf } from "../../components/copies/lag";
 import { type Facts } from "../../components/host/facts";
 import { type Leadership } from "../../components/fleet/leader/leadership";
-import { workAlerts, type WorkAlerts } from "../../components/monitoring/settings";
+import { workAlerts, type WorkAlerts } from "../../components/fleet/settings/features/monitoring";
 import { judgeServices, type ServiceStatus } from "../../components/services/status";
 import { type CopiesFact } from "../../components/host/facts/transfers";
 import { queueOf, workProblems } from "../../components/fleet/work/problems";

@@ -2,7 +2,7 @@
 
 import { type FleetPlan } from "../../hosts/plan/types";
 import { type FleetSettings } from "../fleet/settings/fleetSettings";
-import { carriesTransfers, stepsToTransfers } from "../transfers/mode";
+import { carriesTransfers, stepsToTransfers } from "../fleet/settings/transfersMode";
 import { uselessReceivers } from "./part";
 
 type Settings = Pick<FleetSettings, "copies" | "transfers" | "paths" | "inventoryCopy">;

@@ -6,7 +6,7 @@ import { EMPTY_PART, plain, staged } from "../host/hostPart";
 import { BASE, VENV_PYTHON } from "../host/names";
 import { onePythonFile } from "../host/onePythonFile";
 import { type HostPart } from "../host/spec";
-import { type CopyRule, type CopyRules } from "./settings";
+import { type CopyRule, type CopyRules } from "../fleet/settings/features/copies";
 
 /** In the forwarder's folder, where it finds the list of nodes, and where the forwarder finds it. */
 export const COPIER = `${BASE}/paths/copier.py`;

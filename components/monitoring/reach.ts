@@ -5,7 +5,7 @@ import { sourcesOfHosts } from "../../hosts/plan/firewall";
 import { type DeployHostPlan, type FleetPlan } from "../../hosts/plan/types";
 import { type ReservedPort } from "../host/spec";
 import { type FleetSettings } from "../fleet/settings/fleetSettings";
-import { type MonitoringSettings } from "./settings";
+import { type MonitoringSettings } from "../fleet/settings/features/monitoring";
 import { type Monitors } from "../fleet/monitors";
 
 /** A monitor's own host answers at `ownPort` of its loopback: no path leads from a node to itself. */

@@ -7,7 +7,7 @@ import { readSource } from "../host/sources";
 import { type AlertedMember, memberRules } from "../selfManaged/alertRules";
 import { GPU_IDLE_PERCENT, GPU_STALLED_PERCENT } from "../fleet/work/judge";
 import { FAILURES_IN_A_ROW, START_MARGIN_SECONDS } from "../fleet/work/problems";
-import { workAlerts, type WorkAlerts } from "./settings";
+import { workAlerts, type WorkAlerts } from "../fleet/settings/features/monitoring";
 
 export interface RulesOptions {
   /** Node ids of this monitor and of the other one. */

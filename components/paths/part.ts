@@ -7,7 +7,7 @@ import { EMPTY_PART, plain, staged } from "../host/hostPart";
 import { BASE, CLUSTER_TOKEN, RELEASE_FILE, toolPath, VENV_PYTHON } from "../host/names";
 import { type HostPart, type Tool } from "../host/spec";
 import { type HostIdentity, IDENTITY_FILE, ROOTS } from "../identity/part";
-import { type PathsSettings } from "./settings";
+import { type PathsSettings } from "../fleet/settings/features/paths";
 
 const FOLDER = `${BASE}/paths`;
 export const FORWARDER_SERVICE = "forwarder";

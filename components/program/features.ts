@@ -1,20 +1,20 @@
 /** All features. A new one is a folder beside this file, and a line here. */
 
-import { copiesSettings } from "../copies/settings";
-import { identitySettings } from "../identity/settings";
-import { jobsSettings } from "../jobs/settings";
-import { limitsSettings } from "../limits/settings";
-import { monitoringSettings } from "../monitoring/settings";
-import { pathsSettings } from "../paths/settings";
-import { proxySettings } from "../proxy/settings";
-import { relaySettings } from "../relay/settings";
-import { rentalsSettings } from "../rentals/settings";
-import { servicesSettings } from "../services/settings";
-import { shardSettings } from "../shard/settings";
-import { tailnetSettings } from "../tailnet/settings";
-import { transfersSettings } from "../transfers/settings";
-import { tunnelsSettings } from "../tunnels/settings";
-import { watchdogSettings } from "../watchdog/settings";
+import { copiesSettings } from "../fleet/settings/features/copies";
+import { identitySettings } from "../fleet/settings/features/identity";
+import { jobsSettings } from "../fleet/settings/features/jobs";
+import { limitsSettings } from "../fleet/settings/features/limits";
+import { monitoringSettings } from "../fleet/settings/features/monitoring";
+import { pathsSettings } from "../fleet/settings/features/paths";
+import { proxySettings } from "../fleet/settings/features/proxy";
+import { relaySettings } from "../fleet/settings/features/relay";
+import { rentalsSettings } from "../fleet/settings/features/rentals";
+import { servicesSettings } from "../fleet/settings/features/services";
+import { shardSettings } from "../fleet/settings/features/shard";
+import { tailnetSettings } from "../fleet/settings/features/tailnet";
+import { transfersSettings } from "../fleet/settings/features/transfers";
+import { tunnelsSettings } from "../fleet/settings/features/tunnels";
+import { watchdogSettings } from "../fleet/settings/features/watchdog";
 
 /**
  * Each feature's folder with its settings, in the order of their calls, and of their files and services on a host. A run

@@ -5,7 +5,7 @@ import { downloadUrl, MACHINES } from "../host/pinnedPrograms";
 import { BASE, MANAGED, toolPath, VENV_PYTHON } from "../host/names";
 import { readSource } from "../host/sources";
 import { type Tool, type ToolSource } from "../host/spec";
-import { type NatsArchive } from "./settings";
+import { type NatsArchive } from "../fleet/settings/features/relay";
 import {
   LARGEST,
   mailboxWord,

@@ -4,7 +4,7 @@ import { type DeployHostPlan } from "../../hosts/plan/types";
 import { type Broker } from "../../hosts/plan/mailboxes";
 import { EMPTY_PART } from "../host/hostPart";
 import { type HostPart, type ReservedPort, type SecretFile } from "../host/spec";
-import { type RelaySettings } from "./settings";
+import { type RelaySettings } from "../fleet/settings/features/relay";
 import { natsProgram } from "./nats";
 import { rabbitProgram } from "./rabbitmq";
 import { redisProgram, reloadingRedisProgram } from "./redis";

@@ -7,7 +7,7 @@ import { VENV_PYTHON } from "../host/names";
 import { type HostPart, type TeamService } from "../host/spec";
 import { FORWARDER_STATE } from "../fleet/leader/part";
 import { NODES } from "../paths/part";
-import { type Services, type ServiceSettings } from "./settings";
+import { type Services, type ServiceSettings } from "../fleet/settings/features/services";
 
 export function runsOn({ hosts }: ServiceSettings, host: DeployHostPlan): boolean {
   return hosts === "leader" ? host.coordinator : matchesLimit(host.name, hosts);

@@ -8,7 +8,7 @@ import { hostList } from "../fleet/report/hostList";
 import { type Facts } from "../host/facts";
 import { isLoop, loopDanger } from "../host/notes/loop";
 import { runsOn } from "./part";
-import { type Services, type ServiceSettings } from "./settings";
+import { type Services, type ServiceSettings } from "../fleet/settings/features/services";
 
 function hostsOf(service: ServiceSettings, plan: FleetPlan): DeployHostPlan[] {
   return [...plan.hosts.values()].filter(

@@ -1,7 +1,7 @@
 /** Reads existing objects at Cloudflare and determines their owners, before anything is registered. */
 
 import pLimit from "p-limit";
-import { type Adoption } from "./settings";
+import { type Adoption } from "../fleet/settings/features/tunnels";
 import {
   type AccessKind,
   type AccessObjects,

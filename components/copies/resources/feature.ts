@@ -2,7 +2,7 @@
 
 import { type Feature, type FeatureRun } from "../../fleet/resources/feature";
 import { sha256 } from "../../host/digest";
-import { carriesTransfers } from "../../transfers/mode";
+import { carriesTransfers } from "../../fleet/settings/transfersMode";
 import { copiesNotices } from "../notices";
 import { copierProgram, copiesPart } from "../part";
 

@@ -17,7 +17,7 @@ import { operatorName } from "../operator";
 import { factsOf } from "../commandDecision";
 import { type ProbeResult } from "../../host/probe/types";
 import { partOf } from "../shard/parts";
-import { carriesTransfers } from "../../transfers/mode";
+import { carriesTransfers } from "../settings/transfersMode";
 import { strayNames } from "../settings/strayNames";
 import { type CommonOutputs, Features, type RunStart } from "./feature";
 import { loadFeatures } from "./features";

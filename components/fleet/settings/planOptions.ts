@@ -2,10 +2,10 @@
 
 import { type FirewallSettings } from "../../../hosts/plan/firewall";
 import { type PlanOptions } from "../../../hosts/plan/planFleet";
-import { type CloudflareSettings } from "../../tunnels/settings";
-import { type PathsSettings } from "../../paths/settings";
-import { brokerOf, type RelaySettings } from "../../relay/settings";
-import { type TailnetSettings } from "../../tailnet/settings";
+import { type CloudflareSettings } from "./features/tunnels";
+import { type PathsSettings } from "./features/paths";
+import { brokerOf, type RelaySettings } from "./features/relay";
+import { type TailnetSettings } from "./features/tailnet";
 
 export function planOptionsOf(config: {
   readonly controller?: string | undefined;

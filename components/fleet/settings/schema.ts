@@ -7,7 +7,7 @@ import * as z from "zod";
 import { splitLogins } from "../../../hosts/logins";
 import { type PackageIndex } from "../../host/spec";
 import { LONGEST } from "../../ssh/limits";
-import { FEATURE_SETTINGS } from "./featureSettings";
+import { FEATURE_SETTINGS } from "./features";
 import { firewall } from "./firewall";
 import { choice, count, flag, isEmpty, mapping, onOff, optional, patterns, text } from "./kinds";
 import { policy } from "./policy";

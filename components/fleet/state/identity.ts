@@ -1,7 +1,7 @@
 /** What a stack remembers about identities from one run to the next: its output `identity`. Nothing in it is secret. */
 
 import { type NodeEntry } from "../nodes/list";
-import { type IdentityMode } from "../../identity/settings";
+import { type IdentityMode } from "../settings/features/identity";
 
 export type ActiveMode = Exclude<IdentityMode, "off">;
 

@@ -5,7 +5,7 @@
 
 import { gpuStatus } from "../../host/facts/gpu";
 import { type Facts } from "../../host/facts";
-import { type WorkAlerts } from "../../monitoring/settings";
+import { type WorkAlerts } from "../settings/features/monitoring";
 import { type WorkFact } from "../../host/facts/work";
 import { type Claim, type Queue, type QueueFact } from "../../host/facts/queue";
 import { describeAge } from "./text";

@@ -14,7 +14,7 @@ import { type KnownAddresses } from "../../fleet/nodes/routes";
 import { type HostPart } from "../../host/spec";
 import { libraryTools } from "../../relay/libraries";
 import { RELAY_LOGINS } from "../../relay/part";
-import { brokerOf } from "../../relay/settings";
+import { brokerOf } from "../../fleet/settings/features/relay";
 import { ACCESS_TOKEN } from "../../tunnels/part";
 import { planTunnels } from "../../tunnels/plan";
 import { type PreviousRun } from "../../fleet/resources/previousRun";

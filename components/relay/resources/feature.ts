@@ -12,7 +12,7 @@ import { whyUnusableUrl } from "../url";
 import { keyGenerations } from "../../identity/members";
 import { identityOf } from "../../identity/resources/feature";
 import { joinParts } from "../../host/hostPart";
-import { brokerOf } from "../settings";
+import { brokerOf } from "../../fleet/settings/features/relay";
 import { type Feature, type FeatureRun } from "../../fleet/resources/feature";
 import { textOf } from "../../fleet/resources/secretText";
 

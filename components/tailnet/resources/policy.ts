@@ -6,7 +6,7 @@ import { resolve } from "node:path";
 import { type FleetConfig } from "../../fleet/resources/config";
 import { isGone } from "../../../hosts/plan/action";
 import { type FleetPlan } from "../../../hosts/plan/types";
-import { type TailnetSettings } from "../settings";
+import { type TailnetSettings } from "../../fleet/settings/features/tailnet";
 import { type TailnetApi } from "../api";
 import { decidePolicy, type PolicyDecision } from "../decidePolicy";
 import { PolicyTextError } from "../hujson";

@@ -1,6 +1,6 @@
 /** Models and training data move between nodes by rsync, through the path forwarders. */
 
-import { carriesTransfers, transfersNotice } from "../mode";
+import { carriesTransfers, transfersNotice } from "../../fleet/settings/transfersMode";
 import { sshProgram, transfersPart } from "../part";
 import { sha256 } from "../../host/digest";
 import { type Feature, type FeatureRun } from "../../fleet/resources/feature";

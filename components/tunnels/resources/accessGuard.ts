@@ -3,7 +3,7 @@
 import * as pulumi from "@pulumi/pulumi";
 import { type Facts } from "../../host/facts";
 import { ACCESS_TOKEN } from "../part";
-import { type AccessSettings } from "../settings";
+import { type AccessSettings } from "../../fleet/settings/features/tunnels";
 import { type Groups, groupNames, standingTokens } from "../access";
 import { type AccessKind, type CloudflareApi } from "../api";
 import { accessDrift, type AccessDrift } from "../drift";

@@ -2,7 +2,7 @@
 
 import { isGone } from "../../../hosts/plan/action";
 import { type FleetPlan } from "../../../hosts/plan/types";
-import { type CloudflareSettings } from "../settings";
+import { type CloudflareSettings } from "../../fleet/settings/features/tunnels";
 import { ENTRY_KEY, nodeKey } from "../../fleet/state/tunnels";
 import { planTunnels, type TunnelPlan } from "../plan";
 import { type FleetConfig } from "../../fleet/resources/config";

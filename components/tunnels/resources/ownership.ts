@@ -1,7 +1,7 @@
 /** Decides which tunnels exist, and which of them may be registered: those without another owner. */
 
 import * as pulumi from "@pulumi/pulumi";
-import { adoptionOf } from "../settings";
+import { adoptionOf } from "../../fleet/settings/features/tunnels";
 import { adoptableRecord, checkAdoptableTunnel } from "../make";
 import { ENTRY_KEY, nodeKey, nodeOfKey } from "../../fleet/state/tunnels";
 import {

@@ -3,7 +3,7 @@
 import { type DeployHostPlan, type FleetPlan } from "../../../hosts/plan/types";
 import { type Facts } from "../../host/facts";
 import { type HostPart } from "../../host/spec";
-import { type CloudflareSettings } from "../settings";
+import { type CloudflareSettings } from "../../fleet/settings/features/tunnels";
 import { type CloudflareApi } from "../api";
 import { type TunnelMemory } from "../../fleet/state/tunnels";
 import { type Secret } from "../part";

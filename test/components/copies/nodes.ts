@@ -4,7 +4,7 @@ import { type ChildProcess, execFile, execFileSync, spawn } from "node:child_pro
 import * as fs from "node:fs";
 import { dirname, join } from "node:path";
 import { copierProgram, renderRules } from "../../../components/copies/part";
-import { copiesSettings } from "../../../components/copies/settings";
+import { copiesSettings } from "../../../components/fleet/settings/features/copies";
 import { type CopiesFact, NO_TRANSFERS, transfersFact } from "../../../components/host/facts/transfers";
 import { sshProgram } from "../../../components/transfers/part";
 import { loopbackAddress } from "../../../hosts/plan/number";

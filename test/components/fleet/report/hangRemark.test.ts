@@ -1,6 +1,6 @@
 import { hangFact } from "../../../../components/host/facts/hang";
 import { hangRemark } from "../../../../components/fleet/report/hangRemark";
-import { watchdogSettings } from "../../../../components/watchdog/settings";
+import { watchdogSettings } from "../../../../components/fleet/settings/features/watchdog";
 
 const restart = {
   at: "2026-03-02T10:00:00Z",

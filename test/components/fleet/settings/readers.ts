@@ -1,17 +1,17 @@
 /** Reads one group of settings, as the program does. */
 
-import { cloudflare } from "../../../../components/tunnels/settings";
+import { cloudflare } from "../../../../components/fleet/settings/features/tunnels";
 import { firewall } from "../../../../components/fleet/settings/firewall";
-import { monitoring } from "../../../../components/monitoring/settings";
+import { monitoring } from "../../../../components/fleet/settings/features/monitoring";
 import {
   activePaths,
   paths,
   type PathsSettings,
   type PathsConditions,
-} from "../../../../components/paths/settings";
+} from "../../../../components/fleet/settings/features/paths";
 import { type Fail, readSetting } from "../../../../components/fleet/settings/readSetting";
-import { relay } from "../../../../components/relay/settings";
-import { tailnet } from "../../../../components/tailnet/settings";
+import { relay } from "../../../../components/fleet/settings/features/relay";
+import { tailnet } from "../../../../components/fleet/settings/features/tailnet";
 
 export const readCloudflare = (raw: unknown, fail: Fail) =>
   readSetting(cloudflare, "cloudflare", raw, fail) ?? null;

@@ -1,6 +1,6 @@
 import { divisionOf, partOf, shardFaults, stacksOfHosts } from "../../../../components/fleet/shard/parts";
 import { type FleetPlan } from "../../../../hosts/plan/types";
-import { type ShardSettings } from "../../../../components/shard/settings";
+import { type ShardSettings } from "../../../../components/fleet/settings/features/shard";
 import { planOf } from "../../host/plans";
 
 const HOSTS = Array.from({ length: 300 }, (_, index) => `gpu-${index}`);

@@ -1,5 +1,5 @@
 import { type Facts } from "../../../../components/host/facts";
-import { workAlerts } from "../../../../components/monitoring/settings";
+import { workAlerts } from "../../../../components/fleet/settings/features/monitoring";
 import { queueOf, workProblems } from "../../../../components/fleet/work/problems";
 import { PROBLEM_CASES, viewOf } from "./problemCases";
 

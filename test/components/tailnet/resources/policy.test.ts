@@ -3,7 +3,7 @@ import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { policyDecision } from "../../../../components/tailnet/resources/policy";
 import { type FleetPlan, type HostPlan } from "../../../../hosts/plan/types";
-import { type TailnetSettings } from "../../../../components/tailnet/settings";
+import { type TailnetSettings } from "../../../../components/fleet/settings/features/tailnet";
 import { type Survey } from "../../../../components/tailnet/survey";
 import { NO_MEMORY } from "../../../../components/tailnet/plannedKeys";
 import { fleetOf, OPTIONS } from "../plan";

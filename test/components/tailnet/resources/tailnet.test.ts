@@ -6,7 +6,7 @@ import {
   type TailnetArgs,
 } from "../../../../components/tailnet/resources/tailnet";
 import { TailnetKeys, wantedKeys } from "../../../../components/tailnet/resources/keys";
-import { type TailnetSettings } from "../../../../components/tailnet/settings";
+import { type TailnetSettings } from "../../../../components/fleet/settings/features/tailnet";
 import { type WantedKey } from "../../../../components/tailnet/classKeys";
 import { NO_MEMORY, type TailnetMemory } from "../../../../components/tailnet/plannedKeys";
 import { keyDescription, stamped } from "../../../../components/tailnet/plannedKeys";

@@ -9,7 +9,7 @@ import { planTunnels } from "../../../../components/tunnels/plan";
 import { TYPES } from "../../../../components/tunnels/stateEntries";
 import { ownerMark, tunnelSecret } from "../../../../components/tunnels/token";
 import { type FleetPlan } from "../../../../hosts/plan/types";
-import { type CloudflareSettings } from "../../../../components/tunnels/settings";
+import { type CloudflareSettings } from "../../../../components/fleet/settings/features/tunnels";
 import { planOf } from "../../host/plans";
 import { shortType, startCloudflareMocks } from "./cloudflareMocks";
 import { type FakeCloudflare, startFakeCloudflare } from "./fakeCloudflare";

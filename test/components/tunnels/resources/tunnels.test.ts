@@ -5,7 +5,7 @@ import { type TunnelsArgs } from "../../../../components/tunnels/resources/types
 import { type FleetPlan } from "../../../../hosts/plan/types";
 import { type Facts } from "../../../../components/host/facts";
 import { ACCESS_TOKEN, ENTRY_TOKEN, TUNNEL_TOKEN } from "../../../../components/tunnels/part";
-import { type CloudflareSettings } from "../../../../components/tunnels/settings";
+import { type CloudflareSettings } from "../../../../components/fleet/settings/features/tunnels";
 import { ingressRules } from "../../../../components/tunnels/ingress";
 import { wantedRecord } from "../../../../components/tunnels/make";
 import { type TunnelMemory } from "../../../../components/fleet/state/tunnels";

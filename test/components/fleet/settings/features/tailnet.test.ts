@@ -1,4 +1,4 @@
-import { readTailnet } from "../fleet/settings/readers";
+import { readTailnet } from "../readers";
 
 const SUM = "a".repeat(64);
 const read = (raw: Record<string, unknown>) => {

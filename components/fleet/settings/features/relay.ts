@@ -1,8 +1,8 @@
 /** `p2p:relay`: nodes that nobody can reach are reached over a relay. Off unless it is turned on. */
 
 import * as z from "zod";
-import { type Broker } from "../../hosts/plan/mailboxes";
-import { choice, count, flag, isTurnedOff, mapping, optional, text } from "../fleet/settings/kinds";
+import { type Broker } from "../../../../hosts/plan/mailboxes";
+import { choice, count, flag, isTurnedOff, mapping, optional, text } from "../kinds";
 
 const ONE_CHECKSUM = "the archive's checksum for x86_64 or aarch64";
 const checksum = optional(text(/^[0-9a-f]{64}$/, "64 hexadecimal digits"));

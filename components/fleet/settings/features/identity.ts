@@ -1,7 +1,7 @@
 /** `p2p:identity`: a certificate and a role for every node, instead of one shared secret. */
 
 import * as z from "zod";
-import { optional } from "../fleet/settings/kinds";
+import { optional } from "../kinds";
 
 export const IDENTITY_MODES = ["off", "both", "required"] as const;
 export type IdentityMode = (typeof IDENTITY_MODES)[number];

@@ -1,7 +1,7 @@
 /** `p2p:selfProvisioning`: rented machines that join the fleet without a run. */
 
 import * as z from "zod";
-import { count, feature, flag, orAbsent } from "../fleet/settings/kinds";
+import { count, feature, flag, orAbsent } from "../kinds";
 
 /** Inventory keys for a provider's machines; null: they do not join by themselves. */
 const machines = (provider: string) =>

@@ -1,6 +1,6 @@
 /** Whether the stack carries models and training data between nodes, and what a run says if not. */
 
-import { type FleetSettings } from "../fleet/settings/fleetSettings";
+import { type FleetSettings } from "./fleetSettings";
 
 type Settings = Pick<FleetSettings, "transfers" | "paths" | "inventoryCopy">;
 

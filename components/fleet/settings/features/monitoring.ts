@@ -1,7 +1,7 @@
 /** `p2p:monitoring`: Prometheus and Alertmanager on two hosts, and an exporter on every one. */
 
 import * as z from "zod";
-import { count, feature, mapping, optional, orAbsent, text } from "../fleet/settings/kinds";
+import { count, feature, mapping, optional, orAbsent, text } from "../kinds";
 
 const ONE_CHECKSUM = "the archive's checksum for x86_64 or aarch64";
 const checksum = optional(text(/^[0-9a-f]{64}$/, "64 hexadecimal digits"));

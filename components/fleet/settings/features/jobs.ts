@@ -1,9 +1,9 @@
 /** `p2p:env` and `p2p:requirements`: what a team adds to its daemons and their jobs. */
 
 import * as z from "zod";
-import { hasControlCharacter } from "../../hosts/fields";
-import { expectedName, expectedValue } from "../../hosts/variables";
-import { type Requirements } from "../host/spec";
+import { hasControlCharacter } from "../../../../hosts/fields";
+import { expectedName, expectedValue } from "../../../../hosts/variables";
+import { type Requirements } from "../../../host/spec";
 
 const name = z.string().superRefine((text, context) => {
   const expected = expectedName(text);

@@ -1,7 +1,7 @@
 /** `p2p:limits`: how much of a machine the daemon and its jobs may use together. */
 
 import * as z from "zod";
-import { mapping, optional } from "../fleet/settings/kinds";
+import { mapping, optional } from "../kinds";
 
 const MEMORY = "a size of at least 32M, such as 48G, or a share of the host's memory, such as 90%";
 const PROCESSES = "an integer from 16 to 4194304";

@@ -1,5 +1,5 @@
-import { readSettings } from "../../../components/fleet/settings/fleetSettings";
-import { readRelay } from "../fleet/settings/readers";
+import { readSettings } from "../../../../../components/fleet/settings/fleetSettings";
+import { readRelay } from "../readers";
 
 function read(raw: unknown) {
   const mistakes: string[] = [];

@@ -1,4 +1,4 @@
-import { readSettings } from "../../../components/fleet/settings/fleetSettings";
+import { readSettings } from "../../../../../components/fleet/settings/fleetSettings";
 
 function read(raw: object, more: Record<string, string> = {}) {
   const values: Record<string, string> = { selfProvisioning: JSON.stringify(raw), ...more };

@@ -1,8 +1,8 @@
 /** `p2p:copies`: rules for files that keep themselves current. */
 
 import * as z from "zod";
-import { splitPatterns } from "../fleet/limit";
-import { count, mapping, optional, orAbsent, text } from "../fleet/settings/kinds";
+import { splitPatterns } from "../../limit";
+import { count, mapping, optional, orAbsent, text } from "../kinds";
 
 /** payload/forwarder/transfer_listing.py has the same limits. */
 const MOST_PATTERNS = 32;

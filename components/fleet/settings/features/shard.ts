@@ -1,7 +1,7 @@
 /** `p2p:shard`: one fleet over several stacks. */
 
 import * as z from "zod";
-import { feature, optional, orAbsent, patterns, text } from "../fleet/settings/kinds";
+import { feature, optional, orAbsent, patterns, text } from "../kinds";
 
 const stack = text(/^[\w.-]{1,100}$/, "the name of a stack of this project");
 const table = z.record(

@@ -1,6 +1,6 @@
 /** The settings of all features as one shape. */
 
-import { FEATURES } from "../../program/features";
+import { FEATURES } from "../../../program/features";
 
 /** `A & B` for `A | B`. */
 type Joined<Union> = (Union extends unknown ? (one: Union) => void : never) extends (

@@ -1,9 +1,9 @@
 /** `p2p:proxy` and `p2p:noProxy`. */
 
 import * as z from "zod";
-import { encodeLogin, splitLogins } from "../../hosts/logins";
-import { PROXY_EXPECTED, readProxy } from "../../hosts/proxy";
-import { optional, text } from "../fleet/settings/kinds";
+import { encodeLogin, splitLogins } from "../../../../hosts/logins";
+import { PROXY_EXPECTED, readProxy } from "../../../../hosts/proxy";
+import { optional, text } from "../kinds";
 
 const isProxy = (value: string): boolean =>
   readProxy(splitLogins(encodeLogin(value)).text) !== undefined;

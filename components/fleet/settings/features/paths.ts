@@ -1,8 +1,8 @@
 /** `p2p:paths`: a loopback address for every node, over whatever path works. */
 
 import * as z from "zod";
-import { count, mapping, optional, orAbsent, seconds, text } from "../fleet/settings/kinds";
-import { type Fail } from "../fleet/settings/readSetting";
+import { count, mapping, optional, orAbsent, seconds, text } from "../kinds";
+import { type Fail } from "../readSetting";
 
 const port = (fallback: number) => count(fallback, 65_535, "a TCP port");
 const FILE = "an absolute path on the hosts";

@@ -1,6 +1,6 @@
 /** `p2p:transfers`: rsync between nodes, through the path forwarders. */
 
-import { onOff } from "../fleet/settings/kinds";
+import { onOff } from "../kinds";
 
 export const transfersSettings = {
   transfers: onOff(true).meta({

@@ -11,7 +11,7 @@ import {
   orAbsent,
   text,
   texts,
-} from "../fleet/settings/kinds";
+} from "../kinds";
 
 const checksum = optional(text(/^[0-9a-f]{64}$/, "64 hexadecimal digits"));
 const ONE_CHECKSUM = "the archive's checksum for x86_64 or aarch64";

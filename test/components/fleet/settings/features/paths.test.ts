@@ -1,5 +1,5 @@
-import { type PathsConditions } from "../../../components/paths/settings";
-import { readPaths } from "../fleet/settings/readers";
+import { type PathsConditions } from "../../../../../components/fleet/settings/features/paths";
+import { readPaths } from "../readers";
 
 const KEYS =
   "enabled, inboundPort, adminPort, socks, caFile, probeSeconds, standbySeconds, timeoutSeconds, misses, returns, settleSeconds";

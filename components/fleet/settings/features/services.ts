@@ -1,13 +1,13 @@
 /** `p2p:services`: the team's own programs beside the daemon. */
 
 import * as z from "zod";
-import { expectedValue } from "../../hosts/variables";
-import { splitPatterns } from "../fleet/limit";
-import { count, mapping, optional, orAbsent } from "../fleet/settings/kinds";
-import { env } from "../jobs/settings";
-import { memory } from "../limits/settings";
-import { splitCommand } from "./command";
-import { isServiceName, NAME_RULE } from "../host/serviceNames";
+import { expectedValue } from "../../../../hosts/variables";
+import { splitPatterns } from "../../limit";
+import { count, mapping, optional, orAbsent } from "../kinds";
+import { env } from "./jobs";
+import { memory } from "./limits";
+import { splitCommand } from "./serviceCommand";
+import { isServiceName, NAME_RULE } from "../../../host/serviceNames";
 
 /** The probe reports twice as many, which leaves room for those that are being removed. */
 const MOST_SERVICES = 16;

@@ -1,4 +1,4 @@
-import { readMonitoring } from "../fleet/settings/readers";
+import { readMonitoring } from "../readers";
 
 const SUM = "a".repeat(64);
 const PINS = {

@@ -1,24 +1,24 @@
 import { readFileSync } from "node:fs";
 import { join } from "node:path";
-import { secretEnvPart } from "../../../components/jobs/part";
+import { secretEnvPart } from "../../../../../components/jobs/part";
 import {
   conflictsIn,
   readSecretEnv,
   secretsOf,
   strayPatterns,
-} from "../../../components/jobs/secretEnv";
-import { tailnetPart } from "../../../components/tailnet/part";
-import { formatFinding } from "../../../hosts/finding";
-import { loadInventory } from "../../../hosts/inventory";
-import { type PlanOptions } from "../../../hosts/plan/planFleet";
-import { type DeployHostPlan } from "../../../hosts/plan/types";
-import { isReserved } from "../../../hosts/variables";
-import { briefOf } from "../../../components/host/brief";
-import { SECRET_ENV } from "../../../components/host/names";
-import { renderActivate } from "../../../components/host/render";
-import { startDigest } from "../../../components/host/restart";
-import { readSource } from "../../../components/host/sources";
-import { readSettings } from "../../../components/fleet/settings/fleetSettings";
+} from "../../../../../components/jobs/secretEnv";
+import { tailnetPart } from "../../../../../components/tailnet/part";
+import { formatFinding } from "../../../../../hosts/finding";
+import { loadInventory } from "../../../../../hosts/inventory";
+import { type PlanOptions } from "../../../../../hosts/plan/planFleet";
+import { type DeployHostPlan } from "../../../../../hosts/plan/types";
+import { isReserved } from "../../../../../hosts/variables";
+import { briefOf } from "../../../../../components/host/brief";
+import { SECRET_ENV } from "../../../../../components/host/names";
+import { renderActivate } from "../../../../../components/host/render";
+import { startDigest } from "../../../../../components/host/restart";
+import { readSource } from "../../../../../components/host/sources";
+import { readSettings } from "../../../../../components/fleet/settings/fleetSettings";
 
 function load(keys: string, options: PlanOptions = {}) {
   const text = `p2p_voters: [h1]

@@ -1,5 +1,5 @@
-import { adoptionOf } from "../../../components/tunnels/settings";
-import { readCloudflare } from "../fleet/settings/readers";
+import { adoptionOf } from "../../../../../components/fleet/settings/features/tunnels";
+import { readCloudflare } from "../readers";
 
 const ACCOUNT = "0123456789abcdef0123456789abcdef";
 const SUM = "a".repeat(64);

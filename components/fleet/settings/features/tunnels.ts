@@ -2,8 +2,8 @@
 
 import { domainToASCII } from "node:url";
 import * as z from "zod";
-import { entryHostname, whyUnusable } from "../../hosts/plan/tunnelNames";
-import { choice, count, feature, flag, mapping, optional, text } from "../fleet/settings/kinds";
+import { entryHostname, whyUnusable } from "../../../../hosts/plan/tunnelNames";
+import { choice, count, feature, flag, mapping, optional, text } from "../kinds";
 
 /** Of accounts, zones and records. */
 const id = text(/^[0-9a-f]{32}$/, "an id of 32 hexadecimal digits");
