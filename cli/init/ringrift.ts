@@ -2,7 +2,8 @@
 
 import { Document, isMap, isScalar, visit } from "yaml";
 import { RINGRIFT_COPIES } from "../../components/copies/ringrift";
-import { LOOP_GUARDS, RINGRIFT_SERVICES } from "../../components/services/ringrift";
+import { RINGRIFT_SERVICES } from "../../components/services/ringrift";
+import { LOOP_GUARDS } from "../../components/host/notes/loopGuards";
 
 /** The leader counts a claim's age from the job's creation: up to 1.5 hours in the queue, and four of training. */
 const CLAIM_HOURS = "RINGRIFT_QUEUE_MAX_CLAIMED_AGE_HOURS";

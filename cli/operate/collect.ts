@@ -1,7 +1,8 @@
 /** `fleet drain --collect`: brings the games and models that only a host has to the leader. */
 
 import { type Collected, collectAt, notCollected } from "../../components/drain/collect";
-import { oneLine, plural, size } from "../../components/drain/text";
+import { oneLine } from "../../components/drain/text";
+import { plural, size } from "../../components/fleet/report/amounts";
 import { type DataHost, findUniquePaths } from "../../components/drain/uniqueData";
 import { whyTooNew } from "../../components/version";
 import { factsOf } from "../../components/fleet/commandDecision";

@@ -7,7 +7,7 @@ import { whyTooNew } from "../../components/version";
 import { factsOf } from "../../components/fleet/commandDecision";
 import { packAgent } from "../../components/host/agent";
 import { type Facts } from "../../components/host/facts";
-import { runOnHost } from "../../components/host/probe/probe";
+import { runOnHost } from "../../components/ssh/runOnHost";
 import { type ProbeResult } from "../../components/host/probe/types";
 import { type Phase, stageScript } from "../../components/host/remoteText";
 import { type PhaseEnding, runPhase } from "../../components/host/runPhase";

@@ -1,6 +1,6 @@
 /** How far a receiver of copies is behind, and what keeps failing. Pure. */
 
-import { plural, size } from "../drain/text";
+import { plural, size } from "../fleet/report/amounts";
 import { type CopiesFact } from "../host/facts/transfers";
 import { describeAge } from "../fleet/work/text";
 

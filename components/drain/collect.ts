@@ -5,7 +5,7 @@ import { type DeployHostPlan } from "../../hosts/plan/types";
 import { COPIER } from "../copies/part";
 import { VENV_PYTHON } from "../host/names";
 import { type DialContext } from "../ssh/dialContext";
-import { runOnHost } from "../host/probe/probe";
+import { runOnHost } from "../ssh/runOnHost";
 import { count, list, parseOutput, singleLine, text } from "../untrusted";
 
 /** The copier ends a copy that stalls; this only has to outlast 100 GB on a slow line. */

@@ -4,6 +4,7 @@ import { hostList } from "../fleet/report/hostList";
 import { minute } from "../fleet/report/text";
 import { type DrainFact } from "../host/facts/drain";
 import { type UniqueData } from "./uniqueData";
+import { plural, size } from "../fleet/report/amounts";
 
 const SHOWN_HOSTS = 6;
 
@@ -67,12 +68,4 @@ export function oneLine(text: string): string {
   return text.replace(/[\n\t]+/g, " ");
 }
 
-export function plural(count: number, noun: string): string {
-  return count === 0 ? "" : `${count} ${noun}${count === 1 ? "" : "s"}`;
-}
 
-export function size(bytes: number): string {
-  const units = ["B", "KiB", "MiB", "GiB", "TiB"];
-  const power = Math.min(units.length - 1, Math.floor(Math.log2(Math.max(1, bytes)) / 10));
-  return `${(bytes / 1024 ** power).toFixed(power === 0 ? 0 : 1)} ${units[power]}`;
-}

@@ -3,7 +3,7 @@
 import * as z from "zod";
 import { type Connection, type FleetPlan } from "../../hosts/plan/types";
 import { type DialContext, makeDialContext } from "../ssh/dialContext";
-import { runOnHost } from "../host/probe/probe";
+import { runOnHost } from "../ssh/runOnHost";
 import { PYTHON } from "../host/shell";
 import { readSource } from "../host/sources";
 import { count, list, type Parsed, parseOutput, text } from "../untrusted";

@@ -3,7 +3,7 @@
 import { setTimeout as sleep } from "node:timers/promises";
 import { type Connection } from "../../hosts/plan/types";
 import { type DialContext } from "../ssh/dialContext";
-import { runOnHost, type RunResult } from "./probe/probe";
+import { runOnHost, type RunResult } from "../ssh/runOnHost";
 import { type Phase, phaseText } from "./remoteText";
 import { parseVerdict, type Verdict } from "./verdict";
 

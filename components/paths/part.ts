@@ -4,20 +4,14 @@ import { type DeployHostPlan } from "../../hosts/plan/types";
 import { sha256 } from "../host/digest";
 import { forwarderProgram } from "./forwarder";
 import { EMPTY_PART, plain, staged } from "../host/hostPart";
-import { BASE, CLUSTER_TOKEN, RELEASE_FILE, toolPath, VENV_PYTHON } from "../host/names";
+import { CLUSTER_TOKEN, RELEASE_FILE, toolPath, VENV_PYTHON } from "../host/names";
 import { type HostPart, type Tool } from "../host/spec";
 import { type HostIdentity, IDENTITY_FILE, ROOTS } from "../identity/part";
 import { type PathsSettings } from "../fleet/settings/features/paths";
+import { FORWARDER_FOLDER, FORWARDER_SERVICE, SETTINGS, NODES, FLEET_SECRET, FLEET_CERTIFICATES } from "../host/forwarderNames";
 
-const FOLDER = `${BASE}/paths`;
-export const FORWARDER_SERVICE = "forwarder";
-export const FORWARDER = `${FOLDER}/forwarder.py`;
-export const SETTINGS = `${FOLDER}/settings.json`;
-export const NODES = `${FOLDER}/nodes.json`;
-const STATE = `${FOLDER}/state`;
-export const FLEET_SECRET = "/etc/ringrift/fleet-secret";
-/** Certificates and keys of the direct path, one for each line of the secret; found beside it by the forwarder. */
-export const FLEET_CERTIFICATES = `${FLEET_SECRET}.pem`;
+export const FORWARDER = `${FORWARDER_FOLDER}/forwarder.py`;
+const STATE = `${FORWARDER_FOLDER}/state`;
 
 /** A secret file's text, and a digest that reveals nothing of it. */
 export interface SecretText {

@@ -1,17 +1,13 @@
 /** Which services a host runs, and which of their ports its firewall covers. Pure. */
 
 import { type DeployHostPlan } from "../../hosts/plan/types";
-import { matchesLimit } from "../fleet/limit";
 import { EMPTY_PART } from "../host/hostPart";
 import { VENV_PYTHON } from "../host/names";
 import { type HostPart, type TeamService } from "../host/spec";
 import { FORWARDER_STATE } from "../fleet/leader/part";
-import { NODES } from "../paths/part";
-import { type Services, type ServiceSettings } from "../fleet/settings/features/services";
+import { NODES } from "../host/forwarderNames";
+import { type Services, type ServiceSettings, runsOn } from "../fleet/settings/features/services";
 
-export function runsOn({ hosts }: ServiceSettings, host: DeployHostPlan): boolean {
-  return hosts === "leader" ? host.coordinator : matchesLimit(host.name, hosts);
-}
 
 export function servicesPart(services: Services, host: DeployHostPlan): HostPart {
   const all = Object.entries(services).sort(([a], [b]) => (a < b ? -1 : 1));

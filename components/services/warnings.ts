@@ -1,68 +1,15 @@
-/** Entries of `p2p:services` that are valid, but probably not what was meant, or not enforced everywhere. Pure. */
+/** Entries of `p2p:services` that are not enforced everywhere. Pure. */
 
 import { type DeployHostPlan, type FleetPlan } from "../../hosts/plan/types";
-import { isSecret } from "../../hosts/rules/secrets";
-import { suggestFrom } from "../../hosts/suggestions";
-import { uselessPatterns } from "../fleet/limit";
 import { hostList } from "../fleet/report/hostList";
 import { type Facts } from "../host/facts";
-import { isLoop, loopDanger } from "../host/notes/loop";
-import { runsOn } from "./part";
-import { type Services, type ServiceSettings } from "../fleet/settings/features/services";
+import { type Services } from "../fleet/settings/features/services";
+import { hostsOf } from "../fleet/settings/features/serviceWarnings";
 
-function hostsOf(service: ServiceSettings, plan: FleetPlan): DeployHostPlan[] {
-  return [...plan.hosts.values()].filter(
-    (host): host is DeployHostPlan => host.action === "deploy" && runsOn(service, host),
-  );
-}
 
-/** What can be said without a probe. */
-export function serviceWarnings(services: Services, plan: FleetPlan): string[] {
-  return Object.entries(services).flatMap(([name, service]) =>
-    [...aboutHosts(service, plan), ...aboutSecrets(service), ...aboutLoop(service, plan)].map(
-      (text) => `p2p:services.${name}${text}`,
-    ),
-  );
-}
 
-function aboutHosts({ hosts }: ServiceSettings, plan: FleetPlan): string[] {
-  if (hosts === "leader")
-    return plan.coordinator === null ? [".hosts: the fleet has no leader, so it runs nowhere"] : [];
-  const names = [...plan.hosts.keys()];
-  return uselessPatterns(hosts, names).map((pattern) => {
-    const { hint = "It takes leader, all, or host patterns." } = suggestFrom([
-      ...names,
-      "leader",
-      "all",
-    ])(pattern);
-    return `.hosts: ${JSON.stringify(pattern)} matches no host. ${hint}`;
-  });
-}
 
-function aboutSecrets({ command, env }: ServiceSettings): string[] {
-  const places = [
-    ...(command.some((word) => isSecret(undefined, word)) ? ["command"] : []),
-    ...Object.entries(env).flatMap(([key, value]) => (isSecret(key, value) ? [`env.${key}`] : [])),
-  ];
-  return places.map(
-    (place) =>
-      `.${place}: looks like a secret, which previews and the state show in clear; move it to p2p:secretEnv`,
-  );
-}
 
-function aboutLoop(service: ServiceSettings, plan: FleetPlan): string[] {
-  if (!isLoop(service.command)) return [];
-  const hosts = hostsOf(service, plan);
-  const dangers = hosts.flatMap(
-    (host) => loopDanger({ ...host.environment, ...service.env }) ?? [],
-  );
-  return [
-    ...[...new Set(dangers)].map((danger) => `: this training loop ${danger} in its env`),
-    ...(hosts.length > 1
-      ? [`.hosts: ${hosts.length} hosts would run the training loop; write leader`]
-      : []),
-  ];
-}
 
 /** Memory limits and ports that some hosts cannot enforce. */
 export function unenforcedNotes(

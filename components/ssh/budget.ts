@@ -6,7 +6,6 @@
 
 import { TooSlow } from "./failure";
 import { DEADLINE, LONGEST } from "./limits";
-import { type TimeLimits } from "../host/probe/types";
 
 /** Milliseconds between two ticks, and the most that one counts: a longer gap means that this process did not run. */
 const BEAT = 100;
@@ -143,4 +142,11 @@ export class Budget {
       this.#spent += last - begun;
     }
   }
+}
+
+export interface TimeLimits {
+  /** Milliseconds from the dial for a host that does not respond. @default 10000 */
+  readonly deadline?: number;
+  /** Milliseconds for a host that keeps responding, such as a busy one; at least `deadline`. @default 120000 */
+  readonly longest?: number;
 }

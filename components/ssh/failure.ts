@@ -1,5 +1,4 @@
 import { singleLine } from "../untrusted";
-import { type UnreachableKind } from "../host/probe/types";
 
 /** How a connection was turned away, if a limit could have done it: by a firewall, or by sshd before its banner. */
 export type Rejection = "refused" | "dropped" | "busy";
@@ -47,3 +46,13 @@ export class TooSlow extends Error {
 export function seconds(milliseconds: number): string {
   return `${Math.round(milliseconds / 100) / 10} s`;
 }
+
+/** The stage at which a login failed. */
+export type UnreachableKind =
+  | "unresolved"
+  | "refused"
+  | "timed-out"
+  | "stalled"
+  | "login-refused"
+  | "host-key-changed"
+  | "closed";

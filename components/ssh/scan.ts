@@ -3,14 +3,13 @@
 import { type Duplex } from "node:stream";
 import { Client, type ServerHostKeyAlgorithm } from "ssh2";
 import { type Connection } from "../../hosts/plan/types";
-import { type Budget, budgetOf } from "./budget";
-import { DialFailure, seconds, Untrusted } from "./failure";
+import { type Budget, budgetOf, type TimeLimits } from "./budget";
+import { DialFailure, seconds, Untrusted, type UnreachableKind } from "./failure";
 import { algorithmsOf, type HostKey, hostKeyFromWire } from "./hostKey";
 import { DEADLINE } from "./limits";
 import { endpointOf, noteAnswer } from "./recentAnswers";
 import { withRoute } from "./route";
 import { makeDialContext, type DialContext } from "./dialContext";
-import { type TimeLimits, type UnreachableKind } from "../host/probe/types";
 
 export interface ScanTarget {
   readonly name: string;

@@ -4,17 +4,8 @@
  */
 
 import { type ApiResult } from "./survey";
+import { type KnownKey } from "../fleet/state/tailnet";
 
-/** A key of the last finished run. */
-export interface KnownKey {
-  readonly class: string;
-  /** Day on which it was created, `2026-11-22`, or `2026-11-22-2` for the second of a day; part of its name. */
-  readonly generation: string;
-  /** The API's ID; null if unknown. */
-  readonly id: string | null;
-  /** When it expires, according to the API; null if unknown. */
-  readonly expires: string | null;
-}
 
 export interface KeyClass {
   readonly class: string;

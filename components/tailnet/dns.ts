@@ -1,13 +1,8 @@
 /** The tailnet's DNS settings: differences from the wanted ones, and when they are written. Pure. */
 
 import { canonicalIPv6 } from "../../hosts/fields";
+import { type DnsSettings, type DnsMemory } from "../fleet/state/tailnet";
 
-export interface DnsSettings {
-  readonly magicDns: boolean;
-  readonly nameservers: readonly string[];
-  readonly searchPaths: readonly string[];
-  readonly overrideLocalDns: boolean;
-}
 
 /** A nameserver in the API's format. */
 export interface Nameserver {
@@ -23,13 +18,6 @@ export interface LiveDns extends DnsSettings {
   readonly withExitNode: readonly string[];
 }
 
-/** State of the last finished run. */
-export interface DnsMemory {
-  /** Part of the resource's name: writing the settings again takes a new resource. */
-  readonly generation: string;
-  /** The settings that were wanted then. */
-  readonly wish: DnsSettings | null;
-}
 
 /** `nameservers 192.0.2.53 → 192.0.2.99` for each setting that differs from the wanted one. */
 export function dnsDifferences(wish: DnsSettings, live: DnsSettings): string[] {

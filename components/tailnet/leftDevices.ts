@@ -5,16 +5,9 @@ import { isGone } from "../../hosts/plan/action";
 import { deviceName } from "../../hosts/plan/deviceName";
 import { type FleetPlan } from "../../hosts/plan/types";
 import { type Device } from "./api";
+import { type KnownDevice } from "../fleet/state/tailnet";
 
-/** A host's device as a run last saw it. */
-export interface KnownDevice {
-  readonly addresses: readonly string[];
-  /** The tag of its key class. */
-  readonly tag: string;
-}
 
-/** By host. */
-export type KnownDevices = Readonly<Record<string, KnownDevice>>;
 
 /**
  * A host reports its own addresses and chooses its own name, so either may be false. A device is therefore taken only

@@ -1,27 +1,11 @@
 /** Decides which keys a run registers: those that are needed now, and those whose removal would be a change. */
 
-import { type KnownDevices } from "./leftDevices";
-import { type KnownKey } from "./classKeys";
+import { type TailnetMemory } from "../fleet/state/tailnet";
 import { type PolicyDecision } from "./decidePolicy";
-import { type DnsMemory } from "./dns";
 import { readLeniently } from "./hujson";
 import { type Survey } from "./survey";
 
-/** State of the last finished run, from the stack's outputs. */
-export interface TailnetMemory {
-  /** Devices of hosts that have left, which could not be deleted yet. @default none */
-  readonly leftDevices?: KnownDevices;
-  /** Hosts whose SSH goes through the tailnet; only with `p2p:identity`. @default none */
-  readonly sshHosts?: readonly string[];
-  /** Hosts whose join key is in the state; a used key stays there, since removing it would be a change. */
-  readonly joinKeys: readonly string[];
-  readonly classKeys: readonly KnownKey[];
-  readonly policy: { readonly foreign: string; readonly base: string | null } | null;
-  /** null: DNS settings are not managed. */
-  readonly dns: DnsMemory | null;
-}
 
-export const NO_MEMORY: TailnetMemory = { joinKeys: [], classKeys: [], policy: null, dns: null };
 
 /** Resources of the last finished run at the API, described. Deleting or changing them needs credentials. */
 export function madeAtApi({ joinKeys, classKeys, policy, dns }: TailnetMemory): string[] {

@@ -1,10 +1,10 @@
 /** Distributes names over Access applications, and decides which service tokens stay valid. */
 
+import { type Groups } from "../fleet/state/tunnels";
+
 /** Cloudflare's limit of domains for one application. */
 export const DOMAINS_PER_APPLICATION = 5;
 
-/** Number of an application → its names. */
-export type Groups = Readonly<Record<string, readonly string[]>>;
 
 /**
  * Five names for each application. A name stays in its application, and a new one takes the first free place, so that

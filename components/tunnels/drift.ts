@@ -1,11 +1,10 @@
 /** Finds what was deleted or changed at Cloudflare since the last finished run. Pure. */
 
 import { isDeepStrictEqual } from "node:util";
-import { type Groups } from "./access";
+import { type Groups, type RememberedTunnel } from "../fleet/state/tunnels";
 import { type FoundPolicy } from "./api";
 import { ingressRules, type IngressRule } from "./ingress";
 import { recordDifferences, wantedRecord } from "./make";
-import { type RememberedTunnel } from "../fleet/state/tunnels";
 import { type FoundAccess, type Survey } from "./survey";
 
 /** A tunnel's state after the last run. */

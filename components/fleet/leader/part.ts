@@ -7,7 +7,7 @@ import { EMPTY_PART } from "../../host/hostPart";
 import { BASE, VENV_PYTHON } from "../../host/names";
 import { onePythonFile } from "../../host/onePythonFile";
 import { type HostPart, type ManagedFile } from "../../host/spec";
-import { NODES } from "../../paths/part";
+import { NODES } from "../../host/forwarderNames";
 import { type LeaderMemory } from "./memory";
 
 const STARTER = `${BASE}/paths/leader-start.py`;

@@ -11,7 +11,7 @@ import { type FleetOutputs } from "./outputs";
 import { type PreviousRun } from "./previousRun";
 import { type Task, type TaskResult } from "../rollout/resources/rollout";
 import { type GoalOptions } from "./goals";
-import { type Member } from "../../selfManaged/member";
+import { type Member } from "../member";
 
 /** What is known before any host is probed. */
 export interface RunStart {

@@ -9,7 +9,7 @@ import { type Outcome, type OutcomeKind } from "../report/outcome";
 import { failureOf, type Task, type TaskResult } from "../rollout/resources/rollout";
 import { TRAINING } from "../rollout/resources/runningWork";
 import { notesOf } from "./warnings";
-import { type Member } from "../../selfManaged/member";
+import { type Member } from "../member";
 
 /**
  * @param notesFor additional notes on a host

@@ -10,15 +10,15 @@ import { type WrittenBy } from "../../version";
 import { type Recap } from "../report/report";
 import { type TailnetFact } from "../../host/facts";
 import { type Machine } from "../../host/machine";
-import { type TailnetMemory } from "../../tailnet/plannedKeys";
-import { type GuestsOutput } from "../../rentals/guestList";
+import { type TailnetMemory } from "../state/tailnet";
+import { type GuestsOutput } from "../state/guests";
 import { type IdentityMemory } from "../state/identity";
 import { type LeaderMemory } from "../leader/memory";
 import { type LeftNumber } from "../nodes/numbers";
 import { isMapped, type KnownAddresses, type Route, routesTo } from "../nodes/routes";
 import { type TunnelMemory } from "../state/tunnels";
 import { type ShownAction } from "../../../hosts/plan/selfManaged";
-import { type FolderOutput } from "../../selfManaged/member";
+import { type FolderOutput } from "../member";
 
 export interface HostOutput {
   readonly action: ShownAction;

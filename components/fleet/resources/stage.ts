@@ -10,7 +10,7 @@ import { briefOf, joinDetails } from "../../host/brief";
 import { briefStageScript, packContent, stageScript } from "../../host/remoteText";
 import { parseVerdict } from "../../host/verdict";
 import { makeDialContext, type DialContext } from "../../ssh/dialContext";
-import { runOnHost } from "../../host/probe/probe";
+import { runOnHost } from "../../ssh/runOnHost";
 import { type Task } from "./task";
 
 /** Milliseconds. Generous, because a host without Python gets Python first. */

@@ -4,7 +4,7 @@ import { matchesLimit } from "../limit";
 import { allowsDowngrade, DOWNGRADE_VARIABLE, whyTooNew } from "../../version";
 import { decideWork, factsOf, hold, type Work } from "../commandDecision";
 import { compareActivate, comparePrepare, compareSecrets, type Drift } from "../../host/compare";
-import { FORWARDER_SERVICE } from "../../paths/part";
+import { FORWARDER_SERVICE } from "../../host/forwarderNames";
 import { restartsDaemon, SERVICE_RESTART } from "../../host/restart";
 import { type Facts } from "../../host/facts";
 import { requiredToken } from "../../host/render";

@@ -1,7 +1,7 @@
 import { uselessPatterns } from "../limit";
 import { unknownHosts } from "../../../hosts/plan/firewall";
 import { type FleetPlan } from "../../../hosts/plan/types";
-import { serviceWarnings } from "../../services/warnings";
+import { serviceWarnings } from "./features/serviceWarnings";
 import { type FleetSettings } from "./fleetSettings";
 
 export interface StrayNames {

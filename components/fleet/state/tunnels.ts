@@ -3,7 +3,6 @@
  * Access application, and lists what to clean up. A run also works without it.
  */
 
-import { type Groups } from "../../tunnels/access";
 
 export interface TunnelMemory {
   readonly accountId: string;
@@ -39,3 +38,6 @@ export function nodeKey(node: string): string {
 export function nodeOfKey(key: string): string | undefined {
   return key.startsWith("node:") ? key.slice("node:".length) : undefined;
 }
+
+/** Number of an application → its names. */
+export type Groups = Readonly<Record<string, readonly string[]>>;

@@ -1,25 +1,17 @@
 /** Probes hosts over SSH before anything is changed there. A host's failure is a result, never an exception. */
 
 import { type Client } from "ssh2";
-import { type Connection } from "../../../hosts/plan/types";
 import { briefProbeScript, probeScript } from "../remoteText";
 import { clean } from "../../untrusted";
 import { parseFacts } from "../verdict";
-import { Budget, budgetOf } from "../../ssh/budget";
-import { type LoginOptions, withLogin } from "../../ssh/dial";
-import { execute, NoAnswer, type RemoteCommand, type RemoteResult } from "../../ssh/exec";
+import { Budget, budgetOf, type TimeLimits } from "../../ssh/budget";
+import { withLogin } from "../../ssh/dial";
+import { execute, NoAnswer, type RemoteResult } from "../../ssh/exec";
 import { DialFailure, TooSlow, Untrusted } from "../../ssh/failure";
-import { DEADLINE } from "../../ssh/limits";
 import { saying } from "../../ssh/output";
 import { endpointOf, noteLimit } from "../../ssh/recentAnswers";
 import { makeDialContext, type DialContext } from "../../ssh/dialContext";
-import {
-  type TimeLimits,
-  type ProbeOptions,
-  type ProbeResult,
-  type ProbeTarget,
-  type UnreachableKind,
-} from "./types";
+import { type ProbeOptions, type ProbeResult, type ProbeTarget } from "./types";
 
 /**
  * Probes all hosts in parallel. Handshakes are limited by this machine's cores, scripts by `parallel`, and hosts behind
@@ -58,50 +50,8 @@ export async function probeHost(
   return results.get(target.name) as ProbeResult;
 }
 
-export type RunResult =
-  | ({ readonly ok: true; readonly milliseconds: number } & RemoteResult)
-  | {
-      readonly ok: false;
-      /** `untrusted`: nothing was dialled. `no-answer`: logged in, but the command did not end. */
-      readonly kind: UnreachableKind | "untrusted" | "no-answer";
-      readonly reason: string;
-      readonly milliseconds: number;
-    };
 
-export interface RunArgs extends RemoteCommand, LoginOptions {
-  /** Milliseconds from the dial to the last byte. @default 10000 */
-  readonly deadline?: number;
-}
 
-/** Runs one short command on one host, with the limits of a probe; never rejects. */
-export async function runOnHost(
-  connection: Connection,
-  { command, stdin, deadline = DEADLINE, ...options }: RunArgs,
-  shared?: DialContext,
-): Promise<RunResult> {
-  const board = shared ?? makeDialContext();
-  const budget = new Budget(deadline);
-  try {
-    const run = (client: Client) =>
-      board.scripts(() => execute(client, { command, stdin }, budget, deadline), budget);
-    const result = await withLogin(connection, board, budget, run, options);
-    return { ok: true, milliseconds: budget.spent, ...result };
-  } catch (error) {
-    const reason = clean((error as Error).message);
-    const milliseconds = budget.spent;
-    const kind =
-      error instanceof Untrusted
-        ? "untrusted"
-        : error instanceof NoAnswer
-          ? "no-answer"
-          : error instanceof DialFailure
-            ? error.kind
-            : "closed";
-    return { ok: false, kind, reason, milliseconds };
-  } finally {
-    if (!shared) await board.credentials.close();
-  }
-}
 
 async function probeOn(
   board: DialContext,

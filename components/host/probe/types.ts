@@ -3,6 +3,8 @@
 import { type Connection } from "../../../hosts/plan/types";
 import { type Facts } from "../facts";
 import { type FactsRequest } from "../spec";
+import { type UnreachableKind } from "../../ssh/failure";
+import { type TimeLimits } from "../../ssh/budget";
 
 export interface ProbeTarget {
   readonly name: string;
@@ -10,15 +12,6 @@ export interface ProbeTarget {
   readonly request: FactsRequest;
 }
 
-/** The stage at which a login failed. */
-export type UnreachableKind =
-  | "unresolved"
-  | "refused"
-  | "timed-out"
-  | "stalled"
-  | "login-refused"
-  | "host-key-changed"
-  | "closed";
 
 export type ProbeResult =
   /** All facts are known. */
@@ -41,12 +34,6 @@ export type ProbeResult =
       readonly milliseconds: number;
     };
 
-export interface TimeLimits {
-  /** Milliseconds from the dial for a host that does not respond. @default 10000 */
-  readonly deadline?: number;
-  /** Milliseconds for a host that keeps responding, such as a busy one; at least `deadline`. @default 120000 */
-  readonly longest?: number;
-}
 
 export interface ProbeOptions extends TimeLimits {
   /** Concurrent scripts. @default 64 */

@@ -10,7 +10,7 @@ import { sha256 } from "../../host/digest";
 import { EMPTY_PART, staged } from "../../host/hostPart";
 import { BASE } from "../../host/names";
 import { type HostPart } from "../../host/spec";
-import { FLEET_SECRET } from "../../paths/part";
+import { FLEET_SECRET } from "../../host/forwarderNames";
 import { ACCESS_TOKEN } from "../../tunnels/part";
 import { JOIN_POLICY, joinSecretsPart, renderJoinPolicy } from "../joinPart";
 import { planPlaceholder } from "../placeholder";

@@ -3,7 +3,7 @@
 import { type Task } from "../../fleet/resources/task";
 import { defer, type Work } from "../../fleet/commandDecision";
 import { leads, leadsUnseen } from "../../fleet/leader/leadership";
-import { type Member } from "../member";
+import { type Member } from "../../fleet/member";
 
 /** @param isForwarded path forwarders make an old leader step down as soon as the new one leads */
 export function awaitingFolders(

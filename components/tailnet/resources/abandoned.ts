@@ -7,7 +7,8 @@ import { type RunEnd, type RunStart } from "../../fleet/resources/feature";
 import { isForeign } from "../../host/machine";
 import { type Revocation } from "../../fleet/membership/revoked";
 import { TailnetApiError } from "../http";
-import { devicesOfLeftHost, type KnownDevices } from "../leftDevices";
+import { devicesOfLeftHost } from "../leftDevices";
+import { type KnownDevices } from "../../fleet/state/tailnet";
 import { tailnetApi } from "./settings";
 import { type FleetConfig } from "../../fleet/resources/config";
 

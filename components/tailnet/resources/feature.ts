@@ -12,7 +12,8 @@ import {
   withDevices,
 } from "../../fleet/resources/outputs";
 import { type PreviousRun } from "../../fleet/resources/previousRun";
-import { hostsDialledOverTailnet, type KnownDevices } from "../leftDevices";
+import { hostsDialledOverTailnet } from "../leftDevices";
+import { type KnownDevices } from "../../fleet/state/tailnet";
 import { deleteAbandonedDevices } from "./abandoned";
 import { deleteLeftDevices } from "./devices";
 import { TailnetRun } from "./run";

@@ -2,7 +2,7 @@
 
 import * as pulumi from "@pulumi/pulumi";
 import { keyName, keysOf, type WantedKey } from "../classKeys";
-import { type TailnetMemory } from "../plannedKeys";
+import { type TailnetMemory } from "../../fleet/state/tailnet";
 import { type Survey } from "../survey";
 import { valueOf } from "../../fleet/resources/commandResult";
 import { type JoinKey, type Tailnet, type TailnetKey } from "./tailnet";

@@ -11,7 +11,7 @@ import { type TailnetApi } from "../api";
 import { decidePolicy, type PolicyDecision } from "../decidePolicy";
 import { PolicyTextError } from "../hujson";
 import { type PolicyPart } from "../mergePolicy";
-import { type TailnetMemory } from "../plannedKeys";
+import { type TailnetMemory } from "../../fleet/state/tailnet";
 import { policyPart, VOTER_TAG } from "../policy";
 import { resultOf, type Survey } from "../survey";
 import { fleetTags } from "../tags";

@@ -1,6 +1,6 @@
 import * as cloudflare from "@pulumi/cloudflare";
 import * as pulumi from "@pulumi/pulumi";
-import { type Groups } from "../access";
+import { type Groups } from "../../fleet/state/tunnels";
 import { type Kind, type KnownObjects, type Role } from "../stateEntries";
 import { valueOf } from "../../fleet/resources/commandResult";
 import { type Scope, TOP_LEVEL } from "../../fleet/resources/scope";

@@ -3,14 +3,8 @@ import { join } from "node:path";
 import { loadInventory } from "../../../hosts/inventory";
 import { type DeployHostPlan, type FleetPlan } from "../../../hosts/plan/types";
 import { renderNodes } from "../../../components/fleet/nodes/list";
-import {
-  FLEET_CERTIFICATES,
-  FLEET_SECRET,
-  forwarderContents,
-  forwarderPart,
-  NODES,
-  type PartOptions,
-} from "../../../components/paths/part";
+import { forwarderContents, forwarderPart, type PartOptions } from "../../../components/paths/part";
+import { FLEET_CERTIFICATES, FLEET_SECRET, NODES } from "../../../components/host/forwarderNames";
 import { sha256 } from "../../../components/host/digest";
 import { forwarderProgram, FORWARDER_MODULES } from "../../../components/paths/forwarder";
 import { CLUSTER_TOKEN, RELEASE_FILE } from "../../../components/host/names";

@@ -10,7 +10,8 @@ import { type TeamServiceFact } from "../../../components/host/facts/teamService
 import { loopDanger, loopNotes } from "../../../components/host/notes/loop";
 import { RINGRIFT_SERVICES } from "../../../components/services/ringrift";
 import { judgeServices } from "../../../components/services/status";
-import { serviceWarnings, unenforcedNotes } from "../../../components/services/warnings";
+import { unenforcedNotes } from "../../../components/services/warnings";
+import { serviceWarnings } from "../../../components/fleet/settings/features/serviceWarnings";
 import { type FleetPlan } from "../../../hosts/plan/types";
 import { factsInOrder } from "../host/facts";
 import { planOf } from "../host/plans";

@@ -4,7 +4,8 @@ import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { setTimeout as sleep } from "node:timers/promises";
 import { keepingLogins } from "../../../components/ssh/connectionPool";
-import { probeFleet, type RunArgs, runOnHost } from "../../../components/host/probe/probe";
+import { probeFleet } from "../../../components/host/probe/probe";
+import { type RunArgs, runOnHost } from "../../../components/ssh/runOnHost";
 import { type Connection } from "../../../hosts/plan/types";
 import { FACTS, REQUEST } from "../host/probe/facts";
 import {

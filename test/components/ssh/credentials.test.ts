@@ -3,7 +3,7 @@ import { mkdirSync, mkdtempSync, readFileSync, rmSync, writeFileSync } from "nod
 import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { readKeyFile } from "../../../components/ssh/keyFile";
-import { runOnHost } from "../../../components/host/probe/probe";
+import { runOnHost } from "../../../components/ssh/runOnHost";
 import { type RealAgent, startRealAgent } from "./realAgent";
 import { answer, connectionTo, type Keys, makeKeys, pinOf, startServer } from "./sshServer";
 

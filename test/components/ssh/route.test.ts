@@ -4,7 +4,8 @@ import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { AgentProtocol, utils } from "ssh2";
 import { type Connection, type Jump } from "../../../hosts/plan/types";
-import { probeFleet, runOnHost } from "../../../components/host/probe/probe";
+import { probeFleet } from "../../../components/host/probe/probe";
+import { runOnHost } from "../../../components/ssh/runOnHost";
 import { scanHostKeys } from "../../../components/ssh/scan";
 import { FACTS, REQUEST } from "../host/probe/facts";
 import {

@@ -1,10 +1,5 @@
-import {
-  dnsDifferences,
-  type DnsSettings,
-  keptDnsNote,
-  type LiveDns,
-  planDns,
-} from "../../../components/tailnet/dns";
+import { dnsDifferences, keptDnsNote, type LiveDns, planDns } from "../../../components/tailnet/dns";
+import { type DnsSettings } from "../../../components/fleet/state/tailnet";
 
 const WISH: DnsSettings = {
   magicDns: true,

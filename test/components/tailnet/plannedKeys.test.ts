@@ -1,10 +1,5 @@
-import {
-  clientWarnings,
-  madeAtApi,
-  NO_MEMORY,
-  ownerWarnings,
-  whyNoKey,
-} from "../../../components/tailnet/plannedKeys";
+import { clientWarnings, madeAtApi, ownerWarnings, whyNoKey } from "../../../components/tailnet/plannedKeys";
+import { NO_MEMORY } from "../../../components/fleet/state/tailnet";
 import { type Survey } from "../../../components/tailnet/survey";
 
 const OWNED = '{"tagOwners": {"tag:vast-nodes": ["autogroup:admin"]}}';

@@ -7,7 +7,7 @@ import { type Connection } from "../../../../hosts/plan/types";
 import { phaseText } from "../../../host/remoteText";
 import { type PrepareSpec } from "../../../host/spec";
 import { parseVerdict } from "../../../host/verdict";
-import { runOnHost } from "../../../host/probe/probe";
+import { runOnHost } from "../../../ssh/runOnHost";
 import { type Ending } from "../../resources/commandResult";
 
 /** Time limit for new connections in milliseconds, shorter than the host's timer (payload/host/undo.py). */

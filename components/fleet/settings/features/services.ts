@@ -2,12 +2,13 @@
 
 import * as z from "zod";
 import { expectedValue } from "../../../../hosts/variables";
-import { splitPatterns } from "../../limit";
+import { splitPatterns, matchesLimit } from "../../limit";
 import { count, mapping, optional, orAbsent } from "../kinds";
 import { env } from "./jobs";
 import { memory } from "./limits";
 import { splitCommand } from "./serviceCommand";
 import { isServiceName, NAME_RULE } from "../../../host/serviceNames";
+import { type DeployHostPlan } from "../../../../hosts/plan/types";
 
 /** The probe reports twice as many, which leaves room for those that are being removed. */
 const MOST_SERVICES = 16;
@@ -94,3 +95,7 @@ export const servicesSettings = {
       unset: "none",
     }),
 };
+
+export function runsOn({ hosts }: ServiceSettings, host: DeployHostPlan): boolean {
+  return hosts === "leader" ? host.coordinator : matchesLimit(host.name, hosts);
+}

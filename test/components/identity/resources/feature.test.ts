@@ -5,7 +5,7 @@ import { readSettings } from "../../../../components/fleet/settings/fleetSetting
 import { Features } from "../../../../components/fleet/resources/feature";
 import { identityFeature } from "../../../../components/identity/resources/feature";
 import { IDENTITY_FILE } from "../../../../components/identity/part";
-import { FLEET_SECRET, NODES } from "../../../../components/paths/part";
+import { FLEET_SECRET, NODES } from "../../../../components/host/forwarderNames";
 import { pathsFeature } from "../../../../components/paths/resources/feature";
 import { planOf, reporting } from "../fleet";
 

@@ -5,7 +5,7 @@ import { policyDecision } from "../../../../components/tailnet/resources/policy"
 import { type FleetPlan, type HostPlan } from "../../../../hosts/plan/types";
 import { type TailnetSettings } from "../../../../components/fleet/settings/features/tailnet";
 import { type Survey } from "../../../../components/tailnet/survey";
-import { NO_MEMORY } from "../../../../components/tailnet/plannedKeys";
+import { NO_MEMORY } from "../../../../components/fleet/state/tailnet";
 import { fleetOf, OPTIONS } from "../plan";
 
 const LIVE = `{"grants": []}`;

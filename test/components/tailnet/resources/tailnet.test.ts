@@ -8,7 +8,7 @@ import {
 import { TailnetKeys, wantedKeys } from "../../../../components/tailnet/resources/keys";
 import { type TailnetSettings } from "../../../../components/fleet/settings/features/tailnet";
 import { type WantedKey } from "../../../../components/tailnet/classKeys";
-import { NO_MEMORY, type TailnetMemory } from "../../../../components/tailnet/plannedKeys";
+import { NO_MEMORY, type TailnetMemory } from "../../../../components/fleet/state/tailnet";
 import { keyDescription, stamped } from "../../../../components/tailnet/plannedKeys";
 import { type Survey } from "../../../../components/tailnet/survey";
 

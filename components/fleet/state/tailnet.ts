@@ -1,0 +1,57 @@
+/** What a stack remembers about its tailnet from one run to the next: its output `tailnet`. */
+
+
+
+
+
+/** A host's device as a run last saw it. */
+export interface KnownDevice {
+  readonly addresses: readonly string[];
+  /** The tag of its key class. */
+  readonly tag: string;
+}
+
+/** By host. */
+export type KnownDevices = Readonly<Record<string, KnownDevice>>;
+
+/** A key of the last finished run. */
+export interface KnownKey {
+  readonly class: string;
+  /** Day on which it was created, `2026-11-22`, or `2026-11-22-2` for the second of a day; part of its name. */
+  readonly generation: string;
+  /** The API's ID; null if unknown. */
+  readonly id: string | null;
+  /** When it expires, according to the API; null if unknown. */
+  readonly expires: string | null;
+}
+
+export interface DnsSettings {
+  readonly magicDns: boolean;
+  readonly nameservers: readonly string[];
+  readonly searchPaths: readonly string[];
+  readonly overrideLocalDns: boolean;
+}
+
+/** State of the last finished run. */
+export interface DnsMemory {
+  /** Part of the resource's name: writing the settings again takes a new resource. */
+  readonly generation: string;
+  /** The settings that were wanted then. */
+  readonly wish: DnsSettings | null;
+}
+
+/** State of the last finished run, from the stack's outputs. */
+export interface TailnetMemory {
+  /** Devices of hosts that have left, which could not be deleted yet. @default none */
+  readonly leftDevices?: KnownDevices;
+  /** Hosts whose SSH goes through the tailnet; only with `p2p:identity`. @default none */
+  readonly sshHosts?: readonly string[];
+  /** Hosts whose join key is in the state; a used key stays there, since removing it would be a change. */
+  readonly joinKeys: readonly string[];
+  readonly classKeys: readonly KnownKey[];
+  readonly policy: { readonly foreign: string; readonly base: string | null } | null;
+  /** null: DNS settings are not managed. */
+  readonly dns: DnsMemory | null;
+}
+
+export const NO_MEMORY: TailnetMemory = { joinKeys: [], classKeys: [], policy: null, dns: null };

@@ -1,0 +1,56 @@
+/** One short command on one host. */
+
+import { type Client } from "ssh2";
+import { type Connection } from "../../hosts/plan/types";
+import { clean } from "../untrusted";
+import { Budget } from "./budget";
+import { type LoginOptions, withLogin } from "./dial";
+import { execute, NoAnswer, type RemoteCommand, type RemoteResult } from "./exec";
+import { DialFailure, Untrusted, type UnreachableKind } from "./failure";
+import { DEADLINE } from "./limits";
+import { makeDialContext, type DialContext } from "./dialContext";
+
+export type RunResult =
+  | ({ readonly ok: true; readonly milliseconds: number } & RemoteResult)
+  | {
+      readonly ok: false;
+      /** `untrusted`: nothing was dialled. `no-answer`: logged in, but the command did not end. */
+      readonly kind: UnreachableKind | "untrusted" | "no-answer";
+      readonly reason: string;
+      readonly milliseconds: number;
+    };
+
+export interface RunArgs extends RemoteCommand, LoginOptions {
+  /** Milliseconds from the dial to the last byte. @default 10000 */
+  readonly deadline?: number;
+}
+
+/** Runs one short command on one host, with the limits of a probe; never rejects. */
+export async function runOnHost(
+  connection: Connection,
+  { command, stdin, deadline = DEADLINE, ...options }: RunArgs,
+  shared?: DialContext,
+): Promise<RunResult> {
+  const board = shared ?? makeDialContext();
+  const budget = new Budget(deadline);
+  try {
+    const run = (client: Client) =>
+      board.scripts(() => execute(client, { command, stdin }, budget, deadline), budget);
+    const result = await withLogin(connection, board, budget, run, options);
+    return { ok: true, milliseconds: budget.spent, ...result };
+  } catch (error) {
+    const reason = clean((error as Error).message);
+    const milliseconds = budget.spent;
+    const kind =
+      error instanceof Untrusted
+        ? "untrusted"
+        : error instanceof NoAnswer
+          ? "no-answer"
+          : error instanceof DialFailure
+            ? error.kind
+            : "closed";
+    return { ok: false, kind, reason, milliseconds };
+  } finally {
+    if (!shared) await board.credentials.close();
+  }
+}
