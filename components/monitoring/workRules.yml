@@ -1,6 +1,6 @@
 # Rules about jobs, the queue, services, copies and results. They are treated like those of rules.yml, and use its records.
 groups:
-  # components/work/judge.ts decides the same for `fleet status`. With last_over_time, a missed scrape does not restart a window.
+  # components/fleet/work/judge.ts decides the same for `fleet status`. With last_over_time, a missed scrape does not restart a window.
   - name: work
     rules:
       - record: p2p:work_expected
@@ -76,7 +76,7 @@ groups:
         annotations:
           summary: the daemon found no GPU at its start, so it gets no training
 
-  # Both monitors read the leader's queue. components/work/problems.ts decides the same for `fleet status`.
+  # Both monitors read the leader's queue. components/fleet/work/problems.ts decides the same for `fleet status`.
   - name: queue
     rules:
       - record: p2p:queue_own_failures

@@ -5,6 +5,7 @@ import { FleetResource, RUN_FAILED } from "../fleet/resources/fleetResource";
 import { type FleetOutputs } from "../fleet/resources/outputs";
 import { type Arguments, argumentSource, stackArguments, stackSource } from "../fleet/resources/source";
 import { hasRunFailed, isInline, stackRun } from "../fleet/resources/stackRun";
+import { FEATURES } from "./features";
 
 type Property<Key extends keyof FleetOutputs> = pulumi.Output<pulumi.Unwrap<FleetOutputs[Key]>>;
 
@@ -28,7 +29,7 @@ export class Fleet extends FleetResource {
       warnOfIgnoredSettings(name, args);
       return argumentSource(args);
     };
-    super(name, { source, isProgram: false }, opts);
+    super(name, { source, features: FEATURES, isProgram: false }, opts);
     // The SDK reports a rejection that nobody handles, lets the program finish, and then fails the run.
     void this.result().then(() => {
       if (hasRunFailed() && !isInline())

@@ -1,46 +1,50 @@
-/** All features. A new one is a folder beside this file, and a line here. */
+/** All features. A new one is a folder in components/, and an entry here. */
 
-import { copiesSettings } from "../fleet/settings/features/copies";
-import { identitySettings } from "../fleet/settings/features/identity";
-import { jobsSettings } from "../fleet/settings/features/jobs";
-import { limitsSettings } from "../fleet/settings/features/limits";
-import { monitoringSettings } from "../fleet/settings/features/monitoring";
-import { pathsSettings } from "../fleet/settings/features/paths";
-import { proxySettings } from "../fleet/settings/features/proxy";
-import { relaySettings } from "../fleet/settings/features/relay";
-import { rentalsSettings } from "../fleet/settings/features/rentals";
-import { servicesSettings } from "../fleet/settings/features/services";
-import { shardSettings } from "../fleet/settings/features/shard";
-import { tailnetSettings } from "../fleet/settings/features/tailnet";
-import { transfersSettings } from "../fleet/settings/features/transfers";
-import { tunnelsSettings } from "../fleet/settings/features/tunnels";
-import { watchdogSettings } from "../fleet/settings/features/watchdog";
+import { copiesFeature } from "../copies/resources/feature";
+import { drainFeature } from "../drain/resources/feature";
+import { leaderFeature } from "../fleet/leader/resources/feature";
+import { membershipFeature } from "../fleet/membership/resources/feature";
+import { type Feature } from "../fleet/resources/feature";
+import { gpuFeature } from "../gpu/resources/feature";
+import { identityFeature } from "../identity/resources/feature";
+import { jobsFeature } from "../jobs/resources/feature";
+import { limitsFeature } from "../limits/resources/feature";
+import { monitoringFeature } from "../monitoring/resources/feature";
+import { pathsFeature } from "../paths/resources/feature";
+import { proxyFeature } from "../proxy/resources/feature";
+import { relayFeature } from "../relay/resources/feature";
+import { rentalsFeature } from "../rentals/resources/feature";
+import { selfManagedFeature } from "../selfManaged/resources/feature";
+import { servicesFeature } from "../services/resources/feature";
+import { shardFeature } from "../shard/resources/feature";
+import { tailnetFeature } from "../tailnet/resources/feature";
+import { transfersFeature } from "../transfers/resources/feature";
+import { tunnelsFeature } from "../tunnels/resources/feature";
+import { urlCredentialsFeature } from "../urlCredentials/resources/feature";
+import { watchdogFeature } from "../watchdog/resources/feature";
 
-/**
- * Each feature's folder with its settings, in the order of their calls, and of their files and services on a host. A run
- * loads `NAMEFeature` from `NAME/resources/feature.ts`; the CLI needs only the settings, and so starts without Pulumi.
- */
-export const FEATURES = {
-  membership: {},
-  tailnet: tailnetSettings,
-  tunnels: tunnelsSettings,
-  identity: identitySettings,
-  paths: pathsSettings,
-  watchdog: watchdogSettings,
-  leader: {},
-  relay: relaySettings,
-  transfers: transfersSettings,
-  copies: copiesSettings,
-  jobs: jobsSettings,
-  logins: {},
-  proxy: proxySettings,
-  limits: limitsSettings,
-  services: servicesSettings,
-  rentals: rentalsSettings,
-  monitoring: monitoringSettings,
-  shard: shardSettings,
-  drain: {},
-  gpu: {},
+/** In the order of their calls, and of their files and services on a host. */
+export const FEATURES: readonly Feature[] = [
+  membershipFeature,
+  tailnetFeature,
+  tunnelsFeature,
+  identityFeature,
+  pathsFeature,
+  watchdogFeature,
+  leaderFeature,
+  relayFeature,
+  transfersFeature,
+  copiesFeature,
+  jobsFeature,
+  urlCredentialsFeature,
+  proxyFeature,
+  limitsFeature,
+  servicesFeature,
+  rentalsFeature,
+  monitoringFeature,
+  shardFeature,
+  drainFeature,
+  gpuFeature,
   // Last, because its folders contain what all others add to a host.
-  selfManaged: {},
-};
+  selfManagedFeature,
+];

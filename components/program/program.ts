@@ -8,6 +8,7 @@ import { endWithEngine, limitEnd } from "./runEnd";
 import { keepHeapSmall } from "../fleet/resources/smallerHeap";
 import { checkedStackSource, stackSource } from "../fleet/resources/source";
 import { hasRunFailed, isInline, stackState } from "../fleet/resources/stackRun";
+import { FEATURES } from "./features";
 
 /** @returns the stack's outputs */
 export async function runProgram(): Promise<CommonOutputs> {
@@ -15,7 +16,7 @@ export async function runProgram(): Promise<CommonOutputs> {
   const { directory } = stackSource();
   if (!isInline() && directory !== process.cwd()) process.chdir(directory);
   const source = () => Promise.resolve(checkedStackSource());
-  const fleet = new FleetResource(PROGRAM_FLEET, { source, isProgram: true });
+  const fleet = new FleetResource(PROGRAM_FLEET, { source, features: FEATURES, isProgram: true });
   // The stack's configuration is always known.
   const outputs = fleet.result() as Promise<CommonOutputs>;
   if (isInline()) return outputs;

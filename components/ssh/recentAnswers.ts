@@ -3,17 +3,18 @@
  * preview), so the times of the last two minutes are kept in the user's cache.
  */
 
+import { createHash } from "node:crypto";
 import { mkdirSync, readFileSync, renameSync, writeFileSync } from "node:fs";
 import { homedir } from "node:os";
 import { dirname, join } from "node:path";
 import * as z from "zod";
 import { type Connection } from "../../hosts/plan/types";
-import { shortDigest } from "../host/digest";
 import { REMEMBERED } from "./limits";
 
 /** Identifies an sshd. The key is part of it, because private addresses repeat from one network to another. */
 export function endpointOf(hop: Pick<Connection, "host" | "port" | "hostKey">): string {
-  return shortDigest([hop.host, hop.port, hop.hostKey]);
+  const endpoint = JSON.stringify([hop.host, hop.port, hop.hostKey]);
+  return createHash("sha256").update(endpoint).digest("hex").slice(0, 16);
 }
 
 const answer = z.object({

@@ -17,6 +17,7 @@ import { type Fleet as Hosts } from "../../hosts/fleet";
 import { loadInventory } from "../../hosts/inventory";
 import { type FleetPlan } from "../../hosts/plan/types";
 import { quietly, startStrictMocks } from "../components/mocks";
+import { FEATURES } from "../../components/program/features";
 
 const SECRET = "5e".repeat(32);
 const INVENTORY = `p2p_voters: [studio, box, h2]
@@ -51,7 +52,7 @@ async function preview() {
     (_type, name, inputs) => ({ id: `${name}-id`, state: { ...inputs, outputs: {} } }),
     true,
   );
-  const { nodeFolders, ...plain } = await convergeFleet(readConfig());
+  const { nodeFolders, ...plain } = await convergeFleet(readConfig(), FEATURES);
   const secret = nodeFolders as pulumi.Output<Record<string, string>>;
   const folders = JSON.parse(await textOf(secret.apply((all) => JSON.stringify(all)))) as object;
   await pulumi.runtime.disconnect();

@@ -4,6 +4,7 @@ import * as pulumi from "@pulumi/pulumi";
 import { convergeFleet } from "../../components/fleet/resources/converge";
 import { readConfig } from "../../components/fleet/resources/config";
 import { startStrictMocks } from "./mocks";
+import { FEATURES } from "../../components/program/features";
 
 const INVENTORY = `hosts:
   h1: {ssh_host: 192.0.2.1, p2p_enabled: true, ringrift_path: /srv/r, status: ready}
@@ -27,7 +28,7 @@ export async function preview(
     true,
   );
   const scope = { prefix: "", lastOutputs: { ...previous } };
-  const outputs = await convergeFleet({ ...readConfig(), scope });
+  const outputs = await convergeFleet({ ...readConfig(), scope }, FEATURES);
   // A preview does not wait for its commands.
   await pulumi.runtime.disconnect();
   return { outputs, registered };

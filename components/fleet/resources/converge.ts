@@ -19,8 +19,7 @@ import { type ProbeResult } from "../../host/probe/types";
 import { partOf } from "../shard/parts";
 import { carriesTransfers } from "../settings/transfersMode";
 import { strayNames } from "../settings/strayNames";
-import { type CommonOutputs, Features, type RunStart } from "./feature";
-import { loadFeatures } from "./features";
+import { type CommonOutputs, type Feature, Features, type RunStart } from "./feature";
 import { settleToken, tokenOf } from "./fleetToken";
 import { probeAgain, probeHosts } from "./probe";
 import { hasWork, stageAll } from "./stage";
@@ -56,15 +55,16 @@ interface Found {
  */
 export function convergeFleet(
   config: FleetConfig,
+  features: readonly Feature[],
   planned = planInventory(config),
 ): Promise<CommonOutputs> {
   reportWaitsTo((message) => void pulumi.log.info(message));
-  return keepingLogins(() => converge(config, planned));
+  return keepingLogins(() => converge(config, features, planned));
 }
 
-async function converge(config: FleetConfig, planned: Planned): Promise<CommonOutputs> {
+async function converge(config: FleetConfig, all: readonly Feature[], planned: Planned): Promise<CommonOutputs> {
   const start = beginRun(config, planned);
-  const features = await Features.begin(loadFeatures(), start);
+  const features = await Features.begin(all, start);
   const found = await lookAtFleet(start, features);
   const tasks = await makeTasks(start, features, found);
   prepareForMany(tasks.filter(hasWork).length);

@@ -6,7 +6,7 @@ import { pathInFleet, placeFleet, type Placement, resourcesOf } from "../placeme
 import { FLEET_TYPE, nameInUrn, type Outputs, packRecord, whyStackTooNew } from "../record";
 import { STACK_ADVICE } from "../../version";
 import { type FleetConfig } from "./config";
-import { type CommonOutputs } from "./feature";
+import { type CommonOutputs, type Feature } from "./feature";
 import { convergeFleet } from "./converge";
 import { planInventory, type Planned } from "./inventory";
 import { type ConfigSource, resolveInput, type UnknownArguments } from "./source";
@@ -23,6 +23,7 @@ import { registerUnchanged } from "./unchanged";
 
 export interface FleetRequest {
   readonly source: () => Promise<ConfigSource | UnknownArguments>;
+  readonly features: readonly Feature[];
   /** The package's function makes it. */
   readonly isProgram: boolean;
 }
@@ -65,7 +66,7 @@ export class FleetResource extends pulumi.ComponentResource {
     );
     // An inline program would otherwise end during the probe, and the engine would delete the fleet's resources.
     const release = pulumi.runtime.rpcKeepAlive();
-    this.#result = this.#run(prepared, moved)
+    this.#result = this.#run(prepared, request.features, moved)
       .catch((error: unknown) => {
         preventDeletions();
         throw withoutStack(error);
@@ -84,6 +85,7 @@ export class FleetResource extends pulumi.ComponentResource {
 
   async #run(
     prepared: Promise<Prepared>,
+    features: readonly Feature[],
     moved: Map<string, string>,
   ): Promise<CommonOutputs | undefined> {
     const { placement, work } = await prepared;
@@ -100,7 +102,7 @@ export class FleetResource extends pulumi.ComponentResource {
 
     if (placement.lacksRecord) void pulumi.log.warn(NO_RECORD, this);
     const scope = { parent: this, prefix, lastOutputs: placement.outputs };
-    const outputs = await convergeFleet({ ...work.config, scope }, work.planned);
+    const outputs = await convergeFleet({ ...work.config, scope }, features, work.planned);
     super.registerOutputs(
       packRecord({ version: 1, prefix, hasSelfReference, outputs: plain(outputs) }),
     );

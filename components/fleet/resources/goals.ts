@@ -17,7 +17,6 @@ import {
 } from "../../host/spec";
 import { type ProxyRequest } from "../../host/proxy";
 import { type JoinSpec } from "../../host/join";
-import { withNetworking } from "../../tailnet/part";
 import { renderVoterFile } from "../../host/voterFile";
 import { type ProbeResult, type ProbeTarget } from "../../host/probe/types";
 import { type FleetConfig } from "./config";
@@ -51,6 +50,8 @@ export interface GoalOptions {
   readonly parts?: (host: DeployHostPlan, facts: Machine | undefined) => readonly HostPart[];
   /** What the last run found on a host, which is taken until it is probed. @default the plan's guess */
   readonly machines?: Readonly<Record<string, Machine>>;
+  /** A host's plan, corrected by what was found there. @default the plan as it is */
+  readonly correctPlan?: (host: DeployHostPlan, facts: Machine | undefined) => DeployHostPlan;
   /** The wanted state of the host's device. @default no tailnet */
   readonly join?: (host: DeployHostPlan) => JoinSpec;
   /** Why a host does not get a part in this run. @default nothing */
@@ -105,6 +106,7 @@ export function presentGoal(
     requiredToken: requiredOf,
     parts: partsOf,
     staged,
+    correctPlan,
     join: joinOf,
     waits: whyWaiting,
     firewall,
@@ -113,7 +115,7 @@ export function presentGoal(
   }: GoalOptions,
   facts: (Machine & Partial<Pick<Facts, "secrets">>) | undefined = machines?.[planned.name],
 ): HostGoal {
-  const host = joinOf ? withNetworking(planned, facts) : planned;
+  const host = correctPlan?.(planned, facts) ?? planned;
   const join = joinOf?.(host);
   const parts = partsOf?.(host, facts) ?? [];
   const required = requiredOf?.(host.name) ?? null;

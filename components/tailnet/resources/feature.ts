@@ -14,6 +14,7 @@ import {
 import { type PreviousRun } from "../../fleet/resources/previousRun";
 import { hostsDialledOverTailnet } from "../leftDevices";
 import { type KnownDevices } from "../../fleet/state/tailnet";
+import { withNetworking } from "../part";
 import { deleteAbandonedDevices } from "./abandoned";
 import { deleteLeftDevices } from "./devices";
 import { TailnetRun } from "./run";
@@ -50,7 +51,7 @@ export const tailnetFeature: Feature = async (start, before = []) => {
     },
     lapses: tailnet.lapses(),
     part: (host, facts) => tailnet.part(host, facts),
-    extend: (options) => ({ ...options, join: (host) => tailnet.join(host) }),
+    extend: (options) => ({ ...options, correctPlan: withNetworking, join: (host) => tailnet.join(host) }),
     register(tasks) {
       if (isChangeHeld(before)) tailnet.holdPolicy();
       return tailnet.register(tasks);

@@ -7,7 +7,7 @@ import { textOf } from "../../fleet/resources/secretText";
 import { joinParts } from "../../host/hostPart";
 import { guestPart, recordPart } from "../part";
 
-export const loginsFeature: Feature = async ({ config, plan, previous }) => {
+export const urlCredentialsFeature: Feature = async ({ config, plan, previous }) => {
   const { selfProvisioning } = config;
   // components/proxy gives that login only to the hosts that use the proxy.
   const logins = (config.logins ?? []).filter(({ setting }) => setting !== "proxy");

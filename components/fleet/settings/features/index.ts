@@ -1,14 +1,36 @@
 /** The settings of all features as one shape. */
 
-import { FEATURES } from "../../../program/features";
+import { copiesSettings } from "./copies";
+import { identitySettings } from "./identity";
+import { jobsSettings } from "./jobs";
+import { limitsSettings } from "./limits";
+import { monitoringSettings } from "./monitoring";
+import { pathsSettings } from "./paths";
+import { proxySettings } from "./proxy";
+import { relaySettings } from "./relay";
+import { rentalsSettings } from "./rentals";
+import { servicesSettings } from "./services";
+import { shardSettings } from "./shard";
+import { tailnetSettings } from "./tailnet";
+import { transfersSettings } from "./transfers";
+import { tunnelsSettings } from "./tunnels";
+import { watchdogSettings } from "./watchdog";
 
-/** `A & B` for `A | B`. */
-type Joined<Union> = (Union extends unknown ? (one: Union) => void : never) extends (
-  all: infer All,
-) => void
-  ? All
-  : never;
-
-export const FEATURE_SETTINGS = Object.assign({}, ...Object.values(FEATURES)) as Joined<
-  (typeof FEATURES)[keyof typeof FEATURES]
->;
+/** In the order of Pulumi.yaml and the manual's tables. */
+export const FEATURE_SETTINGS = {
+  ...tailnetSettings,
+  ...tunnelsSettings,
+  ...identitySettings,
+  ...pathsSettings,
+  ...watchdogSettings,
+  ...relaySettings,
+  ...transfersSettings,
+  ...copiesSettings,
+  ...jobsSettings,
+  ...proxySettings,
+  ...limitsSettings,
+  ...servicesSettings,
+  ...rentalsSettings,
+  ...monitoringSettings,
+  ...shardSettings,
+};

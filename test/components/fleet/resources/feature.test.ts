@@ -11,12 +11,17 @@ import { quietly } from "../../mocks";
 import { sha256, shortened } from "../../../../components/host/digest";
 import { preview } from "../../preview";
 
-// The one line.
+// The feature's entries in the two lists.
 jest.mock("../../../../components/program/features", () => ({
-  FEATURES: {
-    ...jest.requireActual<{ FEATURES: object }>("../../../../components/program/features").FEATURES,
-    "../test/components/motd": jest.requireActual<{ motdSettings: object }>("../../motd/settings")
-      .motdSettings,
+  FEATURES: [
+    ...jest.requireActual<{ FEATURES: Feature[] }>("../../../../components/program/features").FEATURES,
+    jest.requireActual<{ motdFeature: Feature }>("../../motd/resources/feature").motdFeature,
+  ],
+}));
+jest.mock("../../../../components/fleet/settings/features", () => ({
+  FEATURE_SETTINGS: {
+    ...jest.requireActual<{ FEATURE_SETTINGS: object }>("../../../../components/fleet/settings/features").FEATURE_SETTINGS,
+    ...jest.requireActual<{ motdSettings: object }>("../../motd/settings").motdSettings,
   },
 }));
 
@@ -37,7 +42,7 @@ describe("a new feature", () => {
     return { outputs, given: new Map(given) };
   }
 
-  it("takes one folder and one line in the list", async () => {
+  it("takes its own files, and an entry in the lists of features and settings", async () => {
     const { outputs, given } = await previewWith(HELLO);
     expect(outputs).toMatchObject({ motd: "/etc/ringrift/motd", leftNumbers: [] });
     for (const host of ["h1", "h2"])

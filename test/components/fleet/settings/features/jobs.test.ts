@@ -82,7 +82,7 @@ describe("p2p:env and p2p_env", () => {
   });
 
   it("cannot name any variable that the stack sets on some host", () => {
-    const file = join(__dirname, "..", "..", "hosts", "fixtures", "example.yaml");
+    const file = join(__dirname, "..", "..", "..", "..", "hosts", "fixtures", "example.yaml");
     const tool = { version: "1.0.0", sha256: { x86_64: null, aarch64: null }, mirror: null };
     const names = [{}, { tailnet: true, paths: { inboundPort: 8779 } }]
       .flatMap((options) => [
