@@ -2,7 +2,7 @@
 
 import { closeSync, openSync, readSync } from "node:fs";
 import { decodeInventory, decodeForeignText } from "../hosts/encoding";
-import { type Fleet } from "../hosts/fleet";
+import { type Fleet } from "../hosts/checkedInventory";
 import { type Finding, formatFinding } from "../hosts/finding";
 import { loadInventory } from "../hosts/inventory";
 import { MAX_BYTES } from "../hosts/limits";

@@ -1,7 +1,7 @@
 /** What commands that log in say about self-managed hosts. */
 
 import { matchesLimit } from "../components/fleet/limit";
-import { type Fleet, isManaged } from "../hosts/fleet";
+import { type Fleet, isManaged } from "../hosts/checkedInventory";
 import { selfManagedHosts } from "../hosts/plan/selfManaged";
 import { type FleetPlan } from "../hosts/plan/types";
 import { UsageError } from "./usageError";

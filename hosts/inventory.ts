@@ -2,7 +2,7 @@
 
 import { type Code } from "./codes";
 import { parseInventory, type ParsedText } from "./document";
-import { type Fleet } from "./fleet";
+import { type Fleet } from "./checkedInventory";
 import {
   compareFindings,
   type Finding,

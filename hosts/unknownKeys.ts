@@ -1,7 +1,7 @@
 /** Unknown keys: misspelt ones, those of other tools, and others. */
 
 import { type Path, type Report } from "./finding";
-import { isManaged, toHost } from "./fleet";
+import { isManaged, toHost } from "./checkedInventory";
 import { didYouMean, type FindNear } from "./suggestions";
 import { skipReason } from "./plan/action";
 import { HOST_SCHEMA, type HostKey, type HostValues } from "./schema";

@@ -2,7 +2,7 @@
 
 import * as z from "zod";
 import { isHostAddress } from "./fields";
-import { type DeclaredVoter, type Fleet, type Host, toHost } from "./fleet";
+import { type DeclaredVoter, type Fleet, type Host, toHost } from "./checkedInventory";
 import { type Path, quote, type Report } from "./finding";
 import { type FindNear, findNearIn, suggestFrom } from "./suggestions";
 import { unknownHostKeyReports, unknownKeyReports } from "./unknownKeys";

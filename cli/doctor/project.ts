@@ -9,7 +9,7 @@ import { SECRETS, secretsInClear } from "../../components/fleet/settings/secrets
 import { MACHINE_TYPES, programPinnedBy } from "../../components/host/pinnedPrograms";
 import { loginsInClear } from "../../components/host/urlCredentials";
 import { type Finding } from "../../hosts/finding";
-import { type Fleet } from "../../hosts/fleet";
+import { type Fleet } from "../../hosts/checkedInventory";
 import { loadInventory } from "../../hosts/inventory";
 import { type FleetPlan } from "../../hosts/plan/types";
 import { readInventory } from "../inventoryFile";

@@ -1,7 +1,7 @@
 /** Runs every check that the earlier ones leave possible, and prints each as it is known. */
 
 import { type FleetSettings } from "../../components/fleet/settings/fleetSettings";
-import { type Fleet } from "../../hosts/fleet";
+import { type Fleet } from "../../hosts/checkedInventory";
 import { type ProviderName } from "../../hosts/providers";
 import { DEFAULT_INVENTORY } from "../inventoryFile";
 import { stackForPulumi } from "../stack/choice";

@@ -1,6 +1,6 @@
 /** Edits the inventory's text so that hosts are deployed. Only the affected values change. Pure. */
 
-import { type Fleet, type Host } from "../../hosts/fleet";
+import { type Fleet, type Host } from "../../hosts/checkedInventory";
 import { type Inventory, loadInventory } from "../../hosts/inventory";
 import { isPrivate } from "../../hosts/plan/addresses";
 import { type PlanOptions } from "../../hosts/plan/planFleet";

@@ -2,7 +2,7 @@
 
 import { matchesLimit, uselessPatterns, splitPatterns } from "../../components/fleet/limit";
 import { escapeControls, formatFinding, shellWord } from "../../hosts/finding";
-import { type Fleet } from "../../hosts/fleet";
+import { type Fleet } from "../../hosts/checkedInventory";
 import { loadInventory } from "../../hosts/inventory";
 import { type FleetPlan } from "../../hosts/plan/types";
 import { suggestFrom } from "../../hosts/suggestions";

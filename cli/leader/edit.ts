@@ -2,7 +2,7 @@
 
 import { isDeepStrictEqual } from "node:util";
 import { isAlias, isMap, isScalar } from "yaml";
-import { type Fleet } from "../../hosts/fleet";
+import { type Fleet } from "../../hosts/checkedInventory";
 import { editHosts } from "../hostField";
 import { type Change, type HostField, insertion, replacement, written } from "../hostLine";
 import { type Mapping, pairOf, readInventoryText, startOf } from "../inventoryText";

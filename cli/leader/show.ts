@@ -2,7 +2,7 @@
 
 import { judgeLeadership } from "../../components/fleet/leader/leadership";
 import { look } from "../status/command";
-import { type HostStatus, type LeaderStatus } from "../status/look";
+import { type HostStatus, type LeaderStatus } from "../status/fleetStatus";
 import { leaderLines } from "../status/text";
 import { renderTable } from "../table";
 import { colour, printJson, tableWidth } from "../terminal";

@@ -10,7 +10,7 @@ import { makeDialContext } from "../../components/ssh/dialContext";
 import { carriesTransfers, stepsToTransfers } from "../../components/fleet/settings/transfersMode";
 import { type DeployHostPlan } from "../../hosts/plan/types";
 import { UsageError } from "../usageError";
-import { type Fleet } from "./fleet";
+import { type Fleet } from "./hostSelection";
 import { tell } from "./results";
 
 /** @throws UsageError if nothing could be collected, before any host is drained */

@@ -18,7 +18,7 @@ import { type DeployHostPlan } from "../../hosts/plan/types";
 import { NETWORK } from "../stack/mistakes";
 import { approve, interruptibly } from "./approval";
 import { collect, collectingLeader, describeCollected } from "./collect";
-import { Fleet, partition, type Reached, runAgent } from "./fleet";
+import { Fleet, partition, type Reached, runAgent } from "./hostSelection";
 import { type OperateOptions } from "./options";
 import { type HostResult, printReport, type Report, tell } from "./results";
 import { type Waited, waitForJobs } from "./waitForJobs";

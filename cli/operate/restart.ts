@@ -12,7 +12,7 @@ import { type RestartRequest } from "../../components/host/spec";
 import { leads } from "../../components/fleet/leader/leadership";
 import { NETWORK } from "../stack/mistakes";
 import { approve, interruptibly } from "./approval";
-import { Fleet, partition, type Probes, type Reached, runAgent } from "./fleet";
+import { Fleet, partition, type Probes, type Reached, runAgent } from "./hostSelection";
 import { type RestartOptions } from "./options";
 import { restartService } from "./restartService";
 import {

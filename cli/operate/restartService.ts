@@ -5,7 +5,7 @@ import { judgeServices } from "../../components/services/status";
 import { suggestFrom } from "../../hosts/suggestions";
 import { UsageError } from "../usageError";
 import { approve, interruptibly } from "./approval";
-import { type Fleet, partition, type Reached, runAgent } from "./fleet";
+import { type Fleet, partition, type Reached, runAgent } from "./hostSelection";
 import { type RestartOptions } from "./options";
 import { type HostResult, INTERRUPT_NOTICE, type Report, resultOf, tell } from "./results";
 import { runWaves } from "./waves";

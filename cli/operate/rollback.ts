@@ -1,7 +1,7 @@
 /** `fleet rollback`: returns hosts to their previous healthy release. */
 
 import { type Facts } from "../../components/host/facts";
-import { Fleet, NOT_INSTALLED, partition, type Reached } from "./fleet";
+import { Fleet, NOT_INSTALLED, partition, type Reached } from "./hostSelection";
 import { type RestartOptions } from "./options";
 import { applyChange, type Change, surveyWithVoters, WAVE_SETTINGS } from "./restart";
 import { type HostResult, printReport } from "./results";

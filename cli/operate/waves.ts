@@ -6,7 +6,7 @@ import { type VoterWatch } from "../../components/fleet/rollout/voterWatch";
 import { orderRestarts, type Restarts, type Turn } from "../../components/fleet/rollout/waves";
 import { leads } from "../../components/fleet/leader/leadership";
 import { type VoterPlan } from "../../hosts/plan/types";
-import { type Reached } from "./fleet";
+import { type Reached } from "./hostSelection";
 import { type HostResult } from "./results";
 
 export function orderOf(hosts: readonly Reached[], voters: VoterPlan): Restarts {

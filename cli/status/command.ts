@@ -10,7 +10,7 @@ import { notes } from "../helpText";
 import { INVENTORY_ARGUMENT, readInventory, printErrors } from "../inventoryFile";
 import { positive } from "../positive";
 import { stackOption, subjectOf, probeSecondsOption } from "../stack/settings";
-import { exitCodeOf, type FleetStatus, lookAtFleet } from "./look";
+import { exitCodeOf, type FleetStatus, lookAtFleet } from "./fleetStatus";
 import { renderPage } from "./page";
 import { byProvider } from "./providers";
 import { memoryFile, recall, remember, withSince } from "./since";

@@ -9,7 +9,7 @@ import { describeLeadership } from "../../components/fleet/leader/leadershipText
 import { describeEndedJobs, describeOpenJobs } from "../../components/fleet/work/queueText";
 import { summarizeWork } from "../../components/fleet/work/text";
 import { type Column, escape, table, time } from "./html";
-import { type FleetStatus } from "./look";
+import { type FleetStatus } from "./fleetStatus";
 import { hostTable } from "./pageHosts";
 import { STYLE } from "./pageStyle";
 import { copyTable, problemList, queueTables, serviceTable } from "./pageRound";

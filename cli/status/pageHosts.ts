@@ -11,7 +11,7 @@ import {
 } from "../../components/fleet/work/text";
 import { type NoWorkCause, type WorkStatus } from "../../components/fleet/work/types";
 import { type Column, escape, small, table, time } from "./html";
-import { type HostStatus } from "./look";
+import { type HostStatus } from "./fleetStatus";
 import { byNumber } from "./providers";
 
 const ofWork =

@@ -1,7 +1,7 @@
 /** The fleet by provider: number of healthy nodes, and the problems of the others. Pure. */
 
 import { groupBy } from "../../components/fleet/report/groupBy";
-import { type HostStatus } from "./look";
+import { type HostStatus } from "./fleetStatus";
 
 /** Hosts of one provider with the same problem. */
 export interface Trouble extends Pick<HostStatus, "state" | "detail" | "since"> {

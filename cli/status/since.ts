@@ -5,7 +5,7 @@ import { mkdirSync, readFileSync, renameSync, writeFileSync } from "node:fs";
 import { homedir } from "node:os";
 import { dirname, join, resolve } from "node:path";
 import * as z from "zod";
-import { type HostStatus } from "./look";
+import { type HostStatus } from "./fleetStatus";
 
 const memory = z.record(z.string(), z.object({ state: z.string(), since: z.string() }));
 

@@ -14,7 +14,7 @@ import { describeUnmanaged } from "../../components/rentals/unmanaged";
 import { type OpenNames } from "../../components/tunnels/openNames";
 import { foldColumns, renderTable } from "../table";
 import { colour } from "../terminal";
-import { type FleetStatus, type HostStatus, type LeaderStatus } from "./look";
+import { type FleetStatus, type HostStatus, type LeaderStatus } from "./fleetStatus";
 import { problemLines } from "./problems";
 import { byProvider, type Trouble } from "./providers";
 import { copyLines, queueLines, serviceLines } from "./roundText";

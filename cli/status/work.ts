@@ -10,7 +10,7 @@ import {
 } from "../../components/fleet/work/text";
 import { type WorkStatus } from "../../components/fleet/work/types";
 import { colour } from "../terminal";
-import { type HostStatus } from "./look";
+import { type HostStatus } from "./fleetStatus";
 import { INDENT, indentedTable } from "./section";
 
 const COLUMNS = ["HOST", "JOBS", "GPU", "MEMORY", "DISK", "GAME", "MODEL", "NOTE"];

@@ -1,6 +1,6 @@
 /** Inventory entries for devices that joined the tailnet by themselves. Pure. */
 
-import { type Fleet } from "../../hosts/fleet";
+import { type Fleet } from "../../hosts/checkedInventory";
 import { type ProviderName, PROVIDERS } from "../../hosts/providers";
 import { deviceName } from "../../hosts/plan/deviceName";
 import { isTailnetIPv4 } from "../../hosts/fields";

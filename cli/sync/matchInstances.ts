@@ -1,6 +1,6 @@
 /** Matches hosts of the inventory with machines of a provider's list. Pure. */
 
-import { type Fleet, type Host } from "../../hosts/fleet";
+import { type Fleet, type Host } from "../../hosts/checkedInventory";
 import { type ProviderName, PROVIDERS } from "../../hosts/providers";
 import { type Instance } from "./instance";
 import { isAt } from "./movedTo";

@@ -2,7 +2,7 @@
 
 import { isIP } from "node:net";
 import { canonicalIPv6 } from "../../hosts/fields";
-import { type Host, isLoopback } from "../../hosts/fleet";
+import { type Host, isLoopback } from "../../hosts/checkedInventory";
 import { isPrivate } from "../../hosts/plan/addresses";
 import { type Endpoint, type Instance } from "./instance";
 

@@ -1,6 +1,6 @@
 /** The hourly prices in the providers' lists, and what is written for them. Pure. */
 
-import { type Host } from "../../hosts/fleet";
+import { type Host } from "../../hosts/checkedInventory";
 import {
   DEFAULT_CURRENCY,
   PRICE_KEY,

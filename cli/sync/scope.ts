@@ -3,7 +3,7 @@
  * entry records the scope in which its machine was seen, and only a list of that scope proves that it is gone. Pure.
  */
 
-import { type Host } from "../../hosts/fleet";
+import { type Host } from "../../hosts/checkedInventory";
 import { SCOPE_KEY } from "../../hosts/providers";
 import { type Instance, isId, textAt } from "./instance";
 

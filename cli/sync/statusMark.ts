@@ -1,6 +1,6 @@
 /** The dated part of a note that identifies a status set by `fleet sync`, so that it can be reverted. */
 
-import { type Host } from "../../hosts/fleet";
+import { type Host } from "../../hosts/checkedInventory";
 
 /** Both only skip a host; `retired` would uninstall. */
 export type MarkedStatus = "stopped" | "terminated";

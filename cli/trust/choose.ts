@@ -1,6 +1,6 @@
 /** Selects the hosts to scan, with their connection settings. */
 
-import { type Fleet } from "../../hosts/fleet";
+import { type Fleet } from "../../hosts/checkedInventory";
 import { suggestFrom } from "../../hosts/suggestions";
 import { planConnection } from "../../hosts/plan/connection";
 import { type Connection, type FleetPlan } from "../../hosts/plan/types";

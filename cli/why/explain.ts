@@ -16,7 +16,7 @@ import { hostPort } from "../../hosts/plan/addresses";
 import { type Finding, formatPath } from "../../hosts/finding";
 import { type ShownAction, shownAction } from "../../hosts/plan/selfManaged";
 import { type DeployHostPlan, type HostPlan } from "../../hosts/plan/types";
-import { type HostsStatus, type HostStatus, type LeaderStatus } from "../status/look";
+import { type HostsStatus, type HostStatus, type LeaderStatus } from "../status/fleetStatus";
 import { type StatusMemory } from "../status/since";
 
 /** The hosts that were asked. */

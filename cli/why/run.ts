@@ -14,7 +14,7 @@ import { readInventory } from "../inventoryFile";
 import { positive } from "../positive";
 import { type InventoryOptions } from "../remote/target";
 import { subjectOf } from "../stack/settings";
-import { lookAtFleet } from "../status/look";
+import { lookAtFleet } from "../status/fleetStatus";
 import { type JudgeOptions } from "../status/round";
 import { memoryFile, recall } from "../status/since";
 import { printJson, tableWidth } from "../terminal";

@@ -1,6 +1,6 @@
 /** What the fleet's machines cost per day, and how much of that buys no work. Pure. */
 
-import { type Fleet, type Host } from "../../hosts/fleet";
+import { type Fleet, type Host } from "../../hosts/checkedInventory";
 import { type FleetPlan } from "../../hosts/plan/types";
 import { DEFAULT_CURRENCY } from "../../hosts/price";
 import { findProvider } from "../../hosts/providers";

@@ -2,7 +2,7 @@
 
 import { isIP } from "node:net";
 import { isPrivate } from "../../hosts/plan/addresses";
-import { isLoopback } from "../../hosts/fleet";
+import { isLoopback } from "../../hosts/checkedInventory";
 
 /** Scheme of a URL → is it encrypted. */
 const SCHEMES = {

@@ -1,6 +1,6 @@
 /** Creates the inventory entry for a new machine. Pure. */
 
-import { type Fleet, type Host } from "../../hosts/fleet";
+import { type Fleet, type Host } from "../../hosts/checkedInventory";
 import { type ProviderName, PROVIDERS } from "../../hosts/providers";
 
 /** Data of the machine. Other keys are copied if all hosts of the provider have the same value. */

@@ -1,6 +1,6 @@
 /** Plans a future container, as if the inventory had one more host with the common keys of the others. */
 
-import { type Fleet } from "../../hosts/fleet";
+import { type Fleet } from "../../hosts/checkedInventory";
 import { type Finding } from "../../hosts/finding";
 import { loadInventory } from "../../hosts/inventory";
 import { newEntry } from "./newEntry";

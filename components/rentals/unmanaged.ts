@@ -1,7 +1,7 @@
 /** Nodes that joined the mesh by themselves and are not in the inventory. Pure. */
 
 import { factsOf } from "../fleet/commandDecision";
-import { type Fleet } from "../../hosts/fleet";
+import { type Fleet } from "../../hosts/checkedInventory";
 import { type ProviderName, PROVIDERS } from "../../hosts/providers";
 import { type Facts } from "../host/facts";
 import { type ProbeResult } from "../host/probe/types";

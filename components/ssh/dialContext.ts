@@ -3,7 +3,7 @@
 import { availableParallelism } from "node:os";
 import { Credentials } from "./credentials";
 import { Gateways } from "./gateways";
-import { type Lease, makeLease } from "./lease";
+import { type Lease, makeLease } from "./stallTolerantLimit";
 import { HANDSHAKES_PER_CORE, LEASE, PARALLEL } from "./limits";
 import { Names } from "./tcp";
 

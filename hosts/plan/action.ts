@@ -1,6 +1,6 @@
 /** Whether a host is deployed, and why (or why not). */
 
-import { type Fleet, type Host, isLoopback, isManaged } from "../fleet";
+import { type Fleet, type Host, isLoopback, isManaged } from "../checkedInventory";
 import { quote } from "../finding";
 import { deadWord, isGoneWord } from "../status";
 import { type Action, type HostPlan } from "./types";

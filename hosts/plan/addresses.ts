@@ -2,7 +2,7 @@
 
 import { BlockList, isIP } from "node:net";
 import { isTailnetIPv4, isTailnetIPv6 } from "../fields";
-import { type Fleet, type Host, isListed, isLoopback } from "../fleet";
+import { type Fleet, type Host, isListed, isLoopback } from "../checkedInventory";
 import { findProvider } from "../providers";
 import { type Addresses, type PlannedPath, type PathKind, type NodePaths } from "./types";
 

@@ -1,7 +1,7 @@
 /** How the controller logs in to a host. */
 
 import { isHostAddress, isUserName } from "../fields";
-import { type Fleet, type Host } from "../fleet";
+import { type Fleet, type Host } from "../checkedInventory";
 import { type Connection, type Jump } from "./types";
 
 /** Reads `user@host[:port]` (IPv6 in brackets); undefined for other texts. */

@@ -1,7 +1,7 @@
 /** Who may reach a host's daemon, and on which address it listens. Pure: depends only on the plan and the settings. */
 
 import { mappedIPv4 } from "../fields";
-import { isLoopback } from "../fleet";
+import { isLoopback } from "../checkedInventory";
 import { isRange, plainRange } from "./ranges";
 import { type DeployHostPlan, type Exposure, type FleetPlan } from "./types";
 

@@ -1,6 +1,6 @@
 /** Decides which node may lead. If two had the role, both would lead permanently. */
 
-import { type Fleet, type Host } from "../fleet";
+import { type Fleet, type Host } from "../checkedInventory";
 import { isRelayed } from "./addresses";
 
 export interface Leader {

@@ -1,7 +1,7 @@
 /** File paths on a host, derived from the inventory; `~` is the login user's home. */
 
 import { posix } from "node:path";
-import { type Host } from "../fleet";
+import { type Host } from "../checkedInventory";
 import { type Interpreter } from "./types";
 
 /** /Users/<user> and /var/root on macOS, /home/<user> and /root elsewhere. */

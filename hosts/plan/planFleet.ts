@@ -1,6 +1,6 @@
 /** Decides what is done with every host. Pure; the order of the file makes no difference. */
 
-import { type Fleet, type Host, isManaged } from "../fleet";
+import { type Fleet, type Host, isManaged } from "../checkedInventory";
 import { isGoneWord } from "../status";
 import { decideAction, type Decision } from "./action";
 import {

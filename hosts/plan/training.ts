@@ -1,4 +1,4 @@
-import { type Host } from "../fleet";
+import { type Host } from "../checkedInventory";
 import { type DeployHostPlan } from "./types";
 
 /**

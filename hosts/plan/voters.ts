@@ -1,6 +1,6 @@
 /** Declared voters, effective voters, and the margin to the quorum. */
 
-import { type Fleet } from "../fleet";
+import { type Fleet } from "../checkedInventory";
 import { type Decision } from "./action";
 import { type VoterPlan } from "./types";
 

@@ -1,6 +1,6 @@
 /** Rules about the leader. */
 
-import { type Fleet, type Host } from "../fleet";
+import { type Fleet, type Host } from "../checkedInventory";
 import { quote, type Report } from "../finding";
 import { isRelayed } from "../plan/addresses";
 import { planLeader } from "../plan/leader";

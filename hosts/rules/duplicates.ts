@@ -1,7 +1,7 @@
 /** Values that must be unique among active hosts. */
 
 import { hashNumber } from "../plan/number";
-import { isLoopback } from "../fleet";
+import { isLoopback } from "../checkedInventory";
 import { quote, type Report } from "../finding";
 import { type Code } from "../codes";
 import { type ReadFleet, type ReadHost } from "../unvalidated";

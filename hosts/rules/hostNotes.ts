@@ -1,7 +1,7 @@
 /** Findings about a host that do not prevent its deployment. */
 
 import { BOOLEAN_WORDS } from "../fields";
-import { isLoopback, isManaged } from "../fleet";
+import { isLoopback, isManaged } from "../checkedInventory";
 import { type Path, quote, type Report } from "../finding";
 import { isRelayed, relayReason } from "../plan/addresses";
 import { aiServicePathOf, isRepositoryRoot, readVenvActivate } from "../plan/paths";

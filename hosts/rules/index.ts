@@ -1,6 +1,6 @@
 /** Rules about hosts, about the whole file, and about the plan. Each is a function that returns reports. */
 
-import { type Fleet } from "../fleet";
+import { type Fleet } from "../checkedInventory";
 import { type Report } from "../finding";
 import { type FleetPlan } from "../plan/types";
 import { type ReadFleet, type ReadHost } from "../unvalidated";

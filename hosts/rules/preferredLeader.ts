@@ -1,6 +1,6 @@
 /** Rules about the top-level `preferred_leader`. */
 
-import { type Fleet } from "../fleet";
+import { type Fleet } from "../checkedInventory";
 import { cite, quote, type Report } from "../finding";
 import { relayReason } from "../plan/addresses";
 import { type FleetPlan } from "../plan/types";

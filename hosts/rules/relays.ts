@@ -1,6 +1,6 @@
 /** Rules about relays and the hosts that depend on them. */
 
-import { type Fleet } from "../fleet";
+import { type Fleet } from "../checkedInventory";
 import { cite, quote, type Report } from "../finding";
 import { isPrivate, isRelayed } from "../plan/addresses";
 import { type DeployHostPlan, type FleetPlan } from "../plan/types";

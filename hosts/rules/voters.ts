@@ -1,6 +1,6 @@
 /** Rules about voters and their quorum. */
 
-import { type Fleet } from "../fleet";
+import { type Fleet } from "../checkedInventory";
 import { cite, type Path, quote, type Report } from "../finding";
 import { isRelayed } from "../plan/addresses";
 import { type FleetPlan } from "../plan/types";

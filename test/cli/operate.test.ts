@@ -6,7 +6,7 @@ import { symlinkSync } from "node:fs";
 import { join } from "node:path";
 import { text } from "node:stream/consumers";
 import { type Report } from "../../cli/operate/results";
-import { type FleetStatus } from "../../cli/status/look";
+import { type FleetStatus } from "../../cli/status/fleetStatus";
 import { FORMAT } from "../../components/version";
 import { type Facts } from "../../components/host/facts";
 import { type HistoryEntry } from "../../components/host/facts/history";

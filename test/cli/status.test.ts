@@ -1,7 +1,7 @@
 import { existsSync, mkdtempSync, readFileSync, rmSync, writeFileSync } from "node:fs";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
-import { exitCodeOf, type HostStatus } from "../../cli/status/look";
+import { exitCodeOf, type HostStatus } from "../../cli/status/fleetStatus";
 import { renderPage } from "../../cli/status/page";
 import { byProvider } from "../../cli/status/providers";
 import { withSince } from "../../cli/status/since";

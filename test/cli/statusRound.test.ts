@@ -2,7 +2,7 @@
 
 import { readFileSync } from "node:fs";
 import { join } from "node:path";
-import { type FleetStatus } from "../../cli/status/look";
+import { type FleetStatus } from "../../cli/status/fleetStatus";
 import { type Facts } from "../../components/host/facts";
 import { type WorkFact } from "../../components/host/facts/work";
 import { run } from "../../lab/fleet/run";

@@ -1,5 +1,5 @@
 import { join } from "node:path";
-import { type FleetStatus } from "../../cli/status/look";
+import { type FleetStatus } from "../../cli/status/fleetStatus";
 import { run } from "../../lab/fleet/run";
 import { MockFleet, NAMES } from "./mockFleet";
 import { root } from "./run";

@@ -5,7 +5,7 @@ import { readFileSync, writeFileSync } from "node:fs";
 import { type AddressInfo, createServer } from "node:net";
 import { join } from "node:path";
 import { parseDocument } from "yaml";
-import { type FleetStatus } from "../../cli/status/look";
+import { type FleetStatus } from "../../cli/status/fleetStatus";
 import { type Explanation } from "../../cli/why/explain";
 import { type NextStep } from "../../cli/why/next";
 import { type Facts } from "../../components/host/facts";

@@ -5,7 +5,7 @@ import { randomBytes } from "node:crypto";
 import { mkdtempSync, readFileSync, rmSync } from "node:fs";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
-import { type FleetStatus } from "../../cli/status/look";
+import { type FleetStatus } from "../../cli/status/fleetStatus";
 import { machineFacts, whyNoLab } from "../../lab/fleet/machineCheck";
 import { trainOnce } from "../../lab/fleet/training";
 import { until } from "../../lab/fleet/until";

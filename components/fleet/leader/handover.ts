@@ -5,7 +5,7 @@ import { leads, leadsUnseen } from "./leadership";
 import { isAlive, isSilent } from "../quorum";
 import { type Facts } from "../../host/facts";
 import { NODE_CONF } from "../../host/names";
-import { hasFlag } from "./memory";
+import { hasFlag } from "../state/leader";
 
 export interface HandoverHost {
   readonly name: string;

@@ -8,7 +8,7 @@ import { BASE, VENV_PYTHON } from "../../host/names";
 import { onePythonFile } from "../../host/onePythonFile";
 import { type HostPart, type ManagedFile } from "../../host/spec";
 import { NODES } from "../../host/forwarderNames";
-import { type LeaderMemory } from "./memory";
+import { type LeaderMemory } from "../state/leader";
 
 const STARTER = `${BASE}/paths/leader-start.py`;
 export const FORWARDER_STATE = `${BASE}/paths/state`;

@@ -1,6 +1,6 @@
 /** Where a daemon can be reached, from the actual listeners and firewall rules on its host. */
 
-import { isLoopback } from "../../../hosts/fleet";
+import { isLoopback } from "../../../hosts/checkedInventory";
 import { isNodeAddress } from "../../../hosts/plan/number";
 import { type Facts } from "../../host/facts";
 

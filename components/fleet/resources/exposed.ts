@@ -1,6 +1,6 @@
 /** The daemons that others than the fleet can reach, by the plan and the probe of this run. Pure. */
 
-import { isLoopback } from "../../../hosts/fleet";
+import { isLoopback } from "../../../hosts/checkedInventory";
 import { type FleetPlan } from "../../../hosts/plan/types";
 import { type Task } from "./task";
 import { listenOf, notesOf } from "./warnings";

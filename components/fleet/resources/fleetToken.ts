@@ -5,7 +5,7 @@ import { ConfigError, type FleetConfig } from "./config";
 import { matchesLimit } from "../limit";
 import { decideToken, type TokenDecision, type TokenHolder } from "../token";
 import { factsOf } from "../commandDecision";
-import { isLoopback } from "../../../hosts/fleet";
+import { isLoopback } from "../../../hosts/checkedInventory";
 import { type FleetPlan } from "../../../hosts/plan/types";
 import { type ProbeResult } from "../../host/probe/types";
 import { type Facts } from "../../host/facts";

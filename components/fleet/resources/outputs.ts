@@ -13,7 +13,7 @@ import { type Machine } from "../../host/machine";
 import { type TailnetMemory } from "../state/tailnet";
 import { type GuestsOutput } from "../state/guests";
 import { type IdentityMemory } from "../state/identity";
-import { type LeaderMemory } from "../leader/memory";
+import { type LeaderMemory } from "../state/leader";
 import { type LeftNumber } from "../nodes/numbers";
 import { isMapped, type KnownAddresses, type Route, routesTo } from "../nodes/routes";
 import { type TunnelMemory } from "../state/tunnels";

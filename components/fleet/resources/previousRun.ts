@@ -3,7 +3,7 @@
 import { type Outputs } from "../record";
 import { type Debt } from "../report/outcome";
 import { type IdentityMemory } from "../state/identity";
-import { type LeaderMemory, memoryFromNodeConf } from "../leader/memory";
+import { type LeaderMemory, memoryFromNodeConf } from "../state/leader";
 import { NO_MEMORY, type TailnetMemory } from "../state/tailnet";
 import { type KnownNumbers, type LeftNumber } from "../nodes/numbers";
 import { type GuestsOutput } from "../state/guests";

@@ -2,7 +2,7 @@
 
 import { type Work } from "../commandDecision";
 import { refusalOf } from "../report/work";
-import { isLoopback } from "../../../hosts/fleet";
+import { isLoopback } from "../../../hosts/checkedInventory";
 import { gpuNotes } from "../../host/facts/gpu";
 import { isYielded } from "../../host/compare";
 import { diskWarnings } from "../../host/notes/disk";

@@ -12,7 +12,7 @@ import {
 import { ConfigError } from "../../fleet/resources/config";
 import { type Task } from "../../fleet/resources/task";
 import { canonicalJson, sha256 } from "../../host/digest";
-import { assignLeader } from "../../fleet/leader/memory";
+import { assignLeader } from "../../fleet/state/leader";
 import { wasDeployed } from "../../fleet/membership/dropped";
 import { type NodeList } from "../../fleet/nodes/list";
 import { type Issued, nodeCertificate } from "../certificates";

@@ -4,7 +4,7 @@ import * as pulumi from "@pulumi/pulumi";
 import { type FleetConfig } from "../../fleet/resources/config";
 import { type Inventory } from "../../../hosts/inventory";
 import { type DeployHostPlan, type FleetPlan } from "../../../hosts/plan/types";
-import { assignLeader } from "../../fleet/leader/memory";
+import { assignLeader } from "../../fleet/state/leader";
 import { certificatesOf } from "../certificates";
 import { type FleetIdentity } from "../../identity/resources/fleetIdentity";
 import { formatNodes, listNodes } from "../../fleet/nodes/list";

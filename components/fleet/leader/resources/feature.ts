@@ -2,7 +2,7 @@
 
 import { hold, type Work } from "../../commandDecision";
 import { type Handover, isFlagged, planHandover } from "../handover";
-import { assignLeader, type FormerLeader, type LeaderMemory } from "../memory";
+import { assignLeader, type FormerLeader, type LeaderMemory } from "../../state/leader";
 import { leaderPart, starterProgram } from "../part";
 import { formerLeaderWarning } from "../leadershipText";
 import { sha256 } from "../../../host/digest";

@@ -1,6 +1,6 @@
 import { hold, type Work } from "../../../../components/fleet/commandDecision";
 import { planHandover } from "../../../../components/fleet/leader/handover";
-import { assignLeader, memoryFromNodeConf } from "../../../../components/fleet/leader/memory";
+import { assignLeader, memoryFromNodeConf } from "../../../../components/fleet/state/leader";
 import { type Facts } from "../../../../components/host/facts";
 import { daemon, stopped } from "./daemons";
 

@@ -1,4 +1,4 @@
-import { exitCodeOf } from "../../../../cli/status/look";
+import { exitCodeOf } from "../../../../cli/status/fleetStatus";
 import { judgeLeadership } from "../../../../components/fleet/leader/leadership";
 import { describeLeadership } from "../../../../components/fleet/leader/leadershipText";
 import { type Facts } from "../../../../components/host/facts";

@@ -1,5 +1,5 @@
 import { workLines } from "../../../../cli/status/work";
-import { type HostStatus } from "../../../../cli/status/look";
+import { type HostStatus } from "../../../../cli/status/fleetStatus";
 import { type Facts } from "../../../../components/host/facts";
 import { type WorkFact } from "../../../../components/host/facts/work";
 import { judgeWork, leaderLimits } from "../../../../components/fleet/work/judge";

@@ -1,5 +1,5 @@
 import { setTimeout as sleep } from "node:timers/promises";
-import { leaseOf, makeLease } from "../../../components/ssh/lease";
+import { leaseOf, makeLease } from "../../../components/ssh/stallTolerantLimit";
 
 /** A task that ends when the test ends it. */
 function manual<T>(value: T) {
