@@ -6,7 +6,7 @@ import { type Inventory, loadInventory } from "../hosts/inventory";
 import { renderFindings } from "./checkReport";
 import { notes } from "./helpText";
 import { DEFAULT_INVENTORY, INVENTORY_ARGUMENT, readInventory } from "./inventoryFile";
-import { stackOption, subjectOf } from "./stack/settings";
+import { stackOption, loadStackContext } from "./stack/settings";
 import { printJson, tableWidth } from "./terminal";
 import { shownAction } from "../hosts/plan/selfManaged";
 
@@ -35,7 +35,7 @@ export function checkCommand(): Command {
         given: string | undefined,
         options: { json?: boolean; controller?: string; stack?: string; quiet?: boolean },
       ) => {
-        const { file, planOptions, reportFaults, findings = [] } = subjectOf(given, options, "all");
+        const { file, planOptions, reportFaults, findings = [] } = loadStackContext(given, options, "all");
         const read = loadInventory(readInventory(file), file, planOptions);
         const inventory = { ...read, findings: [...findings, ...read.findings.map(withCommand)] };
         const summary = countFindings(inventory);

@@ -2,7 +2,7 @@
 
 import { closeSync, openSync, readSync } from "node:fs";
 import { decodeInventory, decodeForeignText } from "../hosts/encoding";
-import { type Fleet } from "../hosts/checkedInventory";
+import { type CheckedInventory } from "../hosts/checkedInventory";
 import { type Finding, formatFinding } from "../hosts/finding";
 import { loadInventory } from "../hosts/inventory";
 import { MAX_BYTES } from "../hosts/limits";
@@ -62,7 +62,7 @@ export function planOrErrors(
   text: string,
   file: string,
   options?: PlanOptions,
-): { readonly fleet: Fleet; readonly plan: FleetPlan } | undefined {
+): { readonly fleet: CheckedInventory; readonly plan: FleetPlan } | undefined {
   const { fleet, plan, findings } = loadInventory(text, file, options);
   if (fleet && plan) return { fleet, plan };
   for (const finding of findings.filter(({ severity }) => severity === "error"))

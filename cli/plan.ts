@@ -14,7 +14,7 @@ import { describeRelayed } from "../components/relay/relayed";
 import { notes } from "./helpText";
 import { INVENTORY_ARGUMENT, readInventory, printErrors } from "./inventoryFile";
 import { NETWORK } from "./stack/mistakes";
-import { stackOption, subjectOf } from "./stack/settings";
+import { stackOption, loadStackContext } from "./stack/settings";
 import { planJson, shardJson } from "./planJson";
 import { foldColumns, renderList, renderTable } from "./table";
 import { colour, printJson, tableWidth } from "./terminal";
@@ -40,7 +40,7 @@ export function planCommand(): Command {
       notes("Exit codes: 0 there is a plan, 1 the file as a whole cannot be used, 2 wrong usage."),
     )
     .action((given: string | undefined, options: PlanCommandOptions) => {
-      const { file, planOptions, reportFaults, divide } = subjectOf(given, options, PLANNED);
+      const { file, planOptions, reportFaults, divide } = loadStackContext(given, options, PLANNED);
       const { plan, findings } = loadInventory(readInventory(file), file, planOptions);
       if (!plan) {
         if (options.json) printJson({ file, findings });

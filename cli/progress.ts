@@ -1,7 +1,7 @@
 /** Progress of probing many hosts, on standard error. */
 
 /** After this time the progress is shown. */
-const PATIENCE_MILLISECONDS = 2000;
+const DELAY_MILLISECONDS = 2000;
 
 export interface ProbeProgress {
   /** Counts one more host. */
@@ -31,7 +31,7 @@ export function probeProgress(
   }
   const timer = setTimeout(
     () => stream.write(`${doing} ${total} ${total === 1 ? "host" : "hosts"}\n`),
-    PATIENCE_MILLISECONDS,
+    DELAY_MILLISECONDS,
   );
   return { one: () => undefined, end: () => clearTimeout(timer) };
 }

@@ -7,7 +7,7 @@ import { PROGRAM } from "./init/project";
 import { DEFAULT_INVENTORY } from "./inventoryFile";
 import { projectRoot } from "./projectRoot";
 import { findProjectFile, isRecord, parseYaml } from "./stack/projectFile";
-import { subjectOf } from "./stack/settings";
+import { loadStackContext } from "./stack/settings";
 
 /**
  * Only for our program: after a killed run, the next one finds what that had made. What a team adds to the program could be lost.
@@ -20,7 +20,7 @@ export function savesOnce(stack: string | undefined): boolean {
     const root = dirname(file);
     if (!isOurs(root, parseYaml(file, readFileSync(file, "utf8"))["main"])) return false;
     const inventory =
-      stack === undefined ? join(root, DEFAULT_INVENTORY) : subjectOf(undefined, { stack }).file;
+      stack === undefined ? join(root, DEFAULT_INVENTORY) : loadStackContext(undefined, { stack }).file;
     const { hosts } = parseYaml(inventory, readFileSync(inventory, "utf8"));
     return isRecord(hosts) && Object.keys(hosts).length >= MANY_HOSTS;
   } catch {

@@ -1,7 +1,7 @@
 /** What commands that log in say about self-managed hosts. */
 
 import { matchesLimit } from "../components/fleet/limit";
-import { type Fleet, isManaged } from "../hosts/checkedInventory";
+import { type CheckedInventory, isManaged } from "../hosts/checkedInventory";
 import { selfManagedHosts } from "../hosts/plan/selfManaged";
 import { type FleetPlan } from "../hosts/plan/types";
 import { UsageError } from "./usageError";
@@ -16,7 +16,7 @@ export function selfManagedError(name: string): UsageError {
 }
 
 /** @throws UsageError if one of the names is that of a self-managed host, whatever its status */
-export function refuseSelfManaged(names: readonly string[], { hosts }: Fleet): void {
+export function refuseSelfManaged(names: readonly string[], { hosts }: CheckedInventory): void {
   for (const name of names) {
     const host = hosts.get(name);
     if (host && !isManaged(host)) throw selfManagedError(name);

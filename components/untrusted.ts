@@ -60,7 +60,7 @@ export type Parsed<T> =
 export const OUTPUT_LIMIT = 256 * 1024;
 
 /** How many candidates are parsed; each may be as long as the whole output. */
-const MOST_CANDIDATES = 100;
+const MAX_CANDIDATES = 100;
 
 /**
  * Reads the last object in a host's output that is what the schema describes. Login scripts print before it, and
@@ -79,7 +79,7 @@ export function parseOutput<T extends z.ZodType>(
     const result = parseObject(schema, candidate);
     if (result.ok) return result;
     failures.push(result.error);
-    if (failures.length === MOST_CANDIDATES) break;
+    if (failures.length === MAX_CANDIDATES) break;
   }
   const start = singleLine(output).trim().slice(0, 200);
   const [failure = `no JSON in the output${start ? `, which begins with: ${start}` : ""}`] =

@@ -83,7 +83,7 @@ export interface DeclaredVoter {
   readonly index: number;
 }
 
-export interface Fleet {
+export interface CheckedInventory {
   /** In file order. Hosts whose body is not a mapping, or whose name is invalid, are in `refused` only. */
   readonly hosts: ReadonlyMap<string, Host>;
   /** Every name of the file. */

@@ -2,7 +2,7 @@
 
 import { type Code } from "./codes";
 import { parseInventory, type ParsedText } from "./document";
-import { type Fleet } from "./checkedInventory";
+import { type CheckedInventory } from "./checkedInventory";
 import {
   compareFindings,
   type Finding,
@@ -24,7 +24,7 @@ import { readUnvalidated } from "./unvalidated";
 export interface Inventory {
   /** Undefined if the whole file cannot be used. */
   readonly plan: FleetPlan | undefined;
-  readonly fleet: Fleet | undefined;
+  readonly fleet: CheckedInventory | undefined;
   /** In file order. */
   readonly findings: readonly Finding[];
 }
@@ -82,7 +82,7 @@ function otherFormat(format: OtherFormat, file: string): Finding {
 
 interface Checked {
   readonly plan: FleetPlan | undefined;
-  readonly fleet: Fleet | undefined;
+  readonly fleet: CheckedInventory | undefined;
   readonly reports: readonly Report[];
 }
 
@@ -97,13 +97,13 @@ function checkFleet(root: unknown, options: PlanOptions): Checked {
   const excess = findFanOut(raw);
   if (excess) return { plan: undefined, fleet: undefined, reports: [...known, excess] };
 
-  const fleet: Fleet = { ...raw, refused: refusals(known) };
+  const fleet: CheckedInventory = { ...raw, refused: refusals(known) };
   const plan = planFleet(fleet, options);
   const found = planRules(fleet, raw, plan, options);
   // A rule about the plan can refuse a host (no relay can serve it). The plan is then made again without it.
   const late = refusals([...known, ...found]);
   if (late.size === fleet.refused.size) return { plan, fleet, reports: [...known, ...found] };
-  const settled: Fleet = { ...fleet, refused: late };
+  const settled: CheckedInventory = { ...fleet, refused: late };
   const refusing = found.filter((report) => isError(report.code) && hostOf(report) !== undefined);
   const final = planFleet(settled, options);
   const rest = planRules(settled, raw, final, options);

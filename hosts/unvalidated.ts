@@ -2,7 +2,7 @@
 
 import * as z from "zod";
 import { isHostAddress } from "./fields";
-import { type DeclaredVoter, type Fleet, type Host, toHost } from "./checkedInventory";
+import { type DeclaredVoter, type CheckedInventory, type Host, toHost } from "./checkedInventory";
 import { type Path, quote, type Report } from "./finding";
 import { type FindNear, findNearIn, suggestFrom } from "./suggestions";
 import { unknownHostKeyReports, unknownKeyReports } from "./unknownKeys";
@@ -27,7 +27,7 @@ export interface ReadHost extends Host {
   readonly written: ReadonlyMap<string, string>;
 }
 
-export interface ReadFleet extends Omit<Fleet, "hosts" | "refused"> {
+export interface ReadFleet extends Omit<CheckedInventory, "hosts" | "refused"> {
   readonly hosts: ReadonlyMap<string, ReadHost>;
   /** Other sections of the file that name hosts. */
   readonly references: readonly Reference[];

@@ -4,21 +4,21 @@ import { type ResourceValidationPolicy } from "@pulumi/policy";
 
 const DAY = 86_400;
 /** Tailscale's maximum and default. */
-const LONGEST_DAYS = 90;
+const MAX_DAYS = 90;
 
 export const authKeyBounded: ResourceValidationPolicy = {
   name: "auth-key-bounded",
   description: "A tailnet's auth key has a tag, which the policy file restricts, and expires soon.",
   enforcementLevel: "mandatory",
-  configSchema: { properties: { days: { type: "integer", default: LONGEST_DAYS } } },
+  configSchema: { properties: { days: { type: "integer", default: MAX_DAYS } } },
   validateResource: (args, report) => {
     const { type, props, name } = args;
     if (type !== "tailscale:index/tailnetKey:TailnetKey") return;
-    const { days = LONGEST_DAYS } = args.getConfig<{ days?: number }>();
+    const { days = MAX_DAYS } = args.getConfig<{ days?: number }>();
     const tags = (props["tags"] ?? []) as readonly string[];
     if (tags.length === 0)
       report(`${name}: devices that join with this key have no tag; give it tags`);
-    const seconds = Number(props["expiry"] ?? LONGEST_DAYS * DAY);
+    const seconds = Number(props["expiry"] ?? MAX_DAYS * DAY);
     if (seconds > days * DAY)
       report(
         `${name}: the key is valid for ${seconds / DAY} days; give it an expiry of ${days} at most`,

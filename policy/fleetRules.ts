@@ -71,7 +71,7 @@ export const votersHaveQuorum: StackValidationPolicy = {
   },
 };
 
-const MOST = 10;
+const DEFAULT_MAX = 10;
 
 /** False where the daemon keeps running, and only files beside it change. */
 function affectsDaemon({ state, drift = {} }: FleetCommand<"activate">["spec"]): boolean {
@@ -84,9 +84,9 @@ export const fewHostsAtOnce: StackValidationPolicy = {
   name: "few-hosts-at-once",
   description: "One update restarts the daemon on few hosts, so that a mistake affects few.",
   enforcementLevel: "advisory",
-  configSchema: { properties: { most: { type: "integer", default: MOST } } },
+  configSchema: { properties: { most: { type: "integer", default: DEFAULT_MAX } } },
   validateStack: (args, report) => {
-    const { most = MOST } = args.getConfig<{ most?: number }>();
+    const { most = DEFAULT_MAX } = args.getConfig<{ most?: number }>();
     const hosts = fleetCommands(args.resources, "activate")
       .filter(({ hasWork, spec }) => hasWork && affectsDaemon(spec))
       .map(({ host }) => host);

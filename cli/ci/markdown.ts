@@ -25,7 +25,7 @@ export interface Since {
 }
 
 /** GitHub's limit for a comment is 65,536 characters, and it counts some twice. */
-const LONGEST = 60_000;
+const MAX_COMMENT_LENGTH = 60_000;
 
 /** A section of Pulumi's summary, such as policies or resources: a line, and indented ones below it. */
 const block = (output: string, title: string): string[] => {
@@ -81,9 +81,9 @@ export function renderPreview(
     ...(policies.length === 0 ? [] : ["**Policies**", "", ...fenced(policies.join("\n")), ""]),
   ].join("\n");
   // At the end of a line: half a code span would be markup again.
-  if (head.length > LONGEST)
-    return `${head.slice(0, head.lastIndexOf("\n", LONGEST))}\n\n(cut: the job's log has all of it)\n`;
-  const room = LONGEST - head.length - 200;
+  if (head.length > MAX_COMMENT_LENGTH)
+    return `${head.slice(0, head.lastIndexOf("\n", MAX_COMMENT_LENGTH))}\n\n(cut: the job's log has all of it)\n`;
+  const room = MAX_COMMENT_LENGTH - head.length - 200;
   // Before the cut: making text harmless makes it longer.
   const text = harmlessLines(output).trim();
   if (text === "" || room < 1000) return head;
@@ -131,6 +131,6 @@ export function renderCheck(stack: string, findings: string, plan: string): stri
 /** Keeps the beginning, which contains the errors. */
 function shortened(output: string): string {
   const text = output.trimEnd();
-  const room = LONGEST / 2 - 1000;
+  const room = MAX_COMMENT_LENGTH / 2 - 1000;
   return text.length <= room ? text : `${text.slice(0, room)}\n(the rest is in the job's log)`;
 }

@@ -11,7 +11,7 @@ const QUIET: readonly OutcomeKind[] = ["healthy", "absent", "skipped"];
 const NOTHING = "nothing to do";
 
 /** Longest hidden line in characters; the comment's limit is about 60,000. */
-const LONGEST = 15_000;
+const MAX_HIDDEN_LENGTH = 15_000;
 
 /** The preview's result for each host. */
 type Reviewed = ReadonlyMap<string, string>;
@@ -30,7 +30,7 @@ function reviewedOf({ groups }: Pick<Recap, "groups">): Reviewed {
 export function hiddenReview(recap: Recap): string {
   const groups = recap.groups.filter(({ kind }) => !QUIET.includes(kind));
   const line = `<!-- fleet:review ${deflateRawSync(JSON.stringify(groups)).toString("base64")} -->`;
-  return line.length > LONGEST ? "" : line;
+  return line.length > MAX_HIDDEN_LENGTH ? "" : line;
 }
 
 /** @returns null if the comment has no such line */

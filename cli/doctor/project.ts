@@ -9,7 +9,7 @@ import { SECRETS, secretsInClear } from "../../components/fleet/settings/secrets
 import { MACHINE_TYPES, programPinnedBy } from "../../components/host/pinnedPrograms";
 import { loginsInClear } from "../../components/host/urlCredentials";
 import { type Finding } from "../../hosts/finding";
-import { type Fleet } from "../../hosts/checkedInventory";
+import { type CheckedInventory } from "../../hosts/checkedInventory";
 import { loadInventory } from "../../hosts/inventory";
 import { type FleetPlan } from "../../hosts/plan/types";
 import { readInventory } from "../inventoryFile";
@@ -132,7 +132,7 @@ function checkPins(values: SettingTexts, mistakes: readonly string[], stack: str
 
 export interface InventoryChecks {
   readonly check: Check;
-  readonly fleet?: Fleet;
+  readonly fleet?: CheckedInventory;
   readonly plan?: FleetPlan;
 }
 

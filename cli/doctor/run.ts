@@ -1,7 +1,7 @@
 /** Runs every check that the earlier ones leave possible, and prints each as it is known. */
 
 import { type FleetSettings } from "../../components/fleet/settings/fleetSettings";
-import { type Fleet } from "../../hosts/checkedInventory";
+import { type CheckedInventory } from "../../hosts/checkedInventory";
 import { type ProviderName } from "../../hosts/providers";
 import { DEFAULT_INVENTORY } from "../inventoryFile";
 import { stackForPulumi } from "../stack/choice";
@@ -69,7 +69,7 @@ export async function runDoctor(options: DoctorOptions): Promise<void> {
 function checkApis(
   settings: FleetSettings | undefined,
   config: OpenConfig | undefined,
-  fleet: Fleet | undefined,
+  fleet: CheckedInventory | undefined,
 ): Promise<Check | Check[]>[] {
   const { env } = process;
   // The stack's settings override the environment's credentials and addresses, so those alone prove nothing.

@@ -1,6 +1,6 @@
 /** Edits the inventory's text so that hosts are deployed. Only the affected values change. Pure. */
 
-import { type Fleet, type Host } from "../../hosts/checkedInventory";
+import { type CheckedInventory, type Host } from "../../hosts/checkedInventory";
 import { type Inventory, loadInventory } from "../../hosts/inventory";
 import { isPrivate } from "../../hosts/plan/addresses";
 import { type PlanOptions } from "../../hosts/plan/planFleet";
@@ -109,7 +109,7 @@ function edit(before: string, names: readonly string[], options: EditOptions): E
 }
 
 /** The most frequent path among the enabled hosts of the provider, else among all of the same kind. */
-function usualPath(host: Host, fleet: Fleet | undefined): string {
+function usualPath(host: Host, fleet: CheckedInventory | undefined): string {
   const alike = [...(fleet?.hosts.values() ?? [])].filter(
     (other) => other.p2pEnabled && other.ringriftPath && other.isContainer === host.isContainer,
   );

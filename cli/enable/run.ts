@@ -2,14 +2,14 @@
 
 import { matchesLimit, uselessPatterns, splitPatterns } from "../../components/fleet/limit";
 import { escapeControls, formatFinding, shellWord } from "../../hosts/finding";
-import { type Fleet } from "../../hosts/checkedInventory";
+import { type CheckedInventory } from "../../hosts/checkedInventory";
 import { loadInventory } from "../../hosts/inventory";
 import { type FleetPlan } from "../../hosts/plan/types";
 import { suggestFrom } from "../../hosts/suggestions";
 import { planOrErrors, readInventory } from "../inventoryFile";
 import { type InventoryOptions } from "../remote/target";
 import { NETWORK } from "../stack/mistakes";
-import { subjectOf } from "../stack/settings";
+import { loadStackContext } from "../stack/settings";
 import { printJson } from "../terminal";
 import { chooseHosts } from "../trust/choose";
 import { replaceFile } from "../trust/replaceFile";
@@ -25,7 +25,7 @@ export interface EnableOptions extends InventoryOptions {
 }
 
 export async function runEnable(words: readonly string[], options: EnableOptions): Promise<void> {
-  const { file, planOptions, reportFaults } = subjectOf(options.file, options, NETWORK);
+  const { file, planOptions, reportFaults } = loadStackContext(options.file, options, NETWORK);
   if (file === "-") throw new UsageError("--file: the inventory is edited, so a file is needed");
   if (options.path?.trim() === "") throw new UsageError("--path: expected a folder on the hosts");
   const before = readInventory(file);
@@ -83,7 +83,7 @@ export async function runEnable(words: readonly string[], options: EnableOptions
  * A pattern means the hosts that could run the daemon; a full name means that host in any case.
  * @throws UsageError for a pattern that matches none
  */
-function select(words: readonly string[], fleet: Fleet, file: string): string[] {
+function select(words: readonly string[], fleet: CheckedInventory, file: string): string[] {
   const patterns = words.flatMap(splitPatterns);
   if (patterns.length === 0) throw new UsageError("no host is named");
   const candidates = fleet.names.filter((name) => {

@@ -5,7 +5,7 @@ import { loadInventory } from "../../hosts/inventory";
 import { whyCannotLead } from "../../hosts/rules/preferredLeader";
 import { planOrErrors, readInventory } from "../inventoryFile";
 import { NETWORK } from "../stack/mistakes";
-import { subjectOf } from "../stack/settings";
+import { loadStackContext } from "../stack/settings";
 import { printJson } from "../terminal";
 import { replaceFile } from "../trust/replaceFile";
 import { UsageError } from "../usageError";
@@ -13,7 +13,7 @@ import { changesFor, type LeaderChange, withLeader } from "./edit";
 import { type LeaderOptions } from "./options";
 
 export function chooseLeader(name: string, options: LeaderOptions): void {
-  const { file, planOptions, stack } = subjectOf(options.file, options, NETWORK);
+  const { file, planOptions, stack } = loadStackContext(options.file, options, NETWORK);
   if (options.write && file === "-")
     throw new UsageError("--write cannot change standard input: name a file");
   const text = readInventory(file);

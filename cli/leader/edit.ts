@@ -2,7 +2,7 @@
 
 import { isDeepStrictEqual } from "node:util";
 import { isAlias, isMap, isScalar } from "yaml";
-import { type Fleet } from "../../hosts/checkedInventory";
+import { type CheckedInventory } from "../../hosts/checkedInventory";
 import { editHosts } from "../hostField";
 import { type Change, type HostField, insertion, replacement, written } from "../hostLine";
 import { type Mapping, pairOf, readInventoryText, startOf } from "../inventoryText";
@@ -14,7 +14,7 @@ export interface LeaderChange {
   readonly after: string;
 }
 
-type LeaderKeys = Pick<Fleet, "hosts" | "preferredLeader" | "eloCoordinator">;
+type LeaderKeys = Pick<CheckedInventory, "hosts" | "preferredLeader" | "eloCoordinator">;
 
 const ROLE: HostField = { name: "role", neighbours: ["status", "p2p_enabled"], shields: true };
 

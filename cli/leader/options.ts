@@ -1,6 +1,6 @@
-import { type LookOptions } from "../status/command";
+import { type LoadStatusOptions } from "../status/command";
 
-export interface LeaderOptions extends LookOptions {
+export interface LeaderOptions extends LoadStatusOptions {
   readonly file?: string;
   readonly write?: boolean;
   readonly json?: boolean;

@@ -1,7 +1,7 @@
 /** `fleet leader` without a name: who leads, and who follows whom. */
 
 import { judgeLeadership } from "../../components/fleet/leader/leadership";
-import { look } from "../status/command";
+import { loadStatus } from "../status/command";
 import { type HostStatus, type LeaderStatus } from "../status/fleetStatus";
 import { leaderLines } from "../status/text";
 import { renderTable } from "../table";
@@ -9,7 +9,7 @@ import { colour, printJson, tableWidth } from "../terminal";
 import { type LeaderOptions } from "./options";
 
 export async function showLeader(options: LeaderOptions): Promise<void> {
-  const { status, tellMistakes } = await look(options.file, options);
+  const { status, tellMistakes } = await loadStatus(options.file, options);
   const { hosts, leader = withoutHosts() } = status;
   if (options.json) printJson(leader);
   else process.stdout.write(renderLeader(leader, hosts, tableWidth()));

@@ -4,7 +4,7 @@ import { type FleetPlan } from "../../hosts/plan/types";
 import { chooseMonitors, type Monitors } from "../../components/fleet/monitors";
 import { planOrErrors, readInventory } from "../inventoryFile";
 import { type InventoryOptions } from "../remote/target";
-import { subjectOf } from "../stack/settings";
+import { loadStackContext } from "../stack/settings";
 import { UsageError } from "../usageError";
 
 export interface MonitoredFleet {
@@ -18,7 +18,7 @@ export interface MonitoredFleet {
  * @throws UsageError where no host can be a monitor
  */
 export function findMonitors(options: InventoryOptions): MonitoredFleet | undefined {
-  const { file, planOptions, monitors: named } = subjectOf(options.file, options);
+  const { file, planOptions, monitors: named } = loadStackContext(options.file, options);
   const planned = planOrErrors(readInventory(file), file, planOptions);
   if (!planned) return undefined;
   const monitors = chooseMonitors(planned.plan, named);

@@ -10,11 +10,11 @@ import { makeDialContext } from "../../components/ssh/dialContext";
 import { carriesTransfers, stepsToTransfers } from "../../components/fleet/settings/transfersMode";
 import { type DeployHostPlan } from "../../hosts/plan/types";
 import { UsageError } from "../usageError";
-import { type Fleet } from "./hostSelection";
+import { type HostSelection } from "./hostSelection";
 import { tell } from "./results";
 
 /** @throws UsageError if nothing could be collected, before any host is drained */
-export async function collectingLeader(fleet: Fleet): Promise<DeployHostPlan> {
+export async function collectingLeader(fleet: HostSelection): Promise<DeployHostPlan> {
   const { plan, settings, chosen } = fleet;
   if (!carriesTransfers(settings))
     throw new UsageError(`--collect needs transfers: ${stepsToTransfers(settings)}`);
@@ -33,7 +33,7 @@ export async function collectingLeader(fleet: Fleet): Promise<DeployHostPlan> {
 
 /** One host after the other, so that each sees the disk space that the others have left. */
 export async function collect(
-  { plan }: Fleet,
+  { plan }: HostSelection,
   leader: DeployHostPlan,
   hosts: readonly DataHost[],
   signal: AbortSignal,

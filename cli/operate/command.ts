@@ -99,8 +99,8 @@ export function drainCommand(): Command {
 
 /** These commands ask the same hosts many times. */
 async function withOpenLogins(work: () => Promise<void>): Promise<void> {
-  const { keepingLogins } = await import("../../components/ssh/connectionPool");
-  await keepingLogins(work);
+  const { withConnectionPool } = await import("../../components/ssh/connectionPool");
+  await withConnectionPool(work);
 }
 
 /** An empty argument, such as an unset shell variable, must not mean every host. */

@@ -18,7 +18,7 @@ import { type DeployHostPlan } from "../../hosts/plan/types";
 import { NETWORK } from "../stack/mistakes";
 import { approve, interruptibly } from "./approval";
 import { collect, collectingLeader, describeCollected } from "./collect";
-import { Fleet, partition, type Reached, runAgent } from "./hostSelection";
+import { HostSelection, partition, type Reached, runAgent } from "./hostSelection";
 import { type OperateOptions } from "./options";
 import { type HostResult, printReport, type Report, tell } from "./results";
 import { type Waited, waitForJobs } from "./waitForJobs";
@@ -46,7 +46,7 @@ export async function drain(
   timeout: number,
   collects = false,
 ): Promise<void> {
-  const fleet = Fleet.open(patterns, options, collects ? [...NETWORK, "transfers"] : []);
+  const fleet = HostSelection.open(patterns, options, collects ? [...NETWORK, "transfers"] : []);
   if (!fleet) return;
   const leader = collects ? await collectingLeader(fleet) : null;
   const { reached, unusable } = await survey(fleet);
@@ -76,7 +76,7 @@ export async function endDrain(
   patterns: readonly string[],
   options: OperateOptions,
 ): Promise<void> {
-  const fleet = Fleet.open(patterns, options);
+  const fleet = HostSelection.open(patterns, options);
   if (!fleet) return;
   const { reached, unusable } = await survey(fleet);
   const known = reached.map(({ host: { name }, facts }): HostResult =>
@@ -99,7 +99,7 @@ export async function endDrain(
   printReport({ confirmed: true, interrupted: false, hosts, advice: [] }, options.json);
 }
 
-async function survey(fleet: Fleet): Promise<ReturnType<typeof partition>> {
+async function survey(fleet: HostSelection): Promise<ReturnType<typeof partition>> {
   return partition(fleet.chosen, await fleet.survey(fleet.chosen.map(({ name }) => name)));
 }
 
@@ -140,7 +140,7 @@ async function record(action: "begin" | "end", hosts: readonly Reached[]): Promi
 }
 
 async function wait(
-  fleet: Fleet,
+  fleet: HostSelection,
   { host: { name }, facts: before }: Reached,
   timeout: number,
   signal: AbortSignal,
@@ -172,7 +172,7 @@ function describeRest(facts: Facts, awaited: Waited["jobs"]): string {
 
 /** @param leader collects the files first; null: they are only listed */
 async function withData(
-  fleet: Fleet,
+  fleet: HostSelection,
   results: readonly DrainResult[],
   leader: DeployHostPlan | null,
   signal: AbortSignal,

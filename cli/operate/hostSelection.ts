@@ -10,7 +10,7 @@ import { type Facts } from "../../components/host/facts";
 import { runOnHost } from "../../components/ssh/runOnHost";
 import { type ProbeResult } from "../../components/host/probe/types";
 import { type Phase, stageScript } from "../../components/host/remoteText";
-import { type PhaseEnding, runPhase } from "../../components/host/runPhase";
+import { type PhaseResult, runPhase } from "../../components/host/runPhase";
 import { parseVerdict } from "../../components/host/verdict";
 import { type DialContext } from "../../components/ssh/dialContext";
 import { type DeployHostPlan, type FleetPlan } from "../../hosts/plan/types";
@@ -19,7 +19,7 @@ import { planOrErrors, readInventory } from "../inventoryFile";
 import { probeHosts } from "../probeHosts";
 import { probeProgress } from "../progress";
 import { type Setting } from "../stack/mistakes";
-import { subjectOf } from "../stack/settings";
+import { loadStackContext } from "../stack/settings";
 import { requestOf } from "../statusRequest";
 import { UsageError } from "../usageError";
 import { type OperateOptions } from "./options";
@@ -31,7 +31,7 @@ const BATCH_MILLISECONDS = 100;
 
 export type Probes = ReadonlyMap<string, ProbeResult>;
 
-export class Fleet {
+export class HostSelection {
   /** Hosts whose real supervisor is not the one that the plan guessed. */
   private readonly corrected = new Map<string, DeployHostPlan>();
   private batch: { readonly names: string[]; readonly probes: Promise<Probes> } | undefined;
@@ -53,8 +53,8 @@ export class Fleet {
     patterns: readonly string[],
     options: OperateOptions,
     needs: readonly Setting[] = [],
-  ): Fleet | undefined {
-    const { file, planOptions, settings, divide } = subjectOf(options.file, options, [
+  ): HostSelection | undefined {
+    const { file, planOptions, settings, divide } = loadStackContext(options.file, options, [
       ...(patterns.length > 0 ? [] : ["limit" as const]),
       "shard",
       ...needs,
@@ -78,7 +78,7 @@ export class Fleet {
       if (action === "refused" && matchesLimit(name, wanted))
         tell(name, `left out, because its entry has errors: fleet check ${file}`);
     const chosen = own.filter(({ name }) => matchesLimit(name, wanted));
-    return new Fleet(plan, settings, chosen);
+    return new HostSelection(plan, settings, chosen);
   }
 
   /** The first probe, with progress on standard error. */
@@ -122,7 +122,7 @@ export async function runAgent(
   phase: Phase,
   request: object,
   context: DialContext,
-): Promise<PhaseEnding> {
+): Promise<PhaseResult> {
   if (facts.installedAgent !== packAgent().digest) {
     const script = { ...stageScript(), deadline: STAGE_MILLISECONDS };
     const result = await runOnHost(connection, script, context);

@@ -12,7 +12,7 @@ import { type RestartRequest } from "../../components/host/spec";
 import { leads } from "../../components/fleet/leader/leadership";
 import { NETWORK } from "../stack/mistakes";
 import { approve, interruptibly } from "./approval";
-import { Fleet, partition, type Probes, type Reached, runAgent } from "./hostSelection";
+import { HostSelection, partition, type Probes, type Reached, runAgent } from "./hostSelection";
 import { type RestartOptions } from "./options";
 import { restartService } from "./restartService";
 import {
@@ -48,7 +48,7 @@ export const WAVE_SETTINGS = [
 ];
 
 export async function restart(patterns: readonly string[], options: RestartOptions): Promise<void> {
-  const fleet = Fleet.open(patterns, options, WAVE_SETTINGS);
+  const fleet = HostSelection.open(patterns, options, WAVE_SETTINGS);
   if (!fleet) return;
   if (options.service !== undefined)
     return printReport(await restartService(fleet, options.service, options), options.json);
@@ -59,7 +59,7 @@ export async function restart(patterns: readonly string[], options: RestartOptio
 }
 
 /** Probes the chosen hosts, and all voters if one of them is chosen. */
-export function surveyWithVoters(fleet: Fleet): Promise<Probes> {
+export function surveyWithVoters(fleet: HostSelection): Promise<Probes> {
   const names = fleet.chosen.map(({ name }) => name);
   const { declared, effective } = fleet.plan.voters;
   return fleet.survey(
@@ -69,7 +69,7 @@ export function surveyWithVoters(fleet: Fleet): Promise<Probes> {
 
 /** Shows the plan, asks, and restarts the hosts in waves. */
 export async function applyChange(
-  fleet: Fleet,
+  fleet: HostSelection,
   surveyed: Probes,
   change: Change,
   options: RestartOptions,
@@ -95,7 +95,7 @@ export async function applyChange(
 
 /** The hosts in the order of their turns, with what is going to happen to them. */
 function planOf(
-  { plan, settings }: Fleet,
+  { plan, settings }: HostSelection,
   probes: Probes,
   { hosts, describe }: Change,
   { endJobs = false }: RestartOptions,
@@ -136,7 +136,7 @@ function jobsRemark(facts: Facts, endJobs: boolean): string {
 }
 
 async function restartAll(
-  fleet: Fleet,
+  fleet: HostSelection,
   probes: Probes,
   { phase, hosts, describe }: Change,
   { endJobs = false }: RestartOptions,

@@ -5,7 +5,7 @@ import { judgeServices } from "../../components/services/status";
 import { suggestFrom } from "../../hosts/suggestions";
 import { UsageError } from "../usageError";
 import { approve, interruptibly } from "./approval";
-import { type Fleet, partition, type Reached, runAgent } from "./hostSelection";
+import { type HostSelection, partition, type Reached, runAgent } from "./hostSelection";
 import { type RestartOptions } from "./options";
 import { type HostResult, INTERRUPT_NOTICE, type Report, resultOf, tell } from "./results";
 import { runWaves } from "./waves";
@@ -25,7 +25,7 @@ function planFor(service: string, { host: { name: host }, facts }: Reached): Hos
 
 /** @throws UsageError if all hosts have answered, and none has the service */
 export async function restartService(
-  fleet: Fleet,
+  fleet: HostSelection,
   service: string,
   options: RestartOptions,
 ): Promise<Report> {

@@ -1,7 +1,7 @@
 /** What a command plans and achieves on each host, as text, as JSON and as an exit code. */
 
 import { oneLine } from "../../components/drain/text";
-import { type PhaseEnding } from "../../components/host/runPhase";
+import { type PhaseResult } from "../../components/host/runPhase";
 import { renderTable } from "../table";
 import { colour, printJson, tableWidth } from "../terminal";
 
@@ -52,7 +52,7 @@ export const INTERRUPT_NOTICE =
   "hosts that have begun will finish, and no other begins; Ctrl-C again stops watching them";
 
 /** @param done the detail of a success */
-export function resultOf(host: string, result: PhaseEnding, done: string): HostResult {
+export function resultOf(host: string, result: PhaseResult, done: string): HostResult {
   if (result.kind === "lost") return { host, outcome: "failed", detail: result.why };
   const { ok, outcome, error = outcome, notes, rollback } = result.verdict;
   if (outcome === "deferred") return { host, outcome, detail: notes.join("; ") };

@@ -1,7 +1,7 @@
 /** `fleet rollback`: returns hosts to their previous healthy release. */
 
 import { type Facts } from "../../components/host/facts";
-import { Fleet, NOT_INSTALLED, partition, type Reached } from "./hostSelection";
+import { HostSelection, NOT_INSTALLED, partition, type Reached } from "./hostSelection";
 import { type RestartOptions } from "./options";
 import { applyChange, type Change, surveyWithVoters, WAVE_SETTINGS } from "./restart";
 import { type HostResult, printReport } from "./results";
@@ -11,7 +11,7 @@ export async function rollback(
   patterns: readonly string[],
   options: RestartOptions,
 ): Promise<void> {
-  const fleet = Fleet.open(patterns, options, WAVE_SETTINGS);
+  const fleet = HostSelection.open(patterns, options, WAVE_SETTINGS);
   if (!fleet) return;
   const probes = await surveyWithVoters(fleet);
   const { reached, unusable } = partition(fleet.chosen, probes);

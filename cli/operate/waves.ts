@@ -3,7 +3,7 @@
 import pLimit from "p-limit";
 import { isAlive, isSilent } from "../../components/fleet/quorum";
 import { type VoterWatch } from "../../components/fleet/rollout/voterWatch";
-import { orderRestarts, type Restarts, type Turn } from "../../components/fleet/rollout/waves";
+import { orderRestarts, type Restarts, type Wave } from "../../components/fleet/rollout/waves";
 import { leads } from "../../components/fleet/leader/leadership";
 import { type VoterPlan } from "../../hosts/plan/types";
 import { type Reached } from "./hostSelection";
@@ -46,7 +46,7 @@ export async function runWaves(order: Restarts, options: WaveOptions): Promise<H
       return undefined;
     });
 
-  const whyHeld = async (host: string, turn: Turn): Promise<string | undefined> => {
+  const whyHeld = async (host: string, turn: Wave): Promise<string | undefined> => {
     if (turn !== "voter" || whyStopped() !== undefined) return whyStopped();
     const refusal = await unlessInterrupted(watch.whyRefused(host));
     if (refusal === undefined || whyStopped() !== undefined) return whyStopped();
@@ -55,7 +55,7 @@ export async function runWaves(order: Restarts, options: WaveOptions): Promise<H
     return undefined;
   };
 
-  const perform = async (host: string, turn: Turn): Promise<HostResult> => {
+  const perform = async (host: string, turn: Wave): Promise<HostResult> => {
     const reason = await whyHeld(host, turn);
     if (reason !== undefined) return { host, outcome: "held", detail: reason };
     const result = await act(host);
@@ -67,7 +67,7 @@ export async function runWaves(order: Restarts, options: WaveOptions): Promise<H
     return { ...result, outcome: "failed", detail };
   };
 
-  const take = (turn: Turn, hosts: readonly string[], parallel: number): Promise<HostResult[]> => {
+  const take = (turn: Wave, hosts: readonly string[], parallel: number): Promise<HostResult[]> => {
     const limit = pLimit(parallel);
     const takeTurn = async (host: string): Promise<HostResult> => {
       const result = await perform(host, turn);

@@ -65,12 +65,12 @@ export async function findAndRemove(
     }
   };
   const timer = setTimeout(() => process.stderr.write("searching for orphans\n"), 2000);
-  const looks = await Promise.all(places.map((place) => attempt(place.find())));
+  const searches = await Promise.all(places.map((place) => attempt(place.find())));
   clearTimeout(timer);
   const orphans: Found["orphans"][number][] = [];
   for (const [index, place] of places.entries()) {
     // In this order, because an object can be removed only after those that refer to it.
-    for (const orphan of looks[index] ?? []) {
+    for (const orphan of searches[index] ?? []) {
       const isTried = isRemoving && orphan.isOurs;
       const done = isTried && (await attempt(place.remove(orphan).then(() => true))) === true;
       orphans.push({ ...orphan, removed: done });

@@ -1,6 +1,6 @@
 /** The services that a stack uses, and how orphans are found and removed there. */
 
-import { type Fleet } from "../../hosts/checkedInventory";
+import { type CheckedInventory } from "../../hosts/checkedInventory";
 import { type FleetPlan } from "../../hosts/plan/types";
 import { type FleetSettings } from "../../components/fleet/settings/fleetSettings";
 import { TailnetApi } from "../../components/tailnet/api";
@@ -23,7 +23,7 @@ export interface OrphanService {
 export interface OrphanServiceArgs {
   readonly stack: StackKnowledge;
   readonly settings: FleetSettings;
-  readonly fleet: Fleet;
+  readonly fleet: CheckedInventory;
   readonly plan: FleetPlan;
   readonly now: Date;
 }

@@ -10,7 +10,7 @@ import { makeDialContext } from "../../components/ssh/dial";
 import { probeProgress } from "../progress";
 import { colour, printJson } from "../terminal";
 import { HostOutput, isDataOutput } from "./hostOutput";
-import { type Ending, runCommand, type Stream } from "./runCommand";
+import { type RemoteExit, runCommand, type Stream } from "./runCommand";
 import { type Target, type Targets } from "./target";
 
 export interface EverywhereOptions {
@@ -31,14 +31,14 @@ interface HostLines {
   readonly stderr: Buffer[];
 }
 
-const INTERRUPTED: Ending = { outcome: "failed", code: null, reason: "interrupted" };
+const INTERRUPTED: RemoteExit = { outcome: "failed", code: null, reason: "interrupted" };
 
 /** @returns the exit code */
 export async function runEverywhere(
   { hosts, policy }: Targets,
   { command, parallel, timeout, json, follow = false, mayBeData = false }: EverywhereOptions,
 ): Promise<number> {
-  const board = makeDialContext(parallel);
+  const dialContext = makeDialContext(parallel);
   const limit = pLimit(parallel);
   const progress = probeProgress(hosts.length, process.stderr, {
     done: "done on",
@@ -53,7 +53,7 @@ export async function runEverywhere(
   const isRaw = isAlone && mayBeData && isDataOutput();
   const outputByHost = new Map<string, HostLines>();
   const outputs = new Map<string, HostOutput>();
-  const endings = new Map<string, Ending>();
+  const endings = new Map<string, RemoteExit>();
   const runOn = async (target: Target): Promise<void> => {
     const { name } = target;
     const whole: HostLines = { stdout: [], stderr: [] };
@@ -66,7 +66,7 @@ export async function runEverywhere(
       else if (isRaw && stream === "stdout") process.stdout.write(chunk);
       else output.add(stream, chunk);
     };
-    endings.set(name, await runCommand(target, { command, timeout, onData }, board));
+    endings.set(name, await runCommand(target, { command, timeout, onData }, dialContext));
     output.end();
     progress.one();
   };
@@ -88,7 +88,7 @@ export async function runEverywhere(
   for (const signal of SIGNALS) process.once(signal, onSignal);
   try {
     await Promise.all(hosts.map((target) => limit(() => runOn(target))));
-    await board.credentials.close();
+    await dialContext.credentials.close();
   } finally {
     for (const signal of SIGNALS) process.off(signal, onSignal);
   }
@@ -99,7 +99,7 @@ const SIGNALS = ["SIGINT", "SIGTERM", "SIGHUP"] as const;
 
 function outcomesOf(
   hosts: readonly Target[],
-  endings: ReadonlyMap<string, Ending>,
+  endings: ReadonlyMap<string, RemoteExit>,
 ): Pick<Outcome, "role" | "kind">[] {
   return hosts.map(({ name, isVoter }) => {
     const { outcome } = endings.get(name) ?? INTERRUPTED;
@@ -108,7 +108,7 @@ function outcomesOf(
 }
 
 function asJson(
-  endings: ReadonlyMap<string, Ending>,
+  endings: ReadonlyMap<string, RemoteExit>,
   outputByHost: ReadonlyMap<string, HostLines>,
   { light, reasons }: Judgement,
 ): object {
@@ -122,7 +122,7 @@ function asJson(
 }
 
 /** Hosts that failed and why, then the policy's verdict. */
-function summaryOf(endings: ReadonlyMap<string, Ending>, { light, reasons }: Judgement): string {
+function summaryOf(endings: ReadonlyMap<string, RemoteExit>, { light, reasons }: Judgement): string {
   const bad = [...endings].filter(([, { outcome }]) => outcome !== "ok");
   const groups = groupBy(
     bad,

@@ -11,7 +11,7 @@ import { type Target } from "./target";
 
 export type Stream = "stdout" | "stderr";
 
-export interface Ending {
+export interface RemoteExit {
   /** `failed`: the command exited with another code than 0, or did not finish. */
   readonly outcome: "ok" | "failed" | "unreachable" | "untrusted";
   /** null if there is none: a signal ended it, or it did not finish. */
@@ -32,10 +32,10 @@ export interface RemoteRun {
 export async function runCommand(
   { connection }: Target,
   run: RemoteRun,
-  board: DialContext,
-): Promise<Ending> {
+  dialContext: DialContext,
+): Promise<RemoteExit> {
   try {
-    return await withLogin(connection, board, new Budget(DEADLINE), (client) =>
+    return await withLogin(connection, dialContext, new Budget(DEADLINE), (client) =>
       follow(client, run),
     );
   } catch (error) {
@@ -46,16 +46,16 @@ export async function runCommand(
   }
 }
 
-function follow(client: Client, { command, timeout, onData }: RemoteRun): Promise<Ending> {
+function follow(client: Client, { command, timeout, onData }: RemoteRun): Promise<RemoteExit> {
   let timer: NodeJS.Timeout | undefined;
-  return new Promise<Ending>((resolve, reject) => {
+  return new Promise<RemoteExit>((resolve, reject) => {
     const fail = (why: string) => reject(new Error(why));
     client.once("close", () => fail("the connection was lost"));
     if (timeout !== undefined)
       timer = setTimeout(() => fail(`not done after ${seconds(timeout)}, and ended`), timeout);
     client.exec(boundToLogin(command), (error, channel) => {
       if (error) return fail(`no command could be started: ${error.message}`);
-      let ending: Ending = { outcome: "failed", code: null, reason: "ended without an exit code" };
+      let ending: RemoteExit = { outcome: "failed", code: null, reason: "ended without an exit code" };
       channel.on("data", (chunk: Buffer) => onData("stdout", chunk));
       channel.stderr.on("data", (chunk: Buffer) => onData("stderr", chunk));
       channel.on("exit", (code: number | null, signal?: string) => {

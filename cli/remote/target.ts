@@ -6,7 +6,7 @@ import { type Connection } from "../../hosts/plan/types";
 import { Untrusted } from "../../components/ssh/failure";
 import { pinnedJumpKey, pinnedKey } from "../../components/ssh/pins";
 import { planOrErrors, readInventory } from "../inventoryFile";
-import { type Subject, subjectOf } from "../stack/settings";
+import { type StackContext, loadStackContext } from "../stack/settings";
 import { chooseHosts } from "../trust/choose";
 import { UsageError } from "../usageError";
 import { refuseSelfManaged, tellLeftOut } from "../selfManaged";
@@ -18,7 +18,7 @@ export interface Target {
   readonly connection: Connection;
 }
 
-export interface Targets extends Pick<Subject, "policy" | "file"> {
+export interface Targets extends Pick<StackContext, "policy" | "file"> {
   /** In the order of the file. */
   readonly hosts: readonly Target[];
 }
@@ -38,7 +38,7 @@ export function findTargets(
   patterns: readonly string[],
   options: InventoryOptions,
 ): Targets | undefined {
-  const { file, policy, planOptions } = subjectOf(options.file, options);
+  const { file, policy, planOptions } = loadStackContext(options.file, options);
   const planned = planOrErrors(readInventory(file), file, planOptions);
   if (!planned) return undefined;
   const { fleet, plan } = planned;

@@ -38,7 +38,7 @@ export const inventoryOption = (): Option =>
   new Option("--file <file>", `inventory (default: the stack's, or ${DEFAULT_INVENTORY})`);
 
 /** Inventory and settings of a command. */
-export interface Subject {
+export interface StackContext {
   /** undefined: no stack was named, selected or the only one. */
   readonly stack: string | undefined;
   /** Path of the inventory; `-` is standard input. */
@@ -70,11 +70,11 @@ export interface Subject {
  * @param needs besides the inventory's path. Other settings with a mistake have their defaults, and get a warning.
  * @throws UsageError with every mistake in the stack's settings, if one is in a needed setting
  */
-export function subjectOf(
+export function loadStackContext(
   inventory: string | undefined,
   { stack: named, controller }: { readonly stack?: string; readonly controller?: string },
   needs: Needs = [],
-): Subject {
+): StackContext {
   const { stack, file: given } =
     named === undefined ? stackForInventory(inventory) : { stack: named, file: inventory };
   if (stack === undefined) {

@@ -9,24 +9,24 @@ import { findOpenNames } from "../../components/tunnels/openNames";
 import { notes } from "../helpText";
 import { INVENTORY_ARGUMENT, readInventory, printErrors } from "../inventoryFile";
 import { positive } from "../positive";
-import { stackOption, subjectOf, probeSecondsOption } from "../stack/settings";
-import { exitCodeOf, type FleetStatus, lookAtFleet } from "./fleetStatus";
+import { stackOption, loadStackContext, probeSecondsOption } from "../stack/settings";
+import { exitCodeOf, type FleetStatus, probeFleetStatus } from "./fleetStatus";
 import { renderPage } from "./page";
 import { byProvider } from "./providers";
-import { memoryFile, recall, remember, withSince } from "./since";
+import { stateFile, recall, remember, withSince } from "./since";
 import { renderStatus } from "./text";
 import { printJson, safeJson, tableWidth } from "../terminal";
 import { UsageError } from "../usageError";
 
 /** Options of the probe, which `fleet leader` shares. */
-export interface LookOptions {
+export interface LoadStatusOptions {
   readonly controller?: string;
   readonly stack?: string;
   readonly parallel: string;
   readonly seconds?: string;
 }
 
-interface StatusOptions extends LookOptions {
+interface StatusOptions extends LoadStatusOptions {
   readonly json?: boolean;
   readonly html?: string;
   readonly strict?: boolean;
@@ -74,7 +74,7 @@ export function statusCommand(): Command {
       if (pause !== null && given === "-")
         throw new UsageError("--watch reads the inventory again for each probe: name a file");
       for (;;) {
-        const { status, tellMistakes } = await look(given, options);
+        const { status, tellMistakes } = await loadStatus(given, options);
         if (html !== undefined) writePage(html, renderPage(status, new Date(), pause ?? undefined));
         print(status, json, pause !== null);
         tellMistakes();
@@ -85,14 +85,14 @@ export function statusCommand(): Command {
     });
 }
 
-interface Look {
+interface LoadedStatus {
   readonly status: FleetStatus;
   /** Prints mistakes in the inventory or the stack's settings. */
   readonly tellMistakes: () => void;
 }
 
-export async function look(given: string | undefined, options: LookOptions): Promise<Look> {
-  const subject = subjectOf(given, options);
+export async function loadStatus(given: string | undefined, options: LoadStatusOptions): Promise<LoadedStatus> {
+  const subject = loadStackContext(given, options);
   const { file, planOptions, probeSeconds, guardedNames, reportFaults, divide } = subject;
   const inventory = loadInventory(readInventory(file), file, planOptions);
   if (!inventory.plan) throw new UsageError(`${file} cannot be used`, `fleet check ${file}`);
@@ -101,18 +101,18 @@ export async function look(given: string | undefined, options: LookOptions): Pro
   const plan = divide ? withVoters(divide(inventory.plan).part, inventory.plan) : inventory.plan;
   const alerts = subject.settings.monitoring?.alerts;
   const names = guardedNames(plan);
-  const [looked, tunnels] = await Promise.all([
-    lookAtFleet({ ...inventory, plan }, { parallel, longest, alerts }),
+  const [probed, tunnels] = await Promise.all([
+    probeFleetStatus({ ...inventory, plan }, { parallel, longest, alerts }),
     names.length > 0 ? findOpenNames(names) : null,
   ]);
-  const memory = memoryFile(file);
-  const hosts = withSince(looked.hosts, recall(memory), new Date());
+  const memory = stateFile(file);
+  const hosts = withSince(probed.hosts, recall(memory), new Date());
   remember(memory, hosts);
   const tellMistakes = (): void => {
     printErrors(inventory.findings, file);
     reportFaults(inventory.plan);
   };
-  return { status: { ...looked, hosts, tunnels }, tellMistakes };
+  return { status: { ...probed, hosts, tunnels }, tellMistakes };
 }
 
 /** A stack's hosts, the voters and the leader: without these nobody knows whether there is a quorum, or who leads. */

@@ -100,7 +100,7 @@ export function exitCodeOf(status: FleetStatus, isStrict = false): number {
 }
 
 /** Probes every deployed host; progress goes to standard error. */
-export async function lookAtFleet(
+export async function probeFleetStatus(
   { plan, fleet }: Inventory,
   options: Pick<ProbeOptions, "parallel" | "longest" | "onResult"> & JudgeOptions,
 ): Promise<HostsStatus> {

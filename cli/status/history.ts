@@ -8,7 +8,7 @@ import { oneLine } from "../../components/drain/text";
 import { type HistoryEntry } from "../../components/host/facts/history";
 import { chooseMonitors, type Monitors } from "../../components/fleet/monitors";
 import { planOrErrors, readInventory } from "../inventoryFile";
-import { subjectOf } from "../stack/settings";
+import { loadStackContext } from "../stack/settings";
 import { readReleases, type Releases, renderReleases } from "./releases";
 import { type AskMonitor, withMonitor } from "../../components/monitoring/request";
 import { type InventoryOptions } from "../remote/target";
@@ -49,7 +49,7 @@ export interface HistoryOptions extends InventoryOptions {
 }
 
 export async function showHistory(host: string, options: HistoryOptions): Promise<void> {
-  const { file, planOptions, settings, monitors: named } = subjectOf(options.file, options);
+  const { file, planOptions, settings, monitors: named } = loadStackContext(options.file, options);
   const plan = planOrErrors(readInventory(file), file, planOptions)?.plan;
   if (!plan) return;
   const planned = plan.hosts.get(host);

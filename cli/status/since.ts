@@ -10,12 +10,12 @@ import { type HostStatus } from "./fleetStatus";
 const memory = z.record(z.string(), z.object({ state: z.string(), since: z.string() }));
 
 /** By host. */
-export type StatusMemory = z.infer<typeof memory>;
+export type StatusState = z.infer<typeof memory>;
 
 /** The time that the host itself reports, else the time of the first successive probe with this state. */
 export function withSince<T extends Pick<HostStatus, "host" | "state" | "since">>(
   hosts: readonly T[],
-  before: StatusMemory,
+  before: StatusState,
   now: Date,
 ): T[] {
   return hosts.map((host) => {
@@ -26,14 +26,14 @@ export function withSince<T extends Pick<HostStatus, "host" | "state" | "since">
 }
 
 /** In the user's cache, one file for each inventory; null for standard input, which may differ each time. */
-export function memoryFile(inventory: string): string | null {
+export function stateFile(inventory: string): string | null {
   if (inventory === "-") return null;
   const cache = process.env["XDG_CACHE_HOME"] || join(homedir(), ".cache");
   const digest = createHash("sha256").update(resolve(inventory)).digest("hex").slice(0, 16);
   return join(cache, "p2p-fleet", "status", `${digest}.json`);
 }
 
-export function recall(file: string | null): StatusMemory {
+export function recall(file: string | null): StatusState {
   if (file === null) return {};
   try {
     return memory.parse(JSON.parse(readFileSync(file, "utf8")));

@@ -1,6 +1,6 @@
 /** Inventory entries for devices that joined the tailnet by themselves. Pure. */
 
-import { type Fleet } from "../../hosts/checkedInventory";
+import { type CheckedInventory } from "../../hosts/checkedInventory";
 import { type ProviderName, PROVIDERS } from "../../hosts/providers";
 import { deviceName } from "../../hosts/plan/deviceName";
 import { isTailnetIPv4 } from "../../hosts/fields";
@@ -15,7 +15,7 @@ import { newEntry } from "../../components/rentals/newEntry";
  */
 export function adoptDevices(
   unclaimed: readonly SeenDevice[],
-  fleet: Pick<Fleet, "hosts" | "names">,
+  fleet: Pick<CheckedInventory, "hosts" | "names">,
 ): Map<string, HostEntry> {
   const taken = new Set(fleet.names.map(deviceName));
   const added = new Map<string, HostEntry>();
@@ -29,7 +29,7 @@ export function adoptDevices(
   return added;
 }
 
-function entryOf(name: string, address: string, fleet: Pick<Fleet, "hosts">): HostEntry {
+function entryOf(name: string, address: string, fleet: Pick<CheckedInventory, "hosts">): HostEntry {
   const providers = Object.keys(PROVIDERS) as ProviderName[];
   const provider = providers.find((one) => name.startsWith(`${one}-`));
   if (provider === undefined) return { ssh_host: address, status: "ready", p2p_enabled: "false" };

@@ -1,7 +1,7 @@
 /** Decides how to update the inventory for a provider's machines. Pure. */
 
 import { isIP } from "node:net";
-import { type Fleet, type Host } from "../../hosts/checkedInventory";
+import { type CheckedInventory, type Host } from "../../hosts/checkedInventory";
 import { PRICE_KEY } from "../../hosts/price";
 import { type ProviderName, PROVIDERS } from "../../hosts/providers";
 import { type HostEntry } from "../newHosts";
@@ -51,7 +51,7 @@ export interface DecisionOptions {
 
 export function decideInstances(
   provider: ProviderName,
-  fleet: Fleet,
+  fleet: CheckedInventory,
   list: InstanceList,
   { today, unlisted, enable, currency: given }: DecisionOptions,
 ): InstanceDecision {

@@ -71,7 +71,7 @@ const DEADLINE_MS = 30_000;
 /** Vast.ai demands seconds between calls, and its 429 does not say how many. The last pause is 8 s. */
 const ATTEMPTS_AT_LIMIT = 6;
 /** After this time a message says what is taking long. */
-const PATIENCE_MS = 2000;
+const NOTICE_DELAY_MS = 2000;
 
 /** In milliseconds, as for `sendRequest`. */
 export interface Timing {
@@ -117,7 +117,7 @@ export async function fetchPages(
     }).catch((error: unknown) => {
       throw new UsageError(`${name} cannot be reached: ${whyNoAnswer(error)}`);
     });
-  const timer = setTimeout(() => process.stderr.write(`waiting for ${name}\n`), PATIENCE_MS);
+  const timer = setTimeout(() => process.stderr.write(`waiting for ${name}\n`), NOTICE_DELAY_MS);
   try {
     const pages: unknown[] = [];
     for (const list of api.lists) pages.push(await fetchList({ provider, api, name, send }, list));

@@ -1,6 +1,6 @@
 /** Matches hosts of the inventory with machines of a provider's list. Pure. */
 
-import { type Fleet, type Host } from "../../hosts/checkedInventory";
+import { type CheckedInventory, type Host } from "../../hosts/checkedInventory";
 import { type ProviderName, PROVIDERS } from "../../hosts/providers";
 import { type Instance } from "./instance";
 import { isAt } from "./movedTo";
@@ -18,7 +18,7 @@ export interface MatchedInstances {
 /** By instance ID, which may only be in the name (`vast-4711003`); then, for hosts without one, by address. */
 export function matchInstances(
   provider: ProviderName,
-  { hosts }: Pick<Fleet, "hosts">,
+  { hosts }: Pick<CheckedInventory, "hosts">,
   instances: readonly Instance[],
 ): MatchedInstances {
   const { idKey } = PROVIDERS[provider];

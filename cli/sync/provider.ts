@@ -7,7 +7,7 @@ import { type ProviderName, PROVIDERS } from "../../hosts/providers";
 import { whyUnreadable } from "../../hosts/unreadable";
 import { planOrErrors, readInventory } from "../inventoryFile";
 import { addHosts } from "../newHosts";
-import { subjectOf } from "../stack/settings";
+import { loadStackContext } from "../stack/settings";
 import { printJson } from "../terminal";
 import { textDiff } from "../../components/diff";
 import { replaceFile } from "../trust/replaceFile";
@@ -35,7 +35,7 @@ export async function runSyncProvider(
   options: SyncProviderOptions,
 ): Promise<void> {
   const { stack, from, write = false, dryRun = false, enable = false, unlisted } = options;
-  const { file, planOptions, reportFaults } = subjectOf(options.file, { stack });
+  const { file, planOptions, reportFaults } = loadStackContext(options.file, { stack });
   if (write && dryRun) throw new UsageError("--write and --dry-run exclude each other");
   if (file === "-" && write) throw new UsageError("--write: a file is needed");
   if (file === "-" && from === "-")

@@ -10,7 +10,7 @@ import { VOTER_TAG } from "../../components/tailnet/policy";
 import { fleetTags } from "../../components/tailnet/tags";
 import { planOrErrors, readInventory } from "../inventoryFile";
 import { addHosts, renderHosts } from "../newHosts";
-import { subjectOf } from "../stack/settings";
+import { loadStackContext } from "../stack/settings";
 import { printJson } from "../terminal";
 import { textDiff } from "../../components/diff";
 import { replaceFile } from "../trust/replaceFile";
@@ -33,7 +33,7 @@ export interface SyncOptions {
 }
 
 export async function runSyncTailscale(options: SyncOptions): Promise<void> {
-  const { stack, file, planOptions, reportFaults } = subjectOf(options.file, options);
+  const { stack, file, planOptions, reportFaults } = loadStackContext(options.file, options);
   if (file === "-" && options.write) throw new UsageError("--write: a file is needed");
   const text = readInventory(file);
   const planned = planOrErrors(text, file, planOptions);

@@ -1,6 +1,6 @@
 /** Selects the hosts to scan, with their connection settings. */
 
-import { type Fleet } from "../../hosts/checkedInventory";
+import { type CheckedInventory } from "../../hosts/checkedInventory";
 import { suggestFrom } from "../../hosts/suggestions";
 import { planConnection } from "../../hosts/plan/connection";
 import { type Connection, type FleetPlan } from "../../hosts/plan/types";
@@ -21,7 +21,7 @@ export interface Chosen {
 export function chooseHosts(
   names: readonly string[],
   all: boolean,
-  fleet: Fleet,
+  fleet: CheckedInventory,
   plan: FleetPlan,
 ): Chosen[] {
   const suggest = suggestFrom(fleet.names);

@@ -11,19 +11,19 @@ import { singleLine } from "../../components/untrusted";
 import { readInventory } from "../inventoryFile";
 import { runCommand, type Stream } from "../remote/runCommand";
 import { findTarget, type InventoryOptions, type Target } from "../remote/target";
-import { subjectOf } from "../stack/settings";
+import { loadStackContext } from "../stack/settings";
 import { UsageError } from "../usageError";
 import { recordHostKeys } from "./record";
 import { replaceFile } from "./replaceFile";
 
 /** Milliseconds; the host waits for two minutes. */
-const LONGEST = 60_000;
+const TIMEOUT_MS = 60_000;
 const TRIES = 10;
 
 export async function renewHostKeys(name: string, options: InventoryOptions): Promise<void> {
   const target = findTarget(name, options);
   if (!target) return;
-  const { file } = subjectOf(options.file, options);
+  const { file } = loadStackContext(options.file, options);
   const text = readInventory(file);
   const withKey = (key: string): string => {
     const { text: after, refused } = recordHostKeys(
@@ -63,12 +63,12 @@ export async function renewHostKeys(name: string, options: InventoryOptions): Pr
  * @throws Error if it fails
  */
 async function ask(target: Target, command: string): Promise<string> {
-  const board = makeDialContext(1);
+  const dialContext = makeDialContext(1);
   try {
     for (let triesLeft = TRIES; ; triesLeft -= 1) {
       const said = { stdout: "", stderr: "" };
       const onData = (stream: Stream, chunk: Buffer) => (said[stream] += chunk.toString());
-      const ending = await runCommand(target, { command, timeout: LONGEST, onData }, board);
+      const ending = await runCommand(target, { command, timeout: TIMEOUT_MS, onData }, dialContext);
       if (ending.outcome === "ok") return said.stdout;
       // sshd restarts to read its keys.
       if (ending.outcome !== "unreachable" || triesLeft === 0)
@@ -78,7 +78,7 @@ async function ask(target: Target, command: string): Promise<string> {
       await setTimeout(1000);
     }
   } finally {
-    await board.credentials.close();
+    await dialContext.credentials.close();
   }
 }
 

@@ -5,7 +5,7 @@ import { scanHostKeys, type ScanResult } from "../../components/ssh/scan";
 import { canAsk, confirm } from "../confirm";
 import { planOrErrors, readInventory } from "../inventoryFile";
 import { probeProgress } from "../progress";
-import { subjectOf } from "../stack/settings";
+import { loadStackContext } from "../stack/settings";
 import { printJson } from "../terminal";
 import { UsageError } from "../usageError";
 import { type Chosen, chooseHosts } from "./choose";
@@ -25,7 +25,7 @@ export interface TrustOptions {
 }
 
 export async function runTrust(names: readonly string[], options: TrustOptions): Promise<void> {
-  const { file, planOptions, reportFaults } = subjectOf(options.file, options);
+  const { file, planOptions, reportFaults } = loadStackContext(options.file, options);
   if (file === "-") throw new UsageError("--file: the keys are recorded, so a file is needed");
   const text = readInventory(file);
   const planned = planOrErrors(text, file, planOptions);
@@ -99,7 +99,7 @@ async function pinRound(
   text: string,
   options: PinOptions,
 ): Promise<Round> {
-  const judgements = await look(chosen, options.replace);
+  const judgements = await scanAndJudge(chosen, options.replace);
   if (!options.json) process.stdout.write(renderJudgements(judgements));
 
   const wanted = keysOf(judgements, options.replace);
@@ -124,7 +124,7 @@ async function pinRound(
 }
 
 /** Scans the hosts; those without a usable address are reported without a scan. */
-async function look(
+async function scanAndJudge(
   chosen: readonly Chosen[],
   replace: readonly string[],
 ): Promise<Map<string, Judgement>> {

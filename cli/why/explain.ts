@@ -17,7 +17,7 @@ import { type Finding, formatPath } from "../../hosts/finding";
 import { type ShownAction, shownAction } from "../../hosts/plan/selfManaged";
 import { type DeployHostPlan, type HostPlan } from "../../hosts/plan/types";
 import { type HostsStatus, type HostStatus, type LeaderStatus } from "../status/fleetStatus";
-import { type StatusMemory } from "../status/since";
+import { type StatusState } from "../status/since";
 
 /** The hosts that were asked. */
 export interface Observation {
@@ -94,7 +94,7 @@ export function explain(
   host: HostPlan,
   observation: Observation,
   findings: readonly Finding[],
-  memory: StatusMemory,
+  memory: StatusState,
 ): Explanation {
   const { name } = host;
   const found = observation.status.hosts.find((one) => one.host === name);

@@ -13,10 +13,10 @@ import { suggestFrom } from "../../hosts/suggestions";
 import { readInventory } from "../inventoryFile";
 import { positive } from "../positive";
 import { type InventoryOptions } from "../remote/target";
-import { subjectOf } from "../stack/settings";
-import { lookAtFleet } from "../status/fleetStatus";
+import { loadStackContext } from "../stack/settings";
+import { probeFleetStatus } from "../status/fleetStatus";
 import { type JudgeOptions } from "../status/round";
-import { memoryFile, recall } from "../status/since";
+import { stateFile, recall } from "../status/since";
 import { printJson, tableWidth } from "../terminal";
 import { UsageError } from "../usageError";
 import { explain, type Observation } from "./explain";
@@ -30,7 +30,7 @@ export interface WhyOptions extends InventoryOptions {
 }
 
 export async function runWhy(name: string, options: WhyOptions): Promise<void> {
-  const { file, planOptions, settings, divide, reportFaults } = subjectOf(options.file, options);
+  const { file, planOptions, settings, divide, reportFaults } = loadStackContext(options.file, options);
   const longest = positive("--seconds", options.seconds ?? String(settings.probeSeconds)) * 1000;
   const inventory = loadInventory(readInventory(file), file, planOptions);
   const { plan, findings } = inventory;
@@ -47,7 +47,7 @@ export async function runWhy(name: string, options: WhyOptions): Promise<void> {
   }
   const alerts = settings.monitoring?.alerts;
   const observed = await observe(host, { ...inventory, plan }, { longest, alerts });
-  const explanation = explain(host, observed, findings, recall(memoryFile(file)));
+  const explanation = explain(host, observed, findings, recall(stateFile(file)));
   const division = divide?.(plan);
   const owner = division && stacksOfHosts(plan, settings, division.stack).get(name);
   const next = nextStep(explanation, { ...options, owner, votersStack: division?.voters });
@@ -94,7 +94,7 @@ async function probe(
 ): Promise<Observation> {
   const hosts = new Map([...inventory.plan.hosts].filter(([name]) => isAsked(name)));
   const probes = new Map<string, ProbeResult>();
-  const status = await lookAtFleet(
+  const status = await probeFleetStatus(
     { ...inventory, plan: { ...inventory.plan, hosts } },
     { ...options, onResult: (name, result) => probes.set(name, result) },
   );

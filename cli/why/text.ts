@@ -18,7 +18,7 @@ import { type NextStep } from "./next";
 
 /** Of each list, and characters of each row, so that it fits on a screen. The JSON has everything. */
 const SHOWN = 3;
-const LONGEST_ROW = 240;
+const MAX_ROW_LENGTH = 240;
 
 type Row = readonly [label: string, text: string | null | undefined];
 
@@ -82,7 +82,7 @@ function headline({ host, provider, plan, status, ok, problems }: Explanation): 
 /** Text from hosts and from the inventory must not fake a row, or steer the terminal. */
 function safe(text: string): string {
   const line = escapeControls(oneLine(text));
-  return line.length > LONGEST_ROW ? `${line.slice(0, LONGEST_ROW - 1)}…` : line;
+  return line.length > MAX_ROW_LENGTH ? `${line.slice(0, MAX_ROW_LENGTH - 1)}…` : line;
 }
 
 function listed(label: string, lines: readonly string[]): Row[] {

@@ -1,6 +1,6 @@
 /** What the fleet's machines cost per day, and how much of that buys no work. Pure. */
 
-import { type Fleet, type Host } from "../../hosts/checkedInventory";
+import { type CheckedInventory, type Host } from "../../hosts/checkedInventory";
 import { type FleetPlan } from "../../hosts/plan/types";
 import { DEFAULT_CURRENCY } from "../../hosts/price";
 import { findProvider } from "../../hosts/providers";
@@ -83,7 +83,7 @@ export function unusedKindOf({ state, gpu, work }: SeenHost): UnusedKind | null 
 export function fleetCost(
   seen: readonly SeenHost[],
   plan: Pick<FleetPlan, "hosts">,
-  fleet: Pick<Fleet, "hosts">,
+  fleet: Pick<CheckedInventory, "hosts">,
 ): FleetCost {
   const byName = new Map(seen.map((one) => [one.host, one]));
   const rentals = [...plan.hosts.keys()].flatMap((name): Rental[] => {

@@ -11,7 +11,7 @@ import { selfManagedHosts } from "../../hosts/plan/selfManaged";
 
 /** Time limit for one scan of a host's folders. */
 const SCAN_SECONDS = 120;
-const MOST_PAGES = 100;
+const MAX_PAGES = 100;
 
 export interface DataHost {
   readonly name: string;
@@ -79,7 +79,7 @@ export function findUniquePaths(
   return search(leaving, plan, async (host, found, context): Promise<Parsed<string[]>> => {
     if (!found.ok) return found;
     const paths: string[] = [];
-    for (let page = 0; page < MOST_PAGES; page++) {
+    for (let page = 0; page < MAX_PAGES; page++) {
       const after = paths.at(-1) ?? "";
       const more = await ask(host, "name", found.value.copied, namesAnswer, context, after);
       if (!more.ok) return more;

@@ -5,7 +5,7 @@ import { type Drift } from "../host/compare";
 import { type Facts } from "../host/facts";
 import { type ProbeResult } from "../host/probe/types";
 
-export type Work =
+export type CommandDecision =
   /** No drift: the resource keeps its inputs. */
   | { readonly kind: "in-order" }
   /** There is drift. `nonce` gives the resource new inputs even if the same drift occurs again. */
@@ -25,7 +25,7 @@ export function decideWork(
   isLimited: boolean,
   compare: (facts: Facts) => readonly Drift[],
   nonce: string,
-): Work {
+): CommandDecision {
   const unusable = whyUnusable(probe);
   if (unusable) return { kind: "waiting", ...unusable };
   const facts = factsOf(probe);
@@ -36,16 +36,16 @@ export function decideWork(
 }
 
 /** Empty where there is no work. */
-export function nonceOf(work: Work): string {
+export function nonceOf(work: CommandDecision): string {
   return work.kind === "needed" ? work.nonce : "";
 }
 
-export function hold(why: string): Work {
+export function hold(why: string): CommandDecision {
   return { kind: "waiting", cause: "held", why: `held: ${why}` };
 }
 
 /** Unlike a held host, a deferred one is no failure: it waits for running work. */
-export function defer(why: string): Work {
+export function defer(why: string): CommandDecision {
   return { kind: "waiting", cause: "deferred", why: `deferred: ${why}` };
 }
 
@@ -77,9 +77,9 @@ export function factsOf(probe: ProbeResult | undefined): Facts | undefined {
 }
 
 /** Longest list of edited lines that a preview shows of one command, in characters. */
-const MOST_DETAIL = 2000;
+const MAX_DETAIL_LENGTH = 2000;
 /** The same in the input of an `up`: the state contains it twice. */
-const MOST_STORED = 200;
+const MAX_STORED_LENGTH = 200;
 
 /**
  * `service: "running → failed: …"`, as preview shows it; with the edited lines, as far as they fit.
@@ -89,7 +89,7 @@ export function describeDrift(
   drift: readonly Drift[],
   isStored = false,
 ): Record<string, string | string[]> {
-  let left = isStored ? MOST_STORED : MOST_DETAIL;
+  let left = isStored ? MAX_STORED_LENGTH : MAX_DETAIL_LENGTH;
   const fitting = (detail: string): string[] => {
     const lines = detail.split("\n").map((line) => shortened(line, 200));
     const shown = lines.filter((line) => (left -= line.length + 4) >= 0);

@@ -3,7 +3,7 @@
 import { type DeployHostPlan, type FleetPlan } from "../../hosts/plan/types";
 
 /** Two monitors detect each other's failure; a third would add nothing. */
-const MOST = 2;
+const MAX_MONITORS = 2;
 
 /** The first one sends messages; the second one does while the first fails. */
 export type Monitors = readonly DeployHostPlan[];
@@ -17,7 +17,7 @@ export function chooseMonitors(plan: FleetPlan, named: readonly string[]): Monit
     const host = plan.hosts.get(name);
     return host?.action === "deploy" && !host.selfManaged ? [host] : [];
   };
-  if (named.length > 0) return named.flatMap(deployed).slice(0, MOST);
+  if (named.length > 0) return named.flatMap(deployed).slice(0, MAX_MONITORS);
   const leader = plan.coordinator === null ? [] : deployed(plan.coordinator);
   const voters = plan.voters.effective.flatMap(deployed).filter(({ container }) => !container);
   const first = leader[0] ?? voters[0];

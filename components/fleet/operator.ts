@@ -5,13 +5,13 @@ import { userInfo } from "node:os";
 import { clean } from "../untrusted";
 
 const CI_ACTORS = ["GITHUB_TRIGGERING_ACTOR", "GITHUB_ACTOR", "GITLAB_USER_LOGIN"];
-const LONGEST_NAME = 64;
+const MAX_NAME_LENGTH = 64;
 
 /** CI's actor, else git's user, else the login name. */
 export function operatorName(environment: NodeJS.ProcessEnv = process.env): string {
   const actor = CI_ACTORS.map((name) => environment[name]).find(Boolean);
   const name = actor ?? (gitUser(environment) || loginName());
-  return clean(name).replace(/\s+/g, " ").slice(0, LONGEST_NAME);
+  return clean(name).replace(/\s+/g, " ").slice(0, MAX_NAME_LENGTH);
 }
 
 /** Empty without git, or without a configured user. */

@@ -17,7 +17,7 @@ import {
 import { type JoinSpec } from "./join";
 
 /** Longer lists keep only their ranges. */
-const MOST_ADDRESSES = 20;
+const MAX_ADDRESSES = 20;
 
 /** JSON, staged under the beginning of its digest. */
 export interface Details {
@@ -114,7 +114,7 @@ function shortFirewall({ ports, interfaces, reserved, ...sources }: FirewallSpec
 /** `more`: how many addresses are left out. */
 function shortSources({ ipv4, ipv6 }: Pick<FirewallSpec, "ipv4" | "ipv6">) {
   const all = ipv4.length + ipv6.length;
-  if (all <= MOST_ADDRESSES) return { ipv4, ipv6 };
+  if (all <= MAX_ADDRESSES) return { ipv4, ipv6 };
   const ranges = { ipv4: ipv4.filter(isWide), ipv6: ipv6.filter(isWide) };
   return { ...ranges, more: all - ranges.ipv4.length - ranges.ipv6.length };
 }

@@ -7,7 +7,7 @@ import { runOnHost, type RunResult } from "../ssh/runOnHost";
 import { type Phase, phaseText } from "./remoteText";
 import { parseVerdict, type Verdict } from "./verdict";
 
-export type PhaseEnding =
+export type PhaseResult =
   | { readonly kind: "verdict"; readonly verdict: Verdict }
   /** The connection failed or was lost, or the answer cannot be read. The agent may still be at work. */
   | { readonly kind: "lost"; readonly why: string };
@@ -16,10 +16,10 @@ export type PhaseRunner = (
   connection: Connection,
   phase: Phase,
   stdin: string,
-) => Promise<PhaseEnding>;
+) => Promise<PhaseResult>;
 
 /** A little more than the host's own limit (`timeout 900`) plus the dial. */
-export const LONGEST_COMMAND_MS = 1_000_000;
+export const MAX_COMMAND_MS = 1_000_000;
 
 const DIALS = 3;
 const REDIAL_PAUSE_MS = 1000;
@@ -33,17 +33,17 @@ export async function runPhase(
   phase: Phase,
   stdin: string,
   shared?: DialContext,
-): Promise<PhaseEnding> {
-  const request = { command: phaseText(phase), stdin, deadline: LONGEST_COMMAND_MS };
+): Promise<PhaseResult> {
+  const request = { command: phaseText(phase), stdin, deadline: MAX_COMMAND_MS };
   for (let dial = 1; ; dial++) {
     const result = await runOnHost(connection, request, shared);
-    if (result.ok || FINAL.includes(result.kind) || dial === DIALS) return endingOf(phase, result);
+    if (result.ok || FINAL.includes(result.kind) || dial === DIALS) return phaseResultOf(phase, result);
     await sleep(REDIAL_PAUSE_MS);
   }
 }
 
-function endingOf(phase: Phase, result: RunResult): PhaseEnding {
-  const lost = (why: string): PhaseEnding => ({
+function phaseResultOf(phase: Phase, result: RunResult): PhaseResult {
+  const lost = (why: string): PhaseResult => ({
     kind: "lost",
     why: `${phase}: the command did not finish: ${why}`,
   });

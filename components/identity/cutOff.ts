@@ -2,11 +2,11 @@
 
 import { hostList } from "../fleet/report/hostList";
 import { type Entries, isReady, type Seen } from "./members";
-import { type IdentityMemory } from "../fleet/state/identity";
+import { type IdentityState } from "../fleet/state/identity";
 
 export interface Change {
-  readonly last: Pick<IdentityMemory, "mode" | "roots" | "nodes"> | undefined;
-  readonly next: Pick<IdentityMemory, "mode" | "roots" | "nodes">;
+  readonly last: Pick<IdentityState, "mode" | "roots" | "nodes"> | undefined;
+  readonly next: Pick<IdentityState, "mode" | "roots" | "nodes">;
   /** This stack's hosts on which a daemon was installed, and which have not left. */
   readonly running: readonly string[];
   /** Hosts that get their certificate in this run, or have it. */
@@ -54,7 +54,7 @@ export function hasOldForwarders(seen: Seen): boolean {
 /** A warning if changed and unchanged hosts cannot talk to each other while the run lasts. */
 export function splitWarning(
   last: Change["last"],
-  next: Pick<IdentityMemory, "mode" | "roots"> | undefined,
+  next: Pick<IdentityState, "mode" | "roots"> | undefined,
   seen: Seen,
 ): string | undefined {
   const split = "daemons lose each other until every host has been changed";

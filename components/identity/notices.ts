@@ -2,7 +2,7 @@
 
 import { type FleetPlan } from "../../hosts/plan/types";
 import { hostList } from "../fleet/report/hostList";
-import { type IdentityMemory } from "../fleet/state/identity";
+import { type IdentityState } from "../fleet/state/identity";
 
 interface Notice {
   readonly light: "green" | "yellow";
@@ -17,8 +17,8 @@ export interface ListReach {
 
 export interface ListChange {
   readonly plan: FleetPlan;
-  readonly last: Pick<IdentityMemory, "nodes"> | undefined;
-  readonly next: Pick<IdentityMemory, "mode" | "nodes">;
+  readonly last: Pick<IdentityState, "nodes"> | undefined;
+  readonly next: Pick<IdentityState, "mode" | "nodes">;
   readonly reach: ListReach;
   /** In a stack without the voters: the one that has them. `last` is that stack's then. */
   readonly votersStack?: string | undefined;

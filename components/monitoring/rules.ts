@@ -23,7 +23,7 @@ export interface RulesOptions {
   /** URL of the page that alerts link to, with a section for each. */
   readonly runbook: string;
   /** When credentials of the whole fleet expire (ISO 8601), by name; hosts report their own. */
-  readonly lapses: Readonly<Record<string, string>>;
+  readonly expiries: Readonly<Record<string, string>>;
   /** Self-managed nodes. @default none */
   readonly members?: readonly AlertedMember[];
   /** @default those of `p2p:monitoring.alerts` */
@@ -103,7 +103,7 @@ function fillIn(text: string, options: RulesOptions): string {
 }
 
 export function renderRules(options: RulesOptions): string {
-  const { other, standsBy, voters, runbook, lapses } = options;
+  const { other, standsBy, voters, runbook, expiries } = options;
   const groups = ["rules.yml", "workRules.yml"].flatMap((file) => {
     const text = fillIn(readSource(`components/monitoring/${file}`), options);
     return (parse(text) as { groups: Group[] }).groups;
@@ -120,14 +120,14 @@ export function renderRules(options: RulesOptions): string {
     withLink(rule, runbook),
   );
   if (members.length > 0) linked.push({ name: "self-managed", rules: members });
-  const credentials = credentialRules(lapses);
+  const credentials = credentialRules(expiries);
   if (credentials.length > 0) linked.push({ name: "credentials", rules: credentials });
   return stringify({ groups: linked }, { lineWidth: 0 });
 }
 
 /** The same metric as on hosts, so that one alert covers both. */
-function credentialRules(lapses: RulesOptions["lapses"]): Rule[] {
-  return Object.entries(lapses).map(([secret, end]) => ({
+function credentialRules(expiries: RulesOptions["expiries"]): Rule[] {
+  return Object.entries(expiries).map(([secret, end]) => ({
     record: "p2p_secret_expiry_timestamp_seconds",
     expr: `vector(${Date.parse(end) / 1000})`,
     labels: { secret },

@@ -6,17 +6,17 @@ import { setTimeout } from "node:timers/promises";
 import * as pulumi from "@pulumi/pulumi";
 
 /** Longer than a provider's own retries, and than a few thousand deletions. */
-const LONGEST_END_SECONDS = 900;
+const MAX_END_SECONDS = 900;
 /** The engine is the program's grandparent, or further up if there is a wrapper. */
 const GENERATIONS = 4;
 
 /** If the engine were killed, the program would continue to make changes that are not in the state. */
 export function endWithEngine(): void {
   const parent = process.ppid;
-  const look = (): void => {
+  const poll = (): void => {
     if (process.ppid !== parent) process.exit(1);
   };
-  setInterval(look, 1000).unref();
+  setInterval(poll, 1000).unref();
 }
 
 export interface RunningProcess {
@@ -33,7 +33,7 @@ export interface RunningProcess {
  * @param isAlone whether they work for nothing else; other people's resources may take as long as they need
  */
 export function limitEnd(isAlone: () => Promise<boolean>): void {
-  const seconds = Number(process.env["P2P_END_SECONDS"]) || LONGEST_END_SECONDS;
+  const seconds = Number(process.env["P2P_END_SECONDS"]) || MAX_END_SECONDS;
   const waited = setTimeout(seconds * 1000, undefined, { ref: false });
   void waited.then(async () => {
     if (await isAlone().catch(() => false)) await endPlugins(seconds);

@@ -9,7 +9,7 @@ import { type NatsArchive } from "../fleet/settings/features/relay";
 import {
   LARGEST,
   mailboxWord,
-  MOST_WAITING,
+  MAX_WAITING_BYTES,
   type Program,
   programFile,
   type ProgramOptions,
@@ -59,7 +59,7 @@ export function renderNats(options: Omit<ServerOptions, "users">, usersFile: str
     MANAGED,
     `listen: "${host}:${port}"`,
     `max_payload: ${LARGEST}`,
-    `max_pending: ${MOST_WAITING}`,
+    `max_pending: ${MAX_WAITING_BYTES}`,
     "max_subscriptions: 8",
     'ping_interval: "10s"',
     "ping_max: 2",

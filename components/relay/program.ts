@@ -8,7 +8,7 @@ import { CERTIFICATE_NAME } from "./certificate";
 /** Bytes of the largest message: forwarders send frames of 60 KB, with names. */
 export const LARGEST = 128 << 10;
 /** Bytes that wait for one slow node, beyond which the server ends its connection. */
-export const MOST_WAITING = 32 << 20;
+export const MAX_WAITING_BYTES = 32 << 20;
 
 export interface RelayUser {
   readonly node: string;

@@ -7,7 +7,7 @@ import {
   answersWith,
   debianTool,
   mailboxWord,
-  MOST_WAITING,
+  MAX_WAITING_BYTES,
   type Program,
   programFile,
   type ProgramOptions,
@@ -84,7 +84,7 @@ export function renderRedis(
     // Nothing is kept: messages only pass through.
     ...['save ""', "appendonly no"],
     `maxclients ${maxClients}`,
-    `client-output-buffer-limit pubsub ${MOST_WAITING} ${MOST_WAITING} 0`,
+    `client-output-buffer-limit pubsub ${MAX_WAITING_BYTES} ${MAX_WAITING_BYTES} 0`,
     "tcp-keepalive 20",
     "user default off",
     ...users.map(({ node, password }) => userLine(node, password)),

@@ -1,6 +1,6 @@
 /** Creates the inventory entry for a new machine. Pure. */
 
-import { type Fleet, type Host } from "../../hosts/checkedInventory";
+import { type CheckedInventory, type Host } from "../../hosts/checkedInventory";
 import { type ProviderName, PROVIDERS } from "../../hosts/providers";
 
 /** Data of the machine. Other keys are copied if all hosts of the provider have the same value. */
@@ -21,7 +21,7 @@ export const LAMBDA_USER = "ubuntu";
  */
 export function newEntry(
   provider: ProviderName,
-  { hosts }: Pick<Fleet, "hosts">,
+  { hosts }: Pick<CheckedInventory, "hosts">,
   { id, endpoints: [first], user }: NewMachine,
   enable: boolean,
 ): Readonly<Record<string, string>> {

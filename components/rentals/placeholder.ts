@@ -1,6 +1,6 @@
 /** Plans a future container, as if the inventory had one more host with the common keys of the others. */
 
-import { type Fleet } from "../../hosts/checkedInventory";
+import { type CheckedInventory } from "../../hosts/checkedInventory";
 import { type Finding } from "../../hosts/finding";
 import { loadInventory } from "../../hosts/inventory";
 import { newEntry } from "./newEntry";
@@ -19,7 +19,7 @@ function placeholderName(provider: ProviderName): string {
  * @returns the plan, or the mistakes in the keys
  */
 export function planPlaceholder(
-  fleet: Fleet,
+  fleet: CheckedInventory,
   provider: ProviderName,
   given: Readonly<Record<string, unknown>>,
   options: PlanOptions,

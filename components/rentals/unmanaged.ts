@@ -1,7 +1,7 @@
 /** Nodes that joined the mesh by themselves and are not in the inventory. Pure. */
 
 import { factsOf } from "../fleet/commandDecision";
-import { type Fleet } from "../../hosts/checkedInventory";
+import { type CheckedInventory } from "../../hosts/checkedInventory";
 import { type ProviderName, PROVIDERS } from "../../hosts/providers";
 import { type Facts } from "../host/facts";
 import { type ProbeResult } from "../host/probe/types";
@@ -22,7 +22,7 @@ const PLAIN =
 /** @param seen facts by host @returns sorted by name */
 export function unmanagedNodes(
   seen: ReadonlyMap<string, Pick<Facts, "unmanaged"> | undefined>,
-  fleet: Pick<Fleet, "hosts" | "names">,
+  fleet: Pick<CheckedInventory, "hosts" | "names">,
 ): UnmanagedNode[] {
   const found = new Map<string, string | null>();
   for (const { name, address } of [...seen.values()].flatMap((facts) => facts?.unmanaged ?? []))
@@ -36,7 +36,7 @@ export function unmanagedNodes(
 /** The same for the results of a probe. @param fleet undefined if the inventory cannot be used */
 export function unmanagedIn(
   probes: ReadonlyMap<string, ProbeResult>,
-  fleet: Fleet | undefined,
+  fleet: CheckedInventory | undefined,
 ): { readonly unmanaged: readonly UnmanagedNode[] } {
   const seen = new Map([...probes].map(([name, probe]) => [name, factsOf(probe)]));
   return { unmanaged: fleet ? unmanagedNodes(seen, fleet) : [] };
@@ -53,7 +53,7 @@ function providerOf(node: string): ProviderName | undefined {
   return (Object.keys(PROVIDERS) as ProviderName[]).find((one) => node.startsWith(`${one}-`));
 }
 
-function entryOf(node: string, address: string | null, fleet: Pick<Fleet, "hosts">): string {
+function entryOf(node: string, address: string | null, fleet: Pick<CheckedInventory, "hosts">): string {
   const provider = providerOf(node);
   const id = node.slice((provider?.length ?? 0) + 1);
   // A Lambda machine's name is its public address.

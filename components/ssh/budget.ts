@@ -1,15 +1,15 @@
 /**
- * The time limit for one host. A host that does not respond ends after `patience`. A busy one may take until `longest`,
+ * The time limit for one host. A host that does not respond ends after `timeout`. A busy one may take until `longest`,
  * and its allowed silence grows with its slowest response so far. Only phases count. Waiting in our own queues does
  * not, nor does time in which this machine was too busy, or asleep, to read responses.
  */
 
 import { TooSlow } from "./failure";
-import { DEADLINE, LONGEST } from "./limits";
+import { DEADLINE, MAX_PROBE_MS } from "./limits";
 
 /** Milliseconds between two ticks, and the most that one counts: a longer gap means that this process did not run. */
 const BEAT = 100;
-const MOST = 150;
+const MAX_TICK = 150;
 
 /** The next response may take this many times as long as the slowest so far. */
 const STRETCH = 5;
@@ -19,7 +19,7 @@ export interface Settle<T> {
   readonly reject: (error: Error) => void;
 }
 
-export function budgetOf({ deadline = DEADLINE, longest = LONGEST }: TimeLimits): Budget {
+export function budgetOf({ deadline = DEADLINE, longest = MAX_PROBE_MS }: TimeLimits): Budget {
   return new Budget(deadline, Math.max(deadline, longest));
 }
 
@@ -37,12 +37,12 @@ export class Budget {
   #heard: Heard = () => 0;
 
   /**
-   * @param patience milliseconds without a response
+   * @param timeout milliseconds without a response
    * @param longest milliseconds in all
    */
   constructor(
-    readonly patience: number,
-    readonly longest = patience,
+    readonly timeout: number,
+    readonly longest = timeout,
   ) {}
 
   /** Milliseconds that phases have taken. */
@@ -57,13 +57,13 @@ export class Budget {
 
   /** Milliseconds that the host has left if it does not respond. */
   get remaining(): number {
-    const patience = this.patience * this.#stretch;
-    return Math.max(0, Math.min(patience - this.#silent, this.longest - this.#counted));
+    const timeout = this.timeout * this.#stretch;
+    return Math.max(0, Math.min(timeout - this.#silent, this.longest - this.#counted));
   }
 
   /** Factor by which the host may take longer than others; 1 for one that responds at once. */
   get #stretch(): number {
-    return Math.max(1, (STRETCH * this.#slowest) / this.patience);
+    return Math.max(1, (STRETCH * this.#slowest) / this.timeout);
   }
 
   /** Before another attempt: the silence of the failed one does not count against it. */
@@ -96,7 +96,7 @@ export class Budget {
     let [last, silent, known] = [begun, 0, heard()];
     const count = () => {
       const now = performance.now();
-      const passed = Math.min(now - last, MOST);
+      const passed = Math.min(now - last, MAX_TICK);
       const isAlive = heard() !== known;
       [last, known] = [now, heard()];
       this.#counted += passed;
@@ -109,10 +109,10 @@ export class Budget {
     const timeoutError = () => {
       if (silent >= limit * this.#stretch) return onTimeout(limit);
       // If the total limit ended the phase, the message has the total.
-      const hasMoreTime = this.longest > this.patience;
+      const hasMoreTime = this.longest > this.timeout;
       return hasMoreTime && this.#counted >= this.longest
         ? new TooSlow(this.longest)
-        : onTimeout(this.patience);
+        : onTimeout(this.timeout);
     };
     let isOver = false;
     let stop: (() => void) | undefined;

@@ -2,14 +2,14 @@
 
 import { type Client } from "ssh2";
 import { Budget } from "./budget";
-import { CONNECT, IDLE, MOST_IDLE } from "./limits";
+import { CONNECT, IDLE, MAX_IDLE_LOGINS } from "./limits";
 import { type Line } from "./line";
 import { noteDown, recentAnswer, storeAnswers } from "./recentAnswers";
 
 const open = new Set<Login>();
 /** Logins that nobody uses, oldest first, with the timers that close them. */
 const idle = new Map<Login, NodeJS.Timeout>();
-/** Running calls of `keepingLogins`. */
+/** Running calls of `withConnectionPool`. */
 let keepers = 0;
 
 export class Login {
@@ -63,7 +63,7 @@ export class Login {
     if (keepers === 0 || !this.isOpen) return this.close();
     const timer = setTimeout(() => this.close(), IDLE);
     idle.set(this, timer);
-    if (idle.size > MOST_IDLE) idle.keys().next().value?.close();
+    if (idle.size > MAX_IDLE_LOGINS) idle.keys().next().value?.close();
   }
 
   close(): void {
@@ -91,7 +91,7 @@ export async function answersOverOpenLogin(endpoint: string): Promise<boolean> {
 }
 
 /** Logins made during `work` stay open for its later commands, and are closed when it ends. */
-export async function keepingLogins<T>(work: () => Promise<T>): Promise<T> {
+export async function withConnectionPool<T>(work: () => Promise<T>): Promise<T> {
   keepers += 1;
   try {
     return await work();

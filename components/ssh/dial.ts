@@ -15,21 +15,21 @@ export interface LoginOptions {
   /** Make a new connection even if one is open, to prove that the host accepts one. @default false */
   readonly isNew?: boolean;
   /** Milliseconds for which a limit on new connections may be waited out. @default as long as that takes */
-  readonly patience?: number;
+  readonly retryTimeout?: number;
 }
 
 /**
- * Logs in, and passes the client to `use`. Within `keepingLogins`, an earlier login is used if there is one, and the
+ * Logs in, and passes the client to `use`. Within `withConnectionPool`, an earlier login is used if there is one, and the
  * login stays open; otherwise everything is closed afterwards.
  *
  * @throws DialFailure, Untrusted, or what `use` throws
  */
 export async function withLogin<T>(
   connection: Connection,
-  board: DialContext,
+  dialContext: DialContext,
   budget: Budget,
   use: (client: Client) => Promise<T>,
-  { isNew = false, patience }: LoginOptions = {},
+  { isNew = false, retryTimeout }: LoginOptions = {},
 ): Promise<T> {
   const pinned = pinnedKey(connection);
   const kept = isNew ? undefined : await takeIdle(loginKey(connection));
@@ -40,7 +40,7 @@ export async function withLogin<T>(
     if (!(error instanceof NotStarted)) throw error;
     budget.forgetSilence();
   }
-  return using(await newLogin(connection, pinned, board, budget, patience), use);
+  return using(await newLogin(connection, pinned, dialContext, budget, retryTimeout), use);
 }
 
 /** After a failure the login is closed, which also ends a command that still runs. */

@@ -3,8 +3,8 @@
 import { availableParallelism } from "node:os";
 import { Credentials } from "./credentials";
 import { Gateways } from "./gateways";
-import { type Lease, makeLease } from "./stallTolerantLimit";
-import { HANDSHAKES_PER_CORE, LEASE, PARALLEL } from "./limits";
+import { type StallTolerantLimit, makeStallTolerantLimit } from "./stallTolerantLimit";
+import { HANDSHAKES_PER_CORE, SLOT_MS, PARALLEL } from "./limits";
 import { Names } from "./tcp";
 
 export interface DialContext {
@@ -12,11 +12,11 @@ export interface DialContext {
   readonly names: Names;
   readonly gateways: Gateways;
   /** TCP connection and banner. */
-  readonly dials: Lease;
+  readonly dials: StallTolerantLimit;
   /** Key exchange and login, which cost CPU here. */
-  readonly handshakes: Lease;
+  readonly handshakes: StallTolerantLimit;
   /** Commands on hosts after the login. */
-  readonly scripts: Lease;
+  readonly scripts: StallTolerantLimit;
 }
 
 /** @param parallel scripts at the same time */
@@ -25,8 +25,8 @@ export function makeDialContext(parallel = PARALLEL): DialContext {
     credentials: new Credentials(),
     names: new Names(),
     gateways: new Gateways(),
-    dials: makeLease(PARALLEL, LEASE.dial),
-    handshakes: makeLease(HANDSHAKES_PER_CORE * availableParallelism(), LEASE.handshake),
-    scripts: makeLease(parallel, LEASE.script),
+    dials: makeStallTolerantLimit(PARALLEL, SLOT_MS.dial),
+    handshakes: makeStallTolerantLimit(HANDSHAKES_PER_CORE * availableParallelism(), SLOT_MS.handshake),
+    scripts: makeStallTolerantLimit(parallel, SLOT_MS.script),
   };
 }

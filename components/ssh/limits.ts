@@ -4,7 +4,7 @@
 export const DEADLINE = 10_000;
 
 /** Total time for a host that keeps responding, such as a busy one: `p2p:probeSeconds`. */
-export const LONGEST = 120_000;
+export const MAX_PROBE_MS = 120_000;
 
 /**
  * Limit for a TCP connection. The kernel answers however busy the host is. It leaves time for three SYNs (Linux sends
@@ -19,7 +19,7 @@ export const PARALLEL = 64;
  * After this time a stalled host frees its slot and continues without one. Otherwise a few such hosts would delay all
  * others beyond the deadline.
  */
-export const LEASE = { dial: 1_500, handshake: 3_000, script: 3_000 } as const;
+export const SLOT_MS = { dial: 1_500, handshake: 3_000, script: 3_000 } as const;
 
 /**
  * Concurrent handshakes for each core of this machine. One takes about 5 ms of CPU time and several round trips: fewer
@@ -44,7 +44,7 @@ export const SESSION_TRIES = 20;
 /** How long an unused login stays open during a run. It is longer than the minute over which usual limits count. */
 export const IDLE = 70_000;
 /** Unused logins that stay open at the same time. */
-export const MOST_IDLE = 256;
+export const MAX_IDLE_LOGINS = 256;
 
 /** For how long after an answer a refusal is taken for a limit, and the same for a host that is known to have one. */
 export const JUST_ANSWERED = 35_000;

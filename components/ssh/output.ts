@@ -4,7 +4,7 @@ import { clean } from "../untrusted";
 import { ERROR_BYTES, OUTPUT_BYTES } from "./limits";
 
 /** Longest quote of a host's output. */
-const MOST_WORDS = 200;
+const MAX_QUOTE_LENGTH = 200;
 
 export class Output {
   readonly #stdout: Buffer[] = [];
@@ -54,6 +54,6 @@ export class Output {
 /** A host's output, in one line, to append to an error; empty if there is none. */
 export function saying(text: string): string {
   const words = clean(text).replace(/\s+/g, " ").trim();
-  const shown = words.length > MOST_WORDS ? `${words.slice(0, MOST_WORDS - 1)}…` : words;
+  const shown = words.length > MAX_QUOTE_LENGTH ? `${words.slice(0, MAX_QUOTE_LENGTH - 1)}…` : words;
   return shown === "" ? "" : `; it said: ${shown}`;
 }

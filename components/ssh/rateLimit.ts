@@ -56,7 +56,7 @@ export interface Dial {
   readonly address: string;
   readonly budget: Budget;
   /** Milliseconds after which no further attempt begins. @default no limit */
-  readonly patience?: number;
+  readonly retryTimeout?: number;
 }
 
 /**
@@ -64,7 +64,7 @@ export interface Dial {
  * @throws what the last attempt throws
  */
 export async function waitingOutLimits<T>(dial: Dial, attempt: () => Promise<T>): Promise<T> {
-  const { endpoint, address, budget, patience = Infinity } = dial;
+  const { endpoint, address, budget, retryTimeout = Infinity } = dial;
   const begun = performance.now();
   let evidence: Evidence | undefined;
   let hasWaited = false;
@@ -79,7 +79,7 @@ export async function waitingOutLimits<T>(dial: Dial, attempt: () => Promise<T>)
       evidence ??= await findEvidence(endpoint);
       const pause = PAUSES[error.rejection][evidence][tries];
       const spent = performance.now() - begun;
-      if (pause === undefined || spent + pause > patience) {
+      if (pause === undefined || spent + pause > retryTimeout) {
         if (!hasWaited) throw error;
         noteDown(endpoint);
         throw new DialFailure(error.kind, `${error.message}, ${STILL_REJECTED}`);

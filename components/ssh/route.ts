@@ -29,28 +29,28 @@ export interface Arrival {
  * Connects to the host's sshd, passes the connection to `use`, and closes what is left on the line afterwards. The next
  * host behind the same gateway is dialled after that.
  *
- * @param patience milliseconds for which a limit on new connections may be waited out
+ * @param retryTimeout milliseconds for which a limit on new connections may be waited out
  * @throws DialFailure, Untrusted (the jump host), or what `use` throws
  */
 export async function withRoute<T>(
   connection: Connection,
-  board: DialContext,
+  dialContext: DialContext,
   budget: Budget,
   use: (arrival: Arrival) => Promise<T>,
-  patience?: number,
+  retryTimeout?: number,
 ): Promise<T> {
   const { host, port, jump } = connection;
-  const dial = { endpoint: endpointOf(connection), address: `${host}:${port}`, budget, patience };
+  const dial = { endpoint: endpointOf(connection), address: `${host}:${port}`, budget, retryTimeout };
   return waitingOutLimits(dial, async () => {
     const line = new Line();
     try {
       if (jump)
         return await use({
-          stream: await throughJump(connection, jump, board, line, budget),
+          stream: await throughJump(connection, jump, dialContext, line, budget),
           line,
         });
-      return await board.gateways.enter(gatewayOf(connection), async () => {
-        const stream = await board.dials(() => reach(connection, board, line, budget), budget);
+      return await dialContext.gateways.enter(gatewayOf(connection), async () => {
+        const stream = await dialContext.dials(() => reach(connection, dialContext, line, budget), budget);
         return use({ stream, line });
       });
     } finally {
@@ -71,15 +71,15 @@ export function loginKey({ host, port, user, keyPath, hostKey, jump }: Connectio
 export async function newLogin(
   connection: Connection,
   pinned: HostKey,
-  board: DialContext,
+  dialContext: DialContext,
   budget: Budget,
-  patience?: number,
+  retryTimeout?: number,
 ): Promise<Login> {
   // Unusable keys are detected before any connection, so that sshd never sees a connection without a login.
-  const credential = await board.credentials.get(connection.keyPath);
+  const credential = await dialContext.credentials.get(connection.keyPath);
   const endpoint = endpointOf(connection);
   const logIn = async ({ stream, line }: Arrival): Promise<Login> => {
-    const client = await board.handshakes(
+    const client = await dialContext.handshakes(
       () => login(stream, connection.user, pinned, credential, budget),
       budget,
     );
@@ -87,18 +87,18 @@ export async function newLogin(
     noteAnswer(endpoint);
     return new Login(client, line.handOver(), endpoint, loginKey(connection));
   };
-  return withRoute(connection, board, budget, logIn, patience);
+  return withRoute(connection, dialContext, budget, logIn, retryTimeout);
 }
 
 /** Connects and reads the banner. Retried once if sshd closed the connection at once. */
 async function reach(
   { host, port }: Connection,
-  board: DialContext,
+  dialContext: DialContext,
   line: Line,
   budget: Budget,
 ): Promise<Duplex> {
   const attempt = async () => {
-    const socket = await connect(host, port, board.names, budget);
+    const socket = await connect(host, port, dialContext.names, budget);
     line.open(socket);
     await awaitBanner(socket, budget);
     return socket;
@@ -114,16 +114,16 @@ async function reach(
 async function throughJump(
   connection: Connection,
   jump: Jump,
-  board: DialContext,
+  dialContext: DialContext,
   line: Line,
   budget: Budget,
 ): Promise<Duplex> {
   const pinned = pinnedJumpKey(jump);
   // A mistake in the key is not one of the jump host.
-  await board.credentials.get(jump.keyPath);
+  await dialContext.credentials.get(jump.keyPath);
   const hop = { ...jump, jump: null };
   const key = loginKey(hop);
-  const logIn = async () => (await takeIdle(key)) ?? newLogin(hop, pinned, board, budget);
+  const logIn = async () => (await takeIdle(key)) ?? newLogin(hop, pinned, dialContext, budget);
   const lease = await leaseJump(key, logIn).catch((error: unknown) => {
     throw error instanceof DialFailure ? error.at(nameOf(jump)) : error;
   });
@@ -131,7 +131,7 @@ async function throughJump(
   // The shared connection also carries other hosts' data, which says nothing about this one.
   let received = 0;
   budget.listenTo(() => received);
-  return board.dials(async () => {
+  return dialContext.dials(async () => {
     const inner = await forward(lease.login.client, connection, nameOf(jump), budget);
     line.open(inner);
     inner.on("data", (chunk: Buffer) => (received += chunk.length));

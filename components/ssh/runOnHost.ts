@@ -31,12 +31,12 @@ export async function runOnHost(
   { command, stdin, deadline = DEADLINE, ...options }: RunArgs,
   shared?: DialContext,
 ): Promise<RunResult> {
-  const board = shared ?? makeDialContext();
+  const dialContext = shared ?? makeDialContext();
   const budget = new Budget(deadline);
   try {
     const run = (client: Client) =>
-      board.scripts(() => execute(client, { command, stdin }, budget, deadline), budget);
-    const result = await withLogin(connection, board, budget, run, options);
+      dialContext.scripts(() => execute(client, { command, stdin }, budget, deadline), budget);
+    const result = await withLogin(connection, dialContext, budget, run, options);
     return { ok: true, milliseconds: budget.spent, ...result };
   } catch (error) {
     const reason = clean((error as Error).message);
@@ -51,6 +51,6 @@ export async function runOnHost(
             : "closed";
     return { ok: false, kind, reason, milliseconds };
   } finally {
-    if (!shared) await board.credentials.close();
+    if (!shared) await dialContext.credentials.close();
   }
 }

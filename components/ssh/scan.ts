@@ -45,27 +45,27 @@ export async function scanHostKeys(
   targets: readonly ScanTarget[],
   options: TimeLimits & { readonly onResult?: () => void } = {},
 ): Promise<Map<string, ScanResult>> {
-  const board = makeDialContext();
+  const dialContext = makeDialContext();
   const results = await Promise.all(
     targets.map(async (target) => {
-      const result = await scan(target, board, budgetOf(options));
+      const result = await scan(target, dialContext, budgetOf(options));
       options.onResult?.();
       return [target.name, result] as const;
     }),
   );
-  await board.credentials.close();
+  await dialContext.credentials.close();
   return new Map(results);
 }
 
 async function scan(
   { connection, prefer }: ScanTarget,
-  board: DialContext,
+  dialContext: DialContext,
   budget: Budget,
 ): Promise<ScanResult> {
   const types = [...new Set([...(prefer ? [prefer] : []), ...TYPES])];
   try {
-    const key = await withRoute(connection, board, budget, ({ stream }) =>
-      board.handshakes(() => exchangeKeys(stream, types, budget), budget),
+    const key = await withRoute(connection, dialContext, budget, ({ stream }) =>
+      dialContext.handshakes(() => exchangeKeys(stream, types, budget), budget),
     );
     const hostKey = `${key.type} ${key.bytes.toString("base64")}`;
     noteAnswer(endpointOf({ ...connection, hostKey }));

@@ -14,7 +14,7 @@ export interface Host {
 }
 
 /** Runs a task as soon as a slot is free. Without a host, its time is never extended. */
-export type Lease = <T>(work: () => Promise<T>, host?: Host) => Promise<T>;
+export type StallTolerantLimit = <T>(work: () => Promise<T>, host?: Host) => Promise<T>;
 
 /** How often a task's time is extended while its host keeps responding. */
 const EXTENSIONS = 9;
@@ -31,7 +31,7 @@ const SHORTEST = 1 / 6;
  * @param slowest milliseconds that the slowest finished task took; undefined: none has finished
  * @returns milliseconds after which the next task frees its slot
  */
-export function leaseOf(milliseconds: number, late: number, slowest: number | undefined): number {
+export function slotTimeOf(milliseconds: number, late: number, slowest: number | undefined): number {
   if (slowest === undefined && late === 0) return milliseconds;
   const others = (late === 0 ? 2 : 1) * (slowest ?? 0);
   return Math.min(milliseconds, Math.max(milliseconds * SHORTEST, others));
@@ -41,13 +41,13 @@ export function leaseOf(milliseconds: number, late: number, slowest: number | un
  * @param places number of slots
  * @param milliseconds after which an unfinished task frees its slot at the latest, and keeps running
  */
-export function makeLease(places: number, milliseconds: number): Lease {
+export function makeStallTolerantLimit(places: number, milliseconds: number): StallTolerantLimit {
   const limit = pLimit(places);
   let late = 0;
   let slowest: number | undefined;
   const overdue = async (host: Host, signal: AbortSignal): Promise<true> => {
     let seen = host.signs;
-    await sleep(leaseOf(milliseconds, late, slowest), undefined, { signal });
+    await sleep(slotTimeOf(milliseconds, late, slowest), undefined, { signal });
     for (let extended = 0; extended < EXTENSIONS && host.signs !== seen; extended += 1) {
       seen = host.signs;
       await sleep(milliseconds, undefined, { signal });

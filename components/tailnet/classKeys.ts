@@ -83,7 +83,7 @@ function expiryOf({ generation, expires }: Life, days: number): number {
  * When the newest key of each class expires (ISO 8601), by description. Computed from the day in its name, because the
  * API's value is known only after the run that creates the key.
  */
-export function lapsesOf(keys: readonly WantedKey[]): Record<string, string> {
+export function expiriesOf(keys: readonly WantedKey[]): Record<string, string> {
   const newest = keys.filter(({ isNewest }) => isNewest);
   return Object.fromEntries(
     newest.map(({ class: name, generation, days }) => [

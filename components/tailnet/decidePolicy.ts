@@ -18,10 +18,10 @@ export interface PolicyQuestion {
   /** What to do with a policy that this stack did not write. */
   readonly existing: "refuse" | "adopt" | "overwrite";
   /** State of the last finished run; null if unknown. */
-  readonly last: PolicyMemory | null;
+  readonly last: PolicyState | null;
 }
 
-export interface PolicyMemory {
+export interface PolicyState {
   /** `foreignDigest` of the policy as it was written. */
   readonly foreign: string;
   /** `formatDigest` of the base; null without one. */
@@ -29,13 +29,13 @@ export interface PolicyMemory {
 }
 
 export type PolicyDecision =
-  | { readonly kind: "in-order"; readonly memory: PolicyMemory; readonly notes: readonly string[] }
+  | { readonly kind: "in-order"; readonly memory: PolicyState; readonly notes: readonly string[] }
   | {
       readonly kind: "write";
       readonly text: string;
       /** False: the API refuses unless the tailnet's policy is still the default one. */
       readonly overwrite: boolean;
-      readonly memory: PolicyMemory;
+      readonly memory: PolicyState;
       readonly notes: readonly string[];
     }
   /** Nothing is written; says why, and what to do. */

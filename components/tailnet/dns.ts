@@ -1,7 +1,7 @@
 /** The tailnet's DNS settings: differences from the wanted ones, and when they are written. Pure. */
 
 import { canonicalIPv6 } from "../../hosts/fields";
-import { type DnsSettings, type DnsMemory } from "../fleet/state/tailnet";
+import { type DnsSettings, type DnsState } from "../fleet/state/tailnet";
 
 
 /** A nameserver in the API's format. */
@@ -77,7 +77,7 @@ export interface DnsPlan {
   /** The resource keeps its inputs. */
   readonly isKept: boolean;
   /** State for the next run. */
-  readonly memory: DnsMemory;
+  readonly memory: DnsState;
 }
 
 /**
@@ -89,7 +89,7 @@ export interface DnsPlan {
 export function planDns(
   wish: DnsSettings,
   live: LiveDns | null,
-  last: DnsMemory | null,
+  last: DnsState | null,
   now: string,
 ): DnsPlan {
   const isEdited = live !== null && dnsDifferences(wish, live).length > 0;

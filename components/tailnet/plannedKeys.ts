@@ -1,6 +1,6 @@
 /** Decides which keys a run registers: those that are needed now, and those whose removal would be a change. */
 
-import { type TailnetMemory } from "../fleet/state/tailnet";
+import { type TailnetState } from "../fleet/state/tailnet";
 import { type PolicyDecision } from "./decidePolicy";
 import { readLeniently } from "./hujson";
 import { type Survey } from "./survey";
@@ -8,7 +8,7 @@ import { type Survey } from "./survey";
 
 
 /** Resources of the last finished run at the API, described. Deleting or changing them needs credentials. */
-export function madeAtApi({ joinKeys, classKeys, policy, dns }: TailnetMemory): string[] {
+export function madeAtApi({ joinKeys, classKeys, policy, dns }: TailnetState): string[] {
   const keys = joinKeys.length + classKeys.length;
   return [
     ...(policy === null ? [] : ["the policy"]),

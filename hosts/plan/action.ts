@@ -1,6 +1,6 @@
 /** Whether a host is deployed, and why (or why not). */
 
-import { type Fleet, type Host, isLoopback, isManaged } from "../checkedInventory";
+import { type CheckedInventory, type Host, isLoopback, isManaged } from "../checkedInventory";
 import { quote } from "../finding";
 import { deadWord, isGoneWord } from "../status";
 import { type Action, type HostPlan } from "./types";
@@ -11,7 +11,7 @@ export interface Decision {
 }
 
 /** @param controller the host on which the program runs, if it is one of the fleet's */
-export function decideAction(name: string, fleet: Fleet, controller: string | undefined): Decision {
+export function decideAction(name: string, fleet: CheckedInventory, controller: string | undefined): Decision {
   const errors = fleet.refused.get(name);
   if (errors) return { action: "refused", reason: errors.join("; ") };
   const host = fleet.hosts.get(name);

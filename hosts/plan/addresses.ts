@@ -2,7 +2,7 @@
 
 import { BlockList, isIP } from "node:net";
 import { isTailnetIPv4, isTailnetIPv6 } from "../fields";
-import { type Fleet, type Host, isListed, isLoopback } from "../checkedInventory";
+import { type CheckedInventory, type Host, isListed, isLoopback } from "../checkedInventory";
 import { findProvider } from "../providers";
 import { type Addresses, type PlannedPath, type PathKind, type NodePaths } from "./types";
 
@@ -21,7 +21,7 @@ export function relayReason(host: Host): string | null {
 }
 
 /** Names and addresses that several hosts share for SSH. These are gateways, which forward no other port to the hosts. */
-export function sharedSshHosts(fleet: Pick<Fleet, "hosts">): ReadonlySet<string> {
+export function sharedSshHosts(fleet: Pick<CheckedInventory, "hosts">): ReadonlySet<string> {
   const seen = new Set<string>();
   const shared = new Set<string>();
   for (const host of fleet.hosts.values()) {

@@ -1,7 +1,7 @@
 /** How the controller logs in to a host. */
 
 import { isHostAddress, isUserName } from "../fields";
-import { type Fleet, type Host } from "../checkedInventory";
+import { type CheckedInventory, type Host } from "../checkedInventory";
 import { type Connection, type Jump } from "./types";
 
 /** Reads `user@host[:port]` (IPv6 in brackets); undefined for other texts. */
@@ -18,7 +18,7 @@ export function parseJumpAddress(
 }
 
 /** A host name in the file takes precedence over an address; undefined if `ssh_jump` is neither. */
-export function findJump(host: Host, fleet: Pick<Fleet, "hosts">): Jump | undefined {
+export function findJump(host: Host, fleet: Pick<CheckedInventory, "hosts">): Jump | undefined {
   const text = host.ssh.jump;
   if (text === null) return undefined;
   const named = fleet.hosts.get(text);
@@ -30,7 +30,7 @@ export function findJump(host: Host, fleet: Pick<Fleet, "hosts">): Jump | undefi
   return address && { name: null, ...address, keyPath: host.ssh.keyPath, hostKey: null };
 }
 
-export function planConnection(host: Host, fleet: Pick<Fleet, "hosts">): Connection {
+export function planConnection(host: Host, fleet: Pick<CheckedInventory, "hosts">): Connection {
   const { host: address, port, user, keyPath, hostKey } = host.ssh;
   return { host: address, port, user, keyPath, hostKey, jump: findJump(host, fleet) ?? null };
 }

@@ -1,6 +1,6 @@
 /** Decides which node may lead. If two had the role, both would lead permanently. */
 
-import { type Fleet, type Host } from "../checkedInventory";
+import { type CheckedInventory, type Host } from "../checkedInventory";
 import { isRelayed } from "./addresses";
 
 export interface Leader {
@@ -14,7 +14,7 @@ export interface Leader {
  * @returns null if no deployed host has `role: coordinator`
  */
 export function planLeader(
-  fleet: Pick<Fleet, "preferredLeader" | "eloCoordinator">,
+  fleet: Pick<CheckedInventory, "preferredLeader" | "eloCoordinator">,
   deployed: readonly Host[],
   voters: readonly string[],
 ): Leader | null {

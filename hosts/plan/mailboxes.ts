@@ -1,7 +1,7 @@
 /** Chooses the relays over which others reach a node without another path. */
 
 /** Two, so that one may fail; more would only cost connections. */
-const MOST = 2;
+const MAX_MAILBOXES = 2;
 
 /** What passes the streams on where the path forwarders do not. */
 export interface Broker {
@@ -38,12 +38,12 @@ export function chooseMailboxes(
   const [first, ...others] = order;
   if (first === undefined) return [];
   const apart = others.find((node) => providerOf(node) !== providerOf(first));
-  const second = named >= MOST ? others[0] : (apart ?? others[0]);
+  const second = named >= MAX_MAILBOXES ? others[0] : (apart ?? others[0]);
   return second === undefined ? [first] : [first, second];
 }
 
 /** The user's own broker comes first; a relay of the fleet's takes over where it fails. */
 export function withBroker(broker: Broker | null, mailboxes: readonly string[]): string[] {
   if (broker === null || broker.isOnRelays) return [...mailboxes];
-  return [brokerName(broker), ...mailboxes].slice(0, MOST);
+  return [brokerName(broker), ...mailboxes].slice(0, MAX_MAILBOXES);
 }

@@ -1,6 +1,6 @@
 /** Paths to each host: addresses of the inventory, and paths that this stack creates. */
 
-import { type Fleet, type Host } from "../checkedInventory";
+import { type CheckedInventory, type Host } from "../checkedInventory";
 import { tunnelHostname, type TunnelNaming, whyUnusable } from "./tunnelNames";
 import { addressesOf, isRoutable, NO_PATHS, sharedSshHosts } from "./addresses";
 import { type PlannedPath, type PathKind, type NodePaths } from "./types";
@@ -18,7 +18,7 @@ export class PathsByNode {
   private readonly paths: ReadonlyMap<string, NodePaths>;
 
   constructor(
-    private readonly fleet: Fleet,
+    private readonly fleet: CheckedInventory,
     private readonly deployed: readonly Host[],
     private readonly created: CreatedPaths,
   ) {

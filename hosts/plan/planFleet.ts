@@ -1,6 +1,6 @@
 /** Decides what is done with every host. Pure; the order of the file makes no difference. */
 
-import { type Fleet, type Host, isManaged } from "../checkedInventory";
+import { type CheckedInventory, type Host, isManaged } from "../checkedInventory";
 import { isGoneWord } from "../status";
 import { decideAction, type Decision } from "./action";
 import {
@@ -52,7 +52,7 @@ export interface PlanOptions {
  */
 export const MAX_REPLICAS = 25;
 
-export function planFleet(fleet: Fleet, options: PlanOptions = {}): FleetPlan {
+export function planFleet(fleet: CheckedInventory, options: PlanOptions = {}): FleetPlan {
   const names = [...fleet.names].sort();
   const decisions = new Map(
     names.map((name) => [name, decideAction(name, fleet, options.controller)]),
@@ -114,7 +114,7 @@ function planRelays(
 }
 
 interface Context {
-  readonly fleet: Fleet;
+  readonly fleet: CheckedInventory;
   readonly voters: FleetPlan["voters"];
   readonly relays: readonly string[];
   readonly ways: PathsByNode;

@@ -1,6 +1,6 @@
 /** Declared voters, effective voters, and the margin to the quorum. */
 
-import { type Fleet } from "../checkedInventory";
+import { type CheckedInventory } from "../checkedInventory";
 import { type Decision } from "./action";
 import { type VoterPlan } from "./types";
 
@@ -10,7 +10,7 @@ export function quorumOf(declared: number): number {
 }
 
 /** `p2p_voters` without duplicates, sorted; if the key is absent, hosts with the old `p2p_voter: true`. */
-export function declaredVoters(fleet: Pick<Fleet, "voters" | "hosts">): string[] {
+export function declaredVoters(fleet: Pick<CheckedInventory, "voters" | "hosts">): string[] {
   const declared =
     fleet.voters?.map((voter) => voter.node) ??
     [...fleet.hosts.values()].filter((host) => host.voterFlag).map((host) => host.name);
@@ -33,7 +33,7 @@ function rejection(
 
 /** @param isReachable whether others can reach a deployed host */
 export function planVoters(
-  fleet: Fleet,
+  fleet: CheckedInventory,
   decisions: ReadonlyMap<string, Decision>,
   isReachable: (node: string) => boolean,
 ): VoterPlan {

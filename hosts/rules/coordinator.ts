@@ -1,12 +1,12 @@
 /** Rules about the leader. */
 
-import { type Fleet, type Host } from "../checkedInventory";
+import { type CheckedInventory, type Host } from "../checkedInventory";
 import { quote, type Report } from "../finding";
 import { isRelayed } from "../plan/addresses";
 import { planLeader } from "../plan/leader";
 import { type FleetPlan } from "../plan/types";
 
-export function coordinatorRules(fleet: Fleet, plan: FleetPlan): Report[] {
+export function coordinatorRules(fleet: CheckedInventory, plan: FleetPlan): Report[] {
   const candidates = [...fleet.hosts.values()].filter((host) => host.role === "coordinator");
   const relayed = candidates.filter(
     (host) => isRelayed(host) && plan.hosts.get(host.name)?.action === "deploy",
@@ -34,7 +34,7 @@ export function coordinatorRules(fleet: Fleet, plan: FleetPlan): Report[] {
 }
 
 /** Reports, for every other host with the role, which host leads instead and why, and whether the leader can get the lease. */
-function secondRules(fleet: Fleet, candidates: readonly Host[], plan: FleetPlan): Report[] {
+function secondRules(fleet: CheckedInventory, candidates: readonly Host[], plan: FleetPlan): Report[] {
   const able = candidates.filter(
     (host) => !isRelayed(host) && plan.hosts.get(host.name)?.action === "deploy",
   );

@@ -1,6 +1,6 @@
 /** Rules about hosts, about the whole file, and about the plan. Each is a function that returns reports. */
 
-import { type Fleet } from "../checkedInventory";
+import { type CheckedInventory } from "../checkedInventory";
 import { type Report } from "../finding";
 import { type FleetPlan } from "../plan/types";
 import { type ReadFleet, type ReadHost } from "../unvalidated";
@@ -30,7 +30,7 @@ export function fleetRules(fleet: ReadFleet): Report[] {
 
 /** Rules about the plan. */
 export function planRules(
-  fleet: Fleet,
+  fleet: CheckedInventory,
   read: ReadFleet,
   plan: FleetPlan,
   options: PlanOptions = {},

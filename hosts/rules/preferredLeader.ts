@@ -1,6 +1,6 @@
 /** Rules about the top-level `preferred_leader`. */
 
-import { type Fleet } from "../checkedInventory";
+import { type CheckedInventory } from "../checkedInventory";
 import { cite, quote, type Report } from "../finding";
 import { relayReason } from "../plan/addresses";
 import { type FleetPlan } from "../plan/types";
@@ -11,7 +11,7 @@ export interface Obstacle {
 }
 
 /** Why a host could not lead even with `role: coordinator`; undefined if it could. */
-export function whyCannotLead(name: string, fleet: Fleet, plan: FleetPlan): Obstacle | undefined {
+export function whyCannotLead(name: string, fleet: CheckedInventory, plan: FleetPlan): Obstacle | undefined {
   const planned = plan.hosts.get(name);
   const host = fleet.hosts.get(name);
   if (!planned) {
@@ -35,7 +35,7 @@ export function whyCannotLead(name: string, fleet: Fleet, plan: FleetPlan): Obst
     : { reason: "it is not a voter", remedy: "list it in p2p_voters, or name a voter" };
 }
 
-export function preferredLeaderRules(fleet: Fleet, plan: FleetPlan): Report[] {
+export function preferredLeaderRules(fleet: CheckedInventory, plan: FleetPlan): Report[] {
   const { preferredLeader: preferred, eloCoordinator: elo } = fleet;
   if (preferred === undefined) return [];
   if (preferred !== plan.coordinator) return [overruled(preferred, fleet, plan)];
@@ -50,7 +50,7 @@ export function preferredLeaderRules(fleet: Fleet, plan: FleetPlan): Report[] {
   ];
 }
 
-function overruled(preferred: string, fleet: Fleet, plan: FleetPlan): Report {
+function overruled(preferred: string, fleet: CheckedInventory, plan: FleetPlan): Report {
   const { reason, remedy } = whyCannotLead(preferred, fleet, plan) ?? {
     reason: "it does not have role: coordinator",
     remedy: `fleet leader ${preferred} --write gives it that role`,

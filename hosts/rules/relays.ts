@@ -1,11 +1,11 @@
 /** Rules about relays and the hosts that depend on them. */
 
-import { type Fleet } from "../checkedInventory";
+import { type CheckedInventory } from "../checkedInventory";
 import { cite, quote, type Report } from "../finding";
 import { isPrivate, isRelayed } from "../plan/addresses";
 import { type DeployHostPlan, type FleetPlan } from "../plan/types";
 
-export function relayRules(fleet: Fleet, plan: FleetPlan): Report[] {
+export function relayRules(fleet: CheckedInventory, plan: FleetPlan): Report[] {
   const deployed = [...plan.hosts.values()].filter((host) => host.action === "deploy");
   return [
     ...deployed.flatMap((host) => targetRules(host, fleet, plan)),
@@ -14,7 +14,7 @@ export function relayRules(fleet: Fleet, plan: FleetPlan): Report[] {
   ];
 }
 
-function targetRules(plan: DeployHostPlan, fleet: Fleet, fleetPlan: FleetPlan): Report[] {
+function targetRules(plan: DeployHostPlan, fleet: CheckedInventory, fleetPlan: FleetPlan): Report[] {
   const host = fleet.hosts.get(plan.name);
   if (!host) return [];
   const faults = host.relayTargets.flatMap(({ key, node }) => {
@@ -49,7 +49,7 @@ function usable(plan: FleetPlan): { hint?: string } {
   return { hint: `relays of this fleet: ${plan.relays.slice(0, 5).join(", ")}` };
 }
 
-function unusable(node: string, fleet: Fleet, plan: FleetPlan): string | undefined {
+function unusable(node: string, fleet: CheckedInventory, plan: FleetPlan): string | undefined {
   if (plan.relays.includes(node)) return undefined;
   const host = fleet.hosts.get(node);
   const decision = plan.hosts.get(node);
@@ -89,7 +89,7 @@ function addressHint({ connection, networking }: DeployHostPlan): string {
 }
 
 /** Whether the plan's relays are hosts with `relay_capable`, not voters as a substitute. */
-function hasHub(fleet: Fleet, plan: FleetPlan): boolean {
+function hasHub(fleet: CheckedInventory, plan: FleetPlan): boolean {
   return plan.relays.some((name) => fleet.hosts.get(name)?.relayCapable);
 }
 

@@ -1,11 +1,11 @@
 /** Rules about voters and their quorum. */
 
-import { type Fleet } from "../checkedInventory";
+import { type CheckedInventory } from "../checkedInventory";
 import { cite, type Path, quote, type Report } from "../finding";
 import { isRelayed } from "../plan/addresses";
 import { type FleetPlan } from "../plan/types";
 
-export function voterRules(fleet: Fleet, plan: FleetPlan): Report[] {
+export function voterRules(fleet: CheckedInventory, plan: FleetPlan): Report[] {
   const placeOf = placesOf(fleet);
   return [
     ...duplicateVoters(fleet),
@@ -20,7 +20,7 @@ export function voterRules(fleet: Fleet, plan: FleetPlan): Report[] {
 type PlaceOf = (node: string) => Path;
 
 /** Position of a declared voter: its first entry, or its flag. */
-function placesOf(fleet: Fleet): PlaceOf {
+function placesOf(fleet: CheckedInventory): PlaceOf {
   const first = new Map<string, number>();
   for (const { node, index } of fleet.voters ?? []) {
     if (!first.has(node)) first.set(node, index);
@@ -31,7 +31,7 @@ function placesOf(fleet: Fleet): PlaceOf {
   };
 }
 
-function duplicateVoters(fleet: Fleet): Report[] {
+function duplicateVoters(fleet: CheckedInventory): Report[] {
   const seen = new Set<string>();
   return (fleet.voters ?? []).flatMap(({ node, index }) => {
     if (!seen.has(node)) {
@@ -48,7 +48,7 @@ function duplicateVoters(fleet: Fleet): Report[] {
   });
 }
 
-function rejectedVoters(fleet: Fleet, plan: FleetPlan, placeOf: PlaceOf): Report[] {
+function rejectedVoters(fleet: CheckedInventory, plan: FleetPlan, placeOf: PlaceOf): Report[] {
   return plan.voters.rejected.map(({ node, reason }): Report => {
     const path = placeOf(node);
     const counts = "it stays in the declared number, so it counts against the quorum";
@@ -61,7 +61,7 @@ function rejectedVoters(fleet: Fleet, plan: FleetPlan, placeOf: PlaceOf): Report
   });
 }
 
-function weakVoters(fleet: Fleet, plan: FleetPlan, placeOf: PlaceOf): Report[] {
+function weakVoters(fleet: CheckedInventory, plan: FleetPlan, placeOf: PlaceOf): Report[] {
   return plan.voters.effective.flatMap((node) => {
     const host = fleet.hosts.get(node);
     if (!host) return [];
@@ -76,7 +76,7 @@ function weakVoters(fleet: Fleet, plan: FleetPlan, placeOf: PlaceOf): Report[] {
   });
 }
 
-function legacyVoters(fleet: Fleet, plan: FleetPlan): Report[] {
+function legacyVoters(fleet: CheckedInventory, plan: FleetPlan): Report[] {
   const [first] = plan.voters.declared;
   if (fleet.voters !== undefined || first === undefined) return [];
   return [
@@ -94,7 +94,7 @@ function list(names: readonly string[]): string {
   return `[${shown.join(", ")}${names.length > 25 ? ", …" : ""}]`;
 }
 
-function quorumRules(fleet: Fleet, plan: FleetPlan): Report[] {
+function quorumRules(fleet: CheckedInventory, plan: FleetPlan): Report[] {
   const { declared, effective, quorum, margin } = plan.voters;
   const path = fleet.voters === undefined ? [] : ["p2p_voters"];
   const atKey = true;
@@ -142,7 +142,7 @@ function quorumRules(fleet: Fleet, plan: FleetPlan): Report[] {
 }
 
 /** A node without peers waits until another node connects to it. */
-function peerRules(fleet: Fleet, plan: FleetPlan): Report[] {
+function peerRules(fleet: CheckedInventory, plan: FleetPlan): Report[] {
   const deployed = [...plan.hosts.values()].filter((host) => host.action === "deploy");
   if (deployed.length < 2 || deployed.some((host) => host.peerAddresses.length > 0)) return [];
   return [

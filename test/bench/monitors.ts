@@ -113,7 +113,7 @@ function writeConfiguration(folder: string, count: number, ports: Ports): void {
   const targets = renderTargets(inventory.plan, reach);
   const rules = renderRules({
     ...{ self: self.name, other: other?.name ?? null, standsBy: false, forwarded: true },
-    ...{ voters: inventory.plan.voters, runbook: "docs/runbook.md", lapses: {} },
+    ...{ voters: inventory.plan.voters, runbook: "docs/runbook.md", expiries: {} },
   });
   writeFileSync(
     join(folder, "prometheus.yml"),

@@ -6,14 +6,14 @@ import { tmpdir } from "node:os";
 import { join } from "node:path";
 import * as pulumi from "@pulumi/pulumi";
 import { writeNodeFolder } from "../../cli/nodeFolder";
-import { Fleet } from "../../cli/operate/hostSelection";
+import { HostSelection } from "../../cli/operate/hostSelection";
 import { findTargets } from "../../cli/remote/target";
 import { showHistory } from "../../cli/status/history";
 import { chooseHosts } from "../../cli/trust/choose";
 import { readConfig } from "../../components/fleet/resources/config";
 import { convergeFleet } from "../../components/fleet/resources/converge";
 import { textOf } from "../../components/fleet/resources/secretText";
-import { type Fleet as Hosts } from "../../hosts/checkedInventory";
+import { type HostSelection as Hosts } from "../../hosts/checkedInventory";
 import { loadInventory } from "../../hosts/inventory";
 import { type FleetPlan } from "../../hosts/plan/types";
 import { quietly, startStrictMocks } from "../components/mocks";
@@ -143,7 +143,7 @@ describe("commands that log in", () => {
 
   it.each<[string, (patterns: string[]) => readonly { name: string }[] | undefined]>([
     ["exec, logs and ssh", (patterns) => findTargets(patterns, { file })?.hosts],
-    ["restart, rollback and drain", (patterns) => Fleet.open(patterns, { file })?.chosen],
+    ["restart, rollback and drain", (patterns) => HostSelection.open(patterns, { file })?.chosen],
     ["trust", ([name = ""]) => chooseHosts(name === "*" ? [] : [name], name === "*", fleet, plan)],
   ])("%s refuse its name, and say that a pattern leaves it out", (_, choose) => {
     expect(() => choose(["studio"])).toThrow("studio is self-managed");

@@ -8,7 +8,7 @@ export type CheckedFacts = Pick<Facts, "checks" | "paths">;
 export type Seen = ReadonlyMap<string, CheckedFacts | undefined>;
 
 /** Something that has not carried a request for one host. */
-export interface Unproven extends Attempt {
+export interface OpenCheck extends Attempt {
   readonly kind: "path" | "relay" | "monitor" | "service";
   /** The path (`direct`, `tailscale`, `cloudflare`), the relay, the monitor's host, or the service. */
   readonly name: string;
@@ -23,15 +23,15 @@ type Reports = ReadonlyMap<string, ForwarderReport>;
 
 const RELAY = "relay:";
 const NOT_CONNECTED_YET = "not connected yet";
-const MOST_REPORTERS = 3;
+const MAX_REPORTERS = 3;
 
 /** What is known to fail. */
-export function failedChecks(seen: Seen): Unproven[] {
-  return unprovenChecks(seen).filter(({ state }) => state === "fails");
+export function failedChecks(seen: Seen): OpenCheck[] {
+  return openChecks(seen).filter(({ state }) => state === "fails");
 }
 
 /** What fails, and what has not been tried yet. */
-export function unprovenChecks(seen: Seen): Unproven[] {
+export function openChecks(seen: Seen): OpenCheck[] {
   const reports = new Map(
     [...seen].flatMap(([host, facts]) => {
       const report = facts?.checks?.forwarder;
@@ -48,7 +48,7 @@ export function unprovenChecks(seen: Seen): Unproven[] {
   ];
 }
 
-function silentServices(seen: Seen): Unproven[] {
+function silentServices(seen: Seen): OpenCheck[] {
   return [...seen].flatMap(([host, facts]) => {
     const { forwarder = null, monitor = null } = facts?.checks ?? {};
     const services = {
@@ -56,7 +56,7 @@ function silentServices(seen: Seen): Unproven[] {
       Prometheus: monitor && "silent" in monitor ? monitor.silent : null,
       Alertmanager: monitor && "alertmanager" in monitor ? monitor.alertmanager : null,
     };
-    return Object.entries(services).flatMap(([name, attempt]): Unproven[] =>
+    return Object.entries(services).flatMap(([name, attempt]): OpenCheck[] =>
       attempt
         ? [{ kind: "service", name, host, direction: "to", reporters: [host], ...attempt }]
         : [],
@@ -64,9 +64,9 @@ function silentServices(seen: Seen): Unproven[] {
   });
 }
 
-function relayLinks(reports: Reports): Unproven[] {
+function relayLinks(reports: Reports): OpenCheck[] {
   return [...reports].flatMap(([host, { relays }]) =>
-    Object.entries(relays).flatMap(([name, reason]): Unproven[] => {
+    Object.entries(relays).flatMap(([name, reason]): OpenCheck[] => {
       if (reason === null) return [];
       const state = reason === NOT_CONNECTED_YET ? "untried" : "fails";
       return [{ kind: "relay", name, host, direction: "from", reporters: [host], state, reason }];
@@ -74,7 +74,7 @@ function relayLinks(reports: Reports): Unproven[] {
   );
 }
 
-function monitors(seen: Seen): Unproven[] {
+function monitors(seen: Seen): OpenCheck[] {
   return [...seen].flatMap(([name, facts]) => {
     const monitor = facts?.checks?.monitor;
     if (!monitor || "silent" in monitor) return [];
@@ -82,7 +82,7 @@ function monitors(seen: Seen): Unproven[] {
       peers
         // An unreachable host is reported as such.
         .filter((host) => seen.get(host) !== undefined)
-        .map((host): Unproven => {
+        .map((host): OpenCheck => {
           return { kind: "monitor", name, host, direction: "to", reporters: [name], state, reason };
         }),
     );
@@ -118,21 +118,21 @@ class PathReports {
   }
 
   /** Paths on which nobody reaches a host. */
-  inbound(): Unproven[] {
-    return [...this.doubted.values()].flatMap((one): Unproven[] => {
+  inbound(): OpenCheck[] {
+    return [...this.doubted.values()].flatMap((one): OpenCheck[] => {
       const { peer: host, path } = one;
       if (this.working.has(one) || !this.reports.has(host) || this.lacksRelay(host, path))
         return [];
       const attempts = [...one.attempts].filter(([reporter]) => this.canUse(reporter, path));
       const [, attempt] = attempts.find(([, { state }]) => state === "fails") ?? attempts[0] ?? [];
       if (attempt === undefined) return [];
-      const reporters = attempts.slice(0, MOST_REPORTERS).map(([reporter]) => reporter);
-      return [{ ...subjectOf(path), host, direction: "to", reporters, ...attempt }];
+      const reporters = attempts.slice(0, MAX_REPORTERS).map(([reporter]) => reporter);
+      return [{ ...kindAndName(path), host, direction: "to", reporters, ...attempt }];
     });
   }
 
   /** Paths on which a host reaches nobody, although the other end is in order. */
-  outbound(seen: Seen): Unproven[] {
+  outbound(seen: Seen): OpenCheck[] {
     return [...this.reports].flatMap(([host, { problems, working }]) => {
       const isInOrder = (peer: string, path: string): boolean => {
         if (seen.has(peer)) return this.works(peer, path);
@@ -140,13 +140,13 @@ class PathReports {
         const other = seen.get(host)?.paths?.watched[peer];
         return other !== undefined && other.up.length > 0 && other.folder === undefined;
       };
-      const found = new Map<string, Unproven>();
+      const found = new Map<string, OpenCheck>();
       for (const { path, peers, state, reason } of problems) {
         if (working[path] || path.startsWith(RELAY) || !this.canUse(host, path)) continue;
         if (!this.works(host, path) || !peers.some((peer) => isInOrder(peer, path))) continue;
         if (found.get(path)?.state === "fails") continue;
         const reporters = [host];
-        found.set(path, { ...subjectOf(path), host, direction: "from", reporters, state, reason });
+        found.set(path, { ...kindAndName(path), host, direction: "from", reporters, state, reason });
       }
       return [...found.values()];
     });
@@ -177,7 +177,7 @@ function hasReached(host: string, report: ForwarderReport, one: Doubted): boolea
   return report.peers === null || report.peers.includes(peer);
 }
 
-function subjectOf(path: string): Pick<Unproven, "kind" | "name"> {
+function kindAndName(path: string): Pick<OpenCheck, "kind" | "name"> {
   return path.startsWith(RELAY)
     ? { kind: "relay", name: path.slice(RELAY.length) }
     : { kind: "path", name: path };

@@ -2,7 +2,7 @@
 
 import { groupBy } from "../report/groupBy";
 import { hostList } from "../report/hostList";
-import { type Unproven } from "./judge";
+import { type OpenCheck } from "./judge";
 
 export type Cause =
   | "login refused"
@@ -16,7 +16,7 @@ export type Cause =
   | "failed";
 
 /** One failure with all hosts that have it. */
-export interface FailedCheck extends Pick<Unproven, "kind" | "name" | "direction" | "reason"> {
+export interface FailedCheck extends Pick<OpenCheck, "kind" | "name" | "direction" | "reason"> {
   readonly cause: Cause;
   readonly hosts: readonly string[];
 }
@@ -34,7 +34,7 @@ const CAUSES: readonly (readonly [Cause, RegExp])[] = [
   ["timed out", /within [\d.]+ s|timed out|timeout|deadline exceeded|nothing was heard/i],
 ];
 
-export function causeOf(check: Pick<Unproven, "kind" | "name" | "state" | "reason">): Cause {
+export function causeOf(check: Pick<OpenCheck, "kind" | "name" | "state" | "reason">): Cause {
   const { kind, name, state, reason } = check;
   // Both hosts answer over SSH, so something drops the packets.
   if (kind === "path" && name === "direct" && reason.startsWith("no connection within"))
@@ -43,10 +43,10 @@ export function causeOf(check: Pick<Unproven, "kind" | "name" | "state" | "reaso
   return cause ?? (state === "untried" ? "not tried" : "failed");
 }
 
-export function groupChecks(checks: readonly Unproven[]): FailedCheck[] {
-  const keyOf = (check: Unproven): string =>
+export function groupChecks(checks: readonly OpenCheck[]): FailedCheck[] {
+  const keyOf = (check: OpenCheck): string =>
     [check.kind, check.name, check.direction, causeOf(check)].join(" ");
-  const order = (check: Unproven): string => `${keyOf(check)} ${check.host}`;
+  const order = (check: OpenCheck): string => `${keyOf(check)} ${check.host}`;
   const sorted = [...checks].sort((a, b) => (order(a) < order(b) ? -1 : 1));
   return groupBy(sorted, keyOf, ([first], members) => {
     const { kind, name, direction, reason } = first;
@@ -69,13 +69,13 @@ export function summarizeChecks(checks: readonly FailedCheck[]): string | undefi
 }
 
 /** What `up` is waiting for, for its progress line. */
-export function waitsOf(open: readonly Unproven[]): { what: string; hosts: string[] }[] {
+export function waitsOf(open: readonly OpenCheck[]): { what: string; hosts: string[] }[] {
   return groupBy(open, titleOf, ([first], members) => ({
     what: titleOf(first),
     hosts: [...new Set(members.map(({ host }) => host))],
   }));
 }
 
-function titleOf({ kind, name }: Pick<Unproven, "kind" | "name">): string {
+function titleOf({ kind, name }: Pick<OpenCheck, "kind" | "name">): string {
   return kind === "service" ? name : `${kind} ${name}`;
 }

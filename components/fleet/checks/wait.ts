@@ -1,10 +1,10 @@
 /** Asks hosts again until every path, relay and monitor has carried a request, or has had its time. */
 
-import { type CheckedFacts, type Seen, type Unproven, unprovenChecks } from "./judge";
+import { type CheckedFacts, type Seen, type OpenCheck, openChecks } from "./judge";
 
 /** Seconds for a failure that the run has not touched: enough for one more attempt at a relay. */
 const RETRY_SECONDS = 6;
-const LONGEST_PAUSE_SECONDS = 5;
+const MAX_PAUSE_SECONDS = 5;
 
 export interface CheckRun {
   /** Facts from before the run. */
@@ -25,20 +25,20 @@ export interface CheckEffects {
   readonly sleep: (seconds: number) => Promise<void>;
   /** Seconds on a steady clock. */
   readonly now: () => number;
-  readonly onWait: (open: readonly Unproven[]) => void;
+  readonly onWait: (open: readonly OpenCheck[]) => void;
 }
 
-const keyOf = ({ kind, name, host }: Unproven): string => `${kind} ${name} ${host}`;
+const keyOf = ({ kind, name, host }: OpenCheck): string => `${kind} ${name} ${host}`;
 
 /** Asks nobody if the run has changed nothing and everything works. @returns what still has carried no request */
-export async function awaitChecks(run: CheckRun, effects: CheckEffects): Promise<Unproven[]> {
+export async function awaitChecks(run: CheckRun, effects: CheckEffects): Promise<OpenCheck[]> {
   const { settled, touched, seconds } = run;
   const seen = new Map(run.seen);
   const unasked = new Set(run.outdated);
-  const judge = () => unprovenChecks(seen).filter(({ host }) => settled.has(host));
+  const judge = () => openChecks(seen).filter(({ host }) => settled.has(host));
   let open = judge();
   const failedBefore = new Set(open.filter(({ state }) => state === "fails").map(keyOf));
-  const mayRecover = (check: Unproven): boolean => {
+  const mayRecover = (check: OpenCheck): boolean => {
     if (check.state === "untried") return true;
     // A relay that is down, or that the run could not set up.
     if (seen.has(check.name) && check.kind === "relay" && !settled.has(check.name)) return false;
@@ -47,11 +47,11 @@ export async function awaitChecks(run: CheckRun, effects: CheckEffects): Promise
   };
   const began = effects.now();
   for (let round = 0; unasked.size > 0 || open.length > 0; round++) {
-    const patience = open.some(mayRecover) ? seconds : Math.min(seconds, RETRY_SECONDS);
-    const left = patience - (effects.now() - began);
+    const timeout = open.some(mayRecover) ? seconds : Math.min(seconds, RETRY_SECONDS);
+    const left = timeout - (effects.now() - began);
     if (round > 0 && left <= 0) break;
     effects.onWait(open);
-    if (round > 0) await effects.sleep(Math.min(round, LONGEST_PAUSE_SECONDS, left));
+    if (round > 0) await effects.sleep(Math.min(round, MAX_PAUSE_SECONDS, left));
     const hosts = new Set([...unasked, ...open.flatMap(({ reporters }) => reporters)]);
     for (const [host, facts] of await effects.ask([...hosts])) {
       seen.set(host, facts);
@@ -62,7 +62,7 @@ export async function awaitChecks(run: CheckRun, effects: CheckEffects): Promise
   return [...open, ...[...unasked].filter((host) => settled.has(host)).map(notAsked)];
 }
 
-function notAsked(host: string): Unproven {
+function notAsked(host: string): OpenCheck {
   const reason = "no answer after the run, so the host was not checked";
   const reporters = [host];
   return { kind: "service", name: "SSH", host, direction: "to", reporters, state: "fails", reason };

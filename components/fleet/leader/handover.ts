@@ -1,6 +1,6 @@
 /** Whether a run moves the leader, and which hosts must wait for each other. Pure. */
 
-import { type Work } from "../commandDecision";
+import { type CommandDecision } from "../commandDecision";
 import { leads, leadsUnseen } from "./leadership";
 import { isAlive, isSilent } from "../quorum";
 import { type Facts } from "../../host/facts";
@@ -11,7 +11,7 @@ export interface HandoverHost {
   readonly name: string;
   readonly facts: Facts | undefined;
   /** The work of its `activate`. */
-  readonly work: Work;
+  readonly work: CommandDecision;
   /** Our software is to be removed from it. */
   readonly isLeaving: boolean;
 }

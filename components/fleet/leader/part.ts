@@ -8,7 +8,7 @@ import { BASE, VENV_PYTHON } from "../../host/names";
 import { onePythonFile } from "../../host/onePythonFile";
 import { type HostPart, type ManagedFile } from "../../host/spec";
 import { NODES } from "../../host/forwarderNames";
-import { type LeaderMemory } from "../state/leader";
+import { type LeaderState } from "../state/leader";
 
 const STARTER = `${BASE}/paths/leader-start.py`;
 export const FORWARDER_STATE = `${BASE}/paths/state`;
@@ -27,7 +27,7 @@ export function starterProgram(): string {
 }
 
 /** @param hasCopy whether the stack manages the daemon's copy of the inventory */
-export function leaderPart(host: DeployHostPlan, memory: LeaderMemory, hasCopy: boolean): HostPart {
+export function leaderPart(host: DeployHostPlan, memory: LeaderState, hasCopy: boolean): HostPart {
   const { node } = memory;
   const copy = hasCopy ? `${host.aiServicePath}/config/distributed_hosts.yaml` : "";
   return {
@@ -51,7 +51,7 @@ function starterFile(): ManagedFile {
   return { path: STARTER, staged: true, digest, mode: "0644", owner: "root" };
 }
 
-function formerLeadersFile(host: DeployHostPlan, { movedFrom }: LeaderMemory): ManagedFile[] {
+function formerLeadersFile(host: DeployHostPlan, { movedFrom }: LeaderState): ManagedFile[] {
   const text = movedFrom
     .filter(({ stepsDown }) => !stepsDown || !host.forwarded)
     .map((former) => `${former.host}\n`)

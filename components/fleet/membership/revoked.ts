@@ -3,7 +3,7 @@
 import { isGone } from "../../../hosts/plan/action";
 import { type HostPlan } from "../../../hosts/plan/types";
 import { matchesLimit } from "../limit";
-import { type Work } from "../commandDecision";
+import { type CommandDecision } from "../commandDecision";
 
 /** `later`: this run has to leave the host alone. */
 export type Revocation = "now" | "later" | "no";
@@ -13,7 +13,7 @@ export interface Departure {
   /** undefined: it was dropped from the inventory. */
   readonly host: HostPlan | undefined;
   /** What became of its removal; undefined where none is tried. */
-  readonly removal: Work | undefined;
+  readonly removal: CommandDecision | undefined;
   /** It is retired, and this run has not found it clean. */
   readonly mayStillRun: boolean;
 }

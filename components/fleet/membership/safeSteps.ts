@@ -4,7 +4,7 @@ import { leaderList } from "./lease";
 import { planVoterChange, type Running, type Wanted } from "./voterChange";
 
 /** Bounds the search, which only grows large where there is no answer. */
-const MOST_TRIES = 2000;
+const MAX_TRIES = 2000;
 
 /**
  * @param wanted with the former voters' entries in the file, and every reachable host changeable
@@ -15,7 +15,7 @@ export function safeSteps(running: Running, wanted: Wanted): string[][] | undefi
   let tries = 0;
   const search = (from: Running): string[][] | undefined => {
     for (const voters of candidates(leaderList(from), wanted.voters)) {
-      if (seen.has(voters.join()) || ++tries > MOST_TRIES) continue;
+      if (seen.has(voters.join()) || ++tries > MAX_TRIES) continue;
       const step = withVoters(wanted, voters);
       const change = planVoterChange(from, step);
       if (change.kind === "unsafe") continue;

@@ -173,7 +173,7 @@ export function makeRecap(input: RecapInput): Recap {
 }
 
 /** Longest value that is printed; the stack's outputs have all hosts. */
-const LONGEST_LIMIT = 300;
+const MAX_LIMIT_LENGTH = 300;
 
 /** Commands for working with the stack. */
 export interface RetryWith {
@@ -190,7 +190,7 @@ export function retryCommand(
   { up, outputs }: RetryWith = PLAIN,
 ): string | null {
   if (retry === null) return null;
-  return retry.length <= LONGEST_LIMIT || outputs === null
+  return retry.length <= MAX_LIMIT_LENGTH || outputs === null
     ? `P2P_LIMIT=${quoted(retry)} ${up}`
     : // `&&`, because `up` with an empty limit, after a failed first command, would mean every host.
       `limit=$(${outputs} --format retry) && P2P_LIMIT="$limit" ${up}`;

@@ -3,7 +3,7 @@
 import { type Facts } from "../../host/facts";
 import { hostList } from "./hostList";
 
-const MOST_NAMES = 12;
+const MAX_NAMES = 12;
 
 /** Nodes that get nothing from this host's queue, and how to change that; null where there are none. */
 export function refusalOf({
@@ -14,7 +14,7 @@ export function refusalOf({
   if (first === undefined) return null;
   const entry = `${first}: { ssh_host: ADDRESS, p2p_enabled: false }`;
   return (
-    `it leads, and its queue gives no work to ${hostList(refusedWork, MOST_NAMES)}: not in the inventory when this daemon started. ` +
+    `it leads, and its queue gives no work to ${hostList(refusedWork, MAX_NAMES)}: not in the inventory when this daemon started. ` +
     `Add whoever is still missing there (\`${entry}\` where somebody else deploys it), run up, and restart this daemon ` +
     `(\`fleet restart ${node}\`)`
   );

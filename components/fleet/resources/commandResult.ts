@@ -1,17 +1,17 @@
 /** How a command ended, so that the program can decide what to register next. */
 
 import * as pulumi from "@pulumi/pulumi";
-import { LONGEST_COMMAND_MS, type PhaseEnding } from "../../host/runPhase";
+import { MAX_COMMAND_MS, type PhaseResult } from "../../host/runPhase";
 
-export type Ending =
+export type CommandResult =
   /** Nothing was run: there was no work, it has to wait, the command before it was lost, or this is a preview. */
   | { readonly kind: "not run" }
   /** `--target` excluded the command, so its outputs are missing or those of an earlier run. */
   | { readonly kind: "left out" }
-  | PhaseEnding;
+  | PhaseResult;
 
 /** More than the API timeout of the providers (a minute). */
-const LONGEST_ANSWER_MS = 120_000;
+const MAX_ANSWER_MS = 120_000;
 
 /**
  * The value of an output, without its secret mark; undefined if it is unknown (in a preview), was lost with its
@@ -19,7 +19,7 @@ const LONGEST_ANSWER_MS = 120_000;
  */
 export async function valueOf<T>(
   output: pulumi.Output<T>,
-  milliseconds = LONGEST_ANSWER_MS,
+  milliseconds = MAX_ANSWER_MS,
 ): Promise<T | undefined> {
   const inner = pulumi.unsecret(output) as unknown as {
     promise(): Promise<T | undefined>;
@@ -49,14 +49,14 @@ export interface CommandOutputs {
 export async function acceptedInput(
   { stdin, stdout }: CommandOutputs,
   asked: pulumi.Input<string>,
-): Promise<string | Ending> {
+): Promise<string | CommandResult> {
   // The output of an excluded new command is known to be empty; that of a refused command is unknown.
   const text = await valueOf(
     stdout.apply((said) => said ?? null),
-    LONGEST_COMMAND_MS,
+    MAX_COMMAND_MS,
   );
   if (text === undefined) return { kind: "lost", why: "the engine did not accept the command" };
-  const inputs = [stdin, pulumi.output(asked)].map((input) => valueOf(input, LONGEST_COMMAND_MS));
+  const inputs = [stdin, pulumi.output(asked)].map((input) => valueOf(input, MAX_COMMAND_MS));
   const [given, expected] = await Promise.all(inputs);
   return text === null || given === undefined || given !== expected ? { kind: "left out" } : given;
 }

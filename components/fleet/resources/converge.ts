@@ -10,7 +10,7 @@ import { planFirewall } from "../../../hosts/plan/firewall";
 import { type FleetPlan } from "../../../hosts/plan/types";
 import { withRelayModes } from "../../../hosts/relayMode";
 import { type DialContext, makeDialContext } from "../../ssh/dialContext";
-import { keepingLogins } from "../../ssh/connectionPool";
+import { withConnectionPool } from "../../ssh/connectionPool";
 import { reportWaitsTo } from "../../ssh/rateLimit";
 import { runPhase } from "../../host/runPhase";
 import { operatorName } from "../operator";
@@ -59,13 +59,13 @@ export function convergeFleet(
   planned = planInventory(config),
 ): Promise<CommonOutputs> {
   reportWaitsTo((message) => void pulumi.log.info(message));
-  return keepingLogins(() => converge(config, features, planned));
+  return withConnectionPool(() => converge(config, features, planned));
 }
 
 async function converge(config: FleetConfig, all: readonly Feature[], planned: Planned): Promise<CommonOutputs> {
   const start = beginRun(config, planned);
   const features = await Features.begin(all, start);
-  const found = await lookAtFleet(start, features);
+  const found = await probeFleetForGoals(start, features);
   const tasks = await makeTasks(start, features, found);
   prepareForMany(tasks.filter(hasWork).length);
   const dials = makeDialContext();
@@ -105,7 +105,7 @@ async function goalOptions(start: Start, features: Features): Promise<GoalOption
 }
 
 /** Every host's goal, and what the probe found there. */
-async function lookAtFleet(start: Start, features: Features): Promise<Found> {
+async function probeFleetForGoals(start: Start, features: Features): Promise<Found> {
   const { config, plan, part, previous } = start;
   const options = features.extend(await goalOptions(start, features));
   const guesses = makeGoals(part, options);
@@ -137,7 +137,7 @@ async function makeTasks(
   { goals, probes, atOnce }: Found,
 ): Promise<readonly Task[]> {
   const decided = goals.map((goal) =>
-    makeTask(goal, probes.get(goal.name) ?? NOT_LOOKED_AT, config, now, atOnce),
+    makeTask(goal, probes.get(goal.name) ?? NOT_PROBED, config, now, atOnce),
   );
   const registered = keepRunningWork(await features.register(decided), config.rollout);
   return pulumi.runtime.isDryRun() ? registered : stageAll(registered);
@@ -186,7 +186,7 @@ const WHOLE_COPY =
   "p2p:inventoryCopy: with whole, the daemon that leads can log in to every host, and every five minutes it replaces " +
   "daemons that report themselves unhealthy (a disk that is 70 % full is enough) with its own copy; without-ssh prevents that";
 
-const NOT_LOOKED_AT: ProbeResult = {
+const NOT_PROBED: ProbeResult = {
   class: "unreachable",
   kind: "timed-out",
   reason: "not probed",

@@ -51,7 +51,7 @@ export type CommonOutputs = Omit<FleetOutputs, "leftNumbers" | "tunnels" | "tail
 /** A feature in one run. Its members are called in this order; all are optional. */
 export interface FeatureRun {
   /** When the feature's credentials expire (ISO 8601), by name; monitors send an alert before that. */
-  readonly lapses?: Readonly<Record<string, string>>;
+  readonly expiries?: Readonly<Record<string, string>>;
   /** Long texts by digest that `part` refers to; they are staged with the agent. */
   readonly staged?: ReadonlyMap<string, string>;
   /** Files, services and environment for a host. @param facts undefined before a host is probed for the first time */

@@ -28,7 +28,7 @@ export async function tokenOf({ clusterToken }: Pick<FleetConfig, "clusterToken"
 }
 
 /** Longer ones do not fit into the headers; shorter ones are easily guessed. */
-const [SHORTEST, LONGEST] = [8, 4096];
+const [MIN_LENGTH, MAX_LENGTH] = [8, 4096];
 
 /** The daemon compares it with a header's value, which has no leading or trailing blanks. */
 export function mistakeOf(token: string): string | undefined {
@@ -36,9 +36,9 @@ export function mistakeOf(token: string): string | undefined {
   if (/^\s|\s$/.test(token)) return "it has a blank or a line break before or after it";
   if (!/^[\x21-\x7e]+$/.test(token))
     return "only visible ASCII characters without blanks can be sent";
-  if (token.length < SHORTEST)
-    return `it has fewer than ${SHORTEST} characters, and can be guessed`;
-  return token.length > LONGEST ? `it has more than ${LONGEST} characters` : undefined;
+  if (token.length < MIN_LENGTH)
+    return `it has fewer than ${MIN_LENGTH} characters, and can be guessed`;
+  return token.length > MAX_LENGTH ? `it has more than ${MAX_LENGTH} characters` : undefined;
 }
 
 export interface SettledToken {

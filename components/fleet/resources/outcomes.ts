@@ -1,6 +1,6 @@
 /** Combines plan and results into one outcome for every host of the file. */
 
-import { type Work } from "../commandDecision";
+import { type CommandDecision } from "../commandDecision";
 import { type FleetPlan, type HostPlan } from "../../../hosts/plan/types";
 import { commitOf, SERVICE_RESTART } from "../../host/restart";
 import { compareVenv } from "../../host/compareJobs";
@@ -143,7 +143,7 @@ function withoutPaths(name: string, { prepare: { spec } }: Task): string {
 }
 
 /** The changes that `up` would make; the resources' diff has the old and new values. */
-function driftOf(works: readonly Work[], task: Task): string {
+function driftOf(works: readonly CommandDecision[], task: Task): string {
   const drift = works.flatMap((work) => (work.kind === "needed" ? work.drift : []));
   return [...new Set(drift.map(({ what }) => withoutPaths(what, task)))].join(", ");
 }

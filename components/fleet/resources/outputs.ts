@@ -10,13 +10,13 @@ import { type WrittenBy } from "../../version";
 import { type Recap } from "../report/report";
 import { type TailnetFact } from "../../host/facts";
 import { type Machine } from "../../host/machine";
-import { type TailnetMemory } from "../state/tailnet";
+import { type TailnetState } from "../state/tailnet";
 import { type GuestsOutput } from "../state/guests";
-import { type IdentityMemory } from "../state/identity";
-import { type LeaderMemory } from "../state/leader";
+import { type IdentityState } from "../state/identity";
+import { type LeaderState } from "../state/leader";
 import { type LeftNumber } from "../nodes/numbers";
 import { isMapped, type KnownAddresses, type Route, routesTo } from "../nodes/routes";
-import { type TunnelMemory } from "../state/tunnels";
+import { type TunnelState } from "../state/tunnels";
 import { type ShownAction } from "../../../hosts/plan/selfManaged";
 import { type FolderOutput } from "../member";
 
@@ -89,9 +89,9 @@ export interface FleetOutputs {
   /** Numbers that no new node may have yet, because daemons remember who had them. */
   readonly leftNumbers: readonly LeftNumber[];
   /** The leader and its term, for the next run; left out in a stack without the voters. */
-  readonly leader?: LeaderMemory;
+  readonly leader?: LeaderState;
   /** The list of nodes with its serial, for the next run; left out with `p2p:identity: off`. */
-  readonly identity?: IdentityMemory;
+  readonly identity?: IdentityState;
   /** The version of the last run, and the format of what it has stored; left out before 0.4.0. */
   readonly writtenBy?: WrittenBy;
   /** Left out where it is 1. */
@@ -109,11 +109,11 @@ export interface FleetOutputs {
   /** What happened, and what to do about it. */
   readonly recap: Recap;
   /** Our objects at Cloudflare, for the next run; left out where there are no tunnels. */
-  readonly tunnels?: TunnelMemory;
+  readonly tunnels?: TunnelState;
   /** The recap as Markdown. */
   readonly report: string;
   /** State of keys and policy for the next run; left out where there is no tailnet. */
-  readonly tailnet?: TailnetMemory;
+  readonly tailnet?: TailnetState;
   /** The newest auth key of each class, for start scripts. Secret. */
   readonly startKeys?: pulumi.Output<Record<string, string>>;
   /** By provider: the key with which a container requests its node configuration. Secret. */

@@ -1,6 +1,6 @@
 import * as command from "@pulumi/command";
 import * as pulumi from "@pulumi/pulumi";
-import { describeDrift, nonceOf, type Work } from "../commandDecision";
+import { describeDrift, nonceOf, type CommandDecision } from "../commandDecision";
 import { type Connection } from "../../../hosts/plan/types";
 import { briefOf, joinDetails } from "../../host/brief";
 import { type Phase } from "../../host/remoteText";
@@ -13,7 +13,7 @@ import {
 } from "../../host/spec";
 import { type SettingLogin } from "../../host/urlCredentials";
 import { type JoinSpec } from "../../host/join";
-import { acceptedInput, type Ending } from "./commandResult";
+import { acceptedInput, type CommandResult } from "./commandResult";
 import { connectionInputs } from "./connection";
 import { type Scope, TOP_LEVEL } from "./scope";
 
@@ -36,7 +36,7 @@ export class HostParent extends pulumi.ComponentResource {
 /** The desired state, and whether there is work to do now. */
 export interface Step<Spec> {
   readonly spec: Spec;
-  readonly work: Work;
+  readonly work: CommandDecision;
 }
 
 /** What belongs to one run. It goes to the host beside the spec, and is neither in the state nor in a diff. */
@@ -45,7 +45,7 @@ export type ActivateOptions = Pick<
   "soakSeconds" | "drainSeconds" | "endJobs" | "operator"
 >;
 
-const NOT_RUN: Ending = { kind: "not run" };
+const NOT_RUN: CommandResult = { kind: "not run" };
 
 /**
  * One host of the fleet: installed files (`prepare`), secret files (`secrets`) and the running daemon (`activate`).
@@ -63,7 +63,7 @@ const NOT_RUN: Ending = { kind: "not run" };
 export class P2pHost {
   private last: pulumi.Resource[] = [];
   /** How the latest command that had work ended. */
-  private previous: Promise<Ending> = Promise.resolve(NOT_RUN);
+  private previous: Promise<CommandResult> = Promise.resolve(NOT_RUN);
   /** A command was lost, so no later one runs. */
   private isLost = false;
   /** The input of `activate`, once the engine has accepted it. */
@@ -88,7 +88,7 @@ export class P2pHost {
    * Installs everything that needs no restart of the daemon.
    * @param logins go to the host beside the spec, and are neither in the state nor in a diff
    */
-  prepare({ spec, work }: Step<PrepareSpec>, logins?: readonly SettingLogin[]): Promise<Ending> {
+  prepare({ spec, work }: Step<PrepareSpec>, logins?: readonly SettingLogin[]): Promise<CommandResult> {
     return this.run("prepare", stdinOf(briefOf(spec).spec, work), work, (input) => {
       const isSent = logins !== undefined && spec.state === "present";
       const whole = isSent ? JSON.stringify({ ...(JSON.parse(input) as object), logins }) : input;
@@ -97,7 +97,7 @@ export class P2pHost {
   }
 
   /** Writes files of mode 0600. */
-  secrets({ spec, work }: Step<SecretsSpec>): Promise<Ending> {
+  secrets({ spec, work }: Step<SecretsSpec>): Promise<CommandResult> {
     return this.run("secrets", stdinOf(briefOf(spec).spec, work), work);
   }
 
@@ -105,7 +105,7 @@ export class P2pHost {
    * Logs in to the tailnet.
    * @param key null if none is needed
    */
-  join({ spec, work }: Step<JoinSpec>, key: pulumi.Output<string> | null): Promise<Ending> {
+  join({ spec, work }: Step<JoinSpec>, key: pulumi.Output<string> | null): Promise<CommandResult> {
     if (work.kind === "waiting") return this.run("join", stdinOf({}, work), work);
     // Pulumi masks the words of a secret input everywhere in its output, so there are no others than the key.
     const details = joinDetails(spec, nonceOf(work)).digest;
@@ -114,7 +114,7 @@ export class P2pHost {
   }
 
   /** Switches the release and waits until it is healthy. */
-  activate({ spec, work }: Step<ActivateSpec>, options: ActivateOptions = {}): Promise<Ending> {
+  activate({ spec, work }: Step<ActivateSpec>, options: ActivateOptions = {}): Promise<CommandResult> {
     return this.run("activate", stdinOf(briefOf(spec).spec, work), work, (input) => {
       this.activation = input;
       return this.activateAgain(options);
@@ -122,7 +122,7 @@ export class P2pHost {
   }
 
   /** Repeats `activate` on a host that was deferred. */
-  activateAgain(options: ActivateOptions): Promise<Ending> {
+  activateAgain(options: ActivateOptions): Promise<CommandResult> {
     if (this.activation === undefined) return Promise.resolve(NOT_RUN);
     const input = { ...(JSON.parse(this.activation) as object), ...options };
     return this.runPhase(this.connection, "activate", JSON.stringify(input));
@@ -131,9 +131,9 @@ export class P2pHost {
   private run(
     phase: Phase,
     stdin: pulumi.Input<string>,
-    work: Work,
-    perform = (input: string): Promise<Ending> => this.runPhase(this.connection, phase, input),
-  ): Promise<Ending> {
+    work: CommandDecision,
+    perform = (input: string): Promise<CommandResult> => this.runPhase(this.connection, phase, input),
+  ): Promise<CommandResult> {
     const resource = this.register(phase, stdin, work);
     if (work.kind !== "needed" || pulumi.runtime.isDryRun()) return Promise.resolve(NOT_RUN);
     this.previous = this.previous.then(async () => {
@@ -146,7 +146,7 @@ export class P2pHost {
     return this.previous;
   }
 
-  private register(phase: Phase, stdin: pulumi.Input<string>, work: Work): command.remote.Command {
+  private register(phase: Phase, stdin: pulumi.Input<string>, work: CommandDecision): command.remote.Command {
     const isReplaced = this.replacesInputs && (phase === "prepare" || phase === "activate");
     const resource = new command.remote.Command(
       `${this.parent.scope.prefix}${this.name}-${phase}`,
@@ -172,7 +172,7 @@ export class P2pHost {
 }
 
 /** JSON with the desired state first, then why the command runs or waits. */
-function stdinOf(spec: object, work: Work): string {
+function stdinOf(spec: object, work: CommandDecision): string {
   switch (work.kind) {
     case "in-order":
       return JSON.stringify(spec);

@@ -2,14 +2,14 @@
 
 import { type Outputs } from "../record";
 import { type Debt } from "../report/outcome";
-import { type IdentityMemory } from "../state/identity";
-import { type LeaderMemory, memoryFromNodeConf } from "../state/leader";
-import { NO_MEMORY, type TailnetMemory } from "../state/tailnet";
+import { type IdentityState } from "../state/identity";
+import { type LeaderState, leaderStateFromNodeConf } from "../state/leader";
+import { NO_TAILNET_STATE, type TailnetState } from "../state/tailnet";
 import { type KnownNumbers, type LeftNumber } from "../nodes/numbers";
 import { type GuestsOutput } from "../state/guests";
 import { type Machine } from "../../host/machine";
 import { type DeviceOutput, type HostOutput, type VoterOutputs } from "./outputs";
-import { type TunnelMemory } from "../state/tunnels";
+import { type TunnelState } from "../state/tunnels";
 
 /**
  * What the stack's state looks like: 1 has a component for each host, 2 one for all of them, which makes runs faster. A
@@ -18,16 +18,16 @@ import { type TunnelMemory } from "../state/tunnels";
 export type StateFormat = 1 | 2;
 
 /** What all stacks of a fleet take from the one with the voters. */
-export interface FleetMemory extends KnownNumbers {
+export interface FleetState extends KnownNumbers {
   /** undefined until the stack has had a leader. */
-  readonly leader?: LeaderMemory;
+  readonly leader?: LeaderState;
   /** The voters that were applied last; undefined before the first run. */
   readonly voters?: readonly string[];
   /** undefined with `p2p:identity: off`. */
-  readonly identity?: IdentityMemory;
+  readonly identity?: IdentityState;
 }
 
-export interface PreviousRun extends FleetMemory {
+export interface PreviousRun extends FleetState {
   /** Every host of this stack; older versions wrote fewer fields. */
   readonly hosts: Readonly<Record<string, HostOutput>>;
   /** undefined before the first run. */
@@ -38,9 +38,9 @@ export interface PreviousRun extends FleetMemory {
   /** What was last found on each host. */
   readonly machines: Readonly<Record<string, Machine>>;
   readonly devices: Readonly<Record<string, DeviceOutput | null>>;
-  readonly tailnet: TailnetMemory;
+  readonly tailnet: TailnetState;
   /** Our objects at Cloudflare; null without tunnels. */
-  readonly tunnels: TunnelMemory | null;
+  readonly tunnels: TunnelState | null;
   readonly stateFormat: StateFormat;
   /** undefined if the stack has never admitted guests. */
   readonly guests?: GuestsOutput;
@@ -64,7 +64,7 @@ export function previousRun(outputs: Outputs): PreviousRun {
     devices: Object.fromEntries(
       Object.entries(states).map(([host, state]) => [host, state.tailnet ?? null]),
     ),
-    tailnet: { ...NO_MEMORY, ...(tailnet as Partial<TailnetMemory> | undefined) },
+    tailnet: { ...NO_TAILNET_STATE, ...(tailnet as Partial<TailnetState> | undefined) },
     debt: (debt ?? {}) as Record<string, Debt>,
     releases: Object.fromEntries(
       Object.entries(states).flatMap(([host, { release }]) => (release ? [[host, release]] : [])),
@@ -72,7 +72,7 @@ export function previousRun(outputs: Outputs): PreviousRun {
     machines: Object.fromEntries(
       Object.entries(states).flatMap(([host, { machine }]) => (machine ? [[host, machine]] : [])),
     ),
-    tunnels: (tunnels ?? null) as TunnelMemory | null,
+    tunnels: (tunnels ?? null) as TunnelState | null,
     hidesLogins: privateAddresses !== undefined || Object.keys(states).length === 0,
     knowsCopies: outputs["copies"] !== undefined,
     // Format 1 has no such output.
@@ -90,7 +90,7 @@ function lastVoterOutputs(outputs: Outputs): VoterOutputs | undefined {
 }
 
 /** Node numbers, the leader, the voters and the identities in the outputs of a stack's last run. */
-export function knownNumbers(outputs: Outputs): FleetMemory {
+export function knownNumbers(outputs: Outputs): FleetState {
   const {
     p2pDiscovery: discovery,
     leftNumbers: left,
@@ -103,10 +103,10 @@ export function knownNumbers(outputs: Outputs): FleetMemory {
   return {
     numbers: Object.fromEntries(Object.entries(nodes).map(([host, { number }]) => [host, number])),
     voters: (voters ?? undefined) as string[] | undefined,
-    identity: (identity ?? undefined) as IdentityMemory | undefined,
+    identity: (identity ?? undefined) as IdentityState | undefined,
     leftNumbers: (left ?? []) as LeftNumber[],
     leader:
-      (leader as LeaderMemory | undefined) ??
-      memoryFromNodeConf((nodeConf ?? {}) as Record<string, string>),
+      (leader as LeaderState | undefined) ??
+      leaderStateFromNodeConf((nodeConf ?? {}) as Record<string, string>),
   };
 }

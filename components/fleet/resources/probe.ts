@@ -27,9 +27,9 @@ export async function probeHosts(
   plan: FleetPlan,
   options: GoalOptions,
 ) {
-  const look = (goals: readonly HostGoal[]) => probe(goals, options.config);
+  const probeGoals = (goals: readonly HostGoal[]) => probe(goals, options.config);
   progress.begin("probe", [{ what: "the hosts' state", hosts: [] }]);
-  const probes = await withPython(guesses, await look(guesses), options.config, look);
+  const probes = await withPython(guesses, await probeGoals(guesses), options.config, probeGoals);
   const corrected = new Map(
     guesses.flatMap((goal) => {
       const facts = factsOf(probes.get(goal.name));

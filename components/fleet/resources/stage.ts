@@ -53,7 +53,7 @@ export function missingContents(task: Task): ReadonlyMap<string, string> {
 
 /** @returns the tasks; if the agent could not be copied to a host, its work waits for the next run */
 export async function stageAll(tasks: readonly Task[]): Promise<Task[]> {
-  const board = makeDialContext();
+  const dialContext = makeDialContext();
   const packed = new Map<string, string>();
   const pack = (digest: string, text: string): string => {
     const known = packed.get(digest) ?? packContent(text);
@@ -67,24 +67,24 @@ export async function stageAll(tasks: readonly Task[]): Promise<Task[]> {
       const contents = Object.fromEntries(
         [...missing].map(([digest, text]) => [digest, pack(digest, text)]),
       );
-      const failure = await stage(task, contents, board);
+      const failure = await stage(task, contents, dialContext);
       return failure === undefined ? task : postpone(task, failure);
     }),
   );
-  await board.credentials.close();
+  await dialContext.credentials.close();
   return staged;
 }
 
 async function stage(
   task: Task,
   contents: Readonly<Record<string, string>>,
-  board: DialContext,
+  dialContext: DialContext,
 ): Promise<string | undefined> {
   const deadline = task.facts?.python ? STAGE_DEADLINE : STAGE_DEADLINE_WITHOUT_PYTHON;
   const script = needsAgent(task)
     ? stageScript(contents, null, isDowngrade(task))
     : briefStageScript(contents);
-  return runStage(task.connection, { ...script, deadline }, board);
+  return runStage(task.connection, { ...script, deadline }, dialContext);
 }
 
 /** @returns why it failed */

@@ -1,7 +1,7 @@
 /** What a run does on one host, and how it ended. */
 
 import type * as pulumi from "@pulumi/pulumi";
-import { type Work } from "../commandDecision";
+import { type CommandDecision } from "../commandDecision";
 import { type Connection } from "../../../hosts/plan/types";
 import { type Facts } from "../../host/facts";
 import { type ActivateSpec, type PrepareSpec, type SecretsSpec } from "../../host/spec";
@@ -9,7 +9,7 @@ import { type SettingLogin } from "../../host/urlCredentials";
 import { type VoterStep } from "../membership/voterStep";
 import { type JoinSpec } from "../../host/join";
 import { type ProbeTarget } from "../../host/probe/types";
-import { type Ending } from "./commandResult";
+import { type CommandResult } from "./commandResult";
 import { type Step } from "./p2pHost";
 
 /** One host with all decisions about it. */
@@ -53,11 +53,11 @@ export interface Task {
 
 /** How a host's commands ended; `activate` may have been postponed. */
 export interface TaskResult {
-  readonly prepare: Ending;
-  readonly secrets: Ending;
-  readonly join: Ending;
-  readonly activate: Ending;
-  readonly activateWork: Work;
+  readonly prepare: CommandResult;
+  readonly secrets: CommandResult;
+  readonly join: CommandResult;
+  readonly activate: CommandResult;
+  readonly activateWork: CommandDecision;
 }
 
 /** True when the host runs the wanted release because of this run. */

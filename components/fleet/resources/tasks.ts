@@ -2,7 +2,7 @@
 
 import { matchesLimit } from "../limit";
 import { allowsDowngrade, DOWNGRADE_VARIABLE, whyTooNew } from "../../version";
-import { decideWork, factsOf, hold, type Work } from "../commandDecision";
+import { decideWork, factsOf, hold, type CommandDecision } from "../commandDecision";
 import { compareActivate, comparePrepare, compareSecrets, type Drift } from "../../host/compare";
 import { FORWARDER_SERVICE } from "../../host/forwarderNames";
 import { restartsDaemon, SERVICE_RESTART } from "../../host/restart";
@@ -39,7 +39,7 @@ export function makeTask(
   const isLimited = !matchesLimit(goal.name, limit);
   const facts = factsOf(probe);
   const stop = facts && whyNotHere(goal, facts);
-  const decide = (compare: (facts: Facts) => readonly Drift[]): Work => {
+  const decide = (compare: (facts: Facts) => readonly Drift[]): CommandDecision => {
     const work = decideWork(probe, isLimited, compare, nonce);
     return stop !== undefined && work.kind === "needed" ? hold(stop) : work;
   };
@@ -114,10 +114,10 @@ function togetherWith(
 function decideJoin(
   spec: JoinSpec,
   { target: { connection } }: HostGoal,
-  decide: (compare: (facts: Facts) => readonly Drift[]) => Work,
+  decide: (compare: (facts: Facts) => readonly Drift[]) => CommandDecision,
   facts: Facts | undefined,
   takeover: boolean,
-): Work {
+): CommandDecision {
   const work = decide((found) => compareJoin(spec, found));
   if (work.kind !== "needed" || !facts) return work;
   const overTailnet = isOverTailnet(connection, facts);
@@ -126,7 +126,7 @@ function decideJoin(
 }
 
 /** Another process holds the port, so `activate` would fail, unless we may take over. */
-function isBlocked(facts: Facts | undefined, takeover: boolean): Work | undefined {
+function isBlocked(facts: Facts | undefined, takeover: boolean): CommandDecision | undefined {
   const owner = facts?.port.find((candidate) => !candidate.ours);
   if (!owner || takeover) return undefined;
   return { kind: "waiting", cause: "blocked", why: `blocked by ${owner.name}` };

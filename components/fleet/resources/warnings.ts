@@ -1,6 +1,6 @@
 /** Warnings and notes about a host. Pure. */
 
-import { type Work } from "../commandDecision";
+import { type CommandDecision } from "../commandDecision";
 import { refusalOf } from "../report/work";
 import { isLoopback } from "../../../hosts/checkedInventory";
 import { gpuNotes } from "../../host/facts/gpu";
@@ -23,7 +23,7 @@ export interface HostSpecs {
 
 /** Why work on a host waits, and what a takeover would do there. The other notes are only in the recap. */
 export function warningsOf(
-  works: readonly Work[],
+  works: readonly CommandDecision[],
   asked: HostSpecs,
   facts: Facts | undefined,
 ): string[] {
@@ -110,7 +110,7 @@ function firewallNotes({ prepare, activate }: HostSpecs, { firewall }: Facts): s
 }
 
 /** The diff of `join` is secret as a whole, so its changes are listed here. */
-export function joinWarnings(work: Work, facts: Facts): string[] {
+export function joinWarnings(work: CommandDecision, facts: Facts): string[] {
   const { tailnet } = facts;
   // A first join overwrites no settings, except those of a tailscaled that the system installed.
   const isReported = tailnet !== null && (tailnet.joined || !tailnet.ours);

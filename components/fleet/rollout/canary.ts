@@ -7,7 +7,7 @@ export interface CanaryHost {
   readonly name: string;
   readonly role: (typeof ROLES)[number];
   /** It would get code that has not been soaked anywhere. */
-  readonly isUnproven: boolean;
+  readonly isUnsoaked: boolean;
   /** The release has failed here before. */
   readonly hasFailed: boolean;
   readonly isProbed: boolean;
@@ -23,13 +23,13 @@ export type CanaryChoice =
   | { readonly kind: "host"; readonly name: string }
   /** No host needs a canary, or the first of the ordered hosts soaks in its turn. */
   | { readonly kind: "none" }
-  /** Hosts with unproven code have to wait; `deferred` if only training is in the way. */
+  /** Hosts with unsoaked code have to wait; `deferred` if only training is in the way. */
   | { readonly kind: "wait"; readonly cause: "held" | "deferred"; readonly why: string };
 
 /** @param hasOtherWorkers other stacks of the fleet have workers */
 export function chooseCanary(hosts: readonly CanaryHost[], hasOtherWorkers = false): CanaryChoice {
-  const unproven = hosts.filter(({ isUnproven }) => isUnproven);
-  if (unproven.every(({ obstacle }) => obstacle !== undefined)) return { kind: "none" };
+  const unsoaked = hosts.filter(({ isUnsoaked }) => isUnsoaked);
+  if (unsoaked.every(({ obstacle }) => obstacle !== undefined)) return { kind: "none" };
   const failed = hosts.find(({ hasFailed }) => hasFailed);
   const workers = hosts.filter(({ role }) => role === "worker");
   if (failed && hasOtherWorkers && workers.length === 0)
@@ -39,7 +39,7 @@ export function chooseCanary(hosts: readonly CanaryHost[], hasOtherWorkers = fal
   // What an unreachable worker runs is unknown, so it only counts if no other worker answers.
   const unknown = workers.some(({ isProbed }) => isProbed) ? [] : workers;
   // With p2p:limit the operator chooses the canary, but not for a release that has failed.
-  const eligible = [...unproven, ...unknown].filter(
+  const eligible = [...unsoaked, ...unknown].filter(
     ({ obstacle }) => failed !== undefined || obstacle?.cause !== "limited",
   );
   const role = ROLES.find((one) => eligible.some((host) => host.role === one));

@@ -17,7 +17,7 @@ export interface VoterWatchOptions {
 
 const POLL_MS = 1000;
 /** How long a voter may be silent before it counts as down. */
-const PATIENCE_MS = 30_000;
+const TIMEOUT_MS = 30_000;
 
 export class VoterWatch {
   /** The voters that can be probed. */
@@ -51,10 +51,10 @@ export class VoterWatch {
   async whyRefused(name: string): Promise<string | undefined> {
     const { allowQuorumLoss, quorum, voterReturnMilliseconds } = this.options;
     const end =
-      performance.now() + (allowQuorumLoss ? 0 : Math.min(PATIENCE_MS, voterReturnMilliseconds));
+      performance.now() + (allowQuorumLoss ? 0 : Math.min(TIMEOUT_MS, voterReturnMilliseconds));
     let skipsGone = this.gone.size > 0;
     for (;;) {
-      const facts = await this.look(skipsGone);
+      const facts = await this.poll(skipsGone);
       const { alive, silent, unknown } = votesOf(
         [...this.names, ...this.selfManaged],
         facts,
@@ -82,7 +82,7 @@ export class VoterWatch {
   async withoutSelfManaged(step: VoterStep): Promise<VoterStep> {
     const unprobed = step.granting.filter((name) => this.selfManaged.includes(name));
     if (unprobed.length === 0) return step;
-    const facts = await this.look(true);
+    const facts = await this.poll(true);
     const up = unprobed.filter((name) => isWitnessed(name, facts));
     const granting = step.granting.filter((name) => !up.includes(name));
     return { ...step, granting, needed: Math.max(0, step.needed - up.length) };
@@ -97,7 +97,7 @@ export class VoterWatch {
   async isCounted(name: string): Promise<boolean> {
     const end = performance.now() + this.options.voterReturnMilliseconds;
     for (;;) {
-      const facts = await this.look(true);
+      const facts = await this.poll(true);
       const others = this.names.filter(
         (other) => other !== name && isAlive(other, facts.get(other)),
       );
@@ -111,7 +111,7 @@ export class VoterWatch {
     }
   }
 
-  private async look(skipsGone: boolean): Promise<ReadonlyMap<string, Facts>> {
+  private async poll(skipsGone: boolean): Promise<ReadonlyMap<string, Facts>> {
     const asked = skipsGone ? this.names.filter((name) => !this.gone.has(name)) : this.names;
     const facts = await this.options.probe(asked);
     for (const name of facts.keys()) this.gone.delete(name);

@@ -12,7 +12,7 @@ export interface Restart {
 }
 
 /** Why a host's turn comes when it does; named where its failure holds the others. */
-export type Turn =
+export type Wave =
   "canary" | "starting" | "running" | "services" | "voter" | "worker" | "token" | "paths";
 
 export interface Restarts {

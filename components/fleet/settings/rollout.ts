@@ -5,12 +5,12 @@ import { flag, mapping, orAbsent } from "./kinds";
 import { type Fail, readSetting } from "./readSetting";
 
 const DEFAULT_SOAK = 60;
-const LONGEST_SOAK = 600;
+const MAX_SOAK = 600;
 /** A host ends a command after 900 s. The rest is for stopping the daemon and switching. */
-const LONGEST_START_AND_SOAK = 780;
+const MAX_START_AND_SOAK = 780;
 /** A day. The controller does this waiting, in several commands. */
-const LONGEST_DRAIN = 86_400;
-const LONGEST_CHECK = 3600;
+const MAX_DRAIN = 86_400;
+const MAX_CHECK = 3600;
 
 function wholeSeconds(fallback: number, maximum: number) {
   const expected = `a whole number of seconds from 0 to ${maximum}`;
@@ -21,14 +21,14 @@ function wholeSeconds(fallback: number, maximum: number) {
 }
 
 export const rollout = mapping({
-  soakSeconds: wholeSeconds(DEFAULT_SOAK, LONGEST_SOAK).meta({
+  soakSeconds: wholeSeconds(DEFAULT_SOAK, MAX_SOAK).meta({
     description:
       "Time for which the canary has to stay healthy before any other host gets new code, packages or an interpreter.",
   }),
-  drainSeconds: wholeSeconds(0, LONGEST_DRAIN).meta({
+  drainSeconds: wholeSeconds(0, MAX_DRAIN).meta({
     description: "Time for which a restart waits for training. After that, the host is deferred.",
   }),
-  checkSeconds: wholeSeconds(90, LONGEST_CHECK).meta({
+  checkSeconds: wholeSeconds(90, MAX_CHECK).meta({
     description:
       "Time for which `up` waits until the paths, relays and monitors that it has set up carry a request.",
   }),
@@ -54,7 +54,7 @@ export function checkSoak(
   healthSeconds: number,
   fail: Fail,
 ): void {
-  const most = Math.max(DEFAULT_SOAK, LONGEST_START_AND_SOAK - healthSeconds);
+  const most = Math.max(DEFAULT_SOAK, MAX_START_AND_SOAK - healthSeconds);
   if (soakSeconds > most)
     fail(
       "rollout.soakSeconds",

@@ -6,7 +6,7 @@
 import * as z from "zod";
 import { splitLogins } from "../../../hosts/logins";
 import { type PackageIndex } from "../../host/spec";
-import { LONGEST } from "../../ssh/limits";
+import { MAX_PROBE_MS } from "../../ssh/limits";
 import { FEATURE_SETTINGS } from "./features";
 import { firewall } from "./firewall";
 import { choice, count, flag, isEmpty, mapping, onOff, optional, patterns, text } from "./kinds";
@@ -56,7 +56,7 @@ export const SETTINGS = z.object({
   probeParallel: count(64, 1024).meta({
     description: "Maximum number of concurrent probes and scripts.",
   }),
-  probeSeconds: count(LONGEST / 1000, 3600).meta({
+  probeSeconds: count(MAX_PROBE_MS / 1000, 3600).meta({
     description:
       "Time limit for probing a slow host. A host that does not respond at all times out after 10 s.",
   }),

@@ -5,7 +5,7 @@ import { type IdentityMode } from "../settings/features/identity";
 
 export type ActiveMode = Exclude<IdentityMode, "off">;
 
-export interface IdentityMemory {
+export interface IdentityState {
   readonly mode: ActiveMode;
   /** Fingerprints of the trusted roots; the first one issues. */
   readonly roots: readonly string[];

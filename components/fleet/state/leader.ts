@@ -7,7 +7,7 @@ export interface FormerLeader {
 }
 
 /** The stack's output `leader`. */
-export interface LeaderMemory {
+export interface LeaderState {
   /** The host that the inventory chooses; null without a coordinator. */
   readonly node: string | null;
   /** Rises with each move. */
@@ -23,9 +23,9 @@ export interface LeaderMemory {
 const NO_LEADER = { node: null, term: 0, stepsDown: false, pending: [], movedFrom: [] };
 
 /** The memory of a stack from before the output existed, from its hosts' node.conf. */
-export function memoryFromNodeConf(
+export function leaderStateFromNodeConf(
   nodeConf: Readonly<Record<string, string>>,
-): LeaderMemory | undefined {
+): LeaderState | undefined {
   const node = Object.keys(nodeConf).find((host) => hasFlag(nodeConf[host] ?? ""));
   return node === undefined ? undefined : { ...NO_LEADER, node, term: 1 };
 }
@@ -38,8 +38,8 @@ export function hasFlag(nodeConf: string): boolean {
 /** The memory at the start of a run in which `planned` is to lead. */
 export function assignLeader(
   planned: string | null,
-  previous: LeaderMemory = NO_LEADER,
-): LeaderMemory {
+  previous: LeaderState = NO_LEADER,
+): LeaderState {
   const { node, term, stepsDown } = previous;
   if (node === planned) return previous;
   const earlier = [...previous.pending, ...(node === null ? [] : [{ host: node, stepsDown }])];

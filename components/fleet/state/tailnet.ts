@@ -33,7 +33,7 @@ export interface DnsSettings {
 }
 
 /** State of the last finished run. */
-export interface DnsMemory {
+export interface DnsState {
   /** Part of the resource's name: writing the settings again takes a new resource. */
   readonly generation: string;
   /** The settings that were wanted then. */
@@ -41,7 +41,7 @@ export interface DnsMemory {
 }
 
 /** State of the last finished run, from the stack's outputs. */
-export interface TailnetMemory {
+export interface TailnetState {
   /** Devices of hosts that have left, which could not be deleted yet. @default none */
   readonly leftDevices?: KnownDevices;
   /** Hosts whose SSH goes through the tailnet; only with `p2p:identity`. @default none */
@@ -51,7 +51,7 @@ export interface TailnetMemory {
   readonly classKeys: readonly KnownKey[];
   readonly policy: { readonly foreign: string; readonly base: string | null } | null;
   /** null: DNS settings are not managed. */
-  readonly dns: DnsMemory | null;
+  readonly dns: DnsState | null;
 }
 
-export const NO_MEMORY: TailnetMemory = { joinKeys: [], classKeys: [], policy: null, dns: null };
+export const NO_TAILNET_STATE: TailnetState = { joinKeys: [], classKeys: [], policy: null, dns: null };

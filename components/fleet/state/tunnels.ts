@@ -4,7 +4,7 @@
  */
 
 
-export interface TunnelMemory {
+export interface TunnelState {
   readonly accountId: string;
   readonly zoneId: string;
   /** By key: `node:<name>` or `entry`. */

@@ -24,15 +24,15 @@ export async function probeFleet(
   targets: readonly ProbeTarget[],
   options: ProbeOptions = {},
 ): Promise<Map<string, ProbeResult>> {
-  const board = makeDialContext(options.parallel);
+  const dialContext = makeDialContext(options.parallel);
   const results = await Promise.all(
     targets.map(async (target): Promise<readonly [string, ProbeResult]> => {
-      const result = await probeOn(board, target, budgetOf(options));
+      const result = await probeOn(dialContext, target, budgetOf(options));
       options.onResult?.(target.name, result);
       return [target.name, result];
     }),
   );
-  await board.credentials.close();
+  await dialContext.credentials.close();
   return new Map(results);
 }
 
@@ -54,13 +54,13 @@ export async function probeHost(
 
 
 async function probeOn(
-  board: DialContext,
+  dialContext: DialContext,
   target: ProbeTarget,
   budget: Budget,
 ): Promise<ProbeResult> {
   try {
-    return await withLogin(target.connection, board, budget, (client) =>
-      board.scripts(() => look(client, target, budget), budget),
+    return await withLogin(target.connection, dialContext, budget, (client) =>
+      dialContext.scripts(() => collectFacts(client, target, budget), budget),
     );
   } catch (error) {
     const milliseconds = budget.spent;
@@ -81,7 +81,7 @@ async function probeOn(
 }
 
 /** Runs the facts script, which is already on most hosts, and parses its one line. */
-async function look(client: Client, target: ProbeTarget, budget: Budget): Promise<ProbeResult> {
+async function collectFacts(client: Client, target: ProbeTarget, budget: Budget): Promise<ProbeResult> {
   const limit = Math.ceil(budget.longest / 1000);
   let result = await execute(client, briefProbeScript(target.request, limit), budget);
   let parsed = parseFacts(result.stdout);

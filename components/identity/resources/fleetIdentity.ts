@@ -18,7 +18,7 @@ import { type NodeList } from "../../fleet/nodes/list";
 import { type Issued, nodeCertificate } from "../certificates";
 import { cutOffNodes, describeCutOff, hasOldForwarders, splitWarning } from "../cutOff";
 import { type Seen, withIdentities } from "../members";
-import { type ActiveMode, type IdentityMemory } from "../../fleet/state/identity";
+import { type ActiveMode, type IdentityState } from "../../fleet/state/identity";
 import { listNotices, type ListReach } from "../notices";
 import { type HostIdentity } from "../part";
 import { decideSerial } from "../serial";
@@ -27,7 +27,7 @@ import { type Authorities } from "./authorities";
 export class FleetIdentity implements FeatureRun {
   private seen: Seen = new Map();
   /** Known once the list has been made. */
-  private next: IdentityMemory | undefined;
+  private next: IdentityState | undefined;
   private found: readonly Notice[] = [];
 
   private constructor(
@@ -136,7 +136,7 @@ export class FleetIdentity implements FeatureRun {
     return this.found;
   }
 
-  outputs(): Promise<{ identity?: IdentityMemory }> {
+  outputs(): Promise<{ identity?: IdentityState }> {
     const { config, previous } = this.start;
     const identity = this.isHeld() ? previous.identity : this.next;
     return Promise.resolve(identity && !config.fromVoters ? { identity } : {});
@@ -153,7 +153,7 @@ export class FleetIdentity implements FeatureRun {
     return decideSerial(digest, previous.identity, reported, Math.floor(Date.parse(now) / 1000));
   }
 
-  private cutOff(next: IdentityMemory, end: RunEnd): Notice[] {
+  private cutOff(next: IdentityState, end: RunEnd): Notice[] {
     if (this.isHeld()) return [];
     const { part, previous } = this.start;
     const running = [...part.hosts.values()]
@@ -176,7 +176,7 @@ export class FleetIdentity implements FeatureRun {
     return [{ light: "yellow", reason: describeCutOff(names, pulumi.runtime.isDryRun()) }];
   }
 
-  private reach({ serial }: IdentityMemory, end: RunEnd): ListReach {
+  private reach({ serial }: IdentityState, end: RunEnd): ListReach {
     const present = [...end.tasks.values()].filter(
       ({ prepare }) => prepare.spec.state !== "absent",
     );

@@ -24,7 +24,7 @@ import { type Feature } from "../../fleet/resources/feature";
 import { keyedSecret } from "../../fleet/resources/secretText";
 import { selfManagedHosts } from "../../../hosts/plan/selfManaged";
 
-type Lapses = Readonly<Record<string, string>>;
+type Expiries = Readonly<Record<string, string>>;
 
 /** Ends the program without a stack trace. */
 export class MonitorError extends pulumi.RunError {}
@@ -49,7 +49,7 @@ export const monitoringFeature: Feature = async ({ config, plan }, before = []) 
     (host) => host.action === "deploy" && isWatched(host),
   ).length;
   const targets = renderTargets(plan, reach);
-  const lapses = Object.assign({}, ...before.map((feature) => feature.lapses)) as Lapses;
+  const expiries = Object.assign({}, ...before.map((feature) => feature.expiries)) as Expiries;
   const members = selfManagedHosts(plan);
   // Self-managed nodes have no exporter: those of the voters and monitors report on them.
   const witness: Readonly<Record<string, string>> =
@@ -63,7 +63,7 @@ export const monitoringFeature: Feature = async ({ config, plan }, before = []) 
       voters: plan.voters,
       leader: plan.coordinator,
       runbook,
-      lapses,
+      expiries,
       members,
       alerts: settings.alerts,
     });

@@ -1,7 +1,7 @@
 /** A move of the leader from or to a self-managed node, which changes only when its team installs its folder. Pure. */
 
 import { type Task } from "../../fleet/resources/task";
-import { defer, type Work } from "../../fleet/commandDecision";
+import { defer, type CommandDecision } from "../../fleet/commandDecision";
 import { leads, leadsUnseen } from "../../fleet/leader/leadership";
 import { type Member } from "../../fleet/member";
 
@@ -34,6 +34,6 @@ export function awaitingFolders(
   );
 }
 
-function deferred<T extends { readonly work: Work }>(step: T, why: string): T {
+function deferred<T extends { readonly work: CommandDecision }>(step: T, why: string): T {
   return step.work.kind === "needed" ? { ...step, work: defer(why) } : step;
 }

@@ -49,7 +49,7 @@ export const tailnetFeature: Feature = async (start, before = []) => {
         await revocationsIn(start, before, end),
       );
     },
-    lapses: tailnet.lapses(),
+    expiries: tailnet.expiries(),
     part: (host, facts) => tailnet.part(host, facts),
     extend: (options) => ({ ...options, correctPlan: withNetworking, join: (host) => tailnet.join(host) }),
     register(tasks) {

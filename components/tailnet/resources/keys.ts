@@ -2,7 +2,7 @@
 
 import * as pulumi from "@pulumi/pulumi";
 import { keyName, keysOf, type WantedKey } from "../classKeys";
-import { type TailnetMemory } from "../../fleet/state/tailnet";
+import { type TailnetState } from "../../fleet/state/tailnet";
 import { type Survey } from "../survey";
 import { valueOf } from "../../fleet/resources/commandResult";
 import { type JoinKey, type Tailnet, type TailnetKey } from "./tailnet";
@@ -15,7 +15,7 @@ export class TailnetKeys {
 
   constructor(
     private readonly tailnet: Tailnet,
-    private readonly previous: TailnetMemory,
+    private readonly previous: TailnetState,
   ) {}
 
   /**
@@ -126,7 +126,7 @@ export function wantedKeys(
 }
 
 /** True for a key of a class from the last finished run. */
-export function isKnown(key: WantedKey, { classKeys }: TailnetMemory): boolean {
+export function isKnown(key: WantedKey, { classKeys }: TailnetState): boolean {
   return classKeys.some((known) => keyName(known) === keyName(key));
 }
 
@@ -134,7 +134,7 @@ export function isKnown(key: WantedKey, { classKeys }: TailnetMemory): boolean {
 export function tagsToGive(
   joins: readonly JoinKey[],
   classes: readonly WantedKey[],
-  previous: TailnetMemory,
+  previous: TailnetState,
 ): string[] {
   const made = [
     ...joins.filter(({ isNeeded }) => isNeeded),

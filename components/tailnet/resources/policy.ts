@@ -11,7 +11,7 @@ import { type TailnetApi } from "../api";
 import { decidePolicy, type PolicyDecision } from "../decidePolicy";
 import { PolicyTextError } from "../hujson";
 import { type PolicyPart } from "../mergePolicy";
-import { type TailnetMemory } from "../../fleet/state/tailnet";
+import { type TailnetState } from "../../fleet/state/tailnet";
 import { policyPart, VOTER_TAG } from "../policy";
 import { resultOf, type Survey } from "../survey";
 import { fleetTags } from "../tags";
@@ -22,7 +22,7 @@ export interface PolicyContext {
   readonly directory?: string;
   readonly settings: TailnetSettings;
   readonly plan: FleetPlan;
-  readonly previous: TailnetMemory;
+  readonly previous: TailnetState;
   /** Tags that hosts' devices had in the last run, by host. */
   readonly deviceTags: Readonly<Record<string, readonly string[]>>;
 }

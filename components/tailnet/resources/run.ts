@@ -11,11 +11,11 @@ import { type HostPart } from "../../host/spec";
 import { type JoinSpec } from "../../host/join";
 import { tailnetPart } from "../part";
 import { type TailnetApi } from "../api";
-import { type AskedKey, askedKeys, lapsesOf, type WantedKey } from "../classKeys";
+import { type AskedKey, askedKeys, expiriesOf, type WantedKey } from "../classKeys";
 import { type PolicyDecision } from "../decidePolicy";
 import { type DnsPlan, keptDnsNote, planDns } from "../dns";
 import { madeAtApi, whyNoKey } from "../plannedKeys";
-import { NO_MEMORY, type TailnetMemory } from "../../fleet/state/tailnet";
+import { NO_TAILNET_STATE, type TailnetState } from "../../fleet/state/tailnet";
 import { type Survey, surveyTailnet } from "../survey";
 import { valueOf } from "../../fleet/resources/commandResult";
 import { type Task } from "../../fleet/rollout/resources/rollout";
@@ -30,7 +30,7 @@ import { logError, stackState } from "../../fleet/resources/stackRun";
 
 /** Outputs besides those of the hosts. */
 export interface TailnetOutputs {
-  readonly tailnet: TailnetMemory;
+  readonly tailnet: TailnetState;
   /** The newest key of each class, for start scripts. Secret. */
   readonly startKeys: pulumi.Output<Record<string, string>>;
 }
@@ -64,7 +64,7 @@ export class TailnetRun {
     const api = await tailnetApi(context.config);
     if (api === null) await giveUp(context);
     // Without credentials nothing is registered, even if there were resources before.
-    const known = api === null ? { ...context, previous: NO_MEMORY } : context;
+    const known = api === null ? { ...context, previous: NO_TAILNET_STATE } : context;
     const asked = askedKeys(known.previous.classKeys, new Date(context.now));
     const ids = asked.map(({ id }) => id);
     const survey = await surveyTailnet(api, context.settings.dns !== null, ids);
@@ -73,8 +73,8 @@ export class TailnetRun {
   }
 
   /** When keys for start scripts expire, by description. */
-  lapses(): Record<string, string> {
-    return lapsesOf(this.classKeys());
+  expiries(): Record<string, string> {
+    return expiriesOf(this.classKeys());
   }
 
   private classKeys(): WantedKey[] {
@@ -202,8 +202,8 @@ export class TailnetRun {
     const isKept = dns !== null && api !== null && survey.dns !== null && "value" in survey.dns;
     const note = isKept ? keptDnsNote(dns) : undefined;
     if (note !== undefined) void pulumi.log.info(note, this.tailnet);
-    const look = { context, api, survey, decision, asked, dns };
-    for (const text of tailnetWarnings(look, tasks, tags)) void pulumi.log.warn(text, this.tailnet);
+    const snapshot = { context, api, survey, decision, asked, dns };
+    for (const text of tailnetWarnings(snapshot, tasks, tags)) void pulumi.log.warn(text, this.tailnet);
   }
 
   async outputs(): Promise<TailnetOutputs> {

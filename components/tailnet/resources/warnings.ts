@@ -20,7 +20,7 @@ import { isJoining } from "./joins";
 import { type TailnetContext } from "./policy";
 
 /** The tailnet's state before the run changes anything. */
-export interface TailnetState {
+export interface TailnetSnapshot {
   readonly context: TailnetContext;
   /** Null without credentials. */
   readonly api: TailnetApi | null;
@@ -34,7 +34,7 @@ export interface TailnetState {
  * @param tags of the keys in this run
  */
 export function tailnetWarnings(
-  state: TailnetState,
+  state: TailnetSnapshot,
   tasks: readonly Task[],
   tags: readonly string[],
 ): ReadonlySet<string> {
@@ -74,7 +74,7 @@ export function tailnetWarnings(
   ]);
 }
 
-function dnsWarnings({ context, api, survey, dns: planned }: TailnetState): string[] {
+function dnsWarnings({ context, api, survey, dns: planned }: TailnetSnapshot): string[] {
   const { settings, previous } = context;
   const { dns } = survey;
   if (settings.dns === null || dns === null || !api) return [];

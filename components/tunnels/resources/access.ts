@@ -29,7 +29,7 @@ export interface ServiceToken {
 export type Guards = ReadonlyMap<string, pulumi.Resource>;
 
 /** How long hosts wait for Access. What comes later is applied in the next run. */
-const LONGEST_WAIT_MS = 60_000;
+const MAX_WAIT_MS = 60_000;
 
 const TYPE = "p2p:components:TunnelAccess";
 
@@ -83,14 +83,14 @@ export class TunnelAccess extends pulumi.ComponentResource {
     const idsOf = async <K>(resources: Iterable<[K, pulumi.CustomResource]>) => {
       const known = new Map<K, string>();
       for (const [key, resource] of resources) {
-        const id = await valueOf(resource.id, LONGEST_WAIT_MS);
+        const id = await valueOf(resource.id, MAX_WAIT_MS);
         if (id !== undefined) known.set(key, id);
       }
       return known;
     };
     return {
       tokens: await idsOf(this.tokens),
-      policy: this.policy && (await valueOf(this.policy.id, LONGEST_WAIT_MS)),
+      policy: this.policy && (await valueOf(this.policy.id, MAX_WAIT_MS)),
       applications: await idsOf(Object.entries(this.applications)),
     };
   }
@@ -99,9 +99,9 @@ export class TunnelAccess extends pulumi.ComponentResource {
   async serviceToken(generation: number): Promise<ServiceToken | undefined> {
     const { clientId, clientSecret, expiresAt } = this.token(generation);
     const values = await Promise.all([
-      valueOf(clientId, LONGEST_WAIT_MS),
-      valueOf(clientSecret, LONGEST_WAIT_MS),
-      valueOf(expiresAt, LONGEST_WAIT_MS),
+      valueOf(clientId, MAX_WAIT_MS),
+      valueOf(clientSecret, MAX_WAIT_MS),
+      valueOf(expiresAt, MAX_WAIT_MS),
     ]);
     const [id, secret, end] = values;
     if (id === undefined || secret === undefined) return undefined;

@@ -5,7 +5,7 @@ import { type Facts } from "../../host/facts";
 import { ACCESS_TOKEN } from "../part";
 import { type AccessSettings } from "../../fleet/settings/features/tunnels";
 import { groupNames, standingTokens } from "../access";
-import { type Groups, type TunnelMemory } from "../../fleet/state/tunnels";
+import { type Groups, type TunnelState } from "../../fleet/state/tunnels";
 import { type AccessKind, type CloudflareApi } from "../api";
 import { accessDrift, type AccessDrift } from "../drift";
 import { type Kind, type KnownObjects } from "../stateEntries";
@@ -22,7 +22,7 @@ export interface GuardArgs {
   readonly zone: string;
   readonly mark: string;
   readonly settings: AccessSettings;
-  readonly previous: TunnelMemory["access"];
+  readonly previous: TunnelState["access"];
   readonly objects: KnownObjects;
   readonly scope?: Scope;
   /** The account's objects; null if they could not be read. */
@@ -34,7 +34,7 @@ export class AccessGuard {
   readonly drift: AccessDrift;
   private readonly access: TunnelAccess;
   private token: ServiceToken | undefined;
-  private left: TunnelMemory["access"];
+  private left: TunnelState["access"];
 
   constructor(private readonly args: GuardArgs) {
     const { settings, previous, found } = args;
@@ -168,7 +168,7 @@ export class AccessGuard {
   }
 
   /** State for the next run. */
-  memory(): TunnelMemory["access"] {
+  memory(): TunnelState["access"] {
     return this.left;
   }
 

@@ -19,10 +19,10 @@ export const tunnelsFeature: Feature = async (start, before = []): Promise<Tunne
   const { config, plan, part, previous } = start;
   const tunnels = await openFleetTunnels(config, { plan, part }, previous.tunnels);
   const end = tunnels.access?.expiresAt;
-  const lapses: Readonly<Record<string, string>> =
+  const expiries: Readonly<Record<string, string>> =
     end === undefined ? {} : { "the fleet's service token at Cloudflare": end };
   return {
-    lapses,
+    expiries,
     part: (host) => tunnels.part(host),
     extend: (options) => ({ ...options, waits: (node) => tunnels.whyWaiting(node) }),
     publish: (seen) => tunnels.publish(seen, isChangeHeld(before)),

@@ -7,7 +7,7 @@ import * as pulumi from "@pulumi/pulumi";
 import { type Facts } from "../../host/facts";
 import { type Secret } from "../part";
 import { type CloudflareApi } from "../api";
-import { type TunnelMemory } from "../../fleet/state/tunnels";
+import { type TunnelState } from "../../fleet/state/tunnels";
 import { recordComment, type Survey } from "../survey";
 import { contentDigest } from "../token";
 import { type Guards } from "./access";
@@ -31,7 +31,7 @@ export interface TunnelAccessControl {
   guards(hostname: string): boolean;
   secret(): Secret | null;
   exposure(): Notice | null;
-  memory(): TunnelMemory["access"];
+  memory(): TunnelState["access"];
 }
 
 /** Stands for the hosts of other stacks, which this one does not see. */
@@ -189,7 +189,7 @@ export class FleetAccess implements TunnelAccessControl {
   }
 
   /** State for the next run. */
-  memory(): TunnelMemory["access"] {
+  memory(): TunnelState["access"] {
     return this.guard?.memory() ?? null;
   }
 }

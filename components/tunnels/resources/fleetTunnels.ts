@@ -2,7 +2,7 @@
 
 import { type FleetConfig } from "../../fleet/resources/config";
 import { type FleetPlan } from "../../../hosts/plan/types";
-import { type TunnelMemory } from "../../fleet/state/tunnels";
+import { type TunnelState } from "../../fleet/state/tunnels";
 import { NO_TUNNELS, planTunnels } from "../plan";
 import { textOf } from "../../fleet/resources/secretText";
 import { otherStacks } from "./otherStacks";
@@ -15,7 +15,7 @@ import { type Scope } from "../../fleet/resources/scope";
 export async function openFleetTunnels(
   config: FleetConfig,
   { plan, part }: { readonly plan: FleetPlan; readonly part: FleetPlan },
-  previous: TunnelMemory | null,
+  previous: TunnelState | null,
 ): Promise<FleetTunnels> {
   const { cloudflare: settings, cloudflareSecret, mirror, state, scope } = config;
   if (!settings || !cloudflareSecret) return withoutTunnels(previous, scope);
@@ -37,7 +37,7 @@ export async function openFleetTunnels(
   });
 }
 
-function withoutTunnels(previous: TunnelMemory | null, scope: Scope): FleetTunnels {
+function withoutTunnels(previous: TunnelState | null, scope: Scope): FleetTunnels {
   return {
     part: () => undefined,
     whyWaiting: () => undefined,

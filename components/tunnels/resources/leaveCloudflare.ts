@@ -1,7 +1,7 @@
 /** For a stack without tunnels: prepares the remaining ones for their deletion by the engine. */
 
 import * as pulumi from "@pulumi/pulumi";
-import { type TunnelMemory } from "../../fleet/state/tunnels";
+import { type TunnelState } from "../../fleet/state/tunnels";
 import { KnownObjects } from "../stateEntries";
 import { existing, surveyAccount } from "../survey";
 import { forget, stateEntries } from "./engineState";
@@ -9,7 +9,7 @@ import { cloudflareApi, dropConnections } from "./connections";
 import { messageOf, report } from "./ownership";
 import { type Scope } from "../../fleet/resources/scope";
 
-export async function leaveCloudflare(left: TunnelMemory, scope: Scope): Promise<void> {
+export async function leaveCloudflare(left: TunnelState, scope: Scope): Promise<void> {
   const api = await cloudflareApi(scope);
   if (!api) return;
   const { accountId, zoneId, tunnels, access } = left;

@@ -89,7 +89,7 @@ export class TunnelOwnership {
   }
 
   /** Reads the account; an outage is reported once for the fleet. */
-  async look(): Promise<void> {
+  async inspect(): Promise<void> {
     this.outage = await this.surveyOrOutage();
     this.objects = new KnownObjects(this.entries.known, existing(this.survey));
     if (this.outage !== undefined) report(this.outage);

@@ -7,7 +7,7 @@ import { type HostPart } from "../../host/spec";
 import { type Secret, TUNNEL_TOKEN, tunnelPart } from "../part";
 import { ingressRules } from "../ingress";
 import { type MadeTunnel } from "../make";
-import { ENTRY_KEY, nodeKey, nodeOfKey, type RememberedTunnel, type TunnelMemory } from "../../fleet/state/tunnels";
+import { ENTRY_KEY, nodeKey, nodeOfKey, type RememberedTunnel, type TunnelState } from "../../fleet/state/tunnels";
 import { type Registration } from "../stateEntries";
 import { recordComment, type Wanted } from "../survey";
 import { contentDigest, tunnelSecret, tunnelToken } from "../token";
@@ -71,7 +71,7 @@ class Tunnels implements FleetTunnels {
 
   async open(): Promise<void> {
     const { ownership } = this;
-    await ownership.look();
+    await ownership.inspect();
     const wanted = ownership.wanted();
     warnOfLimits(this.args, wanted, ownership.survey);
     for (const line of this.maker.drift()) void pulumi.log.warn(`p2p:cloudflare: ${line}`);
@@ -204,7 +204,7 @@ class Tunnels implements FleetTunnels {
   }
 
   /** State for the next run. */
-  memory(): TunnelMemory | null {
+  memory(): TunnelState | null {
     const { zoneId } = this;
     const { settings, previous } = this.args;
     if (zoneId === undefined) return previous;

@@ -5,7 +5,7 @@ import { type Facts } from "../../host/facts";
 import { type HostPart } from "../../host/spec";
 import { type CloudflareSettings } from "../../fleet/settings/features/tunnels";
 import { type CloudflareApi } from "../api";
-import { type TunnelMemory } from "../../fleet/state/tunnels";
+import { type TunnelState } from "../../fleet/state/tunnels";
 import { type Secret } from "../part";
 import { type TunnelPlan } from "../plan";
 import { type Notice } from "../../fleet/resources/feature";
@@ -21,7 +21,7 @@ export interface TunnelsArgs {
   readonly tunnels: TunnelPlan;
   /** `p2p:state` is absent, so skipped hosts lose their tunnels too. @default false */
   readonly isRemoval?: boolean;
-  readonly previous: TunnelMemory | null;
+  readonly previous: TunnelState | null;
   /** The tunnels' secrets are derived from this one. */
   readonly secret: string;
   readonly mirror: string | null;
@@ -56,5 +56,5 @@ export interface FleetTunnels {
   exposure(): Notice | null;
   urls(): { readonly nodes: Readonly<Record<string, string>>; readonly entry: string | null };
   /** State for the next run; null without tunnels. */
-  memory(): TunnelMemory | null;
+  memory(): TunnelState | null;
 }

@@ -6,5 +6,5 @@ export const PAIR = {
   forwarded: true,
   voters: { declared: ["h1", "h2", "h3", "h4", "h5"], quorum: 3 },
   runbook: "https://example.com/r",
-  lapses: { "the fleet's service token": "1970-01-08T01:05:00Z" },
+  expiries: { "the fleet's service token": "1970-01-08T01:05:00Z" },
 };

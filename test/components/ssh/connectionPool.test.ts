@@ -3,7 +3,7 @@ import { connect, type Socket } from "node:net";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { setTimeout as sleep } from "node:timers/promises";
-import { keepingLogins } from "../../../components/ssh/connectionPool";
+import { withConnectionPool } from "../../../components/ssh/connectionPool";
 import { probeFleet } from "../../../components/host/probe/probe";
 import { type RunArgs, runOnHost } from "../../../components/ssh/runOnHost";
 import { type Connection } from "../../../hosts/plan/types";
@@ -52,10 +52,10 @@ async function until(isTrue: () => boolean): Promise<void> {
   expect(isTrue()).toBe(true);
 }
 
-describe("keepingLogins", () => {
+describe("withConnectionPool", () => {
   it("runs a probe and later commands over one connection, and closes it at the end", async () => {
     const { front, connection } = await host("127.4.5.1");
-    await keepingLogins(async () => {
+    await withConnectionPool(async () => {
       await probeFleet([{ name: "h1", connection, request: REQUEST }]);
       for (let count = 0; count < 6; count += 1) expect(await run(connection)).toBe(true);
     });
@@ -65,7 +65,7 @@ describe("keepingLogins", () => {
 
   it("makes a new connection where one is asked for, or for a command beside another", async () => {
     const { front, connection } = await host("127.4.5.2");
-    await keepingLogins(async () => {
+    await withConnectionPool(async () => {
       await run(connection);
       await run(connection, { isNew: true });
       expect(front.accepted()).toBe(2);
@@ -81,7 +81,7 @@ describe("keepingLogins", () => {
     "replaces a connection that %s, and runs the command once",
     async (_what, breakIt) => {
       const { server, front, sockets, connection } = await host("127.4.5.3");
-      await keepingLogins(async () => {
+      await withConnectionPool(async () => {
         await run(connection);
         breakIt(sockets[0]);
         expect(await run(connection)).toBe(true);
@@ -95,7 +95,7 @@ describe("keepingLogins", () => {
     const { server, front, connection } = await host("127.4.5.4", {
       refuse: (): boolean => server.commands.length >= front.accepted(),
     });
-    await keepingLogins(async () => {
+    await withConnectionPool(async () => {
       expect([await run(connection), await run(connection)]).toEqual([true, true]);
     });
     expect(front.accepted()).toBe(2);
@@ -103,7 +103,7 @@ describe("keepingLogins", () => {
 
   it("does not use a login for another pinned key", async () => {
     const { connection } = await host("127.4.5.5");
-    await keepingLogins(async () => {
+    await withConnectionPool(async () => {
       await run(connection);
       expect(await run({ ...connection, hostKey: pinOf(makeKeys()) })).toBe(false);
     });
@@ -120,7 +120,7 @@ describe("a jump host", () => {
       connection: { ...connection, jump },
       request: REQUEST,
     }));
-    await keepingLogins(async () => {
+    await withConnectionPool(async () => {
       const results = await probeFleet(targets);
       expect([...results.values()].map((result) => result.class)).toEqual(Array(7).fill("ready"));
       for (const { connection } of targets)

@@ -31,8 +31,8 @@ function limitedHost(allowed: number, window: number, failure: DialFailure) {
     noteAnswer(endpoint);
     return "logged in";
   };
-  const dial = (patience?: number) =>
-    waitingOutLimits({ endpoint, address: "h:22", budget: new Budget(1), patience }, attempt).catch(
+  const dial = (retryTimeout?: number) =>
+    waitingOutLimits({ endpoint, address: "h:22", budget: new Budget(1), retryTimeout }, attempt).catch(
       (error: Error) => error.message,
     );
   return { endpoint, hits, dial };

@@ -1,5 +1,5 @@
 import { setTimeout as sleep } from "node:timers/promises";
-import { leaseOf, makeLease } from "../../../components/ssh/stallTolerantLimit";
+import { slotTimeOf, makeStallTolerantLimit } from "../../../components/ssh/stallTolerantLimit";
 
 /** A task that ends when the test ends it. */
 function manual<T>(value: T) {
@@ -15,9 +15,9 @@ function manual<T>(value: T) {
 
 const turn = (): Promise<void> => new Promise((resolve) => setTimeout(resolve, 5));
 
-describe("makeLease", () => {
+describe("makeStallTolerantLimit", () => {
   it("starts no more tasks than there are slots", async () => {
-    const lease = makeLease(1, 60_000);
+    const lease = makeStallTolerantLimit(1, 60_000);
     const [first, second] = [manual("a"), manual("b")];
     const both = [lease(first.work), lease(second.work)];
     await turn();
@@ -31,7 +31,7 @@ describe("makeLease", () => {
   });
 
   it("frees the slot of a task that takes long, and still returns its result", async () => {
-    const lease = makeLease(1, 20);
+    const lease = makeStallTolerantLimit(1, 20);
     const [stalled, next] = [manual("late"), manual("soon")];
     const late = lease(stalled.work);
     const soon = lease(next.work);
@@ -42,7 +42,7 @@ describe("makeLease", () => {
   });
 
   it("keeps the slot of a task whose host sends data", async () => {
-    const lease = makeLease(1, 20);
+    const lease = makeStallTolerantLimit(1, 20);
     const [slow, next] = [manual("slow"), manual("next")];
     let asked = 0;
     let wasBegun: boolean | undefined;
@@ -63,7 +63,7 @@ describe("makeLease", () => {
   });
 
   it("frees the slot sooner when others finished much faster", async () => {
-    const lease = makeLease(1, 3_000);
+    const lease = makeStallTolerantLimit(1, 3_000);
     await lease(() => Promise.resolve());
     const stalled = manual("late");
     const late = lease(stalled.work);
@@ -78,13 +78,13 @@ describe("makeLease", () => {
   });
 
   it("passes on errors, and continues", async () => {
-    const lease = makeLease(1, 60_000);
+    const lease = makeStallTolerantLimit(1, 60_000);
     await expect(lease(() => Promise.reject(new Error("no")))).rejects.toThrow("no");
     expect(await lease(() => Promise.resolve(1))).toBe(1);
   });
 });
 
-describe("leaseOf", () => {
+describe("slotTimeOf", () => {
   it.each([
     ["nothing is known: the whole", 0, undefined, 3_000],
     ["others took a second: twice that", 0, 1_000, 2_000],
@@ -93,6 +93,6 @@ describe("leaseOf", () => {
     ["some stall and nobody is done: a sixth", 1, undefined, 500],
     ["others are slow, too: the whole", 3, 8_000, 3_000],
   ])("%s", (_case, late, slowest, expected) => {
-    expect(leaseOf(3_000, late, slowest)).toBe(expected);
+    expect(slotTimeOf(3_000, late, slowest)).toBe(expected);
   });
 });

@@ -1,5 +1,5 @@
 import { clientWarnings, madeAtApi, ownerWarnings, whyNoKey } from "../../../components/tailnet/plannedKeys";
-import { NO_MEMORY } from "../../../components/fleet/state/tailnet";
+import { NO_TAILNET_STATE } from "../../../components/fleet/state/tailnet";
 import { type Survey } from "../../../components/tailnet/survey";
 
 const OWNED = '{"tagOwners": {"tag:vast-nodes": ["autogroup:admin"]}}';
@@ -58,15 +58,15 @@ describe("clientWarnings", () => {
 
 describe("madeAtApi", () => {
   it("counts a stack's resources at the API", () => {
-    expect(madeAtApi(NO_MEMORY)).toEqual([]);
+    expect(madeAtApi(NO_TAILNET_STATE)).toEqual([]);
     const classKeys = [{ class: "vast-nodes", generation: "2026-11-22", id: null, expires: null }];
     const policy = { foreign: "f", base: null };
-    expect(madeAtApi({ ...NO_MEMORY, policy, joinKeys: ["a"], classKeys })).toEqual([
+    expect(madeAtApi({ ...NO_TAILNET_STATE, policy, joinKeys: ["a"], classKeys })).toEqual([
       "the policy",
       "2 auth keys",
     ]);
     expect(
-      madeAtApi({ ...NO_MEMORY, dns: { generation: "", wish: null }, joinKeys: ["a"] }),
+      madeAtApi({ ...NO_TAILNET_STATE, dns: { generation: "", wish: null }, joinKeys: ["a"] }),
     ).toEqual(["the DNS settings", "1 auth key"]);
   });
 });

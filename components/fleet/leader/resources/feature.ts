@@ -1,8 +1,8 @@
 /** Exactly one leader: its part on the hosts, the order of a move, and what the stack remembers. */
 
-import { hold, type Work } from "../../commandDecision";
+import { hold, type CommandDecision } from "../../commandDecision";
 import { type Handover, isFlagged, planHandover } from "../handover";
-import { assignLeader, type FormerLeader, type LeaderMemory } from "../../state/leader";
+import { assignLeader, type FormerLeader, type LeaderState } from "../../state/leader";
 import { leaderPart, starterProgram } from "../part";
 import { formerLeaderWarning } from "../leadershipText";
 import { sha256 } from "../../../host/digest";
@@ -14,8 +14,8 @@ export const leaderFeature: Feature = (start) => {
   const memory = assignLeader(plan.coordinator, previous.leader);
   const hasCopy = config.inventoryCopy !== "none";
   // Of several stacks, the one with the voters has the leader and keeps the memory.
-  const keepsMemory = config.state === "present" && (config.shard?.voters ?? null) === null;
-  const former = keepsMemory ? memory.pending : [];
+  const keepsState = config.state === "present" && (config.shard?.voters ?? null) === null;
+  const former = keepsState ? memory.pending : [];
   let notices: readonly string[] = [];
   return Promise.resolve({
     staged: new Map(config.paths ? [[sha256(starterProgram()), starterProgram()]] : []),
@@ -26,7 +26,7 @@ export const leaderFeature: Feature = (start) => {
       return Promise.resolve();
     },
     notices: () => notices.map((reason) => ({ light: "green", reason })),
-    outputs: (end) => Promise.resolve(keepsMemory ? { leader: remember(start, memory, end) } : {}),
+    outputs: (end) => Promise.resolve(keepsState ? { leader: remember(start, memory, end) } : {}),
   });
 };
 
@@ -52,7 +52,7 @@ function inHandover(task: Task, { from, to, held }: Handover): Task {
     if (task.name === to) return { ...task, handover: "to" };
     return from.includes(task.name) ? { ...task, handover: "from" } : task;
   }
-  const postponed = (work: Work): Work => (work.kind === "needed" ? hold(why) : work);
+  const postponed = (work: CommandDecision): CommandDecision => (work.kind === "needed" ? hold(why) : work);
   // `prepare` writes `preferred_leader`, with which the new leader would lead after its next crash.
   const prepare = task.name === to ? postponed(task.prepare.work) : task.prepare.work;
   return {
@@ -83,7 +83,7 @@ function noticesOf(start: RunStart, former: readonly FormerLeader[], end: RunEnd
   return warnings;
 }
 
-function remember({ config, part }: RunStart, memory: LeaderMemory, end: RunEnd): LeaderMemory {
+function remember({ config, part }: RunStart, memory: LeaderState, end: RunEnd): LeaderState {
   const isCurrent = (host: string): boolean =>
     end.members?.get(host)?.isCurrent === true ||
     isActivated(end.results.get(host)) ||

@@ -5,7 +5,7 @@ import { type FleetPlan } from "../../../../hosts/plan/types";
 import { type RunStart } from "../../resources/feature";
 import { type Task } from "../../resources/task";
 import { planOptionsOf } from "../../settings/planOptions";
-import { hold, type Work } from "../../commandDecision";
+import { hold, type CommandDecision } from "../../commandDecision";
 import { sha256 } from "../../../host/digest";
 import { renderVoterFile, voterFilePath } from "../../../host/voterFile";
 import { isSameList, leaderList } from "../lease";
@@ -14,7 +14,7 @@ import { type SafeChange } from "../voterChange";
 
 /** Nothing is changed on the host. */
 export function holdTask(task: Task, why: string): Task {
-  const held = <T extends { readonly work: Work }>(step: T): T =>
+  const held = <T extends { readonly work: CommandDecision }>(step: T): T =>
     step.work.kind === "needed" ? { ...step, work: hold(why) } : step;
   return {
     ...task,

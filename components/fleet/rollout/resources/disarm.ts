@@ -8,10 +8,10 @@ import { phaseText } from "../../../host/remoteText";
 import { type PrepareSpec } from "../../../host/spec";
 import { parseVerdict } from "../../../host/verdict";
 import { runOnHost } from "../../../ssh/runOnHost";
-import { type Ending } from "../../resources/commandResult";
+import { type CommandResult } from "../../resources/commandResult";
 
 /** Time limit for new connections in milliseconds, shorter than the host's timer (payload/host/undo.py). */
-const PATIENCE_MS = 75_000;
+const TIMEOUT_MS = 75_000;
 const PAUSE_MS = 2_000;
 /** Time limit for one attempt in milliseconds. */
 const DIAL_MS = 15_000;
@@ -31,20 +31,20 @@ export function mayCutOff(spec: PrepareSpec): boolean {
 
 /**
  * @param guarded false if no timer can be running, so that a lost command needs no new connection
- * @param patience milliseconds
+ * @param retryTimeout milliseconds
  * @returns the unchanged ending after a successful connection, else a failure that says what the host undoes
  */
 export async function confirmReachable(
   host: Guarded,
-  ending: Ending,
+  ending: CommandResult,
   guarded: boolean,
-  patience = PATIENCE_MS,
-): Promise<Ending> {
+  retryTimeout = TIMEOUT_MS,
+): Promise<CommandResult> {
   if (ending.kind === "not run" || ending.kind === "left out") return ending;
   if (ending.kind === "lost" && !guarded) return ending;
   const names = ending.kind === "verdict" ? (ending.verdict.armed ?? []) : ["*"];
   if (names.length === 0) return ending;
-  const failure = await disarm(host, names, patience);
+  const failure = await disarm(host, names, retryTimeout);
   if (failure === undefined) return ending;
   const what = names[0] === "*" ? "what it may have changed" : names.join(" and ");
   const second = `the host reverts ${what}: ${failure}`;
@@ -58,14 +58,14 @@ export async function confirmReachable(
 async function disarm(
   { name, connection }: Guarded,
   names: readonly string[],
-  patience: number,
+  retryTimeout: number,
 ): Promise<string | undefined> {
-  const end = performance.now() + patience;
+  const end = performance.now() + retryTimeout;
   const stdin = JSON.stringify({ node: name, names });
   for (;;) {
     const request = { command: phaseText("disarm"), stdin, deadline: DIAL_MS };
     // An open connection survives changes that block new ones, so it proves nothing.
-    const login = { isNew: true, patience: end - performance.now() };
+    const login = { isNew: true, retryTimeout: end - performance.now() };
     const answer = await runOnHost(connection, { ...request, ...login });
     if (answer.ok) {
       const verdict = parseVerdict(answer.stdout);
@@ -73,7 +73,7 @@ async function disarm(
       return verdict.value.ok ? undefined : verdict.value.error;
     }
     if (performance.now() + PAUSE_MS >= end)
-      return `no new connection succeeded within ${Math.round(patience / 1000)} s: ${answer.reason}`;
+      return `no new connection succeeded within ${Math.round(retryTimeout / 1000)} s: ${answer.reason}`;
     await new Promise((resolve) => setTimeout(resolve, PAUSE_MS));
   }
 }

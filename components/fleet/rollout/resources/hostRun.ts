@@ -1,10 +1,10 @@
 /** One host in a rollout: its registered commands, and how they ended. */
 
 import * as pulumi from "@pulumi/pulumi";
-import { type Ending } from "../../resources/commandResult";
+import { type CommandResult } from "../../resources/commandResult";
 import { type ActivateOptions, type HostParent, P2pHost } from "../../resources/p2pHost";
 import { type PhaseRunner } from "../../../host/runPhase";
-import { hold, type Work } from "../../commandDecision";
+import { hold, type CommandDecision } from "../../commandDecision";
 import { confirmReachable, mayCutOff } from "./disarm";
 import { progress } from "../../resources/progress";
 import { type Task, type TaskResult } from "../../resources/task";
@@ -12,7 +12,7 @@ import { logError } from "../../resources/stackRun";
 
 const LEFT_OUT = "outside --target";
 
-const NOT_RUN: Ending = { kind: "not run" };
+const NOT_RUN: CommandResult = { kind: "not run" };
 
 export class HostRun {
   /** Undefined until its `activate` has ended, or was postponed. */
@@ -31,7 +31,7 @@ export class HostRun {
     this.host = host;
     for (const warning of task.warnings) this.log("warn", warning);
     const guarded = mayCutOff(task.prepare.spec);
-    const confirm = (ending: Ending) => confirmReachable(task, ending, guarded);
+    const confirm = (ending: CommandResult) => confirmReachable(task, ending, guarded);
     const before = Promise.all([
       host.prepare(task.prepare, task.logins).then(confirm),
       task.secrets ? host.secrets(task.secrets).then(confirm) : NOT_RUN,
@@ -63,7 +63,7 @@ export class HostRun {
   }
 
   /** Registers `activate` without running it. A host that has been deferred stays so. */
-  async postpone(work: Work): Promise<void> {
+  async postpone(work: CommandDecision): Promise<void> {
     if (this.result !== undefined) return;
     await this.register(work);
     progress.finish(this.name);
@@ -71,7 +71,7 @@ export class HostRun {
   }
 
   /** Runs `activate`; again, if the host was deferred. */
-  async activate(options: ActivateOptions): Promise<Ending> {
+  async activate(options: ActivateOptions): Promise<CommandResult> {
     if (this.result === undefined) return this.register(this.task.activate.work, options);
     const activate = await this.host.activateAgain(options);
     this.result = { ...this.result, activate };
@@ -79,7 +79,7 @@ export class HostRun {
     return activate;
   }
 
-  private async register(work: Work, options?: ActivateOptions): Promise<Ending> {
+  private async register(work: CommandDecision, options?: ActivateOptions): Promise<CommandResult> {
     const activate = await this.host.activate({ spec: this.task.activate.spec, work }, options);
     const ended = await this.before;
     const endings = [ended.prepare, ended.secrets, ended.join, activate];
@@ -90,7 +90,7 @@ export class HostRun {
     return activate;
   }
 
-  private report(endings: readonly Ending[]): void {
+  private report(endings: readonly CommandResult[]): void {
     for (const ending of endings) {
       const failure = failureOf(ending);
       if (failure !== undefined) this.log("error", failure);
@@ -101,7 +101,7 @@ export class HostRun {
 }
 
 /** The error of a command that failed; `blocked` and `deferred` do not count as failures. */
-export function failureOf(ending: Ending): string | undefined {
+export function failureOf(ending: CommandResult): string | undefined {
   if (ending.kind === "lost") return ending.why;
   if (ending.kind !== "verdict") return undefined;
   const { verdict } = ending;

@@ -8,14 +8,14 @@ import { hasWork } from "../../resources/stage";
 import { newLeaderNotReady, oldLeaderStays } from "../../leader/handover";
 import { changesServices } from "../../../host/compareServices";
 import { type CanaryChoice, type CanaryHost, chooseCanary } from "../canary";
-import { orderRestarts, type Turn } from "../waves";
-import { defer, hold, type Work } from "../../commandDecision";
+import { orderRestarts, type Wave } from "../waves";
+import { defer, hold, type CommandDecision } from "../../commandDecision";
 import { HostRun } from "./hostRun";
 import { progress } from "../../resources/progress";
 import { canaryHosts, restartOf } from "./soak";
 import { type RolloutOptions } from "./rolloutOptions";
 import { isActivated, type Task, type TaskResult } from "../../resources/task";
-import { type Turned, Turns } from "./turns";
+import { type ActivationResult, Turns } from "./turns";
 
 export { failureOf } from "./hostRun";
 export { type RolloutOptions } from "./rolloutOptions";
@@ -62,8 +62,8 @@ class Waves {
     this.turns = new Turns(tasks, options);
     this.acting = new Map(hosts.filter(isActing).map((host) => [host.name, host]));
     this.candidates = canaryHosts(tasks, options);
-    for (const { name, isUnproven } of this.candidates)
-      if (isUnproven) this.turns.unproven.add(name);
+    for (const { name, isUnsoaked } of this.candidates)
+      if (isUnsoaked) this.turns.unsoaked.add(name);
   }
 
   /** Shows every restart at once, except those that would wait for a canary in vain. */
@@ -74,8 +74,8 @@ class Waves {
       this.acting
         .get(choice.name)
         ?.log("info", `canary: up tries the new release here first, for ${soakSeconds} s`);
-    const workOf = ({ name, task }: HostRun): Work =>
-      choice.kind === "wait" && this.turns.unproven.has(name)
+    const workOf = ({ name, task }: HostRun): CommandDecision =>
+      choice.kind === "wait" && this.turns.unsoaked.has(name)
         ? waiting(choice)
         : task.activate.work;
     await Promise.all(this.pending().map((host) => host.postpone(workOf(host))));
@@ -83,7 +83,7 @@ class Waves {
 
   async run(): Promise<void> {
     await this.changeTogether();
-    const early = this.ordinary((name) => !this.turns.unproven.has(name));
+    const early = this.ordinary((name) => !this.turns.unsoaked.has(name));
     await Promise.all([
       this.wave("starting", early.starting, Infinity),
       this.withoutRestart(early.running),
@@ -124,13 +124,13 @@ class Waves {
     );
   }
 
-  private turnOf({ task }: HostRun): Turn {
+  private turnOf({ task }: HostRun): Wave {
     const { isAlive, isVoter } = restartOf(task, this.options);
     if (!isAlive) return "starting";
     return isVoter ? "voter" : "worker";
   }
 
-  private wave(turn: Turn, names: readonly string[], parallel: number): Promise<Turned[]> {
+  private wave(turn: Wave, names: readonly string[], parallel: number): Promise<ActivationResult[]> {
     const limit = pLimit(parallel);
     return Promise.all(this.named(names).map((host) => limit(() => this.turns.take(host, turn))));
   }
@@ -179,9 +179,9 @@ class Waves {
 
   private chooseCanary(): CanaryChoice {
     const hosts = this.candidates.map((candidate): CanaryHost => {
-      const isUnproven = this.turns.unproven.has(candidate.name);
+      const isUnsoaked = this.turns.unsoaked.has(candidate.name);
       const result = this.acting.get(candidate.name)?.result;
-      return { ...candidate, isUnproven, ...(result ? { obstacle: obstacleOf(result) } : {}) };
+      return { ...candidate, isUnsoaked, ...(result ? { obstacle: obstacleOf(result) } : {}) };
     });
     return chooseCanary(hosts, this.options.hasOtherWorkers);
   }
@@ -194,13 +194,13 @@ class Waves {
       const next =
         choice.kind === "host"
           ? this.named([choice.name])
-          : this.draining().filter(({ name }) => turns.unproven.has(name));
+          : this.draining().filter(({ name }) => turns.unsoaked.has(name));
       if (next.length === 0) {
         if (choice.kind === "wait") turns.withoutCanary = waiting(choice);
         return;
       }
       for (const host of next)
-        if (turns.unproven.has(host.name) && (await turns.take(host, "canary")) === "done")
+        if (turns.unsoaked.has(host.name) && (await turns.take(host, "canary")) === "done")
           this.hasRestarted = true;
     }
   }
@@ -220,7 +220,7 @@ class Waves {
         turns.stopped ??= `the token is not switched: ${host.name}: ${unprepared.why}`;
     }
     // With new code, the canary is cut off from the others while it soaks.
-    if ([...members("token"), ...members("paths")].some(({ name }) => turns.unproven.has(name)))
+    if ([...members("token"), ...members("paths")].some(({ name }) => turns.unsoaked.has(name)))
       await this.proveNewCode();
     if (turns.withoutCanary && members("token").length > 0)
       turns.stopped ??= "the token is not switched before a canary has tried the new release";
@@ -232,7 +232,7 @@ class Waves {
   private async handOver(): Promise<void> {
     const next = this.pending().find(({ task }) => task.handover === "to");
     const old = this.pending().filter(({ task }) => task.handover === "from");
-    const isUntried = next && this.turns.withoutCanary && this.turns.unproven.has(next.name);
+    const isUntried = next && this.turns.withoutCanary && this.turns.unsoaked.has(next.name);
     const isPrepared = !next || (!isUntried && (await next.whyUnprepared()) === undefined);
     const isReady = isPrepared && !(next && old.length > 0 && (await this.isTraining(next)));
     for (const host of old) {
@@ -272,12 +272,12 @@ class Waves {
   }
 }
 
-function waiting({ cause, why }: Extract<CanaryChoice, { kind: "wait" }>): Work {
+function waiting({ cause, why }: Extract<CanaryChoice, { kind: "wait" }>): CommandDecision {
   return cause === "deferred" ? defer(why) : hold(why);
 }
 
 /** A host that waits for a deferred one is deferred too. */
-function behind({ task, result }: HostRun, why: string): Work {
+function behind({ task, result }: HostRun, why: string): CommandDecision {
   const { work } = task.activate;
   const cause = result ? obstacleOf(result).cause : work.kind === "waiting" && work.cause;
   return cause === "deferred" ? defer(why) : hold(why);

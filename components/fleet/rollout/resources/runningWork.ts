@@ -4,7 +4,7 @@ import { describeJobs, interruptedJobs, trainingOf } from "../../../host/facts/j
 import { undoesRollback } from "../../../host/restart";
 import { hostList } from "../../report/hostList";
 import { type RolloutSettings } from "../../settings/rollout";
-import { defer, type Work } from "../../commandDecision";
+import { defer, type CommandDecision } from "../../commandDecision";
 import { type Task } from "../../resources/task";
 
 /** Without the job's age, so that the next run has the same outputs. */
@@ -54,7 +54,7 @@ function restarts({ activate, keepsRunning }: Task): boolean {
 }
 
 function deferred(task: Task, why: string): Task {
-  const wait = <T extends { readonly work: Work }>(step: T): T =>
+  const wait = <T extends { readonly work: CommandDecision }>(step: T): T =>
     step.work.kind === "needed" ? { ...step, work: defer(why) } : step;
   const left = { ...task, activate: wait(task.activate) };
   // `prepare` removes the path forwarder, or writes `preferred_leader`, with which a daemon leads after its next crash.

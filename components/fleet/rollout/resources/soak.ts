@@ -25,7 +25,7 @@ export function restartOf(task: Task, { declared = [], leader }: RolloutOptions)
 export function canaryHosts(tasks: readonly Task[], options: RolloutOptions): CanaryHost[] {
   const present = tasks.filter(({ activate }) => activate.spec.state === "present");
   const { soakSeconds } = options.settings;
-  const proven = new Set(present.filter((task) => hasSoaked(task, soakSeconds)).map(codeOf));
+  const soaked = new Set(present.filter((task) => hasSoaked(task, soakSeconds)).map(codeOf));
   return present.map((task) => {
     const { name, facts, activate } = task;
     const restart = restartOf(task, options);
@@ -37,7 +37,7 @@ export function canaryHosts(tasks: readonly Task[], options: RolloutOptions): Ca
     return {
       name,
       role: restart.isLeader ? "leader" : restart.isVoter || isOrdered ? "voter" : "worker",
-      isUnproven: isNew && !proven.has(codeOf(task)),
+      isUnsoaked: isNew && !soaked.has(codeOf(task)),
       hasFailed: facts !== undefined && isNew && hasFailedBefore(activate.spec, facts),
       isProbed: facts !== undefined,
       isAlive: restart.isAlive,

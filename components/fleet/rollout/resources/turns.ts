@@ -1,11 +1,11 @@
 /** One host's turn in a rollout: whether it may restart now, and what its ending means for the others. */
 
-import { type Ending } from "../../resources/commandResult";
+import { type CommandResult } from "../../resources/commandResult";
 import { whyNotStep } from "../../membership/voterStep";
 import { allowed } from "../../report/policy";
 import { VoterWatch } from "../voterWatch";
-import { type Turn } from "../waves";
-import { hold, type Work } from "../../commandDecision";
+import { type Wave } from "../waves";
+import { hold, type CommandDecision } from "../../commandDecision";
 import { failureOf, type HostRun } from "./hostRun";
 import { progress } from "../../resources/progress";
 import { restartOf } from "./soak";
@@ -13,13 +13,13 @@ import { type RolloutOptions } from "./rolloutOptions";
 import { isActivated, type Task } from "../../resources/task";
 
 /** How a host's turn ended. */
-export type Turned = "done" | "failed" | "held" | "deferred";
+export type ActivationResult = "done" | "failed" | "held" | "deferred";
 
 /** A failure on such a turn holds the hosts after it. A daemon that was down may have reasons of its own. */
-const INTERRUPTING: readonly Turn[] = ["canary", "services", "voter", "worker", "token"];
+const INTERRUPTING: readonly Wave[] = ["canary", "services", "voter", "worker", "token"];
 
 /** What the progress line calls each wave. */
-const WAVES: Readonly<Record<Turn, string>> = {
+const WAVES: Readonly<Record<Wave, string>> = {
   starting: "first starts",
   running: "no restart",
   services: "services",
@@ -40,9 +40,9 @@ export class Turns {
   /** Why every host whose turn has not come is held. */
   stopped: string | undefined;
   /** Hosts that would get code which no host has soaked. Empty once one has. */
-  readonly unproven = new Set<string>();
+  readonly unsoaked = new Set<string>();
   /** What becomes of those hosts, if the run has no canary. */
-  withoutCanary: Work | undefined;
+  withoutCanary: CommandDecision | undefined;
 
   private readonly voters: VoterWatch;
   /** The run replaces a leader that is down. */
@@ -66,14 +66,14 @@ export class Turns {
   }
 
   /** Activates one host, or holds it. It does not wait for training unless it was deferred before. */
-  async take(host: HostRun, turn: Turn): Promise<Turned> {
+  async take(host: HostRun, turn: Wave): Promise<ActivationResult> {
     const refusal = await this.refusal(host, turn);
     if (refusal !== undefined) {
       await host.postpone(refusal);
       return refusal.kind === "waiting" && refusal.cause === "deferred" ? "deferred" : "held";
     }
     const { settings, operator } = this.options;
-    const isTrial = this.unproven.has(host.name);
+    const isTrial = this.unsoaked.has(host.name);
     const soakSeconds = isTrial ? settings.soakSeconds : 0;
     if (soakSeconds > 0 && !host.result)
       host.log("info", `canary: the new release has to stay healthy here for ${soakSeconds} s`);
@@ -109,17 +109,17 @@ export class Turns {
     if (drainSeconds > 0) host.log("info", `waiting up to ${drainSeconds} s for its training`);
   }
 
-  private async refusal(host: HostRun, turn: Turn): Promise<Work | undefined> {
-    const isUnproven = this.unproven.has(host.name);
+  private async refusal(host: HostRun, turn: Wave): Promise<CommandDecision | undefined> {
+    const isUnsoaked = this.unsoaked.has(host.name);
     const unprepared = await host.whyUnprepared();
-    if (this.stopped !== undefined && (turn !== "paths" || isUnproven)) return hold(this.stopped);
+    if (this.stopped !== undefined && (turn !== "paths" || isUnsoaked)) return hold(this.stopped);
     if (unprepared) {
       // What cannot be built for the canary is probably wrong for all hosts.
-      if (unprepared.isFailure && isUnproven && turn === "canary" && !this.mayLose(host))
+      if (unprepared.isFailure && isUnsoaked && turn === "canary" && !this.mayLose(host))
         this.stopped = `canary ${host.name} failed`;
       return hold(unprepared.why);
     }
-    if (isUnproven && this.withoutCanary) return this.withoutCanary;
+    if (isUnsoaked && this.withoutCanary) return this.withoutCanary;
     if (!this.takesVote(host, turn)) return undefined;
     // Meanwhile another host may have failed.
     const wait = { host: host.name, wave: WAVES[turn], what: "a spare vote" };
@@ -128,7 +128,7 @@ export class Turns {
     return why === undefined ? undefined : hold(why);
   }
 
-  private takesVote({ task }: HostRun, turn: Turn): boolean {
+  private takesVote({ task }: HostRun, turn: Wave): boolean {
     if (turn !== "canary" || task.together !== undefined) return turn === "voter";
     const { isVoter, isAlive } = restartOf(task, this.options);
     return isVoter && isAlive;
@@ -148,7 +148,7 @@ export class Turns {
     return undefined;
   }
 
-  private async judge(host: HostRun, turn: Turn, ending: Ending): Promise<Turned> {
+  private async judge(host: HostRun, turn: Wave, ending: CommandResult): Promise<ActivationResult> {
     if (failureOf(ending) !== undefined) return "failed";
     if (ending.kind !== "verdict" || ending.verdict.outcome === "blocked") return "held";
     if (ending.verdict.outcome === "deferred") return "deferred";
@@ -163,16 +163,16 @@ export class Turns {
   }
 
   /** A host does not soak if nothing turns out to be new there. It then proves nothing. */
-  private recordTrial({ name }: HostRun, ending: Ending): void {
+  private recordTrial({ name }: HostRun, ending: CommandResult): void {
     const hasSoaked = ending.kind === "verdict" && ending.verdict.soaked !== undefined;
-    if (hasSoaked || this.options.settings.soakSeconds === 0) this.unproven.clear();
-    else this.unproven.delete(name);
+    if (hasSoaked || this.options.settings.soakSeconds === 0) this.unsoaked.clear();
+    else this.unsoaked.delete(name);
   }
 
   private async recordFailure(
     host: HostRun,
-    turn: Turn,
-    ending: Ending,
+    turn: Wave,
+    ending: CommandResult,
     isTrial: boolean,
   ): Promise<void> {
     if (!isTrial && !INTERRUPTING.includes(turn)) return;

@@ -5,13 +5,13 @@ import { splitPatterns } from "../../limit";
 import { count, mapping, optional, orAbsent, text } from "../kinds";
 
 /** payload/forwarder/transfer_listing.py has the same limits. */
-const MOST_PATTERNS = 32;
-const MOST_STARS = 4;
-const MOST_RULES = 32;
+const MAX_PATTERNS = 32;
+const MAX_STARS = 4;
+const MAX_RULES = 32;
 
 const FILES = "a pattern below models/ or data/, such as models/canonical_*.pth";
 const EXCLUDE = "a pattern for a name, such as *.backup.pth, or for a path below models/ or data/";
-const SYNTAX = `a pattern without .., hidden names, [ ] or { }, with ** only as a whole name and at most ${MOST_STARS} * in a name`;
+const SYNTAX = `a pattern without .., hidden names, [ ] or { }, with ** only as a whole name and at most ${MAX_STARS} * in a name`;
 const INTO = "a folder of its own below data/, such as data/games/synced";
 const SIZE = "a size such as 500M or 20G";
 const TO = "leader, workers, trainers, or host patterns";
@@ -34,7 +34,7 @@ function isPlainName(name: string): boolean {
   return (
     /^[^.\p{Cc}[\]{}\\][^\p{Cc}[\]{}\\]*$/u.test(name) &&
     !name.includes("**") &&
-    name.split("*").length <= MOST_STARS + 1
+    name.split("*").length <= MAX_STARS + 1
   );
 }
 
@@ -43,8 +43,8 @@ function patternList(form: RegExp, expected: string) {
     .string(expected)
     .regex(form, { error: expected, abort: true })
     .refine((one) => one.length <= 200 && one.split("/").every(isPlainName), SYNTAX);
-  const list = `a list of up to ${MOST_PATTERNS} patterns`;
-  return z.array(pattern, list).max(MOST_PATTERNS, list);
+  const list = `a list of up to ${MAX_PATTERNS} patterns`;
+  return z.array(pattern, list).max(MAX_PATTERNS, list);
 }
 
 /** Bytes; units are powers of 1024. */
@@ -122,7 +122,7 @@ const copies = z
     const own = Object.entries(given).flatMap(([key, one]) => (one ? [[key, one] as const] : []));
     const hasDefault = own.length > 0 && !(DEFAULT_RULE in given);
     const all = hasDefault ? [...own, [DEFAULT_RULE, rule.parse(CANDIDATES)] as const] : own;
-    if (own.length > MOST_RULES) context.addIssue(`at most ${MOST_RULES} rules`);
+    if (own.length > MAX_RULES) context.addIssue(`at most ${MAX_RULES} rules`);
     // A worker whose name is that of the inner folder could write to the places of all others.
     for (const [key, { into: mine }] of own)
       for (const [other, { into: theirs }] of all)

@@ -11,7 +11,7 @@ import { isServiceName, NAME_RULE } from "../../../host/serviceNames";
 import { type DeployHostPlan } from "../../../../hosts/plan/types";
 
 /** The probe reports twice as many, which leaves room for those that are being removed. */
-const MOST_SERVICES = 16;
+const MAX_SERVICES = 16;
 
 const COMMAND = "a command as text, or as a list of its words";
 const HOSTS = "leader, all, or host patterns";
@@ -87,7 +87,7 @@ export type Services = Readonly<Record<string, ServiceSettings>>;
 export const servicesSettings = {
   services: z
     .record(z.string().refine(isServiceName, NAME_RULE), service, "a mapping of names to services")
-    .refine((all) => Object.keys(all).length <= MOST_SERVICES, `at most ${MOST_SERVICES} services`)
+    .refine((all) => Object.keys(all).length <= MAX_SERVICES, `at most ${MAX_SERVICES} services`)
     .prefault({})
     .meta({
       description:

@@ -3,7 +3,7 @@
 import type * as pulumi from "@pulumi/pulumi";
 import { type SettingsSource } from "../../settings/fleetSettings";
 import { type SecretName } from "../../settings/secrets";
-import { type FleetMemory } from "../../resources/previousRun";
+import { type FleetState } from "../../resources/previousRun";
 
 /** The secret output `shared` of the stack with the voters. */
 export interface Shared {
@@ -20,5 +20,5 @@ export interface FromVoters {
   readonly settings: SettingsSource;
   readonly secrets: Readonly<Partial<Record<SecretName, pulumi.Output<string>>>>;
   readonly accessToken: string | null;
-  readonly numbers: FleetMemory;
+  readonly numbers: FleetState;
 }

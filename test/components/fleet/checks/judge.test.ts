@@ -1,4 +1,4 @@
-import { type CheckedFacts, failedChecks, unprovenChecks } from "../../../../components/fleet/checks/judge";
+import { type CheckedFacts, failedChecks, openChecks } from "../../../../components/fleet/checks/judge";
 import {
   causeOf,
   describeCheck,
@@ -58,7 +58,7 @@ describe("a path", () => {
     const fresh = voter({ problems: [untried("tailscale", ["w1"])] });
     const fleet = fleetOf({ v1: fresh, v2: fresh });
     expect(failedChecks(fleet)).toEqual([]);
-    expect(unprovenChecks(fleet)).toMatchObject([{ host: "w1", reporters: ["v1", "v2"] }]);
+    expect(openChecks(fleet)).toMatchObject([{ host: "w1", reporters: ["v1", "v2"] }]);
   });
 });
 

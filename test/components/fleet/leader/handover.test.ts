@@ -1,11 +1,11 @@
-import { hold, type Work } from "../../../../components/fleet/commandDecision";
+import { hold, type CommandDecision } from "../../../../components/fleet/commandDecision";
 import { planHandover } from "../../../../components/fleet/leader/handover";
-import { assignLeader, memoryFromNodeConf } from "../../../../components/fleet/state/leader";
+import { assignLeader, leaderStateFromNodeConf } from "../../../../components/fleet/state/leader";
 import { type Facts } from "../../../../components/host/facts";
 import { daemon, stopped } from "./daemons";
 
-const NEEDED: Work = { kind: "needed", drift: [], nonce: "n" };
-const host = (name: string, facts: Facts | undefined, work: Work = NEEDED) => ({
+const NEEDED: CommandDecision = { kind: "needed", drift: [], nonce: "n" };
+const host = (name: string, facts: Facts | undefined, work: CommandDecision = NEEDED) => ({
   name,
   facts,
   work,
@@ -13,7 +13,7 @@ const host = (name: string, facts: Facts | undefined, work: Work = NEEDED) => ({
 });
 const OLD = daemon("a", { leader: "a", flag: true });
 const NEW = daemon("b", { leader: "a", flag: false });
-const UNREACHABLE: Work = { kind: "waiting", cause: "unreachable", why: "timed out" };
+const UNREACHABLE: CommandDecision = { kind: "waiting", cause: "unreachable", why: "timed out" };
 
 describe("a handover", () => {
   it("is found from the hosts alone, without the stack's memory", () => {
@@ -72,7 +72,7 @@ describe("the stack's memory of the leader", () => {
   });
 
   it("finds the leader of an older stack in its nodeConf, as one that cannot step down", () => {
-    const older = memoryFromNodeConf({
+    const older = leaderStateFromNodeConf({
       a: 'IS_COORDINATOR="false"\n',
       b: 'IS_COORDINATOR="true"\n',
     });

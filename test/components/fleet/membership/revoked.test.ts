@@ -1,10 +1,10 @@
-import { defer, hold, type Work } from "../../../../components/fleet/commandDecision";
+import { defer, hold, type CommandDecision } from "../../../../components/fleet/commandDecision";
 import { revocationOf } from "../../../../components/fleet/membership/revoked";
 import { planOf } from "../../identity/fleet";
 
-const UNREACHABLE: Work = { kind: "waiting", cause: "unreachable", why: "unreachable" };
+const UNREACHABLE: CommandDecision = { kind: "waiting", cause: "unreachable", why: "unreachable" };
 
-function decide(status: string | null, removal: Work | undefined, rules: object = {}) {
+function decide(status: string | null, removal: CommandDecision | undefined, rules: object = {}) {
   const host = planOf({ w1: status === null ? null : { status } }).hosts.get("w1");
   return revocationOf(
     { name: "w1", host, removal, mayStillRun: status === "retired" },

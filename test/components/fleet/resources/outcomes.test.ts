@@ -1,5 +1,5 @@
 import { outcomesOf } from "../../../../components/fleet/resources/outcomes";
-import { type Ending } from "../../../../components/fleet/resources/commandResult";
+import { type CommandResult } from "../../../../components/fleet/resources/commandResult";
 import { type Task, type TaskResult } from "../../../../components/fleet/rollout/resources/rollout";
 import { type FleetPlan } from "../../../../hosts/plan/types";
 import { parseVerdict } from "../../../../components/host/verdict";
@@ -7,7 +7,7 @@ import { renderAbsent } from "../../../../components/host/render";
 import { planOf } from "../../host/plans";
 import { CONNECTION } from "../../mocks";
 
-const ended = (phase: string, more: object): Ending => {
+const ended = (phase: string, more: object): CommandResult => {
   const verdict = parseVerdict(JSON.stringify({ phase, ok: true, ...more }));
   if (!verdict.ok) throw new Error(verdict.error);
   return { kind: "verdict", verdict: verdict.value };
@@ -20,7 +20,7 @@ describe("the notes on a host", () => {
     ...{ name: "h1", connection: CONNECTION, isVoter: false, facts: undefined },
     ...{ prepare: step, secrets: undefined, activate: step, contents: new Map(), warnings: [] },
   };
-  const notes = (secrets: Ending) => {
+  const notes = (secrets: CommandResult) => {
     const waits = ["cloudflared waits for /etc/ringrift/tunnel-token", "competes: unit p2p"];
     const result: TaskResult = {
       ...{ prepare: ended("prepare", { notes: waits }), secrets, activateWork: work },

@@ -13,7 +13,7 @@ import { planOutputs } from "../../../../components/fleet/resources/outputs";
 import { rollOut, type Task } from "../../../../components/fleet/rollout/resources/rollout";
 import { makeGoals, type HostGoal } from "../../../../components/fleet/resources/goals";
 import { readConfig } from "../../../../components/fleet/resources/config";
-import { type Work } from "../../../../components/fleet/commandDecision";
+import { type CommandDecision } from "../../../../components/fleet/commandDecision";
 import { readSource } from "../../../../components/host/sources";
 import { loadInventory } from "../../../../hosts/inventory";
 import { isSecret, ON_MOCKS, type Registered, startMocks, unwrapSecret } from "../../mocks";
@@ -23,10 +23,10 @@ const HOSTS = 500;
 const folder = mkdtempSync(join(tmpdir(), "state-size-"));
 const keyFile = join(folder, "id_rsa");
 
-const IN_ORDER: Work = { kind: "in-order" };
+const IN_ORDER: CommandDecision = { kind: "in-order" };
 /** The largest drift report in a command's input: three edited files with long lines. */
 const EDITS = Array.from({ length: 40 }, (_, index) => `-${index} ${"x".repeat(190)}`).join("\n");
-const WORST: Work = {
+const WORST: CommandDecision = {
   kind: "needed",
   nonce: "2026-01-01T00:00:00.000Z",
   drift: [1, 2, 3].map((file) => ({
@@ -65,7 +65,7 @@ function sealed(value: unknown): object {
 }
 
 /** @param last what the last command prints; the others succeed */
-async function stateOf(goal: HostGoal, work: Work, last = SUCCESS): Promise<number> {
+async function stateOf(goal: HostGoal, work: CommandDecision, last = SUCCESS): Promise<number> {
   const printed = (name: string) => (name.endsWith("-activate") ? last : SUCCESS);
   const registered = await startMocks((name) => ({ stdout: printed(name) }));
   const task: Task = {

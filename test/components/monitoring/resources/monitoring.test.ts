@@ -48,7 +48,7 @@ async function begin(text = HOSTS, changes: Record<string, unknown> = {}, hasPat
   );
   const plan = inventory.plan;
   if (!plan) throw new Error("no plan");
-  const before: FeatureRun[] = [{}, { lapses: { "a token": "2027-01-01T00:00:00Z" } }];
+  const before: FeatureRun[] = [{}, { expiries: { "a token": "2027-01-01T00:00:00Z" } }];
   const run = await monitoringFeature({ config, plan, inventory } as unknown as RunStart, before);
   const part = (name: string) => {
     const host = plan.hosts.get(name);

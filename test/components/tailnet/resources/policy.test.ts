@@ -5,7 +5,7 @@ import { policyDecision } from "../../../../components/tailnet/resources/policy"
 import { type FleetPlan, type HostPlan } from "../../../../hosts/plan/types";
 import { type TailnetSettings } from "../../../../components/fleet/settings/features/tailnet";
 import { type Survey } from "../../../../components/tailnet/survey";
-import { NO_MEMORY } from "../../../../components/fleet/state/tailnet";
+import { NO_TAILNET_STATE } from "../../../../components/fleet/state/tailnet";
 import { fleetOf, OPTIONS } from "../plan";
 
 const LIVE = `{"grants": []}`;
@@ -45,7 +45,7 @@ async function decided(
     {
       settings: settings as unknown as TailnetSettings,
       plan: fleet(isWrong),
-      previous: { ...NO_MEMORY, policy: hasRun ? { foreign: "f", base: null } : null },
+      previous: { ...NO_TAILNET_STATE, policy: hasRun ? { foreign: "f", base: null } : null },
       deviceTags: { g1: tags },
     },
     SURVEY,
@@ -100,7 +100,7 @@ describe("the policy of a fleet with a skipped host", () => {
     const hosts = reason === undefined ? plan.hosts : new Map([...plan.hosts, ["g1", idle]]);
     const policy = { ...OPTIONS, manage: true, base: null, existing: "adopt" };
     const settings = { policy, classes: {} } as unknown as TailnetSettings;
-    const context = { settings, plan: { ...plan, hosts }, previous: NO_MEMORY };
+    const context = { settings, plan: { ...plan, hosts }, previous: NO_TAILNET_STATE };
     const decision = await policyDecision({ ...context, deviceTags: { g1: tags } }, SURVEY, null);
     return decision?.kind === "write" ? decision.text : "";
   }

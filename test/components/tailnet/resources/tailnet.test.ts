@@ -8,7 +8,7 @@ import {
 import { TailnetKeys, wantedKeys } from "../../../../components/tailnet/resources/keys";
 import { type TailnetSettings } from "../../../../components/fleet/settings/features/tailnet";
 import { type WantedKey } from "../../../../components/tailnet/classKeys";
-import { NO_MEMORY, type TailnetMemory } from "../../../../components/fleet/state/tailnet";
+import { NO_TAILNET_STATE, type TailnetState } from "../../../../components/fleet/state/tailnet";
 import { keyDescription, stamped } from "../../../../components/tailnet/plannedKeys";
 import { type Survey } from "../../../../components/tailnet/survey";
 
@@ -18,7 +18,7 @@ const MEMORY = { foreign: "f", base: null };
 interface Wanted extends Partial<TailnetArgs> {
   readonly classKeys?: readonly WantedKey[];
   readonly joinKeys?: readonly JoinKey[];
-  readonly previous?: Partial<TailnetMemory>;
+  readonly previous?: Partial<TailnetState>;
   readonly isPossible?: boolean;
 }
 
@@ -43,7 +43,7 @@ async function register(wanted: Wanted, preview = false) {
   const tailnet = new Tailnet("tailnet", {
     ...{ sdk, policy: null, dns: null, keySeconds: 1800, nonce: NOW, ...args },
   });
-  const keys = new TailnetKeys(tailnet, { ...NO_MEMORY, ...previous });
+  const keys = new TailnetKeys(tailnet, { ...NO_TAILNET_STATE, ...previous });
   const areMade = await keys.register(joinKeys, classKeys, isPossible);
   const made = (await keys.made()).map(({ key, expires }) => [key.class, expires]);
   await pulumi.runtime.disconnect();
@@ -181,7 +181,7 @@ describe("wantedKeys", () => {
   const classes = { "vast-nodes": { days: 90, ephemeral: false } };
   const settings = { classes } as unknown as TailnetSettings;
   const known = { class: "vast-nodes", generation: "2026-11-20", id: "k1", expires: null };
-  const previous: TailnetMemory = { ...NO_MEMORY, classKeys: [known] };
+  const previous: TailnetState = { ...NO_TAILNET_STATE, classKeys: [known] };
   const named = (goneKeys: Survey["goneKeys"], canBeMade: boolean, memory = previous) =>
     wantedKeys({ settings, previous: memory, now: NOW }, { goneKeys }, () => canBeMade).map(
       ({ generation }) => generation,
@@ -194,7 +194,7 @@ describe("wantedKeys", () => {
 
   it("keeps a key that could not be checked, and creates none when that is impossible", () => {
     expect(named({ why: "the API is down" }, true)).toEqual(["2026-11-20"]);
-    expect(named({ value: [] }, false, NO_MEMORY)).toEqual([]);
+    expect(named({ value: [] }, false, NO_TAILNET_STATE)).toEqual([]);
   });
 });
 

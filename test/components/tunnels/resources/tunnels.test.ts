@@ -8,7 +8,7 @@ import { ACCESS_TOKEN, ENTRY_TOKEN, TUNNEL_TOKEN } from "../../../../components/
 import { type CloudflareSettings } from "../../../../components/fleet/settings/features/tunnels";
 import { ingressRules } from "../../../../components/tunnels/ingress";
 import { wantedRecord } from "../../../../components/tunnels/make";
-import { type TunnelMemory } from "../../../../components/fleet/state/tunnels";
+import { type TunnelState } from "../../../../components/fleet/state/tunnels";
 import { NO_TUNNELS, planTunnels } from "../../../../components/tunnels/plan";
 import { recordComment } from "../../../../components/tunnels/survey";
 import { TYPES } from "../../../../components/tunnels/stateEntries";
@@ -141,7 +141,7 @@ const left = (key: string, label = key.replace("node:", "")) => ({
   secret: contentDigest(SECRET, tunnelSecret(SECRET, key, 1)),
 });
 
-const MEMORY: TunnelMemory = {
+const MEMORY: TunnelState = {
   accountId: ACCOUNT,
   zoneId: ZONE,
   tunnels: { entry: left("entry"), "node:h1": left("node:h1"), "node:h2": left("node:h2") },
@@ -152,7 +152,7 @@ const MEMORY: TunnelMemory = {
 };
 
 /** Creates the objects of the last run in the fake account. @returns the matching entries of the engine's state */
-function stand({ tunnels, access }: TunnelMemory = MEMORY): Record<string, unknown> {
+function stand({ tunnels, access }: TunnelState = MEMORY): Record<string, unknown> {
   const entry = (parent: string, type: string, name: string, id: string, outputs = {}) => [
     `urn:pulumi:test::p2p::p2p:components:${parent}$${type}::${name}`,
     { type, outputs: { id, ...outputs } },
@@ -471,7 +471,7 @@ describe("rotation of the service token", () => {
 describe("a new secret of the tunnels", () => {
   const settings = { ...SETTINGS, entry: null, access: null, tokenGeneration: 2 };
   const { "node:h1": h1 } = MEMORY.tunnels;
-  const previous = { ...MEMORY, access: null, tunnels: { "node:h1": h1 } } as TunnelMemory;
+  const previous = { ...MEMORY, access: null, tunnels: { "node:h1": h1 } } as TunnelState;
   const plan = { ...fleet(), hosts: new Map([["h1", planOf({ name: "h1" })]]) } as FleetPlan;
   const path = `accounts/${ACCOUNT}/cfd_tunnel/h1-tunnel-id`;
   const secret = tunnelSecret(SECRET, "node:h1", 2);
@@ -500,7 +500,7 @@ describe("a new secret of the tunnels", () => {
 });
 
 describe("D tunnels of removed hosts", () => {
-  const previous: TunnelMemory = {
+  const previous: TunnelState = {
     ...MEMORY,
     tunnels: {
       ...MEMORY.tunnels,

@@ -6,7 +6,7 @@ import {
   type Task,
 } from "../../../../../components/fleet/rollout/resources/rollout";
 import { keepRunningWork } from "../../../../../components/fleet/rollout/resources/runningWork";
-import { hold, type Work } from "../../../../../components/fleet/commandDecision";
+import { hold, type CommandDecision } from "../../../../../components/fleet/commandDecision";
 import { type Facts, NOTHING_FOUND } from "../../../../../components/host/facts";
 import { type RunningJob } from "../../../../../components/host/facts/jobs";
 import { renderActivate, renderPrepare } from "../../../../../components/host/render";
@@ -16,7 +16,7 @@ import { CONNECTION, dialled, ON_MOCKS, quietly, startMocks } from "../../../moc
 
 const [OLD, NEW] = ["a".repeat(40), "b".repeat(40)];
 const VOTERS = ["v1", "v2", "v3"];
-const NEEDED: Work = { kind: "needed", drift: [], nonce: "now" };
+const NEEDED: CommandDecision = { kind: "needed", drift: [], nonce: "now" };
 const TRAINING: RunningJob = {
   pid: 7,
   kind: "training",
@@ -68,7 +68,7 @@ function host(name: string, found: Found = {}, more: Partial<Task> = {}): Task {
 }
 
 const voters = () => VOTERS.map((name) => host(name));
-const withWork = (task: Task, work: Work): Task => ({
+const withWork = (task: Task, work: CommandDecision): Task => ({
   ...task,
   activate: { ...task.activate, work },
 });

@@ -5,7 +5,7 @@ import {
   type RolloutOptions,
   type Task,
 } from "../../../../../components/fleet/rollout/resources/rollout";
-import { type Work } from "../../../../../components/fleet/commandDecision";
+import { type CommandDecision } from "../../../../../components/fleet/commandDecision";
 import { type Facts } from "../../../../../components/host/facts";
 import { type Verdict } from "../../../../../components/host/verdict";
 import {
@@ -20,13 +20,13 @@ import {
   ON_MOCKS,
 } from "../../../mocks";
 
-const NEEDED: Work = {
+const NEEDED: CommandDecision = {
   kind: "needed",
   drift: [{ what: "service", want: "running", is: "failed: no psutil" }],
   nonce: "2026-01-01T00:00:00.000Z",
 };
-const WAITING: Work = { kind: "waiting", cause: "unreachable", why: "unreachable: refused" };
-const IN_ORDER: Work = { kind: "in-order" };
+const WAITING: CommandDecision = { kind: "waiting", cause: "unreachable", why: "unreachable: refused" };
+const IN_ORDER: CommandDecision = { kind: "in-order" };
 
 const spec = (node: string) => ({ state: "absent" as const, node, agent: "a1" });
 
@@ -39,7 +39,7 @@ function facts(node: string, alive: readonly string[], isUp = true): Facts {
   } as unknown as Facts;
 }
 
-function task(name: string, work: Work, more: Partial<Task> = {}): Task {
+function task(name: string, work: CommandDecision, more: Partial<Task> = {}): Task {
   return {
     name,
     connection: CONNECTION,

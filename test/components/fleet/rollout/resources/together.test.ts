@@ -4,12 +4,12 @@ import {
   type RolloutOptions,
   type Task,
 } from "../../../../../components/fleet/rollout/resources/rollout";
-import { type Work } from "../../../../../components/fleet/commandDecision";
+import { type CommandDecision } from "../../../../../components/fleet/commandDecision";
 import { type Facts } from "../../../../../components/host/facts";
 import { type Answer, dialled, ON_MOCKS, startMocks, quietly, CONNECTION } from "../../../mocks";
 
-const NEEDED: Work = { kind: "needed", drift: [], nonce: "2026-01-01T00:00:00.000Z" };
-const IN_ORDER: Work = { kind: "in-order" };
+const NEEDED: CommandDecision = { kind: "needed", drift: [], nonce: "2026-01-01T00:00:00.000Z" };
+const IN_ORDER: CommandDecision = { kind: "in-order" };
 const spec = (node: string) => ({ state: "absent" as const, node });
 const alive = (node: string) =>
   ({
