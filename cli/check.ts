@@ -35,7 +35,12 @@ export function checkCommand(): Command {
         given: string | undefined,
         options: { json?: boolean; controller?: string; stack?: string; quiet?: boolean },
       ) => {
-        const { file, planOptions, reportFaults, findings = [] } = loadStackContext(given, options, "all");
+        const {
+          file,
+          planOptions,
+          reportFaults,
+          findings = [],
+        } = loadStackContext(given, options, "all");
         const read = loadInventory(readInventory(file), file, planOptions);
         const inventory = { ...read, findings: [...findings, ...read.findings.map(withCommand)] };
         const summary = countFindings(inventory);

@@ -20,7 +20,9 @@ export function savesOnce(stack: string | undefined): boolean {
     const root = dirname(file);
     if (!isOurs(root, parseYaml(file, readFileSync(file, "utf8"))["main"])) return false;
     const inventory =
-      stack === undefined ? join(root, DEFAULT_INVENTORY) : loadStackContext(undefined, { stack }).file;
+      stack === undefined
+        ? join(root, DEFAULT_INVENTORY)
+        : loadStackContext(undefined, { stack }).file;
     const { hosts } = parseYaml(inventory, readFileSync(inventory, "utf8"));
     return isRecord(hosts) && Object.keys(hosts).length >= MANY_HOSTS;
   } catch {

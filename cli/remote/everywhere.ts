@@ -122,7 +122,10 @@ function asJson(
 }
 
 /** Hosts that failed and why, then the policy's verdict. */
-function summaryOf(endings: ReadonlyMap<string, RemoteExit>, { light, reasons }: Judgement): string {
+function summaryOf(
+  endings: ReadonlyMap<string, RemoteExit>,
+  { light, reasons }: Judgement,
+): string {
   const bad = [...endings].filter(([, { outcome }]) => outcome !== "ok");
   const groups = groupBy(
     bad,

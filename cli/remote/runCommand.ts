@@ -55,7 +55,11 @@ function follow(client: Client, { command, timeout, onData }: RemoteRun): Promis
       timer = setTimeout(() => fail(`not done after ${seconds(timeout)}, and ended`), timeout);
     client.exec(boundToLogin(command), (error, channel) => {
       if (error) return fail(`no command could be started: ${error.message}`);
-      let ending: RemoteExit = { outcome: "failed", code: null, reason: "ended without an exit code" };
+      let ending: RemoteExit = {
+        outcome: "failed",
+        code: null,
+        reason: "ended without an exit code",
+      };
       channel.on("data", (chunk: Buffer) => onData("stdout", chunk));
       channel.stderr.on("data", (chunk: Buffer) => onData("stderr", chunk));
       channel.on("exit", (code: number | null, signal?: string) => {

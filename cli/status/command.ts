@@ -91,7 +91,10 @@ interface LoadedStatus {
   readonly tellMistakes: () => void;
 }
 
-export async function loadStatus(given: string | undefined, options: LoadStatusOptions): Promise<LoadedStatus> {
+export async function loadStatus(
+  given: string | undefined,
+  options: LoadStatusOptions,
+): Promise<LoadedStatus> {
   const subject = loadStackContext(given, options);
   const { file, planOptions, probeSeconds, guardedNames, reportFaults, divide } = subject;
   const inventory = loadInventory(readInventory(file), file, planOptions);

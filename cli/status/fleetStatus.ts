@@ -6,7 +6,11 @@ import { type Bound, boundOf } from "../../components/fleet/report/exposure";
 import { identityStatus, type IdentityStatus } from "../../components/identity/status";
 import { pathsOf, type PathsStatus } from "../../components/paths/health";
 import { ISOLATED, isolatedNodes } from "../../components/fleet/report/isolation";
-import { isBroken, judgeLeadership, type Leadership } from "../../components/fleet/leader/leadership";
+import {
+  isBroken,
+  judgeLeadership,
+  type Leadership,
+} from "../../components/fleet/leader/leadership";
 import { formerLeaderWarning } from "../../components/fleet/leader/leadershipText";
 import { isAlive, isWitnessed } from "../../components/fleet/quorum";
 import { type NodeStatus, stateOf, withRemarks } from "../../components/fleet/report/state";

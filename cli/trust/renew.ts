@@ -68,7 +68,11 @@ async function ask(target: Target, command: string): Promise<string> {
     for (let triesLeft = TRIES; ; triesLeft -= 1) {
       const said = { stdout: "", stderr: "" };
       const onData = (stream: Stream, chunk: Buffer) => (said[stream] += chunk.toString());
-      const ending = await runCommand(target, { command, timeout: TIMEOUT_MS, onData }, dialContext);
+      const ending = await runCommand(
+        target,
+        { command, timeout: TIMEOUT_MS, onData },
+        dialContext,
+      );
       if (ending.outcome === "ok") return said.stdout;
       // sshd restarts to read its keys.
       if (ending.outcome !== "unreachable" || triesLeft === 0)

@@ -30,7 +30,10 @@ export interface WhyOptions extends InventoryOptions {
 }
 
 export async function runWhy(name: string, options: WhyOptions): Promise<void> {
-  const { file, planOptions, settings, divide, reportFaults } = loadStackContext(options.file, options);
+  const { file, planOptions, settings, divide, reportFaults } = loadStackContext(
+    options.file,
+    options,
+  );
   const longest = positive("--seconds", options.seconds ?? String(settings.probeSeconds)) * 1000;
   const inventory = loadInventory(readInventory(file), file, planOptions);
   const { plan, findings } = inventory;

@@ -67,5 +67,3 @@ export function listFiles(data: UniqueData, most: number): string[] {
 export function oneLine(text: string): string {
   return text.replace(/[\n\t]+/g, " ");
 }
-
-

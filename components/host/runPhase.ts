@@ -37,7 +37,8 @@ export async function runPhase(
   const request = { command: phaseText(phase), stdin, deadline: MAX_COMMAND_MS };
   for (let dial = 1; ; dial++) {
     const result = await runOnHost(connection, request, shared);
-    if (result.ok || FINAL.includes(result.kind) || dial === DIALS) return phaseResultOf(phase, result);
+    if (result.ok || FINAL.includes(result.kind) || dial === DIALS)
+      return phaseResultOf(phase, result);
     await sleep(REDIAL_PAUSE_MS);
   }
 }

@@ -13,7 +13,11 @@ import {
   type Tool,
   type ToolSource,
 } from "../host/spec";
-import { isAtLeast, type MonitoringSettings, type PinnedArchive } from "../fleet/settings/features/monitoring";
+import {
+  isAtLeast,
+  type MonitoringSettings,
+  type PinnedArchive,
+} from "../fleet/settings/features/monitoring";
 import { DISCORD_WEBHOOK, renderAlertmanager, SLACK_WEBHOOK, WATCHDOG_URL } from "./alertmanager";
 import {
   ALERTMANAGER_PORT,

@@ -8,7 +8,14 @@ import { CLUSTER_TOKEN, RELEASE_FILE, toolPath, VENV_PYTHON } from "../host/name
 import { type HostPart, type Tool } from "../host/spec";
 import { type HostIdentity, IDENTITY_FILE, ROOTS } from "../identity/part";
 import { type PathsSettings } from "../fleet/settings/features/paths";
-import { FORWARDER_FOLDER, FORWARDER_SERVICE, SETTINGS, NODES, FLEET_SECRET, FLEET_CERTIFICATES } from "../host/forwarderNames";
+import {
+  FORWARDER_FOLDER,
+  FORWARDER_SERVICE,
+  SETTINGS,
+  NODES,
+  FLEET_SECRET,
+  FLEET_CERTIFICATES,
+} from "../host/forwarderNames";
 
 export const FORWARDER = `${FORWARDER_FOLDER}/forwarder.py`;
 const STATE = `${FORWARDER_FOLDER}/state`;

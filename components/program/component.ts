@@ -3,7 +3,12 @@
 import * as pulumi from "@pulumi/pulumi";
 import { FleetResource, RUN_FAILED } from "../fleet/resources/fleetResource";
 import { type FleetOutputs } from "../fleet/resources/outputs";
-import { type Arguments, argumentSource, stackArguments, stackSource } from "../fleet/resources/source";
+import {
+  type Arguments,
+  argumentSource,
+  stackArguments,
+  stackSource,
+} from "../fleet/resources/source";
 import { hasRunFailed, isInline, stackRun } from "../fleet/resources/stackRun";
 import { FEATURES } from "./features";
 

@@ -8,7 +8,12 @@ import { type HostPart, type SecretFile } from "../host/spec";
 import { secretLines } from "../identity/keys";
 import { IDENTITY_FILE, ROOTS } from "../identity/part";
 import { GUEST_LOGINS } from "../urlCredentials/part";
-import { FLEET_CERTIFICATES, FLEET_SECRET, FORWARDER_SERVICE, SETTINGS } from "../host/forwarderNames";
+import {
+  FLEET_CERTIFICATES,
+  FLEET_SECRET,
+  FORWARDER_SERVICE,
+  SETTINGS,
+} from "../host/forwarderNames";
 import { RELAY_LOGINS } from "../relay/part";
 import { ACCESS_TOKEN } from "../tunnels/part";
 

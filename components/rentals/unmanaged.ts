@@ -53,7 +53,11 @@ function providerOf(node: string): ProviderName | undefined {
   return (Object.keys(PROVIDERS) as ProviderName[]).find((one) => node.startsWith(`${one}-`));
 }
 
-function entryOf(node: string, address: string | null, fleet: Pick<CheckedInventory, "hosts">): string {
+function entryOf(
+  node: string,
+  address: string | null,
+  fleet: Pick<CheckedInventory, "hosts">,
+): string {
   const provider = providerOf(node);
   const id = node.slice((provider?.length ?? 0) + 1);
   // A Lambda machine's name is its public address.

@@ -3,8 +3,6 @@
 import { SIGHTING_TEXT, type Sighting } from "./sighting";
 import { type FolderOutput, type Member } from "../fleet/member";
 
-
-
 export interface MemberInput {
   readonly name: string;
   readonly digest: string;

@@ -8,7 +8,6 @@ import { FORWARDER_STATE } from "../fleet/leader/part";
 import { NODES } from "../host/forwarderNames";
 import { type Services, type ServiceSettings, runsOn } from "../fleet/settings/features/services";
 
-
 export function servicesPart(services: Services, host: DeployHostPlan): HostPart {
   const all = Object.entries(services).sort(([a], [b]) => (a < b ? -1 : 1));
   // The firewall changes before a move, while the old leader still runs its services.

@@ -2,8 +2,6 @@
 
 import { LOOP_GUARDS } from "../host/notes/loopGuards";
 
-
-
 export const RINGRIFT_SERVICES = {
   "training-loop": {
     command: "python scripts/master_loop.py",

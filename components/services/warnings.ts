@@ -6,11 +6,6 @@ import { type Facts } from "../host/facts";
 import { type Services } from "../fleet/settings/features/services";
 import { hostsOf } from "../fleet/settings/features/serviceWarnings";
 
-
-
-
-
-
 /** Memory limits and ports that some hosts cannot enforce. */
 export function unenforcedNotes(
   services: Services,

@@ -26,7 +26,10 @@ export function makeDialContext(parallel = PARALLEL): DialContext {
     names: new Names(),
     gateways: new Gateways(),
     dials: makeStallTolerantLimit(PARALLEL, SLOT_MS.dial),
-    handshakes: makeStallTolerantLimit(HANDSHAKES_PER_CORE * availableParallelism(), SLOT_MS.handshake),
+    handshakes: makeStallTolerantLimit(
+      HANDSHAKES_PER_CORE * availableParallelism(),
+      SLOT_MS.handshake,
+    ),
     scripts: makeStallTolerantLimit(parallel, SLOT_MS.script),
   };
 }

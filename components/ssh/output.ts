@@ -54,6 +54,7 @@ export class Output {
 /** A host's output, in one line, to append to an error; empty if there is none. */
 export function saying(text: string): string {
   const words = clean(text).replace(/\s+/g, " ").trim();
-  const shown = words.length > MAX_QUOTE_LENGTH ? `${words.slice(0, MAX_QUOTE_LENGTH - 1)}…` : words;
+  const shown =
+    words.length > MAX_QUOTE_LENGTH ? `${words.slice(0, MAX_QUOTE_LENGTH - 1)}…` : words;
   return shown === "" ? "" : `; it said: ${shown}`;
 }

@@ -40,7 +40,12 @@ export async function withRoute<T>(
   retryTimeout?: number,
 ): Promise<T> {
   const { host, port, jump } = connection;
-  const dial = { endpoint: endpointOf(connection), address: `${host}:${port}`, budget, retryTimeout };
+  const dial = {
+    endpoint: endpointOf(connection),
+    address: `${host}:${port}`,
+    budget,
+    retryTimeout,
+  };
   return waitingOutLimits(dial, async () => {
     const line = new Line();
     try {
@@ -50,7 +55,10 @@ export async function withRoute<T>(
           line,
         });
       return await dialContext.gateways.enter(gatewayOf(connection), async () => {
-        const stream = await dialContext.dials(() => reach(connection, dialContext, line, budget), budget);
+        const stream = await dialContext.dials(
+          () => reach(connection, dialContext, line, budget),
+          budget,
+        );
         return use({ stream, line });
       });
     } finally {

@@ -31,7 +31,11 @@ const SHORTEST = 1 / 6;
  * @param slowest milliseconds that the slowest finished task took; undefined: none has finished
  * @returns milliseconds after which the next task frees its slot
  */
-export function slotTimeOf(milliseconds: number, late: number, slowest: number | undefined): number {
+export function slotTimeOf(
+  milliseconds: number,
+  late: number,
+  slowest: number | undefined,
+): number {
   if (slowest === undefined && late === 0) return milliseconds;
   const others = (late === 0 ? 2 : 1) * (slowest ?? 0);
   return Math.min(milliseconds, Math.max(milliseconds * SHORTEST, others));

@@ -6,7 +6,6 @@
 import { type ApiResult } from "./survey";
 import { type KnownKey } from "../fleet/state/tailnet";
 
-
 export interface KeyClass {
   readonly class: string;
   readonly tags: readonly string[];

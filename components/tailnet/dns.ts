@@ -3,7 +3,6 @@
 import { canonicalIPv6 } from "../../hosts/fields";
 import { type DnsSettings, type DnsState } from "../fleet/state/tailnet";
 
-
 /** A nameserver in the API's format. */
 export interface Nameserver {
   readonly address: string;
@@ -17,7 +16,6 @@ export interface LiveDns extends DnsSettings {
   /** Nameservers that stay in use while an exit node is selected. */
   readonly withExitNode: readonly string[];
 }
-
 
 /** `nameservers 192.0.2.53 → 192.0.2.99` for each setting that differs from the wanted one. */
 export function dnsDifferences(wish: DnsSettings, live: DnsSettings): string[] {

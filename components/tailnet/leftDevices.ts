@@ -7,8 +7,6 @@ import { type FleetPlan } from "../../hosts/plan/types";
 import { type Device } from "./api";
 import { type KnownDevice } from "../fleet/state/tailnet";
 
-
-
 /**
  * A host reports its own addresses and chooses its own name, so either may be false. A device is therefore taken only
  * if it has the class's tag, and no host that stays has its address.

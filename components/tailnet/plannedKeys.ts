@@ -5,8 +5,6 @@ import { type PolicyDecision } from "./decidePolicy";
 import { readLeniently } from "./hujson";
 import { type Survey } from "./survey";
 
-
-
 /** Resources of the last finished run at the API, described. Deleting or changing them needs credentials. */
 export function madeAtApi({ joinKeys, classKeys, policy, dns }: TailnetState): string[] {
   const keys = joinKeys.length + classKeys.length;

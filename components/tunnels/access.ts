@@ -5,7 +5,6 @@ import { type Groups } from "../fleet/state/tunnels";
 /** Cloudflare's limit of domains for one application. */
 export const DOMAINS_PER_APPLICATION = 5;
 
-
 /**
  * Five names for each application. A name stays in its application, and a new one takes the first free place, so that
  * adding or removing a host changes one application only.

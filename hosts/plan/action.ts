@@ -11,7 +11,11 @@ export interface Decision {
 }
 
 /** @param controller the host on which the program runs, if it is one of the fleet's */
-export function decideAction(name: string, fleet: CheckedInventory, controller: string | undefined): Decision {
+export function decideAction(
+  name: string,
+  fleet: CheckedInventory,
+  controller: string | undefined,
+): Decision {
   const errors = fleet.refused.get(name);
   if (errors) return { action: "refused", reason: errors.join("; ") };
   const host = fleet.hosts.get(name);

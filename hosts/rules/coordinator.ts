@@ -34,7 +34,11 @@ export function coordinatorRules(fleet: CheckedInventory, plan: FleetPlan): Repo
 }
 
 /** Reports, for every other host with the role, which host leads instead and why, and whether the leader can get the lease. */
-function secondRules(fleet: CheckedInventory, candidates: readonly Host[], plan: FleetPlan): Report[] {
+function secondRules(
+  fleet: CheckedInventory,
+  candidates: readonly Host[],
+  plan: FleetPlan,
+): Report[] {
   const able = candidates.filter(
     (host) => !isRelayed(host) && plan.hosts.get(host.name)?.action === "deploy",
   );

@@ -11,7 +11,11 @@ export interface Obstacle {
 }
 
 /** Why a host could not lead even with `role: coordinator`; undefined if it could. */
-export function whyCannotLead(name: string, fleet: CheckedInventory, plan: FleetPlan): Obstacle | undefined {
+export function whyCannotLead(
+  name: string,
+  fleet: CheckedInventory,
+  plan: FleetPlan,
+): Obstacle | undefined {
   const planned = plan.hosts.get(name);
   const host = fleet.hosts.get(name);
   if (!planned) {

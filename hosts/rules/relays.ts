@@ -14,7 +14,11 @@ export function relayRules(fleet: CheckedInventory, plan: FleetPlan): Report[] {
   ];
 }
 
-function targetRules(plan: DeployHostPlan, fleet: CheckedInventory, fleetPlan: FleetPlan): Report[] {
+function targetRules(
+  plan: DeployHostPlan,
+  fleet: CheckedInventory,
+  fleetPlan: FleetPlan,
+): Report[] {
   const host = fleet.hosts.get(plan.name);
   if (!host) return [];
   const faults = host.relayTargets.flatMap(({ key, node }) => {

@@ -8,13 +8,7 @@ import { run, type RunResult } from "../../lab/fleet/run";
 import { type Facts } from "../../components/host/facts";
 import { type ActivatePresent, type PreparePresent } from "../../components/host/spec";
 import { factsInOrder } from "../components/host/facts";
-import {
-  answer,
-  makeKeys,
-  pinOf,
-  startServer,
-  type TestServer,
-} from "../components/ssh/sshServer";
+import { answer, makeKeys, pinOf, startServer, type TestServer } from "../components/ssh/sshServer";
 import { root } from "./run";
 
 const SERVICE = factsInOrder(

@@ -146,7 +146,14 @@ class PathReports {
         if (!this.works(host, path) || !peers.some((peer) => isInOrder(peer, path))) continue;
         if (found.get(path)?.state === "fails") continue;
         const reporters = [host];
-        found.set(path, { ...kindAndName(path), host, direction: "from", reporters, state, reason });
+        found.set(path, {
+          ...kindAndName(path),
+          host,
+          direction: "from",
+          reporters,
+          state,
+          reason,
+        });
       }
       return [...found.values()];
     });

@@ -1,6 +1,5 @@
 /** Counts and sizes in words. */
 
-
 export function plural(count: number, noun: string): string {
   return count === 0 ? "" : `${count} ${noun}${count === 1 ? "" : "s"}`;
 }

@@ -62,7 +62,11 @@ export function convergeFleet(
   return withConnectionPool(() => converge(config, features, planned));
 }
 
-async function converge(config: FleetConfig, all: readonly Feature[], planned: Planned): Promise<CommonOutputs> {
+async function converge(
+  config: FleetConfig,
+  all: readonly Feature[],
+  planned: Planned,
+): Promise<CommonOutputs> {
   const start = beginRun(config, planned);
   const features = await Features.begin(all, start);
   const found = await probeFleetForGoals(start, features);

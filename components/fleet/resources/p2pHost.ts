@@ -88,7 +88,10 @@ export class P2pHost {
    * Installs everything that needs no restart of the daemon.
    * @param logins go to the host beside the spec, and are neither in the state nor in a diff
    */
-  prepare({ spec, work }: Step<PrepareSpec>, logins?: readonly SettingLogin[]): Promise<CommandResult> {
+  prepare(
+    { spec, work }: Step<PrepareSpec>,
+    logins?: readonly SettingLogin[],
+  ): Promise<CommandResult> {
     return this.run("prepare", stdinOf(briefOf(spec).spec, work), work, (input) => {
       const isSent = logins !== undefined && spec.state === "present";
       const whole = isSent ? JSON.stringify({ ...(JSON.parse(input) as object), logins }) : input;
@@ -114,7 +117,10 @@ export class P2pHost {
   }
 
   /** Switches the release and waits until it is healthy. */
-  activate({ spec, work }: Step<ActivateSpec>, options: ActivateOptions = {}): Promise<CommandResult> {
+  activate(
+    { spec, work }: Step<ActivateSpec>,
+    options: ActivateOptions = {},
+  ): Promise<CommandResult> {
     return this.run("activate", stdinOf(briefOf(spec).spec, work), work, (input) => {
       this.activation = input;
       return this.activateAgain(options);
@@ -132,7 +138,8 @@ export class P2pHost {
     phase: Phase,
     stdin: pulumi.Input<string>,
     work: CommandDecision,
-    perform = (input: string): Promise<CommandResult> => this.runPhase(this.connection, phase, input),
+    perform = (input: string): Promise<CommandResult> =>
+      this.runPhase(this.connection, phase, input),
   ): Promise<CommandResult> {
     const resource = this.register(phase, stdin, work);
     if (work.kind !== "needed" || pulumi.runtime.isDryRun()) return Promise.resolve(NOT_RUN);
@@ -146,7 +153,11 @@ export class P2pHost {
     return this.previous;
   }
 
-  private register(phase: Phase, stdin: pulumi.Input<string>, work: CommandDecision): command.remote.Command {
+  private register(
+    phase: Phase,
+    stdin: pulumi.Input<string>,
+    work: CommandDecision,
+  ): command.remote.Command {
     const isReplaced = this.replacesInputs && (phase === "prepare" || phase === "activate");
     const resource = new command.remote.Command(
       `${this.parent.scope.prefix}${this.name}-${phase}`,

@@ -1,9 +1,5 @@
 /** What a stack remembers about its tailnet from one run to the next: its output `tailnet`. */
 
-
-
-
-
 /** A host's device as a run last saw it. */
 export interface KnownDevice {
   readonly addresses: readonly string[];
@@ -54,4 +50,9 @@ export interface TailnetState {
   readonly dns: DnsState | null;
 }
 
-export const NO_TAILNET_STATE: TailnetState = { joinKeys: [], classKeys: [], policy: null, dns: null };
+export const NO_TAILNET_STATE: TailnetState = {
+  joinKeys: [],
+  classKeys: [],
+  policy: null,
+  dns: null,
+};

@@ -3,7 +3,6 @@
  * Access application, and lists what to clean up. A run also works without it.
  */
 
-
 export interface TunnelState {
   readonly accountId: string;
   readonly zoneId: string;

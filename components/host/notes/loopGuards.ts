@@ -1,6 +1,5 @@
 /** The variables that keep RingRift's training loop from changing the fleet. */
 
-
 /** An interval in seconds that never ends. The loop counts one of them from 1970. */
 const NEVER = "9999999999";
 

@@ -50,9 +50,6 @@ export async function probeHost(
   return results.get(target.name) as ProbeResult;
 }
 
-
-
-
 async function probeOn(
   dialContext: DialContext,
   target: ProbeTarget,
@@ -81,7 +78,11 @@ async function probeOn(
 }
 
 /** Runs the facts script, which is already on most hosts, and parses its one line. */
-async function collectFacts(client: Client, target: ProbeTarget, budget: Budget): Promise<ProbeResult> {
+async function collectFacts(
+  client: Client,
+  target: ProbeTarget,
+  budget: Budget,
+): Promise<ProbeResult> {
   const limit = Math.ceil(budget.longest / 1000);
   let result = await execute(client, briefProbeScript(target.request, limit), budget);
   let parsed = parseFacts(result.stdout);

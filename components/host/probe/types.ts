@@ -12,7 +12,6 @@ export interface ProbeTarget {
   readonly request: FactsRequest;
 }
 
-
 export type ProbeResult =
   /** All facts are known. */
   | { readonly class: "ready"; readonly facts: Facts; readonly milliseconds: number }
@@ -33,7 +32,6 @@ export type ProbeResult =
       readonly reason: string;
       readonly milliseconds: number;
     };
-
 
 export interface ProbeOptions extends TimeLimits {
   /** Concurrent scripts. @default 64 */

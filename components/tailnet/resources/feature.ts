@@ -51,7 +51,11 @@ export const tailnetFeature: Feature = async (start, before = []) => {
     },
     expiries: tailnet.expiries(),
     part: (host, facts) => tailnet.part(host, facts),
-    extend: (options) => ({ ...options, correctPlan: withNetworking, join: (host) => tailnet.join(host) }),
+    extend: (options) => ({
+      ...options,
+      correctPlan: withNetworking,
+      join: (host) => tailnet.join(host),
+    }),
     register(tasks) {
       if (isChangeHeld(before)) tailnet.holdPolicy();
       return tailnet.register(tasks);

@@ -203,7 +203,8 @@ export class TailnetRun {
     const note = isKept ? keptDnsNote(dns) : undefined;
     if (note !== undefined) void pulumi.log.info(note, this.tailnet);
     const snapshot = { context, api, survey, decision, asked, dns };
-    for (const text of tailnetWarnings(snapshot, tasks, tags)) void pulumi.log.warn(text, this.tailnet);
+    for (const text of tailnetWarnings(snapshot, tasks, tags))
+      void pulumi.log.warn(text, this.tailnet);
   }
 
   async outputs(): Promise<TailnetOutputs> {

@@ -7,7 +7,13 @@ import { type HostPart } from "../../host/spec";
 import { type Secret, TUNNEL_TOKEN, tunnelPart } from "../part";
 import { ingressRules } from "../ingress";
 import { type MadeTunnel } from "../make";
-import { ENTRY_KEY, nodeKey, nodeOfKey, type RememberedTunnel, type TunnelState } from "../../fleet/state/tunnels";
+import {
+  ENTRY_KEY,
+  nodeKey,
+  nodeOfKey,
+  type RememberedTunnel,
+  type TunnelState,
+} from "../../fleet/state/tunnels";
 import { type Registration } from "../stateEntries";
 import { recordComment, type Wanted } from "../survey";
 import { contentDigest, tunnelSecret, tunnelToken } from "../token";

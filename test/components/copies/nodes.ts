@@ -5,7 +5,11 @@ import * as fs from "node:fs";
 import { dirname, join } from "node:path";
 import { copierProgram, renderRules } from "../../../components/copies/part";
 import { copiesSettings } from "../../../components/fleet/settings/features/copies";
-import { type CopiesFact, NO_TRANSFERS, transfersFact } from "../../../components/host/facts/transfers";
+import {
+  type CopiesFact,
+  NO_TRANSFERS,
+  transfersFact,
+} from "../../../components/host/facts/transfers";
 import { sshProgram } from "../../../components/transfers/part";
 import { loopbackAddress } from "../../../hosts/plan/number";
 import { eventually } from "../../eventually";

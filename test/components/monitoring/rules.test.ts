@@ -19,7 +19,11 @@ describe("every alert", () => {
   const alerts = groups.flatMap(({ rules }) => rules.flatMap(({ alert }) => alert ?? [])).sort();
 
   it("has a test that fires it", () => {
-    const fired = ["rules.test.yml", "../fleet/work/alerts.test.yml", "../fleet/work/problemAlerts.test.yml"]
+    const fired = [
+      "rules.test.yml",
+      "../fleet/work/alerts.test.yml",
+      "../fleet/work/problemAlerts.test.yml",
+    ]
       .flatMap((file) => (parse(readFileSync(join(__dirname, file), "utf8")) as Tests).tests)
       .flatMap(({ alert_rule_test: found = [] }) => found)
       .filter(({ exp_alerts: expected }) => expected.length > 0)

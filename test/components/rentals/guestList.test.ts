@@ -1,4 +1,9 @@
-import { guestsHead, keptIssuers, retiredNumbers, templateWarning } from "../../../components/rentals/guestList";
+import {
+  guestsHead,
+  keptIssuers,
+  retiredNumbers,
+  templateWarning,
+} from "../../../components/rentals/guestList";
 import { type GuestsOutput } from "../../../components/fleet/state/guests";
 import { loadInventory } from "../../../hosts/inventory";
 import { hashNumber } from "../../../hosts/plan/number";

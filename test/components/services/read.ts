@@ -1,6 +1,9 @@
 import { renderActivate, type RenderOptions, renderPrepare } from "../../../components/host/render";
 import { servicesPart } from "../../../components/services/part";
-import { type Services, servicesSettings } from "../../../components/fleet/settings/features/services";
+import {
+  type Services,
+  servicesSettings,
+} from "../../../components/fleet/settings/features/services";
 import { type DeployHostPlan } from "../../../hosts/plan/types";
 
 export const readServices = (value: unknown): Services => servicesSettings.services.parse(value);

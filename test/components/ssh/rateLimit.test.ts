@@ -32,9 +32,10 @@ function limitedHost(allowed: number, window: number, failure: DialFailure) {
     return "logged in";
   };
   const dial = (retryTimeout?: number) =>
-    waitingOutLimits({ endpoint, address: "h:22", budget: new Budget(1), retryTimeout }, attempt).catch(
-      (error: Error) => error.message,
-    );
+    waitingOutLimits(
+      { endpoint, address: "h:22", budget: new Budget(1), retryTimeout },
+      attempt,
+    ).catch((error: Error) => error.message);
   return { endpoint, hits, dial };
 }
 

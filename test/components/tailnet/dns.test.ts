@@ -1,4 +1,9 @@
-import { dnsDifferences, keptDnsNote, type LiveDns, planDns } from "../../../components/tailnet/dns";
+import {
+  dnsDifferences,
+  keptDnsNote,
+  type LiveDns,
+  planDns,
+} from "../../../components/tailnet/dns";
 import { type DnsSettings } from "../../../components/fleet/state/tailnet";
 
 const WISH: DnsSettings = {

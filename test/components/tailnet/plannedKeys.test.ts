@@ -1,4 +1,9 @@
-import { clientWarnings, madeAtApi, ownerWarnings, whyNoKey } from "../../../components/tailnet/plannedKeys";
+import {
+  clientWarnings,
+  madeAtApi,
+  ownerWarnings,
+  whyNoKey,
+} from "../../../components/tailnet/plannedKeys";
 import { NO_TAILNET_STATE } from "../../../components/fleet/state/tailnet";
 import { type Survey } from "../../../components/tailnet/survey";
 

@@ -85,7 +85,10 @@ const ALL: AlertmanagerOptions = {
     });
 
     it("tell of the problems that fleet status --strict fails for", () => {
-      cpSync("test/components/fleet/work/problemAlerts.test.yml", join(folder, "messages.test.yml"));
+      cpSync(
+        "test/components/fleet/work/problemAlerts.test.yml",
+        join(folder, "messages.test.yml"),
+      );
       write("problems.test.yml", JSON.stringify(problemRuleTests()));
       expectWell("promtool", "test", "rules", "messages.test.yml", "problems.test.yml");
     });

@@ -52,7 +52,8 @@ function inHandover(task: Task, { from, to, held }: Handover): Task {
     if (task.name === to) return { ...task, handover: "to" };
     return from.includes(task.name) ? { ...task, handover: "from" } : task;
   }
-  const postponed = (work: CommandDecision): CommandDecision => (work.kind === "needed" ? hold(why) : work);
+  const postponed = (work: CommandDecision): CommandDecision =>
+    work.kind === "needed" ? hold(why) : work;
   // `prepare` writes `preferred_leader`, with which the new leader would lead after its next crash.
   const prepare = task.name === to ? postponed(task.prepare.work) : task.prepare.work;
   return {

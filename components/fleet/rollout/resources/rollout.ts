@@ -130,7 +130,11 @@ class Waves {
     return isVoter ? "voter" : "worker";
   }
 
-  private wave(turn: Wave, names: readonly string[], parallel: number): Promise<ActivationResult[]> {
+  private wave(
+    turn: Wave,
+    names: readonly string[],
+    parallel: number,
+  ): Promise<ActivationResult[]> {
     const limit = pLimit(parallel);
     return Promise.all(this.named(names).map((host) => limit(() => this.turns.take(host, turn))));
   }

@@ -1,17 +1,7 @@
 /** `p2p:tailnet`: every host joined to a tailnet. */
 
 import * as z from "zod";
-import {
-  choice,
-  count,
-  feature,
-  flag,
-  mapping,
-  optional,
-  orAbsent,
-  text,
-  texts,
-} from "../kinds";
+import { choice, count, feature, flag, mapping, optional, orAbsent, text, texts } from "../kinds";
 
 const checksum = optional(text(/^[0-9a-f]{64}$/, "64 hexadecimal digits"));
 const ONE_CHECKSUM = "the archive's checksum for x86_64 or aarch64";

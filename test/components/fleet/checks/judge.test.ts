@@ -1,4 +1,8 @@
-import { type CheckedFacts, failedChecks, openChecks } from "../../../../components/fleet/checks/judge";
+import {
+  type CheckedFacts,
+  failedChecks,
+  openChecks,
+} from "../../../../components/fleet/checks/judge";
 import {
   causeOf,
   describeCheck,

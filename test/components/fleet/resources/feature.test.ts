@@ -14,13 +14,16 @@ import { preview } from "../../preview";
 // The feature's entries in the two lists.
 jest.mock("../../../../components/program/features", () => ({
   FEATURES: [
-    ...jest.requireActual<{ FEATURES: Feature[] }>("../../../../components/program/features").FEATURES,
+    ...jest.requireActual<{ FEATURES: Feature[] }>("../../../../components/program/features")
+      .FEATURES,
     jest.requireActual<{ motdFeature: Feature }>("../../motd/resources/feature").motdFeature,
   ],
 }));
 jest.mock("../../../../components/fleet/settings/features", () => ({
   FEATURE_SETTINGS: {
-    ...jest.requireActual<{ FEATURE_SETTINGS: object }>("../../../../components/fleet/settings/features").FEATURE_SETTINGS,
+    ...jest.requireActual<{ FEATURE_SETTINGS: object }>(
+      "../../../../components/fleet/settings/features",
+    ).FEATURE_SETTINGS,
     ...jest.requireActual<{ motdSettings: object }>("../../motd/settings").motdSettings,
   },
 }));

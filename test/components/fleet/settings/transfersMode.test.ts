@@ -1,4 +1,7 @@
-import { carriesTransfers, transfersNotice } from "../../../../components/fleet/settings/transfersMode";
+import {
+  carriesTransfers,
+  transfersNotice,
+} from "../../../../components/fleet/settings/transfersMode";
 import { readSettings } from "../../../../components/fleet/settings/fleetSettings";
 
 const PATHS = { fleetSecret: "", paths: '{"enabled":true}' };

@@ -1,4 +1,9 @@
-import { divisionOf, partOf, shardFaults, stacksOfHosts } from "../../../../components/fleet/shard/parts";
+import {
+  divisionOf,
+  partOf,
+  shardFaults,
+  stacksOfHosts,
+} from "../../../../components/fleet/shard/parts";
 import { type FleetPlan } from "../../../../hosts/plan/types";
 import { type ShardSettings } from "../../../../components/fleet/settings/features/shard";
 import { planOf } from "../../host/plans";

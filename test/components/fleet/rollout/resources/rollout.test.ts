@@ -25,7 +25,11 @@ const NEEDED: CommandDecision = {
   drift: [{ what: "service", want: "running", is: "failed: no psutil" }],
   nonce: "2026-01-01T00:00:00.000Z",
 };
-const WAITING: CommandDecision = { kind: "waiting", cause: "unreachable", why: "unreachable: refused" };
+const WAITING: CommandDecision = {
+  kind: "waiting",
+  cause: "unreachable",
+  why: "unreachable: refused",
+};
 const IN_ORDER: CommandDecision = { kind: "in-order" };
 
 const spec = (node: string) => ({ state: "absent" as const, node, agent: "a1" });
