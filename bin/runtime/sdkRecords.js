@@ -2,7 +2,7 @@
  * Records of the Pulumi SDK that nobody reads, and that take processor time with many hosts: where each promise and each
  * resource was made, and four debug messages for each resource, which the CLI drops without --debug.
  */
-const { createRequire } = require("node:module");
+const { sdkModule } = require("./sdkModule.js");
 
 /** Makes `object[name]` run without a stack trace. Another version of the SDK may do it otherwise. */
 function withoutTrace(object, name) {
@@ -21,12 +21,11 @@ function withoutTrace(object, name) {
 
 /** @param {string} from a file beside which the SDK is installed */
 exports.skipRecords = (from) => {
-  const sdk = createRequire(from);
   if (!process.env.PULUMI_DEBUG_PROMISE_LEAKS)
-    withoutTrace(sdk("@pulumi/pulumi/runtime/debuggable.js"), "debuggablePromise");
-  const { Resource } = sdk("@pulumi/pulumi/resource.js");
+    withoutTrace(sdkModule(from, "runtime/debuggable.js"), "debuggablePromise");
+  const { Resource } = sdkModule(from, "resource.js");
   if (typeof Resource?.callsites === "function") Resource.callsites = () => [];
-  const log = sdk("@pulumi/pulumi/log");
+  const log = sdkModule(from, "log");
   // The CLI does not tell the program whether it prints debug messages; `fleet up` and `fleet preview` do.
   if (typeof log.debug === "function" && process.env.FLEET_SKIP_SDK_DEBUG)
     log.debug = () => Promise.resolve();

@@ -2,7 +2,7 @@
  * Sets options of the stack's own resource. The SDK registers it without any before it starts the program, so they are
  * added to its request.
  */
-const { createRequire } = require("node:module");
+const { sdkModule } = require("./sdkModule.js");
 
 const STACK_TYPE = "pulumi:pulumi:Stack";
 
@@ -17,13 +17,15 @@ const LONG_OUTPUTS = [
 
 /** @param from a file beside which the SDK is installed */
 exports.hideLongOutputs = (from) => {
-  const resources = createRequire(from)("@pulumi/pulumi/runtime/resource.js");
+  const resources = sdkModule(from, "runtime/resource.js");
   const { registerResource } = resources;
+  const parameters = /\(([^)]*)\)/.exec(String(registerResource))?.[1].split(/,\s*/) ?? [];
+  const [typeAt, optionsAt] = ["t", "opts"].map((name) => parameters.indexOf(name));
   // If another version of the SDK works differently, everything is printed.
-  if (typeof registerResource !== "function") return;
-  const optionsAt = 8;
+  if (typeAt < 0 || optionsAt < 0) return;
   resources.registerResource = (...args) => {
-    if (args[2] === STACK_TYPE) args[optionsAt] = { ...args[optionsAt], hideDiffs: LONG_OUTPUTS };
+    if (args[typeAt] === STACK_TYPE)
+      args[optionsAt] = { ...args[optionsAt], hideDiffs: LONG_OUTPUTS };
     return registerResource(...args);
   };
 };

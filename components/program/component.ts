@@ -9,7 +9,8 @@ import {
   stackArguments,
   stackSource,
 } from "../fleet/resources/source";
-import { hasRunFailed, isInline, stackRun } from "../fleet/resources/stackRun";
+import { isInline, requireSdkMembers, unknownValue } from "../fleet/resources/sdk";
+import { hasRunFailed, stackRun } from "../fleet/resources/stackRun";
 import { FEATURES } from "./features";
 
 type Property<Key extends keyof FleetOutputs> = pulumi.Output<pulumi.Unwrap<FleetOutputs[Key]>>;
@@ -44,6 +45,7 @@ export class Fleet extends FleetResource {
 
   /** The stack's `p2p:` settings as arguments. */
   static stackSettings(): Arguments {
+    requireSdkMembers();
     return stackArguments();
   }
 
@@ -54,14 +56,11 @@ export class Fleet extends FleetResource {
 
   #output<Key extends keyof FleetOutputs>(key: Key): Property<Key> {
     const value = this.result().then((outputs: Partial<FleetOutputs> | undefined) =>
-      outputs ? outputs[key] : UNKNOWN,
+      outputs ? outputs[key] : unknownValue(),
     );
     return pulumi.output(value) as Property<Key>;
   }
 }
-
-/** The SDK's marker for a value that a preview does not know. */
-const { unknown: UNKNOWN } = pulumi as unknown as { unknown: unknown };
 
 /** Settings in the stack's file look as if they applied, and the CLI reads them. */
 function warnOfIgnoredSettings(name: string, args: Arguments): void {

@@ -7,11 +7,13 @@ import { FleetResource } from "../fleet/resources/fleetResource";
 import { endWithEngine, limitEnd } from "./runEnd";
 import { keepHeapSmall } from "../fleet/resources/smallerHeap";
 import { checkedStackSource, stackSource } from "../fleet/resources/source";
-import { hasRunFailed, isInline, stackState } from "../fleet/resources/stackRun";
+import { isInline, childrenOf, requireSdkMembers } from "../fleet/resources/sdk";
+import { hasRunFailed, stackState } from "../fleet/resources/stackRun";
 import { FEATURES } from "./features";
 
 /** @returns the stack's outputs */
 export async function runProgram(): Promise<CommonOutputs> {
+  requireSdkMembers();
   // Programs around the function rely on it, wherever their `main` is. An inline program's process is not ours.
   const { directory } = stackSource();
   if (!isInline() && directory !== process.cwd()) process.chdir(directory);
@@ -37,10 +39,7 @@ export async function runProgram(): Promise<CommonOutputs> {
 
 /** Whether the providers work for nothing but this fleet, in the program and in the state. */
 async function isAlone(fleet: pulumi.Resource): Promise<boolean> {
-  const childrenOf = (parent: unknown): pulumi.Resource[] => [
-    ...((parent as { __childResources?: Set<pulumi.Resource> }).__childResources ?? []),
-  ];
-  const resources = childrenOf(pulumi.runtime.getStackResource() ?? {});
+  const resources = childrenOf(pulumi.runtime.getStackResource());
   const isOurs = (one: pulumi.Resource) => one === fleet || one instanceof pulumi.StackReference;
   return (
     resources.includes(fleet) && resources.every(isOurs) && !hasOtherResources(await stackState())

@@ -2,6 +2,7 @@
 
 import * as pulumi from "@pulumi/pulumi";
 import { MAX_COMMAND_MS, type PhaseResult } from "../../host/runPhase";
+import { internalsOf } from "./sdk";
 
 export type CommandResult =
   /** Nothing was run: there was no work, it has to wait, the command before it was lost, or this is a preview. */
@@ -15,16 +16,13 @@ const MAX_ANSWER_MS = 120_000;
 
 /**
  * The value of an output, without its secret mark; undefined if it is unknown (in a preview), was lost with its
- * resource, or did not come in time. An output of a failed resource never settles; `isKnown` does.
+ * resource, or did not come in time.
  */
 export async function valueOf<T>(
   output: pulumi.Output<T>,
   milliseconds = MAX_ANSWER_MS,
 ): Promise<T | undefined> {
-  const inner = pulumi.unsecret(output) as unknown as {
-    promise(): Promise<T | undefined>;
-    isKnown: Promise<boolean>;
-  };
+  const inner = internalsOf(pulumi.unsecret(output));
   let timer: NodeJS.Timeout | undefined;
   const deadline = new Promise<undefined>((resolve) => {
     timer = setTimeout(() => resolve(undefined), milliseconds);

@@ -10,15 +10,8 @@ import { type CommonOutputs, type Feature } from "./feature";
 import { convergeFleet } from "./converge";
 import { planInventory, type Planned } from "./inventory";
 import { type ConfigSource, resolveInput, type UnknownArguments } from "./source";
-import {
-  fullStackName,
-  hasRunFailed,
-  isInline,
-  preventDeletions,
-  referenceTo,
-  stackRun,
-  stackState,
-} from "./stackRun";
+import { isInline, preventDeletions, requireSdkMembers, untestedSdkWarning } from "./sdk";
+import { fullStackName, hasRunFailed, referenceTo, stackRun, stackState } from "./stackRun";
 import { registerUnchanged } from "./unchanged";
 
 export interface FleetRequest {
@@ -45,6 +38,7 @@ export class FleetResource extends pulumi.ComponentResource {
   readonly #result: Promise<CommonOutputs | undefined>;
 
   constructor(name: string, request: FleetRequest, opts: pulumi.ComponentResourceOptions = {}) {
+    requireSdkMembers();
     const names = declare(name, request, opts);
     const prepared = prepare(names, request);
     /** The URNs in the state of resources that move, by `pathInFleet`. */
@@ -135,6 +129,8 @@ function declare(
       typeof alias === "string" ? nameInUrn(alias) : (alias.name ?? []),
     ),
   ]);
+  const untested = run.names.size === 0 ? untestedSdkWarning() : undefined;
+  if (untested !== undefined) void pulumi.log.warn(untested);
   run.names.add(name);
   run.fleets.push(names);
   run.callsFunction ||= isProgram;

@@ -1,7 +1,8 @@
 /** V8's flags hold for the whole process, so only the package's function sets them, in a process that Pulumi started for it. */
 
 import { setFlagsFromString } from "node:v8";
-import { isInline, stackRun } from "./stackRun";
+import { isInline } from "./sdk";
+import { stackRun } from "./stackRun";
 
 function setFlags(...flags: readonly string[]): void {
   if (stackRun().callsFunction && !isInline()) for (const flag of flags) setFlagsFromString(flag);

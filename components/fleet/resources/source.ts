@@ -6,6 +6,7 @@ import { stringify } from "yaml";
 import { type SettingsSource } from "../settings/fleetSettings";
 import { SECRETS } from "../settings/secrets";
 import { warnOfOutsideConfig } from "./outsideConfig";
+import { internalsOf, isConfigSecret } from "./sdk";
 
 export interface ConfigSource extends SettingsSource {
   /** True if the setting, or a value in it, is a secret for Pulumi. */
@@ -23,10 +24,6 @@ function projectDirectory(): string {
   const folder = pulumi.getRootDirectory();
   return isAbsolute(folder) ? folder : process.cwd();
 }
-
-/** The SDK has it, but does not declare it. */
-const isConfigSecret = (key: string): boolean =>
-  (pulumi.runtime as unknown as { isConfigSecret(key: string): boolean }).isConfigSecret(key);
 
 /** The stack's `p2p:` settings. */
 export function stackSource(): ConfigSource {
@@ -69,16 +66,9 @@ function parsed(text: string): unknown {
 
 const isSecretSetting = (name: string): boolean => (SECRETS as string[]).includes(name);
 
-/** What the SDK's outputs have besides their declared members. */
-interface OutputInternals {
-  readonly isKnown: Promise<boolean>;
-  readonly isSecret: Promise<boolean>;
-  promise(): Promise<unknown>;
-}
-
 /** The value of an input, with those of all outputs in it. */
 export async function resolveInput(input: unknown) {
-  const output = pulumi.output(input) as unknown as OutputInternals;
+  const output = internalsOf<unknown>(pulumi.output(input));
   const [isKnown, isSecret, value] = await Promise.all([
     output.isKnown,
     output.isSecret,

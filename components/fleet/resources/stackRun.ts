@@ -1,8 +1,8 @@
 /** What all fleets of one preview or update share. One process may run several, one after the other or at once. */
 
-import { type AsyncLocalStorage } from "node:async_hooks";
 import * as pulumi from "@pulumi/pulumi";
 import { type StackState } from "../placement";
+import { isInline } from "./sdk";
 
 interface StackRun {
   /** The names of each fleet of the program: its present one first. */
@@ -31,12 +31,6 @@ export function stackRun(): StackRun {
   };
   if (stack) runs.set(stack, run);
   return run;
-}
-
-/** Whether this is an inline program of the Automation API, whose process does other things too. */
-export function isInline(): boolean {
-  const { asyncLocalStorage } = globalThis as { asyncLocalStorage?: AsyncLocalStorage<unknown> };
-  return asyncLocalStorage?.getStore() !== undefined;
 }
 
 /** @param stack of this project */
@@ -82,16 +76,4 @@ export function failRun(): void {
 
 export function hasRunFailed(): boolean {
   return stackRun().hasFailed;
-}
-
-/**
- * Keeps the engine from deleting what a failed fleet did not register. After an inline program that did not throw, the
- * SDK tells the engine to delete before it looks for errors, so this run's own connection leaves that message out.
- */
-export function preventDeletions(): void {
-  const monitor = isInline() ? pulumi.runtime.getMonitor() : undefined;
-  if (monitor === undefined) return;
-  Object.assign(monitor, {
-    signalAndWaitForShutdown: (_: unknown, done: (error: null) => void) => done(null),
-  });
 }

@@ -1,0 +1,105 @@
+/**
+ * The only file of the program that uses members which Pulumi's SDK does not declare. A program may bring another version
+ * of the SDK, so `requireSdkMembers` looks for them before anything is registered.
+ */
+
+import { type AsyncLocalStorage } from "node:async_hooks";
+import * as pulumi from "@pulumi/pulumi";
+import { version as installedVersion } from "@pulumi/pulumi/package.json";
+import { dependencies } from "../../../package.json";
+
+const TESTED_VERSION = dependencies["@pulumi/pulumi"];
+
+interface OutputInternals<T> {
+  readonly isKnown: Promise<boolean>;
+  readonly isSecret: Promise<boolean>;
+  /** Never settles for an output of a failed resource; `isKnown` does. */
+  promise(): Promise<T>;
+}
+
+const sdk = pulumi as unknown as {
+  readonly unknown: unknown;
+  readonly runtime: { isConfigSecret(key: string): boolean };
+};
+
+const inlineStorage = () =>
+  (globalThis as { asyncLocalStorage?: AsyncLocalStorage<unknown> }).asyncLocalStorage;
+
+/** The connection to the engine, which only in an inline program is this run's own. */
+const inlineMonitor = () =>
+  (isInline() ? pulumi.runtime.getMonitor() : undefined) as
+    { signalAndWaitForShutdown(request: unknown, done: (error: null) => void): void } | undefined;
+
+export function internalsOf<T>(output: pulumi.Output<T>): OutputInternals<T> {
+  return output as unknown as OutputInternals<T>;
+}
+
+/** The marker for a value that a preview does not know. */
+export function unknownValue(): unknown {
+  return sdk.unknown;
+}
+
+export function isConfigSecret(key: string): boolean {
+  return sdk.runtime.isConfigSecret(key);
+}
+
+/** Whether this is an inline program of the Automation API, whose process does other things too. */
+export function isInline(): boolean {
+  return inlineStorage()?.getStore() !== undefined;
+}
+
+/** The SDK sets this member with the first child, so it cannot be required. Callers have to be safe with an empty list. */
+export function childrenOf(parent: pulumi.Resource | undefined): pulumi.Resource[] {
+  const internals = parent as { __childResources?: Set<pulumi.Resource> } | undefined;
+  return [...(internals?.__childResources ?? [])];
+}
+
+/**
+ * Keeps the engine from deleting what a failed fleet did not register. After an inline program that did not throw, the
+ * SDK tells the engine to delete before it looks for errors, so this run's own connection leaves that message out.
+ */
+export function preventDeletions(): void {
+  const monitor = inlineMonitor();
+  if (monitor) monitor.signalAndWaitForShutdown = (_, done) => done(null);
+}
+
+/** The members that this version lacks, by name. */
+function missingMembers(): string[] {
+  const isFunction = (value: unknown): boolean => typeof value === "function";
+  // An output answers any other name with another output, which is neither a function nor a promise.
+  const output: Partial<OutputInternals<null>> = internalsOf(pulumi.output(null));
+  const monitor = inlineMonitor();
+  const guard = "which keeps a failed inline program from deleting the fleet";
+  const present = {
+    "Output.isKnown": isFunction(output.isKnown?.then),
+    "Output.isSecret": isFunction(output.isSecret?.then),
+    "Output.promise": "promise" in output && isFunction(output.promise),
+    unknown: sdk.unknown !== undefined,
+    "runtime.isConfigSecret": isFunction(sdk.runtime.isConfigSecret),
+    [`asyncLocalStorage (${guard})`]: isFunction(inlineStorage()?.getStore),
+    [`signalAndWaitForShutdown (${guard})`]:
+      !monitor || isFunction(monitor.signalAndWaitForShutdown),
+  };
+  return Object.entries(present).flatMap(([name, isPresent]) => (isPresent ? [] : [name]));
+}
+
+/**
+ * Call it synchronously from the user's program: the SDK deletes nothing after a program that throws.
+ * @throws RunError if the SDK lacks a member
+ */
+export function requireSdkMembers(): void {
+  const missing = missingMembers();
+  if (missing.length === 0) return;
+  // Also if the caller catches the error, because the engine would delete the fleet's resources.
+  if (!isInline() && pulumi.runtime.hasEngine()) process.exitCode = 1;
+  preventDeletions();
+  throw new pulumi.RunError(
+    `p2p-fleet cannot run with @pulumi/pulumi ${installedVersion}, which lacks ${missing.join(", ")}. Nothing was changed. Install @pulumi/pulumi ${TESTED_VERSION}`,
+  );
+}
+
+/** @returns undefined for the version that the tests run with */
+export function untestedSdkWarning(version: string = installedVersion): string | undefined {
+  if (version === TESTED_VERSION) return undefined;
+  return `p2p-fleet is tested with @pulumi/pulumi ${TESTED_VERSION}, and this program runs with ${version}; if the run misbehaves, install ${TESTED_VERSION}`;
+}

@@ -1,0 +1,55 @@
+import { spawnSync } from "node:child_process";
+import { mkdirSync, mkdtempSync, rmSync, writeFileSync } from "node:fs";
+import { tmpdir } from "node:os";
+import { join } from "node:path";
+
+const root = join(__dirname, "..", "..", "..");
+const preload = join(root, "bin", "preload.js");
+
+function run(cwd: string, ...argv: string[]): unknown {
+  const { status, stdout, stderr } = spawnSync(process.execPath, argv, { cwd, encoding: "utf8" });
+  if (status !== 0) throw new Error(stderr);
+  return JSON.parse(stdout);
+}
+
+describe("the changes to the SDK", () => {
+  it("find every member in the tested version", () => {
+    const script = `const sdk = (name) => require("@pulumi/pulumi/" + name);
+      const members = () => [
+        sdk("runtime/resource.js").registerResource,
+        sdk("runtime/debuggable.js").debuggablePromise,
+        sdk("resource.js").Resource.callsites,
+        sdk("log").debug,
+        sdk("runtime/closure/v8Hooks.js").isInitializedAsync,
+      ];
+      const before = members();
+      process.env.FLEET_SKIP_SDK_DEBUG = "1";
+      require(${JSON.stringify(preload)});
+      console.log(JSON.stringify(members().map((now, at) => [typeof before[at], now !== before[at]])));`;
+    expect(run(root, "--eval", script)).toEqual(Array(5).fill(["function", true]));
+  });
+
+  it.each([
+    [
+      "has its parameters in another order",
+      "opts, t",
+      [{ hideDiffs: expect.any(Array) as unknown }, "pulumi:pulumi:Stack"],
+    ],
+    ["has other parameters", "request, type", [{}, "pulumi:pulumi:Stack"]],
+  ])("do no harm to a version that lacks files and %s", (_, parameters, expected) => {
+    const project = mkdtempSync(join(tmpdir(), "other-sdk-"));
+    const folder = join(project, "node_modules", "@pulumi", "pulumi", "runtime");
+    mkdirSync(folder, { recursive: true });
+    writeFileSync(
+      join(folder, "resource.js"),
+      `exports.registerResource = function (${parameters}) { return [...arguments]; };`,
+    );
+    const script = `const { registerResource } = require("@pulumi/pulumi/runtime/resource.js");
+      console.log(JSON.stringify(registerResource({}, "pulumi:pulumi:Stack")));`;
+    try {
+      expect(run(project, "--require", preload, "--eval", script)).toEqual(expected);
+    } finally {
+      rmSync(project, { recursive: true });
+    }
+  });
+});
