@@ -12,8 +12,9 @@ const only = (files, ...patterns) => ({
 });
 
 const NO_PULUMI = {
-  group: ["@pulumi/*", "**/resources/*"],
-  message: "Only index.ts and the resources/ folders of components/ import Pulumi, or each other.",
+  group: ["@pulumi/*", "**/resources/*", "**/program/*"],
+  message:
+    "Only index.ts, components/program/ and the resources/ folders import Pulumi, or each other.",
 };
 const NOTHING_ELSE = {
   group: ["**/cli/*", "**/components/*"],
@@ -22,27 +23,61 @@ const NOTHING_ELSE = {
 };
 
 /**
- * Reports every way to load a file of the lab or its engine. `no-restricted-imports` sees neither `import()` nor
- * `require`, and cannot tell lab/ from cli/lab/.
+ * Visits every way to load a file of the project. `no-restricted-imports` sees neither `import()` nor `require`, and
+ * cannot tell lab/ from cli/lab/.
+ * @param visit gets the node, and the file's path in the project
  */
+function onImports(context, visit) {
+  const check = (node) => {
+    const name = node?.type === "TemplateLiteral" ? node.quasis[0].value.cooked : node?.value;
+    if (typeof name !== "string" || !name.startsWith(".")) return;
+    visit(node, relative(import.meta.dirname, resolve(dirname(context.filename), name)));
+  };
+  return {
+    "ImportDeclaration, ImportExpression, ExportAllDeclaration, ExportNamedDeclaration, TSImportType":
+      (node) => check(node.source),
+    TSExternalModuleReference: (node) => check(node.expression),
+    "CallExpression:matches([callee.name='require'], [callee.object.name='require'])": (node) =>
+      check(node.arguments[0]),
+  };
+}
+
 const noLabImports = {
   meta: {
     messages: { lab: "Only cli/lab/ may import the lab or its engine." },
   },
-  create(context) {
-    const check = (node) => {
-      const name = node?.type === "TemplateLiteral" ? node.quasis[0].value.cooked : node?.value;
-      if (typeof name !== "string" || !name.startsWith(".")) return;
-      const target = relative(import.meta.dirname, resolve(dirname(context.filename), name));
+  create: (context) =>
+    onImports(context, (node, target) => {
       if (/^lab(\/|$)/.test(target)) context.report({ node, messageId: "lab" });
-    };
-    return {
-      "ImportDeclaration, ImportExpression, ExportAllDeclaration, ExportNamedDeclaration, TSImportType":
-        (node) => check(node.source),
-      TSExternalModuleReference: (node) => check(node.expression),
-      "CallExpression:matches([callee.name='require'], [callee.object.name='require'])": (node) =>
-        check(node.arguments[0]),
-    };
+    }),
+};
+
+/** The layers of components/, lowest first. A path belongs to the first one that matches, or else to the features. */
+const FEATURES = { name: "the features" };
+const LAYERS = [
+  { name: "the files directly in components/", path: /^components\/[^/]+$/ },
+  { name: "components/ssh/", path: /^components\/ssh\// },
+  { name: "components/host/", path: /^components\/host\// },
+  { name: "components/fleet/", path: /^components\/fleet\// },
+  FEATURES,
+  { name: "components/program/", path: /^components\/program\// },
+  { name: "cli/", path: /^cli\// },
+];
+
+const layerOf = (file) => LAYERS.find(({ path }) => path?.test(file)) ?? FEATURES;
+
+const layers = {
+  meta: {
+    messages: { higher: "{{own}} may not import {{other}}, a higher layer." },
+  },
+  create(context) {
+    const own = layerOf(relative(import.meta.dirname, context.filename));
+    return onImports(context, (node, target) => {
+      if (!/^(components|cli)\//.test(target)) return;
+      const other = layerOf(target);
+      if (LAYERS.indexOf(other) > LAYERS.indexOf(own))
+        context.report({ node, messageId: "higher", data: { own: own.name, other: other.name } });
+    });
   },
 };
 
@@ -76,7 +111,7 @@ export default tseslint.config(
   { files: ["**/*.js"], rules: { "@typescript-eslint/no-require-imports": "off" } },
   {
     ignores: ["lab/**", "cli/lab/**", "test/**"],
-    plugins: { fleet: { rules: { "no-lab-imports": noLabImports } } },
+    plugins: { fleet: { rules: { "no-lab-imports": noLabImports, layers } } },
     rules: {
       "fleet/no-lab-imports": "error",
       "no-restricted-globals": [
@@ -85,9 +120,13 @@ export default tseslint.config(
       ],
     },
   },
+  { files: ["components/**"], rules: { "fleet/layers": "error" } },
   { files: ["components/http.ts"], rules: { "no-restricted-globals": "off" } },
   only(["cli/**"], NO_PULUMI),
-  { ...only(["components/**"], NO_PULUMI), ignores: ["components/*/resources/**"] },
+  {
+    ...only(["components/**"], NO_PULUMI),
+    ignores: ["components/**/resources/**", "components/program/**"],
+  },
   only(["hosts/**"], NO_PULUMI, NOTHING_ELSE),
   only(["lab/engine/**", "lab/providers/**"], {
     group: [

@@ -23,6 +23,16 @@ function importsOf(file: string, text: string, files: ReadonlySet<string>): stri
   });
 }
 
+function projectImports(): Map<string, string[]> {
+  const files = new Set(sources());
+  return new Map(
+    [...files].map((file) => [
+      file,
+      importsOf(file, readFileSync(join(ROOT, file), "utf8"), files),
+    ]),
+  );
+}
+
 /** A circular import, with its first file repeated at the end; undefined if there is none. */
 function findCircle(imports: ReadonlyMap<string, readonly string[]>): string[] | undefined {
   const done = new Set<string>();
@@ -63,19 +73,45 @@ describe("imports", () => {
   });
 
   it("has no cycle in the project", () => {
-    const files = sources();
-    const known = new Set(files);
-    const imports = files.map(
-      (file) => [file, importsOf(file, readFileSync(join(ROOT, file), "utf8"), known)] as const,
-    );
-    expect(imports.flatMap(([, found]) => found).length).toBeGreaterThan(files.length);
-    expect(findCircle(new Map(imports))).toBeUndefined();
+    const imports = projectImports();
+    expect([...imports.values()].flat().length).toBeGreaterThan(imports.size);
+    expect(findCircle(imports)).toBeUndefined();
+  });
+
+  it("has no cycle between the folders of components/", () => {
+    const folderOf = (file: string) => /^components\/([^/]+)/.exec(file)?.slice(1) ?? [];
+    const folders = new Map<string, string[]>();
+    for (const [file, imported] of projectImports())
+      for (const own of folderOf(file)) {
+        const others = imported.flatMap(folderOf).filter((other) => other !== own);
+        folders.set(own, [...(folders.get(own) ?? []), ...others]);
+      }
+    expect(folders.get("fleet")).toContain("host");
+    expect(findCircle(folders)).toBeUndefined();
+  });
+});
+
+describe("folders", () => {
+  it.each(["components", "cli", "hosts"])("in %s/ have at most 40 files", (top) => {
+    const crowded = (folder: string): string[] => {
+      const entries = readdirSync(join(ROOT, folder), { withFileTypes: true });
+      const below = entries.filter((entry) => entry.isDirectory());
+      return [
+        ...(entries.length - below.length > 40 ? [folder] : []),
+        ...below.flatMap(({ name }) => crowded(join(folder, name))),
+      ];
+    };
+    expect(crowded(top)).toEqual([]);
   });
 });
 
 describe("the linter", () => {
-  /** @returns the lines on which the rule reports an import of the lab */
-  function reportedLines(file: string, lines: readonly string[]): number[] {
+  /** @returns the lines on which the rule reports an import */
+  function reportedLines(
+    file: string,
+    lines: readonly string[],
+    rule = "fleet/no-lab-imports",
+  ): number[] {
     const eslint = join(ROOT, "node_modules", ".bin", "eslint");
     const { stdout } = spawnSync(eslint, ["--format=json", "--stdin", "--stdin-filename", file], {
       cwd: ROOT,
@@ -83,9 +119,7 @@ describe("the linter", () => {
       encoding: "utf8",
     });
     const [{ messages }] = JSON.parse(stdout) as [{ messages: { ruleId: string; line: number }[] }];
-    return messages
-      .filter(({ ruleId }) => ruleId === "fleet/no-lab-imports")
-      .map(({ line }) => line);
+    return messages.filter(({ ruleId }) => ruleId === rule).map(({ line }) => line);
   }
 
   it("refuses every kind of import of the lab or the engine outside cli/lab/", () => {
@@ -106,5 +140,27 @@ describe("the linter", () => {
       refused.map((_, index) => index + 1),
     );
     expect(reportedLines("cli/lab/a.mts", ['import "../../lab/a";'])).toEqual([]);
+  });
+
+  it.each([
+    ["ssh", 3],
+    ["host", 4],
+    ["fleet", 5],
+    ["tailnet", 7],
+  ])("refuses imports of higher layers in components/%s/, also of types", (folder, first) => {
+    const targets = [
+      "http",
+      "ssh/a",
+      "host/a",
+      "fleet/leader/a",
+      "tailnet/a",
+      "relay/a",
+      "program/a",
+      "../cli/a",
+    ];
+    const lines = targets.map((target) => `import type {} from "../${target}";`);
+    expect(reportedLines(`components/${folder}/b.mts`, lines, "fleet/layers")).toEqual(
+      lines.map((_, index) => index + 1).slice(first - 1),
+    );
   });
 });
