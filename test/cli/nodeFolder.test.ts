@@ -13,7 +13,7 @@ import { chooseHosts } from "../../cli/trust/choose";
 import { readConfig } from "../../components/fleet/resources/config";
 import { convergeFleet } from "../../components/fleet/resources/converge";
 import { textOf } from "../../components/fleet/resources/secretText";
-import { type HostSelection as Hosts } from "../../hosts/checkedInventory";
+import { type CheckedInventory } from "../../hosts/checkedInventory";
 import { loadInventory } from "../../hosts/inventory";
 import { type FleetPlan } from "../../hosts/plan/types";
 import { quietly, startStrictMocks } from "../components/mocks";
@@ -138,7 +138,10 @@ print(json.dumps({name: plistlib.load(open(name, "rb")) for name in sorted(glob.
 });
 
 describe("commands that log in", () => {
-  const { fleet, plan } = loadInventory(INVENTORY, file) as { fleet: Hosts; plan: FleetPlan };
+  const { fleet, plan } = loadInventory(INVENTORY, file) as {
+    fleet: CheckedInventory;
+    plan: FleetPlan;
+  };
   const namesOf = (hosts: readonly { name: string }[] = []) => hosts.map(({ name }) => name);
 
   it.each<[string, (patterns: string[]) => readonly { name: string }[] | undefined]>([

@@ -69,7 +69,7 @@ describe("a stack", () => {
   it("of a newer format is refused before its settings are read, and nothing is registered", async () => {
     const registered = await start({ [`urn:pulumi:test::p2p-fleet::${FLEET_TYPE}::a`]: newer });
     const source = () => argumentSource({ ...args, maxParallel: "of a newer kind" });
-    const resource = new FleetResource("a", { source, isProgram: false });
+    const resource = new FleetResource("a", { source, features: [], isProgram: false });
     await expect(resource.result()).rejects.toThrow(`the stack ${ADVICE}. Nothing was changed`);
     await pulumi.runtime.disconnect();
     expect(registered.filter(({ type }) => type !== FLEET_TYPE)).toEqual([]);
