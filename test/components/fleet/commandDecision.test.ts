@@ -39,6 +39,28 @@ describe("D a degraded host", () => {
   });
 });
 
+describe("a host outside p2p:limit", () => {
+  const ready: ProbeResult = { class: "ready", facts: {} as Facts, milliseconds: 1 };
+  const drift = [{ what: "firewall", want: "rules", is: "absent" }];
+
+  it("waits where another host would be changed", () => {
+    expect(decideWork(ready, false, () => drift, "now")).toEqual({
+      kind: "needed",
+      drift,
+      nonce: "now",
+    });
+    expect(decideWork(ready, true, () => drift, "now")).toEqual({
+      kind: "waiting",
+      cause: "limited",
+      why: "held: outside p2p:limit",
+    });
+  });
+
+  it("is in order without drift", () => {
+    expect(decideWork(ready, true, () => [], "now")).toEqual({ kind: "in-order" });
+  });
+});
+
 describe("the drift that a preview shows", () => {
   it("has everything about one file, also where two things are wrong with it", () => {
     const what = "service file";

@@ -36,47 +36,39 @@ describe("renderService", () => {
     );
   });
 
-  const systemd = canRun("systemd-analyze", ["--version"]);
-  it(
-    systemd ? "passes systemd-analyze verify" : "systemd-analyze is not here: unit not verified",
-    () => {
-      if (!systemd) return;
-      const dir = mkdtempSync(join(tmpdir(), "p2p-unit-"));
-      try {
-        const path = join(dir, `${SERVICE}.service`);
-        writeFileSync(path, renderService("systemd", "root"));
-        expect(complaints(path)).toEqual([]);
-      } finally {
-        rmSync(dir, { recursive: true });
-      }
-    },
-  );
+  const withSystemd = canRun("systemd-analyze", ["--version"]) ? it : it.skip;
+  withSystemd("passes systemd-analyze verify", () => {
+    const dir = mkdtempSync(join(tmpdir(), "p2p-unit-"));
+    try {
+      const path = join(dir, `${SERVICE}.service`);
+      writeFileSync(path, renderService("systemd", "root"));
+      expect(complaints(path)).toEqual([]);
+    } finally {
+      rmSync(dir, { recursive: true });
+    }
+  });
 
-  const python = canRun("python3", ["--version"]);
-  it(
-    python ? "gives a property list that plistlib reads" : "python3 is not here: plist not parsed",
-    () => {
-      if (!python) return;
-      const script =
-        "import plistlib,sys,json;print(json.dumps(plistlib.loads(sys.stdin.buffer.read())))";
-      const input = renderService("launchd", "ubuntu");
-      expect(
-        JSON.parse(execFileSync("python3", ["-c", script], { input, encoding: "utf8" })),
-      ).toEqual({
-        Label: LAUNCHD_LABEL,
-        ProgramArguments: [LAUNCHER],
-        UserName: "ubuntu",
-        RunAtLoad: true,
-        KeepAlive: true,
-        ThrottleInterval: 10,
-        ExitTimeOut: 20,
-        SoftResourceLimits: { NumberOfFiles: 10240 },
-        HardResourceLimits: { NumberOfFiles: 10240 },
-        StandardOutPath: "/var/log/ringrift-p2p/daemon.log",
-        StandardErrorPath: "/var/log/ringrift-p2p/daemon.log",
-      });
-    },
-  );
+  const withPython = canRun("python3", ["--version"]) ? it : it.skip;
+  withPython("gives a property list that plistlib reads", () => {
+    const script =
+      "import plistlib,sys,json;print(json.dumps(plistlib.loads(sys.stdin.buffer.read())))";
+    const input = renderService("launchd", "ubuntu");
+    expect(
+      JSON.parse(execFileSync("python3", ["-c", script], { input, encoding: "utf8" })),
+    ).toEqual({
+      Label: LAUNCHD_LABEL,
+      ProgramArguments: [LAUNCHER],
+      UserName: "ubuntu",
+      RunAtLoad: true,
+      KeepAlive: true,
+      ThrottleInterval: 10,
+      ExitTimeOut: 20,
+      SoftResourceLimits: { NumberOfFiles: 10240 },
+      HardResourceLimits: { NumberOfFiles: 10240 },
+      StandardOutPath: "/var/log/ringrift-p2p/daemon.log",
+      StandardErrorPath: "/var/log/ringrift-p2p/daemon.log",
+    });
+  });
 });
 
 /** Errors of `systemd-analyze verify` for this unit, except that the launcher is missing on this machine. */

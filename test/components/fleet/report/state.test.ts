@@ -57,6 +57,8 @@ describe("stateOf", () => {
 
   it.each([
     [5, "ModuleNotFoundError: x", "CRASHED", "ModuleNotFoundError: x"],
+    [3, "ModuleNotFoundError: x", "CRASHED", "ModuleNotFoundError: x"],
+    [2, "ModuleNotFoundError: x", "STARTING", "ModuleNotFoundError: x"],
     [1, "ModuleNotFoundError: x", "STARTING", "ModuleNotFoundError: x"],
     [0, "ModuleNotFoundError: x", "STARTING", "does not listen yet"],
     [5, null, "STARTING", "does not listen yet"],
