@@ -1,19 +1,20 @@
 /** `fleet drain --collect`: brings the games and models that only a host has to the leader. */
 
 import { type Collected, collectAt, notCollected } from "../../components/drain/collect";
-import { oneLine, plural, size } from "../../components/drain/text";
+import { oneLine } from "../../components/drain/text";
+import { plural, size } from "../../components/fleet/report/amounts";
 import { type DataHost, findUniquePaths } from "../../components/drain/uniqueData";
-import { whyTooNew } from "../../components/fleet/version";
-import { factsOf } from "../../components/fleet/work";
-import { makeDialContext } from "../../components/host/probe/dialContext";
-import { carriesTransfers, stepsToTransfers } from "../../components/transfers/mode";
+import { whyTooNew } from "../../components/version";
+import { factsOf } from "../../components/fleet/commandDecision";
+import { makeDialContext } from "../../components/ssh/dialContext";
+import { carriesTransfers, stepsToTransfers } from "../../components/fleet/settings/transfersMode";
 import { type DeployHostPlan } from "../../hosts/plan/types";
 import { UsageError } from "../usageError";
-import { type Fleet } from "./fleet";
+import { type HostSelection } from "./hostSelection";
 import { tell } from "./results";
 
 /** @throws UsageError if nothing could be collected, before any host is drained */
-export async function collectingLeader(fleet: Fleet): Promise<DeployHostPlan> {
+export async function collectingLeader(fleet: HostSelection): Promise<DeployHostPlan> {
   const { plan, settings, chosen } = fleet;
   if (!carriesTransfers(settings))
     throw new UsageError(`--collect needs transfers: ${stepsToTransfers(settings)}`);
@@ -32,7 +33,7 @@ export async function collectingLeader(fleet: Fleet): Promise<DeployHostPlan> {
 
 /** One host after the other, so that each sees the disk space that the others have left. */
 export async function collect(
-  { plan }: Fleet,
+  { plan }: HostSelection,
   leader: DeployHostPlan,
   hosts: readonly DataHost[],
   signal: AbortSignal,

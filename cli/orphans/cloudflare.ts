@@ -1,12 +1,12 @@
 /** Objects at Cloudflare that no host uses. */
 
-import { type CloudflareSettings } from "../../components/tunnels/settings";
+import { type CloudflareSettings } from "../../components/fleet/settings/features/tunnels";
 import {
   type AccessKind,
   type CloudflareApi,
   type FoundTunnel,
 } from "../../components/tunnels/api";
-import { ENTRY_KEY, nodeKey } from "../../components/tunnels/memory";
+import { ENTRY_KEY, nodeKey } from "../../components/fleet/state/tunnels";
 import { tunnelHostname } from "../../hosts/plan/tunnelNames";
 import { recordComment, type Survey, surveyAccount } from "../../components/tunnels/survey";
 import { ownerMark, secretInToken, tunnelSecret } from "../../components/tunnels/token";

@@ -8,10 +8,10 @@ import {
   describeAge,
   describeJobCounts,
   describePercent,
-} from "../../components/work/text";
-import { type NoWorkCause, type WorkStatus } from "../../components/work/types";
+} from "../../components/fleet/work/text";
+import { type NoWorkCause, type WorkStatus } from "../../components/fleet/work/types";
 import { type Column, escape, small, table, time } from "./html";
-import { type HostStatus } from "./look";
+import { type HostStatus } from "./fleetStatus";
 import { byNumber } from "./providers";
 
 const ofWork =

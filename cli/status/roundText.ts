@@ -1,8 +1,8 @@
 /** The sections `queue`, `services` and `copies` of `fleet status`. Each ends with an empty line. */
 
 import { hostList } from "../../components/fleet/report/hostList";
-import { type Queue, type QueueFact } from "../../components/work/queueFacts";
-import { describeQueue } from "../../components/work/queueText";
+import { type Queue, type QueueFact } from "../../components/host/facts/queue";
+import { describeQueue } from "../../components/fleet/work/queueText";
 import { colour } from "../terminal";
 import { copyRows, describeLag, type RoundHost, serviceRows } from "./round";
 import { INDENT, indentedTable, moreRows, SHOWN_ROWS } from "./section";

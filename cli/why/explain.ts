@@ -1,22 +1,23 @@
 /** Gathers what status has found about one host. Pure; every verdict is that of `fleet status`. */
 
-import { type FailedCheck } from "../../components/checks/text";
+import { type FailedCheck } from "../../components/fleet/checks/text";
 import { describeDrain } from "../../components/drain/text";
 import { type Facts } from "../../components/host/facts";
-import { type HistoryEntry } from "../../components/host/historyFacts";
-import { type RunningJob } from "../../components/host/jobFacts";
-import { type ProbeResult, type UnreachableKind } from "../../components/host/probe/types";
-import { isBroken } from "../../components/leader/leadership";
-import { describeLeadership } from "../../components/leader/leadershipText";
+import { type HistoryEntry } from "../../components/host/facts/history";
+import { type RunningJob } from "../../components/host/facts/jobs";
+import { type ProbeResult } from "../../components/host/probe/types";
+import { type UnreachableKind } from "../../components/ssh/failure";
+import { isBroken } from "../../components/fleet/leader/leadership";
+import { describeLeadership } from "../../components/fleet/leader/leadershipText";
 import { type Sighting, sightingOf } from "../../components/selfManaged/sighting";
-import { type QueueNodeRow } from "../../components/work/queueFacts";
-import { type NoWorkCause, type Problem } from "../../components/work/types";
+import { type QueueNodeRow } from "../../components/host/facts/queue";
+import { type NoWorkCause, type Problem } from "../../components/fleet/work/types";
 import { hostPort } from "../../hosts/plan/addresses";
 import { type Finding, formatPath } from "../../hosts/finding";
 import { type ShownAction, shownAction } from "../../hosts/plan/selfManaged";
 import { type DeployHostPlan, type HostPlan } from "../../hosts/plan/types";
-import { type HostsStatus, type HostStatus, type LeaderStatus } from "../status/look";
-import { type StatusMemory } from "../status/since";
+import { type HostsStatus, type HostStatus, type LeaderStatus } from "../status/fleetStatus";
+import { type StatusState } from "../status/since";
 
 /** The hosts that were asked. */
 export interface Observation {
@@ -93,7 +94,7 @@ export function explain(
   host: HostPlan,
   observation: Observation,
   findings: readonly Finding[],
-  memory: StatusMemory,
+  memory: StatusState,
 ): Explanation {
   const { name } = host;
   const found = observation.status.hosts.find((one) => one.host === name);

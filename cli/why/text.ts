@@ -1,14 +1,14 @@
 /** `fleet why` as text for a terminal. */
 
-import { describeCheck } from "../../components/checks/text";
+import { describeCheck } from "../../components/fleet/checks/text";
 import { oneLine } from "../../components/drain/text";
 import { hostList } from "../../components/fleet/report/hostList";
 import { minute } from "../../components/fleet/report/text";
-import { describeJobs } from "../../components/host/jobFacts";
-import { describeLeadership } from "../../components/leader/leadershipText";
+import { describeJobs } from "../../components/host/facts/jobs";
+import { describeLeadership } from "../../components/fleet/leader/leadershipText";
 import { describePaths } from "../../components/paths/health";
-import { describeNodeJobs } from "../../components/work/queueText";
-import { describeActivity, describePercent, describeWork } from "../../components/work/text";
+import { describeNodeJobs } from "../../components/fleet/work/queueText";
+import { describeActivity, describePercent, describeWork } from "../../components/fleet/work/text";
 import { escapeControls } from "../../hosts/finding";
 import { describeLag, describeService as describeTeamService } from "../status/round";
 import { renderTable } from "../table";
@@ -18,7 +18,7 @@ import { type NextStep } from "./next";
 
 /** Of each list, and characters of each row, so that it fits on a screen. The JSON has everything. */
 const SHOWN = 3;
-const LONGEST_ROW = 240;
+const MAX_ROW_LENGTH = 240;
 
 type Row = readonly [label: string, text: string | null | undefined];
 
@@ -82,7 +82,7 @@ function headline({ host, provider, plan, status, ok, problems }: Explanation): 
 /** Text from hosts and from the inventory must not fake a row, or steer the terminal. */
 function safe(text: string): string {
   const line = escapeControls(oneLine(text));
-  return line.length > LONGEST_ROW ? `${line.slice(0, LONGEST_ROW - 1)}…` : line;
+  return line.length > MAX_ROW_LENGTH ? `${line.slice(0, MAX_ROW_LENGTH - 1)}…` : line;
 }
 
 function listed(label: string, lines: readonly string[]): Row[] {

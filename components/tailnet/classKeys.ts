@@ -4,17 +4,7 @@
  */
 
 import { type ApiResult } from "./survey";
-
-/** A key of the last finished run. */
-export interface KnownKey {
-  readonly class: string;
-  /** Day on which it was created, `2026-11-22`, or `2026-11-22-2` for the second of a day; part of its name. */
-  readonly generation: string;
-  /** The API's ID; null if unknown. */
-  readonly id: string | null;
-  /** When it expires, according to the API; null if unknown. */
-  readonly expires: string | null;
-}
+import { type KnownKey } from "../fleet/state/tailnet";
 
 export interface KeyClass {
   readonly class: string;
@@ -92,7 +82,7 @@ function expiryOf({ generation, expires }: Life, days: number): number {
  * When the newest key of each class expires (ISO 8601), by description. Computed from the day in its name, because the
  * API's value is known only after the run that creates the key.
  */
-export function lapsesOf(keys: readonly WantedKey[]): Record<string, string> {
+export function expiriesOf(keys: readonly WantedKey[]): Record<string, string> {
   const newest = keys.filter(({ isNewest }) => isNewest);
   return Object.fromEntries(
     newest.map(({ class: name, generation, days }) => [

@@ -1,13 +1,7 @@
 /** The tailnet's DNS settings: differences from the wanted ones, and when they are written. Pure. */
 
 import { canonicalIPv6 } from "../../hosts/fields";
-
-export interface DnsSettings {
-  readonly magicDns: boolean;
-  readonly nameservers: readonly string[];
-  readonly searchPaths: readonly string[];
-  readonly overrideLocalDns: boolean;
-}
+import { type DnsSettings, type DnsState } from "../fleet/state/tailnet";
 
 /** A nameserver in the API's format. */
 export interface Nameserver {
@@ -21,14 +15,6 @@ export interface LiveDns extends DnsSettings {
   readonly splitDns: Readonly<Record<string, readonly Nameserver[]>>;
   /** Nameservers that stay in use while an exit node is selected. */
   readonly withExitNode: readonly string[];
-}
-
-/** State of the last finished run. */
-export interface DnsMemory {
-  /** Part of the resource's name: writing the settings again takes a new resource. */
-  readonly generation: string;
-  /** The settings that were wanted then. */
-  readonly wish: DnsSettings | null;
 }
 
 /** `nameservers 192.0.2.53 → 192.0.2.99` for each setting that differs from the wanted one. */
@@ -89,7 +75,7 @@ export interface DnsPlan {
   /** The resource keeps its inputs. */
   readonly isKept: boolean;
   /** State for the next run. */
-  readonly memory: DnsMemory;
+  readonly memory: DnsState;
 }
 
 /**
@@ -101,7 +87,7 @@ export interface DnsPlan {
 export function planDns(
   wish: DnsSettings,
   live: LiveDns | null,
-  last: DnsMemory | null,
+  last: DnsState | null,
   now: string,
 ): DnsPlan {
   const isEdited = live !== null && dnsDifferences(wish, live).length > 0;

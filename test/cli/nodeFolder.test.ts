@@ -6,17 +6,18 @@ import { tmpdir } from "node:os";
 import { join } from "node:path";
 import * as pulumi from "@pulumi/pulumi";
 import { writeNodeFolder } from "../../cli/nodeFolder";
-import { Fleet } from "../../cli/operate/fleet";
+import { HostSelection } from "../../cli/operate/hostSelection";
 import { findTargets } from "../../cli/remote/target";
 import { showHistory } from "../../cli/status/history";
 import { chooseHosts } from "../../cli/trust/choose";
 import { readConfig } from "../../components/fleet/resources/config";
-import { convergeFleet } from "../../components/fleet/resources/fleet";
+import { convergeFleet } from "../../components/fleet/resources/converge";
 import { textOf } from "../../components/fleet/resources/secretText";
-import { type Fleet as Hosts } from "../../hosts/fleet";
+import { type CheckedInventory } from "../../hosts/checkedInventory";
 import { loadInventory } from "../../hosts/inventory";
 import { type FleetPlan } from "../../hosts/plan/types";
 import { quietly, startStrictMocks } from "../components/mocks";
+import { FEATURES } from "../../components/program/features";
 
 const SECRET = "5e".repeat(32);
 const INVENTORY = `p2p_voters: [studio, box, h2]
@@ -51,7 +52,7 @@ async function preview() {
     (_type, name, inputs) => ({ id: `${name}-id`, state: { ...inputs, outputs: {} } }),
     true,
   );
-  const { nodeFolders, ...plain } = await convergeFleet(readConfig());
+  const { nodeFolders, ...plain } = await convergeFleet(readConfig(), FEATURES);
   const secret = nodeFolders as pulumi.Output<Record<string, string>>;
   const folders = JSON.parse(await textOf(secret.apply((all) => JSON.stringify(all)))) as object;
   await pulumi.runtime.disconnect();
@@ -137,12 +138,15 @@ print(json.dumps({name: plistlib.load(open(name, "rb")) for name in sorted(glob.
 });
 
 describe("commands that log in", () => {
-  const { fleet, plan } = loadInventory(INVENTORY, file) as { fleet: Hosts; plan: FleetPlan };
+  const { fleet, plan } = loadInventory(INVENTORY, file) as {
+    fleet: CheckedInventory;
+    plan: FleetPlan;
+  };
   const namesOf = (hosts: readonly { name: string }[] = []) => hosts.map(({ name }) => name);
 
   it.each<[string, (patterns: string[]) => readonly { name: string }[] | undefined]>([
     ["exec, logs and ssh", (patterns) => findTargets(patterns, { file })?.hosts],
-    ["restart, rollback and drain", (patterns) => Fleet.open(patterns, { file })?.chosen],
+    ["restart, rollback and drain", (patterns) => HostSelection.open(patterns, { file })?.chosen],
     ["trust", ([name = ""]) => chooseHosts(name === "*" ? [] : [name], name === "*", fleet, plan)],
   ])("%s refuse its name, and say that a pattern leaves it out", (_, choose) => {
     expect(() => choose(["studio"])).toThrow("studio is self-managed");

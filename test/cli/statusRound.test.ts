@@ -2,12 +2,12 @@
 
 import { readFileSync } from "node:fs";
 import { join } from "node:path";
-import { type FleetStatus } from "../../cli/status/look";
+import { type FleetStatus } from "../../cli/status/fleetStatus";
 import { type Facts } from "../../components/host/facts";
-import { type WorkFact } from "../../components/work/facts";
+import { type WorkFact } from "../../components/host/facts/work";
 import { run } from "../../lab/fleet/run";
-import { WORKING } from "../components/work/cases";
-import { viewOf } from "../components/work/problemCases";
+import { WORKING } from "../components/fleet/work/cases";
+import { viewOf } from "../components/fleet/work/problemCases";
 import { mistakeIn } from "../docs/fleetParser";
 import { healthy, MockFleet } from "./mockFleet";
 import { root } from "./run";

@@ -1,9 +1,9 @@
 /** A fleet's configuration as the program uses it; all mistakes are reported in one message. */
 
 import * as pulumi from "@pulumi/pulumi";
-import { loginsInClear } from "../../logins/settings";
-import { type FromVoters } from "../../shard/resources/types";
-import { readPartSettings } from "../../shard/sharedSettings";
+import { loginsInClear } from "../../host/urlCredentials";
+import { type FromVoters } from "../shard/resources/types";
+import { readPartSettings } from "../shard/sharedSettings";
 import { type FleetSettings, readSettings } from "../settings/fleetSettings";
 import { type SecretName, secretsInClear } from "../settings/secrets";
 import { type Scope, TOP_LEVEL } from "./scope";

@@ -3,15 +3,15 @@
 import { type FleetConfig } from "./config";
 import { type Inventory } from "../../../hosts/inventory";
 import { type DeployHostPlan, type FleetPlan } from "../../../hosts/plan/types";
-import { type KnownAddresses } from "../../paths/routes";
+import { type KnownAddresses } from "../nodes/routes";
 import { type Facts } from "../../host/facts";
 import { type Machine } from "../../host/machine";
 import { type HostPart } from "../../host/spec";
 import { type FleetOutputs } from "./outputs";
 import { type PreviousRun } from "./previousRun";
-import { type Task, type TaskResult } from "./rollout";
+import { type Task, type TaskResult } from "../rollout/resources/rollout";
 import { type GoalOptions } from "./goals";
-import { type Member } from "../../selfManaged/member";
+import { type Member } from "../member";
 
 /** What is known before any host is probed. */
 export interface RunStart {
@@ -51,7 +51,7 @@ export type CommonOutputs = Omit<FleetOutputs, "leftNumbers" | "tunnels" | "tail
 /** A feature in one run. Its members are called in this order; all are optional. */
 export interface FeatureRun {
   /** When the feature's credentials expire (ISO 8601), by name; monitors send an alert before that. */
-  readonly lapses?: Readonly<Record<string, string>>;
+  readonly expiries?: Readonly<Record<string, string>>;
   /** Long texts by digest that `part` refers to; they are staged with the agent. */
   readonly staged?: ReadonlyMap<string, string>;
   /** Files, services and environment for a host. @param facts undefined before a host is probed for the first time */

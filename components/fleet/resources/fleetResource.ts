@@ -1,28 +1,22 @@
 /** A fleet's resource: the parent of all others, and where its state is kept from one run to the next. */
 
 import * as pulumi from "@pulumi/pulumi";
-import { readFleetConfig } from "../../shard/resources/fromVoters";
+import { readFleetConfig } from "../shard/resources/fromVoters";
 import { pathInFleet, placeFleet, type Placement, resourcesOf } from "../placement";
 import { FLEET_TYPE, nameInUrn, type Outputs, packRecord, whyStackTooNew } from "../record";
-import { STACK_ADVICE } from "../version";
+import { STACK_ADVICE } from "../../version";
 import { type FleetConfig } from "./config";
-import { type CommonOutputs } from "./feature";
-import { convergeFleet } from "./fleet";
+import { type CommonOutputs, type Feature } from "./feature";
+import { convergeFleet } from "./converge";
 import { planInventory, type Planned } from "./inventory";
 import { type ConfigSource, resolveInput, type UnknownArguments } from "./source";
-import {
-  fullStackName,
-  hasRunFailed,
-  isInline,
-  preventDeletions,
-  referenceTo,
-  stackRun,
-  stackState,
-} from "./stackRun";
+import { isInline, preventDeletions, requireSdkMembers, untestedSdkWarning } from "./sdk";
+import { fullStackName, hasRunFailed, referenceTo, stackRun, stackState } from "./stackRun";
 import { registerUnchanged } from "./unchanged";
 
 export interface FleetRequest {
   readonly source: () => Promise<ConfigSource | UnknownArguments>;
+  readonly features: readonly Feature[];
   /** The package's function makes it. */
   readonly isProgram: boolean;
 }
@@ -44,6 +38,7 @@ export class FleetResource extends pulumi.ComponentResource {
   readonly #result: Promise<CommonOutputs | undefined>;
 
   constructor(name: string, request: FleetRequest, opts: pulumi.ComponentResourceOptions = {}) {
+    requireSdkMembers();
     const names = declare(name, request, opts);
     const prepared = prepare(names, request);
     /** The URNs in the state of resources that move, by `pathInFleet`. */
@@ -65,7 +60,7 @@ export class FleetResource extends pulumi.ComponentResource {
     );
     // An inline program would otherwise end during the probe, and the engine would delete the fleet's resources.
     const release = pulumi.runtime.rpcKeepAlive();
-    this.#result = this.#run(prepared, moved)
+    this.#result = this.#run(prepared, request.features, moved)
       .catch((error: unknown) => {
         preventDeletions();
         throw withoutStack(error);
@@ -84,6 +79,7 @@ export class FleetResource extends pulumi.ComponentResource {
 
   async #run(
     prepared: Promise<Prepared>,
+    features: readonly Feature[],
     moved: Map<string, string>,
   ): Promise<CommonOutputs | undefined> {
     const { placement, work } = await prepared;
@@ -100,7 +96,7 @@ export class FleetResource extends pulumi.ComponentResource {
 
     if (placement.lacksRecord) void pulumi.log.warn(NO_RECORD, this);
     const scope = { parent: this, prefix, lastOutputs: placement.outputs };
-    const outputs = await convergeFleet({ ...work.config, scope }, work.planned);
+    const outputs = await convergeFleet({ ...work.config, scope }, features, work.planned);
     super.registerOutputs(
       packRecord({ version: 1, prefix, hasSelfReference, outputs: plain(outputs) }),
     );
@@ -133,6 +129,8 @@ function declare(
       typeof alias === "string" ? nameInUrn(alias) : (alias.name ?? []),
     ),
   ]);
+  const untested = run.names.size === 0 ? untestedSdkWarning() : undefined;
+  if (untested !== undefined) void pulumi.log.warn(untested);
   run.names.add(name);
   run.fleets.push(names);
   run.callsFunction ||= isProgram;

@@ -1,15 +1,15 @@
 /** Combines plan and results into one outcome for every host of the file. */
 
-import { type Work } from "../work";
+import { type CommandDecision } from "../commandDecision";
 import { type FleetPlan, type HostPlan } from "../../../hosts/plan/types";
 import { commitOf, SERVICE_RESTART } from "../../host/restart";
-import { compareVenv } from "../../jobs/compare";
+import { compareVenv } from "../../host/compareJobs";
 import { type HostChange, summarizeChange } from "../report/changes";
 import { type Outcome, type OutcomeKind } from "../report/outcome";
-import { failureOf, type Task, type TaskResult } from "./rollout";
-import { TRAINING } from "./runningWork";
+import { failureOf, type Task, type TaskResult } from "../rollout/resources/rollout";
+import { TRAINING } from "../rollout/resources/runningWork";
 import { notesOf } from "./warnings";
-import { type Member } from "../../selfManaged/member";
+import { type Member } from "../member";
 
 /**
  * @param notesFor additional notes on a host
@@ -143,7 +143,7 @@ function withoutPaths(name: string, { prepare: { spec } }: Task): string {
 }
 
 /** The changes that `up` would make; the resources' diff has the old and new values. */
-function driftOf(works: readonly Work[], task: Task): string {
+function driftOf(works: readonly CommandDecision[], task: Task): string {
   const drift = works.flatMap((work) => (work.kind === "needed" ? work.drift : []));
   return [...new Set(drift.map(({ what }) => withoutPaths(what, task)))].join(", ");
 }

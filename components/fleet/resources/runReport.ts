@@ -1,8 +1,8 @@
 /** The result of a run: the outcome of every host, the recap and the stack's outputs. */
 
 import * as pulumi from "@pulumi/pulumi";
-import { checkFleet } from "../../checks/resources/afterRun";
-import { summarizeChecks } from "../../checks/text";
+import { checkFleet } from "../checks/resources/afterRun";
+import { summarizeChecks } from "../checks/text";
 import { exposedHosts } from "./exposed";
 import { type FleetConfig } from "./config";
 import { isolatedNodes, withIsolated } from "../report/isolation";
@@ -10,10 +10,10 @@ import { renderMarkdown } from "../report/markdown";
 import { debtsOf, type Outcome } from "../report/outcome";
 import { judge, type Judgement, worsen } from "../report/policy";
 import { makeRecap } from "../report/report";
-import { THIS_VERSION, VERSION } from "../version";
+import { THIS_VERSION, VERSION } from "../../version";
 import { versionNotes } from "../report/versions";
 import { type FleetPlan } from "../../../hosts/plan/types";
-import { waitsForVoters } from "../../membership/messages";
+import { waitsForVoters } from "../membership/messages";
 import { machineOf } from "../../host/machine";
 import {
   type CommonOutputs,
@@ -24,13 +24,13 @@ import {
   type RunStart,
 } from "./feature";
 import { TOKEN_MISSING } from "./fleetToken";
-import { judgeLeader } from "../../leader/resources/recap";
+import { judgeLeader } from "../leader/resources/recap";
 import { outcomesOf, withMember } from "./outcomes";
 import { type FleetOutputs, planOutputs } from "./outputs";
 import { type PreviousRun } from "./previousRun";
 import { progress } from "./progress";
 import { writeRecap } from "./recapOutput";
-import { type Task, type TaskResult } from "./rollout";
+import { type Task, type TaskResult } from "../rollout/resources/rollout";
 import { shownAction } from "../../../hosts/plan/selfManaged";
 import { failRun, logError } from "./stackRun";
 

@@ -1,19 +1,19 @@
 /** Warnings and notes about a host. Pure. */
 
-import { type Work } from "../work";
+import { type CommandDecision } from "../commandDecision";
 import { refusalOf } from "../report/work";
-import { isLoopback } from "../../../hosts/fleet";
-import { gpuNotes } from "../../gpu/health";
+import { isLoopback } from "../../../hosts/checkedInventory";
+import { gpuNotes } from "../../host/facts/gpu";
 import { isYielded } from "../../host/compare";
-import { diskWarnings } from "../../host/diskWarnings";
+import { diskWarnings } from "../../host/notes/disk";
 import { type Competitor, type Facts } from "../../host/facts";
-import { jobWarnings } from "../../jobs/warnings";
+import { jobWarnings } from "../../host/notes/jobs";
 import { oldDaemonNote } from "../../host/oldDaemon";
 import { type ActivatePresent, type ActivateSpec, type PrepareSpec } from "../../host/spec";
-import { volumeWarnings } from "../../host/volumeWarnings";
-import { proxyNotes } from "../../proxy/notes";
-import { loopNotes } from "../../services/loop";
-import { tailnetNotes } from "../../tailnet/join";
+import { volumeWarnings } from "../../host/notes/volume";
+import { proxyNotes } from "../../host/notes/proxy";
+import { loopNotes } from "../../host/notes/loop";
+import { tailnetNotes } from "../../host/join";
 
 /** The specs for a host. */
 export interface HostSpecs {
@@ -23,7 +23,7 @@ export interface HostSpecs {
 
 /** Why work on a host waits, and what a takeover would do there. The other notes are only in the recap. */
 export function warningsOf(
-  works: readonly Work[],
+  works: readonly CommandDecision[],
   asked: HostSpecs,
   facts: Facts | undefined,
 ): string[] {
@@ -110,7 +110,7 @@ function firewallNotes({ prepare, activate }: HostSpecs, { firewall }: Facts): s
 }
 
 /** The diff of `join` is secret as a whole, so its changes are listed here. */
-export function joinWarnings(work: Work, facts: Facts): string[] {
+export function joinWarnings(work: CommandDecision, facts: Facts): string[] {
   const { tailnet } = facts;
   // A first join overwrites no settings, except those of a tailscaled that the system installed.
   const isReported = tailnet !== null && (tailnet.joined || !tailnet.ours);

@@ -1,8 +1,8 @@
 /** Joins every host to a tailnet. */
 
 import { isGone } from "../../../hosts/plan/action";
-import { isChangeHeld } from "../../membership/resources/feature";
-import { revocationsIn } from "../../membership/resources/revoked";
+import { isChangeHeld } from "../../fleet/membership/resources/feature";
+import { revocationsIn } from "../../identity/resources/revoked";
 import { openAuthorities } from "../../identity/resources/authorities";
 import { type Feature, type RunEnd } from "../../fleet/resources/feature";
 import {
@@ -12,7 +12,9 @@ import {
   withDevices,
 } from "../../fleet/resources/outputs";
 import { type PreviousRun } from "../../fleet/resources/previousRun";
-import { hostsDialledOverTailnet, type KnownDevices } from "../leftDevices";
+import { hostsDialledOverTailnet } from "../leftDevices";
+import { type KnownDevices } from "../../fleet/state/tailnet";
+import { withNetworking } from "../part";
 import { deleteAbandonedDevices } from "./abandoned";
 import { deleteLeftDevices } from "./devices";
 import { TailnetRun } from "./run";
@@ -47,9 +49,13 @@ export const tailnetFeature: Feature = async (start, before = []) => {
         await revocationsIn(start, before, end),
       );
     },
-    lapses: tailnet.lapses(),
+    expiries: tailnet.expiries(),
     part: (host, facts) => tailnet.part(host, facts),
-    extend: (options) => ({ ...options, join: (host) => tailnet.join(host) }),
+    extend: (options) => ({
+      ...options,
+      correctPlan: withNetworking,
+      join: (host) => tailnet.join(host),
+    }),
     register(tasks) {
       if (isChangeHeld(before)) tailnet.holdPolicy();
       return tailnet.register(tasks);

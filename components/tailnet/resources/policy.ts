@@ -6,12 +6,12 @@ import { resolve } from "node:path";
 import { type FleetConfig } from "../../fleet/resources/config";
 import { isGone } from "../../../hosts/plan/action";
 import { type FleetPlan } from "../../../hosts/plan/types";
-import { type TailnetSettings } from "../settings";
+import { type TailnetSettings } from "../../fleet/settings/features/tailnet";
 import { type TailnetApi } from "../api";
 import { decidePolicy, type PolicyDecision } from "../decidePolicy";
 import { PolicyTextError } from "../hujson";
 import { type PolicyPart } from "../mergePolicy";
-import { type TailnetMemory } from "../plannedKeys";
+import { type TailnetState } from "../../fleet/state/tailnet";
 import { policyPart, VOTER_TAG } from "../policy";
 import { resultOf, type Survey } from "../survey";
 import { fleetTags } from "../tags";
@@ -22,7 +22,7 @@ export interface PolicyContext {
   readonly directory?: string;
   readonly settings: TailnetSettings;
   readonly plan: FleetPlan;
-  readonly previous: TailnetMemory;
+  readonly previous: TailnetState;
   /** Tags that hosts' devices had in the last run, by host. */
   readonly deviceTags: Readonly<Record<string, readonly string[]>>;
 }

@@ -2,8 +2,8 @@
 
 import { isGone } from "../../../hosts/plan/action";
 import { type FleetPlan } from "../../../hosts/plan/types";
-import { type CloudflareSettings } from "../settings";
-import { ENTRY_KEY, nodeKey } from "../memory";
+import { type CloudflareSettings } from "../../fleet/settings/features/tunnels";
+import { ENTRY_KEY, nodeKey } from "../../fleet/state/tunnels";
 import { planTunnels, type TunnelPlan } from "../plan";
 import { type FleetConfig } from "../../fleet/resources/config";
 

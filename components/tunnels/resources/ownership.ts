@@ -1,9 +1,9 @@
 /** Decides which tunnels exist, and which of them may be registered: those without another owner. */
 
 import * as pulumi from "@pulumi/pulumi";
-import { adoptionOf } from "../settings";
+import { adoptionOf } from "../../fleet/settings/features/tunnels";
 import { adoptableRecord, checkAdoptableTunnel } from "../make";
-import { ENTRY_KEY, nodeKey, nodeOfKey } from "../memory";
+import { ENTRY_KEY, nodeKey, nodeOfKey } from "../../fleet/state/tunnels";
 import {
   KnownObjects,
   type Registration,
@@ -89,7 +89,7 @@ export class TunnelOwnership {
   }
 
   /** Reads the account; an outage is reported once for the fleet. */
-  async look(): Promise<void> {
+  async inspect(): Promise<void> {
     this.outage = await this.surveyOrOutage();
     this.objects = new KnownObjects(this.entries.known, existing(this.survey));
     if (this.outage !== undefined) report(this.outage);

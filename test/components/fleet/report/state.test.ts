@@ -1,8 +1,8 @@
 import { stateOf } from "../../../../components/fleet/report/state";
 import { type Facts } from "../../../../components/host/facts";
 import { type ProbeResult } from "../../../../components/host/probe/types";
-import { judgeWork } from "../../../../components/work/judge";
-import { WORKING } from "../../work/cases";
+import { judgeWork } from "../../../../components/fleet/work/judge";
+import { WORKING } from "../work/cases";
 
 const REASON = "u is neither root nor has passwordless sudo";
 const running = {
@@ -57,6 +57,8 @@ describe("stateOf", () => {
 
   it.each([
     [5, "ModuleNotFoundError: x", "CRASHED", "ModuleNotFoundError: x"],
+    [3, "ModuleNotFoundError: x", "CRASHED", "ModuleNotFoundError: x"],
+    [2, "ModuleNotFoundError: x", "STARTING", "ModuleNotFoundError: x"],
     [1, "ModuleNotFoundError: x", "STARTING", "ModuleNotFoundError: x"],
     [0, "ModuleNotFoundError: x", "STARTING", "does not listen yet"],
     [5, null, "STARTING", "does not listen yet"],

@@ -1,0 +1,185 @@
+/** The fleet as a command reaches it: the chosen hosts, their facts, and the agent's phases. */
+
+import { setTimeout as sleep } from "node:timers/promises";
+import { matchesLimit, uselessPatterns } from "../../components/fleet/limit";
+import { type FleetSettings } from "../../components/fleet/settings/fleetSettings";
+import { whyTooNew } from "../../components/version";
+import { factsOf } from "../../components/fleet/commandDecision";
+import { packAgent } from "../../components/host/agent";
+import { type Facts } from "../../components/host/facts";
+import { runOnHost } from "../../components/ssh/runOnHost";
+import { type ProbeResult } from "../../components/host/probe/types";
+import { type Phase, stageScript } from "../../components/host/remoteText";
+import { type PhaseResult, runPhase } from "../../components/host/runPhase";
+import { parseVerdict } from "../../components/host/verdict";
+import { type DialContext } from "../../components/ssh/dialContext";
+import { type DeployHostPlan, type FleetPlan } from "../../hosts/plan/types";
+import { suggestFrom } from "../../hosts/suggestions";
+import { planOrErrors, readInventory } from "../inventoryFile";
+import { probeHosts } from "../probeHosts";
+import { probeProgress } from "../progress";
+import { type Setting } from "../stack/mistakes";
+import { loadStackContext } from "../stack/settings";
+import { requestOf } from "../statusRequest";
+import { UsageError } from "../usageError";
+import { type OperateOptions } from "./options";
+import { type HostResult, tell } from "./results";
+import { refuseSelfManaged, tellLeftOut } from "../selfManaged";
+
+const STAGE_MILLISECONDS = 60_000;
+const BATCH_MILLISECONDS = 100;
+
+export type Probes = ReadonlyMap<string, ProbeResult>;
+
+export class HostSelection {
+  /** Hosts whose real supervisor is not the one that the plan guessed. */
+  private readonly corrected = new Map<string, DeployHostPlan>();
+  private batch: { readonly names: string[]; readonly probes: Promise<Probes> } | undefined;
+
+  private constructor(
+    readonly plan: FleetPlan,
+    readonly settings: FleetSettings,
+    /** The hosts that the command is about. */
+    readonly chosen: readonly DeployHostPlan[],
+  ) {}
+
+  /**
+   * @param patterns none: every deployed host of the stack, within `p2p:limit`
+   * @param needs the command's settings, besides those that choose the hosts
+   * @returns undefined, with errors printed and exit code 1 set, if the inventory is unusable
+   * @throws UsageError for a pattern that matches no deployed host
+   */
+  static open(
+    patterns: readonly string[],
+    options: OperateOptions,
+    needs: readonly Setting[] = [],
+  ): HostSelection | undefined {
+    const { file, planOptions, settings, divide } = loadStackContext(options.file, options, [
+      ...(patterns.length > 0 ? [] : ["limit" as const]),
+      "shard",
+      ...needs,
+    ]);
+    const planned = planOrErrors(readInventory(file), file, planOptions);
+    if (!planned) return undefined;
+    const { plan, fleet } = planned;
+    refuseSelfManaged(patterns, fleet);
+    const part = divide ? divide(plan).part : plan;
+    const own = deployedHosts(part);
+    const wanted = patterns.length > 0 ? patterns : settings.limit;
+    tellLeftOut(wanted, part);
+    const names = own.map(({ name }) => name);
+    const [useless] = uselessPatterns(wanted, names);
+    if (useless !== undefined)
+      throw new UsageError(
+        `${JSON.stringify(useless)} matches no deployed host of ${file}`,
+        hintFor(useless, plan),
+      );
+    for (const { name, action } of part.hosts.values())
+      if (action === "refused" && matchesLimit(name, wanted))
+        tell(name, `left out, because its entry has errors: fleet check ${file}`);
+    const chosen = own.filter(({ name }) => matchesLimit(name, wanted));
+    return new HostSelection(plan, settings, chosen);
+  }
+
+  /** The first probe, with progress on standard error. */
+  async survey(names: readonly string[]): Promise<Probes> {
+    const progress = probeProgress(new Set(names).size);
+    const probes = await this.probe(names, () => progress.one());
+    progress.end();
+    return probes;
+  }
+
+  async probe(names: readonly string[], onResult = (): void => undefined): Promise<Probes> {
+    const hosts = deployedHosts(this.plan)
+      .filter(({ name }) => names.includes(name))
+      .map((host) => this.corrected.get(host.name) ?? host);
+    const { probeParallel, probeSeconds } = this.settings;
+    const options = { parallel: probeParallel, longest: probeSeconds * 1000, onResult };
+    const { probes, corrected } = await probeHosts(hosts, requestOf, options);
+    for (const host of corrected) this.corrected.set(host.name, host);
+    return probes;
+  }
+
+  /** Calls at about the same time share one probe, and with it the limits on dials and gateways. */
+  async probeOne(name: string): Promise<ProbeResult | undefined> {
+    if (!this.batch) {
+      const names: string[] = [];
+      const probes = sleep(BATCH_MILLISECONDS).then(() => {
+        this.batch = undefined;
+        return this.probe(names);
+      });
+      this.batch = { names, probes };
+    }
+    this.batch.names.push(name);
+    return (await this.batch.probes).get(name);
+  }
+}
+
+/** Runs a phase of the agent, after copying the agent to a host that has another version. */
+export async function runAgent(
+  { name, connection }: DeployHostPlan,
+  facts: Facts,
+  phase: Phase,
+  request: object,
+  context: DialContext,
+): Promise<PhaseResult> {
+  if (facts.installedAgent !== packAgent().digest) {
+    const script = { ...stageScript(), deadline: STAGE_MILLISECONDS };
+    const result = await runOnHost(connection, script, context);
+    const failure = result.ok ? whyNotStaged(result.stdout) : result.reason;
+    if (failure !== undefined)
+      return { kind: "lost", why: `the agent could not be copied: ${failure}` };
+  }
+  return runPhase(connection, phase, JSON.stringify({ node: name, ...request }), context);
+}
+
+function whyNotStaged(output: string): string | undefined {
+  const verdict = parseVerdict(output);
+  if (!verdict.ok) return verdict.error;
+  return verdict.value.ok ? undefined : (verdict.value.error ?? "it was not installed");
+}
+
+/** A host on which a command can work. */
+export interface Reached {
+  readonly host: DeployHostPlan;
+  readonly facts: Facts;
+}
+
+/** Separates the hosts that a command can work on from the others, which get their result. */
+export function partition(
+  hosts: readonly DeployHostPlan[],
+  probes: Probes,
+): { readonly reached: Reached[]; readonly unusable: HostResult[] } {
+  const reached: Reached[] = [];
+  const unusable: HostResult[] = [];
+  for (const host of hosts) {
+    const probe = probes.get(host.name);
+    const facts = factsOf(probe);
+    const tooNew = whyTooNew("it", facts?.writtenBy);
+    if (tooNew !== undefined) unusable.push({ host: host.name, outcome: "held", detail: tooNew });
+    else if (facts && facts.release.current !== null) reached.push({ host, facts });
+    else if (facts) unusable.push({ host: host.name, outcome: "failed", detail: NOT_INSTALLED });
+    else
+      unusable.push({
+        host: host.name,
+        outcome: probe?.class === "untrusted" ? "untrusted" : "unreachable",
+        detail: probe && "reason" in probe ? probe.reason : "not probed",
+      });
+  }
+  return { reached, unusable };
+}
+
+export const NOT_INSTALLED = "no release is installed; `fleet up` installs one";
+
+/** Those that a command can log in to. */
+function deployedHosts(plan: FleetPlan): DeployHostPlan[] {
+  return [...plan.hosts.values()].filter(
+    (host): host is DeployHostPlan => host.action === "deploy" && !host.selfManaged,
+  );
+}
+
+function hintFor(pattern: string, plan: FleetPlan): string | undefined {
+  const host = plan.hosts.get(pattern);
+  if (!host) return suggestFrom([...plan.hosts.keys()])(pattern).hint;
+  return host.action === "deploy" ? "another stack deploys it (p2p:shard)" : host.reason;
+}

@@ -1,0 +1,239 @@
+/** Probes every deployed host and evaluates the result. */
+
+import { type Inventory } from "../../hosts/inventory";
+import { type DeployHostPlan, type FleetPlan } from "../../hosts/plan/types";
+import { type Bound, boundOf } from "../../components/fleet/report/exposure";
+import { identityStatus, type IdentityStatus } from "../../components/identity/status";
+import { pathsOf, type PathsStatus } from "../../components/paths/health";
+import { ISOLATED, isolatedNodes } from "../../components/fleet/report/isolation";
+import {
+  isBroken,
+  judgeLeadership,
+  type Leadership,
+} from "../../components/fleet/leader/leadership";
+import { formerLeaderWarning } from "../../components/fleet/leader/leadershipText";
+import { isAlive, isWitnessed } from "../../components/fleet/quorum";
+import { type NodeStatus, stateOf, withRemarks } from "../../components/fleet/report/state";
+import { whyTooNew, type WrittenBy } from "../../components/version";
+import { type FleetCost, fleetCost, type Price, priceOf } from "../../components/cost/cost";
+import { describeDrain } from "../../components/drain/text";
+import { type GpuStatus, gpuStatus } from "../../components/host/facts/gpu";
+import { failedChecks } from "../../components/fleet/checks/judge";
+import { type FailedCheck, groupChecks } from "../../components/fleet/checks/text";
+import { diskWarnings } from "../../components/host/notes/disk";
+import { type DrainFact } from "../../components/host/facts/drain";
+import { type Facts } from "../../components/host/facts";
+import { lacksStartFiles, startWarnings } from "../../components/host/notes/start";
+import { volumeWarnings } from "../../components/host/notes/volume";
+import { jobWarnings } from "../../components/host/notes/jobs";
+import { type ProbeOptions, type ProbeResult } from "../../components/host/probe/types";
+import { formerLeadersOn } from "../../components/fleet/leader/part";
+import { type UnmanagedNode, unmanagedIn } from "../../components/rentals/unmanaged";
+import { type OpenNames } from "../../components/tunnels/openNames";
+import { judgeWork, leaderLimits } from "../../components/fleet/work/judge";
+import { type WorkStatus } from "../../components/fleet/work/types";
+import { probeProgress } from "../progress";
+import { type FleetRound, type HostRound, hostRound, type JudgeOptions, judgeRound } from "./round";
+import { selfManagedVoters } from "../../hosts/plan/selfManaged";
+import { sightingOf, statusOf } from "../../components/selfManaged/sighting";
+
+export interface HostStatus extends NodeStatus, HostRound {
+  readonly host: string;
+  readonly provider: string;
+  /** From the inventory; null if it is unknown. */
+  readonly price?: Price | null;
+  /** Since when it has this state (ISO 8601); null if unknown. */
+  readonly since: string | null;
+  readonly voter: boolean;
+  /** Where the daemon actually can be reached; null if unknown. */
+  readonly listens: Bound | null;
+  /** How it reaches the voters and relays; null without path forwarders. */
+  readonly paths: PathsStatus | null;
+  /** Left out unless it could be probed, and a version has recorded itself there. */
+  readonly writtenBy?: WrittenBy;
+  /** Left out unless `fleet drain` keeps work away from it. */
+  readonly drain?: DrainFact;
+  /** Left out unless its entry names an NVIDIA GPU, and it could be probed. */
+  readonly gpu?: GpuStatus;
+  /** Left out unless its daemon answers. */
+  readonly work?: WorkStatus;
+  /** Left out unless it could not be probed, and its peers still count its daemon as alive. */
+  readonly inMesh?: true;
+  /** Left out unless it has `p2p_managed: false`; its state is then what its peers see. */
+  readonly selfManaged?: true;
+}
+
+export interface LeaderStatus extends Leadership {
+  /** About former leaders that would lead again. */
+  readonly warnings: readonly string[];
+}
+
+export interface FleetStatus extends FleetRound {
+  readonly hosts: readonly HostStatus[];
+  readonly voters: {
+    readonly declared: number;
+    readonly alive: number;
+    readonly quorum: number;
+    readonly margin: number;
+  };
+  /** Left out where no host is deployed. */
+  readonly leader?: LeaderStatus;
+  /** Left out with `p2p:identity: off`. */
+  readonly identity?: IdentityStatus;
+  readonly cost?: FleetCost;
+  /** Paths, relays and monitors that carry no requests, as in the recap. Left out where there are none. */
+  readonly failedChecks?: readonly FailedCheck[];
+  /** Nodes that joined by themselves, each with an inventory entry. */
+  readonly unmanaged?: readonly UnmanagedNode[];
+  /** Whether tunnels' names are open to everyone; null if no names have access control. */
+  readonly tunnels: OpenNames | null;
+}
+
+export type HostsStatus = Omit<FleetStatus, "tunnels">;
+
+/** Hosts that read a self-managed leader's queue: more than one, in case one cannot. */
+const QUEUE_READERS = 3;
+
+export function exitCodeOf(status: FleetStatus, isStrict = false): number {
+  const { hosts, voters, leader, tunnels, problems = [] } = status;
+  if (voters.alive < voters.quorum) return 3;
+  if (leader && isBroken(leader)) return 1;
+  if (tunnels && tunnels.open.length > 0) return 1;
+  if (isStrict && problems.length > 0) return 1;
+  return hosts.every(({ state }) => state === "HEALTHY") ? 0 : 1;
+}
+
+/** Probes every deployed host; progress goes to standard error. */
+export async function probeFleetStatus(
+  { plan, fleet }: Inventory,
+  options: Pick<ProbeOptions, "parallel" | "longest" | "onResult"> & JudgeOptions,
+): Promise<HostsStatus> {
+  const deployed = [...(plan as FleetPlan).hosts.values()].filter(
+    (host): host is DeployHostPlan => host.action === "deploy",
+  );
+  // Imported late, so that `fleet check` starts faster without ssh2 and the host agent.
+  const { probeHosts } = await import("../probeHosts");
+  const { requestOf } = await import("../statusRequest");
+  const managed = deployed.filter(({ selfManaged }) => !selfManaged);
+  const progress = probeProgress(managed.length);
+  const members = deployed.flatMap(({ name, selfManaged }) => (selfManaged ? [name] : []));
+  const votersFirst = [...managed].sort((a, b) => Number(b.voter) - Number(a.voter));
+  const readers = members.length === 0 ? [] : votersFirst.slice(0, QUEUE_READERS);
+  const withWork = (host: DeployHostPlan) => ({
+    ...requestOf(host),
+    gpus: host.gpus,
+    work: {
+      gpus: host.gpus,
+      switches: host.jobSwitches,
+      ...(readers.some(({ name }) => name === host.name) ? { queueOf: members } : {}),
+    },
+  });
+  const onResult = (name: string, result: ProbeResult): void => {
+    progress.one();
+    options.onResult?.(name, result);
+  };
+  const { probes } = await probeHosts(managed, withWork, { ...options, onResult });
+  progress.end();
+  const status = judgeFleet(deployed, probes, plan as FleetPlan, options);
+  return { ...withCost(status, { plan, fleet }), ...unmanagedIn(probes, fleet) };
+}
+
+function withCost(status: HostsStatus, { plan, fleet }: Omit<Inventory, "findings">): HostsStatus {
+  if (!plan || !fleet) return status;
+  const hosts = status.hosts.map((one) => ({ ...one, price: priceOf(fleet.hosts.get(one.host)) }));
+  return { ...status, hosts, cost: fleetCost(hosts, plan, fleet) };
+}
+
+export function judgeFleet(
+  deployed: readonly DeployHostPlan[],
+  probes: ReadonlyMap<string, ProbeResult>,
+  plan: Pick<FleetPlan, "voters" | "coordinator" | "hosts">,
+  options: JudgeOptions = {},
+): HostsStatus {
+  const { voters } = plan;
+  const found = [...probes].map(([name, probe]): [string, Facts | undefined] => [
+    name,
+    ("facts" in probe ? probe.facts : null) ?? undefined,
+  ]);
+  for (const { name, selfManaged } of deployed) if (selfManaged) found.push([name, undefined]);
+  const seen = new Map(found);
+  const isolated = isolatedNodes(seen);
+  const limits = leaderLimits(seen.values());
+  const hosts = deployed.flatMap((host): HostStatus[] => {
+    if (host.selfManaged) return [selfManagedStatus(host, seen)];
+    const probe = probes.get(host.name);
+    if (!probe) return [];
+    const { name, provider, voter, port } = host;
+    const facts = "facts" in probe ? probe.facts : null;
+    const listens = facts ? boundOf(facts, port) : null;
+    const electorate = { self: name, voters: voters.effective, quorum: voters.quorum };
+    const paths = pathsOf(facts ?? undefined, electorate);
+    const work = judgeWork(facts, limits);
+    const state = stateOf(name, probe, work);
+    const fault = isolated.has(name) ? ALONE : facts && lacksStartFiles(facts) ? FRAGILE : null;
+    const shown = fault && state.state === "HEALTHY" ? withRemarks(fault, facts) : state;
+    const started = shown.state === "HEALTHY" ? facts?.service?.startedAt : undefined;
+    const since = started ? new Date(started * 1000).toISOString() : null;
+    const warnings = facts ? [...jobWarnings(host, facts), ...volumeWarnings(facts)] : [];
+    if (facts) warnings.unshift(...startWarnings(facts), ...diskWarnings(facts));
+    const tooNew = whyTooNew("it", facts?.writtenBy);
+    if (tooNew !== undefined) warnings.unshift(tooNew);
+    const gpu = gpuStatus(facts?.gpu);
+    if (gpu?.problem) warnings.unshift(`GPU: ${gpu.problem}`);
+    const drain = facts?.drain;
+    const own = shown === state ? "" : state.detail;
+    const remarks = [shown.detail, own, drain ? describeDrain(drain) : "", ...warnings];
+    const detail = remarks.filter((text) => text !== "").join("; ");
+    const status = { host: name, provider, voter, since, listens, paths, state: shown.state };
+    return [
+      {
+        ...status,
+        detail,
+        ...(facts?.writtenBy ? { writtenBy: facts.writtenBy } : {}),
+        ...(drain ? { drain } : {}),
+        ...(gpu ? { gpu } : {}),
+        ...(work ? { work } : {}),
+        ...(facts ? hostRound(facts) : {}),
+        ...(!facts && isWitnessed(name, seen) ? { inMesh: true as const } : {}),
+      },
+    ];
+  });
+  const unprobed = selfManagedVoters(plan);
+  const alive = voters.effective.filter((name) =>
+    unprobed.includes(name) ? isWitnessed(name, seen) : isAlive(name, seen.get(name)),
+  ).length;
+  const { declared, quorum } = voters;
+  const identity = identityStatus(seen, voters.effective);
+  const failed = groupChecks(failedChecks(seen));
+  const leader = found.length === 0 ? undefined : leaderStatus(seen, plan);
+  return {
+    hosts,
+    voters: { declared: declared.length, alive, quorum, margin: alive - quorum },
+    ...(leader ? { leader } : {}),
+    ...(identity ? { identity } : {}),
+    ...(failed.length > 0 ? { failedChecks: failed } : {}),
+    ...judgeRound(hosts, seen, leader, options),
+  };
+}
+
+function selfManagedStatus(
+  { name, provider, voter }: DeployHostPlan,
+  seen: ReadonlyMap<string, Facts | undefined>,
+): HostStatus {
+  const status = { host: name, provider, voter, since: null, listens: null, paths: null };
+  return { ...status, ...statusOf(sightingOf(name, seen)), selfManaged: true };
+}
+
+function leaderStatus(
+  facts: ReadonlyMap<string, Facts | undefined>,
+  { coordinator: planned, hosts }: Pick<FleetPlan, "coordinator" | "hosts">,
+): LeaderStatus {
+  const former = planned === null ? [] : formerLeadersOn(facts.get(planned));
+  const unchecked = former.filter((host) => hosts.has(host) && !facts.get(host));
+  const warnings = unchecked.map((host) => formerLeaderWarning(host, false));
+  return { ...judgeLeadership({ planned, facts }), warnings };
+}
+
+const ALONE: NodeStatus = { state: "ISOLATED", detail: ISOLATED };
+/** `startWarnings` gives the detail. */
+const FRAGILE: NodeStatus = { state: "DEGRADED", detail: "" };

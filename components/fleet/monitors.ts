@@ -1,0 +1,38 @@
+/** Which hosts run Prometheus and Alertmanager. Pure. */
+
+import { type DeployHostPlan, type FleetPlan } from "../../hosts/plan/types";
+
+/** Two monitors detect each other's failure; a third would add nothing. */
+const MAX_MONITORS = 2;
+
+/** The first one sends messages; the second one does while the first fails. */
+export type Monitors = readonly DeployHostPlan[];
+
+/**
+ * @param named by the configuration; else the leader, and a voter of another provider if there is one, so that the failure
+ * of a whole provider is reported
+ */
+export function chooseMonitors(plan: FleetPlan, named: readonly string[]): Monitors {
+  const deployed = (name: string): DeployHostPlan[] => {
+    const host = plan.hosts.get(name);
+    return host?.action === "deploy" && !host.selfManaged ? [host] : [];
+  };
+  if (named.length > 0) return named.flatMap(deployed).slice(0, MAX_MONITORS);
+  const leader = plan.coordinator === null ? [] : deployed(plan.coordinator);
+  const voters = plan.voters.effective.flatMap(deployed).filter(({ container }) => !container);
+  const first = leader[0] ?? voters[0];
+  if (!first) return [];
+  const others = voters.filter(({ name }) => name !== first.name);
+  const second = others.find(({ provider }) => provider !== first.provider) ?? others[0];
+  return second ? [first, second] : [first];
+}
+
+/** Names in the configuration that cannot be monitors, each with the reason. */
+export function unusableMonitors(plan: FleetPlan, named: readonly string[]): string[] {
+  return named.flatMap((name) => {
+    const host = plan.hosts.get(name);
+    if (host?.action === "deploy" && !host.selfManaged) return [];
+    const why = host ? `it is not deployed (${host.reason})` : "the inventory has no such host";
+    return [`p2p:monitoring.hosts: ${JSON.stringify(name)} cannot be a monitor: ${why}`];
+  });
+}

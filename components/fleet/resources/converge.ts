@@ -1,0 +1,210 @@
+/** The program's steps: inventory, probe, rollout, outputs. The decisions are made in other files. */
+
+import * as pulumi from "@pulumi/pulumi";
+import { type FleetConfig } from "./config";
+import { summarizeFindings } from "../report/findings";
+import { adviseOnSaves, MANY_HOSTS } from "../report/stateSaves";
+import { type Inventory } from "../../../hosts/inventory";
+import { inventoryCopy } from "../../../hosts/inventoryCopy";
+import { planFirewall } from "../../../hosts/plan/firewall";
+import { type FleetPlan } from "../../../hosts/plan/types";
+import { withRelayModes } from "../../../hosts/relayMode";
+import { type DialContext, makeDialContext } from "../../ssh/dialContext";
+import { withConnectionPool } from "../../ssh/connectionPool";
+import { reportWaitsTo } from "../../ssh/rateLimit";
+import { runPhase } from "../../host/runPhase";
+import { operatorName } from "../operator";
+import { factsOf } from "../commandDecision";
+import { type ProbeResult } from "../../host/probe/types";
+import { partOf } from "../shard/parts";
+import { carriesTransfers } from "../settings/transfersMode";
+import { strayNames } from "../settings/strayNames";
+import { type CommonOutputs, type Feature, Features, type RunStart } from "./feature";
+import { settleToken, tokenOf } from "./fleetToken";
+import { probeAgain, probeHosts } from "./probe";
+import { hasWork, stageAll } from "./stage";
+import { resultsWithoutProbe } from "./withoutProbe";
+import { previousRun } from "./previousRun";
+import { rollOut, type RolloutOptions, type Task } from "../rollout/resources/rollout";
+import { keepRunningWork } from "../rollout/resources/runningWork";
+import { endOfRun, report } from "./runReport";
+import { makeGoals, type HostGoal, type GoalOptions, withTokens } from "./goals";
+import { InventoryRunError, planInventory, type Planned } from "./inventory";
+import { keepHeapSmaller } from "./smallerHeap";
+import { makeTask } from "./tasks";
+import { selfManagedVoters } from "../../../hosts/plan/selfManaged";
+
+interface Start extends RunStart {
+  /** The inventory's text. */
+  readonly text: string;
+}
+
+/** Every host's goal, and what the probe found there. */
+interface Found {
+  readonly goals: readonly HostGoal[];
+  readonly probes: ReadonlyMap<string, ProbeResult>;
+  /** Whether daemons that will require another token restart together. */
+  readonly atOnce: boolean;
+  /** Hosts that do not have the cluster token yet. */
+  readonly missing: readonly string[];
+}
+
+/**
+ * One run.
+ * @returns the stack's outputs
+ */
+export function convergeFleet(
+  config: FleetConfig,
+  features: readonly Feature[],
+  planned = planInventory(config),
+): Promise<CommonOutputs> {
+  reportWaitsTo((message) => void pulumi.log.info(message));
+  return withConnectionPool(() => converge(config, features, planned));
+}
+
+async function converge(
+  config: FleetConfig,
+  all: readonly Feature[],
+  planned: Planned,
+): Promise<CommonOutputs> {
+  const start = beginRun(config, planned);
+  const features = await Features.begin(all, start);
+  const found = await probeFleetForGoals(start, features);
+  const tasks = await makeTasks(start, features, found);
+  prepareForMany(tasks.filter(hasWork).length);
+  const dials = makeDialContext();
+  const results = await rollOut(tasks, rolloutOptions(start, found.goals, tasks, dials));
+  await dials.credentials.close();
+  const end = endOfRun(start, tasks, results, found.missing, features.members);
+  await features.finish(end);
+  return report(start, features, end);
+}
+
+/** Reports the inventory's findings, and reads the last run's outputs. */
+function beginRun(config: FleetConfig, { text, inventory, plan }: Planned): Start {
+  reportFindings(inventory, config, plan);
+  const previous = { ...previousRun(config.scope.lastOutputs), ...config.fromVoters?.numbers };
+  const part = partOf(plan, config, pulumi.getStack());
+  return { text, config, plan, part, inventory, previous, now: new Date().toISOString() };
+}
+
+/** The options for all hosts' goals. */
+async function goalOptions(start: Start, features: Features): Promise<GoalOptions> {
+  const { config, plan, text, previous } = start;
+  const token = await tokenOf(config);
+  const copy = withRelayModes(text, plan);
+  return {
+    ...features.forHosts(),
+    config,
+    inventory: inventoryCopy(copy, plan, {
+      copy: config.inventoryCopy,
+      isForwarded: config.paths !== null,
+      hasTransfers: carriesTransfers(config),
+    }),
+    token,
+    machines: previous.machines,
+    requiredToken: () => (config.requireAuth ? (token?.digest ?? null) : null),
+    firewall: (host) => planFirewall(host, plan, config.firewall),
+  };
+}
+
+/** Every host's goal, and what the probe found there. */
+async function probeFleetForGoals(start: Start, features: Features): Promise<Found> {
+  const { config, plan, part, previous } = start;
+  const options = features.extend(await goalOptions(start, features));
+  const guesses = makeGoals(part, options);
+  if (!config.probe) {
+    return {
+      goals: guesses,
+      probes: resultsWithoutProbe(guesses, previous),
+      atOnce: false,
+      missing: [],
+    };
+  }
+  const began = Date.now();
+  const { goals, probes } = await probeHosts(guesses, plan, options);
+  const isRevised = features.revise(
+    new Map([...probes].map(([name, one]) => [name, factsOf(one)])),
+  );
+  const final = isRevised ? features.extend(await goalOptions(start, features)) : options;
+  const revised = isRevised ? withTokens(goals, plan, probes, final) : goals;
+  const settled = settleToken(revised, probes, plan, final);
+  const seconds = ((Date.now() - began) / 1000).toFixed(1);
+  void pulumi.log.info(`probed ${goals.length} hosts in ${seconds} s`);
+  return { ...settled, probes };
+}
+
+/** The tasks of all hosts, with the agent staged where there is work. */
+async function makeTasks(
+  { config, now }: RunStart,
+  features: Features,
+  { goals, probes, atOnce }: Found,
+): Promise<readonly Task[]> {
+  const decided = goals.map((goal) =>
+    makeTask(goal, probes.get(goal.name) ?? NOT_PROBED, config, now, atOnce),
+  );
+  const registered = keepRunningWork(await features.register(decided), config.rollout);
+  return pulumi.runtime.isDryRun() ? registered : stageAll(registered);
+}
+
+/** @param changing hosts that the run will change */
+function prepareForMany(changing: number): void {
+  if (changing >= MANY_HOSTS) keepHeapSmaller();
+  // In an update it is too late for advice.
+  if (!pulumi.runtime.isDryRun()) return;
+  const advice = adviseOnSaves(changing, pulumi.getOrganization(), process.env);
+  if (advice !== undefined) void pulumi.log.info(advice);
+}
+
+function rolloutOptions(
+  { config, plan, part, previous }: RunStart,
+  goals: readonly HostGoal[],
+  tasks: readonly Task[],
+  dials: DialContext,
+): RolloutOptions {
+  const isWriting = !pulumi.runtime.isDryRun() && tasks.some(hasWork);
+  return {
+    scope: config.scope,
+    maxParallel: config.maxParallel,
+    settings: config.rollout,
+    policy: config.policy,
+    limit: config.limit,
+    leader: plan.coordinator,
+    hasOtherWorkers: [...plan.hosts.values()].some(
+      (host) =>
+        host.action === "deploy" && !host.selfManaged && !host.voter && !part.hosts.has(host.name),
+    ),
+    operator: isWriting ? operatorName() : undefined,
+    run: (connection, phase, stdin) => runPhase(connection, phase, stdin, dials),
+    allowQuorumLoss: config.allowQuorumLoss,
+    stateFormat: previous.stateFormat,
+    quorum: plan.voters.quorum,
+    declared: plan.voters.declared,
+    selfManaged: selfManagedVoters(plan),
+    voterReturnMilliseconds: config.voterReturnSeconds * 1000,
+    probe: probeAgain(goals, config),
+  };
+}
+
+const WHOLE_COPY =
+  "p2p:inventoryCopy: with whole, the daemon that leads can log in to every host, and every five minutes it replaces " +
+  "daemons that report themselves unhealthy (a disk that is 70 % full is enough) with its own copy; without-ssh prevents that";
+
+const NOT_PROBED: ProbeResult = {
+  class: "unreachable",
+  kind: "timed-out",
+  reason: "not probed",
+  milliseconds: 0,
+};
+
+/** Reports errors and warnings of the file as diagnostics, equal ones once; `fleet check` shows all findings. */
+function reportFindings({ findings }: Inventory, config: FleetConfig, plan: FleetPlan): void {
+  const serious = findings.filter(({ severity }) => severity !== "info");
+  for (const line of summarizeFindings(serious, config.inventory)) void pulumi.log.warn(line);
+  const { mistakes, matchesNone } = strayNames(config, plan);
+  if (matchesNone) throw new InventoryRunError(mistakes.join("\n"));
+  for (const line of mistakes) void pulumi.log.warn(line);
+  if (config.inventoryCopy === "whole") void pulumi.log.warn(WHOLE_COPY);
+  if (!config.probe)
+    void pulumi.log.warn("p2p:probe is off: hosts are not probed, and drift is not detected");
+}

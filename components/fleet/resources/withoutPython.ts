@@ -1,0 +1,54 @@
+/**
+ * A host without Python cannot say what it runs, which devices it has or who holds the port. So `up` installs Python
+ * first, and plans from a second probe.
+ */
+
+import * as pulumi from "@pulumi/pulumi";
+import { matchesLimit } from "../limit";
+import { type FleetConfig } from "./config";
+import { type HostGoal } from "./goals";
+import { factsOf } from "../commandDecision";
+import { withProxy } from "../../host/proxyShell";
+import { makeDialContext } from "../../ssh/dialContext";
+import { mirrorWithLogin } from "../../host/installPython";
+import { type ProbeResult } from "../../host/probe/types";
+import { stageScript } from "../../host/remoteText";
+import { runStage, STAGE_DEADLINE_WITHOUT_PYTHON } from "./stage";
+
+type Probes = ReadonlyMap<string, ProbeResult>;
+
+/** @returns the probes, with new results for the hosts that had no Python */
+export async function withPython(
+  goals: readonly HostGoal[],
+  probes: Probes,
+  config: Pick<FleetConfig, "limit" | "aptMirror" | "logins">,
+  probe: (goals: readonly HostGoal[]) => Promise<Probes>,
+): Promise<Probes> {
+  const aptMirror = mirrorWithLogin(config.aptMirror, config.logins);
+  const bare = goals.filter(
+    ({ name, prepare }) =>
+      factsOf(probes.get(name))?.python === null &&
+      prepare.state === "present" &&
+      matchesLimit(name, config.limit),
+  );
+  if (bare.length === 0 || pulumi.runtime.isDryRun()) return probes;
+  void pulumi.log.info(`installing Python on ${bare.map(({ name }) => name).join(", ")}`);
+  const script = stageScript({}, aptMirror);
+  const deadline = STAGE_DEADLINE_WITHOUT_PYTHON;
+  const fleet = goals.map(({ target }) => target.connection.host);
+  const began = Date.now();
+  const dials = makeDialContext();
+  const failed = new Map<string, ProbeResult>();
+  await Promise.all(
+    bare.map(async ({ name, target }) => {
+      const proxied = withProxy(script, target.request.proxy, fleet);
+      const reason = await runStage(target.connection, { ...proxied, deadline }, dials);
+      const milliseconds = Date.now() - began;
+      if (reason !== undefined)
+        failed.set(name, { class: "degraded", facts: null, reason, milliseconds });
+    }),
+  );
+  await dials.credentials.close();
+  const again = await probe(bare.filter(({ name }) => !failed.has(name)));
+  return new Map([...probes, ...failed, ...again]);
+}

@@ -1,0 +1,295 @@
+/** Registers every host's resources, and restarts daemons in waves: a canary first, and the voters one at a time. */
+
+import * as pulumi from "@pulumi/pulumi";
+import pLimit from "p-limit";
+import { trainingOf } from "../../../host/facts/jobs";
+import { HostParent } from "../../resources/p2pHost";
+import { hasWork } from "../../resources/stage";
+import { newLeaderNotReady, oldLeaderStays } from "../../leader/handover";
+import { changesServices } from "../../../host/compareServices";
+import { type CanaryChoice, type CanaryHost, chooseCanary } from "../canary";
+import { orderRestarts, type Wave } from "../waves";
+import { defer, hold, type CommandDecision } from "../../commandDecision";
+import { HostRun } from "./hostRun";
+import { progress } from "../../resources/progress";
+import { canaryHosts, restartOf } from "./soak";
+import { type RolloutOptions } from "./rolloutOptions";
+import { isActivated, type Task, type TaskResult } from "../../resources/task";
+import { type ActivationResult, Turns } from "./turns";
+
+export { failureOf } from "./hostRun";
+export { type RolloutOptions } from "./rolloutOptions";
+export { type Task, type TaskResult } from "../../resources/task";
+
+/** @returns the results of all tasks, including postponed ones */
+export async function rollOut(
+  tasks: readonly Task[],
+  options: RolloutOptions,
+): Promise<ReadonlyMap<string, TaskResult>> {
+  progress.expect(tasks.filter(hasWork).map(({ name }) => name));
+  progress.begin("prepare");
+  // Every `prepare` is registered before the first wait: they restart nothing, and if the program stopped before
+  // registering them, the engine would delete them.
+  const shared = options.stateFormat === 1 ? undefined : new HostParent("hosts", options.scope);
+  const hosts = tasks.map(
+    (task) => new HostRun(task, shared ?? new HostParent(task.name, options.scope), options.run),
+  );
+  if (hosts.some((host) => isActing(host) && host.task.together === "paths"))
+    void pulumi.log.warn(
+      "p2p:paths is off now: all daemons that had a forwarder restart at once, and for those seconds the voters have no quorum",
+    );
+  const idle = hosts.filter((host) => !isActing(host));
+  const settled = idle.map((host) => host.postpone(host.task.activate.work));
+  const waves = new Waves(hosts, options);
+  await Promise.all([...settled, pulumi.runtime.isDryRun() ? waves.preview() : waves.run()]);
+  return new Map(hosts.flatMap(({ name, result }) => (result ? [[name, result]] : [])));
+}
+
+const isActing = ({ task }: HostRun): boolean => task.activate.work.kind === "needed";
+
+class Waves {
+  private readonly turns: Turns;
+  private readonly acting: ReadonlyMap<string, HostRun>;
+  private readonly candidates: readonly CanaryHost[];
+  /** A daemon that ran has been restarted, and is healthy. */
+  private hasRestarted = false;
+
+  constructor(
+    private readonly hosts: readonly HostRun[],
+    private readonly options: RolloutOptions,
+  ) {
+    const tasks = hosts.map(({ task }) => task);
+    this.turns = new Turns(tasks, options);
+    this.acting = new Map(hosts.filter(isActing).map((host) => [host.name, host]));
+    this.candidates = canaryHosts(tasks, options);
+    for (const { name, isUnsoaked } of this.candidates)
+      if (isUnsoaked) this.turns.unsoaked.add(name);
+  }
+
+  /** Shows every restart at once, except those that would wait for a canary in vain. */
+  async preview(): Promise<void> {
+    const choice = this.chooseCanary();
+    const { soakSeconds } = this.options.settings;
+    if (choice.kind === "host")
+      this.acting
+        .get(choice.name)
+        ?.log("info", `canary: up tries the new release here first, for ${soakSeconds} s`);
+    const workOf = ({ name, task }: HostRun): CommandDecision =>
+      choice.kind === "wait" && this.turns.unsoaked.has(name)
+        ? waiting(choice)
+        : task.activate.work;
+    await Promise.all(this.pending().map((host) => host.postpone(workOf(host))));
+  }
+
+  async run(): Promise<void> {
+    await this.changeTogether();
+    const early = this.ordinary((name) => !this.turns.unsoaked.has(name));
+    await Promise.all([
+      this.wave("starting", early.starting, Infinity),
+      this.withoutRestart(early.running),
+    ]);
+    await this.proveNewCode();
+    // Bad settings do the least harm on one worker too.
+    for (const host of this.named(this.ordinary().worker)) {
+      if (this.hasRestarted || this.turns.stopped !== undefined) break;
+      this.hasRestarted = (await this.turns.take(host, "canary")) === "done";
+    }
+    await this.handOver();
+    const late = this.ordinary();
+    await this.wave("starting", late.starting, Infinity);
+    await this.changeVoters();
+    const rest = this.ordinary();
+    await Promise.all([
+      this.wave("voter", rest.voter, 1).then(() => this.drainVoters()),
+      this.workerWave([...rest.running, ...rest.worker]),
+    ]);
+  }
+
+  /** Hosts whose turn has not come. */
+  private pending(): HostRun[] {
+    return [...this.acting.values()].filter(({ result }) => result === undefined);
+  }
+
+  private named(names: readonly string[]): HostRun[] {
+    return names.flatMap((name) => this.acting.get(name) ?? []);
+  }
+
+  /** The order of pending hosts that have no place of their own in the run. */
+  private ordinary(fits: (name: string) => boolean = () => true) {
+    const tasks = this.pending().map(({ task }) => task);
+    return orderRestarts(
+      tasks
+        .filter(({ name, handover, voterStep }) => !handover && !voterStep && fits(name))
+        .map((task) => restartOf(task, this.options)),
+    );
+  }
+
+  private turnOf({ task }: HostRun): Wave {
+    const { isAlive, isVoter } = restartOf(task, this.options);
+    if (!isAlive) return "starting";
+    return isVoter ? "voter" : "worker";
+  }
+
+  private wave(
+    turn: Wave,
+    names: readonly string[],
+    parallel: number,
+  ): Promise<ActivationResult[]> {
+    const limit = pLimit(parallel);
+    return Promise.all(this.named(names).map((host) => limit(() => this.turns.take(host, turn))));
+  }
+
+  /** Daemons that keep running. Where services change, one host tries them before the others. */
+  private async withoutRestart(names: readonly string[]): Promise<void> {
+    const { maxParallel } = this.options;
+    const changing = this.named(names)
+      .filter(({ task }) => changesServices(task.activate.spec, task.facts))
+      .sort((a, b) => Number(a.task.isVoter) - Number(b.task.isVoter))
+      .map(({ name }) => name);
+    await this.wave(
+      "running",
+      names.filter((name) => !changing.includes(name)),
+      maxParallel,
+    );
+    await this.wave("services", changing.slice(0, 1), 1);
+    await this.wave("services", changing.slice(1), maxParallel);
+  }
+
+  /** A host that waits for its training takes no place in the wave. */
+  private async workerWave(names: readonly string[]): Promise<void> {
+    const limit = pLimit(this.options.maxParallel);
+    const draining = this.draining().filter((host) => this.turnOf(host) !== "voter");
+    await Promise.all(
+      [...draining, ...this.named(names)].map(async (host) => {
+        if (!host.result) await limit(() => this.turns.take(host, "worker"));
+        while (this.turns.isDraining(host)) await this.turns.take(host, this.turnOf(host));
+      }),
+    );
+  }
+
+  /** Deferred hosts that are still waited for. Those that change together with others are not. */
+  private draining(): HostRun[] {
+    return [...this.acting.values()].filter((host) => {
+      const { together, handover, voterStep } = host.task;
+      return !together && !handover && !voterStep && this.turns.isDraining(host);
+    });
+  }
+
+  /** They take turns, because each may restart at any moment of its wait. */
+  private async drainVoters(): Promise<void> {
+    const voters = () => this.draining().filter((host) => this.turnOf(host) === "voter");
+    while (voters().length > 0) for (const host of voters()) await this.turns.take(host, "voter");
+  }
+
+  private chooseCanary(): CanaryChoice {
+    const hosts = this.candidates.map((candidate): CanaryHost => {
+      const isUnsoaked = this.turns.unsoaked.has(candidate.name);
+      const result = this.acting.get(candidate.name)?.result;
+      return { ...candidate, isUnsoaked, ...(result ? { obstacle: obstacleOf(result) } : {}) };
+    });
+    return chooseCanary(hosts, this.options.hasOtherWorkers);
+  }
+
+  /** Tries hosts one at a time, until one has soaked the new code, or none is left that may. */
+  private async proveNewCode(): Promise<void> {
+    const { turns } = this;
+    while (turns.stopped === undefined && turns.withoutCanary === undefined) {
+      const choice = this.chooseCanary();
+      const next =
+        choice.kind === "host"
+          ? this.named([choice.name])
+          : this.draining().filter(({ name }) => turns.unsoaked.has(name));
+      if (next.length === 0) {
+        if (choice.kind === "wait") turns.withoutCanary = waiting(choice);
+        return;
+      }
+      for (const host of next)
+        if (turns.unsoaked.has(host.name) && (await turns.take(host, "canary")) === "done")
+          this.hasRestarted = true;
+    }
+  }
+
+  /**
+   * Changes that all daemons make at once, voters too, because waves would split the mesh while they last. A daemon that
+   * requires a token refuses requests without it, so none restarts before every host has the file. Without forwarders, a
+   * daemon that still listens on the loopback is isolated, so there a failure does not stop the other restarts.
+   */
+  private async changeTogether(): Promise<void> {
+    const { turns } = this;
+    const members = (change: Task["together"]): HostRun[] =>
+      this.pending().filter(({ task }) => task.together === change && task.handover !== "to");
+    for (const host of members("token")) {
+      const unprepared = await host.whyUnprepared();
+      if (unprepared)
+        turns.stopped ??= `the token is not switched: ${host.name}: ${unprepared.why}`;
+    }
+    // With new code, the canary is cut off from the others while it soaks.
+    if ([...members("token"), ...members("paths")].some(({ name }) => turns.unsoaked.has(name)))
+      await this.proveNewCode();
+    if (turns.withoutCanary && members("token").length > 0)
+      turns.stopped ??= "the token is not switched before a canary has tried the new release";
+    for (const change of ["token", "paths"] as const)
+      await Promise.all(members(change).map((host) => turns.take(host, change)));
+  }
+
+  /** Moves the leader. The old one stops only if the new one is ready; the new one starts only after that. */
+  private async handOver(): Promise<void> {
+    const next = this.pending().find(({ task }) => task.handover === "to");
+    const old = this.pending().filter(({ task }) => task.handover === "from");
+    const isUntried = next && this.turns.withoutCanary && this.turns.unsoaked.has(next.name);
+    const isPrepared = !next || (!isUntried && (await next.whyUnprepared()) === undefined);
+    const isReady = isPrepared && !(next && old.length > 0 && (await this.isTraining(next)));
+    for (const host of old) {
+      if (isReady || !next) await this.turns.take(host, this.turnOf(host));
+      else await host.postpone((isPrepared ? defer : hold)(newLeaderNotReady(next.name)));
+    }
+    if (!next) return;
+    const stuck = this.hosts.find(
+      ({ task, result }) => task.handover === "from" && !isActivated(result),
+    );
+    if (!isPrepared || !stuck) await this.turns.take(next, next.task.together ?? this.turnOf(next));
+    else await next.postpone(behind(stuck, oldLeaderStays(stuck.name)));
+  }
+
+  /** Training may have begun since the probe. A new leader that is deferred too late would leave the fleet without one. */
+  private async isTraining({ name }: HostRun): Promise<boolean> {
+    if (this.options.settings.endJobs) return false;
+    return trainingOf((await this.options.probe([name])).get(name)).length > 0;
+  }
+
+  /** The restarts of a change of voters, in their order. After one that is not done, all other voters wait. */
+  private async changeVoters(): Promise<void> {
+    const position = ({ task }: HostRun): number => task.voterStep?.position ?? 0;
+    const steps = this.hosts
+      .filter(({ task }) => task.voterStep && task.activate.work.kind !== "in-order")
+      .sort((a, b) => position(a) - position(b));
+    for (const step of steps) {
+      const isDue = isActing(step) && step.result === undefined;
+      if (isDue ? (await this.turns.take(step, "voter")) === "done" : isActivated(step.result))
+        continue;
+      const work = behind(step, `the change of voters waits for ${step.name}`);
+      const later = this.pending().filter(({ task }) => task.voterStep);
+      const others = this.named(this.ordinary().voter);
+      await Promise.all([...later, ...others].map((host) => host.postpone(work)));
+      return;
+    }
+  }
+}
+
+function waiting({ cause, why }: Extract<CanaryChoice, { kind: "wait" }>): CommandDecision {
+  return cause === "deferred" ? defer(why) : hold(why);
+}
+
+/** A host that waits for a deferred one is deferred too. */
+function behind({ task, result }: HostRun, why: string): CommandDecision {
+  const { work } = task.activate;
+  const cause = result ? obstacleOf(result).cause : work.kind === "waiting" && work.cause;
+  return cause === "deferred" ? defer(why) : hold(why);
+}
+
+/** Why a host that has had its turn gets no other. */
+function obstacleOf({ activate, activateWork }: TaskResult): { cause: string; why: string } {
+  if (activateWork.kind === "waiting") return activateWork;
+  const cause = activate.kind === "verdict" ? activate.verdict.outcome : activate.kind;
+  return { cause, why: cause === "lost" ? "its session was lost" : cause };
+}

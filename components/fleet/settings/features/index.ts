@@ -1,0 +1,36 @@
+/** The settings of all features as one shape. */
+
+import { copiesSettings } from "./copies";
+import { identitySettings } from "./identity";
+import { jobsSettings } from "./jobs";
+import { limitsSettings } from "./limits";
+import { monitoringSettings } from "./monitoring";
+import { pathsSettings } from "./paths";
+import { proxySettings } from "./proxy";
+import { relaySettings } from "./relay";
+import { rentalsSettings } from "./rentals";
+import { servicesSettings } from "./services";
+import { shardSettings } from "./shard";
+import { tailnetSettings } from "./tailnet";
+import { transfersSettings } from "./transfers";
+import { tunnelsSettings } from "./tunnels";
+import { watchdogSettings } from "./watchdog";
+
+/** In the order of Pulumi.yaml and the manual's tables. */
+export const FEATURE_SETTINGS = {
+  ...tailnetSettings,
+  ...tunnelsSettings,
+  ...identitySettings,
+  ...pathsSettings,
+  ...watchdogSettings,
+  ...relaySettings,
+  ...transfersSettings,
+  ...copiesSettings,
+  ...jobsSettings,
+  ...proxySettings,
+  ...limitsSettings,
+  ...servicesSettings,
+  ...rentalsSettings,
+  ...monitoringSettings,
+  ...shardSettings,
+};

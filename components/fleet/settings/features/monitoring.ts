@@ -1,0 +1,116 @@
+/** `p2p:monitoring`: Prometheus and Alertmanager on two hosts, and an exporter on every one. */
+
+import * as z from "zod";
+import { count, feature, mapping, optional, orAbsent, text } from "../kinds";
+
+const ONE_CHECKSUM = "the archive's checksum for x86_64 or aarch64";
+const checksum = optional(text(/^[0-9a-f]{64}$/, "64 hexadecimal digits"));
+const INTEGRATIONS = "Alertmanager's integrations, such as pagerduty_configs";
+
+/** @param version such as 3.13.7 */
+export function isAtLeast(version: string, major: number, minor: number): boolean {
+  const [one = 0, two = 0] = version.split(".").map(Number);
+  return one > major || (one === major && two >= minor);
+}
+
+/** A release of the vendor's. @param major and `minor` of the oldest that will do */
+function archive(example: string, major: number, minor: number) {
+  const version = `a version such as ${example}`;
+  return mapping(
+    {
+      version: text(/^\d+\.\d+\.\d+$/, version).refine(
+        (found) => isAtLeast(found, major, minor),
+        `${major}.${minor}.0 or newer`,
+      ),
+      sha256: mapping({ x86_64: checksum, aarch64: checksum }, ONE_CHECKSUM).refine(
+        (sums) => sums.x86_64 !== null || sums.aarch64 !== null,
+        ONE_CHECKSUM,
+      ),
+    },
+    "version and sha256 of the release that monitors run",
+  );
+}
+
+const YEAR_MINUTES = 525_600;
+
+function minutes(fallback: number, description: string) {
+  return count(fallback, YEAR_MINUTES).meta({ description });
+}
+
+/** How long a condition lasts before its alert fires. */
+export const workAlerts = mapping({
+  noWorkMinutes: minutes(10, "A node is over a limit of the daemon: `NodeGetsNoWork`."),
+  gpuIdleMinutes: minutes(30, "A GPU is below 10 %: `GpuIdle`."),
+  stalledMinutes: minutes(10, "Jobs are counted while the GPU is below 5 %: `JobsStalled`."),
+  gameMinutes: minutes(120, "The leader gets no new game: `NoNewResults`."),
+  modelMinutes: minutes(1440, "The leader gets no new model: `NoNewResults`."),
+  trainingFileMinutes: minutes(1440, "No training file changes at the leader: `NoNewResults`."),
+  promotedModelMinutes: minutes(4320, "No promoted model changes at the leader: `NoNewResults`."),
+  completionMinutes: minutes(60, "Jobs fail or wait, and none is completed: `NothingCompletes`."),
+  claimMinutes: minutes(10, "A claimed job may be without a process: `JobAbandoned`."),
+}).prefault({});
+
+export type WorkAlerts = z.output<typeof workAlerts>;
+
+export const monitoring = feature({
+  // The first release with long support that reads changed rules by itself.
+  prometheus: archive("3.13.7", 3, 5).meta({
+    description:
+      "`{version, sha256: {x86_64, aarch64}}` of Prometheus, 3.5.0 or newer. Monitors download it from the vendor, or below `p2p:mirror`.",
+  }),
+  // The first release that can wait for every alert after its start.
+  alertmanager: archive("0.35.1", 0, 30).meta({
+    description: "The same for Alertmanager, 0.30.0 or newer.",
+  }),
+  hosts: z
+    .preprocess(
+      orAbsent,
+      z
+        .array(z.string("a host's name"), "a list of one or two hosts")
+        .max(2, "one or two hosts")
+        .default([]),
+    )
+    .meta({
+      description:
+        "One or two hosts that monitor the others. The first one sends messages; the second one takes over if the first fails.",
+      unset: "the leader, and a voter of another provider",
+    }),
+  port: count(8777, 65_535, "a TCP port").meta({
+    description: "Port of the exporters; used only if `p2p:paths` is off.",
+  }),
+  retention: mapping({
+    days: count(30, 3650).meta({ description: "How long Prometheus keeps its samples." }),
+    size: text(/^[1-9]\d*(MB|GB|TB)$/, "a size such as 2GB")
+      .prefault("2GB")
+      .meta({ description: "The oldest samples are deleted beyond this size." }),
+  }).prefault({}),
+  runbook: z
+    .url("the URL of your copy of docs/runbook.md")
+    .default("docs/runbook.md")
+    .meta({ description: "URL of your copy of docs/runbook.md, which every alert links to." }),
+  receiver: z
+    .preprocess(
+      orAbsent,
+      z
+        .record(z.string(), z.array(z.unknown(), "a list of such integrations"), INTEGRATIONS)
+        .refine((found) => Object.keys(found).every((kind) => /_configs$/.test(kind)), INTEGRATIONS)
+        .default({}),
+    )
+    .meta({
+      description: "Additional integrations in Alertmanager's syntax, such as `pagerduty_configs`.",
+      unset: "none",
+    }),
+  alerts: workAlerts,
+});
+
+export type MonitoringSettings = NonNullable<z.output<typeof monitoring>>;
+/** A program of the vendor's, as monitors download it. */
+export type PinnedArchive = MonitoringSettings["prometheus"];
+
+export const monitoringSettings = {
+  monitoring: monitoring.meta({
+    description:
+      "Prometheus and Alertmanager on two hosts, an exporter on every one: [docs/monitoring.md](docs/monitoring.md).",
+    unset: "off",
+  }),
+};

@@ -1,0 +1,83 @@
+/** `p2p:paths`: a loopback address for every node, over whatever path works. */
+
+import * as z from "zod";
+import { count, mapping, optional, orAbsent, seconds, text } from "../kinds";
+import { type Fail } from "../readSetting";
+
+const port = (fallback: number) => count(fallback, 65_535, "a TCP port");
+const FILE = "an absolute path on the hosts";
+
+const automatic = z.union([z.boolean(), z.literal("auto")], "true, false or auto").default("auto");
+
+export const paths = mapping({
+  enabled: z.preprocess(orAbsent, automatic).meta({
+    description:
+      "`auto`: on if `p2p:identitySecret` or `p2p:fleetSecret` is set and the tailnet, tunnels or the relay are on.",
+  }),
+  inboundPort: port(8779).meta({
+    description: "Port on which a forwarder accepts connections from other hosts.",
+  }),
+  adminPort: port(8778).meta({ description: "Loopback port of its status API." }),
+  socks: text(/^[^\s:]+:\d{1,5}$/, "host:port")
+    .prefault("127.0.0.1:1055")
+    .meta({ description: "The tailnet's SOCKS5 proxy where there is no TUN device." }),
+  caFile: optional(text(/^\//, FILE)).meta({
+    description: "File on the hosts with additional CA certificates for tunnels.",
+    unset: "the system's",
+  }),
+  probeSeconds: seconds(5, 0.1, 600).meta({
+    description: "Time between two probes of the active path of a voter or relay.",
+  }),
+  standbySeconds: seconds(10, 0.1, 600).meta({
+    description: "Time between two probes of its other paths.",
+  }),
+  timeoutSeconds: seconds(3, 0.1, 600).meta({
+    description: "Time after which a connection or a probe counts as a miss.",
+  }),
+  misses: count(2, 100).meta({
+    description: "Consecutive misses after which a path counts as down.",
+  }),
+  returns: count(3, 100).meta({
+    description: "Consecutive successful probes after which it counts as up.",
+  }),
+  settleSeconds: seconds(60, 0, 3600).meta({
+    description: "Time without a miss before a path that was down is preferred again.",
+  }),
+}).prefault({});
+
+type Given = z.output<typeof paths>;
+export type PathsSettings = Omit<Given, "enabled">;
+
+/** Other settings that decide whether paths are on. */
+export interface PathsConditions {
+  /** A secret is set with which forwarders authenticate each other: `p2p:identitySecret` or `p2p:fleetSecret`. */
+  readonly hasSecret: boolean;
+  /** The tailnet or tunnels are configured. Otherwise there is only one path. */
+  readonly hasNetwork: boolean;
+}
+
+/** @returns null if paths are off, or cannot work */
+export function activePaths(
+  { enabled, ...settings }: Given,
+  { hasSecret, hasNetwork }: PathsConditions,
+  fail: Fail,
+): PathsSettings | null {
+  if (enabled === true && !hasSecret) {
+    fail("paths.enabled", "p2p:fleetSecret to be set too (a secret, set with --secret)", true);
+    return null;
+  }
+  if (settings.inboundPort === settings.adminPort) {
+    fail("paths.adminPort", "another port than inboundPort", settings.adminPort);
+    return null;
+  }
+  const isOn = enabled === "auto" ? hasNetwork : enabled;
+  return isOn && hasSecret ? settings : null;
+}
+
+export const pathsSettings = {
+  paths: paths.meta({
+    description:
+      "Forwarders that fail over between the paths to each node: [docs/paths.md](docs/paths.md).",
+    unset: "auto",
+  }),
+};

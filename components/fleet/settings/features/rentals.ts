@@ -1,0 +1,43 @@
+/** `p2p:selfProvisioning`: rented machines that join the fleet without a run. */
+
+import * as z from "zod";
+import { count, feature, flag, orAbsent } from "../kinds";
+
+/** Inventory keys for a provider's machines; null: they do not join by themselves. */
+const machines = (provider: string) =>
+  z
+    .preprocess(
+      orAbsent,
+      z.record(z.string(), z.unknown(), "a mapping of inventory keys, or {}").optional(),
+    )
+    .transform((keys) => keys ?? null)
+    .meta({
+      description: `Inventory keys for machines at ${provider}, such as \`ringrift_path\`, or \`{}\`. Other keys default to the values that the provider's hosts share.`,
+      unset: "off",
+    });
+
+export const selfProvisioning = feature({
+  vast: machines("Vast.ai"),
+  runpod: machines("RunPod"),
+  vultr: machines("Vultr"),
+  hetzner: machines("Hetzner"),
+  lambda: machines("Lambda"),
+  aws: machines("AWS"),
+  generation: count(1, 999_999).meta({
+    description: "Increase it to revoke every start key, and with `p2p:identity` every guest.",
+  }),
+  joinsPerHour: count(60, 10_000).meta({
+    description: "With `p2p:identity`: how many machines each voter admits within an hour.",
+  }),
+  keysExpire: flag(true).meta({
+    description:
+      "With `p2p:identity`: `false` keeps containers' start keys valid until `generation` changes.",
+  }),
+});
+
+export const rentalsSettings = {
+  selfProvisioning: selfProvisioning.meta({
+    description: "Lets rented machines join without a run: [docs/rentals.md](docs/rentals.md).",
+    unset: "off",
+  }),
+};

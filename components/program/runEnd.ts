@@ -1,0 +1,95 @@
+/** Ends the program together with its engine, and limits how long hanging providers can delay the end of a run. */
+
+import { spawnSync } from "node:child_process";
+import { existsSync, readdirSync, readFileSync } from "node:fs";
+import { setTimeout } from "node:timers/promises";
+import * as pulumi from "@pulumi/pulumi";
+
+/** Longer than a provider's own retries, and than a few thousand deletions. */
+const MAX_END_SECONDS = 900;
+/** The engine is the program's grandparent, or further up if there is a wrapper. */
+const GENERATIONS = 4;
+
+/** If the engine were killed, the program would continue to make changes that are not in the state. */
+export function endWithEngine(): void {
+  const parent = process.ppid;
+  const poll = (): void => {
+    if (process.ppid !== parent) process.exit(1);
+  };
+  setInterval(poll, 1000).unref();
+}
+
+export interface RunningProcess {
+  readonly pid: number;
+  readonly parent: number;
+  readonly command: string;
+}
+
+/**
+ * The official providers wait forever for a response, and the engine waits for them. Once the program is done, only
+ * providers are still busy, for example with deletions, and this process stays until the engine ends. If that takes too
+ * long, this ends their plugins: the engine then reports the failed resources and saves its state, and the next run
+ * continues from there.
+ * @param isAlone whether they work for nothing else; other people's resources may take as long as they need
+ */
+export function limitEnd(isAlone: () => Promise<boolean>): void {
+  const seconds = Number(process.env["P2P_END_SECONDS"]) || MAX_END_SECONDS;
+  const waited = setTimeout(seconds * 1000, undefined, { ref: false });
+  void waited.then(async () => {
+    if (await isAlone().catch(() => false)) await endPlugins(seconds);
+  });
+}
+
+async function endPlugins(seconds: number): Promise<void> {
+  const plugins = pluginsBeside(process.pid, runningProcesses());
+  const what = plugins.length > 0 ? "they are stopped now" : "end the run with Ctrl-C";
+  const reported = pulumi.log.error(
+    `everything else was done ${seconds} s ago, and providers are still busy, perhaps with a request that gets no answer: ${what}; the next run continues from here`,
+  );
+  // The engine may no longer read messages.
+  await Promise.race([reported.catch(() => undefined), setTimeout(1000)]);
+  for (const pid of plugins) {
+    try {
+      process.kill(pid);
+    } catch {
+      // It has already ended.
+    }
+  }
+}
+
+/** Plugins of the engine that runs a program. */
+export function pluginsBeside(program: number, all: readonly RunningProcess[]): number[] {
+  let pid: number | undefined = program;
+  for (let generation = 0; generation < GENERATIONS; generation++) {
+    pid = all.find((one) => one.pid === pid)?.parent;
+    // The engine has ended, and the new parent process may have plugins of other engines.
+    if (generation === 0 && pid === 1) return [];
+    const plugins = all.filter(
+      ({ parent, command }) => parent === pid && /\bpulumi-resource-\w+/.test(command),
+    );
+    if (plugins.length > 0) return plugins.map((one) => one.pid);
+  }
+  return [];
+}
+
+function runningProcesses(): RunningProcess[] {
+  if (!existsSync("/proc/self/stat")) {
+    const { stdout } = spawnSync("ps", ["-A", "-o", "pid=,ppid=,args="], { encoding: "utf8" });
+    return (stdout ?? "").split("\n").flatMap((line) => {
+      const [, pid, parent, command = ""] = /^\s*(\d+)\s+(\d+)\s+(.*)$/.exec(line) ?? [];
+      return pid === undefined ? [] : [{ pid: Number(pid), parent: Number(parent), command }];
+    });
+  }
+  return readdirSync("/proc")
+    .filter((name) => /^\d+$/.test(name))
+    .flatMap((name) => {
+      try {
+        // The program's name, in parentheses, may contain any character.
+        const parent = /^.*\) \S+ (\d+)/s.exec(readFileSync(`/proc/${name}/stat`, "utf8"))?.[1];
+        const command = readFileSync(`/proc/${name}/cmdline`, "utf8").replaceAll("\0", " ");
+        return [{ pid: Number(name), parent: Number(parent), command }];
+      } catch {
+        return [];
+      }
+    });
+}

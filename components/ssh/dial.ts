@@ -1,0 +1,56 @@
+/** One login over SSH: TCP, banner, key exchange, login; through a jump host, twice. */
+
+import { type Client } from "ssh2";
+import { type Connection } from "../../hosts/plan/types";
+import { type Budget } from "./budget";
+import { type DialContext } from "./dialContext";
+import { NotStarted } from "./exec";
+import { type Login, takeIdle } from "./connectionPool";
+import { pinnedKey } from "./pins";
+import { loginKey, newLogin } from "./route";
+
+export { makeDialContext, type DialContext } from "./dialContext";
+
+export interface LoginOptions {
+  /** Make a new connection even if one is open, to prove that the host accepts one. @default false */
+  readonly isNew?: boolean;
+  /** Milliseconds for which a limit on new connections may be waited out. @default as long as that takes */
+  readonly retryTimeout?: number;
+}
+
+/**
+ * Logs in, and passes the client to `use`. Within `withConnectionPool`, an earlier login is used if there is one, and the
+ * login stays open; otherwise everything is closed afterwards.
+ *
+ * @throws DialFailure, Untrusted, or what `use` throws
+ */
+export async function withLogin<T>(
+  connection: Connection,
+  dialContext: DialContext,
+  budget: Budget,
+  use: (client: Client) => Promise<T>,
+  { isNew = false, retryTimeout }: LoginOptions = {},
+): Promise<T> {
+  const pinned = pinnedKey(connection);
+  const kept = isNew ? undefined : await takeIdle(loginKey(connection));
+  try {
+    if (kept) return await using(kept, use);
+  } catch (error) {
+    // Some gateways allow one command for each connection.
+    if (!(error instanceof NotStarted)) throw error;
+    budget.forgetSilence();
+  }
+  return using(await newLogin(connection, pinned, dialContext, budget, retryTimeout), use);
+}
+
+/** After a failure the login is closed, which also ends a command that still runs. */
+async function using<T>(login: Login, use: (client: Client) => Promise<T>): Promise<T> {
+  try {
+    const result = await use(login.client);
+    login.release();
+    return result;
+  } catch (error) {
+    login.close();
+    throw error;
+  }
+}

@@ -1,0 +1,35 @@
+/** Shared by all connections of a run: limits, keys and DNS lookups. */
+
+import { availableParallelism } from "node:os";
+import { Credentials } from "./credentials";
+import { Gateways } from "./gateways";
+import { type StallTolerantLimit, makeStallTolerantLimit } from "./stallTolerantLimit";
+import { HANDSHAKES_PER_CORE, SLOT_MS, PARALLEL } from "./limits";
+import { Names } from "./tcp";
+
+export interface DialContext {
+  readonly credentials: Credentials;
+  readonly names: Names;
+  readonly gateways: Gateways;
+  /** TCP connection and banner. */
+  readonly dials: StallTolerantLimit;
+  /** Key exchange and login, which cost CPU here. */
+  readonly handshakes: StallTolerantLimit;
+  /** Commands on hosts after the login. */
+  readonly scripts: StallTolerantLimit;
+}
+
+/** @param parallel scripts at the same time */
+export function makeDialContext(parallel = PARALLEL): DialContext {
+  return {
+    credentials: new Credentials(),
+    names: new Names(),
+    gateways: new Gateways(),
+    dials: makeStallTolerantLimit(PARALLEL, SLOT_MS.dial),
+    handshakes: makeStallTolerantLimit(
+      HANDSHAKES_PER_CORE * availableParallelism(),
+      SLOT_MS.handshake,
+    ),
+    scripts: makeStallTolerantLimit(parallel, SLOT_MS.script),
+  };
+}

@@ -1,0 +1,58 @@
+import { singleLine } from "../untrusted";
+
+/** How a connection was turned away, if a limit could have done it: by a firewall, or by sshd before its banner. */
+export type Rejection = "refused" | "dropped" | "busy";
+
+/** Why a host could not be reached. The message is one line for operators, without secrets. */
+export class DialFailure extends Error {
+  override readonly name = "DialFailure";
+  constructor(
+    readonly kind: UnreachableKind,
+    reason: string,
+    /** True if the connection was closed before any data, as a busy sshd does. */
+    readonly mayRetry = false,
+    readonly rejection: Rejection | null = null,
+  ) {
+    // It may quote the server.
+    super(singleLine(reason));
+  }
+
+  /** A failure that a firewall's limit on new connections may have caused. */
+  static rejected(kind: "refused" | "timed-out", reason: string): DialFailure {
+    return new DialFailure(kind, reason, false, kind === "refused" ? "refused" : "dropped");
+  }
+
+  /** The same failure, but of the jump host. */
+  at(place: string): DialFailure {
+    return new DialFailure(this.kind, `${place}: ${this.message}`);
+  }
+}
+
+/** A required host key is not pinned, so no connection is made. */
+export class Untrusted extends Error {
+  override readonly name = "Untrusted";
+}
+
+/** The host keeps responding but did not finish in the longest time: it is busy, not broken. */
+export class TooSlow extends Error {
+  override readonly name = "TooSlow";
+  /** @param longest milliseconds */
+  constructor(longest: number) {
+    super(`answers, but was not done within ${seconds(longest)}`);
+  }
+}
+
+/** `4 s`, `0.5 s`. */
+export function seconds(milliseconds: number): string {
+  return `${Math.round(milliseconds / 100) / 10} s`;
+}
+
+/** The stage at which a login failed. */
+export type UnreachableKind =
+  | "unresolved"
+  | "refused"
+  | "timed-out"
+  | "stalled"
+  | "login-refused"
+  | "host-key-changed"
+  | "closed";

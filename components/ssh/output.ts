@@ -1,0 +1,60 @@
+/** A command's output so far, limited in size. Errors quote it if it is not usable. */
+
+import { clean } from "../untrusted";
+import { ERROR_BYTES, OUTPUT_BYTES } from "./limits";
+
+/** Longest quote of a host's output. */
+const MAX_QUOTE_LENGTH = 200;
+
+export class Output {
+  readonly #stdout: Buffer[] = [];
+  #stdoutBytes = 0;
+  #stderr = Buffer.alloc(0);
+  #heard = 0;
+
+  /** Grows with every byte, and once when the command has started. */
+  get heard(): number {
+    return this.#heard;
+  }
+
+  get stdout(): string {
+    return Buffer.concat(this.#stdout).toString("utf8");
+  }
+
+  /** The last 4 KiB. */
+  get stderr(): string {
+    return this.#stderr.toString("utf8");
+  }
+
+  get isTooLong(): boolean {
+    return this.#stdoutBytes > OUTPUT_BYTES;
+  }
+
+  started(): void {
+    this.#heard += 1;
+  }
+
+  takeStdout(chunk: Buffer): void {
+    this.#heard += chunk.length;
+    this.#stdoutBytes += chunk.length;
+    if (!this.isTooLong) this.#stdout.push(chunk);
+  }
+
+  takeStderr(chunk: Buffer): void {
+    this.#heard += chunk.length;
+    this.#stderr = Buffer.concat([this.#stderr, chunk]).subarray(-ERROR_BYTES);
+  }
+
+  /** `; it said: …`, without a partial answer of our script; empty if there is no other output. */
+  get itSaid(): string {
+    return saying(`${this.stderr}\n${this.stdout.split(/\{\s*"at"/)[0] ?? ""}`);
+  }
+}
+
+/** A host's output, in one line, to append to an error; empty if there is none. */
+export function saying(text: string): string {
+  const words = clean(text).replace(/\s+/g, " ").trim();
+  const shown =
+    words.length > MAX_QUOTE_LENGTH ? `${words.slice(0, MAX_QUOTE_LENGTH - 1)}…` : words;
+  return shown === "" ? "" : `; it said: ${shown}`;
+}

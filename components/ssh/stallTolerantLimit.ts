@@ -1,0 +1,83 @@
+/**
+ * Concurrency limits that stalled hosts cannot block: an overdue task keeps running but frees its slot. Tasks whose
+ * host keeps responding keep their slot for longer. Otherwise a busy machine would run all of them at once, and none
+ * would finish in time.
+ */
+
+import { setTimeout as sleep } from "node:timers/promises";
+import pLimit from "p-limit";
+
+/** The host that a task waits for. */
+export interface Host {
+  /** Grows with its responses. */
+  readonly signs: number;
+}
+
+/** Runs a task as soon as a slot is free. Without a host, its time is never extended. */
+export type StallTolerantLimit = <T>(work: () => Promise<T>, host?: Host) => Promise<T>;
+
+/** How often a task's time is extended while its host keeps responding. */
+const EXTENSIONS = 9;
+
+/** The shortest time after which a task frees its slot, as a share of the longest. */
+const SHORTEST = 1 / 6;
+
+/**
+ * When a running task frees its slot. Tasks that take longer than others count as stalled, and sooner if some have
+ * stalled already.
+ *
+ * @param milliseconds longest time
+ * @param late tasks that have freed their slots and still run
+ * @param slowest milliseconds that the slowest finished task took; undefined: none has finished
+ * @returns milliseconds after which the next task frees its slot
+ */
+export function slotTimeOf(
+  milliseconds: number,
+  late: number,
+  slowest: number | undefined,
+): number {
+  if (slowest === undefined && late === 0) return milliseconds;
+  const others = (late === 0 ? 2 : 1) * (slowest ?? 0);
+  return Math.min(milliseconds, Math.max(milliseconds * SHORTEST, others));
+}
+
+/**
+ * @param places number of slots
+ * @param milliseconds after which an unfinished task frees its slot at the latest, and keeps running
+ */
+export function makeStallTolerantLimit(places: number, milliseconds: number): StallTolerantLimit {
+  const limit = pLimit(places);
+  let late = 0;
+  let slowest: number | undefined;
+  const overdue = async (host: Host, signal: AbortSignal): Promise<true> => {
+    let seen = host.signs;
+    await sleep(slotTimeOf(milliseconds, late, slowest), undefined, { signal });
+    for (let extended = 0; extended < EXTENSIONS && host.signs !== seen; extended += 1) {
+      seen = host.signs;
+      await sleep(milliseconds, undefined, { signal });
+    }
+    return true;
+  };
+  return (work, host = { signs: 0 }) =>
+    new Promise((resolve, reject) => {
+      void limit(async () => {
+        const begun = performance.now();
+        const running = work();
+        running.then(resolve, reject);
+        const done = running.then(
+          () => (slowest = Math.max(slowest ?? 0, performance.now() - begun)),
+          () => undefined,
+        );
+        const isOver = new AbortController();
+        const isLate = await Promise.race([
+          done.then(() => false),
+          overdue(host, isOver.signal).catch(() => false),
+        ]);
+        // Without a reason, Node makes an error with a stack, for every host.
+        isOver.abort(null);
+        if (!isLate) return;
+        late += 1;
+        void done.then(() => (late -= 1));
+      });
+    });
+}

@@ -1,0 +1,110 @@
+import * as z from "zod";
+import { maskLogins } from "../hosts/logins";
+
+/** Makes the output of hosts safe to print, and schema parts that do so and limit its size. */
+
+/** Control characters but newline and tab, direction marks, and invisible characters that no script needs. */
+const CONTROL =
+  /[\u0000-\u0008\u000b-\u001f\u007f-\u009f\u061c\u200b\u200e\u200f\u2028-\u202e\u2060-\u206f\ufeff\u{e0000}-\u{e007f}]/gu;
+/** GitHub's runner obeys these at the start of a line, where wrapping can put any word. */
+const WORKFLOW_COMMAND =
+  /(?<=:)(?=:(?:add-\w+|set-\w+|internal-[\w-]+|(?:end)?group|debug|echo|error|notice|warning|remove-matcher|save-state|stop-commands)(?:\s|::))/gi;
+/** Obeyed anywhere in a line: `##[error]` by GitHub, `##vso[` by Azure, `##teamcity[`; `<{%fg 1%}>` by Pulumi. */
+const DIRECTIVE = /(?<=##)(?=(?:vso|teamcity)?\[)|(?<=<\{)(?=%)/gi;
+
+/** Text that commands no terminal, CI runner or Pulumi, and shows no password of an address. Newline and tab stay. */
+export function clean(value: string): string {
+  const visible = value.replace(CONTROL, "");
+  return maskLogins(visible).replace(WORKFLOW_COMMAND, " ").replace(DIRECTIVE, " ");
+}
+
+/** Like `clean`, and the text cannot add a line that looks like one of ours. */
+export function singleLine(value: string): string {
+  return clean(value).replace(/[\n\t]+/g, " ");
+}
+
+/** One line, cleaned and cut to `max` characters. */
+export const text = (max: number) =>
+  z.string().transform((value) => singleLine(value).slice(0, max));
+
+/** The same with its line breaks: the content of a file, or a diff. */
+export const lines = (max: number) => z.string().transform((value) => clean(value).slice(0, max));
+
+/** A whole number from 0 to 2^53. */
+export const count = z.int().nonnegative();
+
+/** At most `max` items; the rest is dropped. */
+export const list = <T extends z.ZodType>(item: T, max: number) =>
+  z
+    .array(z.unknown())
+    .transform((items) => items.slice(0, max))
+    .pipe(z.array(item));
+
+/** At most `max` entries; keys are cleaned and cut to 300 characters. */
+export const record = <T extends z.ZodType>(value: T, max: number) =>
+  z
+    .record(z.string(), z.unknown())
+    .transform((entries) =>
+      Object.fromEntries(
+        Object.entries(entries)
+          .slice(0, max)
+          .map(([key, item]) => [singleLine(key).slice(0, 300), item]),
+      ),
+    )
+    .pipe(z.record(z.string(), value));
+
+export type Parsed<T> =
+  { readonly ok: true; readonly value: T } | { readonly ok: false; readonly error: string };
+
+/** Bytes of output beyond which nothing is parsed. */
+export const OUTPUT_LIMIT = 256 * 1024;
+
+/** How many candidates are parsed; each may be as long as the whole output. */
+const MAX_CANDIDATES = 100;
+
+/**
+ * Reads the last object in a host's output that is what the schema describes. Login scripts print before it, and
+ * around it: text, JSON, and either without an end of line.
+ * @param what the error calls the output: `verdict`, `facts`
+ */
+export function parseOutput<T extends z.ZodType>(
+  what: string,
+  schema: T,
+  output: string,
+): Parsed<z.infer<T>> {
+  if (output.length > OUTPUT_LIMIT)
+    return { ok: false, error: `${what}: more than ${OUTPUT_LIMIT} bytes` };
+  const failures: string[] = [];
+  for (const candidate of objectsIn(output)) {
+    const result = parseObject(schema, candidate);
+    if (result.ok) return result;
+    failures.push(result.error);
+    if (failures.length === MAX_CANDIDATES) break;
+  }
+  const start = singleLine(output).trim().slice(0, 200);
+  const [failure = `no JSON in the output${start ? `, which begins with: ${start}` : ""}`] =
+    failures;
+  return { ok: false, error: `${what}: ${failure}` };
+}
+
+/** Candidates for an object, each to the end of its line: the last line first, and the outermost first on a line. */
+function* objectsIn(output: string): Generator<string> {
+  for (const line of output.split("\n").reverse())
+    for (const { index } of line.matchAll(/^\{|\{"/g)) yield line.slice(index);
+}
+
+function parseObject<T extends z.ZodType>(schema: T, text: string): Parsed<z.infer<T>> {
+  let value: unknown;
+  try {
+    value = JSON.parse(text);
+  } catch {
+    return { ok: false, error: `not JSON: ${clean(text).slice(0, 200)}` };
+  }
+  const result = schema.safeParse(value);
+  if (result.success) return { ok: true, value: result.data };
+  const issue = result.error.issues[0];
+  return {
+    ok: false,
+    error: `${singleLine(issue?.path.join(".") ?? "")}: ${singleLine(issue?.message ?? "invalid")}`,
+  };
+}
