@@ -17,28 +17,7 @@ const GROUPS = ["leader", "workers", "trainers"];
 
 type Receiver = Pick<DeployHostPlan, "name" | "coordinator" | "trains">;
 
-let program: string | undefined;
-
-export function copierProgram(): string {
-  program ??= onePythonFile("The copier", [
-    "forwarder/leader_record.py",
-    "forwarder/rsync_links.py",
-    "forwarder/rsync_command.py",
-    "forwarder/transfer_listing.py",
-    "transfers/transfer_client.py",
-    "copies/copy_rules.py",
-    "copies/copy_host.py",
-    "copies/open_files.py",
-    "copies/copy_staging.py",
-    "copies/copy_send.py",
-    "copies/copy_source.py",
-    "copies/copy_landing.py",
-    "copies/copy_job.py",
-    "copies/copy_schedule.py",
-    "copies/copier.py",
-  ]);
-  return program;
-}
+export const copierProgram = onePythonFile("The copier", "copies.copier");
 
 export function receives(host: Receiver, { from, to }: CopyRule): boolean {
   if (from === "workers" || host.coordinator) return from === "workers" && host.coordinator;

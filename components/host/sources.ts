@@ -1,15 +1,23 @@
-import { existsSync, readFileSync } from "node:fs";
+import { existsSync, readdirSync, readFileSync } from "node:fs";
 import { dirname, join } from "node:path";
+
+const LANDMARK = "payload/agent/main.py";
 
 /** The package's folder, also from a bundle, which is in another folder of it. */
 function packageDir(): string {
   for (let dir = __dirname; dir !== dirname(dir); dir = dirname(dir)) {
-    if (existsSync(join(dir, "payload", "host", "main.py"))) return dir;
+    if (existsSync(join(dir, LANDMARK))) return dir;
   }
-  throw new Error(`payload/host/main.py was not found above ${__dirname}`);
+  throw new Error(`${LANDMARK} was not found above ${__dirname}`);
 }
 
 /** Text of a file of the package, such as `components/host/templates/unit.service`. */
 export function readSource(path: string): string {
   return readFileSync(join(packageDir(), path), "utf8");
+}
+
+/** The Python files in and below a folder of the package, sorted and relative to that folder. */
+export function listPythonFiles(folder: string): string[] {
+  const paths = readdirSync(join(packageDir(), folder), { recursive: true, encoding: "utf8" });
+  return paths.filter((path) => path.endsWith(".py")).sort();
 }

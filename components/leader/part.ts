@@ -15,16 +15,11 @@ export const FORWARDER_STATE = `${BASE}/paths/state`;
 /** On the leader, for `fleet status`: former leaders that cannot step down by themselves, one name a line. */
 export const FORMER_LEADERS = `${BASE}/former-leaders`;
 
-let program: string | undefined;
-
 /** Text of the program that starts the leader's daemon. */
-export function starterProgram(): string {
-  program ??= onePythonFile("The start of the leader's daemon", [
-    "forwarder/leader_record.py",
-    "forwarder/leader_start.py",
-  ]);
-  return program;
-}
+export const starterProgram = onePythonFile(
+  "The start of the leader's daemon",
+  "forwarder.leader.leader_start",
+);
 
 /** @param hasCopy whether the stack manages the daemon's copy of the inventory */
 export function leaderPart(host: DeployHostPlan, memory: LeaderMemory, hasCopy: boolean): HostPart {

@@ -11,20 +11,7 @@ import { installedName } from "./names";
 
 const RUNNER = `${BASE}/service-runner.py`;
 
-let text: string | undefined;
-
-export function runnerProgram(): string {
-  text ??= onePythonFile("The runner of the team's services", [
-    "host/paths.py",
-    "host/daemon_env.py",
-    "host/service_record.py",
-    "forwarder/leader_record.py",
-    "forwarder/leader_start.py",
-    "services/family.py",
-    "services/runner.py",
-  ]);
-  return text;
-}
+export const runnerProgram = onePythonFile("The runner of the team's services", "services.runner");
 
 export function withServices(release: Release, services: readonly TeamService[]): Release {
   if (services.length === 0) return release;

@@ -12,15 +12,11 @@ const BIN = `${BASE}/paths/bin`;
 export const TRANSFER_SSH = `${BIN}/ssh`;
 const SHARED_FOLDERS = ["models", "data"];
 
+const packedSsh = onePythonFile("The daemon's ssh for transfers", "transfers.transfer_ssh");
+
 /** Text of the `ssh` that carries rsync through the forwarders. @param python its interpreter */
 export function sshProgram(python: string = VENV_PYTHON): string {
-  const modules = [
-    "forwarder/rsync_links.py",
-    "forwarder/rsync_command.py",
-    "transfers/transfer_client.py",
-    "transfers/transfer_ssh.py",
-  ];
-  return `#!${python} -IB\n${onePythonFile("The daemon's ssh for transfers", modules)}`;
+  return `#!${python} -IB\n${packedSsh()}`;
 }
 
 /** @param program `sshProgram()`, which has to be staged */

@@ -18,17 +18,7 @@ export interface WatchdogLimits {
   readonly startSeconds: number;
 }
 
-let program: string | undefined;
-
-export function watchdogProgram(): string {
-  program ??= onePythonFile("The daemon's watchdog", [
-    "watchdog/evidence.py",
-    "watchdog/health_check.py",
-    "watchdog/wake_timer.py",
-    "watchdog/watchdog.py",
-  ]);
-  return program;
-}
+export const watchdogProgram = onePythonFile("The daemon's watchdog", "watchdog.watchdog");
 
 /**
  * Starts the watchdog and execs the daemon. The subshell keeps the watchdog out of the daemon's children, and `env -i`

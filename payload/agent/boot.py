@@ -1,4 +1,4 @@
-"""Loads the other modules. `s` is this text, a zero character and the JSON list [[name, source], ...] of the others; `p` is `s`, packed."""
+"""Loads the other modules. `s` is this text, a zero character and the JSON list [[path, source], ...] of the others; `p` is `s`, packed."""
 import _thread, gc, marshal, os, sys, time, zlib
 
 
@@ -16,7 +16,7 @@ def show_life():
 
 
 def compiled():
-    """Module name -> code, as `stage` compiled them on this host; empty where its Python is another one by now."""
+    """Path -> code, as `stage` compiled them on this host; empty where its Python is another one by now."""
     try:
         # The packed text of a staged agent, with the code beside it.
         with open(os.path.dirname(sys.argv[2]) + "/code", "rb") as stream:
@@ -27,28 +27,18 @@ def compiled():
     return marshal.loads(data) if b"%08x" % zlib.crc32(sys.version.encode() + data) == check else {}
 
 
-def load(name, code):
-    module = sys.modules[name] = type(sys)(name)
-    exec(code, module.__dict__)
-    return module
-
-
 codes = compiled()
 if sys.argv[1] == "facts":
     # A probe is over before its garbage matters.
     gc.disable()
     _thread.start_new_thread(show_life, ())
-late = load("late", codes["late"]) if "late" in codes else None
-if late:
-    late.install(sys.argv[1] != "prepare")
 import json
 m = json.loads(s.partition("\0")[2])  # noqa: F821
-for name, source in m:
-    if name != "late" and "." not in name:
-        load(name, codes.get(name) or compile(source, name + ".py", "exec"))
-if late:
-    late.withdraw()
-sys.modules["main"].run(sys.argv[1], m, p)  # noqa: F821
+hook = {}
+exec(codes.get("import_hook.py") or dict(m)["import_hook.py"], hook)
+hook["install"](dict(m), codes)
+from agent import main
+main.run(sys.argv[1], m, p)  # noqa: F821
 if sys.argv[1] == "facts":
     # The answer is sent and nothing was written, so the interpreter need not clean up.
     os._exit(0)

@@ -1,6 +1,6 @@
 """Records a run: its steps go into the verdict, all output into the log."""
 import json, os, time
-from paths import AGENT_LOG, LOG_DIR
+from agent.paths import AGENT_LOG, LOG_DIR
 
 
 class Failed(Exception):

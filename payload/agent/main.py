@@ -1,8 +1,13 @@
 """Runs one phase: JSON on stdin, one line of JSON on stdout. Exits 0 whenever it could print that line."""
-# Not `signal`, which loads `enum` only to give these numbers names.
-import _signal as signal, json, os, sys
-import absent, activate, built_on, contents, deadman, drain, facts, files, firewall, join, machine, prepare, rollback, running_jobs, secrets_files, stage, state, switch_journal, switching, undo, written_by
-from journal import MOST_OF_SUCCESS, MOST_OF_VERDICT, Failed, OutOfTime, Run, brief, now, open_log, reply_with
+import json, os, signal, sys
+from agent import state, written_by
+from agent.facts import facts
+from agent.journal import MOST_OF_SUCCESS, MOST_OF_VERDICT, Failed, OutOfTime, Run, brief, now, open_log, reply_with
+from agent.network import firewall
+from agent.phases import absent, activate, drain, join, prepare, rollback, secrets_files, stage
+from agent.release import built_on, running_jobs, switch_journal, switching
+from agent.services import deadman, undo
+from agent.system import contents, files, machine
 
 # Phases that first undo a switch that was interrupted.
 AFTER_RECOVERY = {"prepare": prepare.prepare, "activate": activate.activate, "rollback": rollback.rollback, "restart": rollback.restart}

@@ -1,7 +1,7 @@
 """The agent's records on the host, above all of what was there before us."""
 import fcntl, json, os, time
-from journal import Failed
-from paths import BASE, STATE
+from agent.journal import Failed
+from agent.paths import BASE, STATE
 
 FILE = STATE + "/state.json"
 EMPTY = {"originals": {}, "dirs": [], "packages": [], "secrets": {}, "placed": {}, "takeover": [], "tailnet": {}, "good": None, "lastRun": None, "machine": {}, "doubtful": None, "searchPath": []}

@@ -4,9 +4,9 @@ from __future__ import annotations
 
 import os
 
-import state
-from journal import Failed, Run, say
-from paths import CURRENT
+from agent import state
+from agent.journal import Failed, Run, say
+from agent.paths import CURRENT
 
 TYPE_CHECKING = False
 if TYPE_CHECKING:

@@ -9,16 +9,15 @@ import signal
 import sys
 import time
 
-from copy_host import Host
-from copy_job import Job
-from copy_rules import Busy, Rule
-from copy_schedule import Schedule
-from copy_send import send
-from copy_source import Source, end_group
-from copy_staging import sweep
-
-from rsync_command import Denied
-from transfer_listing import QUIET_SECONDS
+from copies.copy_host import Host
+from copies.copy_job import Job
+from copies.copy_rules import Busy, Rule
+from copies.copy_schedule import Schedule
+from copies.copy_send import send
+from copies.copy_source import Source, end_group
+from copies.copy_staging import sweep
+from forwarder.transfers.rsync_command import Denied
+from forwarder.transfers.transfer_listing import QUIET_SECONDS
 
 # The folders and endings are those of payload/drain/data_files.py.
 COLLECT = Rule(

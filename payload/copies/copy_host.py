@@ -9,10 +9,9 @@ import os
 import shutil
 from typing import Any
 
-from copy_rules import Problem, size_text
-
-import leader_record
-from rsync_command import Access, read_access
+from copies.copy_rules import Problem, size_text
+from forwarder.leader import leader_record
+from forwarder.transfers.rsync_command import Access, read_access
 
 FIRST_ADDRESS = ipaddress.IPv4Address("127.64.0.0")
 DISK_VARIABLE, DEFAULT_DISK_PERCENT = "RINGRIFT_P2P_DISK_WARNING_THRESHOLD", 70

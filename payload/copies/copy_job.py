@@ -9,14 +9,13 @@ import threading
 import time
 from typing import Iterator, NamedTuple
 
-import copy_landing as landing
-from copy_host import Host
-from copy_rules import Problem, Rule, size_text
-from copy_source import Source
-from copy_staging import staging
-
-from rsync_command import Access, Denied
-from transfer_listing import Entry
+from copies import copy_landing as landing
+from copies.copy_host import Host
+from copies.copy_rules import Problem, Rule, size_text
+from copies.copy_source import Source
+from copies.copy_staging import staging
+from forwarder.transfers.rsync_command import Access, Denied
+from forwarder.transfers.transfer_listing import Entry
 
 # The daemon brings these files to the leader by itself, from the nodes that it can dial.
 DAEMON_SYNCS, DAEMON_SYNC_SECONDS = "data/selfplay/", 900

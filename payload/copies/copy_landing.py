@@ -10,12 +10,11 @@ import threading
 import time
 from urllib.parse import quote
 
-from copy_rules import Problem
-from open_files import is_open
-
-from rsync_command import Access
-from rsync_links import is_within
-from transfer_listing import COMPANIONS, SQLITE_HEADER, Entry, log_of
+from copies.copy_rules import Problem
+from copies.open_files import is_open
+from forwarder.transfers.rsync_command import Access
+from forwarder.transfers.rsync_links import is_within
+from forwarder.transfers.transfer_listing import COMPANIONS, SQLITE_HEADER, Entry, log_of
 
 # What a file or folder counts at least, so that a quota also limits their number.
 BLOCK = 4096

@@ -11,11 +11,11 @@ import time
 import traceback
 from typing import Any
 
-from copy_host import Host
-from copy_job import Job, Trouble
-from copy_rules import Busy, Rule, parse_rules
-from copy_source import Source
-from copy_staging import sweep
+from copies.copy_host import Host
+from copies.copy_job import Job, Trouble
+from copies.copy_rules import Busy, Rule, parse_rules
+from copies.copy_source import Source
+from copies.copy_staging import sweep
 
 # Jobs at a time, and the seconds after which one lets others run before its next file.
 MAX_RUNNING, TURN_SECONDS = 16, 60
@@ -37,7 +37,7 @@ def sources_of(
 
 
 def rule_status(rule: Rule, jobs: list[Job], idle: Trouble | None, now: float) -> dict[str, Any]:
-    """payload/host/copy_status.py reads it."""
+    """payload/agent/facts/copy_status.py reads it."""
     patience = max(PERSISTS_SECONDS, PERSISTS_INTERVALS * rule.interval)
     behind = [one for job in jobs for one in list(job.behind.values())]
     oldest = [("", idle)] if idle else []

@@ -8,12 +8,11 @@ import subprocess
 import sys
 from urllib.parse import quote
 
-from copy_host import Host
-from copy_rules import Problem, size_text
-from copy_staging import locked, staging, sweep
-from open_files import is_open
-
-from transfer_listing import entry_of, log_of
+from copies.copy_host import Host
+from copies.copy_rules import Problem, size_text
+from copies.copy_staging import locked, staging, sweep
+from copies.open_files import is_open
+from forwarder.transfers.transfer_listing import entry_of, log_of
 
 # Begins the line of standard error from which the receiver reads a problem's kind and text.
 MARK = "p2p-copy:"

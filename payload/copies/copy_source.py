@@ -13,13 +13,12 @@ import time
 from typing import NamedTuple
 from urllib.parse import quote
 
-from copy_host import Host
-from copy_rules import Busy, Problem, Rule
-from copy_send import MARK
-
-from rsync_command import SYSTEM_PATH, find_rsync
-from transfer_client import Channel, TransferError
-from transfer_listing import MAX_FILES, MAX_PROBLEMS, Entry, Patterns
+from copies.copy_host import Host
+from copies.copy_rules import Busy, Problem, Rule
+from copies.copy_send import MARK
+from forwarder.transfers.rsync_command import SYSTEM_PATH, find_rsync
+from forwarder.transfers.transfer_listing import MAX_FILES, MAX_PROBLEMS, Entry, Patterns
+from transfers.transfer_client import Channel, TransferError
 
 MAX_LISTING, LISTING_SECONDS = 12 << 20, 120
 VERSION = re.compile(r"[0-9a-f+-]{1,120}")

@@ -1,6 +1,10 @@
 """Drift that the host can detect by itself: what was changed by hand since the last run. A preview compares with the configuration."""
 import sys, time
-import contents, files, firewall, release, state, support, tools
+from agent import state
+from agent.network import firewall
+from agent.release import release
+from agent.services import support
+from agent.system import contents, files, tools
 
 # Seconds between two searches.
 SHORTEST_PAUSE, LONGEST_PAUSE = 15, 600

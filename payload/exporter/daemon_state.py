@@ -7,8 +7,8 @@ from __future__ import annotations
 
 from typing import Any
 
-import health
-from trouble import kind_of
+from agent.release import health
+from exporter.trouble import kind_of
 
 # Seconds after its start in which a daemon need not answer yet.
 START_SECONDS = 60

@@ -1,8 +1,11 @@
 """The daemon's state, by the same rules as `fleet status`: its service, its port, and its answer at /health."""
 import time
-import daemon_state, health, ports, release as releases, services
-from running import Running
-from trouble import steady
+from agent.network import ports
+from agent.release import health, release as releases
+from agent.services import services
+from exporter import daemon_state
+from exporter.running import Running
+from exporter.trouble import steady
 
 
 def release():

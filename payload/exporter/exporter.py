@@ -1,12 +1,12 @@
 """Collects a host's metrics at regular intervals. The path forwarder serves them, or the exporter itself where there is none."""
 import os, shutil, signal, sys, time
-import alterations, member_watch, own_page, round_watch, surroundings
-from daemon_watch import DaemonWatch, option, release
-from exposition import FACTS, publish, render
-from gpu_watch import GpuWatch
-from monitor_view import MonitorView
-from queue_watch import QueueWatch
-from work_watch import WorkWatch
+from exporter import alterations, member_watch, own_page, round_watch, surroundings
+from exporter.daemon_watch import DaemonWatch, option, release
+from exporter.exposition import FACTS, publish, render
+from exporter.gpu_watch import GpuWatch
+from exporter.monitor_view import MonitorView
+from exporter.queue_watch import QueueWatch
+from exporter.work_watch import WorkWatch
 
 # Shortest and longest pause between two rounds in seconds, and the share of a core that the exporter may use.
 INTERVAL, LONGEST, SHARE = 10.0, 60.0, 0.01

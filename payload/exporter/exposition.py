@@ -1,6 +1,6 @@
 """Names and help texts of the metrics, and Prometheus' text format."""
 import os
-from trouble import plain
+from exporter.trouble import plain
 
 # The path forwarder serves this file. It is in memory, so that metrics are written even if the disk is full.
 FACTS = "/run/ringrift-p2p/metrics.prom"

@@ -7,7 +7,7 @@ import threading
 import time
 from typing import Any
 
-import gpu
+from agent.facts import gpu
 
 INTERVAL = 60
 DEADLINE = 30

@@ -5,9 +5,9 @@ from __future__ import annotations
 import os
 from typing import Any
 
-import forwarder_status
-import health
-from daemon_watch import option, release
+from agent.facts import forwarder_status
+from agent.release import health
+from exporter.daemon_watch import option, release
 
 # Four heartbeats: daemons list a dead peer as alive for minutes.
 RECENT_SECONDS = 60

@@ -3,7 +3,7 @@ Only on a monitor: exports which nodes its Prometheus reaches, because the other
 Prometheus does not answer, it sends an alert to Alertmanager, which would otherwise soon report all alerts as resolved.
 """
 import http.client, json, os, time, urllib.parse
-from paths import SUPPORT
+from agent.paths import SUPPORT
 
 PROMETHEUS, ALERTMANAGER = 9090, 9093
 # Recording rules in monitoring/rules.yml. `sample` turns p2p:tell_NAME{node} into p2p_monitor_NAME{seen}.

@@ -7,10 +7,10 @@ import threading
 import time
 from typing import Any
 
-import health
-import job_queue
-from daemon_watch import DaemonWatch
-from trouble import steady
+from agent.facts import job_queue
+from agent.release import health
+from exporter.daemon_watch import DaemonWatch
+from exporter.trouble import steady
 
 INTERVAL = 60
 # Most claims end within seconds, and each would be a time series of its own.

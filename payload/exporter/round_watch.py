@@ -4,9 +4,9 @@ from __future__ import annotations
 
 from typing import Any
 
-import copy_status
-import team_services
-from trouble import steady
+from agent.facts import copy_status
+from agent.services import team_services
+from exporter.trouble import steady
 
 
 def services() -> list[tuple[str, dict[str, str], Any]]:

@@ -1,5 +1,5 @@
 """Whether a service runs, and how often it was started. Asks the service manager only if the known process has ended."""
-from inspection import stat_of
+from agent.system.inspection import stat_of
 
 
 class Running:

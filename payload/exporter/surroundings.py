@@ -1,11 +1,13 @@
 """What a daemon depends on: support services, paths to the voters, disk space, and valid credentials."""
 import calendar, json, os, time
-import forwarder_status, release, support
-from paths import BASE
-from readiness import unready
-from running import Running
-from service_record import PREFIX
-from shell import run
+from agent.facts import forwarder_status
+from agent.paths import BASE
+from agent.release import release
+from agent.services import support
+from agent.services.readiness import unready
+from agent.services.service_record import PREFIX
+from agent.system.shell import run
+from exporter.running import Running
 
 TAILSCALE = [BASE + "/bin/tailscale", "status", "--json", "--peers=false"]
 

@@ -7,12 +7,11 @@ import os
 import time
 from typing import Any
 
-import drain
-import health
-import newest
-import ports
-import workload
-from daemon_watch import DaemonWatch
+from agent.facts import newest, workload
+from agent.network import ports
+from agent.phases import drain
+from agent.release import health
+from exporter.daemon_watch import DaemonWatch
 
 # Directory entries that are read for each kind of file, and seconds between two searches.
 SEARCH_BUDGET = 5000

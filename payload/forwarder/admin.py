@@ -1,11 +1,11 @@
 """What the forwarder says about itself, on loopback only: /ready, /status, /summary, /check, /events, metrics. It changes no settings."""
 import json, os, time
-from exchange import error
-from http1 import write_head
-from inbound import METRICS, METRICS_TYPE
-from path_check import PathCheck
-from relay_report import relay_summary
-from request_server import RequestServer
+from forwarder.http.exchange import error
+from forwarder.http.http1 import write_head
+from forwarder.http.request_server import RequestServer
+from forwarder.relay.relay_report import relay_summary
+from forwarder.routing.inbound import METRICS, METRICS_TYPE
+from forwarder.routing.path_check import PathCheck
 
 HOSTS = {b"127.0.0.1", b"localhost", b"[::1]"}
 # What the exporter knows about this host, and the seconds after which it is no news any more.

@@ -3,7 +3,7 @@ Milliseconds since 1970 that go on evenly, whatever happens to the machine's clo
 again what was signed before; refusing that by the time would keep everybody out for as long as it was set back.
 """
 import time
-from events import write_whole
+from forwarder.events import write_whole
 
 # Seconds between two marks, which tell the next process how far this one got.
 EVERY = 30.0

@@ -1,32 +1,33 @@
 """Everything that runs: listeners, peers, probes, and the files that tell what to do. Only this module changes them."""
 import asyncio, hashlib, os, resource, sys, time
-import tailnet_devices, settings as files
-from admin import Admin
-from daemon_token import DaemonToken
-from clock import Clock
-from dial import Dialler, Failed, from_address
-from drain import Drain
-from events import LONGEST, Events, write_whole
-from connection_limit import ConnectionLimit, room
-from http1 import read_response, write_head
-from identity import ANYBODY, NODES, Gate
-from inbound import Inbound
-from leadership import Leadership
-from list_updates import ListUpdates
-from listeners import Listeners
-from outbound import Outbound
-from own_address import OwnAddress
-from peer import Peer
-from ping import Prober, ask
-from relay_hub import Hub
-from relay_pages import RelayPages
-from relays import Relays
-from results import Results
-from secret_files import SecretFiles
-from settings import Mistake, Node
-from trust import Trust
-from watch import Watch, stamp
-from wire import Gone, Wire
+from forwarder.admin import Admin
+from forwarder.auth.daemon_token import DaemonToken
+from forwarder.auth.signed.identity import ANYBODY, NODES, Gate
+from forwarder.auth.trust import Trust
+from forwarder.clock import Clock
+from forwarder.config import settings as files
+from forwarder.config.list_updates import ListUpdates
+from forwarder.config.secret_files import SecretFiles
+from forwarder.config.settings import Mistake, Node
+from forwarder.config.watch import Watch, stamp
+from forwarder.events import LONGEST, Events, write_whole
+from forwarder.http.connection_limit import ConnectionLimit, room
+from forwarder.http.dial import Dialler, Failed, from_address
+from forwarder.http.http1 import read_response, write_head
+from forwarder.http.wire import Gone, Wire
+from forwarder.jobs.drain import Drain
+from forwarder.jobs.results import Results
+from forwarder.leader.leadership import Leadership
+from forwarder.listeners import Listeners
+from forwarder.relay.relay_hub import Hub
+from forwarder.relay.relay_pages import RelayPages
+from forwarder.relay.relays import Relays
+from forwarder.routing import tailnet_devices
+from forwarder.routing.inbound import Inbound
+from forwarder.routing.outbound import Outbound
+from forwarder.routing.own_address import OwnAddress
+from forwarder.routing.peer import Peer
+from forwarder.routing.ping import Prober, ask
 
 LOOK = 2.0
 # Seconds between two questions to tailscaled: while something is missing or down on the tailnet, and else.

@@ -1,6 +1,6 @@
 """Where connections are taken: this host's page, every peer's loopback address, and the door for other hosts."""
 import asyncio, errno, sys, time
-from settings import IPV6
+from forwarder.config.settings import IPV6
 
 BACKLOG = 512
 # Seconds without a daemon after which its port is left to it on every address.

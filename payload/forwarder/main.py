@@ -16,7 +16,7 @@ def main(argv):
     hard = resource.getrlimit(resource.RLIMIT_NOFILE)[1]
     wanted = 65536 if hard == resource.RLIM_INFINITY else min(hard, 65536)
     resource.setrlimit(resource.RLIMIT_NOFILE, (wanted, hard))
-    from fleet import Fleet
+    from forwarder.fleet import Fleet
 
     async def run():
         fleet = Fleet(options.settings, options.nodes, options.state, options.library, options.own_address)

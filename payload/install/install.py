@@ -73,9 +73,7 @@ def on_macos(folder: NodeFolder, action: str, *arguments: object) -> dict[str, A
         sys.path.insert(0, modules)
         import launchd
 
-        import journal
-        import state
-        import written_by
+        from agent import journal, state, written_by
 
         os.makedirs(os.path.dirname(LOG), exist_ok=True)
         with open(LOG, "a", encoding="utf-8") as log, contextlib.redirect_stdout(log):

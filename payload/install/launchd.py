@@ -14,26 +14,17 @@ import launchd_services
 from launchd_job import Job
 from node_folder import NodeFolder
 
-import absent
-import as_user
-import contents
-import doubled
-import files
-import health
-import logins
-import release
-import requirements
-import secrets_files
-import services
-import shell
-import state
-import support
-import transfers
-import venv
-import wheels
-from journal import Failed, Run
-from paths import BASE, BIN, DAEMON_LOG, LOG_DIR, PYTHON, VENV
-from readiness import unready
+from agent import state
+from agent.journal import Failed, Run
+from agent.network import transfers
+from agent.paths import BASE, BIN, DAEMON_LOG, LOG_DIR, PYTHON, VENV
+from agent.phases import absent, secrets_files
+from agent.python import requirements, venv, wheels
+from agent.release import health, release
+from agent.services import services, support
+from agent.services.readiness import unready
+from agent.source import doubled
+from agent.system import as_user, contents, files, logins, shell
 
 DAEMON = "node"
 PIP_SECONDS = 3600

@@ -6,9 +6,8 @@ import os
 import plistlib
 import time
 
-import files
-import shell
-from journal import Failed
+from agent.journal import Failed
+from agent.system import files, shell
 
 JOBS = "/Library/LaunchDaemons"
 PREFIX = "com.ringrift.p2p-"

@@ -7,16 +7,12 @@ from typing import Any
 
 from launchd_job import Job
 
-import files
-import old_loops
-import running_jobs
-import service_record
-import shell
-import state
-import support
-import team_control
-import team_services
-from journal import Run
+from agent import state
+from agent.journal import Run
+from agent.release import running_jobs
+from agent.services import service_record, support, team_control, team_services
+from agent.system import files, shell
+from agent.takeover import old_loops
 
 RUNNER = "/service-runner.py"
 

@@ -53,9 +53,10 @@ class NodeFolder:
         """Writes the agent's modules into a folder."""
         text = zlib.decompress(base64.b64decode(self.agent())).decode()
         for name, source in json.loads(text.partition("\0")[2]):
-            if "." not in name:
-                with open(f"{place}/{name}.py", "w", encoding="utf-8") as stream:
-                    stream.write(source)
+            path = os.path.join(place, name)
+            os.makedirs(os.path.dirname(path), exist_ok=True)
+            with open(path, "w", encoding="utf-8") as stream:
+                stream.write(source)
 
     def staged(self) -> dict[str, str]:
         """Returns the long contents by digest, packed as the agent takes them."""

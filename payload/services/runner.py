@@ -18,12 +18,11 @@ import threading
 import time
 from typing import IO, Any
 
-import family
-
-import daemon_env
-import leader_start
-import service_record
-from paths import CURRENT, SWITCH_JOURNAL, SWITCH_TRIAL
+from agent.paths import CURRENT, SWITCH_JOURNAL, SWITCH_TRIAL
+from agent.release import daemon_env
+from agent.services import service_record
+from forwarder.leader import leader_start
+from services import family
 
 UNIT_PREFIX = "ringrift-p2p-"
 # Together less than the 20 s after which the supervisors kill the runner.
@@ -61,7 +60,7 @@ def record(name: str, state: str, **fields: object) -> None:
 
 
 def is_switching() -> bool:
-    """True while code and packages may be a mixture. host/switch_journal.py holds the lock."""
+    """True while code and packages may be a mixture. agent/release/switch_journal.py holds the lock."""
     try:
         with open(SWITCH_TRIAL, "rb") as stream:
             fcntl.flock(stream, fcntl.LOCK_SH | fcntl.LOCK_NB)

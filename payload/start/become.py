@@ -79,14 +79,14 @@ def run(phase, command, text):
 def init(agent):
     """What runs this container, by the agent's own word."""
     sys.path.insert(0, "/opt/ringrift-p2p/agent/" + agent)
-    import inspection
+    from agent.system import inspection
 
     return inspection.init()
 
 
 def remember_environment() -> None:
     """After `init`, which makes the agent's modules importable."""
-    import image
+    from agent.python import image
 
     image.remember_start()
 

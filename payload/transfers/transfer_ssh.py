@@ -12,8 +12,8 @@ import os
 import sys
 from typing import Any
 
-from rsync_command import Denied, read_access, sender_for
-from transfer_client import TransferError, transfer
+from forwarder.transfers.rsync_command import Denied, read_access, sender_for
+from transfers.transfer_client import TransferError, transfer
 
 NODE_ADDRESSES = ipaddress.IPv4Network("127.64.0.0/10")
 SSH_OPTIONS = "1246AaCfGgKkMNnqsTtVvXxYyB:b:c:D:E:e:F:I:i:J:L:l:m:O:o:P:p:Q:R:S:W:w:"

@@ -15,9 +15,8 @@ import sys
 import time
 from typing import Any
 
-import evidence
-import wake_timer
-from health_check import HealthCheck
+from watchdog import evidence, wake_timer
+from watchdog.health_check import HealthCheck
 
 CHECKS_PER_LIMIT = 24
 LONGEST_INTERVAL = 10.0

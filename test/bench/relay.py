@@ -129,7 +129,7 @@ def wait_for(address):
 def forwarder_command(root: str, python: str, wheels: str) -> list:
     """The forwarder of a checkout, with the brokers' libraries if it takes any."""
     folder = os.path.join(root, "payload", "forwarder")
-    projects = LIBRARIES if os.path.exists(os.path.join(folder, "libraries.py")) else ()
+    projects = LIBRARIES if glob.glob(os.path.join(folder, "**", "libraries.py"), recursive=True) else ()
     found = [wheel for project in projects for wheel in glob.glob(os.path.join(wheels, project + "-*.whl"))]
     return [python, "-IB", folder, *(word for wheel in found for word in ("--library", wheel))]
 

@@ -130,7 +130,7 @@ print(json.dumps({name: plistlib.load(open(name, "rb")) for name in sorted(glob.
 
   it("passes the installer's checks of a folder and a machine", () => {
     const env = { ...process.env, NODE_FOLDER: write("studio") };
-    const cwd = join(__dirname, "../components/selfManaged");
+    const cwd = join(__dirname, "../payload/install");
     const { stderr } = spawnSync("python3", ["-B", "installer_checks.py"], { cwd, env });
     expect(stderr.toString()).toMatch(/\nOK\n$/);
   });

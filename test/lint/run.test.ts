@@ -30,15 +30,15 @@ describe("the checks for Python and shell", () => {
   it("report new Python files, tests and scripts, but no exempt file", () => {
     const { status, output } = check(
       {
-        "payload/host/paths.py": "import os, sys\n",
-        "payload/host/added.py": "import os\n",
+        "payload/agent/paths.py": "import os, sys\n",
+        "payload/agent/added.py": "import os\n",
         "test/test_added.py": "x = 'quotes'\n",
         "bin/added": "#!/usr/bin/env bash\nrm $1\n",
       },
       "lint",
     );
     expect(status).toBe(1);
-    expect(output).toContain("payload/host/added.py:1");
+    expect(output).toContain("payload/agent/added.py:1");
     expect(output).toContain('+x = "quotes"');
     expect(output).toMatch(/In bin\/added line 2:[^]*SC2086/);
     expect(output).not.toContain("paths.py");
@@ -47,15 +47,17 @@ describe("the checks for Python and shell", () => {
   it("check the types of each program against its own modules and Python 3.8", () => {
     const { status, output } = check(
       {
-        "payload/host/main.py": "def old(x):\n    return x\nPORT = 1\nWRONG: str = 1\n",
+        "payload/agent/__init__.py": "",
+        "payload/forwarder/__init__.py": "",
+        "payload/agent/main.py": "def old(x):\n    return x\nPORT = 1\nWRONG: str = 1\n",
         "payload/forwarder/main.py": 'PORT = "1"\n',
         "payload/forwarder/added.py": [
-          "import main",
+          "from forwarder import main",
           "port: int = main.PORT",
           "def untyped(x): ...",
           '"ab".removeprefix("a")',
         ].join("\n"),
-        "payload/exporter/added.py": "import main\nport: int = main.old(main.PORT)\n",
+        "payload/install/added.py": "from agent import main\nport: int = main.old(main.PORT)\n",
         "test/test_added.py": "def untyped(x): ...\n",
       },
       "types",

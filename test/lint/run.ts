@@ -22,16 +22,6 @@ interface Command {
   readonly env?: NodeJS.ProcessEnv;
 }
 
-/** Programs that also import the modules of another folder. */
-const ALSO_IMPORTS: Readonly<Record<string, readonly string[]>> = {
-  "payload/transfers": ["payload/forwarder"],
-  "payload/copies": ["payload/forwarder", "payload/transfers"],
-  "payload/exporter": ["payload/host"],
-  "payload/install": ["payload/host"],
-  "payload/services": ["payload/host", "payload/forwarder"],
-  "payload/start": ["payload/host"],
-};
-
 const root = process.cwd();
 
 const STEPS = new Map<string, (files: Files) => Command[]>([
@@ -52,7 +42,8 @@ const STEPS = new Map<string, (files: Files) => Command[]>([
         tool: "python",
         options: ["-m", "mypy", "--no-error-summary", "--cache-dir", join(".cache/mypy", folder)],
         files,
-        env: { MYPYPATH: [folder, ...(ALSO_IMPORTS[folder] ?? [])].join(delimiter) },
+        // Scripts below payload/ also import its packages.
+        env: { MYPYPATH: folder.startsWith("payload/") ? folder + delimiter + "payload" : folder },
       }));
     },
   ],

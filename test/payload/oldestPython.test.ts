@@ -4,8 +4,8 @@ import { spawnSync } from "node:child_process";
 import { readdirSync } from "node:fs";
 import { delimiter, dirname, join } from "node:path";
 import { projectRoot } from "../../cli/projectRoot";
-import { MODULES } from "../../components/host/agent";
-import { FORWARDER_MODULES } from "../../components/paths/forwarder";
+import { listPythonFiles } from "../../components/host/sources";
+import { importableModules } from "./modules";
 import { findPython38 } from "./python38";
 
 const python = findPython38();
@@ -31,21 +31,17 @@ function run(folder: string, args: readonly string[], env: NodeJS.ProcessEnv = {
 }
 
 (python ? describe : describe.skip)(title, () => {
-  it.each(foldersWith("test", /\bpython\/test_\w+\.py$/))("passes the tests in %s", (folder) => {
-    const { status, stderr } = run(folder, ["-m", "unittest", "discover", "-s", "."]);
-    expect(stderr).toMatch(/\nOK( \(skipped=\d+\))?\n$/);
-    expect(status).toBe(0);
-  });
+  it.each(foldersWith("test/payload", /^\w+\/test_\w+\.py$/))(
+    "passes the tests in %s",
+    (folder) => {
+      const { status, stderr } = run(folder, ["-m", "unittest", "discover", "-s", "."]);
+      expect(stderr).toMatch(/\nOK( \(skipped=\d+\))?\n$/);
+      expect(status).toBe(0);
+    },
+  );
 
-  it.each([
-    // boot is the script that loads the others.
-    ["payload/host", MODULES.filter((name) => name !== "boot")],
-    ["payload/forwarder", FORWARDER_MODULES],
-    // It imports all of the exporter's other modules.
-    ["payload/exporter", ["exporter"]],
-  ])("loads every module of %s", (folder, modules) => {
-    const PYTHONPATH = join(projectRoot(), "payload/host");
-    const { status, stderr } = run(folder, ["-c", `import ${modules.join(", ")}`], { PYTHONPATH });
+  it("loads every module of the packages", () => {
+    const { status, stderr } = run("payload", ["-c", `import ${importableModules().join(", ")}`]);
     expect({ status, stderr }).toEqual({ status: 0, stderr: "" });
   });
 
@@ -58,6 +54,6 @@ function run(folder: string, args: readonly string[], env: NodeJS.ProcessEnv = {
     ].join("\n");
     const { stdout, stderr } = run("payload", ["-c", script]);
     expect(stderr).toBe("");
-    expect(Number(stdout)).toBeGreaterThan(MODULES.length + FORWARDER_MODULES.length);
+    expect(Number(stdout)).toBe(listPythonFiles("payload").length);
   });
 });

@@ -8,20 +8,11 @@ import { packAgent } from "../../host/agent";
 import { sha256, shortDigest } from "../../host/digest";
 import { LAUNCHD_LABEL, SERVICE, supportName } from "../../host/names";
 import { installCommands } from "../../host/remoteText";
-import { readSource } from "../../host/sources";
+import { listPythonFiles, readSource } from "../../host/sources";
 import { type ActivatePresent, type PreparePresent } from "../../host/spec";
 import { type FolderFile, MANIFEST, type NodeFolder } from "../packedFolder";
 import { renderReadme } from "../readme";
 import { type FleetSettings } from "../../fleet/settings/fleetSettings";
-
-const INSTALLER = [
-  "install",
-  "node_folder",
-  "preflight",
-  "launchd",
-  "launchd_job",
-  "launchd_services",
-];
 
 export function renderFolder(
   host: DeployHostPlan,
@@ -42,8 +33,8 @@ export function renderFolder(
     ".gitignore": plain("# This folder contains secrets.\n*\n"),
     "installer/agent.packed": plain(agent.packed),
   };
-  for (const name of INSTALLER)
-    files[`installer/${name}.py`] = plain(readSource(`payload/install/${name}.py`));
+  for (const name of listPythonFiles("payload/install"))
+    files[`installer/${name}`] = plain(readSource(`payload/install/${name}`));
   for (const [name, text] of serviceFiles(prepare, activate))
     files[`services/${name}`] = plain(text);
   for (const file of [...prepare.files, ...activate.release.files]) {

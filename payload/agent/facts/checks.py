@@ -2,15 +2,15 @@
 
 from __future__ import annotations
 
-import _socket
 import json
 import os
+import socket
 import time
 
-import files
-import forwarder_status
-import http_get
-from paths import BASE
+from agent.facts import forwarder_status
+from agent.network import http_get
+from agent.paths import BASE
+from agent.system import files
 
 TYPE_CHECKING = False
 if TYPE_CHECKING:
@@ -101,5 +101,5 @@ def get(port: int, page: str) -> dict[str, Any] | None:
 
 def silence(error: Exception) -> dict[str, Any]:
     """A service that is slow to answer is not known to be broken."""
-    state = "untried" if isinstance(error, _socket.timeout) else "fails"
+    state = "untried" if isinstance(error, socket.timeout) else "fails"
     return {"silent": {"state": state, "reason": getattr(error, "strerror", None) or str(error)}}

@@ -3,13 +3,20 @@ Everything that a probe reports. It runs from memory, only reads, and leaves no 
 probe, so modules of the standard library that only changes need are imported where they are used.
 """
 import os, sys
-import built_on, checks, handover, program_text, upkeep
-import drain, gpu, hangs, history, old_loops, proxy_services, running_jobs, team_services, workload
-import competitors, contents, doubled, files, firewall, forwarder_status, health, host_keys, inspection, linger, machine, needrestart, ports, release, root_python, runtime, service_systemd, services, stage, state, support, tailnet, tools, transfers, unmanaged, venv, versions, work, written_by
-from journal import now
-from packages import which
-from paths import BASE, LOG_DIR, MARK, PYTHON, SERVICE, START_SCRIPTS, UNIT
-from service_own import OPEN
+from agent import state, written_by
+from agent.facts import checks, forwarder_status, gpu, hangs, unmanaged, work, workload
+from agent.journal import now
+from agent.network import firewall, ports, proxy_services, tailnet, transfers
+from agent.paths import BASE, LOG_DIR, MARK, PYTHON, SERVICE, START_SCRIPTS, UNIT
+from agent.phases import drain, stage
+from agent.python import root_python, runtime, venv
+from agent.release import built_on, health, history, release, running_jobs, upkeep, versions
+from agent.services import handover, linger, program_text, service_systemd, services, support, team_services
+from agent.services.service_own import OPEN
+from agent.source import doubled
+from agent.system import contents, files, host_keys, inspection, machine, needrestart, tools
+from agent.system.packages import which
+from agent.takeover import competitors, old_loops
 
 # One file for each table of iptables' `recent` match, with which `ufw limit` counts connections.
 RECENT_TABLES = "/proc/net/xt_recent"

@@ -1,7 +1,8 @@
 """The path forwarder's report about its paths; None where the host has no forwarder."""
 import json, os
-import files, http_get
-from paths import BASE
+from agent.network import http_get
+from agent.paths import BASE
+from agent.system import files
 
 FOLDER = BASE + "/paths"
 # Problems that do not stop the forwarder, but that people should know about.

@@ -10,7 +10,7 @@ import os
 import select
 import time
 
-from shell import PATH
+from agent.system.shell import PATH
 
 # Where GKE, WSL, Flatcar and NixOS have it.
 FOLDERS = PATH + ":/usr/local/nvidia/bin:/usr/lib/wsl/lib:/opt/bin:/run/current-system/sw/bin"

@@ -5,7 +5,7 @@ from __future__ import annotations
 import json
 import os
 
-from paths import BASE
+from agent.paths import BASE
 
 RECORD = BASE + "/watchdog/restarts.json"
 LARGEST = 1 << 13

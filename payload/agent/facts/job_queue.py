@@ -9,8 +9,8 @@ import json
 import re
 import time
 
-import health
-import http_get
+from agent.network import http_get
+from agent.release import health
 
 # Importing `typing` would slow every probe down.
 TYPE_CHECKING = False

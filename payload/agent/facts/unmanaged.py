@@ -1,8 +1,9 @@
 """Nodes that joined the mesh by themselves and are not in the inventory."""
 import json
-import files, tailnet
-from journal import Failed
-from paths import BASE
+from agent.journal import Failed
+from agent.network import tailnet
+from agent.paths import BASE
+from agent.system import files
 
 
 def find(alive):

@@ -8,12 +8,9 @@ from __future__ import annotations
 import os
 import time
 
-import health
-import inspection
-import job_queue
-import newest
-import release
-import running_jobs
+from agent.facts import job_queue, newest
+from agent.release import health, release, running_jobs
+from agent.system import inspection
 
 # Importing `typing` would slow every probe down.
 TYPE_CHECKING = False

@@ -1,6 +1,6 @@
 """Peers that are hard-coded in the daemon: its authors' tailnet addresses, which it dials whatever its settings are."""
-import files
-from paths import NEXT_SOURCE
+from agent.paths import NEXT_SOURCE
+from agent.system import files
 
 SOURCE = "scripts/p2p/managers/initialization_manager.py"
 INVENTORY = "config/distributed_hosts.yaml"

@@ -1,11 +1,12 @@
 """Restricts access to the daemon's ports, with a table or chains of our own beside the host's other firewalls."""
 import errno, fcntl, json, os, shlex, shutil
-import contents, deadman, files, handover, packages, services, undo
-from firewall_rules import CHAIN, FOLDER, GUARD, JUMPS, KEPT, OUT, TABLE, TIMER, UNCONFIRMED, clear_text, scripts, this_start
-from journal import Failed
-from packages import which
-from paths import STATE
-from shell import must, run as run_program
+from agent.journal import Failed
+from agent.network.firewall_rules import CHAIN, FOLDER, GUARD, JUMPS, KEPT, OUT, TABLE, TIMER, UNCONFIRMED, clear_text, scripts, this_start
+from agent.paths import STATE
+from agent.services import deadman, handover, services, undo
+from agent.system import contents, files, packages
+from agent.system.packages import which
+from agent.system.shell import must, run as run_program
 
 NAME = "ringrift-p2p-firewall"
 # These may flush all rules when they start, so ours are loaded after them. Later, `watch` restores ours.

@@ -1,6 +1,8 @@
 """Rules for nft and iptables, and the scripts that load and remove them."""
-import builtin_peers, files, undo
-from paths import BASE
+from agent.network import builtin_peers
+from agent.paths import BASE
+from agent.services import undo
+from agent.system import files
 
 FOLDER = BASE + "/firewall"
 TABLE = "ringrift_p2p"

@@ -1,11 +1,11 @@
-"""A minimal HTTP client. Loading http.client, or socket with its tables of names, would take a quarter of a probe's processor time."""
-import _socket
+"""A minimal HTTP client. Loading http.client would take a quarter of a probe's processor time."""
+import socket
 
 LARGEST = 1 << 20
 
 
 def ask(link, lines, body=b"", largest=LARGEST):
-    """(status, body) of an HTTP/1.0 request. @param link a connection, as _socket or socket makes it @raises OSError, ValueError"""
+    """(status, body) of an HTTP/1.0 request. @param link a connection, as socket makes it @raises OSError, ValueError"""
     lines = lines + ["Content-Length: %d" % len(body)] * bool(body)
     link.sendall(("\r\n".join(lines) + "\r\n\r\n").encode() + body)
     answer, part, wanted, data = b"", b"-", largest, b""
@@ -36,8 +36,8 @@ def length_of(head):
 def connect(address, port, timeout):
     """The first of a name's addresses that answers."""
     error = OSError("%s has no address" % address)
-    for family, kind, protocol, _, place in _socket.getaddrinfo(address.encode(), port, 0, _socket.SOCK_STREAM):
-        link = _socket.socket(family, kind, protocol)
+    for family, kind, protocol, _, place in socket.getaddrinfo(address.encode(), port, 0, socket.SOCK_STREAM):
+        link = socket.socket(family, kind, protocol)
         try:
             link.settimeout(timeout)
             link.connect(place)

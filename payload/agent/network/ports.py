@@ -1,14 +1,14 @@
 """Listening sockets and their processes, from the kernel's tables."""
-import _socket, os, struct
-from files import text_of
-from inspection import quiet_read
+import os, socket, struct
+from agent.system.files import text_of
+from agent.system.inspection import quiet_read
 
 
 def address_of(text):
     host, port = text.split(":")
     # The kernel prints each 32-bit word as a number of its own byte order.
     packed = b"".join(struct.pack("=I", int(host[i:i + 8], 16)) for i in range(0, len(host), 8))
-    return _socket.inet_ntop(_socket.AF_INET if len(host) == 8 else _socket.AF_INET6, packed), int(port, 16)
+    return socket.inet_ntop(socket.AF_INET if len(host) == 8 else socket.AF_INET6, packed), int(port, 16)
 
 
 # linux/netlink.h, linux/sock_diag.h and linux/inet_diag.h
@@ -17,10 +17,10 @@ ASK_ALL, SOCK_DIAG, BY_FAMILY, DONE, LISTEN = 0x301, 4, 20, 3, 10
 
 def asked(family):
     """The same as `told_by_tables` for one family. @raises OSError, ValueError where the kernel does not answer"""
-    link, found = _socket.socket(_socket.AF_NETLINK, _socket.SOCK_RAW, SOCK_DIAG), []
+    link, found = socket.socket(socket.AF_NETLINK, socket.SOCK_RAW, SOCK_DIAG), []
     try:
         link.settimeout(5)
-        link.sendall(struct.pack("=IHHII", 72, BY_FAMILY, ASK_ALL, 1, 0) + struct.pack("=BBBxI48x", family, _socket.IPPROTO_TCP, 0, 1 << LISTEN))
+        link.sendall(struct.pack("=IHHII", 72, BY_FAMILY, ASK_ALL, 1, 0) + struct.pack("=BBBxI48x", family, socket.IPPROTO_TCP, 0, 1 << LISTEN))
         while True:
             data = link.recv(1 << 16)
             while data:
@@ -30,8 +30,8 @@ def asked(family):
                 if kind != BY_FAMILY:
                     raise ValueError("the kernel has no such table")
                 port, = struct.unpack_from("!H", data, 20)
-                packed = data[24:28 if family == _socket.AF_INET else 40]
-                found.append((_socket.inet_ntop(family, packed), port, str(struct.unpack_from("=I", data, 84)[0])))
+                packed = data[24:28 if family == socket.AF_INET else 40]
+                found.append((socket.inet_ntop(family, packed), port, str(struct.unpack_from("=I", data, 84)[0])))
                 data = data[length + 3 & ~3:]
     finally:
         link.close()
@@ -43,7 +43,7 @@ def listeners():
     which takes it longer the more memory a host has, so it is asked for the listening ones only.
     """
     try:
-        return asked(_socket.AF_INET) + asked(_socket.AF_INET6)
+        return asked(socket.AF_INET) + asked(socket.AF_INET6)
     except (AttributeError, OSError, ValueError):
         return told_by_tables()
 

@@ -4,10 +4,9 @@ from __future__ import annotations
 
 import os
 
-import http_get
-import journal
-import logins
-import system_proxy
+from agent import journal
+from agent.network import http_get, system_proxy
+from agent.system import logins
 
 TYPE_CHECKING = False
 if TYPE_CHECKING:

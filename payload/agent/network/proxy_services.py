@@ -7,12 +7,10 @@ from __future__ import annotations
 
 import os
 
-import files
-import journal
-import logins
-import proxy
-import support
-import system_proxy
+from agent import journal
+from agent.network import proxy, system_proxy
+from agent.services import support
+from agent.system import files, logins
 
 TYPE_CHECKING = False
 if TYPE_CHECKING:

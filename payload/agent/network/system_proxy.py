@@ -2,7 +2,7 @@
 
 from __future__ import annotations
 
-import files
+from agent.system import files
 
 NAMES = ("http_proxy", "https_proxy", "no_proxy")
 # The first that names a proxy counts. A container's own variables belong to its owner.

@@ -1,10 +1,12 @@
 """tailscaled's status on this host, for probes, and the logout when the host leaves."""
 import json, os
-import files, machine, state, support, volume
-from journal import Failed
-from packages import which
-from paths import BASE, TAILNET_VOLUME
-from shell import last_words, run
+from agent import state
+from agent.journal import Failed
+from agent.paths import BASE, TAILNET_VOLUME
+from agent.services import support
+from agent.system import files, machine, volume
+from agent.system.packages import which
+from agent.system.shell import last_words, run
 
 # tailscaled's default socket, so that people can use `tailscale status`, and a tailscaled of the system is found.
 SOCKET = "/run/tailscale/tailscaled.sock"

@@ -5,12 +5,10 @@ from __future__ import annotations
 import json
 import os
 
-import contents
-import copy_status
-import files
-import packages
-from journal import Failed
-from paths import BASE, MARK
+from agent.facts import copy_status
+from agent.journal import Failed
+from agent.paths import BASE, MARK
+from agent.system import contents, files, packages
 
 # The forwarder serves transfers while this file exists.
 ACCESS = BASE + "/paths/transfers.json"

@@ -1,7 +1,12 @@
 """Removes everything that we installed and restores what we replaced. Data and other people's files stay."""
 import os
-import competitors, contents, deadman, doubled, files, firewall, host_keys, linger, machine, packages, program_text, services, source, state, support, tailnet
-from paths import BASE, LOG_DIR
+from agent import state
+from agent.network import firewall, tailnet
+from agent.paths import BASE, LOG_DIR
+from agent.services import deadman, linger, program_text, services, support
+from agent.source import doubled, source
+from agent.system import contents, files, host_keys, machine, packages
+from agent.takeover import competitors
 
 
 def absent(run):

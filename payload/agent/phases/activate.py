@@ -1,7 +1,13 @@
 """Switches the release, restarts the daemon if anything that it was started from has changed, and waits for health."""
 import os, time
-import competitors, health, history, host_keys, ports, release, running_jobs, runtime_switch, services, state, switching, versions
-from journal import Failed, Run
+from agent import state
+from agent.journal import Failed, Run
+from agent.network import ports
+from agent.python import runtime_switch
+from agent.release import health, history, release, running_jobs, switching, versions
+from agent.services import services
+from agent.system import host_keys
+from agent.takeover import competitors
 
 # components/host/shell.ts has the same.
 COMMAND_SECONDS = 900

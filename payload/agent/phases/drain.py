@@ -12,10 +12,10 @@ import fcntl
 import json
 import os
 
-import files
-import http_get
-from journal import Failed, Run, now
-from paths import BASE
+from agent.journal import Failed, Run, now
+from agent.network import http_get
+from agent.paths import BASE
+from agent.system import files
 
 FOLDER = BASE + "/paths/drain"
 OPERATOR_FILE = FOLDER + "/operator.json"

@@ -1,8 +1,9 @@
 """Joins the tailnet: logs in if needed, applies the settings, and waits until the device is online."""
 import os, shlex, time
-import proxy, proxy_services, state, tailnet
-from journal import Failed, Held, Run, say
-from shell import must, run
+from agent import state
+from agent.journal import Failed, Held, Run, say
+from agent.network import proxy, proxy_services, tailnet
+from agent.system.shell import must, run
 
 READY_SECONDS = 60
 CONTROL_SERVER = "https://controlplane.tailscale.com"

@@ -1,9 +1,16 @@
 """The `prepare` phase: everything that does not restart the daemon."""
 import os
-import built_on, upkeep
-import competitors, contents, doubled, files, firewall, host_keys, linger, logins, machine, needrestart, next_source, proxy, proxy_services, root_python, runtime_build, secrets_files, service_own, services, source, state, support, tailnet, tools, transfers, venv, wheels
-from journal import Failed, Run
-from paths import BASE
+from agent import state
+from agent.journal import Failed, Run
+from agent.network import firewall, proxy, proxy_services, tailnet, transfers
+from agent.paths import BASE
+from agent.phases import secrets_files
+from agent.python import root_python, runtime_build, venv, wheels
+from agent.release import built_on, upkeep
+from agent.services import linger, service_own, services, support
+from agent.source import doubled, next_source, source
+from agent.system import contents, files, host_keys, logins, machine, needrestart, tools
+from agent.takeover import competitors
 
 
 def room(path):

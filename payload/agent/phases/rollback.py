@@ -4,18 +4,13 @@ from __future__ import annotations
 
 import os
 
-import activate
-import files
-import release
-import running_jobs
-import runtime_switch
-import secrets_files
-import services
-import switching
-import team_control
-import versions
-from journal import Failed, Run
-from paths import VENV
+from agent.journal import Failed, Run
+from agent.paths import VENV
+from agent.phases import activate, secrets_files
+from agent.python import runtime_switch
+from agent.release import release, running_jobs, switching, versions
+from agent.services import services, team_control
+from agent.system import files
 
 TYPE_CHECKING = False
 if TYPE_CHECKING:

@@ -1,8 +1,11 @@
 """Secret files, of mode 0600. Reports only the keyed digests that the controller gave, never any content."""
 import os
-import files, release, state, support
-from journal import Failed
-from shell import account
+from agent import state
+from agent.journal import Failed
+from agent.release import release
+from agent.services import support
+from agent.system import files
+from agent.system.shell import account
 
 
 def write_all(run, spec):

@@ -1,7 +1,7 @@
 """Installs the agent on the host, in a folder named by its digest, for later commands."""
 import marshal, os, shutil, sys, zlib
-import files
-from paths import AGENTS
+from agent.paths import AGENTS
+from agent.system import files
 
 
 # Starts a phase like a probe: from the packed text, with the code that was compiled here.
@@ -16,13 +16,12 @@ exec(s.split(chr(0))[0])
 
 def content(modules, packed):
     """Returns {file name: text}. `packed` is kept so that later probes need not send the agent again."""
-    texts = dict(modules, __main__=MAIN)
-    return dict({name if "." in name else name + ".py": text for name, text in texts.items()}, packed=packed)
+    return dict(modules, packed=packed, **{"__main__.py": MAIN})
 
 
 def code(modules):
     """Compiled modules for boot.py. Without them, compiling would take a third of a probe's processor time, and more of a phase's."""
-    data = marshal.dumps({name: compile(text, name + ".py", "exec", optimize=2) for name, text in modules if "." not in name})
+    data = marshal.dumps({name: compile(text, name, "exec", optimize=2) for name, text in modules if name.endswith(".py")})
     return b"%08x" % zlib.crc32(sys.version.encode() + data) + data
 
 
@@ -43,6 +42,7 @@ def install(digest, modules, packed):
     os.mkdir(aside)
     parts = {name: text.encode() for name, text in content(modules, packed).items()}
     for name, data in dict(parts, code=code(modules)).items():
+        os.makedirs(os.path.dirname("%s/%s" % (aside, name)), exist_ok=True)
         # Not synced to the disk, which would take longer than all else here: what a crash damages, the next run finds.
         with open("%s/%s" % (aside, name), "wb") as stream:
             stream.write(data)

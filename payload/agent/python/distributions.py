@@ -4,7 +4,7 @@ from __future__ import annotations
 
 import os
 
-import inspection
+from agent.system import inspection
 
 SUFFIXES = (".dist-info", ".egg-info")
 

@@ -7,12 +7,11 @@ from __future__ import annotations
 
 import os
 
-import files
-import inspection
-import state
-from launcher import ABOUT_MACHINE, SECRET_WORDS
-from paths import BASE
-from shell import PATH
+from agent import state
+from agent.paths import BASE
+from agent.release.launcher import ABOUT_MACHINE, SECRET_WORDS
+from agent.system import files, inspection
+from agent.system.shell import PATH
 
 SYSTEM = PATH.split(":")
 # Distributions add these to the PATH of logins; they say nothing about an image.

@@ -1,7 +1,7 @@
 """Remembers the files from which the daemon's packages were imported. To compare them takes a fraction of the time of the import."""
 import json, os
-import files
-from paths import STATE
+from agent.paths import STATE
+from agent.system import files
 
 RECORD = STATE + "/imported.json"
 # A record of the first format lacks the shared libraries, and must not count.

@@ -7,8 +7,8 @@ from __future__ import annotations
 
 import os
 
-import shell
-from journal import say
+from agent.journal import say
+from agent.system import shell
 
 TYPE_CHECKING = False
 if TYPE_CHECKING:

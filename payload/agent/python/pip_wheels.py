@@ -5,14 +5,10 @@ from __future__ import annotations
 import os
 import sys
 
-import as_user
-import distributions
-import files
-import pip_config
-import requirements
-import shell
-from journal import Failed
-from paths import CACHE
+from agent.journal import Failed
+from agent.paths import CACHE
+from agent.python import distributions, pip_config, requirements
+from agent.system import as_user, files, shell
 
 TYPE_CHECKING = False
 if TYPE_CHECKING:

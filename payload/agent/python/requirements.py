@@ -5,10 +5,10 @@ from __future__ import annotations
 import os
 import re
 
-import distributions
-import files
-from journal import Failed
-from shell import last_words
+from agent.journal import Failed
+from agent.python import distributions
+from agent.system import files
+from agent.system.shell import last_words
 
 TYPE_CHECKING = False
 if TYPE_CHECKING:

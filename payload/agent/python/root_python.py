@@ -8,9 +8,9 @@ from __future__ import annotations
 import os
 import sys
 
-import files
-import venv
-from paths import BASE, PYTHON
+from agent.paths import BASE, PYTHON
+from agent.python import venv
+from agent.system import files
 
 TYPE_CHECKING = False
 if TYPE_CHECKING:

@@ -8,16 +8,11 @@ from __future__ import annotations
 import json
 import os
 
-import contents
-import distributions
-import files
-import image
-import inspection
-import requirements
-import state
-import venv
-from journal import Failed
-from paths import NEXT_SOURCE, NEXT_VENV, PREVIOUS_VENV, PYTHON, VENV, VENV_RECORD
+from agent import state
+from agent.journal import Failed
+from agent.paths import NEXT_SOURCE, NEXT_VENV, PREVIOUS_VENV, PYTHON, VENV, VENV_RECORD
+from agent.python import distributions, image, requirements, venv
+from agent.system import contents, files, inspection
 
 TYPE_CHECKING = False
 if TYPE_CHECKING:

@@ -8,19 +8,18 @@ from __future__ import annotations
 import os
 import shutil
 
-import as_user
-import distributions
-import files
-import imported
-import logins
-import pip_config
-import requirements
-import runtime
-import runtime_switch
-import shell
-import venv
-from journal import Failed, Run
-from paths import CACHE, CURRENT, NEXT_SOURCE, NEXT_VENV, PYTHON, VENV, VENV_RECORD
+from agent.journal import Failed, Run
+from agent.paths import CACHE, CURRENT, NEXT_SOURCE, NEXT_VENV, PYTHON, VENV, VENV_RECORD
+from agent.python import (
+    distributions,
+    imported,
+    pip_config,
+    requirements,
+    runtime,
+    runtime_switch,
+    venv,
+)
+from agent.system import as_user, files, logins, shell
 
 TYPE_CHECKING = False
 if TYPE_CHECKING:

@@ -6,11 +6,11 @@ import errno
 import os
 import shutil
 
-import files
-import runtime
-import state
-from journal import Failed
-from paths import KEPT_VENVS, NEXT_VENV, PREVIOUS_VENV, VENV, VENV_RECORD
+from agent import state
+from agent.journal import Failed
+from agent.paths import KEPT_VENVS, NEXT_VENV, PREVIOUS_VENV, VENV, VENV_RECORD
+from agent.python import runtime
+from agent.system import files
 
 ID = "/p2p-fleet.id"
 AT_FDCWD = -100

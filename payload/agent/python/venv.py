@@ -1,9 +1,11 @@
 """Our own venv, which sees the packages of the plan's interpreter. Nothing is installed outside it."""
 import json, os, re, sys
-import as_user, files, imported, logins, packages, pip_config, pip_wheels, state
-from journal import Failed
-from paths import BYTECODE, CACHE, PYTHON
-from shell import account, last_words, run
+from agent import state
+from agent.journal import Failed
+from agent.paths import BYTECODE, CACHE, PYTHON
+from agent.python import imported, pip_config, pip_wheels
+from agent.system import as_user, files, logins, packages
+from agent.system.shell import account, last_words, run
 
 ASK = (
     "import json,sys,sysconfig,os;v=sys.prefix!=sys.base_prefix;"

@@ -7,14 +7,10 @@ from __future__ import annotations
 
 import os
 
-import as_user
-import files
-import pip_config
-import requirements
-import tools
-import venv
-from journal import Failed, Run
-from paths import BIN, CACHE, PYTHON, TOOLS
+from agent.journal import Failed, Run
+from agent.paths import BIN, CACHE, PYTHON, TOOLS
+from agent.python import pip_config, requirements, venv
+from agent.system import as_user, files, tools
 
 TYPE_CHECKING = False
 if TYPE_CHECKING:

@@ -7,18 +7,13 @@ from __future__ import annotations
 
 import json
 import os
-import sys
 
-import files
-import imported
-import release
-import runtime_switch
-import shell
-import state
-import venv
-import versions
-from journal import Failed, Run, say
-from paths import PYTHON, STATE
+from agent import state
+from agent.journal import Failed, Run, say
+from agent.paths import PYTHON, STATE
+from agent.python import imported, runtime_switch, venv
+from agent.release import release, start_check, versions
+from agent.system import files, shell
 
 TYPE_CHECKING = False
 if TYPE_CHECKING:
@@ -133,10 +128,14 @@ def check_packages(python: dict[str, Any]) -> tuple[str, str] | None:
     return ("changed", "import") if part else None
 
 
+def source_of(module: Any) -> str:
+    return str(module.__loader__.get_source(module.__name__))
+
+
 def walk_sources(content: dict[str, Any], known: list[str]) -> dict[str, Any]:
     launch = content["launch"]
-    # The agent runs from its own folder.
-    script = files.text_of(sys.argv[0] + "/start_check.py")
+    # It runs in the daemon's interpreter, which cannot import the agent.
+    script = source_of(start_check)
     asked = {"folder": launch["workingDirectory"], "entry": ENTRY, "known": known}
     code, output = shell.run(
         [PYTHON, "-Bc", script],

@@ -4,7 +4,7 @@ from __future__ import annotations
 
 import json
 
-from paths import SECRET_ENV, VENV, VENV_RECORD
+from agent.paths import SECRET_ENV, VENV, VENV_RECORD
 
 TYPE_CHECKING = False
 if TYPE_CHECKING:

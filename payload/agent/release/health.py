@@ -1,7 +1,8 @@
 """Whether the daemon is up: its service, the owner of its port, and the node ID that it reports."""
 import json, time
-import http_get, inspection, ports, services
-from journal import Failed
+from agent.network import http_get, ports
+from agent.services import services
+from agent.system import inspection
 
 
 def get(address, port, path, timeout):

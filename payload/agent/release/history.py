@@ -4,10 +4,10 @@ from __future__ import annotations
 
 import json
 
-import files
-import written_by
-from journal import now, say
-from paths import STATE
+from agent import written_by
+from agent.journal import now, say
+from agent.paths import STATE
+from agent.system import files
 
 TYPE_CHECKING = False
 if TYPE_CHECKING:

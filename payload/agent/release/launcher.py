@@ -1,7 +1,7 @@
 """`current/run`, which every supervisor starts. It execs the daemon that release.json describes."""
-import oom
-from daemon_env import ABOUT_MACHINE, SECRET_WORDS
-from paths import BASE, PYTHON, SECRET_ENV, SWITCH, SWITCH_JOURNAL, SWITCH_TRIAL, VENV, VENV_RECORD
+from agent.paths import BASE, PYTHON, SECRET_ENV, SWITCH, SWITCH_JOURNAL, SWITCH_TRIAL, VENV, VENV_RECORD
+from agent.release.daemon_env import ABOUT_MACHINE, SECRET_WORDS
+from agent.services import oom
 
 # Daemons from before 21 January 2026 refuse this flag, so it is only used if the checkout's sources contain it.
 NEWER_FLAG = "--ignore-supervisor"

@@ -1,9 +1,11 @@
 """Content-addressed releases, and the link to the current one."""
 import json, os, shutil, stat
-import contents, files, inspection, state, venv
-from journal import Failed
-from launcher import EARLIER, NEWER_FLAG, TEXT
-from paths import BASE, CURRENT, LOG_DIR, PYTHON, RELEASES, SECRET_ENV
+from agent import state
+from agent.journal import Failed
+from agent.paths import BASE, CURRENT, LOG_DIR, PYTHON, RELEASES, SECRET_ENV
+from agent.python import venv
+from agent.release.launcher import EARLIER, NEWER_FLAG, TEXT
+from agent.system import contents, files, inspection
 
 # Each token has its own file, so that a rotation never changes a file that a running daemon may read.
 TOKENS = "/etc/ringrift/cluster-token"

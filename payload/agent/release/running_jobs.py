@@ -10,11 +10,11 @@ from __future__ import annotations
 import os
 import time
 
-import drain
-import health
-import inspection
-import state
-from journal import Run, say
+from agent import state
+from agent.journal import Run, say
+from agent.phases import drain
+from agent.release import health
+from agent.system import inspection
 
 # Importing `typing` would slow every probe down.
 TYPE_CHECKING = False

@@ -4,10 +4,10 @@ from __future__ import annotations
 
 import time
 
-import health
-import inspection
-import services
-from journal import Failed
+from agent.journal import Failed
+from agent.release import health
+from agent.services import services
+from agent.system import inspection
 
 TYPE_CHECKING = False
 if TYPE_CHECKING:

@@ -11,8 +11,8 @@ import os
 import subprocess
 import sys
 
-import files
-from paths import SWITCH, SWITCH_JOURNAL, SWITCH_TRIAL
+from agent.paths import SWITCH, SWITCH_JOURNAL, SWITCH_TRIAL
+from agent.system import files
 
 TYPE_CHECKING = False
 if TYPE_CHECKING:

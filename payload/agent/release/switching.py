@@ -9,23 +9,12 @@ from __future__ import annotations
 
 import time
 
-import checkout
-import git
-import handover
-import health
-import history
-import next_source
-import release
-import running_jobs
-import runtime_switch
-import services
-import soak
-import state
-import switch_journal
-import team_control
-import team_services
-import versions
-from journal import Failed, Run
+from agent import state
+from agent.journal import Failed, Run
+from agent.python import runtime_switch
+from agent.release import health, history, release, running_jobs, soak, switch_journal, versions
+from agent.services import handover, services, team_control, team_services
+from agent.source import checkout, git, next_source
 
 TYPE_CHECKING = False
 if TYPE_CHECKING:

@@ -4,17 +4,12 @@ from __future__ import annotations
 
 import os
 
-import files
-import inspection
-import launcher
-import oom
-import program_text
-import release
-import services
-import state
-import support
-from journal import Run
-from paths import CURRENT, SERVICE
+from agent import state
+from agent.journal import Run
+from agent.paths import CURRENT, SERVICE
+from agent.release import launcher, release
+from agent.services import oom, program_text, services, support
+from agent.system import files, inspection
 
 TYPE_CHECKING = False
 if TYPE_CHECKING:

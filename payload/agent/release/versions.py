@@ -8,11 +8,11 @@ from __future__ import annotations
 import json
 import os
 
-import files
-import release
-import state
-from journal import Failed, now
-from paths import SECRET_ENV, STATE, SWITCH_JOURNAL
+from agent import state
+from agent.journal import Failed, now
+from agent.paths import SECRET_ENV, STATE, SWITCH_JOURNAL
+from agent.release import release
+from agent.system import files
 
 TYPE_CHECKING = False
 if TYPE_CHECKING:

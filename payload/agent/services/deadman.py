@@ -1,10 +1,10 @@
 """Dead-man timer: undoes a change that may cut off the controller, unless the controller connects again in time."""
 import json, os, signal, subprocess, sys
-import files, inspection
-from inspection import quiet_read
-from journal import Failed
-from paths import STATE
-from shell import environment, must, run
+from agent.journal import Failed
+from agent.paths import STATE
+from agent.system import files, inspection
+from agent.system.inspection import quiet_read
+from agent.system.shell import environment, must, run
 
 FOLDER = STATE + "/deadman"
 WAIT = "import subprocess,sys,time;time.sleep(float(sys.argv[1]));subprocess.call(['/bin/sh',sys.argv[2]])"

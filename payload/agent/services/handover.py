@@ -7,12 +7,11 @@ from __future__ import annotations
 
 import os
 
-import files
-import inspection
-import program_text
-import state
-from service_own import Own
-from service_supervisord import Supervisord
+from agent import state
+from agent.services import program_text
+from agent.services.service_own import Own
+from agent.services.service_supervisord import Supervisord
+from agent.system import files, inspection
 
 TYPE_CHECKING = False
 if TYPE_CHECKING:

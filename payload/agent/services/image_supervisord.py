@@ -2,12 +2,12 @@
 
 from __future__ import annotations
 
-import _socket
 import os
+import socket
 
-import files
-from packages import which
-from paths import SERVICE
+from agent.paths import SERVICE
+from agent.system import files
+from agent.system.packages import which
 
 # supervisord's own search order; the first two are relative to its working directory.
 DEFAULT_PLACES = (
@@ -106,11 +106,11 @@ def socket_of(conf: str | None) -> str:
 
 
 def accepts(path: str) -> bool:
-    link = _socket.socket(_socket.AF_UNIX)
+    link = socket.socket(socket.AF_UNIX)
     try:
         link.settimeout(2)
         link.connect(path)
-    except (BlockingIOError, _socket.timeout):
+    except (BlockingIOError, socket.timeout):
         # It listens, and is busy.
         return True
     except OSError:

@@ -7,10 +7,9 @@ from __future__ import annotations
 
 import os
 
-import files
-import inspection
-import state
-from shell import must, run
+from agent import state
+from agent.system import files, inspection
+from agent.system.shell import must, run
 
 FOLDER = "/var/lib/systemd/linger"
 # Without this module logind does not learn of logins.

@@ -5,8 +5,7 @@ needs no privilege. The services by which a host is reached get a lower one wher
 
 from __future__ import annotations
 
-import files
-import inspection
+from agent.system import files, inspection
 
 JOBS = 500
 PROTECTED = -900

@@ -8,8 +8,8 @@ from __future__ import annotations
 import os
 import pwd
 
-import files
-from paths import LOG_DIR
+from agent.paths import LOG_DIR
+from agent.system import files
 
 LOG = f"\nstdout_logfile={LOG_DIR}/"
 # Directly in /var/log, and linked from our own folder.

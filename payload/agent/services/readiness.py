@@ -1,7 +1,8 @@
 """Whether a support service is ready: it answers, and the answer comes from the right service."""
 import base64, json, os
-import files, http_get
-from shell import run
+from agent.network import http_get
+from agent.system import files
+from agent.system.shell import run
 
 TOKEN_FLAG = "--token-file"
 

@@ -1,10 +1,12 @@
 """Services in containers without a supervisor: a supervisord in our venv, started by the container's start script."""
 import os, time
-import contents, files, inspection, root_python, start_scripts, supervisord_socket
-from journal import Failed
-from paths import LOG_DIR, PYTHON, SERVICE, START_SCRIPTS, SUPERVISOR, SWITCH, SWITCH_JOURNAL
-from service_supervisord import Supervisord, log_of
-from shell import environment, must
+from agent.journal import Failed
+from agent.paths import LOG_DIR, PYTHON, SERVICE, START_SCRIPTS, SUPERVISOR, SWITCH, SWITCH_JOURNAL
+from agent.python import root_python
+from agent.services import start_scripts, supervisord_socket
+from agent.services.service_supervisord import Supervisord, log_of
+from agent.system import contents, files, inspection
+from agent.system.shell import environment, must
 
 CONF = SUPERVISOR + "/supervisord.conf"
 START = SUPERVISOR + "/start"

@@ -7,7 +7,7 @@ from __future__ import annotations
 
 import json
 
-from paths import SUPPORT
+from agent.paths import SUPPORT
 
 TYPE_CHECKING = False
 if TYPE_CHECKING:

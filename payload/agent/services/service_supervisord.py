@@ -1,9 +1,10 @@
 """The daemon or a support service as a program of the container's own supervisord."""
 import os, re, shlex, signal
-import files, image_supervisord, inspection, program_text, supervisord_socket
-from journal import Failed, say
-from paths import DAEMON_LOG, LOG_DIR, SERVICE
-from shell import run
+from agent.journal import Failed, say
+from agent.paths import DAEMON_LOG, LOG_DIR, SERVICE
+from agent.services import image_supervisord, program_text, supervisord_socket
+from agent.system import files, inspection
+from agent.system.shell import run
 
 STATES = {"RUNNING": "running", "STARTING": "starting", "BACKOFF": "restarting", "FATAL": "failed"}
 # No refusals: the program has the state already, or it has crashed and its log has the reason.

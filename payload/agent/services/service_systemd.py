@@ -1,10 +1,11 @@
 """The daemon or a support service as a systemd unit."""
 import os
-import contents, files, ports
-from inspection import stat_of
-from journal import say
-from paths import SERVICE
-from shell import must, run
+from agent.journal import say
+from agent.network import ports
+from agent.paths import SERVICE
+from agent.system import contents, files
+from agent.system.inspection import stat_of
+from agent.system.shell import must, run
 
 SHOW = "LoadState,ActiveState,SubState,Result,MainPID,NRestarts,UnitFileState,ExecMainStatus,NeedDaemonReload"
 # Folders of drop-ins: from editors or `systemctl edit`, and from `systemctl set-property`.

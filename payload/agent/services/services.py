@@ -1,11 +1,11 @@
 """Finds the service manager that runs our services."""
 import re, time
-import inspection
-from journal import Failed
-from paths import SERVICE
-from service_own import Own
-from service_supervisord import Supervisord
-from service_systemd import Systemd
+from agent.journal import Failed
+from agent.paths import SERVICE
+from agent.services.service_own import Own
+from agent.services.service_supervisord import Supervisord
+from agent.services.service_systemd import Systemd
+from agent.system import inspection
 
 KINDS = {"systemd": Systemd, "supervisord": Supervisord, "own": Own}
 NEEDS = {"systemd": "systemd", "supervisord": "supervisord"}

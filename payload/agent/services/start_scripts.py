@@ -4,10 +4,9 @@ from __future__ import annotations
 
 import os
 
-import files
-import foreign_files
-import state
-from journal import Failed
+from agent import state
+from agent.journal import Failed
+from agent.system import files, foreign_files
 
 SHELLS = ("sh", "bash", "dash", "ash", "ksh", "zsh")
 NEW_SCRIPT = "#!/bin/sh\n"

@@ -1,6 +1,6 @@
 """A program's state from supervisord's socket, because starting `supervisorctl` takes longer than a whole probe."""
-import _socket, re
-import http_get
+import re, socket
+from agent.network import http_get
 
 CALL = "<?xml version='1.0'?><methodCall><methodName>supervisor.getProcessInfo</methodName><params><param><value><string>%s</string></value></param></params></methodCall>"
 MEMBER = re.compile(r"<name>(\w+)</name>\s*<value>\s*<(?:string|int|i4)>([^<]*)</")
@@ -11,7 +11,7 @@ def process_info(path, program):
     `statename`, `description`, `pid` … as texts; empty if supervisord has no such program.
     @raises OSError, ValueError where this socket tells nothing: it may ask for a password, which supervisorctl knows
     """
-    link = _socket.socket(_socket.AF_UNIX)
+    link = socket.socket(socket.AF_UNIX)
     try:
         link.settimeout(15)
         link.connect(path)

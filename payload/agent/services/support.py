@@ -1,9 +1,11 @@
 """Support services: they run beside the daemon, under the same manager, and start before it."""
 import json, os, re, shlex, time
-import contents, deadman, files, handover, inspection, oom, service_record, services, state, undo
-from journal import Failed
-from paths import BIN, MARK, SUPPORT
-from readiness import unready
+from agent import state
+from agent.journal import Failed
+from agent.paths import BIN, MARK, SUPPORT
+from agent.services import deadman, handover, oom, service_record, services, undo
+from agent.services.readiness import unready
+from agent.system import contents, files
 
 PREFIX = "ringrift-p2p-"
 

@@ -8,15 +8,13 @@ from __future__ import annotations
 import os
 import time
 
-import files
-import handover
-import old_loops
-import release
-import service_record
-import support
-from journal import Failed, Run
-from service_record import PREFIX
-from team_services import condition_of, installed, last_error, specs_of
+from agent.journal import Failed, Run
+from agent.release import release
+from agent.services import handover, service_record, support
+from agent.services.service_record import PREFIX
+from agent.services.team_services import condition_of, installed, last_error, specs_of
+from agent.system import files
+from agent.takeover import old_loops
 
 TYPE_CHECKING = False
 if TYPE_CHECKING:

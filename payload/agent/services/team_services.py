@@ -4,11 +4,9 @@ from __future__ import annotations
 
 import time
 
-import release
-import service_record
-import services
-import support
-from service_record import PREFIX
+from agent.release import release
+from agent.services import service_record, services, support
+from agent.services.service_record import PREFIX
 
 TYPE_CHECKING = False
 if TYPE_CHECKING:

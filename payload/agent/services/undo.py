@@ -1,7 +1,7 @@
 """Restores a support service whose restart may cut off the controller: copies of its files, and sh text for the timer."""
 import os, shlex, shutil
-import files
-from paths import BIN, STATE, SUPPORT
+from agent.paths import BIN, STATE, SUPPORT
+from agent.system import files
 
 # Longer than the controller tries to connect again (components/disarm.ts).
 SECONDS = 120

@@ -8,10 +8,9 @@ from __future__ import annotations
 import os
 import time
 
-import contents
-import git
-import shell
-from journal import Held, say
+from agent.journal import Held, say
+from agent.source import git
+from agent.system import contents, shell
 
 ABSENT, LINK, SUBMODULE = "000000", "120000", "160000"
 INDEX_LOCK, HEAD_LOCK = "index.lock", "HEAD.lock"

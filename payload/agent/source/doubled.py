@@ -11,11 +11,10 @@ import errno
 import os
 import shutil
 
-import files
-import modes
-import state
-from journal import Failed
-from paths import MARK
+from agent import state
+from agent.journal import Failed
+from agent.paths import MARK
+from agent.system import files, modes
 
 # The daemon writes there, so these have to exist.
 WRITTEN = ("data", "logs", "models")

@@ -7,13 +7,10 @@ import os
 import subprocess
 import time
 
-import files
-import git_command
-import inspection
-import logins
-import shell
-import state
-from journal import Failed, say
+from agent import state
+from agent.journal import Failed, say
+from agent.source import git_command
+from agent.system import files, inspection, logins, shell
 
 REFS = "refs/p2p-fleet/"
 SECONDS = 300

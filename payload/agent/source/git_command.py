@@ -4,7 +4,7 @@ from __future__ import annotations
 
 import os
 
-import shell
+from agent.system import shell
 
 TYPE_CHECKING = False
 if TYPE_CHECKING:

@@ -6,10 +6,10 @@ import os
 import re
 import shlex
 
-import files
-import git
-from journal import Failed
-from paths import CACHE
+from agent.journal import Failed
+from agent.paths import CACHE
+from agent.source import git
+from agent.system import files
 
 # git rewrites an address only once, so no `insteadOf` of the host applies to what this stands for.
 ALIAS = "p2p-fleet-source:"

@@ -4,11 +4,9 @@ from __future__ import annotations
 
 import os
 
-import as_user
-import checkout
-import files
-import git
-from paths import CACHE, NEXT_SOURCE
+from agent.paths import CACHE, NEXT_SOURCE
+from agent.source import checkout, git
+from agent.system import as_user, files
 
 INDEX = NEXT_SOURCE + "/index"
 READY = NEXT_SOURCE + "/ready"

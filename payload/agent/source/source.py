@@ -1,8 +1,11 @@
 """Fetches the wanted commit; `activate` checks it out. Never overwrites local changes."""
 import os
-import checkout, files, git, git_remote, next_source, packages, state, versions
-from journal import Failed, Held
-from paths import CURRENT
+from agent import state
+from agent.journal import Failed, Held
+from agent.paths import CURRENT
+from agent.release import versions
+from agent.source import checkout, git, git_remote, next_source
+from agent.system import files, packages
 
 
 def converge(spec, mirror, has_requirements_file=False):

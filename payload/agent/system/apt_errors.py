@@ -4,7 +4,7 @@ from __future__ import annotations
 
 import re
 
-from shell import last_words
+from agent.system.shell import last_words
 
 INTERRUPTED = "dpkg was interrupted"
 LOCKED = "Could not get lock"

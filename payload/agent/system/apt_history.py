@@ -1,6 +1,6 @@
 """Packages that apt installed because the agent asked it to, from apt's own history of transactions."""
 import glob, gzip, re
-import files
+from agent.system import files
 
 LOGS = "/var/log/apt/history.log*"
 # Every version of the agent has called apt-get with these options; other callers are unlikely to use them.

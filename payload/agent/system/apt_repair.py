@@ -5,11 +5,10 @@ from __future__ import annotations
 import os
 import time
 
-import apt_errors
-import files
-from journal import Failed
-from paths import STATE
-from shell import run
+from agent.journal import Failed
+from agent.paths import STATE
+from agent.system import apt_errors, files
+from agent.system.shell import run
 
 SOURCES = "/etc/apt/sources.list.d"
 USABLE = STATE + "/apt-sources"

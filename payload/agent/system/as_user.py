@@ -7,10 +7,8 @@ from __future__ import annotations
 
 import os
 
-import files
-import logins
-import shell
-from paths import CACHE
+from agent.paths import CACHE
+from agent.system import files, logins, shell
 
 WORK = CACHE + "/pip-work"
 ROOT_NETRC = "/root/.netrc"

@@ -1,8 +1,9 @@
 """Long file contents that were staged with the agent, by digest, and manual edits of files made from them."""
 import binascii, json, os, zlib
-import files, state
-from journal import Failed
-from paths import CONTENTS
+from agent import state
+from agent.journal import Failed
+from agent.paths import CONTENTS
+from agent.system import files
 
 MOST_LINES, MOST_COMPARED = 40, 4000
 

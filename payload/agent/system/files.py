@@ -1,9 +1,10 @@
 """Writes files atomically. Files that were there before us are kept, and restored when the host leaves."""
 import hashlib, json, os, pwd, shutil, stat
-import modes, state
-from journal import Failed
-from paths import BASE, LOG_DIR, MARK, STATE
-from shell import account
+from agent import state
+from agent.journal import Failed
+from agent.paths import BASE, LOG_DIR, MARK, STATE
+from agent.system import modes
+from agent.system.shell import account
 
 # Ends the name of a backup that is a hard link.
 LINKED = ".p2p-original"

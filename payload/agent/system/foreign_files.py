@@ -9,10 +9,8 @@ import errno
 import os
 import stat
 
-import files
-import modes
-import shell
-from journal import Failed
+from agent.journal import Failed
+from agent.system import files, modes, shell
 
 TYPE_CHECKING = False
 if TYPE_CHECKING:

@@ -4,9 +4,10 @@ and a host with a changed key is refused. A script beside the keys restores them
 it, and other start-up hooks may call it too. Machines with their own init keep their disk and need none of this.
 """
 import os
-import files, inspection, modes, start_scripts, volume
-from journal import Run
-from paths import MARK, START_SCRIPTS
+from agent.journal import Run
+from agent.paths import MARK, START_SCRIPTS
+from agent.services import start_scripts
+from agent.system import files, inspection, modes, volume
 
 SSH = "/etc/ssh"
 OPEN, CLOSE = "# >>> ringrift-p2p host keys >>>", "# <<< ringrift-p2p host keys <<<"

@@ -1,9 +1,10 @@
 """What kind of host this is."""
 import fcntl, os, signal, struct, time
-import git_command, image_supervisord, service_record
-from files import read, text_of
-from packages import which
-from paths import PYTHON
+from agent.paths import PYTHON
+from agent.services import image_supervisord, service_record
+from agent.source import git_command
+from agent.system.files import read, text_of
+from agent.system.packages import which
 
 
 def processes():

@@ -7,9 +7,9 @@ from __future__ import annotations
 
 import os
 
-import files
-import journal
-from paths import AGENT_LOG, CACHE, RELEASES, STATE
+from agent import journal
+from agent.paths import AGENT_LOG, CACHE, RELEASES, STATE
+from agent.system import files
 
 TYPE_CHECKING = False
 if TYPE_CHECKING:

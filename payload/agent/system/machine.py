@@ -1,5 +1,6 @@
 """Identifies the machine. A disk that was copied, by a snapshot or an image, still has the identity of the original."""
-import files, inspection, state
+from agent import state
+from agent.system import files, inspection
 
 MACHINE_ID, INSTANCE_ID = "/etc/machine-id", "/var/lib/cloud/data/instance-id"
 HARDWARE_ID = "/sys/class/dmi/id/product_uuid"

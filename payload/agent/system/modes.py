@@ -9,7 +9,7 @@ import errno
 import json
 import os
 
-from paths import STATE
+from agent.paths import STATE
 
 TYPE_CHECKING = False
 if TYPE_CHECKING:

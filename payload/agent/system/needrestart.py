@@ -3,8 +3,8 @@ needrestart also restarts services after upgrades that we did not start, such as
 it is installed, it is configured to skip ours; a run restarts them in waves.
 """
 import os
-import contents, files
-from paths import MARK
+from agent.paths import MARK
+from agent.system import contents, files
 
 FOLDER = "/etc/needrestart/conf.d"
 TEXT = "# %s: edits are overwritten by the next run.\n$nrconf{override_rc}{qr(^ringrift-p2p-)} = 0;\n" % MARK

@@ -1,9 +1,10 @@
 """The system's package manager. Packages that our transactions installed are recorded; leaving removes only those."""
-import os, shutil
-import apt_errors, apt_history, apt_repair, files, logins, state
-from journal import Failed
-from paths import MARK, STATE
-from shell import PATH, last_words, run
+import os
+from agent import state
+from agent.journal import Failed
+from agent.paths import MARK, STATE
+from agent.system import apt_errors, apt_history, apt_repair, files, logins
+from agent.system.shell import PATH, last_words, run
 
 # apt reports what a transaction will install while it holds the lock, before it unpacks anything.
 REPORT = STATE + "/transaction"

@@ -1,6 +1,6 @@
 """Runs programs, never through a shell; what they print goes to the log."""
 import os, pwd, select, subprocess, time
-from journal import Failed, say
+from agent.journal import Failed, say
 
 PATH = "/usr/local/sbin:/usr/local/bin:/usr/sbin:/usr/bin:/sbin:/bin"
 # No questions from package managers, and no restarts by needrestart, which often runs after them.

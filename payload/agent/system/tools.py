@@ -1,8 +1,8 @@
 """Pinned binaries: downloads, checks and unpacks them; a link points to the version in use."""
 import json, os, shutil, time
-import files, logins, unpacked
-from journal import Failed, say
-from paths import BIN, CACHE, TOOLS
+from agent.journal import Failed, say
+from agent.paths import BIN, CACHE, TOOLS
+from agent.system import files, logins, unpacked
 
 DOWNLOADS = CACHE + "/downloads"
 ATTEMPTS = 4

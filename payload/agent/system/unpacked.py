@@ -1,8 +1,8 @@
 """Debian packages beside the host's own: unpacked below a tool's folder and never installed, so that no service of theirs starts."""
 import glob, os, shutil
-import apt_history, files, packages
-from journal import Failed
-from shell import last_words, must, run
+from agent.journal import Failed
+from agent.system import apt_history, files, packages
+from agent.system.shell import last_words, must, run
 
 
 def fill(source, folder):

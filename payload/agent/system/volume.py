@@ -3,7 +3,7 @@ A container's persistent volume, which outlives its disk. Several containers may
 on it belongs to one node: the first node uses the top folder, each other one a subfolder of its own.
 """
 import os
-import files, inspection, modes
+from agent.system import files, inspection, modes
 
 # Where providers mount what outlives the disk: Vast.ai and RunPod, RunPod serverless.
 PLACES = ["/workspace", "/runpod-volume"]

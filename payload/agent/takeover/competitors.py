@@ -1,9 +1,13 @@
 """Finds and reports old managers of the daemon. With takeover it disables them, and leaving restores them."""
 import os, re
-import dependents, files, foreign_files, inspection, old_lines, old_programs, ports, services, state
-from journal import say
-from paths import PYTHON, SERVICE, START_SCRIPTS
-from shell import run
+from agent import state
+from agent.journal import say
+from agent.network import ports
+from agent.paths import PYTHON, SERVICE, START_SCRIPTS
+from agent.services import services
+from agent.system import files, foreign_files, inspection
+from agent.system.shell import run
+from agent.takeover import dependents, old_lines, old_programs
 
 SCRIPTS = (
     r"p2p_orchestrator(\.py)?", r"ensure_p2p_running\.sh", r"p2p_keepalive\.(sh|py)", r"p2p_supervisor\.(py|sh)", r"p2p_watchdog\.py",

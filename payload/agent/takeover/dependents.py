@@ -5,9 +5,9 @@ makes the old unit do nothing: they go on running, and starting them starts no s
 
 from __future__ import annotations
 
-import files
-from paths import MARK
-from shell import must, run
+from agent.paths import MARK
+from agent.system import files
+from agent.system.shell import must, run
 
 # The reverse of Requires=, PartOf=, Wants= and Upholds=.
 LOOSE = ("RequiredBy", "ConsistsOf", "WantedBy", "UpheldBy")

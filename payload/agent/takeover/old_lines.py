@@ -4,8 +4,7 @@ from __future__ import annotations
 
 import re
 
-import packages
-import shell
+from agent.system import packages, shell
 
 COMMENT = "# p2p-fleet took over: "
 # Commands for a branch or a loop that would be empty. An empty loop must not spin.

@@ -5,15 +5,11 @@ from __future__ import annotations
 import os
 import re
 
-import competitors
-import files
-import inspection
-import old_lines
-import old_programs
-import ports
-import running_jobs
-import shell
-from journal import Failed
+from agent.journal import Failed
+from agent.network import ports
+from agent.release import running_jobs
+from agent.system import files, inspection, shell
+from agent.takeover import competitors, old_lines, old_programs
 
 TYPE_CHECKING = False
 if TYPE_CHECKING:

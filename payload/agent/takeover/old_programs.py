@@ -4,13 +4,12 @@ from __future__ import annotations
 
 import os
 
-import files
-import foreign_files
-import image_supervisord
-from journal import Failed
-from old_lines import COMMENT as TAKEN
-from paths import MARK
-from service_supervisord import Supervisord
+from agent.journal import Failed
+from agent.paths import MARK
+from agent.services import image_supervisord
+from agent.services.service_supervisord import Supervisord
+from agent.system import files, foreign_files
+from agent.takeover.old_lines import COMMENT as TAKEN
 
 TYPE_CHECKING = False
 if TYPE_CHECKING:

@@ -6,8 +6,8 @@ import hashlib
 import ssl
 from typing import Any, NamedTuple
 
-from guests import guest_of
-from identity_settings import GUEST, VOTER, WORKER
+from forwarder.auth.guests import guest_of
+from forwarder.config.identity_settings import GUEST, VOTER, WORKER
 
 
 class Certificate(NamedTuple):

@@ -8,10 +8,10 @@ import ssl
 import stat
 from typing import NamedTuple
 
-from admission import Certificate, certificate_of
-from identity_settings import IdentitySettings
-from tls_stream import describe
-from values import Mistake
+from forwarder.auth.admission import Certificate, certificate_of
+from forwarder.config.identity_settings import IdentitySettings
+from forwarder.config.values import Mistake
+from forwarder.http.tls_stream import describe
 
 # OpenSSL's X509_V_FLAG_NO_CHECK_TIME. Certificates end by leaving the list and never expire, so a
 # wrong clock must not cut a host off.

@@ -7,15 +7,15 @@ import ssl
 import time
 from typing import Any, Callable
 
-from admission import Member, admit, certificate_of
-from dial import Failed
-from exchange import error
-from http1 import Length, Malformed, Request, Response, read_response, write_head
-from identity import ANYBODY, read_answer, sign
-from identity_settings import VOTER
-from question import AGENT, Again
-from upgrade import WEBSOCKET, Offer, accept_upgrade
-from wire import Gone, Wire
+from forwarder.auth.admission import Member, admit, certificate_of
+from forwarder.auth.signed.identity import ANYBODY, read_answer, sign
+from forwarder.auth.signed.question import AGENT, Again
+from forwarder.config.identity_settings import VOTER
+from forwarder.http.dial import Failed
+from forwarder.http.exchange import error
+from forwarder.http.http1 import Length, Malformed, Request, Response, read_response, write_head
+from forwarder.http.upgrade import WEBSOCKET, Offer, accept_upgrade
+from forwarder.http.wire import Gone, Wire
 
 MTLS = b"/.p2p/mtls"
 # The server's first words inside TLS. In TLS 1.3 a client's handshake ends before the server has

@@ -9,7 +9,7 @@ import re
 from typing import NamedTuple
 from urllib.parse import unquote_to_bytes
 
-from identity_settings import GUEST, VOTER, WORKER
+from forwarder.config.identity_settings import GUEST, VOTER, WORKER
 
 # One entry a line: methods, then a path. GET includes HEAD. A final * stands for any rest.
 GUEST_ROUTES = """

@@ -1,7 +1,7 @@
 """Which token the daemon takes, asked before a body that cannot be sent twice."""
-from exchange import final_response
-from http1 import UntilEnd, write_head
-from wire import Gone
+from forwarder.http.exchange import final_response
+from forwarder.http.http1 import UntilEnd, write_head
+from forwarder.http.wire import Gone
 
 # The daemon looks at the token of whatever is no read before it looks for the path, and there is none to find.
 NOWHERE = b"POST /ringrift-p2p/token HTTP/1.1"

@@ -8,13 +8,13 @@ import os
 import time
 from typing import Any
 
-from admission import admit, allows_signatures
-from credentials import Credentials, load_credentials
-from events import write_whole
-from identity_settings import BOTH, GUEST
-from roles import Refusals
-from watch import stamp
-from wire import Wire
+from forwarder.auth.admission import admit, allows_signatures
+from forwarder.auth.credentials import Credentials, load_credentials
+from forwarder.auth.roles import Refusals
+from forwarder.config.identity_settings import BOTH, GUEST
+from forwarder.config.watch import stamp
+from forwarder.events import write_whole
+from forwarder.http.wire import Wire
 
 # Seconds for which a peer counts as plain after a signed request, and how many are remembered.
 PLAIN_SECONDS, MAX_PLAIN = 120.0, 1024

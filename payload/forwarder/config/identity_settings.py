@@ -5,8 +5,8 @@ from __future__ import annotations
 import re
 from typing import Any, NamedTuple
 
-import values
-from values import Mistake
+from forwarder.config import values
+from forwarder.config.values import Mistake
 
 BOTH, REQUIRED = "both", "required"
 VOTER, WORKER, GUEST = "voter", "worker", "guest"

@@ -10,12 +10,12 @@ import random
 import time
 from typing import Any
 
-import settings as files
-from dial import Failed
-from events import write_whole
-from identity import NODES, PING
-from identity_settings import GUEST, VOTER
-from ping import ask
+from forwarder.auth.signed.identity import NODES, PING
+from forwarder.config import settings as files
+from forwarder.config.identity_settings import GUEST, VOTER
+from forwarder.events import write_whole
+from forwarder.http.dial import Failed
+from forwarder.routing.ping import ask
 
 STORED = "fetched-nodes.json"
 # Seconds between two rounds over the voters, and after a voter has announced a newer list.

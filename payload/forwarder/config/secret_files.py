@@ -1,8 +1,8 @@
 """This host's secrets, read again when their files change."""
 from typing import Optional
-import settings as files
-from brokers import read_brokers
-from direct_certificates import read_certificates, seed_of
+from forwarder.auth.signed.direct_certificates import read_certificates, seed_of
+from forwarder.config import settings as files
+from forwarder.relay.brokers import read_brokers
 
 
 class SecretFiles:

@@ -1,11 +1,12 @@
 """What the forwarder is told, in three kinds of file: its own settings, the fleet's nodes, and secrets."""
-import json, stat, os, values
-from tailnet_devices import place
+import json, stat, os
+from forwarder.config import values
+from forwarder.routing.tailnet_devices import place
 from urllib.parse import urlsplit
-from brokers import KINDS as BROKERS
-from identity_settings import REQUIRED, Listing, by_fingerprint, read_identity, read_listing, read_serial
-from leader_record import assignment_in
-from values import NAME, WORD, Mistake
+from forwarder.config.identity_settings import REQUIRED, Listing, by_fingerprint, read_identity, read_listing, read_serial
+from forwarder.config.values import NAME, WORD, Mistake
+from forwarder.leader.leader_record import assignment_in
+from forwarder.relay.brokers import KINDS as BROKERS
 
 KINDS = ("tailscale", "cloudflare", "direct", "relay")
 LARGEST = 4 << 20

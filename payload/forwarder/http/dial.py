@@ -1,8 +1,7 @@
 """Opens a connection along a path: plain, through SOCKS5, or TLS with the certificate checked."""
 import asyncio, ipaddress, socket, ssl, time
 from asyncio import sslproto
-import http_proxy
-from wire import Wire
+from forwarder.http import http_proxy
 
 # Bytes of a buffer that Python 3.11 and newer keep for each encrypted connection: their own choice is eight times as large.
 sslproto.SSLProtocol.max_size = 32 << 10

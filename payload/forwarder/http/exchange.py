@@ -1,8 +1,8 @@
 """One request on its way through: its body forward, its answer back, and what is kept to try again."""
 import json, time
-from http1 import UntilEnd, read_response, write_head
-from reframing import reframe
-from wire import Gone
+from forwarder.http.http1 import UntilEnd, read_response, write_head
+from forwarder.http.reframing import reframe
+from forwarder.http.wire import Gone
 
 # A body up to this size can be sent again on another path.
 KEPT = 64 << 10

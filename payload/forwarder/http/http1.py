@@ -1,6 +1,6 @@
 """HTTP/1.1 heads and the framing of bodies (RFC 9112), strictly: what two readers could read differently is refused."""
 import re
-from wire import HEAD_LIMIT
+from forwarder.http.wire import HEAD_LIMIT
 
 TOKEN = re.compile(rb"[!#$%&'*+.^_`|~0-9A-Za-z-]+")
 CONTROL = re.compile(rb"[\x00-\x08\x0a-\x1f\x7f]")

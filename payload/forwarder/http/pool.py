@@ -1,6 +1,6 @@
 """Connections that are kept for the next request."""
 import time
-from wire import Wire
+from forwarder.http.wire import Wire
 
 
 class Pool:

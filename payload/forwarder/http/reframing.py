@@ -7,7 +7,7 @@ from __future__ import annotations
 
 from typing import Any, Callable, NamedTuple
 
-from http1 import Chunked, Request, Response, UntilEnd
+from forwarder.http.http1 import Chunked, Request, Response, UntilEnd
 
 CHUNK_HEADERS = (b"transfer-encoding", b"trailer")
 

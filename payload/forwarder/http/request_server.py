@@ -1,7 +1,7 @@
 """Connections that bring requests: from this host's daemon, from other forwarders, and to the state pages."""
-from exchange import error
-from http1 import Malformed, read_request
-from wire import Gone, Wire
+from forwarder.http.exchange import error
+from forwarder.http.http1 import Malformed, read_request
+from forwarder.http.wire import Gone, Wire
 
 
 class RequestServer:

@@ -7,9 +7,9 @@ import contextlib
 import ssl
 from typing import Any
 
-from dial import Failed
-from websocket import Framing
-from wire import Wire
+from forwarder.http.dial import Failed
+from forwarder.http.websocket import Framing
+from forwarder.http.wire import Wire
 
 # The largest TLS record. Both BIOs get one record at a time, because a BIO never shrinks.
 RECORD = 16 << 10

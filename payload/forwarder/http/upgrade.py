@@ -5,11 +5,11 @@ from __future__ import annotations
 import ssl
 import time
 
-from dial import Failed
-from http1 import Malformed, Request, Response, write_head
-from tls_stream import start_tls
-from websocket import Framing, accept_key, new_key
-from wire import Gone, Wire
+from forwarder.http.dial import Failed
+from forwarder.http.http1 import Malformed, Request, Response, write_head
+from forwarder.http.tls_stream import start_tls
+from forwarder.http.websocket import Framing, accept_key, new_key
+from forwarder.http.wire import Gone, Wire
 
 BARE = b"p2p-tls"
 WEBSOCKET = b"websocket"

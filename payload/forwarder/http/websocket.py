@@ -1,6 +1,6 @@
 """Messages over one connection, framed as WebSocket (RFC 6455): proxies and tunnels' edges let that through."""
 import base64, collections, functools, hashlib, os, struct, time
-from wire import Endless
+from forwarder.http.wire import Endless
 
 GUID = b"258EAFA5-E914-47DA-95CA-C5AB0DC85B11"
 CONTINUATION, BINARY, CLOSE, PING, PONG = 0, 2, 8, 9, 10

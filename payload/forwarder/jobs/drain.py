@@ -1,4 +1,4 @@
-"""Keeps new work away from a drained node. The agent records the drain (host/drain.py)."""
+"""Keeps new work away from a drained node. The agent records the drain (agent/phases/drain.py)."""
 
 from __future__ import annotations
 
@@ -8,8 +8,8 @@ import os
 from typing import Container
 from urllib.parse import parse_qs
 
-from exchange import Exchange
-from http1 import Chunked, Request, Response, write_head
+from forwarder.http.exchange import Exchange
+from forwarder.http.http1 import Chunked, Request, Response, write_head
 
 # Routes that run a job on the node that gets the request. Routes with which a leader hands work to
 # others (/work/add, /training/start, /tournament/start) are not among them.

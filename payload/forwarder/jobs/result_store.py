@@ -9,8 +9,8 @@ import os
 import time
 from typing import NamedTuple
 
-from events import write_whole
-from leader_record import read_json
+from forwarder.events import write_whole
+from forwarder.leader.leader_record import read_json
 
 # The training loop deletes candidates after seven days.
 MAX_AGE_SECONDS = 7 * 86400

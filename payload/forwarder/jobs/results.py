@@ -11,14 +11,14 @@ import os
 import time
 from typing import Any, Callable
 
-import leader_record
-import own_request
-from daemon_token import HEADERS
-from drain import JSON, send_whole
-from exchange import Exchange
-from own_request import Answer, NoAnswer
-from request_server import RequestServer
-from result_store import MAX_TEXT, UNSENT, Result, ResultStore, read_report
+from forwarder.auth.daemon_token import HEADERS
+from forwarder.http.exchange import Exchange
+from forwarder.http.request_server import RequestServer
+from forwarder.jobs.drain import JSON, send_whole
+from forwarder.jobs.result_store import MAX_TEXT, UNSENT, Result, ResultStore, read_report
+from forwarder.leader import leader_record
+from forwarder.routing import own_request
+from forwarder.routing.own_request import Answer, NoAnswer
 
 COMPLETE = b"/work/complete"
 MAX_REPORT_BYTES = 1 << 20

@@ -7,8 +7,8 @@ from __future__ import annotations
 
 import json
 
-from http1 import Request, Response
-from roles import normalize
+from forwarder.auth.roles import normalize
+from forwarder.http.http1 import Request, Response
 
 CLAIMS = (b"/work/claim", b"/work/peer_claim", b"/work_queue/claim")
 REDIRECTING = (b"location", b"uri")

@@ -7,7 +7,7 @@ import ssl
 import subprocess
 import tempfile
 
-from guests import Guest, dns_name
+from forwarder.auth.guests import Guest, dns_name
 
 SECONDS = 30
 # `openssl ca` and not `x509`, which starts a certificate's life now: a node whose clock is behind

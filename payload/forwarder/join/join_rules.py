@@ -8,7 +8,7 @@ import re
 import time
 from typing import Any, Mapping, NamedTuple
 
-import guests
+from forwarder.auth import guests
 
 # As in components/rentals/startKey.ts: provider, generation, last day, and the HMAC of these.
 START_KEY = re.compile(r"(([a-z]{1,16})-([0-9]{1,6})-([0-9]{8})):([0-9a-f]{64})")

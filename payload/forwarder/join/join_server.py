@@ -16,15 +16,14 @@ import time
 import zlib
 from typing import Any, Awaitable, Callable
 
-import join_issuer
-import join_rules
-import settings as files
-from exchange import error, reply
-from guests import Guest
-from http1 import Malformed, Request, read_request
-from join_rules import JoinRefusedError, Policy
-from rate import Rate
-from wire import Wire
+from forwarder.auth.guests import Guest
+from forwarder.config import settings as files
+from forwarder.http.exchange import error, reply
+from forwarder.http.http1 import Malformed, Request, read_request
+from forwarder.http.rate import Rate
+from forwarder.http.wire import Wire
+from forwarder.join import join_issuer, join_rules
+from forwarder.join.join_rules import JoinRefusedError, Policy
 
 JOIN = b"/.p2p/join"
 # Each needs an openssl process and a few megabytes.

@@ -3,8 +3,8 @@ What a machine gets that comes with a start key and nothing else: all that makes
 an edge on the way can neither read nor change it.
 """
 import hashlib, hmac, json, os, re, time, zlib
-from direct_certificates import END
-from identity import Refused
+from forwarder.auth.signed.direct_certificates import END
+from forwarder.auth.signed.identity import Refused
 
 START, HEADER = b"/.p2p/start", b"x-p2p-start"
 # Name of the key (whose machines, generation, last day), a number used once, and the proof.

@@ -14,7 +14,7 @@ import shutil
 import sys
 import time
 
-import leader_record
+from forwarder.leader import leader_record
 
 PREFERRED_LEADER = re.compile(r"""^(preferred_leader:)[ \t]+["']?[\w.-]+["']?""", re.MULTILINE)
 LOCK_ATTEMPTS = 20

@@ -10,9 +10,9 @@ import signal
 import time
 from typing import Protocol
 
-import leader_record
-from events import write_whole
-from leader_record import Assignment, Record
+from forwarder.events import write_whole
+from forwarder.leader import leader_record
+from forwarder.leader.leader_record import Assignment, Record
 
 # The daemon may work on for minutes after SIGTERM. Its supervisors wait equally long.
 STOP_SECONDS = 20.0

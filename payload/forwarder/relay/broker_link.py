@@ -1,10 +1,10 @@
 """This host's connection to a broker: a program of its own that passes frames on. What all kinds have in common."""
 import asyncio, time
-from dial import Failed
-from reconnecting import ReconnectingLink
-from settings import Way
-from stream import EVERY, RESET, pack, unpack
-from wire import Endless, Wire
+from forwarder.config.settings import Way
+from forwarder.http.dial import Failed
+from forwarder.http.wire import Endless, Wire
+from forwarder.relay.reconnecting import ReconnectingLink
+from forwarder.relay.stream import EVERY, RESET, pack, unpack
 
 
 class BrokerLink(ReconnectingLink):

@@ -2,7 +2,7 @@
 import json
 from collections import namedtuple
 from urllib.parse import unquote, urlsplit
-from values import Mistake
+from forwarder.config.values import Mistake
 
 # Scheme → kind, whether it is encrypted, and its port.
 SCHEMES = {

@@ -1,7 +1,7 @@
 """All streams of this host over one relay. What a relay is like is its link's business."""
 import asyncio, collections, os
-from dial import Failed
-from stream import CREDIT, EVERY, OPEN, OPENED, RESET, Stream, pack, text, unpack
+from forwarder.http.dial import Failed
+from forwarder.relay.stream import CREDIT, EVERY, OPEN, OPENED, RESET, Stream, pack, text, unpack
 
 # Seconds in which a relay has refused all that was sent to a node that is not there.
 REFUSAL = 1.0

@@ -12,7 +12,7 @@ import os
 import sys
 from typing import Any, Sequence
 
-from dial import Failed
+from forwarder.http.dial import Failed
 
 # redis imports these if it finds them. They may be among the daemon's packages, in any version.
 OPTIONAL = ("hiredis", "cryptography", "jwt")

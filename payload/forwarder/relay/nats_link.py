@@ -1,9 +1,9 @@
 """This host's connection to a NATS server. A node's mailbox is a subject, on which the sender's name stands behind its own."""
 import json
-import libraries
-from broker_link import BrokerLink
-from dial import Failed
-from nats_reader import Reader
+from forwarder.http.dial import Failed
+from forwarder.relay import libraries
+from forwarder.relay.broker_link import BrokerLink
+from forwarder.relay.nats_reader import Reader
 
 MODULES = ("errors", "protocol.command", "protocol.parser")
 MAILBOX, INBOX = "p2p", "_INBOX"

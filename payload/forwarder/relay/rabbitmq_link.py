@@ -9,11 +9,11 @@ from __future__ import annotations
 import functools
 from typing import Any
 
-import libraries
-from broker_link import BrokerLink
-from brokers import Broker
-from dial import Failed
-from stream import unpack
+from forwarder.http.dial import Failed
+from forwarder.relay import libraries
+from forwarder.relay.broker_link import BrokerLink
+from forwarder.relay.brokers import Broker
+from forwarder.relay.stream import unpack
 
 CHANNEL = 1
 # Bytes of a frame with its head and end, unless the server allows less; bytes of those two.

@@ -1,7 +1,7 @@
 """A connection to a relay that is made again for as long as it is wanted. What a relay is like is its link's business."""
 import asyncio, time
-from carrier import Carrier
-from dial import Failed
+from forwarder.http.dial import Failed
+from forwarder.relay.carrier import Carrier
 
 # Seconds between two attempts: the first, and the longest.
 SOON, LATE = 0.25, 5.0

@@ -5,7 +5,7 @@ from __future__ import annotations
 import types
 from typing import Any, Generator
 
-from dial import Failed
+from forwarder.http.dial import Failed
 
 MODULES = ("_parsers", "connection", "exceptions")
 # Bytes of one reply, and of one of its lines.

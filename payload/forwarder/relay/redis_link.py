@@ -10,12 +10,12 @@ nothing, and a receiver that notices a gap in the numbers asks for the missing f
 """
 from __future__ import annotations
 import asyncio, collections, re, time
-import libraries
-from broker_link import BrokerLink
-from dial import Failed
-from redis_codec import MODULES, Codec
-from resumption import MAX_RETAINED, Inbox, Outbox, Position, Refusal
-from stream import EVERY, unpack
+from forwarder.http.dial import Failed
+from forwarder.relay import libraries
+from forwarder.relay.broker_link import BrokerLink
+from forwarder.relay.redis_codec import MODULES, Codec
+from forwarder.relay.resumption import MAX_RETAINED, Inbox, Outbox, Position, Refusal
+from forwarder.relay.stream import EVERY, unpack
 
 MAILBOX, EVERYBODY = b"p2p:", b"all"
 # Tags in a channel's name: a frame; an acknowledgement; a request to send again; "I have reconnected and kept my streams".

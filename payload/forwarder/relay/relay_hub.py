@@ -1,11 +1,11 @@
 """The relay that a forwarder is for others: nodes keep a connection here, and frames pass between them."""
 import time
-from exchange import error
-from http1 import write_head
-from identity import answer_line
-from rate import Rate
-from stream import DATA, EVERY, OPEN, RESET, pack, unpack
-from websocket import Channel, accept_key
+from forwarder.auth.signed.identity import answer_line
+from forwarder.http.exchange import error
+from forwarder.http.http1 import write_head
+from forwarder.http.rate import Rate
+from forwarder.http.websocket import Channel, accept_key
+from forwarder.relay.stream import DATA, EVERY, OPEN, RESET, pack, unpack
 
 # Where a node's connection to its mailbox begins.
 MAILBOX = b"/.p2p/mailbox"

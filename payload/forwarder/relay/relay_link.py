@@ -1,14 +1,14 @@
 """This host's connection to a relay: another node's forwarder, or its own."""
 import asyncio
-from carrier import Carrier
-from dial import Failed
-from http1 import read_response
-from ping import ask
-from question import Question
-from reconnecting import ReconnectingLink
-from relay_hub import MAILBOX, address
-from websocket import Channel, accept_key, new_key
-from wire import Gone
+from forwarder.auth.signed.question import Question
+from forwarder.http.dial import Failed
+from forwarder.http.http1 import read_response
+from forwarder.http.websocket import Channel, accept_key, new_key
+from forwarder.http.wire import Gone
+from forwarder.relay.carrier import Carrier
+from forwarder.relay.reconnecting import ReconnectingLink
+from forwarder.relay.relay_hub import MAILBOX, address
+from forwarder.routing.ping import ask
 
 
 class NodeLink(ReconnectingLink):

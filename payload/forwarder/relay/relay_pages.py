@@ -1,9 +1,9 @@
 """What a relay answers to people and checks: who is registered, and a request passed on to one of them."""
 import json, time
-from exchange import reply
-from identity import answer_line
-from rate import Rate
-from values import NAME
+from forwarder.auth.signed.identity import answer_line
+from forwarder.config.values import NAME
+from forwarder.http.exchange import reply
+from forwarder.http.rate import Rate
 
 REGISTER, FORWARD = b"/.p2p/register", b"/.p2p/forward/"
 # Bytes of a body that is passed on, and of one that registers a node.

@@ -1,11 +1,11 @@
 """All relays that this host is connected to: its own mailboxes, and those over which it reaches others."""
 import asyncio, time
-from connection_limit import LATE
-from dial import Failed
-from nats_link import NatsLink
-from rabbitmq_link import RabbitLink
-from redis_link import RedisLink
-from relay_link import NodeLink, OwnLink
+from forwarder.http.connection_limit import LATE
+from forwarder.http.dial import Failed
+from forwarder.relay.nats_link import NatsLink
+from forwarder.relay.rabbitmq_link import RabbitLink
+from forwarder.relay.redis_link import RedisLink
+from forwarder.relay.relay_link import NodeLink, OwnLink
 
 BROKERS = {"nats": NatsLink, "redis": RedisLink, "rabbitmq": RabbitLink}
 

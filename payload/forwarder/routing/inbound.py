@@ -1,22 +1,24 @@
 """The other paths' side: lets in who can prove to be of the fleet, and goes to the daemon in that node's name."""
 import json, os, time
-import encryption, roles, start_bundle
-import installed_folder
-from admission import allows_signatures, role_by_name
-from daemon_token import HEADERS
-from dial import Failed, from_address
-from exchange import Exchange, reply
-from http1 import Malformed, write_head
-from identity import NODES, PING, Identity, Refused, answer_line, certified
-from join_server import JoinServer, is_join
-from mutual_tls import MTLS, Acceptor, is_carried
-from token_check import settle
-from pool import Pool
-from relay_hub import MAILBOX
-from request_server import RequestServer
-from settings import loopback
-from transfer_server import TRANSFERS, TransferServer
-from wire import Gone, Wire
+from forwarder import installed_folder
+from forwarder.auth import roles
+from forwarder.auth.admission import allows_signatures, role_by_name
+from forwarder.auth.daemon_token import HEADERS
+from forwarder.auth.mutual_tls import MTLS, Acceptor, is_carried
+from forwarder.auth.signed import encryption
+from forwarder.auth.signed.identity import NODES, PING, Identity, Refused, answer_line, certified
+from forwarder.auth.token_check import settle
+from forwarder.config.settings import loopback
+from forwarder.http.dial import Failed, from_address
+from forwarder.http.exchange import Exchange, reply
+from forwarder.http.http1 import Malformed, write_head
+from forwarder.http.pool import Pool
+from forwarder.http.request_server import RequestServer
+from forwarder.http.wire import Gone, Wire
+from forwarder.join import start_bundle
+from forwarder.join.join_server import JoinServer, is_join
+from forwarder.relay.relay_hub import MAILBOX
+from forwarder.transfers.transfer_server import TRANSFERS, TransferServer
 
 STATUS = {"receiver": 421}
 # An edge's own headers would make the daemon record the edge, or reveal the client's address to it.

@@ -1,16 +1,16 @@
 """This host's side: takes the daemon's connection for a node and carries it over the best path."""
 import asyncio, time
-import worker_answers
-from admission import role_by_name
-from daemon_token import HEADERS
-from dial import Failed
-from drain import JSON, answer_no_work, pass_without_jobs, read_heartbeat_answer, send_whole
-from exchange import Exchange, error
-from http1 import Malformed, Response, write_head
-from peer import MOST_VOTERS, SUSPICIOUS
-from question import Proof
-from request_server import RequestServer
-from wire import Gone
+from forwarder.auth.admission import role_by_name
+from forwarder.auth.daemon_token import HEADERS
+from forwarder.auth.signed.question import Proof
+from forwarder.http.dial import Failed
+from forwarder.http.exchange import Exchange, error
+from forwarder.http.http1 import Malformed, Response, write_head
+from forwarder.http.request_server import RequestServer
+from forwarder.http.wire import Gone
+from forwarder.jobs import worker_answers
+from forwarder.jobs.drain import JSON, answer_no_work, pass_without_jobs, read_heartbeat_answer, send_whole
+from forwarder.routing.peer import MOST_VOTERS, SUSPICIOUS
 
 # Faults with which the other daemon has not been touched, and that a second signature may correct.
 CLOCK = ("clock", "replay")

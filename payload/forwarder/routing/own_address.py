@@ -4,12 +4,12 @@ from __future__ import annotations
 
 from typing import Any
 
-from admission import role_by_name
-from exchange import Exchange
-from http1 import Request
-from identity import certified
-from request_server import RequestServer
-from wire import Wire
+from forwarder.auth.admission import role_by_name
+from forwarder.auth.signed.identity import certified
+from forwarder.http.exchange import Exchange
+from forwarder.http.http1 import Request
+from forwarder.http.request_server import RequestServer
+from forwarder.http.wire import Wire
 
 
 class OwnAddress(RequestServer):

@@ -7,8 +7,8 @@ import json
 import socket
 from typing import Any, NamedTuple, Sequence
 
-from http1 import read_response, write_head
-from request_server import RequestServer
+from forwarder.http.http1 import read_response, write_head
+from forwarder.http.request_server import RequestServer
 
 MAX_ANSWER_BYTES = 16 << 20
 

@@ -7,7 +7,7 @@ import time
 from typing import Any
 from urllib.parse import parse_qs
 
-from ping import Prober
+from forwarder.routing.ping import Prober
 
 PARALLEL_PINGS = 64
 # The report is part of a host's facts, which have to fit into one line of 60 KB.

@@ -1,13 +1,13 @@
 """Another node as this host sees it: its paths, their connections, and what is known about each."""
 import asyncio, time
 from typing import Any
-import mutual_tls
-from admission import role_by_name
-from choice import Choice
-from encryption import connect
-from identity import ANYBODY
-from identity_settings import VOTER
-from pool import Pool
+from forwarder.auth import mutual_tls
+from forwarder.auth.admission import role_by_name
+from forwarder.auth.signed.encryption import connect
+from forwarder.auth.signed.identity import ANYBODY
+from forwarder.config.identity_settings import VOTER
+from forwarder.http.pool import Pool
+from forwarder.routing.choice import Choice
 
 # At the entry another voter may answer each time; beyond that the daemon tries again.
 MOST_VOTERS = 16

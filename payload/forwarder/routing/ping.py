@@ -1,12 +1,12 @@
 """Requests of the forwarder's own: is the path open, is it the right node, does its daemon live."""
 import asyncio, json, random, time
-import installed_folder
-from dial import Failed
-from exchange import final_response
-from identity import PING
-from peer import MOST_VOTERS
-from question import Again, Question
-from wire import Gone
+from forwarder import installed_folder
+from forwarder.auth.signed.identity import PING
+from forwarder.auth.signed.question import Again, Question
+from forwarder.http.dial import Failed
+from forwarder.http.exchange import final_response
+from forwarder.http.wire import Gone
+from forwarder.routing.peer import MOST_VOTERS
 
 LARGEST = 4 << 20
 # After so many misses in a row a path is looked at less often.

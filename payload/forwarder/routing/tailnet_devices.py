@@ -1,7 +1,7 @@
 """Where the fleet's devices are in the tailnet: this host's own tailscaled knows first, and is only read."""
 import asyncio, ipaddress, json, os
-from http1 import Chunked, read_response, write_head
-from wire import Wire
+from forwarder.http.http1 import Chunked, read_response, write_head
+from forwarder.http.wire import Wire
 
 SOCKETS = ("/run/tailscale/tailscaled.sock", "/var/run/tailscale/tailscaled.sock", "/var/run/tailscaled.socket")
 SECONDS = 3

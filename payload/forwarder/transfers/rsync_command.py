@@ -12,7 +12,7 @@ import sys
 from typing import NamedTuple
 from urllib.parse import unquote
 
-from rsync_links import leads_inside
+from forwarder.transfers.rsync_links import leads_inside
 
 SYSTEM_PATH = "/usr/local/sbin:/usr/local/bin:/opt/homebrew/bin:/usr/sbin:/usr/bin:/sbin:/bin"
 # Without those that follow links (L, k, K), read further files (C), or move the arguments into

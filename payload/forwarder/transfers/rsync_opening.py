@@ -7,7 +7,7 @@ it in an error message. Only include and exclude patterns pass.
 
 from __future__ import annotations
 
-from rsync_command import Denied
+from forwarder.transfers.rsync_command import Denied
 
 MAX_OPENING = 64 << 10
 # From this protocol version on, the sender announces flags, and the client sends frames.

@@ -9,7 +9,7 @@ import stat
 import time
 from typing import NamedTuple
 
-from rsync_command import Access, Denied
+from forwarder.transfers.rsync_command import Access, Denied
 
 SQLITE_HEADER = b"SQLite format 3\0"
 # They belong to a database, and are never copied by themselves.

@@ -9,16 +9,22 @@ import re
 import time
 from typing import Any
 
-import leader_record
-from exchange import Exchange, reply
-from http1 import write_head
-from identity import answer_line
-from relay_pages import Unanswered
-from rsync_command import Denied, Sender, copy_sender_for, read_access, sender_for
-from transfer_listing import listing
-from transfer_session import Session
-from transfer_turns import Turns
-from wire import Gone, Wire
+from forwarder.auth.signed.identity import answer_line
+from forwarder.http.exchange import Exchange, reply
+from forwarder.http.http1 import write_head
+from forwarder.http.wire import Gone, Wire
+from forwarder.leader import leader_record
+from forwarder.relay.relay_pages import Unanswered
+from forwarder.transfers.rsync_command import (
+    Denied,
+    Sender,
+    copy_sender_for,
+    read_access,
+    sender_for,
+)
+from forwarder.transfers.transfer_listing import listing
+from forwarder.transfers.transfer_session import Session
+from forwarder.transfers.transfer_turns import Turns
 
 TRANSFERS = b"/.p2p/transfers/"
 LIST = TRANSFERS + b"list"

@@ -11,8 +11,8 @@ import tempfile
 import time
 from typing import Callable, cast
 
-from rsync_command import Denied, Sender
-from rsync_opening import SENDER_BYTES, checked_length
+from forwarder.transfers.rsync_command import Denied, Sender
+from forwarder.transfers.rsync_opening import SENDER_BYTES, checked_length
 
 MAX_ERROR_TEXT = 2000
 

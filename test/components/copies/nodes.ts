@@ -136,9 +136,10 @@ export class Node {
 
   /** As a probe reads it. */
   fact(): CopiesFact | undefined {
-    const program = `import json, sys; sys.path.insert(0, sys.argv[1]); import copy_status
+    const program = `import json, sys; sys.path.insert(0, sys.argv[1])
+from agent.facts import copy_status
 print(json.dumps(copy_status.fact(sys.argv[2])))`;
-    const copies: unknown = JSON.parse(python(program, join(PAYLOAD, "host"), this.folder));
+    const copies: unknown = JSON.parse(python(program, PAYLOAD, this.folder));
     return transfersFact.parse({ ...NO_TRANSFERS, copies }).copies;
   }
 

@@ -393,7 +393,7 @@ if (obstacle !== null) {
     });
 
     it("reverts a change unless the controller reconnects", () => {
-      const agent = `import sys; sys.path.insert(0, "${agentDir()}"); import deadman`;
+      const agent = `import sys; sys.path.insert(0, "${agentDir()}"); from agent.services import deadman`;
       const arm = (name: string, seconds: number) =>
         box.sh(
           `python3 -Bc '${agent}; deadman.arm("${name}", "touch /tmp/undone-${name}", ${seconds})'`,

@@ -5,41 +5,33 @@ import { join } from "node:path";
 import { PROVIDERS } from "../../../hosts/providers";
 import { shortDigest } from "../../../components/host/digest";
 import { THIS_VERSION } from "../../../components/fleet/version";
-import { MODULES, packAgent } from "../../../components/host/agent";
+import { packAgent } from "../../../components/host/agent";
 import * as names from "../../../components/host/names";
+import { IMPORT_HOOK, packPython } from "../../../components/host/packPython";
 import { phaseText, stageScript, probeScript } from "../../../components/host/remoteText";
 import { factsRequest } from "../../../components/host/compare";
 import { renderAbsent } from "../../../components/host/render";
 import { elevated, startFile } from "../../../components/host/shell";
-import { readSource } from "../../../components/host/sources";
+import { listPythonFiles, readSource } from "../../../components/host/sources";
 
 describe("the agent's modules", () => {
   it("pass their own tests", () => {
     const done = spawnSync("python3", ["-m", "unittest", "discover", "-s", "."], {
-      cwd: join(__dirname, "..", "..", "payload", "python"),
+      cwd: join(__dirname, "..", "..", "payload", "agent"),
       encoding: "utf8",
     });
     expect(done.stderr).toMatch(/\nOK\n$/);
     expect(done.status).toBe(0);
   }, 120_000);
 
-  it("import only modules that are loaded before them", () => {
-    const late = MODULES.flatMap((name, index) => {
-      const imported = [
-        ...readSource(`payload/host/${name}.py`).matchAll(
-          /^(?:import|from) (.+?)(?: import .*)?$/gm,
-        ),
-      ];
-      return imported
-        .flatMap((match) => (match[1] ?? "").split(", "))
-        .filter((other) => MODULES.indexOf(other as (typeof MODULES)[number]) >= index)
-        .map((other) => `${name} imports ${other}`);
-    });
-    expect(late).toEqual([]);
+  it("are all packed", () => {
+    const packed = packPython("agent.boot").map(([path]) => path);
+    const all = listPythonFiles("payload/agent").map((path) => `agent/${path}`);
+    expect(packed).toEqual([...all, IMPORT_HOOK]);
   });
 
   it("use the same paths as the renderer", () => {
-    const paths = readSource("payload/host/paths.py");
+    const paths = readSource("payload/agent/paths.py");
     expect(paths).toContain(`BASE = "${names.BASE}"\n`);
     expect(paths).toContain(`LOG_DIR = "${names.LOG_DIR}"\n`);
     expect(paths).toContain(`SERVICE = "${names.SERVICE}"\n`);
@@ -50,16 +42,16 @@ describe("the agent's modules", () => {
     const scripts = rented.map(({ startScript }) => startScript);
     const volumes = [...new Set(rented.flatMap((container) => container.volumes))];
     const list = (words: readonly string[]) => `[${words.map((word) => `"${word}"`).join(", ")}]`;
-    expect(readSource("payload/host/paths.py")).toContain(`START_SCRIPTS = ${list(scripts)}\n`);
-    expect(readSource("payload/host/volume.py")).toContain(`PLACES = ${list(volumes)}\n`);
+    expect(readSource("payload/agent/paths.py")).toContain(`START_SCRIPTS = ${list(scripts)}\n`);
+    expect(readSource("payload/agent/system/volume.py")).toContain(`PLACES = ${list(volumes)}\n`);
   });
 });
 
 describe("D remote commands", () => {
   it("identify the agent by the digest of its modules", () => {
-    const modules = MODULES.map((name) => [
-      name,
-      readSource(`payload/host/${name}.py`).replace(
+    const modules = packPython("agent.boot").map(([path]) => [
+      path,
+      readSource(`payload/${path}`).replace(
         '{"version": "0", "format": 0}',
         JSON.stringify(THIS_VERSION),
       ),

@@ -107,8 +107,9 @@ export class BoxAgent {
   /** Calls one of the agent's functions. @returns its error; empty if it succeeds */
   call(module: string, call: string): string {
     this.stage();
-    const script = `import ${module}, journal
-try: ${module}.${call}; print("\\nerror:")
+    const script = `import agent.${module}
+from agent import journal
+try: agent.${module}.${call}; print("\\nerror:")
 except journal.Failed as error: print("\\nerror:%s" % error)`;
     const output = this.box.sh(`cd ${agentDir()}; python3 -B -`, script);
     return output.slice(output.lastIndexOf("\nerror:") + 7).trim();

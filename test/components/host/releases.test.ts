@@ -131,7 +131,9 @@ const obstacle = Box.obstacle();
   function makeOld(): void {
     box.sh(`git -C ${CHECKOUT} for-each-ref --format='delete %(refname)' | git -C ${CHECKOUT} update-ref --stdin
 rm -f ${BASE}/venv/p2p-fleet.id; cd ${agentDir()}; python3 -B - <<'END'
-import files, launcher, state
+from agent import state
+from agent.release import launcher
+from agent.system import files
 files.write("${BASE}/current/run", launcher.FORMAT_2.encode(), 0o755)
 state.save({key: value for key, value in state.load().items() if key in state.EMPTY or key == "venv"})
 END`);

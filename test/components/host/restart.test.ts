@@ -36,10 +36,11 @@ describe("startDigest", () => {
   it("is also what the agent computes", () => {
     const releases = [earlier(), earlier({ NAME: "é" }), wanted.release];
     const program =
-      "import private, files, json, release, sys\n" +
+      "import private, json, sys\n" +
+      "from agent.release import release\nfrom agent.system import files\n" +
       "print(*[files.digest_of(release.start_of(one)) for one in json.load(sys.stdin)])";
     const { stdout, stderr } = spawnSync("python3", ["-c", program], {
-      cwd: join(__dirname, "..", "..", "payload", "python"),
+      cwd: join(__dirname, "..", "..", "payload", "agent"),
       input: JSON.stringify(releases),
       encoding: "utf8",
     });

@@ -148,7 +148,8 @@ const plan = planOf({
     });
 
     it("gives apt the mirror's login", () => {
-      const script = `import json, sys, logins, packages, shell
+      const script = `import json, sys
+from agent.system import logins, packages, shell
 logins.use(json.load(sys.stdin))
 shell.run(["apt-get", *packages.apt_options("http://127.0.0.1:8000/debian"), "update"])
 logins.forget()`;

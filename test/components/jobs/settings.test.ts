@@ -176,6 +176,6 @@ describe("p2p:secretEnv", () => {
     if (!first || !second) throw new Error("no releases");
     expect(startDigest(first.release)).not.toBe(startDigest(second.release));
     expect(JSON.stringify(briefOf(first))).not.toContain("planted");
-    expect(readSource("payload/host/paths.py")).toContain(`SECRET_ENV = "${SECRET_ENV}"\n`);
+    expect(readSource("payload/agent/paths.py")).toContain(`SECRET_ENV = "${SECRET_ENV}"\n`);
   });
 });

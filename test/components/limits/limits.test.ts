@@ -105,7 +105,7 @@ describe("the out-of-memory killer", () => {
       true,
       false,
     ]);
-    const agent = readSource("payload/host/oom.py");
+    const agent = readSource("payload/agent/services/oom.py");
     expect(agent).toContain("PROTECTED = -900\n");
     expect(agent).toContain('SERVICES = ("forwarder", "tailscaled")\n');
   });

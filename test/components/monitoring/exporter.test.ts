@@ -5,7 +5,7 @@ import { pathsOf } from "../../../components/paths/health";
 import { exporterProgram } from "../../../components/monitoring/exporter";
 import { type Facts } from "../../../components/host/facts";
 
-const folder = join(__dirname, "python");
+const folder = join(__dirname, "../../payload/exporter");
 
 function python(args: readonly string[], input = "") {
   return spawnSync("python3", args, { cwd: folder, encoding: "utf8", input });
@@ -18,9 +18,9 @@ describe("the exporter's modules", () => {
     expect(done.status).toBe(0);
   });
 
-  it("load as one file, each module after its imports", () => {
+  it("load as one file", () => {
     // Without the last line, which would start to inspect this machine.
-    const program = exporterProgram().replace(/^sys\.modules.*main\(sys\.argv.*$/m, "");
+    const program = exporterProgram().replace(/^main\(sys\.argv.*$/m, "");
     const done = spawnSync("python3", ["-IBc", loadText], { encoding: "utf8", input: program });
     expect([done.stderr, done.stdout]).toEqual(["", "ready\n"]);
   });
@@ -34,7 +34,7 @@ with tempfile.TemporaryDirectory() as folder:
     with open(path, "w") as stream:
         stream.write(sys.stdin.read())
     exec(compile(open(path).read(), path, "exec"), {"__file__": path})
-print("ready" if hasattr(sys.modules["exporter"], "main") else "not loaded")
+print("ready" if hasattr(sys.modules["exporter.exporter"], "main") else "not loaded")
 `;
 
 const PATHS = ["tailscale", "cloudflare", "direct"];

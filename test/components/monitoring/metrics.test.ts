@@ -1,4 +1,5 @@
-import { readdirSync, readFileSync } from "node:fs";
+import { readFileSync } from "node:fs";
+import { listPythonFiles } from "../../../components/host/sources";
 import { MONITOR_METRICS, NODE_METRICS } from "../../../components/monitoring/metrics";
 
 const KNOWN = { ...NODE_METRICS, ...MONITOR_METRICS };
@@ -9,8 +10,7 @@ const matches = (text: string, pattern: RegExp): string[] =>
 // A failure here means: add the metric or label to components/monitoring/metrics.ts, or Prometheus drops it.
 describe("the metrics that Prometheus takes from a node", () => {
   const sources = ["payload/exporter", "payload/forwarder"]
-    .flatMap((folder) => readdirSync(folder).map((name) => `${folder}/${name}`))
-    .filter((path) => path.endsWith(".py"))
+    .flatMap((folder) => listPythonFiles(folder).map((name) => `${folder}/${name}`))
     .map(read)
     .join("\n");
 

@@ -114,12 +114,12 @@ describe("the agent's own drain", () => {
   it("ends when the agent is killed", async () => {
     const program = `import sys, time
 sys.path.insert(0, sys.argv[1])
-import drain
+from agent.phases import drain
 drain.FOLDER = sys.argv[2]
 drain.begin("rollout")
 print(flush=True)
 time.sleep(60)`;
-    const modules = path.join(__dirname, "..", "..", "..", "payload", "host");
+    const modules = path.join(__dirname, "..", "..", "..", "payload");
     const agent = spawn("python3", ["-Bc", program, modules, folderOf(nodes.a)]);
     atTheEnd(() => void agent.kill("SIGKILL"));
     await once(agent.stdout, "data");

@@ -438,11 +438,11 @@ function ofEach<T extends object, K extends keyof T>(all: Readonly<Record<string
 
 /** A copy of the program that never asks for encryption, and passes that question on to its daemon. */
 function withoutEncryption(): string {
-  const folder = temporaryFolder();
+  const folder = path.join(temporaryFolder(), "forwarder");
   fs.cpSync(FORWARDER, folder, { recursive: true });
   const older =
     "ENCRYPT = None\ndef connect(route, make, seconds): return route.dial(make, seconds)\n";
-  fs.appendFileSync(path.join(folder, "encryption.py"), older);
+  fs.appendFileSync(path.join(folder, "auth/signed/encryption.py"), older);
   return folder;
 }
 
@@ -511,7 +511,8 @@ export async function forwarder(options: ForwarderOptions): Promise<Forwarder> {
             "-IBc",
             `import sys, time; real = time.time; ` +
               `time.time = lambda: real() + float(open(${JSON.stringify(file("clock"))}).read()); ` +
-              `sys.path.insert(0, ${JSON.stringify(FORWARDER)}); import main; main.main(sys.argv[1:])`,
+              `sys.path.insert(0, ${JSON.stringify(path.dirname(FORWARDER))}); ` +
+              `from forwarder import main; main.main(sys.argv[1:])`,
           ];
     const limit = options.descriptors === undefined ? "" : `ulimit -n ${options.descriptors}; `;
     const disk = options.fullDisk ? "ulimit -f 0; " : "";

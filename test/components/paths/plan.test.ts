@@ -1,5 +1,3 @@
-import { readdirSync } from "node:fs";
-import { join } from "node:path";
 import { loadInventory } from "../../../hosts/inventory";
 import { type DeployHostPlan, type FleetPlan } from "../../../hosts/plan/types";
 import { renderNodes } from "../../../components/paths/nodes";
@@ -12,10 +10,10 @@ import {
   type PartOptions,
 } from "../../../components/paths/part";
 import { sha256 } from "../../../components/host/digest";
-import { forwarderProgram, FORWARDER_MODULES } from "../../../components/paths/forwarder";
+import { forwarderProgram } from "../../../components/paths/forwarder";
 import { CLUSTER_TOKEN, RELEASE_FILE } from "../../../components/host/names";
 import { renderActivate, renderPrepare, renderSecrets } from "../../../components/host/render";
-import { readSource } from "../../../components/host/sources";
+import { listPythonFiles } from "../../../components/host/sources";
 import { readPaths } from "../fleet/settings/readers";
 import { policyPart } from "../../../components/tailnet/policy";
 import { planTunnels } from "../../../components/tunnels/plan";
@@ -271,26 +269,12 @@ describe("D the files of a host", () => {
     expect(sha256(forwarderProgram())).toBe(staged[0]?.digest);
   });
 
-  it("include a program with all its modules, each after its imports", () => {
-    const files = readdirSync(join(__dirname, "..", "..", "..", "payload", "forwarder"));
-    // The leader's starter shares a module with the forwarder, but is a program of its own.
-    const modules = files.filter(
-      (name) => /^[a-z][a-z0-9_]*\.py$/.test(name) && name !== "leader_start.py",
+  it("include a program with all its modules", () => {
+    // The first runs the folder; the leader's starter is a program of its own.
+    const others = ["__main__.py", "leader/leader_start.py"];
+    const missing = listPythonFiles("payload/forwarder").filter(
+      (path) => !forwarderProgram().includes(`\n# ["forwarder/${path}",`),
     );
-    expect(FORWARDER_MODULES.map((name) => `${name}.py`).sort()).toEqual(modules.sort());
-    const late = FORWARDER_MODULES.flatMap((name, index) =>
-      [
-        ...readSource(`payload/forwarder/${name}.py`).matchAll(
-          /^\s*(?:import|from) (.+?)(?: import .*)?$/gm,
-        ),
-      ]
-        .flatMap((match) => (match[1] ?? "").split(", ").map((word) => word.split(" ")[0] ?? ""))
-        .filter(
-          (other) =>
-            FORWARDER_MODULES.indexOf(other as (typeof FORWARDER_MODULES)[number]) >= index,
-        )
-        .map((other) => `${name} imports ${other}`),
-    );
-    expect(late).toEqual([]);
+    expect(missing).toEqual(others);
   });
 });

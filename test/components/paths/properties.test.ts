@@ -4,7 +4,7 @@ import { ensureVirtualEnv } from "../../lint/tools";
 
 // Seeded property tests of the parsers that read from the network. SEED and CASES choose others.
 
-const FOLDER = join(__dirname, "properties");
+const FOLDER = join(__dirname, "../../payload/forwarder/properties");
 
 it.each(["http", "websocket", "streams"])("the properties of the %s parser hold", (name) => {
   const bin = ensureVirtualEnv("parser-references", join(FOLDER, "requirements.txt"));

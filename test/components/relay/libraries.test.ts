@@ -28,7 +28,7 @@ for (const [name, python] of [
     `reads within bounds on ${name}${python ? "" : " (not here)"}`,
     async () => {
       const env = { ...process.env, WHEELS: (await wheelsOf(Object.keys(LIBRARIES))).join(":") };
-      const checks = join(__dirname, "library_checks.py");
+      const checks = join(__dirname, "../../payload/forwarder/library_checks.py");
       const done = spawnSync(python ?? "", ["-B", checks], { env, encoding: "utf8" });
       expect(done.stderr).toMatch(/\nOK\n$/);
     },

@@ -80,7 +80,7 @@ describe.each<Kind>(["nats", "redis", "rabbitmq"])("%s servers of the stack", (k
   const attemptAs = async (node: string, relay: string, ...words: string[]): Promise<string> => {
     const certificate = join(temporaryFolder(), "certificate.pem");
     writeFileSync(certificate, (await certificateOf(SECRET, "r1")).certificate);
-    const script = join(__dirname, "say.py");
+    const script = join(__dirname, "../../payload/forwarder/say.py");
     const login = [node, passwordAt(SECRET, relay, node)];
     const place = [kind, String(servers[0]?.port), certificate];
     const env = { ...process.env, PYTHONPATH: (await wheelsOf([kind])).join(":") };

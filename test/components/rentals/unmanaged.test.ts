@@ -74,12 +74,13 @@ it("finds nodes that a host's list does not have, with the address of their devi
   const program = `
 import json, sys
 sys.path.insert(0, sys.argv[1])
-import tailnet, unmanaged
+from agent.facts import unmanaged
+from agent.network import tailnet
 unmanaged.BASE = sys.argv[2]
 tailnet.ask = lambda *words: {"Peer": {"key": {"HostName": "Vast-2", "TailscaleIPs": ["100.64.0.2"]}}}
 print(json.dumps(unmanaged.find(["vast-1", "vast-2", "vast-3"])))`;
-  const agent = join(__dirname, "..", "..", "..", "payload", "host");
-  const printed = execFileSync("python3", ["-IBc", program, agent, folder], { encoding: "utf8" });
+  const payload = join(__dirname, "..", "..", "..", "payload");
+  const printed = execFileSync("python3", ["-IBc", program, payload, folder], { encoding: "utf8" });
   rmSync(folder, { recursive: true });
   expect(JSON.parse(printed)).toEqual([
     { name: "vast-2", address: "100.64.0.2" },

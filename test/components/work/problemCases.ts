@@ -182,8 +182,9 @@ export const PROBLEM_CASES: Readonly<Record<string, Case>> = {
 /** The probe's summary and the exporter's page for each list of jobs, from the code that runs on hosts. */
 const SUMMARIZE = `
 import json, sys, time
-sys.path[:0] = ["payload/host", "payload/exporter"]
-import exposition, job_queue, queue_watch
+sys.path.insert(0, "payload")
+from agent.facts import job_queue
+from exporter import exposition, queue_watch
 def read(jobs):
     def ask(address, port, path):
         if jobs is None:

@@ -57,7 +57,7 @@ describe("the leader's lease", () => {
   it.each([
     // Left by a daemon that used the tailnet before forwarders were enabled: nothing listens there any more.
     ["127.23.4.77", { granted: false, acks: 1 }],
-    // Created by the launcher (test/payload/python/test_environment.py).
+    // Created by the launcher (test/payload/agent/test_environment.py).
     [null, { granted: true, acks: 2 }],
   ])(
     "is requested at %s if the daemon's notes say so, whatever is in cluster.yaml",
@@ -99,8 +99,8 @@ it("gives no work to a node that was not in its hosts file at its start, and the
   );
   const before = refusals().length;
   await eventually(() => refusals().length > before + 1 || undefined);
-  const agent = join(__dirname, "..", "..", "..", "payload", "host");
-  const ask = `import sys; sys.path.insert(0, sys.argv[1]); import work; print(work.refused(sys.argv[2], 0))`;
+  const agent = join(__dirname, "..", "..", "..", "payload");
+  const ask = `import sys; sys.path.insert(0, sys.argv[1]); from agent.facts import work; print(work.refused(sys.argv[2], 0))`;
   const { stdout } = spawnSync("python3", ["-Bc", ask, agent, dir], { encoding: "utf8" });
   expect(stdout).toBe("['c']\n");
 });

@@ -3,11 +3,11 @@ import os
 import sys
 import tempfile
 
-HOST = os.path.join(os.path.dirname(os.path.abspath(__file__)), "..", "..", "..", "payload", "host")
+PAYLOAD = os.path.join(os.path.dirname(os.path.abspath(__file__)), "..", "..", "..", "payload")
 sys.dont_write_bytecode = True
-sys.path.insert(0, os.path.abspath(HOST))
+sys.path.insert(0, os.path.abspath(PAYLOAD))
 
-import paths  # noqa: E402
+from agent import paths  # noqa: E402
 
 ROOT = tempfile.mkdtemp(prefix="p2p-agent-test-")
 for name, value in list(vars(paths).items()):

@@ -14,25 +14,15 @@ import unittest.mock
 import private
 from private import ROOT
 
-import competitors
-import contents
-import deadman
-import facts
-import files
-import health
-import host_keys
-import journal
-import ports
-import release
-import secrets_files
-import service_own
-import service_systemd
-import services
-import shell
-import state
-import tools
-import venv
-import work
+from agent import journal, state
+from agent.facts import facts, work
+from agent.network import ports
+from agent.phases import secrets_files
+from agent.python import venv
+from agent.release import health, release
+from agent.services import deadman, service_own, service_systemd, services
+from agent.system import contents, files, host_keys, shell, tools
+from agent.takeover import competitors
 
 ME = pwd.getpwuid(os.geteuid()).pw_name
 

@@ -11,15 +11,12 @@ from unittest import mock
 from private import ROOT
 
 # isort: split
-import checkout
-import git
-import git_remote
-import inspection
-import runtime_switch
-import source
-import state
-from journal import Failed, Held
-from paths import CURRENT, NEXT_VENV, VENV
+from agent import state
+from agent.journal import Failed, Held
+from agent.paths import CURRENT, NEXT_VENV, VENV
+from agent.python import runtime_switch
+from agent.source import checkout, git, git_remote, source
+from agent.system import inspection
 
 ME = pwd.getpwuid(os.getuid()).pw_name
 OLD = {"a": "1", "same": "s", "gone/x": "x", "was-file": "f", "was-folder/y": "y", "config": "1"}
@@ -65,7 +62,9 @@ class Checkout(unittest.TestCase):
 
     def prepare(self, commit):
         spec = {"path": str(self.top), "owner": ME, "repository": f"file://{self.origin}"}
-        with mock.patch("files.make_dirs", lambda path, *_: os.makedirs(path, exist_ok=True)):
+        with mock.patch(
+            "agent.system.files.make_dirs", lambda path, *_: os.makedirs(path, exist_ok=True)
+        ):
             return source.converge(dict(spec, commit=commit), None)
 
     def texts(self):

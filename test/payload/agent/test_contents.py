@@ -6,10 +6,8 @@ import unittest
 import zlib
 
 from private import ROOT
-import contents
-import files
-import journal
-import state
+from agent import journal, state
+from agent.system import contents, files
 
 PATH = ROOT + "/ai-service/config/cluster.yaml"
 

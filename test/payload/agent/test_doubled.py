@@ -13,7 +13,7 @@ from unittest import mock
 
 from private import ROOT  # isort: skip
 
-import doubled
+from agent.source import doubled
 
 USER = getpass.getuser()
 

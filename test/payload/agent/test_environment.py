@@ -10,14 +10,10 @@ import unittest
 from unittest import mock
 
 from private import ROOT
-import contents
-import files
-import launcher
-import paths
-import readiness
-import release
-import service_own
-import support
+from agent import paths
+from agent.release import launcher, release
+from agent.services import readiness, service_own, support
+from agent.system import contents, files
 
 ME = pwd.getpwuid(os.geteuid()).pw_name
 OWNERS = {"TUNNEL_TOKEN": "t", "TS_AUTHKEY": "k", "http_proxy": "http://192.0.2.1:1", "PYTHONPATH": "/nowhere", "LD_PRELOAD": "", "PATH": "/bin:/usr/bin"}

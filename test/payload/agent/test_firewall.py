@@ -5,10 +5,8 @@ import unittest
 import unittest.mock
 
 from private import ROOT
-import files
-import firewall
-import firewall_rules
-import builtin_peers
+from agent.network import builtin_peers, firewall, firewall_rules
+from agent.system import files
 
 ALL, NONE = "CapEff:\t000001ffffffffff\n", "CapEff:\t00000000a80425fb\n"
 

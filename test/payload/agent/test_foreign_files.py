@@ -10,15 +10,11 @@ from unittest import mock
 from private import ROOT
 
 # isort: split
-import competitors
-import files
-import foreign_files
-import host_keys
-import old_lines
-import service_own
-import start_scripts
-import state
-from journal import Failed
+from agent import state
+from agent.journal import Failed
+from agent.services import service_own, start_scripts
+from agent.system import files, foreign_files, host_keys
+from agent.takeover import competitors, old_lines
 
 BLOCK, KEYS = service_own.BLOCK, host_keys.block("/v")
 

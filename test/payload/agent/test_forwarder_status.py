@@ -8,7 +8,7 @@ import unittest
 import private
 from private import ROOT
 
-import forwarder_status
+from agent.facts import forwarder_status
 
 FOLDER = ROOT + "/opt/ringrift-p2p/paths"
 SUMMARY = {

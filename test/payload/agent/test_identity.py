@@ -6,16 +6,11 @@ import unittest
 from unittest import mock
 
 from private import ROOT
-import absent
-import files
-import host_keys
-import machine
-import paths
-import prepare
-import state
-import support
-import tailnet
-import volume
+from agent import paths, state
+from agent.network import tailnet
+from agent.phases import absent, prepare
+from agent.services import support
+from agent.system import files, host_keys, machine, volume
 
 ME = pwd.getpwuid(os.geteuid()).pw_name
 FIRST, SECOND = {"/etc/machine-id": "a", "uuid": "1"}, {"/etc/machine-id": "b", "uuid": "1"}

@@ -8,11 +8,10 @@ from pathlib import Path
 from unittest import mock
 
 from private import ROOT
-import files
-import imported
-import prepare
-import state
-import venv
+from agent import state
+from agent.phases import prepare
+from agent.python import imported, venv
+from agent.system import files
 
 SPEC = {"interpreter": "/usr/bin/python3", "user": "root", "required": {"pack": "pack"}}
 
@@ -24,7 +23,7 @@ class LastImport(unittest.TestCase):
         (self.site / "pack").mkdir(parents=True)
         for name, text in ("pack/__init__.py", "from . import part"), ("pack/part.py", "a = 1"), ("more.pth", ""):
             (self.site / name).write_text(text)
-        with mock.patch("shell.environment", lambda: {"PATH": "", "PYTHONPATH": str(self.site)}):
+        with mock.patch("agent.system.shell.environment", lambda: {"PATH": "", "PYTHONPATH": str(self.site)}):
             lacking, places, self.used = venv.check(sys.executable, ["pack"], None, bytecode=ROOT + "/links")
         self.assertEqual(lacking, {})
         imported.remember(SPEC, self.used, [place for place in places if place.startswith(ROOT)])
@@ -70,5 +69,5 @@ class LastImport(unittest.TestCase):
     def test_counts_only_while_the_daemon_runs(self):
         state.update(venv={"path": SPEC["interpreter"]})
         for fact, works in ({"state": "running"}, True), ({"state": "failed"}, False), (None, False):
-            with mock.patch("services.here", lambda: [mock.Mock(fact=lambda: fact)]):
+            with mock.patch("agent.services.services.here", lambda: [mock.Mock(fact=lambda: fact)]):
                 self.assertEqual(prepare.venv_works(SPEC), works)

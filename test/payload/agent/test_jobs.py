@@ -10,16 +10,12 @@ from unittest import mock
 from private import ROOT
 
 # isort: split
-import contents
-import distributions
-import files
-import image
-import launcher
-import linger
-import requirements
-import runtime
-from journal import Failed
-from shell import PATH
+from agent.journal import Failed
+from agent.python import distributions, image, requirements, runtime
+from agent.release import launcher
+from agent.services import linger
+from agent.system import contents, files
+from agent.system.shell import PATH
 
 ME = pwd.getpwuid(os.geteuid()).pw_name
 
@@ -62,10 +58,10 @@ class Image(unittest.TestCase):
         processes = [(2, ["sshd"]), (3, ["supervisord"]), (4, ["python3", "/bin/supervisord"])]
         owners = {1: 0, 2: 0, 3: 1000, 4: 0}
         fakes = {"processes": lambda: processes, "stat_of": lambda pid: (1, 0)}
-        with mock.patch.multiple("inspection", **fakes):
+        with mock.patch.multiple("agent.system.inspection", **fakes):
             with mock.patch.object(image, "owner_of", owners.get):
                 for name, expected in (b"tini", [4, 2, 1]), (b"(sd-stubinit)", [4, 2]):
-                    with mock.patch("inspection.quiet_read", return_value=name):
+                    with mock.patch("agent.system.inspection.quiet_read", return_value=name):
                         self.assertEqual(image.container_processes(), expected)
 
     def test_the_start_scripts_variables_outlast_a_login_without_them(self):

@@ -10,16 +10,14 @@ import threading
 import unittest
 
 import private
-from private import HOST, ROOT
+from private import PAYLOAD, ROOT
 
-import files
-import http_get
-import ports
-import service_supervisord
-import shell
-import stage
-import state
-import venv
+from agent import state
+from agent.network import http_get, ports
+from agent.phases import stage
+from agent.python import venv
+from agent.services import service_supervisord
+from agent.system import files, shell
 
 MEMBERS = {"statename": ("string", "RUNNING"), "pid": ("int", "65"), "description": ("string", "pid 65, uptime 0:13:24")}
 FOUND = "".join("<member>\n<name>%s</name>\n<value><%s>%s</%s></value>\n</member>" % (name, kind, value, kind) for name, (kind, value) in MEMBERS.items())
@@ -151,29 +149,6 @@ class ReplacedLibraryParts(unittest.TestCase):
         self.assertEqual(shell.run(["no-such-program"], quiet=True)[0], 127)
         self.assertEqual(shell.run(["/no/such/program"], quiet=True)[0], 127)
 
-    def test_modules_that_are_loaded_late(self):
-        values = [{"b": [1, -2.5, 1e30, None, True], "a": "\u00e9\n\"\U0001f600"}, [], "x", {"n": {"z": {}, "y": []}}]
-        texts = ["", " ", "{", "[1,]", "nul", '{"a": 1} x', ' {"a" : [1, 2.0, "\\u00e9"]}\n']
-        program = "\n".join([
-            "import sys; sys.path.insert(0, %r); sys.dont_write_bytecode = True" % HOST,
-            "if sys.argv[1] == 'late': import late; late.install()",
-            "import hashlib, json, re, shutil, subprocess",
-            "if sys.argv[1] == 'late': late.withdraw()",
-            "import textwrap; print(type(textwrap.TextWrapper.wordsep_re))",
-            "for value in %r:" % values,
-            "  for more in ({}, {'sort_keys': True, 'separators': (',', ':'), 'ensure_ascii': False}, {'indent': 1}): print(ascii(json.dumps(value, **more)))",
-            "for text in %r:" % texts,
-            "  try: print(json.loads(text), json.loads(text.encode()))",
-            "  except ValueError as error: print(error)",
-            "print(hashlib.sha256(b'x').hexdigest(), hashlib.sha1(b'x').hexdigest(), re.compile('(?i)B(.)').search('abc').groups(), re.findall('b.', 'abc', re.S))",
-            "print(shutil.which('sh'), subprocess.run(['sh', '-c', 'echo 1'], stdout=subprocess.PIPE).stdout)",
-            "try: json.dumps({1, 2})",
-            "except TypeError as error: print(error)",
-        ])
-        said = [subprocess.run([sys.executable, "-c", program, how], stdout=subprocess.PIPE, universal_newlines=True).stdout for how in ("late", "early")]
-        self.assertEqual(said[0].splitlines(), said[1].splitlines())
-        self.assertIn("not JSON serializable", said[0])
-
 
 class CompiledModules(unittest.TestCase):
     def load(self, code):
@@ -182,13 +157,15 @@ class CompiledModules(unittest.TestCase):
         os.makedirs(folder, exist_ok=True)
         with open(folder + "/code", "wb") as stream:
             stream.write(code)
-        with open(HOST + "/boot.py") as stream:
+        with open(PAYLOAD + "/agent/boot.py") as stream:
             boot = stream.read()
-        program = "import sys; sys.argv = ['', 'facts', %r]; p = ''; s = chr(0) + '[[\"main\", \"def run(*_): print(\\\\\"text\\\\\")\"]]'; exec(%r)"
-        return subprocess.run([sys.executable, "-c", program % (folder + "/packed", boot)], stdout=subprocess.PIPE, stderr=subprocess.DEVNULL).stdout
+        with open(PAYLOAD + "/import_hook.py") as stream:
+            sources = [("import_hook.py", stream.read()), ("agent/__init__.py", ""), ("agent/main.py", "def run(*_): print('text')")]
+        program = "import sys; sys.argv = ['', 'facts', %r]; p = ''; s = chr(0) + %r; exec(%r)"
+        return subprocess.run([sys.executable, "-c", program % (folder + "/packed", json.dumps(sources), boot)], stdout=subprocess.PIPE, stderr=subprocess.DEVNULL).stdout
 
     def test_are_used_when_they_are_complete_and_for_this_python(self):
-        code = stage.code([("main", "def run(*_): print('compiled')")])
+        code = stage.code([("agent/main.py", "def run(*_): print('compiled')")])
         self.assertEqual(self.load(code), b"compiled\n")
         self.assertEqual(self.load(code[:-1]), b"text\n")
         self.assertEqual(self.load(b""), b"text\n")

@@ -9,11 +9,10 @@ from unittest import mock
 from private import ROOT
 
 # isort: split
-import doubled
-import files
-import state
-import volume
-from journal import Failed
+from agent import state
+from agent.journal import Failed
+from agent.source import doubled
+from agent.system import files, volume
 
 
 def refusing(name, number):

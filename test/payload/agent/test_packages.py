@@ -5,13 +5,8 @@ import unittest
 from unittest import mock
 
 from private import ROOT
-import apt_history
-import files
-import needrestart
-import packages
-import paths
-import shell
-import state
+from agent import paths, state
+from agent.system import apt_history, files, needrestart, packages, shell
 
 BIN, KNOWN, SEEN = ROOT + "/fake-bin", ROOT + "/fake-packages", ROOT + "/fake-seen"
 

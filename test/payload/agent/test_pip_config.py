@@ -8,7 +8,7 @@ from unittest import mock
 from private import ROOT
 
 # isort: split
-import pip_config
+from agent.python import pip_config
 
 TEXT = """[install]
 index_url = http://install.example.org
@@ -29,7 +29,7 @@ def variables(kind, environment):
     (folder / "bad").write_text("not a configuration")
     places = [str(folder / name) for name in ("good", "bad", "missing")]
     with mock.patch.object(pip_config, "FILES", places):
-        with mock.patch("shell.environment", lambda: environment):
+        with mock.patch("agent.system.shell.environment", lambda: environment):
             return pip_config.variables({"index": {"kind": kind}})
 
 

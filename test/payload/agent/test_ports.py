@@ -8,7 +8,7 @@ from unittest import mock
 import private  # noqa: F401
 
 # isort: split
-import ports
+from agent.network import ports
 
 
 class Holders(unittest.TestCase):

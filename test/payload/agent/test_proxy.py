@@ -12,13 +12,10 @@ from unittest import mock
 
 import private  # noqa: F401
 
-import journal
-import logins
-import proxy
-import proxy_services
-import shell
-import support
-import system_proxy
+from agent import journal
+from agent.network import proxy, proxy_services, system_proxy
+from agent.services import support
+from agent.system import logins, shell
 
 URL = "http://proxy.test:3128"
 OURS = {"use": URL, "setting": "p2p:proxy", "noProxy": ["192.0.2.0/24"], "fleet": ["gpu.test"]}

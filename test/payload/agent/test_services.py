@@ -13,26 +13,21 @@ from unittest import mock
 import private
 
 # isort: split
-import daemon_env
-import inspection
-import launcher
-import old_loops
-import paths
-import running_jobs
-import service_record
-import team_control
-from journal import Failed
+from agent import paths
+from agent.journal import Failed
+from agent.release import daemon_env, launcher, running_jobs
+from agent.services import service_record, team_control
+from agent.system import inspection
+from agent.takeover import old_loops
 
 NAME = "team-training-loop"
-PAYLOAD = os.path.abspath(os.path.join(private.HOST, ".."))
-FOLDERS = [f"{PAYLOAD}/{name}" for name in ("host", "services", "forwarder")]
 # Starts the runner with this test's paths, which come from the environment.
 START = """import json, os, sys
-folders, values = json.loads(os.environ["PLACES"])
-sys.path[:0] = folders
-import paths
+payload, values = json.loads(os.environ["PLACES"])
+sys.path.insert(0, payload)
+from agent import paths
 vars(paths).update(values)
-import runner
+from services import runner
 runner.PROGRAM_STOP_SECONDS = runner.FAMILY_STOP_SECONDS = 0.1
 runner.main([])"""
 WORK = private.ROOT + "/work"
@@ -85,7 +80,7 @@ class Runner(unittest.TestCase):
         write(paths.CURRENT + "/release.json", release)
         values = {name: value for name, value in vars(paths).items() if name.isupper()}
         own = {
-            "PLACES": json.dumps([FOLDERS, values]),
+            "PLACES": json.dumps([os.path.abspath(private.PAYLOAD), values]),
             "RINGRIFT_P2P_SERVICE": "ringrift-p2p-" + NAME,
         }
         process = subprocess.Popen(

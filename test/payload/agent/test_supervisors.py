@@ -10,14 +10,9 @@ from unittest import mock
 from private import ROOT
 
 # isort: split
-import image_supervisord
-import inspection
-import oom
-import program_text
-import service_supervisord
-import start_check
-import support
-import upkeep
+from agent.release import start_check, upkeep
+from agent.services import image_supervisord, oom, program_text, service_supervisord, support
+from agent.system import inspection
 
 
 def tree(texts):

@@ -4,9 +4,8 @@ import unittest
 from unittest import mock
 
 import private  # noqa: F401
-import paths
-import state
-import tailnet
+from agent import paths, state
+from agent.network import tailnet
 
 
 class Forget(unittest.TestCase):

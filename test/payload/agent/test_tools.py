@@ -12,10 +12,9 @@ import unittest
 import private
 from private import ROOT
 
-import files
-import journal
-import support
-import tools
+from agent import journal
+from agent.services import support
+from agent.system import files, tools
 
 ME = pwd.getpwuid(os.geteuid()).pw_name
 BINARY = b"#!/bin/sh\necho 1\n" + bytes(range(256)) * 4096

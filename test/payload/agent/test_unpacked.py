@@ -7,12 +7,8 @@ from unittest import mock
 
 from private import ROOT
 
-import files
-import journal
-import packages
-import paths
-import shell
-import tools
+from agent import journal, paths
+from agent.system import files, packages, shell, tools
 
 BIN, SEEN = ROOT + "/fake-apt", ROOT + "/fake-apt-seen"
 # Copies the given package to the requested folder.

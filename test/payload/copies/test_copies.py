@@ -11,20 +11,18 @@ import unittest
 from unittest import mock
 
 sys.dont_write_bytecode = True
-PAYLOAD = pathlib.Path(__file__).resolve().parents[4] / "payload"
-sys.path[:0] = [str(PAYLOAD / name) for name in ("copies", "forwarder", "transfers")]
+PAYLOAD = pathlib.Path(__file__).resolve().parents[3] / "payload"
+sys.path.insert(0, str(PAYLOAD))
 
-import copy_landing
-import copy_send
-from copy_job import Trouble
-from copy_rules import Problem, Rule
-from copy_schedule import rule_status
-from copy_source import parse_listing
-
-import transfer_listing
-from rsync_command import Access, Denied, copy_sender_for
-from transfer_listing import Patterns, entry_of, listing
-from transfer_turns import Turns
+from copies import copy_landing, copy_send
+from copies.copy_job import Trouble
+from copies.copy_rules import Problem, Rule
+from copies.copy_schedule import rule_status
+from copies.copy_source import parse_listing
+from forwarder.transfers import transfer_listing
+from forwarder.transfers.rsync_command import Access, Denied, copy_sender_for
+from forwarder.transfers.transfer_listing import Patterns, entry_of, listing
+from forwarder.transfers.transfer_turns import Turns
 
 
 class Checkout(unittest.TestCase):
@@ -66,7 +64,7 @@ class Links(Checkout):
         self.assertTrue(self.follows("data/training", self.root / "big/training"))
         self.assertTrue(self.follows("data/games", self.home / "big/games"))
         self.assertFalse(self.follows("data/training", self.root / "big/npz"))
-        with mock.patch("rsync_links.VOLUMES", (str(self.root / "big"),)):
+        with mock.patch("forwarder.transfers.rsync_links.VOLUMES", (str(self.root / "big"),)):
             self.assertTrue(self.follows("data/training", self.root / "big/npz"))
             self.assertFalse(self.follows("models/candidate.pth", self.root / "big/npz"))
 

@@ -6,11 +6,11 @@ import unittest
 from unittest import mock
 
 sys.dont_write_bytecode = True
-PAYLOAD = os.path.abspath(os.path.join(os.path.dirname(os.path.abspath(__file__)), "..", "..", "..", "..", "payload"))
-sys.path[:0] = [os.path.join(PAYLOAD, "host"), os.path.join(PAYLOAD, "exporter")]
+PAYLOAD = os.path.abspath(os.path.join(os.path.dirname(os.path.abspath(__file__)), "..", "..", "..", "payload"))
+sys.path.insert(0, PAYLOAD)
 
-import alterations
-import files
+from agent.system import files
+from exporter import alterations
 
 RELEASE = {"current": "r1", "altered": [], "text": None}
 SERVICE = {"alterations": [], "stale": False}

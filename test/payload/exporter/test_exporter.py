@@ -8,18 +8,13 @@ import unittest
 from unittest import mock
 
 sys.dont_write_bytecode = True
-PAYLOAD = os.path.abspath(os.path.join(os.path.dirname(os.path.abspath(__file__)), "..", "..", "..", "..", "payload"))
-sys.path[:0] = [os.path.join(PAYLOAD, "host"), os.path.join(PAYLOAD, "exporter")]
+PAYLOAD = os.path.abspath(os.path.join(os.path.dirname(os.path.abspath(__file__)), "..", "..", "..", "payload"))
+sys.path.insert(0, PAYLOAD)
 
-import daemon_watch
-import exporter
-import exposition
-import monitor_view
-import own_page
-import surroundings
-from daemon_watch import DaemonWatch
-from running import Running
-from trouble import LONGEST, kind_of, steady
+from exporter import daemon_watch, exporter, exposition, monitor_view, own_page, surroundings
+from exporter.daemon_watch import DaemonWatch
+from exporter.running import Running
+from exporter.trouble import LONGEST, kind_of, steady
 
 NODE = "h1"
 RELEASE = {
@@ -54,7 +49,7 @@ class Service:
 
 def alive(**processes):
     """(parent, start) of the running processes, by `p<pid>`."""
-    return mock.patch("running.stat_of", lambda pid: (1, processes.get("p%d" % pid)))
+    return mock.patch("exporter.running.stat_of", lambda pid: (1, processes.get("p%d" % pid)))
 
 
 class Texts(unittest.TestCase):

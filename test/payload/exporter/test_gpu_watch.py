@@ -4,11 +4,11 @@ import sys
 import unittest
 from pathlib import Path
 
-PAYLOAD = Path(__file__).parents[4] / "payload"
-sys.path[:0] = [str(PAYLOAD / "host"), str(PAYLOAD / "exporter")]
+PAYLOAD = Path(__file__).parents[3] / "payload"
+sys.path.insert(0, str(PAYLOAD))
 
-from exposition import render
-from gpu_watch import samples_of
+from exporter.exposition import render
+from exporter.gpu_watch import samples_of
 
 
 def lines(found, error=None):

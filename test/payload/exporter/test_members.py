@@ -6,11 +6,10 @@ import unittest
 from unittest import mock
 
 sys.dont_write_bytecode = True
-PAYLOAD = os.path.join(os.path.dirname(os.path.abspath(__file__)), *[".."] * 4, "payload")
-sys.path[:0] = [os.path.join(PAYLOAD, "host"), os.path.join(PAYLOAD, "exporter")]
+PAYLOAD = os.path.join(os.path.dirname(os.path.abspath(__file__)), *[".."] * 3, "payload")
+sys.path.insert(0, PAYLOAD)
 
-import exposition
-import member_watch
+from exporter import exposition, member_watch
 
 
 def page(heard=5, watched=None, error=None):

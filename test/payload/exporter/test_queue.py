@@ -11,13 +11,11 @@ from pathlib import Path
 from unittest import mock
 
 sys.dont_write_bytecode = True
-PAYLOAD = Path(__file__).resolve().parents[4] / "payload"
-sys.path[:0] = [str(PAYLOAD / "host"), str(PAYLOAD / "exporter")]
+PAYLOAD = Path(__file__).resolve().parents[3] / "payload"
+sys.path.insert(0, str(PAYLOAD))
 
-import exposition
-import job_queue
-import queue_watch
-import workload
+from agent.facts import job_queue, workload
+from exporter import exposition, queue_watch
 
 LATEST = "/work/history?limit=1000"
 

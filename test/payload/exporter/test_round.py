@@ -6,12 +6,10 @@ from pathlib import Path
 from unittest import mock
 
 sys.dont_write_bytecode = True
-PAYLOAD = Path(__file__).resolve().parents[4] / "payload"
-sys.path[:0] = [str(PAYLOAD / "host"), str(PAYLOAD / "exporter")]
+PAYLOAD = Path(__file__).resolve().parents[3] / "payload"
+sys.path.insert(0, str(PAYLOAD))
 
-import exposition
-import round_watch
-import surroundings
+from exporter import exposition, round_watch, surroundings
 
 
 def page(samples):

@@ -10,13 +10,11 @@ from pathlib import Path
 from unittest import mock
 
 sys.dont_write_bytecode = True
-PAYLOAD = Path(__file__).resolve().parents[4] / "payload"
-sys.path[:0] = [str(PAYLOAD / "host"), str(PAYLOAD / "exporter")]
+PAYLOAD = Path(__file__).resolve().parents[3] / "payload"
+sys.path.insert(0, str(PAYLOAD))
 
-import exposition
-import newest
-import work_watch
-import workload
+from agent.facts import newest, workload
+from exporter import exposition, work_watch
 
 DISK = "RINGRIFT_P2P_DISK_WARNING_THRESHOLD"
 HEALTH = {"selfplay_jobs": 2, "training_jobs": 0, "gpu_percent": 0.0, "disk_percent": 71.5}

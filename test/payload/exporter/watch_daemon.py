@@ -6,10 +6,10 @@ import sys
 from unittest import mock
 
 sys.dont_write_bytecode = True
-PAYLOAD = os.path.join(os.path.dirname(os.path.abspath(__file__)), *[".."] * 4, "payload")
-sys.path[:0] = [os.path.join(PAYLOAD, "host"), os.path.join(PAYLOAD, "exporter")]
+PAYLOAD = os.path.join(os.path.dirname(os.path.abspath(__file__)), *[".."] * 3, "payload")
+sys.path.insert(0, PAYLOAD)
 
-import daemon_watch
+from exporter import daemon_watch
 
 
 def samples_of(facts, now):

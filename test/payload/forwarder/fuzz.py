@@ -1,5 +1,5 @@
 """Two forwarders between a client and an origin that both send malformed HTTP, generated from a seed.
-python3 test/components/paths/python/fuzz.py SEED SECONDS: runs longer than test_fuzz.py.
+python3 test/payload/forwarder/fuzz.py SEED SECONDS: runs longer than test_fuzz.py.
 
 Every request has its own number, and requests that must not arrive contain `/smuggled`. The origin parses strictly: a
 request that is ambiguous, or was not meant to arrive, is a finding. So is an answer that is ambiguous, or belongs to
@@ -8,12 +8,12 @@ another request.
 import asyncio, itertools, json, os, random, re, socket, subprocess, sys, tempfile, time, urllib.request
 
 HERE = os.path.dirname(os.path.abspath(__file__))
-PROGRAM = os.path.abspath(os.path.join(HERE, "..", "..", "..", "..", "payload", "forwarder"))
-sys.path.insert(0, PROGRAM)
+PROGRAM = os.path.abspath(os.path.join(HERE, "..", "..", "..", "payload", "forwarder"))
+sys.path.insert(0, os.path.dirname(PROGRAM))
 
-from http1 import Length
-from identity import sign
-from settings import loopback
+from forwarder.auth.signed.identity import sign
+from forwarder.config.settings import loopback
+from forwarder.http.http1 import Length
 
 SECRET = b"a fleet secret for fuzzing on loopback"
 TOKEN = re.compile(rb"[!#$%&'*+.^_`|~0-9A-Za-z-]+")

@@ -8,15 +8,12 @@ import tempfile
 import unittest
 from pathlib import Path
 
-FORWARDER = str(Path(__file__).resolve().parents[3] / "payload/forwarder")
+PAYLOAD = str(Path(__file__).resolve().parents[3] / "payload")
 WHEELS = os.environ["WHEELS"].split(":")
-sys.path.insert(0, FORWARDER)
+sys.path.insert(0, PAYLOAD)
 
-import libraries
-import nats_link
-import rabbitmq_link
-import redis_codec
-from dial import Failed
+from forwarder.http.dial import Failed
+from forwarder.relay import libraries, nats_link, rabbitmq_link, redis_codec
 
 
 def nats():
@@ -84,7 +81,8 @@ class Loading(unittest.TestCase):
         self.addCleanup(shutil.rmtree, self.folder)
 
     def run_alone(self, code):
-        start = f"import sys; sys.path += {[FORWARDER, str(self.folder)]}; import libraries\n"
+        start = f"import sys; sys.path += {[PAYLOAD, str(self.folder)]}\n"
+        start += "from forwarder.relay import libraries\n"
         done = subprocess.run([sys.executable, "-IBc", start + code], capture_output=True)
         return (done.stdout + done.stderr).decode()
 

@@ -12,13 +12,10 @@ import ssl
 import sys
 
 sys.dont_write_bytecode = True
-sys.path.insert(0, os.path.join(os.path.dirname(os.path.abspath(__file__)), "..", "..", "..", "payload", "forwarder"))
+sys.path.insert(0, os.path.join(os.path.dirname(os.path.abspath(__file__)), "..", "..", "..", "payload"))
 
-import libraries
-import nats_link
-import rabbitmq_link
-import redis_codec
-from dial import Failed
+from forwarder.http.dial import Failed
+from forwarder.relay import libraries, nats_link, rabbitmq_link, redis_codec
 
 
 def hexed(name):

@@ -5,10 +5,10 @@ import sys
 import unittest
 
 sys.dont_write_bytecode = True
-sys.path.insert(0, os.path.abspath(os.path.join(os.path.dirname(os.path.abspath(__file__)), "..", "..", "..", "..", "payload", "forwarder")))
+sys.path.insert(0, os.path.abspath(os.path.join(os.path.dirname(os.path.abspath(__file__)), "..", "..", "..", "payload")))
 
-from brokers import read_brokers
-from values import Mistake
+from forwarder.config.values import Mistake
+from forwarder.relay.brokers import read_brokers
 
 PASSWORD = "pl4nted"
 

@@ -2,9 +2,9 @@
 import os, sys, tempfile, unittest, unittest.mock
 
 sys.dont_write_bytecode = True
-sys.path.insert(0, os.path.abspath(os.path.join(os.path.dirname(os.path.abspath(__file__)), "..", "..", "..", "..", "payload", "forwarder")))
+sys.path.insert(0, os.path.abspath(os.path.join(os.path.dirname(os.path.abspath(__file__)), "..", "..", "..", "payload")))
 
-from clock import EVERY, Clock
+from forwarder.clock import EVERY, Clock
 
 
 class Clocks(unittest.TestCase):

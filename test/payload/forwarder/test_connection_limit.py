@@ -2,9 +2,9 @@
 import os, sys, unittest
 from unittest import mock
 
-sys.path.insert(0, os.path.join(os.path.dirname(os.path.abspath(__file__)), *[os.pardir] * 4, "payload", "forwarder"))
-import connection_limit
-from connection_limit import LATE, ConnectionLimit
+sys.path.insert(0, os.path.join(os.path.dirname(os.path.abspath(__file__)), *[os.pardir] * 3, "payload"))
+from forwarder.http import connection_limit
+from forwarder.http.connection_limit import LATE, ConnectionLimit
 
 
 class Wire:

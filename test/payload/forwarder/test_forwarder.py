@@ -7,14 +7,14 @@ import tempfile
 import unittest
 
 sys.dont_write_bytecode = True
-sys.path.insert(0, os.path.abspath(os.path.join(os.path.dirname(os.path.abspath(__file__)), "..", "..", "..", "..", "payload", "forwarder")))
+sys.path.insert(0, os.path.abspath(os.path.join(os.path.dirname(os.path.abspath(__file__)), "..", "..", "..", "payload")))
 
-import events
-import tailnet_devices
-import settings
-from choice import Choice
-from http1 import Chunked, Length, Malformed, read_request, read_response
-from identity import AHEAD, MOST_NONCES, WINDOW, Gate, Refused, answer_line, read_answer, sign
+from forwarder import events
+from forwarder.auth.signed.identity import AHEAD, MOST_NONCES, WINDOW, Gate, Refused, answer_line, read_answer, sign
+from forwarder.config import settings
+from forwarder.http.http1 import Chunked, Length, Malformed, read_request, read_response
+from forwarder.routing import tailnet_devices
+from forwarder.routing.choice import Choice
 
 
 def changes(found):

@@ -7,11 +7,11 @@ import unittest
 from pathlib import Path
 from unittest import mock
 
-sys.path.insert(0, str(Path(__file__).parents[4] / "payload/forwarder"))
+sys.path.insert(0, str(Path(__file__).parents[3] / "payload"))
 
-from dial import Dialler, Failed
-from http_proxy import proxy_for
-from settings import Way
+from forwarder.config.settings import Way
+from forwarder.http.dial import Dialler, Failed
+from forwarder.http.http_proxy import proxy_for
 
 
 class Choice(unittest.TestCase):

@@ -2,9 +2,9 @@
 import asyncio, errno, os, sys, types, unittest
 from unittest import mock
 
-sys.path.insert(0, os.path.join(os.path.dirname(os.path.abspath(__file__)), *[os.pardir] * 4, "payload", "forwarder"))
-import listeners
-from listeners import YIELD, Listeners
+sys.path.insert(0, os.path.join(os.path.dirname(os.path.abspath(__file__)), *[os.pardir] * 3, "payload"))
+from forwarder import listeners
+from forwarder.listeners import YIELD, Listeners
 
 
 class Server:

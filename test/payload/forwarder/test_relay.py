@@ -7,19 +7,17 @@ import types
 import unittest.mock
 
 sys.dont_write_bytecode = True
-sys.path.insert(0, os.path.abspath(os.path.join(os.path.dirname(os.path.abspath(__file__)), "..", "..", "..", "..", "payload", "forwarder")))
+sys.path.insert(0, os.path.abspath(os.path.join(os.path.dirname(os.path.abspath(__file__)), "..", "..", "..", "payload")))
 
-import relay_hub
-import relay_pages
-import stream
-import websocket
-from carrier import Carrier
-from dial import Failed
-from http1 import Length
-from rate import Rate
-from relay_hub import Hub
-from relay_report import relay_summary
-from wire import Wire
+from forwarder.http import websocket
+from forwarder.http.dial import Failed
+from forwarder.http.http1 import Length
+from forwarder.http.rate import Rate
+from forwarder.http.wire import Wire
+from forwarder.relay import relay_hub, relay_pages, stream
+from forwarder.relay.carrier import Carrier
+from forwarder.relay.relay_hub import Hub
+from forwarder.relay.relay_report import relay_summary
 
 
 class Node:
@@ -210,7 +208,7 @@ class AStream(OverARelay):
         opening = asyncio.ensure_future(self.a.carrier.open(b"b", Wire))
         await settle()
         self.assertFalse(client.lost or opening.done())
-        with unittest.mock.patch("carrier.REFUSAL", 0.05):
+        with unittest.mock.patch("forwarder.relay.carrier.REFUSAL", 0.05):
             self.a.carrier.refused(b"b", other.transport.number, 0, b"not connected")
         await settle()
         self.assertEqual((client.lost, other.lost), (False, True))

@@ -6,9 +6,16 @@ from pathlib import Path
 
 sys.dont_write_bytecode = True
 ROOT = next(path for path in Path(__file__).resolve().parents if (path / "package.json").exists())
-sys.path.insert(0, str(ROOT / "payload" / "forwarder"))
+sys.path.insert(0, str(ROOT / "payload"))
 
-from resumption import ACK_EVERY, MAX_RETAINED, MIN_FRAME_COST, Inbox, Outbox, Position
+from forwarder.relay.resumption import (
+    ACK_EVERY,
+    MAX_RETAINED,
+    MIN_FRAME_COST,
+    Inbox,
+    Outbox,
+    Position,
+)
 
 
 def resumable():

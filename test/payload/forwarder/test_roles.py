@@ -6,13 +6,13 @@ import sys
 import unittest
 
 sys.dont_write_bytecode = True
-sys.path.insert(0, str(pathlib.Path(__file__).resolve().parents[4] / "payload" / "forwarder"))
+sys.path.insert(0, str(pathlib.Path(__file__).resolve().parents[3] / "payload"))
 
-import roles
-import settings
-from admission import Certificate, Member, admit, allows_signatures, role_by_name
-from values import Mistake
-from worker_answers import without_commands
+from forwarder.auth import roles
+from forwarder.auth.admission import Certificate, Member, admit, allows_signatures, role_by_name
+from forwarder.config import settings
+from forwarder.config.values import Mistake
+from forwarder.jobs.worker_answers import without_commands
 
 
 def allowed(line):

@@ -12,15 +12,14 @@ import unittest
 import unittest.mock
 
 sys.dont_write_bytecode = True
-sys.path.insert(0, str(pathlib.Path(__file__).resolve().parents[4] / "payload" / "forwarder"))
+sys.path.insert(0, str(pathlib.Path(__file__).resolve().parents[3] / "payload"))
 
-import tls_stream
-import websocket
-from dial import Failed
-from http1 import Length
-from tls_stream import start_tls
-from websocket import Framing
-from wire import Endless, Gone, Wire
+from forwarder.http import tls_stream, websocket
+from forwarder.http.dial import Failed
+from forwarder.http.http1 import Length
+from forwarder.http.tls_stream import start_tls
+from forwarder.http.websocket import Framing
+from forwarder.http.wire import Endless, Gone, Wire
 
 
 class Fragmenting(Framing):

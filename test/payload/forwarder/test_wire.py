@@ -2,9 +2,9 @@
 import asyncio, os, socket, sys, time, unittest
 
 sys.dont_write_bytecode = True
-sys.path.insert(0, os.path.abspath(os.path.join(os.path.dirname(os.path.abspath(__file__)), "..", "..", "..", "..", "payload", "forwarder")))
+sys.path.insert(0, os.path.abspath(os.path.join(os.path.dirname(os.path.abspath(__file__)), "..", "..", "..", "payload")))
 
-from wire import Wire
+from forwarder.http.wire import Wire
 
 
 class Transport(asyncio.Transport):

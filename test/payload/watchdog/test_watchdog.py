@@ -4,9 +4,9 @@ import sys
 import unittest
 from pathlib import Path
 
-sys.path.insert(0, str(Path(__file__).parents[3] / "payload/watchdog"))
+sys.path.insert(0, str(Path(__file__).parents[3] / "payload"))
 
-from evidence import Thread, usable_seconds
+from watchdog.evidence import Thread, usable_seconds
 
 ASLEEP = Thread("S", 5, 1)
 

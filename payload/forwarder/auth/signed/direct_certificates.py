@@ -12,9 +12,9 @@ import ssl
 import tempfile
 from typing import Iterator, NamedTuple
 
-from credentials import NO_CHECK_TIME
-from tls_stream import describe
-from values import Mistake
+from forwarder.auth.credentials import NO_CHECK_TIME
+from forwarder.config.values import Mistake
+from forwarder.http.tls_stream import describe
 
 END = b"-----END PRIVATE KEY-----\n"
 ENTRY = re.compile(

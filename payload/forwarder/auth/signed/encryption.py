@@ -3,12 +3,12 @@ Encryption of the direct path, which leads over public networks. Whoever connect
 answer are signed, so that nobody on the way can make two nodes do without it.
 """
 import asyncio, time
-from dial import Failed, start_tls
-from exchange import error
-from http1 import Response, read_response, write_head
-from identity import answer_line
-from question import Again, Question
-from wire import Gone, Wire
+from forwarder.auth.signed.identity import answer_line
+from forwarder.auth.signed.question import Again, Question
+from forwarder.http.dial import Failed, start_tls
+from forwarder.http.exchange import error
+from forwarder.http.http1 import Response, read_response, write_head
+from forwarder.http.wire import Gone, Wire
 
 ENCRYPT = b"/.p2p/tls"
 # The name in every certificate of the stack's.

@@ -1,8 +1,8 @@
 """What a request says about its sender, what its answer proves, and a GET of the forwarder's own."""
 from typing import Any
-from dial import Failed
-from http1 import Length, write_head
-from identity import ANYBODY, read_answer, sign
+from forwarder.auth.signed.identity import ANYBODY, read_answer, sign
+from forwarder.http.dial import Failed
+from forwarder.http.http1 import Length, write_head
 
 # Edges may challenge visitors without one.
 AGENT = b"User-Agent: p2p-fleet"

@@ -90,7 +90,7 @@ export type Sample = [string, Record<string, string>, number | boolean | null];
 
 /** What the real exporter reports in each case. */
 export function exportedSamples(): Sample[][] {
-  const script = join(__dirname, "../../monitoring/python/watch_daemon.py");
+  const script = join(__dirname, "../../../payload/exporter/watch_daemon.py");
   const input = JSON.stringify({ now: NOW, hosts: DAEMON_CASES.map(({ facts }) => facts) });
   return JSON.parse(execFileSync("python3", [script], { input, encoding: "utf8" })) as Sample[][];
 }

@@ -96,7 +96,7 @@ async function stateOf(goal: HostGoal, work: Work, last = SUCCESS): Promise<numb
 /** A verdict of the length that the agent allows. */
 function verdictOf(limit: string): string {
   const [, most] =
-    new RegExp(`${limit} = (\\d+)`).exec(readSource("payload/host/journal.py")) ?? [];
+    new RegExp(`${limit} = (\\d+)`).exec(readSource("payload/agent/journal.py")) ?? [];
   const verdict = { phase: "prepare", ok: limit === "MOST_OF_SUCCESS", error: "" };
   return JSON.stringify({
     ...verdict,

@@ -33,7 +33,8 @@ os.fork() or server.serve_forever()`;
 
 describeInBox("a package manager in a bad state", {}, (host) => {
   beforeEach(() => host().sh(REPOSITORY));
-  const install = (agent: BoxAgent, name: string) => agent.call("packages", `install(["${name}"])`);
+  const install = (agent: BoxAgent, name: string) =>
+    agent.call("system.packages", `install(["${name}"])`);
 
   it.each([
     ["an interrupted dpkg and a dead source", `${INTERRUPT}; ${DEAD_SOURCE}`],

@@ -18,7 +18,7 @@ for text in one two; do echo $text > news; ${COMMIT}; git rev-parse HEAD; done`,
 
 function fetch(host: BoxAgent, commit = "", repository = "/srv/origin"): string {
   const spec = { path: "/srv/ringrift", owner: "ubuntu", repository, commit };
-  return host.call("source", `converge(${JSON.stringify(spec)}, None)`);
+  return host.call("source.source", `converge(${JSON.stringify(spec)}, None)`);
 }
 
 const UNUSUAL = `[url "/elsewhere"]

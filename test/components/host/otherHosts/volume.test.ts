@@ -55,7 +55,9 @@ LD_LIBRARY_PATH=$(echo /opt/bindfs/lib/*-linux-gnu) /opt/bindfs/usr/bin/bindfs $
   it("that ignores modes gets no secret", () => {
     mount("--perms=a+rwX");
     const secret = { path: "/workspace/token", content: "planted", digest: "1", owner: "root" };
-    expect(host().call("secrets_files", `write(${JSON.stringify(secret)})`)).toContain("not safe");
+    expect(host().call("phases.secrets_files", `write(${JSON.stringify(secret)})`)).toContain(
+      "not safe",
+    );
     expect(host().sh("ls /workspace")).toBe("");
   });
 });

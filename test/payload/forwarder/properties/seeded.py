@@ -5,7 +5,7 @@ import pathlib
 import random
 import sys
 
-sys.path.insert(0, str(pathlib.Path(__file__).resolve().parents[4] / "payload" / "forwarder"))
+sys.path.insert(0, str(pathlib.Path(__file__).resolve().parents[4] / "payload"))
 
 SEED = int(os.environ.get("SEED", "1"))
 CASES = int(os.environ.get("CASES", "1000"))

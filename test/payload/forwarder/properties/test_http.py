@@ -7,8 +7,8 @@ import h11
 from seeded import for_all, mutated, pieces, some_bytes
 
 # isort: split
-from http1 import MOST_TRAILERS, Chunked, Malformed, read_request, read_response
-from wire import HEAD_LIMIT, Gone, Wire
+from forwarder.http.http1 import MOST_TRAILERS, Chunked, Malformed, read_request, read_response
+from forwarder.http.wire import HEAD_LIMIT, Gone, Wire
 
 WORDS = [
     *(b"\r\n", b"\n", b"\r", b" ", b"\t", b":", b";", b"\0", b"0\r\n\r\n", b"-1", b"+5", b"0x"),

@@ -8,8 +8,8 @@ import unittest
 from seeded import for_all, mutated, some_bytes
 
 # isort: split
-from carrier import Carrier
-from stream import DATA, OPEN, PIECE, WINDOW, pack
+from forwarder.relay.carrier import Carrier
+from forwarder.relay.stream import DATA, OPEN, PIECE, WINDOW, pack
 
 WORDS = [b"\0", b"\0" * 8, b"\xff" * 4, bytes([OPEN]), b"\x01a"]
 

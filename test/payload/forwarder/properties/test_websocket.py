@@ -7,7 +7,7 @@ from seeded import for_all, mutated, pieces, some_bytes
 from wsproto.frame_protocol import FrameProtocol, Opcode, ParseFailed
 
 # isort: split
-from websocket import BINARY, CLOSE, LARGEST, PING, Framing, Reader, Violation, frame
+from forwarder.http.websocket import BINARY, CLOSE, LARGEST, PING, Framing, Reader, Violation, frame
 
 SIZES = [0, 1, 3, 125, 126, 127, 1000]
 WORDS = [b"\x80", b"\x82", b"\x02", b"\x00", b"\x89", b"\x7e", b"\x7f", b"\xff" * 9]

@@ -1,0 +1,1 @@
+"""Runs the phases of a deployment on a host, and answers probes. boot.py starts it."""

@@ -1,0 +1,1 @@
+"""Ports, the firewall, the tailnet and proxies."""

@@ -1,0 +1,1 @@
+"""What the controller can ask the agent to do."""

@@ -1,0 +1,1 @@
+"""The checkout of the daemon's repository."""

@@ -1,0 +1,1 @@
+"""The host itself: files, users, programs and system packages."""

@@ -1,0 +1,1 @@
+"""Daemons and managers that were on the host before us."""

@@ -1,0 +1,1 @@
+"""Keeps files current by the rules of `p2p:copies`. copier.py starts it."""

@@ -1,0 +1,1 @@
+"""Collects a host's metrics. exporter.py starts it."""

@@ -1,0 +1,1 @@
+"""Carries the daemon's connections over the best path. main.py starts it."""

@@ -1,0 +1,1 @@
+"""Connections, and HTTP, WebSocket and TLS on them."""

@@ -1,0 +1,1 @@
+"""Admits machines that join the fleet by themselves."""

@@ -1,0 +1,1 @@
+"""Who leads, and how a replaced leader steps down."""

@@ -1,0 +1,1 @@
+"""Streams over a relay: another forwarder, or a broker."""

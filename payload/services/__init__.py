@@ -1,0 +1,1 @@
+"""Runs one of the team's services. runner.py starts it."""

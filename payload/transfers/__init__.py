@@ -1,0 +1,1 @@
+"""The daemon's `ssh`, which carries rsync through the forwarders. transfer_ssh.py starts it."""

@@ -1,0 +1,1 @@
+"""Kills a hung daemon. watchdog.py starts it."""
