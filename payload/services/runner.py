@@ -60,7 +60,7 @@ def record(name: str, state: str, **fields: object) -> None:
 
 
 def is_switching() -> bool:
-    """True while code and packages may be a mixture. agent/release/switch_journal.py holds the lock."""
+    """True while code and packages may be a mixture. The agent's switch_journal has the lock."""
     try:
         with open(SWITCH_TRIAL, "rb") as stream:
             fcntl.flock(stream, fcntl.LOCK_SH | fcntl.LOCK_NB)
