@@ -1,16 +1,13 @@
 """Runs one phase: JSON on stdin, one line of JSON on stdout. Exits 0 whenever it could print that line."""
-import json, os, signal, sys
+import json, os, sys
 from agent import state, written_by
 from agent.facts import facts
 from agent.journal import MOST_OF_SUCCESS, MOST_OF_VERDICT, Failed, OutOfTime, Run, brief, now, open_log, reply_with
 from agent.network import firewall
-from agent.phases import absent, activate, drain, join, prepare, rollback, secrets_files, stage
-from agent.release import built_on, running_jobs, switch_journal, switching
+from agent.phases import drain, stage
+from agent.release import built_on, running_jobs
 from agent.services import deadman, undo
 from agent.system import contents, files, machine
-
-# Phases that first undo a switch that was interrupted.
-AFTER_RECOVERY = {"prepare": prepare.prepare, "activate": activate.activate, "rollback": rollback.rollback, "restart": rollback.restart}
 
 
 def run(phase, modules, packed):
@@ -23,6 +20,7 @@ def run(phase, modules, packed):
         reply = os.fdopen(os.dup(1), "w")
         os.dup2(os.open(os.devnull, os.O_WRONLY), 1)
         return reply_with(reply, facts.collect(request, modules, packed))
+    import signal
     signal.signal(signal.SIGHUP, signal.SIG_IGN)
     signal.signal(signal.SIGPIPE, signal.SIG_IGN)
     signal.signal(signal.SIGTERM, out_of_time)
@@ -43,6 +41,10 @@ def out_of_time(number, frame):
 
 
 def perform(doing, request, modules, packed):
+    from agent.phases import activate, join, prepare, rollback, secrets_files
+    from agent.release import switch_journal, switching
+    # Phases that first undo a switch that was interrupted.
+    AFTER_RECOVERY = {"prepare": prepare.prepare, "activate": activate.activate, "rollback": rollback.rollback, "restart": rollback.restart}
     if doing.phase == "recover" and switch_journal.are_starts_allowed():
         return
     if not doing.step("lock", take_lock, doing):
@@ -90,6 +92,8 @@ def perform(doing, request, modules, packed):
 
 
 def leave(run: Run, spec: dict) -> None:
+    from agent.phases import absent
+    from agent.release import switching
     if running_jobs.may_restart(run, spec, None):
         # The checkout stays, so it has to be whole.
         switching.recover(run, False)

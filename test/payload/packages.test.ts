@@ -110,6 +110,20 @@ for name in sys.argv[1:]:
     expect(done).toEqual({ status: 0, stdout: "", stderr: "" });
   });
 
+  it("leave the phases that change a host, and their libraries, out of a probe", () => {
+    const script = "import sys, agent.main; print(*sys.modules)";
+    const loaded = python(["-SBc", script], PAYLOAD).stdout.trim().split(" ");
+    expect(loaded).toContain("agent.facts.facts");
+    const slow = [
+      "agent.phases.prepare",
+      "agent.release.switching",
+      "shutil",
+      "subprocess",
+      "typing",
+    ];
+    expect(loaded.filter((name) => slow.includes(name))).toEqual([]);
+  });
+
   it("pass the watchdog's own tests", () => {
     const done = python(["-B", "-m", "unittest", "discover"], join(__dirname, "watchdog"));
     expect(done.stderr).toMatch(/\nOK\n$/);

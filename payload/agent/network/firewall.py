@@ -1,5 +1,5 @@
 """Restricts access to the daemon's ports, with a table or chains of our own beside the host's other firewalls."""
-import errno, fcntl, json, os, shlex, shutil
+import errno, fcntl, json, os
 from agent.journal import Failed
 from agent.network.firewall_rules import CHAIN, FOLDER, GUARD, JUMPS, KEPT, OUT, TABLE, TIMER, UNCONFIRMED, clear_text, scripts, this_start
 from agent.paths import STATE
@@ -167,6 +167,7 @@ def put_in_place(spec, kind, manager, start_script):
 
 def undo_text(manager, start_script, is_sound):
     """sh text that restores the last confirmed rules; manual edits of our rules are not restored."""
+    import shlex, shutil
     service = boot_service(manager, start_script)
     # An earlier run was interrupted: its backup has the rules that were confirmed last.
     if not (os.path.exists(UNCONFIRMED) and os.path.exists(KEPT + "/apply")):

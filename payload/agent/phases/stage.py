@@ -1,5 +1,5 @@
 """Installs the agent on the host, in a folder named by its digest, for later commands."""
-import marshal, os, shutil, sys, zlib
+import marshal, os, sys, zlib
 from agent.paths import AGENTS
 from agent.system import files
 
@@ -32,6 +32,7 @@ def installed(digest, modules, packed):
 
 
 def install(digest, modules, packed):
+    import shutil
     if installed(digest, modules, packed):
         return None
     files.make_dirs(AGENTS)

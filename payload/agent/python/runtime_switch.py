@@ -4,7 +4,6 @@ from __future__ import annotations
 
 import errno
 import os
-import shutil
 
 from agent import state
 from agent.journal import Failed
@@ -60,6 +59,8 @@ def remove(folder: str) -> None:
 
 def put_away() -> None:
     """Frees the place of the venv in use."""
+    import shutil
+
     venv_id, place = id_of(VENV), new_place()
     try:
         if venv_id:

@@ -1,5 +1,5 @@
 """Content-addressed releases, and the link to the current one."""
-import json, os, shutil, stat
+import json, os, stat
 from agent import state
 from agent.journal import Failed
 from agent.paths import BASE, CURRENT, LOG_DIR, PYTHON, RELEASES, SECRET_ENV
@@ -149,6 +149,7 @@ def forget_tokens(content):
 
 
 def store(digest, release):
+    import shutil
     folder = "%s/%s" % (RELEASES, digest)
     if intact(digest):
         contents.put_text(folder + "/run", TEXT, "0755", EARLIER)
@@ -200,6 +201,7 @@ def put_files(release):
 
 def prune(keep):
     """Removes old releases, except the last three and those in `keep`."""
+    import shutil
     gone = [name for name in kept()[3:] if name not in keep]
     for name in gone:
         shutil.rmtree("%s/%s" % (RELEASES, name))

@@ -1,5 +1,5 @@
 """Dead-man timer: undoes a change that may cut off the controller, unless the controller connects again in time."""
-import json, os, signal, subprocess, sys
+import json, os, sys
 from agent.journal import Failed
 from agent.paths import STATE
 from agent.system import files, inspection
@@ -16,6 +16,7 @@ def unit(name):
 
 def arm(name, undo, seconds):
     """`undo` is sh text. Arming it again restarts the timer. It does not depend on the SSH session."""
+    import subprocess
     try:
         disarm(name)
     except Failed:
@@ -44,6 +45,7 @@ def born(pid):
 
 def disarm(name):
     """Returns None when it was not armed. Raises Failed when it had already fired, or was lost in a reboot."""
+    import signal
     script = "%s/%s.sh" % (FOLDER, name)
     if not os.path.exists(script):
         return None

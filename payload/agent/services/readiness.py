@@ -1,5 +1,5 @@
 """Whether a support service is ready: it answers, and the answer comes from the right service."""
-import base64, json, os
+import json, os
 from agent.network import http_get
 from agent.system import files
 from agent.system.shell import run
@@ -20,6 +20,7 @@ def get(url):
 
 def tunnel_of(token_file):
     """Id of the tunnel that a token is for; None where it cannot be read."""
+    import base64
     try:
         return json.loads(base64.b64decode(files.text_of(token_file)))["t"].lower()
     except (OSError, ValueError, KeyError, TypeError, AttributeError):

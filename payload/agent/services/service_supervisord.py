@@ -1,5 +1,5 @@
 """The daemon or a support service as a program of the container's own supervisord."""
-import os, re, shlex, signal
+import os, re
 from agent.journal import Failed, say
 from agent.paths import DAEMON_LOG, LOG_DIR, SERVICE
 from agent.services import image_supervisord, program_text, supervisord_socket
@@ -139,6 +139,7 @@ class Supervisord:
 
     def end_strays(self) -> "tuple | None":
         """As supervisord would: SIGTERM, then SIGKILL for the process group, which has the jobs."""
+        import signal
         found = self.strays()
         for pid in found:
             say("ending pid %d of %s, which runs without its supervisor" % (pid, self.name))
@@ -184,6 +185,7 @@ class Supervisord:
         self.stop()
 
     def control(self, *words):
+        import shlex
         return " ".join(map(shlex.quote, self.ctl + list(words)))
 
     def restart_text(self):

@@ -1,5 +1,5 @@
 """Support services: they run beside the daemon, under the same manager, and start before it."""
-import json, os, re, shlex, time
+import json, os, re, time
 from agent import state
 from agent.journal import Failed
 from agent.paths import BIN, MARK, SUPPORT
@@ -44,6 +44,7 @@ def runner(spec, inherits=False, protects=True):
     @param inherits as in the first version: the service also gets the manager's variables
     @param protects False as in earlier versions: no protection from the out-of-memory killer
     """
+    import shlex
     # The runner of a team's service chooses among the container's variables, as the daemon's launcher does.
     inherits = inherits or "program" in spec
     lines = ["#!/bin/sh", "# %s: edits are overwritten by the next run." % MARK]

@@ -1,5 +1,5 @@
 """Restores a support service whose restart may cut off the controller: copies of its files, and sh text for the timer."""
-import os, shlex, shutil
+import os
 from agent.paths import BIN, STATE, SUPPORT
 from agent.system import files
 
@@ -13,6 +13,7 @@ def place(name):
 
 def snapshot(name, service, spec):
     """Copies the service's current files; returns sh text that restores them and restarts the service."""
+    import shutil
     folder = place(name)
     shutil.rmtree(folder, ignore_errors=True)
     files.make_dirs(STATE + "/undo")
@@ -28,6 +29,7 @@ def snapshot(name, service, spec):
 
 
 def keep(path, copy):
+    import shlex, shutil
     quoted = shlex.quote(path)
     if os.path.islink(path):
         return "ln -sfn %s %s" % (shlex.quote(os.readlink(path)), quoted)

@@ -9,7 +9,6 @@ from __future__ import annotations
 
 import errno
 import os
-import shutil
 
 from agent import state
 from agent.journal import Failed
@@ -133,6 +132,8 @@ def move_folder(path: str, place: str) -> None:
 
 
 def move_file(path: str, place: str) -> None:
+    import shutil
+
     place = free_name(place)
     suffixes = [suffix for suffix in COMPANIONS if os.path.lexists(path + suffix)]
     if all(rename(path + suffix, place + suffix) for suffix in suffixes):

@@ -1,5 +1,5 @@
 """Packages that apt installed because the agent asked it to, from apt's own history of transactions."""
-import glob, gzip, re
+import re
 from agent.system import files
 
 LOGS = "/var/log/apt/history.log*"
@@ -8,11 +8,13 @@ OPTIONS = ["-o", "Acquire::Retries=1", "-o", "Acquire::http::Timeout=15", "-o", 
 
 
 def text_of(path):
+    import gzip
     data = files.read(path) or b""
     return (gzip.decompress(data) if path.endswith(".gz") else data).decode("utf-8", "replace")
 
 
 def installed_by_us():
+    import glob
     names = set()
     for path in glob.glob(LOGS):
         try:

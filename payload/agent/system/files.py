@@ -1,5 +1,5 @@
 """Writes files atomically. Files that were there before us are kept, and restored when the host leaves."""
-import hashlib, json, os, pwd, shutil, stat
+import hashlib, json, os, pwd, stat
 from agent import state
 from agent.journal import Failed
 from agent.paths import BASE, LOG_DIR, MARK, STATE
@@ -161,6 +161,7 @@ def link_to(path: str, backup: str) -> str:
 
 def copy(source: str, target: str) -> None:
     """With mode, owner, times and extended attributes, as far as the target's volume takes them."""
+    import shutil
     info = os.lstat(source)
     remove_tree(target)
     with open(os.open(target, os.O_WRONLY | os.O_CREAT | os.O_EXCL, 0o600), "wb") as stream:
@@ -228,6 +229,7 @@ def put_back(path):
 
 
 def remove_tree(path):
+    import shutil
     if not os.path.lexists(path):
         return None
     if os.path.isdir(path) and not os.path.islink(path):

@@ -1,5 +1,5 @@
 """What kind of host this is."""
-import fcntl, os, signal, struct, time
+import fcntl, os, struct, time
 from agent.paths import PYTHON
 from agent.services import image_supervisord, service_record
 from agent.source import git_command
@@ -58,6 +58,7 @@ def is_support_process(pid: "int | None") -> bool:
 
 def end(pid, seconds):
     """SIGTERM, and SIGKILL after some seconds; the start time makes sure that it is still the same process."""
+    import signal
     began = stat_of(pid)[1]
     for number, wait in ((signal.SIGTERM, seconds * 10), (signal.SIGKILL, 50)):
         for turn in range(wait):

@@ -1,5 +1,5 @@
 """Runs programs, never through a shell; what they print goes to the log."""
-import os, pwd, select, subprocess, time
+import os, pwd, select, time
 from agent.journal import Failed, say
 
 PATH = "/usr/local/sbin:/usr/local/bin:/usr/sbin:/usr/bin:/sbin:/bin"
@@ -73,6 +73,7 @@ def run(argv, timeout=120, user=None, cwd="/", env=None, stdin=None, quiet=False
     if quiet and not (user or stdin or pass_fds) and hasattr(os, "posix_spawn"):
         code, output = look(argv, timeout, env or environment())
         return code, output.decode("utf-8", "replace")
+    import subprocess
     entry = account(user) if user and user != "root" and os.geteuid() == 0 else None
     if entry:
         env = dict(env or environment(), HOME=entry.pw_dir, USER=user, LOGNAME=user)

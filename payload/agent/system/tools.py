@@ -1,5 +1,5 @@
 """Pinned binaries: downloads, checks and unpacks them; a link points to the version in use."""
-import json, os, shutil, time
+import json, os, time
 from agent.journal import Failed, say
 from agent.paths import BIN, CACHE, TOOLS
 from agent.system import files, logins, unpacked
@@ -76,6 +76,7 @@ def facts():
 
 def fetch(url, path):
     """Resumes an interrupted download, if the server supports it."""
+    import shutil
     import urllib.request
     have = os.path.getsize(path) if os.path.exists(path) else 0
     request = urllib.request.Request(url, headers={"User-Agent": "p2p-fleet", **({"Range": "bytes=%d-" % have} if have else {})})
@@ -122,6 +123,7 @@ def download(source):
 
 
 def unpack(archive, member, target):
+    import shutil
     if member is None:
         shutil.copyfile(archive, target)
         return
@@ -139,6 +141,7 @@ def unpack(archive, member, target):
 
 def install(tool, get=None):
     """`get` stands in for `download`."""
+    import shutil
     name, version, source = tool["name"], tool["version"], source_of(tool)
     before, folder = linked(name), folder_of(name, version)
     record = intact(name, version)

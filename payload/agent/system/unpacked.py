@@ -1,5 +1,5 @@
 """Debian packages beside the host's own: unpacked below a tool's folder and never installed, so that no service of theirs starts."""
-import glob, os, shutil
+import os
 from agent.journal import Failed
 from agent.system import apt_history, files, packages
 from agent.system.shell import last_words, must, run
@@ -7,6 +7,7 @@ from agent.system.shell import last_words, must, run
 
 def fill(source, folder):
     """Unpacks the packages, with what they need and the host lacks, into `folder`/root. Returns the path of the binary in `folder`."""
+    import glob, shutil
     if not packages.which("apt-get"):
         raise Failed("there is no apt-get here, from which %s would come" % " ".join(source["packages"]))
     archives, root = folder + "/archives", folder + "/root"
