@@ -1,0 +1,202 @@
+"""
+Everything that a probe reports. It runs from memory, only reads, and leaves no files. The modules above are loaded for every
+probe, so modules of the standard library that only changes need are imported where they are used.
+"""
+import os, sys
+from agent import state, written_by
+from agent.facts import checks, forwarder_status, gpu, hangs, unmanaged, work, workload
+from agent.journal import now
+from agent.network import firewall, ports, proxy_services, tailnet, transfers
+from agent.paths import BASE, LOG_DIR, MARK, PYTHON, SERVICE, START_SCRIPTS, UNIT
+from agent.phases import drain, stage
+from agent.python import root_python, runtime, venv
+from agent.release import built_on, health, history, release, running_jobs, upkeep, versions
+from agent.services import handover, linger, program_text, service_systemd, services, support, team_services
+from agent.services.service_own import OPEN
+from agent.source import doubled
+from agent.system import contents, files, host_keys, inspection, machine, needrestart, tools
+from agent.system.packages import which
+from agent.takeover import competitors, old_loops
+
+# One file for each table of iptables' `recent` match, with which `ufw limit` counts connections.
+RECENT_TABLES = "/proc/net/xt_recent"
+
+
+def guarded(facts, name, look):
+    """Runs one check, so that its failure does not hide the results of others."""
+    try:
+        facts[name] = look()
+    except Exception as error:
+        facts["error"] = ("%s: %s: %s" % (name, type(error).__name__, error))[:500]
+
+
+def python():
+    """The system's interpreter, which is the one that runs this."""
+    return {"path": which("python3") or sys.executable, "version": "%d.%d.%d" % sys.version_info[:3]}
+
+
+def up(facts):
+    health, status = facts["health"], facts["status"]
+    return bool(health and status and facts["node"] == health["nodeId"] == status["nodeId"])
+
+
+def imports(facts, request):
+    """Packages that the daemon's interpreter can import: our venv's, or the plan's where we have no venv yet."""
+    facts["runner"] = PYTHON if os.path.exists(PYTHON) else venv.resolve(request["interpreter"])
+    # Where there is no venv of ours yet, `prepare` makes one and imports them there. Where the plan has named the wrong manager, the
+    # controller asks again with the right one.
+    is_enough = up(facts) or facts["runner"] != PYTHON or not services.fits(request["manager"], facts["init"])
+    if facts["runner"]:
+        facts["missing"] = venv.missing(facts["runner"], request["imports"], request["user"], "find" if is_enough else "import")
+
+
+def disk(paths):
+    found, seen = [], set()
+    for path in paths:
+        while path and not os.path.exists(path):
+            path = os.path.dirname(path)
+        device = os.stat(path).st_dev
+        if path and device not in seen:
+            seen.add(device)
+            there = os.statvfs(path)
+            found.append({"path": path, "freeBytes": there.f_bavail * there.f_frsize, "totalBytes": there.f_blocks * there.f_frsize})
+    return found
+
+
+def listening(listeners):
+    """Loopback addresses come last: a path forwarder has one for each node, and readers may cut the list."""
+    found = {(address, port) for address, port, _ in listeners}
+    return sorted(found, key=lambda one: (one[0].startswith("127."), one))
+
+
+def traces(node):
+    """What has to be removed when the host leaves."""
+    places = [BASE, LOG_DIR, UNIT] + program_text.logs() + list(state.load()["originals"])
+    program = services.Supervisord().path
+    if program:
+        places.append(program)
+    found = [path for path in places if os.path.lexists(path)]
+    found += [path for path in ("/etc/ringrift/node.conf",) if path not in found and MARK in files.text_of(path)[:200]]
+    found += [path for path in START_SCRIPTS if path not in found and OPEN in files.text_of(path)]
+    return sorted(set(found + host_keys.traces(node)))
+
+
+def secret_facts(paths):
+    known, facts = state.load()["secrets"], {}
+    # Includes services that are no longer wanted and have to be removed.
+    for path in sorted(set(paths) | set(known)):
+        have = files.look(path)
+        if have:
+            told = known.get(path, {})
+            whole = have["digest"] is not None and told.get("sha256") == have["digest"]
+            facts[path] = {"digest": told.get("digest") if whole else None, "mode": have["mode"], "owner": have["owner"]}
+    return facts
+
+
+def wanted_files(request, service):
+    looked = {spec["path"]: (contents if spec["staged"] else files).look(spec["path"], spec["digest"]) for spec in request["files"]}
+    if service and service.path and request["service"]:
+        looked["service"] = service.look(request["service"])
+    return {path: fact for path, fact in looked.items() if fact}
+
+
+def uptime():
+    return float(files.text_of("/proc/uptime").split()[0])
+
+
+def collect(request, modules, packed):
+    uid = os.geteuid()
+    # nvidia-smi runs beside the other checks.
+    gpus = gpu.Check(request["gpus"]) if request.get("gpus") else None
+    facts = {
+        "at": now(), "node": request["node"], "agent": request["agent"], "elevated": uid == 0, "user": files.owner_name(uid),
+        "hostname": os.uname().nodename, "os": inspection.os_name(), "arch": os.uname().machine, "cores": os.cpu_count() or 0,
+        "bootId": "", "uptimeSeconds": 0, "init": "none", "container": False, "tun": False, "python": None, "runner": None,
+        "missing": {}, "disk": [], "installedAgent": None, "lastRun": state.load()["lastRun"], "files": {}, "secrets": {},
+        "release": {"current": None, "good": None, "kept": [], "intact": True, "requires": None}, "service": None, "port": [], "health": None,
+        "status": None, "lastError": None, "source": None, "competitors": [], "oldDaemon": None, "tools": {}, "services": {}, "firewall": None,
+        "tailnet": None, "paths": None, "listening": [],
+        "traces": [], "hostKeys": None, "needrestart": None, "isCopy": False, "tailnetFolder": None, "refusedWork": [], "unmanaged": [], "error": None,
+    }
+    guarded(facts, "bootId", lambda: files.text_of("/proc/sys/kernel/random/boot_id").strip())
+    guarded(facts, "uptimeSeconds", uptime)
+    guarded(facts, "init", inspection.init)
+    guarded(facts, "container", inspection.is_container)
+    guarded(facts, "tun", inspection.tun_opens)
+    guarded(facts, "python", python)
+    guarded(facts, "checks", lambda: checks.fact(request.get("check")))
+    guarded(facts, "paths", forwarder_status.fact)
+    guarded(facts, "writtenBy", written_by.fact)
+    if "check" in request:
+        return facts
+    guarded(facts, "disk", lambda: disk(["/", BASE, request["aiServicePath"] or "/"]))
+    guarded(facts, "installedAgent", lambda: request["agent"] if stage.installed(request["agent"], modules, packed) else None)
+    guarded(facts, "release", lambda: dict(release.fact(), **versions.fact()))
+    listeners, service = ports.listeners(), None
+    if facts["init"] == "systemd":
+        service_systemd.show_ahead([SERVICE, firewall.NAME] + [support.PREFIX + name for name in support.known()])
+    try:
+        service = services.of(request["manager"], request["startScript"]) if request["manager"] else None
+    except Exception as error:
+        facts["error"] = str(error)[:500]
+    guarded(facts, "files", lambda: wanted_files(request, service))
+    guarded(facts, "secrets", lambda: secret_facts(request["secrets"]))
+    if service:
+        guarded(facts, "service", service.fact)
+        pid = (facts["service"] or {}).get("pid")
+        guarded(facts, "release", lambda: dict(facts["release"], runs=release.runs(facts["release"]["current"], pid)))
+        guarded(facts, "port", lambda: [{"pid": pid, "ours": bool(service.owns(pid) or inspection.is_support_process(pid)), "name": ports.name_of(pid)} for pid in ports.holders(request["port"], listeners)])
+        if facts["service"]:
+            guarded(facts, "service", lambda: dict(facts["service"], alterations=(handover.alterations(service, [one["pid"] for one in facts["port"]]) + facts["service"]["alterations"])[:8]))
+        if facts["service"] and facts["elevated"]:
+            guarded(facts, "service", lambda: dict(facts["service"], edited=release.is_service_edited(service)))
+        guarded(facts, "oldDaemon", lambda: competitors.old_daemon([owner["pid"] for owner in facts["port"] if not owner["ours"]]))
+        if facts["port"]:
+            answers = {}
+            # In this order, so that a peer seen since the start never seems older than the process.
+            guarded(facts, "status", lambda: health.status_fact(request["address"], request["port"], answers=answers))
+            guarded(facts, "health", lambda: health.health_fact(request["address"], request["port"], answers=answers))
+            if "work" in request and (facts["health"] or {}).get("nodeId") == request["node"]:
+                guarded(facts, "work", lambda: workload.fact(request, answers, [one["pid"] for one in facts["port"]]))
+        # Also of one that runs and does not listen: it may be between two crashes.
+        if not (facts["service"] and facts["service"]["state"] == "running" and health.accepts(facts["health"])):
+            guarded(facts, "failure", lambda: services.failure(service, facts["service"]))
+            facts.update(facts.pop("failure", {}))
+    started = (facts["service"] or {}).get("startedAt")
+    if started and (facts["health"] or {}).get("role") == "leader":
+        guarded(facts, "refusedWork", lambda: work.refused(request["aiServicePath"], started))
+    guarded(facts, "unmanaged", lambda: unmanaged.find((facts["status"] or {}).get("alive", [])))
+    guarded(facts, "tools", tools.facts)
+    guarded(facts, "services", lambda: support.facts(request["manager"] or inspection.init(), request["startScript"], request["services"]))
+    guarded(facts, "teamServices", lambda: team_services.facts(request["manager"] or inspection.init(), request["startScript"]))
+    guarded(facts, "ownLoops", old_loops.find)
+    guarded(facts, "firewall", lambda: firewall.facts(request["manager"], request["startScript"], request["firewall"]))
+    try:
+        imports(facts, request)
+    except Exception as error:
+        facts["error"] = "imports: %s" % error
+    guarded(facts, "jobs", lambda: dict(runtime.fact(request), linger=linger.fact(request["user"])))
+    guarded(facts, "lacksRootVenv", lambda: "python" in request and root_python.is_missing(request["python"]))
+    guarded(facts, "source", lambda: inspection.commit(request["source"] or request["aiServicePath"], contents.ours(), request["user"]))
+    # Also on a host that is to leave.
+    if request.get("tailnet") or state.load()["tailnet"]:
+        guarded(facts, "tailnet", lambda: tailnet.fact(request["node"]))
+    guarded(facts, "competitors", competitors.find)
+    guarded(facts, "listening", lambda: [{"address": address, "port": port} for address, port in listening(listeners)])
+    guarded(facts, "traces", lambda: traces(request["node"]))
+    guarded(facts, "needrestart", needrestart.fact)
+    guarded(facts, "history", history.fact)
+    guarded(facts, "upkeep", lambda: {"changes": (built_on.changes(facts.get("jobs", {})) + upkeep.changes(facts))[:32], "enforces": upkeep.enforceable(facts["init"])})
+    guarded(facts, "hang", hangs.fact)
+    guarded(facts, "drain", drain.fact)
+    guarded(facts, "runningJobs", running_jobs.fact)
+    guarded(facts, "doubled", lambda: doubled.fact(request["aiServicePath"]))
+    guarded(facts, "transfers", lambda: transfers.fact(request.get("transfers")))
+    guarded(facts, "proxy", lambda: proxy_services.fact(request))
+    guarded(facts, "limitsConnections", lambda: os.path.isdir(RECENT_TABLES) and bool(os.listdir(RECENT_TABLES)))
+    guarded(facts, "isCopy", lambda: machine.is_copy(request["node"]))
+    guarded(facts, "tailnetFolder", lambda: tailnet.folder(request["node"]))
+    guarded(facts, "hostKeys", lambda: host_keys.fact(request["node"]))
+    if gpus:
+        guarded(facts, "gpu", gpus.result)
+    return facts

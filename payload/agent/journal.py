@@ -1,0 +1,171 @@
+"""Records a run: its steps go into the verdict, all output into the log."""
+import json, os, time
+from agent.paths import AGENT_LOG, LOG_DIR
+
+
+class Failed(Exception):
+    """Fails a step, with a message for people."""
+
+
+class Held(Exception):
+    """Holds a step that must not run now."""
+
+
+class OutOfTime(BaseException):
+    """The command's time limit was reached (SIGTERM)."""
+
+
+def now():
+    return time.strftime("%Y-%m-%dT%H:%M:%SZ", time.gmtime())
+
+
+def open_log():
+    """Sends stdout and stderr to the log; returns a stream to the controller, for one line."""
+    reply = os.fdopen(os.dup(1), "w")
+    try:
+        os.makedirs(LOG_DIR, exist_ok=True)
+        if os.path.exists(AGENT_LOG) and os.path.getsize(AGENT_LOG) > 1 << 20:
+            os.replace(AGENT_LOG, AGENT_LOG + ".1")
+        log = os.open(AGENT_LOG, os.O_WRONLY | os.O_APPEND | os.O_CREAT, 0o640)
+    except OSError:
+        log = os.open(os.devnull, os.O_WRONLY)
+    os.dup2(log, 1)
+    os.dup2(log, 2)
+    return reply
+
+
+# Passwords that this run was given. Shorter ones would match ordinary words.
+secrets = []
+SHORTEST_SECRET = 6
+
+
+def without_logins(text: str) -> str:
+    """The text with `****` for the logins in its addresses, as in hosts/logins.ts."""
+    if "@" not in text or "://" not in text:
+        return text
+    import re
+    return re.sub(r'(https?://|://(?=[^\s/"@]*:))[^\s/?#"<>]+@', r"\1****@", text)
+
+
+def masked(text: str) -> str:
+    text = without_logins(text)
+    for secret in secrets:
+        text = text.replace(secret, "****") if len(secret) >= SHORTEST_SECRET else text
+    return text
+
+
+def say(*words):
+    try:
+        print(now(), masked(" ".join(map(str, words))), flush=True)
+    except OSError:
+        # A full disk must not stop a run that may free space.
+        pass
+
+
+class Run:
+    def __init__(self, phase, node):
+        self.phase, self.node = phase, node
+        seconds, microseconds = divmod(time.time_ns() // 1000, 10 ** 6)
+        self.id = "%s.%06d-%d" % (time.strftime("%Y%m%dT%H%M%S", time.gmtime(seconds)), microseconds, os.getpid())
+        self.steps, self.notes, self.more = [], [], {}
+        self.error = None
+        self.outcome = None
+        say("---", phase, node, self.id)
+
+    def step(self, name, action, *args):
+        """
+        Runs one step. `action` returns None when all was in order, (before, after) when it changed
+        something. True unless it failed or was held.
+        """
+        began, step = time.monotonic(), {"name": name, "status": "ok"}
+        try:
+            result = action(*args)
+            if result is not None:
+                step["status"] = "changed"
+                step["before"], step["after"] = (str(part)[:500] for part in result)
+        except Held as error:
+            step.update(status="held", error=str(error)[:1000])
+        except OutOfTime:
+            step.update(status="failed", error="out of time")
+            raise
+        except Exception as error:
+            if not isinstance(error, (Failed, OSError)):
+                import traceback
+                traceback.print_exc()
+            text = str(error) if isinstance(error, (Failed, OSError)) else "%s: %s" % (type(error).__name__, error)
+            step.update(status="failed", error=masked(text)[:1000])
+        finally:
+            step["ms"] = int((time.monotonic() - began) * 1000)
+            self.steps.append(step)
+            say(json.dumps(step))
+        if "error" in step and self.error is None:
+            self.error = "%s: %s" % (name, step["error"])
+        return step["status"] in ("ok", "changed")
+
+    def note(self, text):
+        if text not in self.notes:
+            self.notes.append(text[:400])
+
+    def verdict(self):
+        ok = self.error is None
+        verdict = {"phase": self.phase, "node": self.node, "ok": ok}
+        verdict["outcome"] = self.outcome or ("ok" if ok else "failed")
+        verdict.update(steps=self.steps[:80], notes=self.notes[:40])
+        verdict.update(self.more)
+        if not ok:
+            verdict["error"] = self.error[:1000]
+        return verdict
+
+
+def shortened(value, limit):
+    if isinstance(value, str):
+        return value if len(value) <= limit else value[:limit - 1] + "\u2026"
+    if isinstance(value, dict):
+        return {key: shortened(item, limit) for key, item in value.items()}
+    return [shortened(item, limit) for item in value] if isinstance(value, list) else value
+
+
+# Pulumi's state keeps the verdict, and is rewritten as a whole, so verdicts are short. Details are in the host's log.
+MOST_OF_VERDICT = 2000
+# A run that succeeded is longer only for its notes and facts.
+MOST_OF_SUCCESS = 500
+
+
+def one_line(value):
+    return json.dumps(value, separators=(",", ":"))
+
+
+# What a reader takes for granted: payload/verdict.ts.
+ASSUMED = [("outcome", "ok"), ("outcome", "failed"), ("notes", [])]
+
+
+def told(step, keys):
+    """Of a step that changed something the name: the log has the rest."""
+    if step["status"] == "changed":
+        return step["name"]
+    return {"name": step["name"]} if step["status"] == "ok" else {key: step[key] for key in keys if key in step}
+
+
+def brief(verdict, most):
+    """Where it is longer, without steps that were in order, then without the others' errors if the verdict has one."""
+    verdict = dict(item for item in verdict.items() if item not in ASSUMED)
+    whole = "name", "status", "error"
+    faults = [step for step in verdict["steps"] if step["status"] != "ok"]
+    for steps, keys in (verdict["steps"], whole), (faults, whole), (faults, whole[:2] if "error" in verdict else whole):
+        verdict["steps"] = [told(step, keys) for step in steps]
+        if len(one_line(verdict)) <= most:
+            break
+    return verdict
+
+
+def reply_with(stream, value, most=60000):
+    """One line of at most `most` bytes: the controller's command hangs on lines of 64 KiB or more."""
+    line = one_line(value)
+    for limit in (1000, 300, 100, 40, 12):
+        if len(line) > most:
+            line = one_line(shortened(value, limit))
+    try:
+        stream.write(line + "\n")
+        stream.flush()
+    except OSError:
+        say("the controller disconnected before the verdict")

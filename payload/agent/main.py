@@ -1,0 +1,119 @@
+"""Runs one phase: JSON on stdin, one line of JSON on stdout. Exits 0 whenever it could print that line."""
+import json, os, sys
+from agent import state, written_by
+from agent.facts import facts
+from agent.journal import MOST_OF_SUCCESS, MOST_OF_VERDICT, Failed, OutOfTime, Run, brief, now, open_log, reply_with
+from agent.network import firewall
+from agent.phases import drain, stage
+from agent.release import built_on, running_jobs
+from agent.services import deadman, undo
+from agent.system import contents, files, machine
+
+
+def run(phase, modules, packed):
+    sys.dont_write_bytecode = True
+    os.umask(0o022)
+    os.chdir("/")
+    request = json.loads(sys.stdin.read() or "{}")
+    modules = [(name, source) for name, source in modules] if modules else None
+    if phase == "facts":
+        reply = os.fdopen(os.dup(1), "w")
+        os.dup2(os.open(os.devnull, os.O_WRONLY), 1)
+        return reply_with(reply, facts.collect(request, modules, packed))
+    import signal
+    signal.signal(signal.SIGHUP, signal.SIG_IGN)
+    signal.signal(signal.SIGPIPE, signal.SIG_IGN)
+    signal.signal(signal.SIGTERM, out_of_time)
+    reply = open_log()
+    if phase == "activate" and request.get("state") == "absent":
+        phase = "absent"
+    doing = Run(phase, str(request.get("node", "")))
+    try:
+        perform(doing, request, modules, packed)
+    except OutOfTime:
+        doing.error = doing.error or "out of time"
+    verdict = doing.verdict()
+    reply_with(reply, brief(verdict, MOST_OF_SUCCESS if verdict["ok"] else MOST_OF_VERDICT), MOST_OF_VERDICT)
+
+
+def out_of_time(number, frame):
+    raise OutOfTime()
+
+
+def perform(doing, request, modules, packed):
+    from agent.phases import activate, join, prepare, rollback, secrets_files
+    from agent.release import switch_journal, switching
+    # Phases that first undo a switch that was interrupted.
+    AFTER_RECOVERY = {"prepare": prepare.prepare, "activate": activate.activate, "rollback": rollback.rollback, "restart": rollback.restart}
+    if doing.phase == "recover" and switch_journal.are_starts_allowed():
+        return
+    if not doing.step("lock", take_lock, doing):
+        return
+    # A switch is undone by the agent that began it, whichever version has come since.
+    if doing.phase != "recover":
+        guard(doing, lambda run, spec: written_by.admit(run, request.get("allowDowngrade", False)), {})
+        if doing.error:
+            return
+    if doing.node and not machine.is_copy(doing.node):
+        machine.remember()
+    if doing.phase == "stage":
+        doing.step("agent", stage.install, request["digest"], modules, packed)
+        for digest, packed in request["contents"].items():
+            doing.step("content " + digest[:12], contents.keep, digest, packed)
+        doing.step("old contents", contents.prune, request["contents"])
+        return
+    if doing.phase == "recover":
+        return guard(doing, lambda run, spec: switching.recover(run, spec.get("start", False)), request)
+    if doing.phase == "drain":
+        # Not recorded as the last run, which would hide one that failed.
+        return guard(doing, drain.perform, request)
+    if doing.phase in AFTER_RECOVERY:
+        guard(doing, lambda run, spec: switching.recover(run, True) and AFTER_RECOVERY[run.phase](run, spec), request)
+        if doing.phase != "prepare":
+            guard(doing, lambda run, spec: built_on.refresh(run), {})
+    elif doing.phase == "secrets":
+        guard(doing, secrets_files.write_all, request)
+        contents.forget(request)
+    elif doing.phase == "join":
+        guard(doing, join.join, request)
+    elif doing.phase == "absent":
+        guard(doing, leave, request)
+        return
+    elif doing.phase == "disarm":
+        for name in deadman.armed() if request["names"] == ["*"] else request["names"]:
+            doing.step(name, deadman.disarm, name)
+            files.remove_tree(undo.place(name))
+            if name == firewall.TIMER and doing.error is None:
+                firewall.confirm()
+    try:
+        state.update(lastRun={"id": doing.id, "phase": doing.phase, "at": now(), "ok": doing.error is None, "error": doing.error})
+    except OSError as error:
+        doing.error = doing.error or "the run could not be recorded: %s" % error
+
+
+def leave(run: Run, spec: dict) -> None:
+    from agent.phases import absent
+    from agent.release import switching
+    if running_jobs.may_restart(run, spec, None):
+        # The checkout stays, so it has to be whole.
+        switching.recover(run, False)
+        absent.absent(run)
+
+
+def guard(doing, action, request):
+    """Reports an error outside the steps as an error of the run."""
+    try:
+        action(doing, contents.complete(request))
+    except Failed as error:
+        doing.error = doing.error or str(error)
+    except Exception as error:
+        import traceback
+        traceback.print_exc()
+        doing.error = doing.error or "%s: %s" % (type(error).__name__, error)
+
+
+held = []
+
+
+def take_lock(doing):
+    held.append(state.lock())

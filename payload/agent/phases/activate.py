@@ -1,0 +1,127 @@
+"""Switches the release, restarts the daemon if anything that it was started from has changed, and waits for health."""
+import os, time
+from agent import state
+from agent.journal import Failed, Run
+from agent.network import ports
+from agent.python import runtime_switch
+from agent.release import health, history, release, running_jobs, switching, versions
+from agent.services import services
+from agent.system import host_keys
+from agent.takeover import competitors
+
+# components/host/shell.ts has the same.
+COMMAND_SECONDS = 900
+
+
+class Blocked(Failed):
+    """Another process holds the port."""
+
+
+def port_is_free_or_ours(service, port):
+    # While its manager is starting the daemon, its pid is not reported yet, so the process seems to belong to no service.
+    for pause in (1, 2, 0):
+        foreign = health.foreign_holders(service, port)
+        if not foreign:
+            return
+        time.sleep(pause)
+    raise Blocked("port %d: blocked by %s" % (port, ", ".join(map(ports.name_of, foreign))))
+
+
+def tampered_since(begun, service, text):
+    """True when the process may have been started from a service file with manual edits."""
+    if not begun:
+        return False
+    path = service.path
+    if path and os.path.exists(path) and service.text() != text and os.path.getmtime(path) <= begun:
+        return True
+    return any(os.lstat(path).st_mtime <= begun for path in service.overrides())
+
+
+def check_port(run: Run, spec: dict, service) -> bool:
+    if run.step("port", port_is_free_or_ours, service, spec["health"]["port"]):
+        return True
+    run.outcome = "blocked"
+    return False
+
+
+def needs_restart(spec: dict, service) -> bool:
+    """For the release's settings or the daemon's health. A daemon that is in order is not restarted."""
+    was, before = service.fact() or {}, release.current()
+    if not release.starts_alike(spec["digest"], before) or release.runs(before, was.get("pid")) is False:
+        return True
+    if tampered_since(was.get("startedAt"), service, spec["release"]["service"]):
+        return True
+    return health.lasting_fault(service, spec["node"], spec["health"]["address"], spec["health"]["port"]) is not None
+
+
+def plan(run: Run, spec: dict, target: dict, venv: "str | None") -> dict:
+    """The switch to a version (see switching.py). `venv`: the one to return to."""
+    intact = next((one for one in (state.load()["good"], release.current()) if release.intact(one)), None)
+    digest = intact or target["digest"]
+    head = switching.repository_of(release.load(target["digest"])).head() if target["commit"] else None
+    if target["commit"] and not head:
+        raise Failed("there is no checkout for the commit %s" % target["commit"][:12])
+    # Where `p2p:source` was not set, the release has run on whatever is checked out.
+    commit = versions.commit_of(intact)
+    if target["commit"] and not commit:
+        commit = switching.repository_of(release.load(digest)).head()
+    return {
+        "id": run.id, "action": "up", "operator": spec.get("operator"), "run": next(iter(spec.get("drift") or {}), None), "target": target,
+        "fallback": {"digest": digest, "commit": commit, "venv": venv}, "head": None if head == target["commit"] else head,
+    }
+
+
+def within_time_limit(spec: dict) -> dict:
+    """Shortens the wait for training to what the command's time limit leaves of it."""
+    left = COMMAND_SECONDS - 60 - spec["health"]["deadlineSeconds"] - spec.get("soakSeconds", 0)
+    return dict(spec, drainSeconds=max(0, min(spec.get("drainSeconds", 0), left)))
+
+
+def may_switch(run: Run, switch: dict, spec: dict, service) -> bool:
+    """False where the host has to stay as it is. Local changes are looked for last, because training may take long."""
+    # An edit of our own program may be what supervisord refuses, and the switch repairs that.
+    is_checked = switch["restarts"] and service.manager == "supervisord" and service.text() in ("", release.load(switch["target"]["digest"])["service"])
+    if is_checked and not run.step("supervisord", service.check):
+        return False
+    if switch["restarts"] and not running_jobs.may_restart(run, within_time_limit(spec), service):
+        history.add(switch, "deferred")
+        return False
+    return run.step("source", switching.check_checkout, switch)
+
+
+def end_drain(run: Run) -> None:
+    """That of a deferred host is left to `running_jobs`."""
+    if run.outcome != "deferred":
+        running_jobs.restarted()
+
+
+def activate(run, spec):
+    digest, content = spec["digest"], spec["release"]
+    run.more["release"] = release.current() or ""
+    service = services.of(content["manager"], content["startScript"])
+    if not spec["takeover"]:
+        for one in competitors.find():
+            run.note("competes: %(kind)s %(id)s (%(detail)s)" % one)
+        if not check_port(run, spec, service):
+            return
+    if not run.step("release", release.store, digest, content):
+        return
+    old_venv, new_venv = runtime_switch.plan()
+    switch = plan(run, spec, {"digest": digest, "commit": versions.commit_of(digest), "venv": new_venv}, old_venv)
+    switch["restarts"] = bool(switch["head"] or new_venv) or needs_restart(spec, service)
+    try:
+        if not may_switch(run, switch, spec, service):
+            return
+        if spec["takeover"]:
+            run.step("old managers", competitors.take_over)
+            if not check_port(run, spec, service):
+                return
+        switching.perform(run, switch, spec, service)
+    finally:
+        end_drain(run)
+    run.more["release"] = release.current() or ""
+    # A start script that this run has made must restore the host keys too.
+    run.step("ssh host keys", host_keys.keep, spec["node"])
+    fact = service.fact()
+    if fact and not fact["enabled"]:
+        run.note("not started at boot: " + (fact["boot"] or "this container runs no start script known to us, or it is no shell script"))

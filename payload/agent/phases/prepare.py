@@ -1,0 +1,131 @@
+"""The `prepare` phase: everything that does not restart the daemon."""
+import os
+from agent import state
+from agent.journal import Failed, Run
+from agent.network import firewall, proxy, proxy_services, tailnet, transfers
+from agent.paths import BASE
+from agent.phases import secrets_files
+from agent.python import root_python, runtime_build, venv, wheels
+from agent.release import built_on, upkeep
+from agent.services import linger, service_own, services, support
+from agent.source import doubled, next_source, source
+from agent.system import contents, files, host_keys, logins, machine, needrestart, tools
+from agent.takeover import competitors
+
+
+def room(path):
+    """Fails early with a clear message when the disk is full."""
+    while not os.path.exists(path):
+        path = os.path.dirname(path)
+    disk = os.statvfs(path)
+    free = disk.f_bavail * disk.f_frsize
+    if free < 64 << 20:
+        raise Failed("only %d MiB are free in %s" % (free >> 20, path))
+
+
+def prepare(run, spec):
+    if spec["state"] == "absent":
+        return
+    logins.use(spec.get("logins", []))
+    way_out = proxy.use_for_downloads(spec)
+    try:
+        if "logins" in spec:
+            run.step("passwords", logins.scrub, spec)
+        converge(run, spec)
+        proxy.explain(run, way_out)
+    finally:
+        logins.forget()
+
+
+def own_supervisor(python: dict, mirror: "str | None") -> "tuple | None":
+    result = root_python.converge(python, mirror)
+    if result and os.path.exists(service_own.START):
+        service_own.Own().update_starter()
+    return result
+
+
+def converge(run: Run, spec: dict) -> None:
+    if not run.step("disk", room, "/opt"):
+        return
+    if not own_identity(run, spec["node"]):
+        return
+    # The host may differ from the folder of a self-managed node from here on; that folder's installer writes it again.
+    files.remove_tree(BASE + "/paths/folder")
+    run.step("needrestart", needrestart.converge)
+    run.step("ssh host keys", host_keys.keep, spec["node"])
+    host_keys.warn(run)
+    python, mirror = spec["python"], spec["aptMirror"]
+    next_source.discard()
+    if spec["source"] and not run.step("source", source.converge, spec["source"], mirror, "file" in python.get("requirements", {})):
+        next_source.discard()
+    run.step("lingering", linger.converge, python["user"])
+    if not runtime_build.converge(run, python, spec["aiServicePath"], mirror, venv_works):
+        return
+    if spec["source"] and not any(step["name"] in ("venv", "new venv") and "error" in step for step in run.steps):
+        next_source.mark_ready(spec["source"]["commit"])
+    if root_python.is_missing(python) and not run.step("root's venv", own_supervisor, python, mirror):
+        return
+    # Before any service changes: without its library, a new forwarder would lose the relay that the running one has.
+    new_wheels = wheels.converge(run, spec)
+    if new_wheels is None:
+        return
+    here = spec["manager"], spec["startScript"]
+    undos = support.before_change(spec["services"], *here)
+    spec = dict(spec, services=proxy_services.converge(run, spec, undos))
+    touched = put_files(run, spec) | new_wheels
+    run.step("doubled folder", doubled.converge, spec["aiServicePath"], python["user"])
+    if spec.get("transfers"):
+        run.step("rsync", transfers.install_rsync, mirror)
+        if os.path.isdir(spec["aiServicePath"]):
+            run.step("training folder", transfers.make_inbox, spec["transfers"]["inbox"], python["user"])
+    run.step("transfers", transfers.converge, spec.get("transfers"))
+    before = {tool["name"]: tools.linked(tool["name"]) for tool in spec["tools"]}
+    for tool in (tool for tool in spec["tools"] if "wheel" not in tool):
+        run.step("%(name)s %(version)s" % tool, tools.install, tool)
+        touched |= {tool["name"]} if run.steps[-1]["status"] == "changed" else set()
+    is_leaving = state.load()["tailnet"] and "tailscaled" not in [one["name"] for one in spec["services"]]
+    # Log out while tailscaled still runs; if that fails, it stays.
+    if is_leaving and not run.step("tailnet", tailnet.leave, False, spec["node"]):
+        return
+    support.converge_all(run, spec["services"], *here, touched, undos)
+    if is_leaving:
+        run.step("tailnet state", tailnet.forget, spec["node"])
+    support.forget(run, undos)
+    if spec.get("dropsSecrets"):
+        secrets_files.drop(run, set())
+    upkeep.converge(run)
+    built_on.converge(run, spec)
+    # Last, because its dead-man timer starts here and the controller connects again right after.
+    firewall.converge(run, spec["firewall"], *here, mirror)
+    run.step("old tools", tools.prune, {tool["name"]: tool["version"] for tool in spec["tools"]}, before)
+    for one in competitors.find():
+        run.note("competes: %(kind)s %(id)s (%(detail)s)" % one)
+
+
+def venv_works(python: dict) -> bool:
+    """True where it need not be tried again. A daemon that is down may have a reason that the files do not show."""
+    return venv.is_unchanged(python) and any((service.fact() or {}).get("state") == "running" for service in services.here())
+
+
+def own_identity(run, node):
+    """Runs a step only on a machine that was made from another machine's disk. False when it failed."""
+    if not machine.is_copy(node):
+        return True
+    if machine.shows_copied_keys():
+        run.note("it has the SSH host keys of the machine that it was copied from; fleet trust --renew %s makes new ones" % node)
+    return run.step("identity", tailnet.begin_anew, node)
+
+
+def put_files(run, spec):
+    """Returns the paths of those that were changed."""
+    service, touched = spec["aiServicePath"], set()
+    is_there = os.path.isdir(service) or run.step("ai-service", missing_service, service)
+    for one in spec["files"]:
+        if is_there or not one["path"].startswith(service + "/"):
+            run.step(one["path"], contents.put, one)
+            touched |= {one["path"]} if run.steps[-1]["status"] == "changed" else set()
+    return touched
+
+
+def missing_service(path):
+    raise Failed("%s does not exist: p2p:source can bring it, or the inventory names another path" % path)

@@ -1,0 +1,256 @@
+"""
+Switches the host from one version (versions.py) to another, and back if that fails. A switch is:
+`target`, `fallback` (equal to the target where there is no way back), `head` (the commit that the
+checkout leaves, if it moves), `restarts`, `services` (the team's that have to run afterwards),
+and for the records `id`, `action`, `operator`, `run`.
+"""
+
+from __future__ import annotations
+
+import time
+
+from agent import state
+from agent.journal import Failed, Run
+from agent.python import runtime_switch
+from agent.release import health, history, release, running_jobs, soak, switch_journal, versions
+from agent.services import handover, services, team_control, team_services
+from agent.source import checkout, git, next_source
+
+TYPE_CHECKING = False
+if TYPE_CHECKING:
+    from typing import Any
+
+
+def repository_of(content: dict[str, Any]) -> git.Repository:
+    """As `source` in components/host/render.ts."""
+    folder = content["launch"]["workingDirectory"]
+    top = folder[: -len("/ai-service")] if folder.endswith("/ai-service") else folder
+    return git.at(top, content["user"])
+
+
+def is_code_new(switch: dict[str, Any]) -> bool:
+    target, fallback = switch["target"], switch["fallback"]
+    return bool(target["venv"] or target["commit"] not in (None, fallback["commit"]))
+
+
+def check_checkout(switch: dict[str, Any]) -> None:
+    target = switch["target"]
+    if switch["head"]:
+        repository = repository_of(release.load(target["digest"]))
+        if switch["action"] == "up" and not next_source.is_ready(target["commit"]):
+            raise Failed(f"{target['commit'][:12]} is not prepared here; run `up` again")
+        checkout.check(repository, switch["head"], target["commit"])
+
+
+def move(run: Run, repository: git.Repository, old: str, new: str) -> tuple[str, str]:
+    for path in checkout.move(repository, old, new):
+        run.note(f"a file that was in the way of {new[:12]} is now {path}")
+    return old[:12], new[:12]
+
+
+def move_back(run: Run, switch: dict[str, Any]) -> tuple[str, str] | None:
+    """A checkout that was deleted meanwhile is left to the next `prepare`."""
+    target, fallback, result = switch["target"], switch["fallback"], None
+    if switch["head"]:
+        repository = repository_of(release.load(target["digest"]))
+        if repository.has(switch["head"]):
+            result = move(run, repository, target["commit"], switch["head"])
+    if fallback["commit"]:
+        repository = repository_of(release.load(fallback["digest"]))
+        head = repository.head()
+        if head and head != fallback["commit"] and repository.has(fallback["commit"]):
+            result = move(run, repository, head, fallback["commit"])
+    return result
+
+
+def put_in_place(digest: str, service: Any) -> tuple[str, str] | None:
+    """The link, the files and the service's text."""
+    content = release.load(digest)
+    results = [release.switch(digest), release.put_files(content)]
+    results.append(service.install(content["service"]))
+    return next((result for result in results if result), None)
+
+
+def stop(service: Any) -> None:
+    handover.reclaim(service)
+    service.halt()
+    switch_journal.forbid_starts()
+    if (service.fact() or {}).get("state") == "running":
+        raise Failed("the daemon did not stop")
+
+
+def restart(service: Any) -> tuple[str, str]:
+    before = (service.fact() or {}).get("detail", "absent")
+    handover.reclaim(service)
+    switch_journal.allow_starts()
+    service.restart()
+    return before, "restarted"
+
+
+def wait_for_health(service: Any, spec: dict[str, Any]) -> None:
+    where = spec["health"]
+    health.wait(service, spec["node"], where["address"], where["port"], where["deadlineSeconds"])
+
+
+def try_daemon(run: Run, switch: dict[str, Any], spec: dict[str, Any], service: Any) -> bool:
+    target = switch["target"]
+    if switch["head"] or target["venv"]:
+        team_control.halt_all(run)
+        if not run.step("service stop", stop, service):
+            return False
+    if switch["head"]:
+        repository = repository_of(release.load(target["digest"]))
+        if not run.step("checkout", move, run, repository, switch["head"], target["commit"]):
+            return False
+    if target["venv"] and not run.step("venv", runtime_switch.use, target["venv"]):
+        return False
+    if not run.step("service files", put_in_place, target["digest"], service):
+        return False
+    if not switch["restarts"]:
+        return True
+    if not run.step("service restart", restart, service):
+        return False
+    if not run.step("service health", wait_for_health, service, spec):
+        return False
+    running_jobs.restarted()
+    return True
+
+
+def try_target(run: Run, switch: dict[str, Any], spec: dict[str, Any], service: Any) -> bool:
+    """A service that fails is always an error, but only one of `services` undoes the switch."""
+    digest = switch["target"]["digest"]
+    if not team_control.remove_others(run, digest) or not try_daemon(run, switch, spec, service):
+        return False
+    switch_journal.allow_starts()
+    needed = {one["name"] for one in team_services.specs_of(digest)} & set(switch["services"])
+    began = time.time()
+    well = team_control.start_all(run, digest)
+    well -= team_control.wait_for_all(run, digest, well, began)
+    seconds = spec.get("soakSeconds", 0)
+    is_trial = seconds and switch["restarts"] and state.load()["good"] and is_code_new(switch)
+    if is_trial and needed <= well:
+        if not run.step("soak", soak.watch, service, spec, seconds):
+            return False
+        well -= team_control.wait_for_all(run, digest, well, began)
+        run.more["soaked"] = seconds
+    return needed <= well
+
+
+def restore(run: Run, switch: dict[str, Any], service: Any) -> bool:
+    """Puts the fallback's files back, from any point of the switch, and without the network."""
+    fallback = switch["fallback"]
+    return bool(
+        run.step("rollback checkout", move_back, run, switch)
+        and (not fallback["venv"] or run.step("rollback venv", use_if_kept, fallback["venv"]))
+        and run.step("rollback files", put_in_place, fallback["digest"], service)
+    )
+
+
+def use_if_kept(venv_id: str) -> tuple[str, str] | None:
+    """One that was deleted meanwhile must not keep the journal open for ever."""
+    return runtime_switch.use(venv_id) if runtime_switch.find(venv_id) else None
+
+
+def undo(run: Run, switch: dict[str, Any], service: Any, restarts: bool) -> bool:
+    """The journal stays open until the files are back, so that no start finds a mixture."""
+    if switch["head"] or is_code_new(switch):
+        team_control.halt_all(run)
+        if restarts:
+            run.step("rollback stop", stop, service)
+    if not restore(run, switch, service):
+        return False
+    is_started = not restarts or run.step("rollback restart", restart, service)
+    switch_journal.close()
+    team_control.bring_back(run, switch["fallback"]["digest"], service)
+    run.step("old versions", prune)
+    return bool(is_started)
+
+
+def roll_back(run: Run, switch: dict[str, Any], spec: dict[str, Any], service: Any) -> None:
+    """If that fails too, its error is reported beside the first one."""
+    first, run.error = run.error, None
+    digest, began = switch["fallback"]["digest"], time.time()
+    is_done = undo(run, switch, service, switch["restarts"])
+    is_done = is_done and run.step("rollback health", wait_for_health, service, spec)
+    if not is_done:
+        # A move goes on without an old leader whose daemon is down, so its loop must not return.
+        team_control.remove_others(run, switch["target"]["digest"])
+    is_done = is_done and not team_control.wait_for_all(run, digest, switch["services"], began)
+    run.more["rollback"] = {"to": digest, "ok": is_done}
+    if not is_done:
+        run.more["rollback"]["error"] = run.error
+    run.error, run.outcome = first, "rolled-back" if is_done else "failed"
+
+
+def prune() -> None:
+    previous = versions.previous() or {}
+    runtime_switch.prune(previous.get("venv"))
+    versions.prune_secrets()
+    release.prune({release.current(), state.load()["good"], previous.get("digest")})
+
+
+def begin(switch: dict[str, Any], service: Any) -> None:
+    # What earlier versions of the agent have written to start the daemon ignores a journal.
+    for digest in {release.current(), switch["target"]["digest"], switch["fallback"]["digest"]}:
+        release.update_launcher(digest)
+    if service.manager == "own":
+        service.update_starter()
+    commit, former = switch["target"]["commit"], switch["fallback"]["commit"]
+    if commit and former and commit != former and not switch["head"]:
+        # An earlier agent has checked the commit out already, and kept no ref to the former one.
+        repository = repository_of(release.load(switch["target"]["digest"]))
+        repository.remember()
+        repository.keep({commit, former, *versions.commits()})
+    # Its room on the disk is what the checkout needs.
+    next_source.discard()
+    switch_journal.begin(switch)
+
+
+def perform(run: Run, switch: dict[str, Any], spec: dict[str, Any], service: Any) -> None:
+    target = switch["target"]
+    has_way_back = switch["fallback"] != target
+    is_new = has_way_back or switch["head"] or release.current() != target["digest"]
+    # One that is new or was failing already must not keep a release, or a leader, from this host.
+    is_undoable = has_way_back and switch["action"] == "up"
+    switch = dict(switch, services=team_services.running() if is_undoable else [])
+    if (has_way_back or switch["head"]) and not run.step("journal", begin, switch, service):
+        return
+    if try_target(run, switch, spec, service) and run.step("confirm", versions.confirm, switch):
+        switch_journal.close()
+        if run.error is not None:
+            run.more["switched"] = True
+        if is_new:
+            history.add(switch, "ok")
+        run.step("old versions", prune)
+        run.step("old tokens", release.forget_tokens, release.load(target["digest"]))
+        return
+    if has_way_back:
+        roll_back(run, switch, spec, service)
+    elif switch["head"]:
+        undo(run, switch, service, True)
+    if is_new:
+        history.add(switch, run.outcome or "failed", run.error)
+        versions.mark_failed(switch)
+
+
+def recover(run: Run, starts: bool) -> bool:
+    """Ends an interrupted switch. `starts`: False where the launcher is about to start anyway."""
+    switch = switch_journal.load()
+    if switch is None:
+        return True
+    if state.load().get("confirmed") == switch["id"]:
+        switch_journal.close()
+        history.add(switch, "ok")
+        return True
+    content = release.load(switch["fallback"]["digest"])
+    if content is None or release.load(switch["target"]["digest"]) is None:
+        # Somebody has deleted releases; `activate` stores the wanted one again.
+        switch_journal.close()
+        return True
+    service = services.of(content["manager"], content["startScript"])
+    is_done = undo(run, switch, service, starts and switch["restarts"])
+    if switch_journal.load() is None:
+        history.add(switch, "interrupted")
+        run.note(f"the interrupted switch to {switch['target']['digest']} was undone")
+        running_jobs.restarted()
+    return is_done

@@ -1,0 +1,198 @@
+"""Services in containers without a supervisor: a supervisord in our venv, started by the container's start script."""
+import os, time
+from agent.journal import Failed
+from agent.paths import LOG_DIR, PYTHON, SERVICE, START_SCRIPTS, SUPERVISOR, SWITCH, SWITCH_JOURNAL
+from agent.python import root_python
+from agent.services import start_scripts, supervisord_socket
+from agent.services.service_supervisord import Supervisord, log_of
+from agent.system import contents, files, inspection
+from agent.system.shell import environment, must
+
+CONF = SUPERVISOR + "/supervisord.conf"
+START = SUPERVISOR + "/start"
+SOCKET = SUPERVISOR + "/socket"
+OPEN, CLOSE = "# >>> ringrift-p2p >>>", "# <<< ringrift-p2p <<<"
+SETTINGS = "\n".join([
+    "; Managed by p2p-fleet",
+    "[supervisord]",
+    "logfile=%s/supervisord.log" % LOG_DIR,
+    "logfile_maxbytes=1MB",
+    "logfile_backups=1",
+    "pidfile=%s/supervisord.pid" % SUPERVISOR,
+    "identifier=ringrift-p2p",
+    "user=root",
+    "[unix_http_server]",
+    "file=" + SOCKET,
+    "chmod=0700",
+    "[supervisorctl]",
+    "serverurl=unix://" + SOCKET,
+    "[rpcinterface:supervisor]",
+    "supervisor.rpcinterface_factory=supervisor.rpcinterface:make_main_rpcinterface",
+    "[include]",
+    "files=%s/conf.d/*.conf" % SUPERVISOR,
+    "",
+])
+FORMAT_1 = "\n".join([
+    "#!/bin/sh",
+    "# Managed by p2p-fleet: begins our supervisord, unless it runs.",
+    "%s -m supervisor.supervisorctl -c %s pid >/dev/null 2>&1 && exit 0" % (PYTHON, CONF),
+    "rm -f %s/socket %s/supervisord.pid" % (SUPERVISOR, SUPERVISOR),
+    "mkdir -p %s" % LOG_DIR,
+    "exec env -u SUPERVISOR_ENABLED %s -m supervisor.supervisord -c %s </dev/null" % (PYTHON, CONF),
+    "",
+])
+# -E: ignore PYTHONPATH and PYTHONHOME, which the container's owner may have set.
+FORMAT_2 = FORMAT_1.replace(PYTHON + " -m", PYTHON + " -E -m")
+# supervisord runs on the venv, which an interrupted switch may have left half done.
+STARTER = FORMAT_2.replace("rm -f ", "[ ! -e %s ] || sh %s/start.sh recover </dev/null\nrm -f " % (SWITCH_JOURNAL, SWITCH))
+EARLIER = (FORMAT_1, FORMAT_2, STARTER)
+BLOCK = "\n".join([OPEN, "[ -x %s ] && %s >/dev/null 2>&1 || true" % (START, START), CLOSE, ""])
+
+
+def starter() -> str:
+    """-I: a start script may run in a folder of the daemon's user, from which `-m` would import."""
+    python = root_python.path()
+    return STARTER if python == PYTHON else STARTER.replace(PYTHON + " -E", python + " -I").replace(PYTHON, python)
+
+
+def start_script(usual=None):
+    """
+    The script that the container runs at its start: one that is there, else the provider's usual one,
+    which may be made. None where nothing would run it.
+    """
+    made = None if usual and os.path.exists(usual) else usual
+    return next(filter(start_scripts.can_take_block, START_SCRIPTS), made)
+
+
+def without_block(text):
+    return start_scripts.without_block(text, BLOCK)
+
+
+def with_block(text):
+    return start_scripts.with_block(text, BLOCK)
+
+
+class Own(Supervisord):
+    manager = "own"
+
+    def __init__(self, usual=None, name=SERVICE):
+        self.name, self.log = name, log_of(name)
+        self.conf = CONF
+        self.path = "%s/conf.d/%s.conf" % (SUPERVISOR, name)
+        self.boot = start_script(usual)
+        self.ctl = [root_python.path(), "-m", "supervisor.supervisorctl", "-c", CONF]
+
+    def socket(self):
+        return SOCKET
+
+    def status(self):
+        # Before its first start supervisorctl would know no more, and take longer than all else here.
+        return super().status() if os.path.exists(SOCKET) else None
+
+    def fact(self):
+        fact = super().fact()
+        if fact or not os.path.exists(self.path):
+            return fact and dict(fact, alterations=self.alterations())
+        fact = {"manager": "own", "state": "stopped", "enabled": self.enabled(), "pid": None, "startedAt": None}
+        fact.update(restarts=0, detail="our supervisord does not run", boot=self.boot, stale=False)
+        return dict(fact, alterations=self.alterations())
+
+    def alterations(self):
+        """Changed files of our supervisord's configuration."""
+        found = [contents.alteration(CONF, SETTINGS), contents.alteration(START, starter(), "0755", earlier=EARLIER)]
+        return [one for one in found if one]
+
+    def enabled(self):
+        return bool(self.boot) and start_scripts.has_block(self.boot, BLOCK)
+
+    def install(self, text):
+        os.makedirs(LOG_DIR, exist_ok=True)
+        results = [files.put(CONF, SETTINGS), self.update_starter(), files.put(self.path, text), self.install_boot()]
+        return next((result for result in results if result), None)
+
+    def update_starter(self) -> "tuple | None":
+        return contents.put_text(START, starter(), "0755", EARLIER)
+
+    def install_boot(self):
+        if not self.boot or self.enabled():
+            return None
+        start_scripts.add(self.boot, BLOCK)
+        return "not started at boot", "started by " + self.boot
+
+    def owns(self, pid):
+        """Processes of ours: those that run our interpreter, and their children."""
+        for _ in range(64):
+            if not pid:
+                return False
+            if inspection.argv_of(pid)[0] in (PYTHON, root_python.OWN):
+                return True
+            pid = inspection.stat_of(pid)[0]
+        return False
+
+    def processes(self):
+        """Stops our supervisord, then its programs, by signals: supervisord itself may not respond."""
+        mine = [(pid, argv) for pid, argv in inspection.processes() if argv[0] in (PYTHON, root_python.OWN) or inspection.service_of(pid)]
+        return [pid for pid, argv in mine if CONF in argv] + [pid for pid, argv in mine if CONF not in argv]
+
+    def running(self):
+        """Whether supervisord answers."""
+        try:
+            supervisord_socket.process_info(SOCKET, self.name)
+            return True
+        except (OSError, ValueError):
+            return False
+
+    def main_log(self):
+        return files.text_of(LOG_DIR + "/supervisord.log")[-20000:]
+
+    def halt(self) -> None:
+        if self.running():
+            return self.stop()
+        for pid in self.processes():
+            inspection.end(pid, 20)
+
+    def restart(self):
+        if self.running():
+            return super().restart()
+        # Processes that outlived their supervisord would block the next ones. The daemon's are left to its own restart,
+        # which waits for training.
+        for pid in self.processes():
+            if self.name == SERVICE or CONF in inspection.argv_of(pid) or inspection.service_of(pid):
+                inspection.end(pid, 20)
+        # It outlives this run, and must not keep the proxy's password.
+        must([START], env={name: value for name, value in environment().items() if not name.lower().endswith("_proxy")}, timeout=30)
+        for _ in range(50):
+            if self.running():
+                return None
+            time.sleep(0.1)
+        raise Failed("our supervisord did not start; see %s/supervisord.log" % LOG_DIR)
+
+    def remove(self):
+        if self.name != SERVICE:
+            return self.remove_program()
+        result = None
+        for pid in self.processes() if os.path.exists(CONF) else []:
+            inspection.end(pid, 30)
+            result = "running", "stopped"
+        # The image's supervisord may have been killed.
+        result = self.end_strays() or result
+        return self.shut_down() or result
+
+    def shut_down(self) -> "tuple | None":
+        """Ends our supervisord, and removes its files and its start at boot."""
+        result = None
+        for pid in [pid for pid in self.processes() if CONF in inspection.argv_of(pid)]:
+            inspection.end(pid, 30)
+        for script in START_SCRIPTS:
+            if start_scripts.remove(script, BLOCK):
+                result = "present", "absent"
+        return files.remove_tree(SUPERVISOR) or result
+
+    def remove_program(self):
+        """Removes one program; supervisord and the others keep running."""
+        result = super().remove()
+        for pid, _ in list(inspection.processes()):
+            if inspection.service_of(pid) == self.name:
+                inspection.end(pid, 20)
+                result = "running", "stopped"
+        return result

@@ -1,0 +1,218 @@
+"""The daemon or a support service as a program of the container's own supervisord."""
+import os, re
+from agent.journal import Failed, say
+from agent.paths import DAEMON_LOG, LOG_DIR, SERVICE
+from agent.services import image_supervisord, program_text, supervisord_socket
+from agent.system import files, inspection
+from agent.system.shell import run
+
+STATES = {"RUNNING": "running", "STARTING": "starting", "BACKOFF": "restarting", "FATAL": "failed"}
+# No refusals: the program has the state already, or it has crashed and its log has the reason.
+ABOUT_PROGRAM = ("(not running)", "(already started)", "(spawn error)", "(abnormal termination)")
+
+
+def log_of(name):
+    return DAEMON_LOG if name == SERVICE else "%s/%s.log" % (LOG_DIR, name[len("ringrift-p2p-"):])
+
+
+def refusal(code: int, output: str) -> "str | None":
+    """What supervisorctl said, if it has refused a command. Older versions exit with 0 even then."""
+    lines = [line.strip() for line in output.splitlines() if line.strip()]
+    is_explained = any(line.endswith(ABOUT_PROGRAM) for line in lines)
+    others = [line for line in lines if not line.endswith(ABOUT_PROGRAM)]
+    errors = [line for line in others if "error" in line.lower() or line.endswith(("refused connection", "no such file"))]
+    if not errors and (code == 0 or is_explained):
+        return None
+    said = " ".join(others) or "exit %d" % code
+    return re.sub(r"error: <class [^>]*>, |: file: \S+ line: \d+", "", said)[:600]
+
+
+class Supervisord:
+    manager, pid = "supervisord", None
+
+    def __init__(self, name=SERVICE):
+        self.name, self.log = name, log_of(name)
+        _, argv, self.conf = inspection.supervisord()
+        self.boot = self.path = image_supervisord.program_path(self.conf, name)
+        self.ctl = [image_supervisord.control_program(argv) or "supervisorctl", "-c", self.conf or "/nonexistent"]
+
+    def call(self, *words, **options):
+        return run(self.ctl + list(words), **options)
+
+    def command(self, *words: str, timeout: int = 60) -> str:
+        """Like `call`, but raises Failed with what supervisord said if it refuses."""
+        code, output = self.call(*words, timeout=timeout)
+        said = refusal(code, output)
+        if said:
+            raise Failed("supervisord (%s) refused `%s`: %s; correct that, or restart the container, and run `up` again" % (self.conf, " ".join(words), said))
+        return output
+
+    def check(self) -> None:
+        """Raises Failed if it does not answer or cannot read its configuration, so that a stopped program would stay down."""
+        self.command("reread", timeout=20)
+
+    def socket(self):
+        return image_supervisord.socket_of(self.conf)
+
+    def text(self) -> str:
+        """Of its file, as the controller renders it."""
+        return program_text.plain(files.text_of(self.path)) if self.path else ""
+
+    def look(self, wanted: "str | None") -> "dict | None":
+        """Like `files.look`, with the digest of `text`."""
+        fact = files.look(self.path) if self.path else None
+        if fact and fact["digest"]:
+            text = self.text()
+            fact["digest"] = files.sha(text.encode())
+            fact.update({"text": text[:4096]} if wanted and wanted != fact["digest"] else {})
+        return fact
+
+    def is_unsafe(self) -> bool:
+        """True if `install` would write the same program in another form, or link its log."""
+        text = self.text()
+        return program_text.LOG in text and (files.text_of(self.path) != program_text.safe(text) or not program_text.is_linked(self.log))
+
+    def status(self):
+        """(state, description, pid or None) as `supervisorctl status` prints them; None where there is no such program."""
+        try:
+            told = supervisord_socket.process_info(self.socket(), self.name)
+            return (told["statename"], told.get("description", ""), int(told.get("pid", 0)) or None) if told else None
+        except (OSError, ValueError):
+            # It does not run, asks for a password, or is reached in another way: supervisorctl knows.
+            pass
+        code, output = self.call("status", self.name, quiet=True, timeout=15)
+        found = re.search(r"^%s\s+([A-Z]+)\s*(.*)$" % re.escape(self.name), output, re.M)
+        if not found:
+            return None
+        pid = re.search(r"pid (\d+)", found.group(2))
+        return found.groups() + (int(pid.group(1)) if pid else self.pid_of_start(found.group(1)),)
+
+    def fact(self):
+        found = self.status()
+        if not found:
+            return None
+        state, description, pid = found
+        self.pid = pid
+        fact = {"manager": self.manager, "state": STATES.get(state, "stopped"), "enabled": self.enabled()}
+        fact.update(pid=pid, startedAt=inspection.stat_of(pid)[1] if pid else None, restarts=0)
+        fact.update(detail=("%s %s" % (state, description)).strip(), boot=self.boot, alterations=[], stale=False)
+        return fact
+
+    def overrides(self):
+        """supervisord has no drop-ins, so nothing can override a program's file."""
+        return []
+
+    def pid_of_start(self, state):
+        """`status` shows a program's pid only after `startsecs`, when the program already holds its port."""
+        if state != "STARTING":
+            return None
+        output = self.call("pid", self.name, quiet=True, timeout=15)[1].strip()
+        return int(output) or None if output.isdigit() else None
+
+    def starts(self):
+        """Pids of the latest starts, from supervisord's log: `status` never shows a program that crashes at once as running."""
+        return [int(pid) for pid in re.findall(r"spawned: '%s' with pid (\d+)" % re.escape(self.name), self.main_log())]
+
+    def restarts(self, error: str) -> int:
+        """Exits since the program was last stopped on purpose. Where supervisord keeps no log, how often the program's own has `error`."""
+        log, name = self.main_log(), re.escape(self.name)
+        if "spawned: " not in log:
+            return self.tail(200).count(error)
+        since_stop = re.split(r"stopped: %s |supervisord started with pid" % name, log)[-1]
+        return len(re.findall(r"exited: %s " % name, since_stop))
+
+    def main_log(self):
+        return self.call("maintail", "-20000", quiet=True, timeout=15)[1]
+
+    def enabled(self):
+        return bool(self.path and os.path.exists(self.path))
+
+    def owns(self, pid):
+        """Processes of the service, also of a daemon that has outlived its supervisord."""
+        return self.supervises(pid) or self.name == SERVICE and any(inspection.is_daemon(inspection.argv_of(one)) for one in inspection.lineage(pid))
+
+    def strays(self) -> list:
+        """Processes of the service that this supervisord has not started."""
+        found = [pid for pid, argv in inspection.processes() if (inspection.is_daemon(argv) if self.name == SERVICE else inspection.service_of(pid) == self.name)]
+        supervised = (self.fact() or {}).get("pid") if found else None
+        return [pid for pid in found if supervised not in inspection.lineage(pid) and pid not in inspection.lineage(os.getpid())]
+
+    def end_strays(self) -> "tuple | None":
+        """As supervisord would: SIGTERM, then SIGKILL for the process group, which has the jobs."""
+        import signal
+        found = self.strays()
+        for pid in found:
+            say("ending pid %d of %s, which runs without its supervisor" % (pid, self.name))
+            inspection.end(pid, 20)
+            try:
+                os.killpg(pid, signal.SIGKILL)
+            except ProcessLookupError:
+                continue
+        return ("running", "stopped") if found else None
+
+    def supervises(self, pid: "int | None") -> bool:
+        """The program's process and its children."""
+        self.pid = self.pid if self.pid and inspection.stat_of(self.pid)[0] else (self.fact() or {}).get("pid")
+        for _ in range(64):
+            if not pid or not self.pid:
+                return False
+            if pid == self.pid:
+                return True
+            pid = inspection.stat_of(pid)[0]
+        return False
+
+    def install(self, text):
+        if not self.path:
+            raise Failed("%s no longer includes our programs, and its supervisord takes no commands: restart the container, and run `up` again" % self.conf)
+        if program_text.LOG in text:
+            program_text.link_log(self.log)
+        # Another form of the same program is no reason for a restart.
+        is_same = self.text() == text and files.text_of(self.path) != program_text.safe(text)
+        result = files.put(self.path, program_text.safe(text))
+        return None if is_same else result
+
+    def restart(self):
+        # `update` also starts programs that are new or changed, and leaves unchanged ones running.
+        output = self.command("update", self.name)
+        if "added process group" not in output and "updated process group" not in output:
+            self.command("restart", self.name)
+
+    def stop(self):
+        self.call("stop", self.name, timeout=60)
+
+    def halt(self) -> None:
+        """Stops it until the next `restart` or boot."""
+        self.stop()
+
+    def control(self, *words):
+        import shlex
+        return " ".join(map(shlex.quote, self.ctl + list(words)))
+
+    def restart_text(self):
+        return "%s; %s" % (self.control("update", self.name), self.control("restart", self.name))
+
+    def stop_text(self):
+        return self.control("stop", self.name)
+
+    def forget_text(self):
+        return self.control("update", self.name)
+
+    def remove(self):
+        if not self.path or not os.path.exists(self.path):
+            return None
+        self.stop()
+        files.put_back(self.path) or files.remove_tree(self.path)
+        # Not `update`, which fails while a file of another program has a mistake.
+        self.call("remove", self.name)
+        self.end_strays()
+        if self.manager == "supervisord":
+            program_text.remove_log(self.log)
+        return "present", "absent"
+
+    def tail(self, lines=60):
+        try:
+            with open(self.log, "rb") as stream:
+                stream.seek(max(0, os.path.getsize(self.log) - 16384))
+                return "\n".join(stream.read().decode("utf-8", "replace").splitlines()[-lines:])
+        except OSError:
+            return ""

@@ -1,0 +1,72 @@
+"""Finds the service manager that runs our services."""
+import re, time
+from agent.journal import Failed
+from agent.paths import SERVICE
+from agent.services.service_own import Own
+from agent.services.service_supervisord import Supervisord
+from agent.services.service_systemd import Systemd
+from agent.system import inspection
+
+KINDS = {"systemd": Systemd, "supervisord": Supervisord, "own": Own}
+NEEDS = {"systemd": "systemd", "supervisord": "supervisord"}
+
+
+def fits(manager, init):
+    """Whether a host that `init` runs has what this manager needs."""
+    return NEEDS.get(manager) in (None, init)
+
+
+def of(manager, start_script=None, name=SERVICE):
+    """The daemon's service, or that of the given name."""
+    if manager not in KINDS:
+        raise Failed("%s is not supported by this agent" % manager)
+    if not fits(manager, inspection.init()):
+        raise Failed("the plan says %s, but %s runs this host" % (manager, inspection.init()))
+    return Own(start_script, name) if manager == "own" else KINDS[manager](name)
+
+
+def here(name=SERVICE):
+    """Every manager that may run a service of ours on this host, wanted or not."""
+    kinds = {"systemd": [Systemd, Own], "supervisord": [Supervisord, Own], "none": [Own]}
+    return [kind(name=name) for kind in kinds.get(inspection.init(), [])]
+
+
+def last_error(text):
+    """The last line of a log that names an error; after a traceback this is the exception."""
+    lines = [line.strip() for line in text.splitlines()]
+    told = [line for line in lines if re.match(r"^(\w+\.)*\w*(Error|Exception|Interrupt|Exit)\b", line) or re.search(r"(?i)\b(error|fatal|exiting)\b:", line)]
+    return told[-1][:500] if told else None
+
+
+def failure(service: "Systemd | Supervisord", fact: "dict | None") -> dict:
+    """The facts `lastError` and `service` of a daemon that does not listen. supervisord's restarts are only counted here, because that reads its log."""
+    error = last_error(service.tail())
+    if fact and error and isinstance(service, Supervisord):
+        fact = dict(fact, restarts=service.restarts(error))
+    return {"lastError": error, "service": fact}
+
+
+class Patience:
+    """Waits for a service that was just started. A crash loop ends the wait early, because waiting cannot fix it."""
+
+    def __init__(self, service, seconds, wanted):
+        """`wanted`: the state that is waited for, used in the error message."""
+        self.service, self.seconds, self.wanted = service, seconds, wanted
+        self.end, self.restarts, self.pids = time.monotonic() + seconds, None, set()
+        self.earlier = set(service.starts())
+
+    def spend(self, why, pause, fact=None):
+        """Pauses before the next check; raises Failed with the reason at the deadline or in a crash loop. `fact`: the service's, if it was just asked."""
+        fact = fact or self.service.fact() or {}
+        self.restarts = fact.get("restarts", 0) if self.restarts is None else self.restarts
+        if fact.get("pid"):
+            self.pids.add(fact["pid"])
+        if fact.get("state") == "restarting":
+            self.pids |= set(self.service.starts()) - self.earlier
+        # Starts that count as a crash loop. systemd waits five seconds between them; supervisord one, two, three …, so it needs more.
+        looping = fact.get("state") == "failed" or fact.get("restarts", 0) - self.restarts >= 3 or len(self.pids) > 5
+        if looping or time.monotonic() > self.end:
+            told = last_error(self.service.tail())
+            end = "crash loop" if looping else "not %s within %d s" % (self.wanted, self.seconds)
+            raise Failed("%s: %s%s" % (end, why, "; last error: " + told if told else ""))
+        time.sleep(pause)

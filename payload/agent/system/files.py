@@ -1,0 +1,239 @@
+"""Writes files atomically. Files that were there before us are kept, and restored when the host leaves."""
+import hashlib, json, os, pwd, stat
+from agent import state
+from agent.journal import Failed
+from agent.paths import BASE, LOG_DIR, MARK, STATE
+from agent.system import modes
+from agent.system.shell import account
+
+# Ends the name of a backup that is a hard link.
+LINKED = ".p2p-original"
+
+
+def sha(data):
+    return hashlib.sha256(data).hexdigest()
+
+
+def digest_of(value):
+    """The controller's `shortDigest`."""
+    return sha(json.dumps(value, sort_keys=True, separators=(",", ":"), ensure_ascii=False).encode())[:16]
+
+
+def read(path):
+    """Content, or None when there is no such file."""
+    try:
+        with open(path, "rb") as stream:
+            return stream.read()
+    except (FileNotFoundError, NotADirectoryError):
+        return None
+
+
+def matching(pattern):
+    """Like glob.glob for patterns with one `*` in a name, without its regular expressions."""
+    found = [""]
+    for part in pattern.split("/")[1:]:
+        head, star, tail = part.partition("*")
+        names = (lambda folder: fitting(folder or "/", head, tail)) if star else (lambda folder: [part])
+        found = ["%s/%s" % (folder, name) for folder in found for name in names(folder)]
+    return found if star else [path for path in found if os.path.lexists(path)]
+
+
+def fitting(folder, head, tail):
+    """Names in a folder; hidden ones only where the pattern names the dot."""
+    try:
+        names = os.listdir(folder)
+    except OSError:
+        return []
+    return [name for name in names if name.startswith(head) and name.endswith(tail) and len(name) >= len(head + tail) and (head or name[0] != ".")]
+
+
+def text_of(path):
+    return (read(path) or b"").decode("utf-8", "replace")
+
+
+def write(path, data, mode=0o644, owner="root", aside=None):
+    """Atomic: readers see the old or the new content. `aside`: the name until then, where other hosts write the same file."""
+    aside = aside or "%s.p2p-new" % path
+    entry = account(owner)
+    try:
+        handle = os.open(aside, os.O_WRONLY | os.O_CREAT | os.O_EXCL if not os.path.lexists(aside) else os.O_WRONLY | os.O_TRUNC | os.O_NOFOLLOW, 0o600)
+    except PermissionError as error:
+        raise refusal(path, error)
+    try:
+        with open(handle, "wb") as stream:
+            stream.write(data)
+            stream.flush()
+            os.fsync(stream.fileno())
+            modes.apply(stream.fileno(), mode, entry.pw_uid, entry.pw_gid)
+        os.replace(aside, path)
+    except BaseException:
+        if os.path.lexists(aside):
+            os.unlink(aside)
+        raise
+    modes.record(path, mode, entry.pw_uid)
+
+
+def refusal(path: str, error: OSError) -> OSError:
+    remedy = "if this is a network volume, export it with no_root_squash or use another folder"
+    return PermissionError(error.errno, "root may not write in %s; %s" % (os.path.dirname(path), remedy))
+
+
+def owner_name(uid):
+    try:
+        return pwd.getpwuid(uid).pw_name
+    except KeyError:
+        return str(uid)
+
+
+def look(path, wanted=None):
+    """A file's digest, mode and owner, with its text where the digest differs from the wanted one. None: no such file."""
+    try:
+        info = os.lstat(path)
+    except OSError:
+        return None
+    kinds = {stat.S_IFREG: "file", stat.S_IFLNK: "link", stat.S_IFDIR: "directory"}
+    fact = {"kind": kinds.get(stat.S_IFMT(info.st_mode), "other"), "digest": None}
+    mode, uid = modes.effective(path, info)
+    fact.update(mode="%04o" % mode, owner=owner_name(uid))
+    if fact["kind"] == "file":
+        try:
+            data = read(path) or b""
+        except OSError:
+            return fact
+        fact["digest"] = sha(data)
+        if wanted and wanted != fact["digest"]:
+            fact["text"] = data[:4096].decode("utf-8", "replace")
+    return fact
+
+
+def make_dirs(path, owner="root"):
+    """Like mkdir -p; records which directories we made."""
+    missing = []
+    while not os.path.isdir(path):
+        missing.append(path)
+        path = os.path.dirname(path)
+    for path in reversed(missing):
+        if not path.startswith((BASE, LOG_DIR)):
+            memory = state.load()
+            memory["dirs"].append(path)
+            state.save(memory)
+        try:
+            if not os.path.isdir(path):
+                os.mkdir(path)
+        except PermissionError as error:
+            raise refusal(path, error)
+        entry = account(owner)
+        modes.attempt(os.chown, path, entry.pw_uid, entry.pw_gid)
+
+
+def remember(path):
+    """Backs up a file that may not be ours, before its first change."""
+    memory = state.load()
+    if path in memory["originals"]:
+        return
+    original = None
+    if os.path.lexists(path):
+        if not stat.S_ISREG(os.lstat(path).st_mode):
+            raise Failed("%s is not a plain file, and ours would replace it; move it away" % path)
+        if MARK not in text_of(path)[:300]:
+            os.makedirs(STATE + "/originals", mode=0o700, exist_ok=True)
+            original = "%s/originals/%s" % (STATE, sha(path.encode())[:16])
+            if os.lstat(path).st_nlink > 1:
+                original = link_to(path, original)
+            else:
+                copy(path, original)
+    memory["originals"][path] = original
+    state.save(memory)
+
+
+def link_to(path: str, backup: str) -> str:
+    """Only the file itself, not a copy, comes back as a hard link of its other names. Returns where it is kept."""
+    for place in (backup + LINKED, path + LINKED):
+        try:
+            remove_tree(place)
+            os.link(path, place)
+            return place
+        except OSError:
+            continue
+    copy(path, backup)
+    return backup
+
+
+def copy(source: str, target: str) -> None:
+    """With mode, owner, times and extended attributes, as far as the target's volume takes them."""
+    import shutil
+    info = os.lstat(source)
+    remove_tree(target)
+    with open(os.open(target, os.O_WRONLY | os.O_CREAT | os.O_EXCL, 0o600), "wb") as stream:
+        stream.write(read(source))
+        stream.flush()
+        modes.apply(stream.fileno(), stat.S_IMODE(info.st_mode), info.st_uid, info.st_gid)
+        modes.attempt(shutil.copystat, source, stream.fileno())
+
+
+def put(path, data, mode="0644", owner="root"):
+    """Converges one managed file. None when it was in order, else (before, after)."""
+    if isinstance(data, str):
+        data = data.encode()
+    have = look(path)
+    if have and (have["digest"], have["mode"], have["owner"]) == (sha(data), mode, owner):
+        return None
+    make_dirs(os.path.dirname(path), owner)
+    if not path.startswith(BASE):
+        remember(path)
+    write(path, data, int(mode, 8), owner)
+    before = "%s %s %s" % ((have["digest"] or have["kind"])[:12], have["mode"], have["owner"]) if have else "absent"
+    return before, "%s %s %s" % (sha(data)[:12], mode, owner)
+
+
+def in_order(spec):
+    have = look(spec["path"])
+    return bool(have) and (have["digest"], have["mode"], have["owner"]) == (spec["digest"], spec["mode"], spec["owner"])
+
+
+def put_spec(spec, data):
+    if sha(data) != spec["digest"]:
+        raise Failed("content and digest of %s do not match" % spec["path"])
+    return put(spec["path"], data, spec["mode"], spec["owner"])
+
+
+def put_back(path):
+    """Restores what was there before us, or removes what is ours."""
+    memory = state.load()
+    if path not in memory["originals"]:
+        return None
+    original = memory["originals"][path]
+    if not os.path.isdir(os.path.dirname(path)):
+        # The whole directory was deleted, so its old files are no longer wanted.
+        result = None
+    elif original and os.path.exists(original):
+        aside = path + ".p2p-new"
+        remove_tree(aside)
+        if original.endswith(LINKED):
+            os.link(original, aside)
+        else:
+            copy(original, aside)
+        os.replace(aside, path)
+        result = "ours", "the one from before"
+    elif os.path.lexists(path):
+        os.unlink(path)
+        result = "present", "absent"
+    else:
+        result = None
+    del memory["originals"][path]
+    state.save(memory)
+    if original and original.endswith(LINKED):
+        remove_tree(original)
+        remove_tree(path + ".p2p-new")
+    return result
+
+
+def remove_tree(path):
+    import shutil
+    if not os.path.lexists(path):
+        return None
+    if os.path.isdir(path) and not os.path.islink(path):
+        shutil.rmtree(path)
+    else:
+        os.unlink(path)
+    return "present", "absent"

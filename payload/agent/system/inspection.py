@@ -1,0 +1,152 @@
+"""What kind of host this is."""
+import fcntl, os, struct, time
+from agent.paths import PYTHON
+from agent.services import image_supervisord, service_record
+from agent.source import git_command
+from agent.system.files import read, text_of
+from agent.system.packages import which
+
+
+def processes():
+    """(pid, argv) of every process; for naming them, never for judging health."""
+    for name in os.listdir("/proc"):
+        if name.isdigit():
+            argv = [part.decode("utf-8", "replace") for part in (quiet_read("/proc/%s/cmdline" % name) or b"").split(b"\0")]
+            if argv[0]:
+                yield int(name), argv[:-1] or argv
+
+
+def quiet_read(path):
+    try:
+        return read(path)
+    except OSError:
+        return None
+
+
+def stat_of(pid):
+    """(parent, start time in seconds since 1970); (None, None) when it has ended, also if it was not reaped yet."""
+    try:
+        fields = (quiet_read("/proc/%d/stat" % pid) or b"").decode("utf-8", "replace").rpartition(")")[2].split()
+        if fields[0] == "Z":
+            return None, None
+        btime = next(line.split()[1] for line in text_of("/proc/stat").splitlines() if line.startswith("btime"))
+        return int(fields[1]), int(btime) + int(fields[19]) / os.sysconf("SC_CLK_TCK")
+    except (IndexError, StopIteration, ValueError):
+        return None, None
+
+
+def argv_of(pid):
+    return (quiet_read("/proc/%d/cmdline" % pid) or b"").decode("utf-8", "replace").split("\0")
+
+
+def service_of(pid):
+    """Name of our support service that a process belongs to, from its environment."""
+    for entry in (quiet_read("/proc/%d/environ" % pid) or b"").split(b"\0") if pid else []:
+        if entry.startswith(b"RINGRIFT_P2P_SERVICE="):
+            return entry.partition(b"=")[2].decode("utf-8", "replace")
+    return None
+
+
+def is_team_process(pid: "int | None") -> bool:
+    """True for a process of one of the team's services."""
+    return (service_of(pid) or "").startswith("ringrift-p2p-" + service_record.PREFIX)
+
+
+def is_support_process(pid: "int | None") -> bool:
+    return bool(service_of(pid)) and not is_team_process(pid)
+
+
+def end(pid, seconds):
+    """SIGTERM, and SIGKILL after some seconds; the start time makes sure that it is still the same process."""
+    import signal
+    began = stat_of(pid)[1]
+    for number, wait in ((signal.SIGTERM, seconds * 10), (signal.SIGKILL, 50)):
+        for turn in range(wait):
+            if began is None or stat_of(pid)[1] != began:
+                return
+            if turn == 0:
+                os.kill(pid, number)
+            time.sleep(0.1)
+
+
+def lineage(pid: "int | None") -> list:
+    """A process and its ancestors."""
+    found = []
+    while pid and pid not in found:
+        found.append(pid)
+        fields = (quiet_read("/proc/%d/stat" % pid) or b"").rpartition(b")")[2].split()
+        pid = int(fields[1]) if fields else None
+    return found
+
+
+def is_daemon(argv: list) -> bool:
+    """Ours: no other runs on our venv."""
+    return argv[:2] == [PYTHON, "scripts/p2p_orchestrator.py"]
+
+
+# (expiry, result) of `find_supervisord`: a probe asks many times, and each search reads all processes.
+FOUND = [(0.0, None)]
+
+
+def find_supervisord() -> tuple:
+    found = [(pid, argv) for pid, argv in processes() if image_supervisord.is_supervisord(argv) and image_supervisord.is_root(pid)]
+    found = [(pid, argv, image_supervisord.conf_of(pid, argv)) for pid, argv in found]
+    for pid, argv, conf in found:
+        if conf and image_supervisord.takes_commands(conf, argv):
+            if image_supervisord.takes_programs(conf):
+                return True, argv, conf
+        # It would start our daemon again and again beside one of another supervisor.
+        elif conf and any(is_daemon(words) and stat_of(child)[0] == pid for child, words in processes()):
+            return True, argv, conf
+    return next(((False, argv, conf) for _, argv, conf in found if conf), (False, [], None))
+
+
+def supervisord() -> tuple:
+    """(whether it can run our services, command line, configuration file or None) of the machine's own supervisord."""
+    if time.monotonic() >= FOUND[0][0]:
+        FOUND[0] = time.monotonic() + 1, find_supervisord()
+    return FOUND[0][1]
+
+
+def init():
+    if os.uname().sysname == "Darwin":
+        return "launchd"
+    if os.path.isdir("/run/systemd/system") and which("systemctl"):
+        return "systemd"
+    return "supervisord" if supervisord()[0] else "none"
+
+
+def tun_opens():
+    """Whether a TUN device can be opened. /dev/net/tun may exist and not be usable."""
+    try:
+        handle = os.open("/dev/net/tun", os.O_RDWR)
+    except OSError:
+        return False
+    try:
+        # TUNSETIFF with IFF_TUN | IFF_NO_PI; closing the file removes the device.
+        fcntl.ioctl(handle, 0x400454CA, struct.pack("16sH22x", b"p2pprobe%d", 0x1001))
+        return True
+    except OSError:
+        return False
+    finally:
+        os.close(handle)
+
+
+def is_container():
+    if any(os.path.exists(path) for path in ("/.dockerenv", "/run/.containerenv", "/run/systemd/container")):
+        return True
+    return b"container=" in (quiet_read("/proc/1/environ") or b"")
+
+
+def os_name():
+    for line in text_of("/etc/os-release").splitlines():
+        if line.startswith("PRETTY_NAME="):
+            return line.split("=", 1)[1].strip('"')
+    return "%s %s" % (os.uname().sysname, os.uname().release)
+
+
+def commit(path, ours=(), user="root"):
+    """Commit of a checkout and whether tracked files were changed; None when it is not one. `ours`: files that we write."""
+    if not path or not os.path.isdir(path):
+        return None
+    return git_command.status(path, user, ours)

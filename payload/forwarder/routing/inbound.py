@@ -1,0 +1,285 @@
+"""The other paths' side: lets in who can prove to be of the fleet, and goes to the daemon in that node's name."""
+import json, os, time
+from forwarder import installed_folder
+from forwarder.auth import roles
+from forwarder.auth.admission import allows_signatures, role_by_name
+from forwarder.auth.daemon_token import HEADERS
+from forwarder.auth.mutual_tls import MTLS, Acceptor, is_carried
+from forwarder.auth.signed import encryption
+from forwarder.auth.signed.identity import NODES, PING, Identity, Refused, answer_line, certified
+from forwarder.auth.token_check import settle
+from forwarder.config.settings import loopback
+from forwarder.http.dial import Failed, from_address
+from forwarder.http.exchange import Exchange, reply
+from forwarder.http.http1 import Malformed, write_head
+from forwarder.http.pool import Pool
+from forwarder.http.request_server import RequestServer
+from forwarder.http.wire import Gone, Wire
+from forwarder.join import start_bundle
+from forwarder.join.join_server import JoinServer, is_join
+from forwarder.relay.relay_hub import MAILBOX
+from forwarder.transfers.transfer_server import TRANSFERS, TransferServer
+
+STATUS = {"receiver": 421}
+# An edge's own headers would make the daemon record the edge, or reveal the client's address to it.
+DROPPED = {
+    b"host", b"x-forwarded-for", b"x-forwarded-proto", b"x-forwarded-host", b"x-real-ip", b"forwarded", b"true-client-ip", b"cdn-loop",
+}
+MOST_SENDERS = 4096
+# For monitors of the fleet. It is the forwarder that answers: whether the daemon does is one of the metrics.
+METRICS, METRICS_TYPE = b"/.p2p/metrics", b"text/plain; version=0.0.4; charset=utf-8"
+
+
+class Inbound(RequestServer):
+    title = "inbound"
+
+    def __init__(self, fleet):
+        super().__init__(fleet, fleet.inbound)
+        self.pools = {}
+        self.under_way = {}
+        self.refused = {}
+        self.transfers = TransferServer(fleet)
+        self.acceptor = Acceptor(fleet, self._count)
+        self.joins = JoinServer(fleet, self.acceptor.handshake, self._count)
+
+    def forget(self, nodes: "set[str]") -> None:
+        """Ends what nodes that have left the fleet still have here."""
+        self.transfers.end_all_of(nodes)
+        for name in nodes:
+            self.fleet.relay_pages.registered.pop(name, None)
+
+    async def next_head(self, wire):
+        """The first head must come soon; between two of a known connection there is time."""
+        settings = self.fleet.settings
+        wire.patience = settings.idleSeconds
+        if wire.known and not wire.buffer:
+            wire.deadline = None
+            wire.started = lambda: setattr(wire, "deadline", time.monotonic() + settings.headSeconds)
+        else:
+            wire.deadline = time.monotonic() + settings.headSeconds
+        head = await wire.head()
+        wire.deadline = None
+        return head
+
+    def refuse(self, wire, status, mistake):
+        self._count("garbage", str(mistake))
+        super().refuse(wire, status, mistake)
+
+    async def answer(self, wire, request):
+        """True when the connection may bring another request."""
+        fleet, settings = self.fleet, self.fleet.settings
+        exchange = Exchange(wire, request, settings.stallSeconds, settings.answerSeconds)
+        now = fleet.clock.now()
+        if request.target == MTLS and fleet.trust.credentials is not None:
+            return await self.acceptor.accept(wire, request)
+        if request.target == MTLS and fleet.trust.has_lost_identity() and is_carried(wire, request):
+            # Without a proof, so that the sender does not fall back to signed requests.
+            exchange.refuse(503, "this node cannot encrypt", [b"X-P2P-Fault: encryption"])
+            return False
+        if is_join(request.target):
+            return await self.joins.answer(wire, request)
+        try:
+            if request.target == start_bundle.START:
+                return self._start(wire, request, exchange, now)
+            who = self._identify(wire, exchange, now)
+            source = self._source(who)
+        except Refused as refused:
+            self._count(refused.fault, str(refused))
+            status = STATUS.get(refused.fault, 401)
+            lines = [b"X-P2P-Fault: " + refused.fault.encode()]
+            if refused.proof:
+                theirs = fleet.gate.time(now) if refused.fault == "clock" else now
+                lines.append(answer_line(refused.proof, fleet.name, refused.nonce, status, refused.fault, theirs))
+            exchange.refuse(status, "refused: %s" % refused.fault, lines)
+            return False
+        wire.known = True
+        fleet.trust.note(who.sender, wire, True)
+        if request.target == encryption.ENCRYPT and wire.member is None:
+            return await encryption.accept(fleet, wire, who)
+        role = role_by_name(who.sender, settings) if wire.member is None else wire.member.role
+        return await self.serve(exchange, who, role, source)
+
+    async def serve(self, exchange: Exchange, who: Identity, role: str, source: str) -> bool:
+        """As `answer`, for a sender that is known. @param source the address from which the daemon is dialled"""
+        fleet, settings, wire, request = self.fleet, self.fleet.settings, exchange.client, exchange.request
+        now = fleet.clock.now()
+        if not roles.allows(role, request.method, request.target):
+            return self._refuse_role(exchange, who, role)
+        if request.target in (PING, NODES, METRICS):
+            return self._answer(wire, request, exchange, who, now)
+        if request.target == MAILBOX:
+            await fleet.hub.serve(wire, request, who)
+            return False
+        count = self.under_way.get(who.sender, 0)
+        if count >= settings.requestsPerPeer:
+            exchange.refuse(503, "too many requests of %s" % who.sender, [answer_line(who.key, fleet.name, who.nonce, 503, "busy", now)])
+            return False
+        self.under_way[who.sender] = count + 1
+        try:
+            if request.target.startswith(TRANSFERS):
+                return await self.transfers.answer(exchange, who)
+            if fleet.relay_pages.has(request.target):
+                return await fleet.relay_pages.answer(exchange, who, lambda peer: self._pass(exchange, who, self._pool("127.0.0.1", peer)))
+            if fleet.drain.refuses_start(request):
+                # Not 200 with `success: false`: some of the daemon's callers read only the status, and would think that the job runs.
+                exchange.refuse(503, "%s is drained" % settings.node, [answer_line(who.key, fleet.name, who.nonce, 503, None, now)])
+                return False
+            return await self._pass(exchange, who, self._pool(source))
+        finally:
+            exchange.part("given up")
+            self.under_way[who.sender] -= 1
+            if not self.under_way[who.sender]:
+                del self.under_way[who.sender]
+
+    def _identify(self, wire: Wire, exchange: Exchange, now: int) -> Identity:
+        """By the connection's certificate, else by the request's signature. @raises Refused"""
+        fleet, settings = self.fleet, self.fleet.settings
+        if wire.member is not None:
+            return certified(wire.member.name, wire.member.number)
+        if settings.identity and settings.tls_only or fleet.trust.failure and fleet.trust.obstacle():
+            raise Refused("identity", "mutual TLS is required")
+        if fleet.gate is None:
+            raise Refused("signature", "this node has no fleet secret")
+        who = fleet.gate.check(exchange.request, exchange.body, now, settings.serves_entry)
+        if not allows_signatures(who.sender, settings):
+            raise Refused("identity", "%s must use mutual TLS" % who.sender, who.key, who.nonce)
+        wire.signer = who.sender
+        return who
+
+    def _refuse_role(self, exchange: Exchange, who: Identity, role: str) -> bool:
+        fleet, request = self.fleet, exchange.request
+        fleet.trust.refusals.add(who.sender, role, request.method, request.target)
+        route = (b"%s %s" % (request.method[:roles.MAX_METHOD], request.target.partition(b"?")[0][:roles.MAX_PATH])).decode()
+        message = "%s is a %s, and may not ask for %s" % (who.sender, role, route)
+        self._count("role", message)
+        exchange.refuse(403, message, [answer_line(who.key, fleet.name, who.nonce, 403, "role", fleet.clock.now())])
+        return False
+
+    def _source(self, who):
+        """The address that stands for the sender. @raises Refused"""
+        nodes = self.fleet.settings.nodes
+        node = nodes.get(who.sender)
+        if node is not None:
+            return node.loopback
+        # Newer than this host's list: its number tells, unless somebody here has that one.
+        if not who.number or who.number > (1 << 22) - 2 or any(node.number == who.number for node in nodes.values()):
+            raise Refused("sender", "%s is not known here, and its number is taken" % who.sender, who.key, who.nonce)
+        return loopback(who.number)
+
+    def _answer(self, wire, request, exchange, who, now):
+        if request.method != b"GET" or exchange.body.length != 0:
+            raise Malformed("only GET", 405)
+        fleet, kind = self.fleet, b"application/json"
+        if request.target == METRICS:
+            body, kind = fleet.admin.metrics(), METRICS_TYPE
+        elif request.target == PING:
+            serial = {"serial": fleet.settings.serial} if fleet.settings.identity else {}
+            body = json.dumps({"node": fleet.settings.node, "daemon": fleet.daemon, **serial, **fleet.leadership.for_ping(), **installed_folder.for_ping(fleet.own)}).encode()
+        else:
+            body = fleet.nodes_text
+        theirs = now if who.key is None else fleet.gate.time(now)
+        return reply(wire, request, kind, body, [answer_line(who.key, fleet.name, who.nonce, 200, None, theirs)])
+
+    def _start(self, wire, request, exchange, now):
+        """For a machine that is no node yet. @raises Refused"""
+        if request.method != b"GET" or exchange.body.length != 0:
+            raise Malformed("only GET", 405)
+        # Also in mode `both`: a voter that has missed the step to `required` still has the fleet's secret to give away.
+        if self.fleet.settings.identity and self.fleet.settings.tls_only:
+            self._count("start", "a start script from before p2p:identity asked; replace it: fleet outputs --format onstart")
+            wire.send(write_head(start_bundle.GONE, [b"Content-Length: 0", b"Connection: close"]))
+            return False
+        body = start_bundle.answer(request, self.fleet.secrets.keys, self.fleet.settings, os.path.dirname(self.fleet.nodes), now)
+        wire.known = True
+        return reply(wire, request, b"application/octet-stream", body, [b"Cache-Control: no-store"])
+
+    async def _pass(self, exchange, who, pool):
+        fleet, fresh, attempt = self.fleet, False, 0
+        daemon_token = fleet.daemon_token
+        token, tried = daemon_token.taken, []
+        while True:
+            attempt += 1
+            try:
+                if daemon_token.release is not None and exchange.is_too_large():
+                    # Refused by the daemon of before, it could not be given to it again.
+                    upstream, token = await settle(pool, daemon_token, self._host(), fleet.settings.answerSeconds)
+                    used = False
+                else:
+                    upstream, used = await pool.take(fresh)
+            except (Failed, Gone, ValueError, OverflowError) as failure:
+                return self._fail(exchange, who, 502, "the daemon: %s" % failure)
+            try:
+                exchange.start(upstream, self._head_for_daemon(exchange.request, token))
+                response = await exchange.answer()
+            except Gone as gone:
+                exchange.part("gone")
+                if used and exchange.is_safe() and exchange.can_repeat() and attempt < 3:
+                    fresh = True
+                    continue
+                if isinstance(exchange.broken, Malformed):
+                    raise exchange.broken
+                return self._fail(exchange, who, 502, "the daemon gave no answer: %s" % gone)
+            except (ValueError, OverflowError) as mistake:
+                exchange.part("out of step")
+                return self._fail(exchange, who, 502, "the daemon did not answer with HTTP: %s" % mistake)
+            if response.status == 401 and exchange.can_repeat():
+                # It has done nothing. While a release is switched, its daemon may be the one before, or the next.
+                tried.append(token)
+                others = daemon_token.others(tried)
+                if others:
+                    exchange.part("asks for another token")
+                    token, attempt = others[0], 0
+                    continue
+            elif response.status != 401 and tried:
+                daemon_token.taken = token
+            if not response.has_room():
+                exchange.part("too large")
+                return self._fail(exchange, who, 502, "the daemon: the head of its answer is too large to be sent on")
+            now = fleet.clock.now()
+            proof = answer_line(who.key, fleet.name, who.nonce, response.status, None, now)
+            try:
+                return await exchange.complete(response, pool, [proof])
+            except (Gone, ValueError) as broken:
+                exchange.client.abort("the connection was lost during the answer: %s" % broken)
+                return False
+
+    def _head_for_daemon(self, request, token):
+        dropped = DROPPED if token is None else DROPPED | HEADERS
+        lines = [line for line in request.lines(dropped) if not line[:3].lower() == b"cf-"]
+        return write_head(
+            b"%s %s %s" % (request.method, request.target, request.version),
+            [self._host(), *lines, *self.fleet.daemon_token.lines(token)],
+        )
+
+    def _host(self):
+        return b"Host: 127.0.0.1:%d" % self.fleet.settings.daemon_port
+
+    def _fail(self, exchange, who, status, message):
+        now = self.fleet.clock.now()
+        exchange.refuse(status, message, [answer_line(who.key, self.fleet.name, who.nonce, status, "daemon", now)])
+        return False
+
+    def _pool(self, source, peer=None):
+        """Connections from an address to the daemon; with a peer: to that one, as this host's own processes have them."""
+        key = source, peer
+        pool = self.pools.get(key)
+        if pool is None:
+            while len(self.pools) >= MOST_SENDERS:
+                self.pools.pop(next(iter(self.pools))).clear("too many senders")
+            fleet = self.fleet
+
+            def connect(make):
+                host, port = (peer.node.loopback, peer.node.port) if peer else ("127.0.0.1", fleet.settings.daemon_port)
+                return from_address(host, port, source, make, fleet.settings.timeoutSeconds)
+
+            pool = self.pools[key] = Pool(connect, fleet.inbound, most_idle=4)
+        return pool
+
+    def _count(self, fault, message):
+        """Refusals are counted; one event a minute for each kind is enough to be seen."""
+        count, said = self.refused.get(fault, (0, None))
+        now = time.monotonic()
+        if said is None or now - said > 60:
+            self.fleet.events.add("refused", reason="%s: %s (%d so far)" % (fault, message, count + 1))
+            said = now
+        self.refused[fault] = (count + 1, said)

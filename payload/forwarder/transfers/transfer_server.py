@@ -1,0 +1,203 @@
+"""Serves other nodes' rsync calls below /.p2p/transfers/ (docs/paths-protocol.md)."""
+
+from __future__ import annotations
+
+import asyncio
+import json
+import os
+import re
+import time
+from typing import Any
+
+from forwarder.auth.signed.identity import answer_line
+from forwarder.http.exchange import Exchange, reply
+from forwarder.http.http1 import write_head
+from forwarder.http.wire import Gone, Wire
+from forwarder.leader import leader_record
+from forwarder.relay.relay_pages import Unanswered
+from forwarder.transfers.rsync_command import (
+    Denied,
+    Sender,
+    copy_sender_for,
+    read_access,
+    sender_for,
+)
+from forwarder.transfers.transfer_listing import listing
+from forwarder.transfers.transfer_session import Session
+from forwarder.transfers.transfer_turns import Turns
+
+TRANSFERS = b"/.p2p/transfers/"
+LIST = TRANSFERS + b"list"
+TARGET = re.compile(re.escape(TRANSFERS) + rb"([0-9a-f]{32})(?:\?offset=(\d{1,15}))?")
+MAX_BODY = 64 << 10
+# Transfers that run, and those that are remembered so that their result can be asked for again.
+MAX_RUNNING, MAX_SESSIONS = 64, 256
+# Bytes of output that all running transfers keep together, and that one may always keep.
+SHARED_WINDOW, MIN_WINDOW = 4 << 20, 128 << 10
+# Seconds that a request waits for rsync, and after which a transfer without requests is dropped.
+WAIT, EXPIRY = 10.0, 120.0
+# Copies and listings at a time: in all, and for one node. The daemon's transfers do not wait.
+MAX_COPIES, MAX_COPIES_PER_NODE = 4, 2
+# Seconds without a request, after which a copy loses its turn: its receiver is probably gone.
+IDLE = 20.0
+CHUNK = 64 << 10
+
+
+class TransferServer:
+    """Sessions belong to the node that opened them."""
+
+    def __init__(self, fleet: Any) -> None:
+        self.fleet = fleet
+        self.sessions: dict[tuple[str, bytes], Session] = {}
+        self._copies = Turns(MAX_COPIES, MAX_COPIES_PER_NODE)
+        self._listings = Turns(MAX_COPIES, MAX_COPIES_PER_NODE)
+
+    async def answer(self, exchange: Exchange, who: Any) -> bool:
+        """True when the connection may bring another request."""
+        try:
+            return await self._answer(exchange, who)
+        except Denied as denial:
+            self.fleet.events.add("transfer refused", peer=who.sender, reason=str(denial))
+            status, message = 403, str(denial)
+        except Unanswered as refusal:
+            status, message = refusal.status, str(refusal)
+        exchange.refuse(status, message, self._lines(who, status))
+        return False
+
+    def end_all_of(self, nodes: set[str]) -> None:
+        """Stops the transfers of nodes that have left the fleet."""
+        for key in [key for key in self.sessions if key[0] in nodes]:
+            self._drop(key)
+
+    async def _answer(self, exchange: Exchange, who: Any) -> bool:
+        request, target = exchange.request, TARGET.fullmatch(exchange.request.target)
+        if (request.method, request.target.partition(b"?")[0]) == (b"POST", LIST):
+            return await self._list(exchange, who)
+        if target is None or request.method not in (b"PUT", b"POST", b"GET"):
+            raise Unanswered(400, "this is no request of a transfer")
+        key, offset = (who.sender, target[1]), int(target[2] or 0)
+        body = await read_body(exchange)
+        if request.method == b"PUT" and key not in self.sessions:
+            await self._open(key, os.fsdecode(body))
+        session = self.sessions.get(key)
+        if session is None:
+            raise Unanswered(410, "the transfer has ended, or the forwarder was restarted")
+        session.used = time.monotonic()
+        result = {}
+        if request.method == b"POST" and not await session.write(offset, body, WAIT):
+            raise Unanswered(429, "rsync is not reading")
+        if request.method == b"GET":
+            chunks = await session.read(offset, WAIT)
+            if chunks or not session.has_ended or offset < session.produced:
+                return await send_output(exchange, chunks, self._lines(who, 200))
+            result = await self._result(who.sender, session)
+        text, lines = json.dumps(result).encode(), self._lines(who, 200)
+        return bool(reply(exchange.client, request, b"application/json", text, lines))
+
+    async def _list(self, exchange: Exchange, who: Any) -> bool:
+        body, access = await read_body(exchange), read_access(os.path.dirname(self.fleet.nodes))
+        record = leader_record.load(self.fleet.state) if self.fleet.state else None
+        leads = bool(record and record.confirmed and record.leader.node == self.fleet.settings.node)
+        if not await self._listings.take(who.sender, WAIT):
+            raise Unanswered(429, "busy: other nodes are listing files")
+        try:
+            loop = asyncio.get_running_loop()
+            text = await loop.run_in_executor(None, listing, body, access, leads)
+        finally:
+            self._listings.give_back(who.sender)
+        chunks = [text[at : at + CHUNK] for at in range(0, len(text), CHUNK)]
+        return await send_output(exchange, chunks, self._lines(who, 200))
+
+    async def _open(self, key: tuple[str, bytes], command: str) -> None:
+        folder = os.path.dirname(self.fleet.nodes)
+        access = read_access(folder)
+        copy = copy_sender_for(command, access, folder)
+        if copy is None:
+            await self._start(key, sender_for(command, access))
+            return
+        if not await self._copies.take(key[0], WAIT):
+            raise Unanswered(429, "busy: other copies are running")
+        try:
+            # A repetition of this request may have had its turn meanwhile.
+            if key not in self.sessions:
+                await self._start(key, copy)
+        finally:
+            self.fleet.spawn(self._keep_turn(key))
+
+    async def _keep_turn(self, key: tuple[str, bytes]) -> None:
+        session = self.sessions.get(key)
+        while session and not session.has_ended and time.monotonic() < session.used + IDLE:
+            await session.wait_for_end(session.used + IDLE - time.monotonic())
+        self._copies.give_back(key[0])
+
+    async def _start(self, key: tuple[str, bytes], sender: Sender) -> None:
+        if self._running() >= MAX_RUNNING:
+            raise Unanswered(429, f"{MAX_RUNNING} transfers are running")
+        if len(self.sessions) >= MAX_SESSIONS:
+            self._drop(next(one for one, old in self.sessions.items() if old.has_ended))
+        session = self.sessions[key] = Session(sender, self._window)
+        self.fleet.spawn(self._expire(key, session))
+        await session.connect()
+
+    async def _result(self, peer: str, session: Session) -> dict[str, object]:
+        code, errors = await session.result()
+        outcome = f"{session.produced} bytes" if code == 0 else f"exit code {code} {errors.strip()}"
+        self.fleet.events.add("transfer", peer=peer, reason=f"{session.sender.paths[0]}: {outcome}")
+        return {"code": code, "errors": errors}
+
+    async def _expire(self, key: tuple[str, bytes], session: Session) -> None:
+        while time.monotonic() < session.used + EXPIRY:
+            await asyncio.sleep(session.used + EXPIRY - time.monotonic())
+        if self.sessions.get(key) is session:
+            self._drop(key)
+
+    def _drop(self, key: tuple[str, bytes]) -> None:
+        self.fleet.spawn(self.sessions.pop(key).close())
+
+    def _running(self) -> int:
+        return sum(not session.has_ended for session in self.sessions.values())
+
+    def _window(self) -> int:
+        sessions = self.sessions.values()
+        busy = sum(not one.has_ended or one.kept_from < one.produced for one in sessions)
+        return max(MIN_WINDOW, SHARED_WINDOW // max(1, busy))
+
+    def _lines(self, who: Any, status: int) -> list[bytes]:
+        fleet = self.fleet
+        proof = answer_line(who.key, fleet.name, who.nonce, status, None, fleet.clock.now())
+        return [b"Cache-Control: no-store, no-transform", proof]
+
+
+async def read_body(exchange: Exchange) -> bytes:
+    body, length = bytearray(), exchange.body.length
+    if length is None or length > MAX_BODY:
+        raise Unanswered(413, f"a body has a known length of up to {MAX_BODY} bytes")
+    if length:
+        exchange.client.patience = exchange.stall
+        await exchange.client.pump(exchange.body, None, tee=body.extend)
+    return bytes(body)
+
+
+async def send_output(exchange: Exchange, chunks: list[bytes], lines: list[bytes]) -> bool:
+    """Chunk by chunk, because an encrypted transport keeps several copies of what waits in it."""
+    wire, length = exchange.client, sum(map(len, chunks))
+    head = [b"Content-Type: application/octet-stream", b"Content-Length: %d" % length, *lines]
+    wire.patience = exchange.stall
+    wire.send(write_head(b"HTTP/1.1 200 OK", head))
+    for chunk in chunks:
+        await has_room(wire)
+        wire.send(chunk)
+    return bool(exchange.request.keeps())
+
+
+async def has_room(wire: Wire) -> None:
+    """Raises Gone."""
+    while wire.congested and not wire.lost:
+        drained = asyncio.Event()
+        wire.drained = wire.woken = lambda *_, event=drained: event.set()
+        try:
+            await drained.wait()
+        finally:
+            wire.drained = wire.woken = None
+    if wire.lost:
+        raise Gone(wire.reason)
