@@ -1,7 +1,7 @@
 /**
- * Generates docs/inventory.md and docs/findings.md from the schema, the rules and the status words, docs/public.md from
- * the commands, the settings and the declared outputs, and from the settings the `config:` section of Pulumi.yaml,
- * bin/settings.d.ts and the tables below `<!-- settings -->` or, for the keys of one mapping, `<!-- settings: NAME -->`.
+ * Generates pages of the reference: inventory.md and findings.md from the schema, the rules and the status words, and
+ * public.md from the commands, the settings and the declared outputs. From the settings it writes the `config:` section of
+ * Pulumi.yaml, bin/settings.d.ts and the tables below `<!-- settings -->` or, for the keys of one mapping, `<!-- settings: NAME -->`.
  *
  * usage: npm run docs [-- --check]
  * Exit codes: 0 written or current, 1 not current (--check), 2 wrong usage.
@@ -20,20 +20,13 @@ import { settingTypes } from "./pages/settingTypes";
  * that folder.
  */
 const FILES: Readonly<Record<string, (current: string) => string>> = {
-  // Pulumi.yaml comes first, because docs/public.md is generated from it.
+  // Pulumi.yaml comes first, because docs/reference/public.md is generated from it.
   "Pulumi.yaml": withConfigSection,
   "bin/settings.d.ts": settingTypes,
-  "docs/settings.md": withTables,
-  "docs/tailnet.md": withTables,
-  "docs/tunnels.md": withTables,
-  "docs/paths.md": withTables,
-  "docs/rentals.md": withTables,
-  "docs/relay.md": withTables,
-  "docs/monitoring.md": withTables,
-  "docs/scale.md": withTables,
-  "docs/inventory.md": inventoryPage,
-  "docs/public.md": () => publicPage(),
-  "docs/findings.md": findingsPage,
+  "docs/reference/settings.md": withTables,
+  "docs/reference/inventory.md": inventoryPage,
+  "docs/reference/public.md": () => publicPage(),
+  "docs/reference/findings.md": findingsPage,
 };
 
 function withTables(page: string): string {

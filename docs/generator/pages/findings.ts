@@ -1,4 +1,4 @@
-/** docs/findings.md: every finding code. */
+/** docs/reference/findings.md: every finding code. */
 
 import { CODES, type Code } from "../../../hosts/codes";
 import { type Severity } from "../../../hosts/finding";

@@ -1,4 +1,4 @@
-/** docs/inventory.md: every key of the inventory. */
+/** docs/reference/inventory.md: every key of the inventory. */
 
 import { type KeyDoc } from "../../../hosts/fields";
 import {
@@ -38,7 +38,7 @@ Values are read as they are written, by the type of their key: \`vast_instance_i
 project's own; all of them are optional, and other readers of the file ignore them. A team may have used some of these names for
 something else, so for those a value that does not fit is ignored with the warning \`value-ignored\` ([findings.md](findings.md)).
 
-The [README](../README.md#your-own-fleet) has a complete example. \`fleet import FILE\` turns an Ansible inventory or an ssh_config into such a file ([import.md](import.md)).
+The [README](../../README.md) has a complete example. \`fleet import FILE\` turns an Ansible inventory or an ssh_config into such a file ([import.md](import.md)).
 
 ## What needs quotes
 
@@ -87,7 +87,7 @@ These keys belong to the daemon and other tools; they are ignored here, without 
 | \`p2p_enabled\` is \`false\` or not set | skip |
 | \`role: proxy\` | skip |
 | No \`ringrift_path\` | skip |
-| \`p2p_managed: false\`, and an active \`status\` | member: [self-managed](self-managed.md) |
+| \`p2p_managed: false\`, and an active \`status\` | member: [self-managed](../operate/self-managed.md) |
 | \`ssh_host\` is the loopback, and \`p2p:controller\` names another host or none | skip |
 | A Mac without \`p2p_managed\` | member, with a warning |
 | Otherwise, if \`status\` is ${codeList(ACTIVE_WORDS)} or absent | deploy |
@@ -100,7 +100,7 @@ status is refused. \`status: retired\` also uninstalls our software from the hos
 The declared voters are the unique entries of \`p2p_voters\`; without that key, the hosts with \`p2p_voter: true\`.
 Empty entries are ignored. The quorum is floor(n / 2) + 1 of the declared voters, whether they can vote or not. A voter is
 effective when it is deployed and others can reach it over at least one of \`p2p_discovery.methods\`; relaying does not count.
-Where there are path forwarders ([paths.md](paths.md)), its own \`p2p_methods\` decide, and tunnels and tailnet that the
+Where there are path forwarders ([paths](../network/paths.md)), its own \`p2p_methods\` decide, and tunnels and tailnet that the
 stack makes count too.
 The margin is the number of effective voters minus the quorum: at 0 the loss of one more voter ends the quorum, below 0 there
 is none. Every other declared voter is rejected with its reason:

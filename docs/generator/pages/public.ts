@@ -1,4 +1,4 @@
-/** docs/public.md: the parts that keep working across versions. */
+/** docs/reference/public.md: the parts that keep working across versions. */
 
 import { type CommandShape, type PublicSurface, publicSurface } from "../publicSurface";
 
@@ -7,10 +7,10 @@ export function publicPage(surface: PublicSurface = publicSurface()): string {
 
 # What is public
 
-Versions are semantic. What is on this page, the inventory's keys ([inventory.md](inventory.md)) and the JSON that commands
+From 0.4.0 on, versions are semantic; earlier releases all called themselves 0.1.0. What is on this page, the inventory's keys ([inventory.md](inventory.md)) and the JSON that commands
 print ([json.md](json.md)) keep working within a major version; everything else may change at any time.
 The tests run a project of every release on today's code, with the stack and the hosts that the release left behind. The
-[changelog](../CHANGELOG.md) names the few exceptions, with their remedies.
+[changelog](../../CHANGELOG.md) lists the exceptions in 0.2.0 and 0.3.0 under "Breaking", with their remedies.
 
 ## Commands
 

@@ -72,7 +72,7 @@ export function settingTypes(): string {
 
 import { type Input } from "@pulumi/pulumi";
 
-/** The settings \`p2p:<key>\`; docs/settings.md describes them. */
+/** The settings \`p2p:<key>\`; docs/reference/settings.md describes them. */
 export interface Settings {
 ${membersOf(settings)}}
 

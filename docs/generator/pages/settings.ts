@@ -37,7 +37,8 @@ function typeOf({ type, anyOf = [] }: Documented): string | undefined {
 function fallbackOf({ default: value, unset }: Documented, isRequired: boolean): string {
   if (unset !== undefined) return unset;
   if (value === undefined) return isRequired ? "required" : "none";
-  return `\`${Array.isArray(value) ? `[${value.join(", ")}]` : String(value)}\``;
+  if (Array.isArray(value)) return `\`[${value.join(", ")}]\``;
+  return `\`${typeof value === "object" ? JSON.stringify(value) : String(value)}\``;
 }
 
 /** The keys of a group. Mappings without a description are replaced by their keys. */
@@ -52,9 +53,9 @@ function rowsOf(group: Documented, above = ""): Row[] {
   });
 }
 
-/** Descriptions link to pages from the project's folder, but the tables are in docs/. */
+/** Descriptions link to pages from the project's folder, but the tables are in docs/reference/. */
 function linked(description: string): string {
-  return description.replace(/\[docs\/([^\]]+)\]\(docs\//g, "[$1](");
+  return description.replace(/\[docs\/([^\]]+)\]\(docs\//g, "[$1](../");
 }
 
 function tableOf(rows: readonly Row[]): string {
