@@ -111,6 +111,7 @@ const RUN_BY: Readonly<Record<string, { readonly test?: string; readonly why?: s
   pulumi: { test: "test/e2e/documentedPulumi.test.ts" },
   "npm ci": { why: "test/test.sh runs it before the tests" },
   "npm install": { why: "test/package installs the same package, with linked dependencies" },
+  "npm pack": { why: "test/package packs and installs the package" },
   "npm run lab": { why: "is fleet lab up, which test/e2e/installed.test.ts runs" },
   "npm run compat:record": { why: "changes the checkout; test/compat runs what it has recorded" },
   "npm run format": { why: "changes the checkout; npm run lint checks the result" },
@@ -133,6 +134,8 @@ describe("the documented commands that contact nobody", () => {
   const folder = mkdtempSync(join(tmpdir(), "documented-"));
   beforeAll(() => {
     writeFileSync(join(folder, "hosts.ini"), "[gpu]\na ansible_host=192.0.2.7\nb\n");
+    const sections = [1, 2, 5].map((n) => `Host h${n}\n  HostName 192.0.2.${n}\n`);
+    writeFileSync(join(folder, "ssh_config"), sections.join(""));
     const devices = { a: { tailnet: { name: "a", addresses: ["100.64.0.7"], tags: [] } } };
     writeFileSync(join(folder, "o.json"), JSON.stringify({ hosts: devices }));
   });
@@ -146,7 +149,11 @@ describe("the documented commands that contact nobody", () => {
 
   // In this order, because the first command creates the project.
   it.each(["init", "check", "plan", "import", "ci check"])("fleet %s", (part) => {
-    const names = { FILE: "hosts.ini", FOLDER: "another" };
+    const names = {
+      FILE: "hosts.ini",
+      FOLDER: "another",
+      "/run/fleet-lab/ID/ssh_config": "ssh_config",
+    };
     // test/e2e/tutorial.ts runs the command that needs a repository.
     const commands = commandsToRun("fleet", part, names).filter(
       (words) => !words.includes("--repository"),

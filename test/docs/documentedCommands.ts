@@ -1,11 +1,10 @@
 /** Commands in the docs and in the workflows of `fleet init`. */
 
-import { readdirSync, readFileSync } from "node:fs";
-import { join } from "node:path";
 import { parse } from "yaml";
+import { filesIn, read } from "./pages";
 
 export interface DocumentedCommand {
-  /** `docs/install.md: fleet check` */
+  /** `docs/start/install.md: fleet check` */
   readonly where: string;
   /** Without prefixes: npx, sudo, variables. */
   readonly words: readonly string[];
@@ -13,15 +12,9 @@ export interface DocumentedCommand {
   readonly isWhole: boolean;
 }
 
-const ROOT = join(__dirname, "..", "..");
 const PROGRAMS: readonly string[] = ["fleet", "pulumi", "npm"];
-/** Generated from the program, in a different notation for arguments. */
-const GENERATED = "public.md";
-
-const filesIn = (folder: string, ending: string): string[] =>
-  readdirSync(join(ROOT, folder))
-    .filter((name) => name.endsWith(ending) && name !== GENERATED)
-    .map((name) => `${folder}/${name}`);
+/** The first is generated in a different notation for arguments; decisions describe the past. */
+const NOT_TO_RUN = /^docs\/(reference\/public\.md|decisions\/)/;
 
 /** Every command of `fleet`, `pulumi` and `npm`, in the order of the docs. */
 export function documentedCommands(): DocumentedCommand[] {
@@ -29,10 +22,9 @@ export function documentedCommands(): DocumentedCommand[] {
     "README.md",
     "CONTRIBUTING.md",
     "lab/engine/README.md",
-    ...filesIn("docs", ".md"),
+    ...filesIn("docs", ".md").filter((page) => !NOT_TO_RUN.test(page)),
   ];
   const workflows = filesIn("cli/init/github", ".yml");
-  const read = (file: string) => readFileSync(join(ROOT, file), "utf8");
   return [
     ...documents.flatMap((file) => commandsOfMarkdown(file, read(file))),
     ...workflows.flatMap((file) => told(file, commandsOfYaml(read(file)), true)),

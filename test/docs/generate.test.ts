@@ -32,16 +32,22 @@ describe("docs", () => {
   it("have a row for every key and every code", () => {
     const rows = (text: string): string[] =>
       [...text.matchAll(/^\| `([\w-]+)` /gm)].map((m) => m[1] ?? "");
-    expect(rows(page("findings.md")).sort()).toEqual(Object.keys(CODES).sort());
-    expect(rows(page("inventory.md"))).toEqual(expect.arrayContaining(Object.keys(HOST_SCHEMA)));
+    expect(rows(page("reference/findings.md")).sort()).toEqual(Object.keys(CODES).sort());
+    expect(rows(page("reference/inventory.md"))).toEqual(
+      expect.arrayContaining(Object.keys(HOST_SCHEMA)),
+    );
   });
 
   it("name every key of other readers, and every status word", () => {
-    const text = page("inventory.md");
+    const text = page("reference/inventory.md");
     const missing = [...FOREIGN_FLEET_KEYS, ...FOREIGN_HOST_KEYS, ...INACTIVE_WORDS].filter(
       (word) => !text.includes(`\`${word}\``),
     );
     expect(missing).toEqual([]);
+  });
+
+  it("print no default as an object", () => {
+    expect(page("reference/settings.md")).not.toContain("[object Object]");
   });
 
   it("index every decision by its title", () => {

@@ -1,15 +1,10 @@
-/** The README's example works, its table lists every page, and links in the docs lead somewhere. */
+/** The README's example works, and its figures and links agree with the manual. */
 
-import { existsSync, mkdtempSync, readdirSync, readFileSync, rmSync, writeFileSync } from "node:fs";
+import { mkdtempSync, rmSync, writeFileSync } from "node:fs";
 import { tmpdir } from "node:os";
-import { dirname, join } from "node:path";
-import { fleet, root } from "../cli/run";
-
-const read = (file: string) => readFileSync(join(root, file), "utf8");
-const pagesIn = (folder: string) =>
-  readdirSync(join(root, folder))
-    .filter((name) => name.endsWith(".md"))
-    .map((name) => `${folder}/${name}`);
+import { join } from "node:path";
+import { fleet } from "../cli/run";
+import { PARTS, read } from "./pages";
 
 describe("the README", () => {
   const readme = read("README.md");
@@ -26,32 +21,16 @@ describe("the README", () => {
     }
   });
 
-  it("has a row for every page", () => {
-    const listed = [...readme.matchAll(/^\| \[[^\]]+\]\((docs\/[^)]+)\)/gm)].map((row) => row[1]);
-    expect(listed.sort()).toEqual([...pagesIn("docs"), "docs/decisions/README.md"].sort());
+  it("links to each part of the manual", () => {
+    const parts = [...readme.matchAll(/^- \[\w+\]\(docs\/README\.md#(\w+)\)/gm)];
+    expect(parts.map(([, name]) => name)).toEqual(PARTS);
   });
-});
 
-describe("links in the docs", () => {
-  const anchorsOf = (file: string) =>
-    [...read(file).matchAll(/^#+ (.*)$/gm)].map(([, title = ""]) =>
-      title
-        .toLowerCase()
-        .replace(/[^\w -]/g, "")
-        .replaceAll(" ", "-"),
-    );
-
-  it("lead to existing files and headings", () => {
-    const pages = ["README.md", "CHANGELOG.md", "CONTRIBUTING.md"];
-    const broken = [...pages, ...pagesIn("docs"), ...pagesIn("docs/decisions")].flatMap((page) =>
-      [...read(page).matchAll(/\]\((?!https?:)([^)#\s]*)(?:#([^)]+))?\)/g)]
-        .filter(([, path, anchor]) => {
-          const target = path ? join(dirname(page), path) : page;
-          if (!existsSync(join(root, target))) return true;
-          return anchor !== undefined && !anchorsOf(target).includes(anchor);
-        })
-        .map(([link]) => `${page}: ${link}`),
-    );
-    expect(broken).toEqual([]);
+  it("has the figures of the benchmark", () => {
+    const speed = readme.split("\n## Speed\n")[1]?.split("\n## ")[0] ?? "";
+    const figures = speed.match(/\d+\.\d s/g) ?? [];
+    const measured = read("docs/internals/performance.md");
+    expect(figures.length).toBeGreaterThan(10);
+    expect(figures.filter((figure) => !measured.includes(` ${figure} |`))).toEqual([]);
   });
 });

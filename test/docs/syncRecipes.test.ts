@@ -1,4 +1,4 @@
-/** Runs the recipes of docs/rentals.md as printed, with stand-ins for the providers' clients. */
+/** Runs the recipes of docs/operate/rentals.md as printed, with stand-ins for the providers' clients. */
 
 import { spawnSync } from "node:child_process";
 import { mkdirSync, mkdtempSync, readFileSync, rmSync, writeFileSync } from "node:fs";
@@ -8,7 +8,7 @@ import { type ProviderName } from "../../hosts/providers";
 import { ACCOUNT, inventory, machine, pageOf } from "../cli/providerMock";
 import { root } from "../cli/run";
 
-const page = readFileSync(join(root, "docs/rentals.md"), "utf8");
+const page = readFileSync(join(root, "docs/operate/rentals.md"), "utf8");
 const blocks = [...page.matchAll(/^```bash\n([^]*?)^```$/gm)].map(([, text = ""]) => text);
 const folder = mkdtempSync(join(tmpdir(), "fleet-recipes-"));
 afterAll(() => rmSync(folder, { recursive: true }));

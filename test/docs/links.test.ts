@@ -1,0 +1,113 @@
+/** Whatever points into the manual or out of it leads somewhere, and the manual keeps its shape. */
+
+import { execFileSync } from "node:child_process";
+import { existsSync } from "node:fs";
+import { join } from "node:path";
+import {
+  filesIn,
+  leadsSomewhere,
+  linksOf,
+  OPERATOR_PARTS,
+  pagesNamedIn,
+  parsePage,
+  PARTS,
+  pathsOf,
+  read,
+  ROOT,
+} from "./pages";
+
+const manual = filesIn("docs", ".md");
+const pages = [
+  ...["README.md", "CHANGELOG.md", "CONTRIBUTING.md"],
+  ...["lab/daemon/README.md", "lab/engine/README.md", "test/compat/README.md"],
+  ...manual,
+];
+
+/** Named by workflows and messages of earlier versions; they only point to their successors. */
+const FORMER_PAGES = ["docs/install.md", "docs/pull-requests.md"];
+
+/** @returns `file: mistake` for each */
+const mistakesIn = (files: readonly string[], find: (file: string) => readonly string[]) =>
+  files.flatMap((file) => find(file).map((mistake) => `${file}: ${mistake}`));
+const broken = (targets: readonly string[]) => targets.filter((one) => !leadsSomewhere(one));
+
+describe("the checks", () => {
+  it("find a fence that is too long, or not closed", () => {
+    const mistakes = (...lines: string[]) => parsePage(lines.join("\n")).fenceMistakes;
+    expect(mistakes("```sh", "a", "```")).toEqual([]);
+    expect(mistakes("````text", "```")).toEqual(["line 1: the fence is ````"]);
+    expect(mistakes("```sh", "```sh", "```")).toEqual([
+      "line 2: the block of line 1 is still open",
+    ]);
+    expect(mistakes("a", "```")).toEqual(["line 2: the block is never closed"]);
+  });
+
+  it("find links to missing files and headings", () => {
+    const text = '[a](#start) [b](#end) [c](gone.md) [d](https://example.com) <img src="x.png">';
+    expect(broken(linksOf("docs/README.md", text))).toEqual([
+      "docs/README.md#end",
+      "docs/gone.md",
+      "docs/x.png",
+    ]);
+  });
+
+  it("find paths in code, but no patterns and no paths on hosts", () => {
+    const text = "`cli/a.ts`, `node test/b.js 5`, `cli/*.ts`, `/opt/x/bin/ssh`, cli/prose";
+    expect(pathsOf(text)).toEqual(["cli/a.ts", "test/b.js"]);
+  });
+});
+
+describe("the pages", () => {
+  it("close their code fences", () => {
+    expect(mistakesIn(pages, (page) => parsePage(read(page)).fenceMistakes)).toEqual([]);
+  });
+
+  it("link to existing files and headings", () => {
+    expect(mistakesIn(pages, (page) => broken(linksOf(page)))).toEqual([]);
+  });
+
+  it("name existing files and folders of the repository", () => {
+    // The changelog names the files of earlier versions.
+    const current = pages.filter((page) => page !== "CHANGELOG.md");
+    expect(mistakesIn(current, (page) => broken(pathsOf(read(page))))).toEqual([]);
+  });
+});
+
+describe("messages, comments and templates", () => {
+  const git = (...args: string[]) => execFileSync("git", args, { cwd: ROOT, encoding: "utf8" });
+  // An unpacked archive has no list of its files.
+  const inCheckout = existsSync(join(ROOT, ".git")) ? it : it.skip;
+
+  inCheckout("name existing pages and headings", () => {
+    // Fixtures are as earlier versions wrote them, and this file has broken examples.
+    const except = [":!test/compat/fixtures", ":!test/docs/links.test.ts", ":!*.md"];
+    const files = git("grep", "-lI", "docs/", "--", ".", ...except)
+      .trimEnd()
+      .split("\n");
+    expect(files.length).toBeGreaterThan(50);
+    expect(mistakesIn(files, (file) => broken(pagesNamedIn(read(file))))).toEqual([]);
+  });
+});
+
+describe("the manual", () => {
+  it("has every page in its index", () => {
+    const listed = linksOf("docs/README.md");
+    const unlisted = manual.filter(
+      (page) => !listed.includes(page) && !/^docs\/(README|decisions\/\d)/.test(page),
+    );
+    expect(unlisted).toEqual(FORMER_PAGES);
+  });
+
+  it("has every page in one of its parts, except the runbook, which alerts link to", () => {
+    const folders = [...PARTS, "decisions"];
+    const outside = manual.filter((page) => !folders.includes(page.split("/")[1] ?? ""));
+    expect(outside).toEqual(["docs/README.md", ...FORMER_PAGES, "docs/runbook.md"]);
+  });
+
+  it("has at most 33,000 words for an operator", () => {
+    const parts = OPERATOR_PARTS.flatMap((part) => filesIn(`docs/${part}`, ".md"));
+    const words = [...parts, "docs/runbook.md"].flatMap((page) => read(page).match(/\S+/g) ?? []);
+    const isTableMarkup = (word: string) => /^(\||:?-{3,}:?)$/.test(word);
+    expect(words.filter((word) => !isTableMarkup(word)).length).toBeLessThanOrEqual(33_000);
+  });
+});
