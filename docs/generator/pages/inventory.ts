@@ -30,15 +30,15 @@ export function inventoryPage(): string {
 \`distributed_hosts.yaml\` lists every host of the fleet. It is read as the daemon reads it, with PyYAML: YAML 1.1 with
 anchors, aliases and merge keys (\`<<\`); a byte order mark and any line ends are accepted. What the daemon cannot read is an
 error, and a value that it reads differently from what people expect is a warning ([below](#what-needs-quotes)). The file may
-have up to 5 MB; [findings.md](findings.md) has the other limits. \`fleet check\` prints all mistakes, \`fleet plan\` what would be
+have up to 5 MB; [the findings](findings.md) have the other limits. \`fleet check\` prints all mistakes, \`fleet plan\` what would be
 done with every host.
 
 Values are read as they are written, by the type of their key: \`vast_instance_id: 007\` is the text \`007\`, and
 \`gpu: no\` is the text \`no\`; a warning says that the daemon reads a number and a boolean there. Null and an empty text mean the same as an absent key. Keys marked **New key.** are this
 project's own; all of them are optional, and other readers of the file ignore them. A team may have used some of these names for
-something else, so for those a value that does not fit is ignored with the warning \`value-ignored\` ([findings.md](findings.md)).
+something else, so for those a value that does not fit is ignored with the warning \`value-ignored\` ([findings](findings.md)).
 
-The [README](../../README.md) has a complete example. \`fleet import FILE\` turns an Ansible inventory or an ssh_config into such a file ([import.md](import.md)).
+The [README](../../README.md) has a complete example. \`fleet import FILE\` turns an Ansible inventory or an ssh_config into such a file ([importing hosts](import.md)).
 
 ## What needs quotes
 
