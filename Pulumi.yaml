@@ -60,8 +60,8 @@ config:
     default: {}
     description: >-
       {soakSeconds, drainSeconds, endJobs}: how long the canary has to stay healthy, and what happens to
-      running training (docs/releases.md). Keys: soakSeconds (60), drainSeconds (0), checkSeconds (90),
-      endJobs (false).
+      running training (docs/operate/releases.md). Keys: soakSeconds (60), drainSeconds (0), checkSeconds
+      (90), endJobs (false).
   voterReturnSeconds:
     type: integer
     default: 120
@@ -103,7 +103,7 @@ config:
     default: "on"
     description: >-
       Who may reach the daemons besides the fleet itself: on, off (no rules), or {allow, hosts}
-      (docs/security.md). Keys: enabled (true), allow (none), hosts (none).
+      (docs/security/overview.md). Keys: enabled (true), allow (none), hosts (none).
   mirror:
     type: string
     default: ""
@@ -112,7 +112,7 @@ config:
     type: object
     default: {}
     description: >-
-      Joins every host to a tailnet: docs/tailnet.md. Keys: enabled (true), version (required), sha256
+      Joins every host to a tailnet: docs/network/tailnet.md. Keys: enabled (true), version (required), sha256
       (required), loginServer (Tailscale's), keyMinutes (30), policy.manage (true), policy.base (the current
       policy), policy.existing (refuse), policy.owners ([autogroup:admin]), policy.ssh.from (nobody),
       policy.ssh.users ([autogroup:nonroot, root]), classes (none), dns (not managed).
@@ -120,56 +120,57 @@ config:
     type: object
     default: {}
     description: >-
-      A tunnel and a DNS name for every node: docs/tunnels.md. Keys: enabled (true), accountId (required),
-      zone (required), zoneId (looked up), cloudflared (required), hostname ({node}.{zone}), entry (p2p),
-      access (true), accessGeneration (1), accessOverlap (true), accessDuration (8760h), paths (p2p), protocol
-      (auto), tokenGeneration (1), adopt (none), adoptEntry (none).
+      A tunnel and a DNS name for every node: docs/network/tunnels.md. Keys: enabled (true), accountId
+      (required), zone (required), zoneId (looked up), cloudflared (required), hostname ({node}.{zone}), entry
+      (p2p), access (true), accessGeneration (1), accessOverlap (true), accessDuration (8760h), paths (p2p),
+      protocol (auto), tokenGeneration (1), adopt (none), adoptEntry (none).
   identity:
     type: string
     default: ""
     description: >-
       How forwarders authenticate each other. off: with p2p:fleetSecret; required: with a certificate for each
-      node; both: with either, during a migration (docs/identity.md).
+      node; both: with either, during a migration (docs/security/identity.md).
   paths:
     type: object
     default: {}
     description: >-
-      Forwarders that fail over between the paths to each node: docs/paths.md. Keys: enabled (auto),
+      Forwarders that fail over between the paths to each node: docs/network/paths.md. Keys: enabled (auto),
       inboundPort (8779), adminPort (8778), socks (127.0.0.1:1055), caFile (the system's), probeSeconds (5),
       standbySeconds (10), timeoutSeconds (3), misses (2), returns (3), settleSeconds (60).
   watchdog:
     default: "240"
-    description: Seconds after which a host restarts a hung daemon, or off (docs/watchdog.md).
+    description: >-
+      Seconds after which a host restarts a hung daemon, or off (docs/troubleshoot/hosts.md).
   relay:
     default: "off"
     description: >-
-      on: nodes without inbound connectivity get their traffic through relay hosts (docs/relay.md). Keys:
-      enabled (true), kind (own), nats (your own server at p2p:relayUrl), redis (your own server at
+      on: nodes without inbound connectivity get their traffic through relay hosts (docs/network/relay.md).
+      Keys: enabled (true), kind (own), nats (your own server at p2p:relayUrl), redis (your own server at
       p2p:relayUrl), rabbitmq (your own server at p2p:relayUrl), port (8776).
   transfers:
     default: "on"
     description: >-
-      Nodes fetch models and training data from each other, through the forwarders (docs/transfers.md).
+      Nodes fetch models and training data from each other, through the forwarders (docs/operate/transfers.md).
   copies:
     type: object
     default: {}
     description: >-
       Rules, by name, for files that nodes keep current: models to the workers, games to the leader
-      (docs/transfers.md).
+      (docs/operate/transfers.md).
   env:
     type: object
     default: {}
-    description: "Environment variables of every daemon and its jobs: docs/jobs.md."
+    description: "Environment variables of every daemon and its jobs: docs/operate/jobs.md."
   requirements:
     default: ""
     description: >-
-      Python packages for jobs: a requirements file in the checkout, or a list (docs/jobs.md).
+      Python packages for jobs: a requirements file in the checkout, or a list (docs/operate/jobs.md).
   proxy:
     type: string
     default: ""
     description: >-
       HTTP proxy for the hosts' downloads, tailscaled and the forwarder, or none; with a login, set it with
-      --secret: docs/proxy.md.
+      --secret: docs/network/proxies.md.
   noProxy:
     type: string
     default: ""
@@ -180,31 +181,31 @@ config:
     default: {}
     description: >-
       Limits for the daemon with its jobs, on hosts with systemd. A change restarts these daemons
-      (docs/limits.md). Keys: memory (no limit), processes (systemd's default).
+      (docs/operate/jobs.md). Keys: memory (no limit), processes (systemd's default).
   services:
     type: object
     default: {}
-    description: The team's own programs beside the daemon, by name (docs/services.md).
+    description: The team's own programs beside the daemon, by name (docs/operate/services.md).
   selfProvisioning:
     type: object
     default: {}
     description: >-
-      Lets rented machines join without a run: docs/rentals.md. Keys: enabled (true), vast (off), runpod
-      (off), vultr (off), hetzner (off), lambda (off), aws (off), generation (1), joinsPerHour (60),
-      keysExpire (true).
+      Lets rented machines join without a run: docs/operate/self-provisioning.md. Keys: enabled (true), vast
+      (off), runpod (off), vultr (off), hetzner (off), lambda (off), aws (off), generation (1), joinsPerHour
+      (60), keysExpire (true).
   monitoring:
     type: object
     default: {}
     description: >-
-      Prometheus and Alertmanager on two hosts, an exporter on every one: docs/monitoring.md. Keys: enabled
-      (true), prometheus (required), alertmanager (required), hosts (the leader, and a voter of another
-      provider), port (8777), retention.days (30), retention.size (2GB), runbook (docs/runbook.md), receiver
-      (none), alerts.noWorkMinutes (10), alerts.gpuIdleMinutes (30), alerts.stalledMinutes (10),
+      Prometheus and Alertmanager on two hosts, an exporter on every one: docs/operate/monitoring.md. Keys:
+      enabled (true), prometheus (required), alertmanager (required), hosts (the leader, and a voter of
+      another provider), port (8777), retention.days (30), retention.size (2GB), runbook (docs/runbook.md),
+      receiver (none), alerts.noWorkMinutes (10), alerts.gpuIdleMinutes (30), alerts.stalledMinutes (10),
       alerts.gameMinutes (120), alerts.modelMinutes (1440), alerts.trainingFileMinutes (1440),
       alerts.promotedModelMinutes (4320), alerts.completionMinutes (60), alerts.claimMinutes (10).
   shard:
     type: object
     default: {}
     description: >-
-      Splits the fleet over several stacks: docs/scale.md. Keys: enabled (true), stacks (none), voters (this
-      stack).
+      Splits the fleet over several stacks: docs/reference/scale.md. Keys: enabled (true), stacks (none),
+      voters (this stack).

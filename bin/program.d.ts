@@ -1,4 +1,4 @@
-/** Types of `require("p2p-fleet")`; docs/public.md lists what else is public. */
+/** Types of `require("p2p-fleet")`; docs/reference/public.md lists what else is public. */
 
 import {
   type ComponentResource,
@@ -17,13 +17,13 @@ declare function program(): Promise<program.FleetOutputs>;
 declare namespace program {
   /** The settings `p2p:<key>`. Any of them may be an output, or contain outputs. */
   interface FleetArgs extends Omit<Settings, "inventory">, Secrets {
-    /** Path of the inventory, or what the file would contain (docs/inventory.md). @default "distributed_hosts.yaml" */
+    /** Path of the inventory, or what the file would contain (docs/reference/inventory.md). @default "distributed_hosts.yaml" */
     readonly inventory?: Input<string | Readonly<Record<string, unknown>>>;
     /** Where relative paths start. @default the folder of Pulumi.yaml; in an inline program the working folder */
     readonly directory?: Input<string>;
   }
 
-  /** A fleet in a program of your own: docs/component.md. Its properties resolve when the run has finished with every host. */
+  /** A fleet in a program of your own: docs/reference/component.md. Its properties resolve when the run has finished with every host. */
   const Fleet: {
     /** @param name unique among the stack's fleets: letters, digits, `_`, `.` and `-` */
     new (name: string, args?: FleetArgs, opts?: ComponentResourceOptions): Fleet;

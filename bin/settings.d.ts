@@ -2,7 +2,7 @@
 
 import { type Input } from "@pulumi/pulumi";
 
-/** The settings `p2p:<key>`; docs/settings.md describes them. */
+/** The settings `p2p:<key>`; docs/reference/settings.md describes them. */
 export interface Settings {
   /** Path of the inventory, relative to the folder of Pulumi.yaml. */
   readonly inventory?: Input<string>;
@@ -43,7 +43,7 @@ export interface Settings {
   }>;
   /** A release that is not healthy by then is rolled back to the previous one. */
   readonly healthSeconds?: Input<number>;
-  /** `{soakSeconds, drainSeconds, endJobs}`: how long the canary has to stay healthy, and what happens to running training ([docs/releases.md](docs/releases.md)). */
+  /** `{soakSeconds, drainSeconds, endJobs}`: how long the canary has to stay healthy, and what happens to running training ([docs/operate/releases.md](docs/operate/releases.md)). */
   readonly rollout?: Input<{
     /** Time for which the canary has to stay healthy before any other host gets new code, packages or an interpreter. */
     readonly soakSeconds?: Input<number>;
@@ -73,7 +73,7 @@ export interface Settings {
   readonly inventoryCopy?: Input<"without-ssh" | "whole" | "none">;
   /** Make the daemons require `p2p:clusterToken`, once every deployed host can have its file. */
   readonly requireAuth?: Input<boolean>;
-  /** Who may reach the daemons besides the fleet itself: `on`, `off` (no rules), or `{allow, hosts}` ([docs/security.md](docs/security.md)). */
+  /** Who may reach the daemons besides the fleet itself: `on`, `off` (no rules), or `{allow, hosts}` ([docs/security/overview.md](docs/security/overview.md)). */
   readonly firewall?: Input<
     | "on"
     | "true"
@@ -106,7 +106,7 @@ export interface Settings {
   >;
   /** Base URL of a mirror for tool downloads, with the same paths as the vendors' sites. */
   readonly mirror?: Input<string>;
-  /** Joins every host to a tailnet: [docs/tailnet.md](docs/tailnet.md). */
+  /** Joins every host to a tailnet: [docs/network/tailnet.md](docs/network/tailnet.md). */
   readonly tailnet?: Input<{
     /** `false` turns it off without deleting the settings. */
     readonly enabled?: Input<boolean>;
@@ -157,7 +157,7 @@ export interface Settings {
       readonly overrideLocalDns?: Input<boolean>;
     }>;
   } | null>;
-  /** A tunnel and a DNS name for every node: [docs/tunnels.md](docs/tunnels.md). */
+  /** A tunnel and a DNS name for every node: [docs/network/tunnels.md](docs/network/tunnels.md). */
   readonly cloudflare?: Input<{
     /** `false` turns it off without deleting the settings. */
     readonly enabled?: Input<boolean>;
@@ -211,9 +211,9 @@ export interface Settings {
       readonly record?: Input<string>;
     }>;
   } | null>;
-  /** How forwarders authenticate each other. `off`: with `p2p:fleetSecret`; `required`: with a certificate for each node; `both`: with either, during a migration ([docs/identity.md](docs/identity.md)). */
+  /** How forwarders authenticate each other. `off`: with `p2p:fleetSecret`; `required`: with a certificate for each node; `both`: with either, during a migration ([docs/security/identity.md](docs/security/identity.md)). */
   readonly identity?: Input<"off" | "both" | "required">;
-  /** Forwarders that fail over between the paths to each node: [docs/paths.md](docs/paths.md). */
+  /** Forwarders that fail over between the paths to each node: [docs/network/paths.md](docs/network/paths.md). */
   readonly paths?: Input<{
     /** `auto`: on if `p2p:identitySecret` or `p2p:fleetSecret` is set and the tailnet, tunnels or the relay are on. */
     readonly enabled?: Input<boolean | "auto">;
@@ -238,9 +238,9 @@ export interface Settings {
     /** Time without a miss before a path that was down is preferred again. */
     readonly settleSeconds?: Input<number>;
   }>;
-  /** Seconds after which a host restarts a hung daemon, or `off` ([docs/watchdog.md](docs/watchdog.md)). */
+  /** Seconds after which a host restarts a hung daemon, or `off` ([docs/troubleshoot/hosts.md](docs/troubleshoot/hosts.md#a-hung-daemon)). */
   readonly watchdog?: Input<number | "off" | false>;
-  /** `on`: nodes without inbound connectivity get their traffic through relay hosts ([docs/relay.md](docs/relay.md)). */
+  /** `on`: nodes without inbound connectivity get their traffic through relay hosts ([docs/network/relay.md](docs/network/relay.md)). */
   readonly relay?: Input<
     | "on"
     | "true"
@@ -273,9 +273,9 @@ export interface Settings {
         readonly port?: Input<number>;
       }
   >;
-  /** Nodes fetch models and training data from each other, through the forwarders ([docs/transfers.md](docs/transfers.md)). */
+  /** Nodes fetch models and training data from each other, through the forwarders ([docs/operate/transfers.md](docs/operate/transfers.md)). */
   readonly transfers?: Input<boolean | "true" | "on" | "false" | "off">;
-  /** Rules, by name, for files that nodes keep current: models to the workers, games to the leader ([docs/transfers.md](docs/transfers.md#copies)). */
+  /** Rules, by name, for files that nodes keep current: models to the workers, games to the leader ([docs/operate/transfers.md](docs/operate/transfers.md#copies)). */
   readonly copies?: Input<
     Readonly<
       Record<
@@ -301,22 +301,22 @@ export interface Settings {
       >
     >
   >;
-  /** Environment variables of every daemon and its jobs: [docs/jobs.md](docs/jobs.md). */
+  /** Environment variables of every daemon and its jobs: [docs/operate/jobs.md](docs/operate/jobs.md). */
   readonly env?: Input<Readonly<Record<string, unknown>>>;
-  /** Python packages for jobs: a requirements file in the checkout, or a list ([docs/jobs.md](docs/jobs.md)). */
+  /** Python packages for jobs: a requirements file in the checkout, or a list ([docs/operate/jobs.md](docs/operate/jobs.md)). */
   readonly requirements?: Input<string | readonly Input<string>[]>;
-  /** HTTP proxy for the hosts' downloads, tailscaled and the forwarder, or `none`; with a login, set it with `--secret`: [docs/proxy.md](docs/proxy.md). */
+  /** HTTP proxy for the hosts' downloads, tailscaled and the forwarder, or `none`; with a login, set it with `--secret`: [docs/network/proxies.md](docs/network/proxies.md). */
   readonly proxy?: Input<string>;
   /** Domains, addresses and ranges that hosts reach without their proxy, besides loopback and the fleet. */
   readonly noProxy?: Input<string>;
-  /** Limits for the daemon with its jobs, on hosts with systemd. A change restarts these daemons ([docs/limits.md](docs/limits.md)). */
+  /** Limits for the daemon with its jobs, on hosts with systemd. A change restarts these daemons ([docs/operate/jobs.md](docs/operate/jobs.md#memory-and-process-limits)). */
   readonly limits?: Input<{
     /** Memory of the daemon and its jobs together: `48G`, or `90%` of the host's. */
     readonly memory?: Input<string>;
     /** Processes and threads of the daemon and its jobs together. */
     readonly processes?: Input<number>;
   }>;
-  /** The team's own programs beside the daemon, by name ([docs/services.md](docs/services.md)). */
+  /** The team's own programs beside the daemon, by name ([docs/operate/services.md](docs/operate/services.md)). */
   readonly services?: Input<
     Readonly<
       Record<
@@ -338,7 +338,7 @@ export interface Settings {
       >
     >
   >;
-  /** Lets rented machines join without a run: [docs/rentals.md](docs/rentals.md). */
+  /** Lets rented machines join without a run: [docs/operate/self-provisioning.md](docs/operate/self-provisioning.md). */
   readonly selfProvisioning?: Input<{
     /** `false` turns it off without deleting the settings. */
     readonly enabled?: Input<boolean>;
@@ -361,7 +361,7 @@ export interface Settings {
     /** With `p2p:identity`: `false` keeps containers' start keys valid until `generation` changes. */
     readonly keysExpire?: Input<boolean>;
   } | null>;
-  /** Prometheus and Alertmanager on two hosts, an exporter on every one: [docs/monitoring.md](docs/monitoring.md). */
+  /** Prometheus and Alertmanager on two hosts, an exporter on every one: [docs/operate/monitoring.md](docs/operate/monitoring.md). */
   readonly monitoring?: Input<{
     /** `false` turns it off without deleting the settings. */
     readonly enabled?: Input<boolean>;
@@ -416,7 +416,7 @@ export interface Settings {
       readonly claimMinutes?: Input<number>;
     }>;
   } | null>;
-  /** Splits the fleet over several stacks: [docs/scale.md](docs/scale.md). */
+  /** Splits the fleet over several stacks: [docs/reference/scale.md](docs/reference/scale.md). */
   readonly shard?: Input<{
     /** `false` turns it off without deleting the settings. */
     readonly enabled?: Input<boolean>;
@@ -437,15 +437,15 @@ export interface Secrets {
   readonly discordWebhook?: Input<string>;
   /** Shared secret of the forwarders, unless `identity` is `required`. Setting it enables `paths` if the tailnet, tunnels or the relay are on. */
   readonly fleetSecret?: Input<string>;
-  /** Secret from which every node's certificate is derived; it reaches no host. It enables `paths` like `fleetSecret`: [docs/identity.md](docs/identity.md). */
+  /** Secret from which every node's certificate is derived; it reaches no host. It enables `paths` like `fleetSecret`: [docs/security/identity.md](docs/security/identity.md). */
   readonly identitySecret?: Input<string>;
-  /** Service token for the entry of a mesh whose tunnels are not this stack's: [docs/paths.md](docs/paths.md). */
+  /** Service token for the entry of a mesh whose tunnels are not this stack's: [docs/reference/forwarders.md](docs/reference/forwarders.md). */
   readonly joinAccess?: Input<string>;
-  /** Logins for the proxies of hosts' entries, as `http://user:password@host:port`, separated by spaces: [docs/proxy.md](docs/proxy.md). */
+  /** Logins for the proxies of hosts' entries, as `http://user:password@host:port`, separated by spaces: [docs/network/proxies.md](docs/network/proxies.md). */
   readonly proxyLogins?: Input<string>;
   /** For integrations under `monitoring.receiver`; on the monitors at `/etc/ringrift/receiver-secret`. */
   readonly receiverSecret?: Input<string>;
-  /** Secret variables of the daemons and their jobs, for all hosts or by pattern: [docs/jobs.md](docs/jobs.md). */
+  /** Secret variables of the daemons and their jobs, for all hosts or by pattern: [docs/operate/jobs.md](docs/operate/jobs.md). */
   readonly secretEnv?: Input<string>;
   /** Incoming webhook of the Slack channel that gets alerts. */
   readonly slackWebhook?: Input<string>;

@@ -25,7 +25,7 @@ export function checkCommand(): Command {
   return new Command("check")
     .description("Check the inventory and print every finding.")
     .argument("[file]", INVENTORY_ARGUMENT)
-    .option("--json", "print JSON (docs/json.md)")
+    .option("--json", "print JSON (docs/reference/json.md)")
     .option("--controller <host>", "the host on which the program will run")
     .addOption(stackOption())
     .option("-q, --quiet", "leave out findings of severity info")

@@ -12,7 +12,7 @@ const COMMANDS = {
 const SMALLER_HEAP = { GOGC: "25" };
 
 const MANY =
-  "For 100 hosts or more, the state is saved once, at the end, unless the program has resources of your own: see docs/operations.md.";
+  "For 100 hosts or more, the state is saved once, at the end, unless the program has resources of your own: see docs/reference/scale.md#size-of-the-state.";
 
 export function convergeCommand(name: keyof typeof COMMANDS): Command {
   return new Command(name)

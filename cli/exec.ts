@@ -22,7 +22,7 @@ export function execCommand(): Command {
     .addOption(stackOption())
     .option("--parallel <n>", "hosts at the same time", "64")
     .option("--timeout <seconds>", "end the command on a host after this time")
-    .option("--json", "print JSON (docs/json.md)")
+    .option("--json", "print JSON (docs/reference/json.md)")
     .addHelpText(
       "after",
       notes(

@@ -32,7 +32,7 @@ export function planCommand(): Command {
   return new Command("plan")
     .description("Decide what is done with every host, and say why. Nothing is contacted.")
     .argument("[file]", INVENTORY_ARGUMENT)
-    .option("--json", "print JSON (docs/json.md)")
+    .option("--json", "print JSON (docs/reference/json.md)")
     .option("--controller <host>", "the host on which the program will run")
     .addOption(stackOption())
     .addHelpText(

@@ -1,4 +1,4 @@
-/** The stable JSON of `fleet plan --json` (docs/json.md): every host has the same keys. */
+/** The stable JSON of `fleet plan --json` (docs/reference/json.md): every host has the same keys. */
 
 import { type Division } from "../components/fleet/shard/parts";
 import { NO_ADDRESSES } from "../hosts/plan/addresses";

@@ -11,7 +11,7 @@ const NO_LOGIN = "is self-managed (p2p_managed: false), so fleet does not log in
 export function selfManagedError(name: string): UsageError {
   return new UsageError(
     `${name} ${NO_LOGIN}`,
-    `its team does that on the machine (docs/self-managed.md); fleet status shows what its peers see`,
+    `its team does that on the machine (docs/operate/self-managed.md); fleet status shows what its peers see`,
   );
 }
 

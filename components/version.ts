@@ -47,4 +47,4 @@ export function allowsDowngrade(environment: NodeJS.ProcessEnv = process.env): b
 
 /** Completes `whyTooNew` for a stack. */
 export const STACK_ADVICE =
-  "Nothing was changed. To go back to this version instead, see docs/install.md#going-back";
+  "Nothing was changed. To go back to this version instead, see docs/operate/upgrade.md#going-back";

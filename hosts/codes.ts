@@ -2,7 +2,7 @@
 
 interface Rule {
   readonly severity: "error" | "warning" | "info";
-  /** The rule in one sentence; printed in docs/findings.md. */
+  /** The rule in one sentence; printed in docs/reference/findings.md. */
   readonly rule: string;
 }
 
@@ -31,7 +31,10 @@ const rules = {
     rule: "A host's name has 1 to 63 letters, digits, `.`, `_` or `-`, and starts and ends with a letter or digit.",
   },
   "host-not-a-mapping": { severity: "error", rule: "A host is a mapping of keys." },
-  "invalid-value": { severity: "error", rule: "Every value has the type in docs/inventory.md." },
+  "invalid-value": {
+    severity: "error",
+    rule: "Every value has the type in docs/reference/inventory.md.",
+  },
   "missing-key": {
     severity: "error",
     rule: "A host has `ssh_host`, unless `p2p_managed` is false.",

@@ -8,7 +8,7 @@ import { expectedName, expectedValue } from "./variables";
 
 const MAX_TEXT = 4096;
 
-/** A key's documentation in docs/inventory.md. */
+/** A key's documentation in docs/reference/inventory.md. */
 export interface KeyDoc {
   readonly type: string;
   readonly default: string;

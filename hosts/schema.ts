@@ -1,4 +1,4 @@
-/** Every key of the inventory: type, default, meaning. docs/inventory.md is generated from here. */
+/** Every key of the inventory: type, default, meaning. docs/reference/inventory.md is generated from here. */
 
 import * as z from "zod";
 import * as is from "./fields";
@@ -59,7 +59,7 @@ export const HOST_SCHEMA = {
     type: "path",
     default: "the ssh agent",
     description:
-      "Private key on the controller, or the `.pub` file of a key in the ssh agent; `~` is the operator's home. See [ssh-keys.md](ssh-keys.md).",
+      "Private key on the controller, or the `.pub` file of a key in the ssh agent; `~` is the operator's home. See [SSH keys](../operate/hosts.md#ssh-keys).",
   }),
   ssh_host_key: key(is.publicKey(), {
     type: "public key",
@@ -89,7 +89,7 @@ export const HOST_SCHEMA = {
     type: "word",
     default: "ready",
     description:
-      "`ready` or `active`: deployed. Known inactive words (docs/findings.md) are skipped; an unknown word refuses the host.",
+      "`ready` or `active`: deployed. Known inactive words (docs/reference/findings.md) are skipped; an unknown word refuses the host.",
   }),
   role: key(is.word(), {
     type: "word",
@@ -107,7 +107,7 @@ export const HOST_SCHEMA = {
     "none: not deployed",
   ),
   p2p_managed: bool(
-    "`false`: a member that no run logs in to; its team installs it from a folder ([self-managed.md](self-managed.md)). **New key.**",
+    "`false`: a member that no run logs in to; its team installs it from a folder ([self-managed](../operate/self-managed.md)). **New key.**",
     "true, except on macOS",
   ),
   p2p_port: key(is.integer(1, 65_533), {
@@ -153,12 +153,13 @@ export const HOST_SCHEMA = {
     type: "mapping of names to values",
     default: "none",
     description:
-      "Environment variables of this host's daemon and jobs; they override `p2p:env` ([jobs.md](jobs.md)). **New key.**",
+      "Environment variables of this host's daemon and jobs; they override `p2p:env` ([jobs](../operate/jobs.md)). **New key.**",
   }),
   p2p_proxy: key(is.proxy(), {
     type: "http URL, system or none",
     default: "`p2p:proxy`",
-    description: "This host's HTTP proxy, without a login ([proxy.md](proxy.md)). **New key.**",
+    description:
+      "This host's HTTP proxy, without a login ([proxy](../network/proxies.md)). **New key.**",
   }),
   p2p_voter: bool("Old way to flag a voter; used only where `p2p_voters` is absent."),
   tailscale_ip: key(is.tailnetAddress(), {
@@ -199,13 +200,13 @@ export const HOST_SCHEMA = {
     type: "price",
     default: "unknown",
     description:
-      "The machine's hourly price: `0.35` in US dollars, or `0.012 EUR`. `fleet sync` records it where it can ([cost.md](cost.md)). **New key.**",
+      "The machine's hourly price: `0.35` in US dollars, or `0.012 EUR`. `fleet sync` records it where it can ([cost](../operate/status.md#cost)). **New key.**",
   }),
   gpu: key(is.text(), {
     type: "text",
     default: "none",
     description:
-      "GPU model and number, such as `2x RTX 4090`; NVIDIA's are [checked](gpus.md). The text `none` means none. `MPS` marks a Mac.",
+      "GPU model and number, such as `2x RTX 4090`; NVIDIA's are [checked](../reference/status.md#the-gpu-check). The text `none` means none. `MPS` marks a Mac.",
   }),
   training_enabled: key(is.daemonFlag(), {
     type: "boolean",
@@ -216,14 +217,14 @@ export const HOST_SCHEMA = {
     type: "boolean",
     default: "true, except on the leader",
     description:
-      "The daemon's key. A host that neither plays nor trains is [meant to be idle](work.md).",
+      "The daemon's key. A host that neither plays nor trains is [meant to be idle](../reference/status.md#nodes-that-are-meant-to-be-idle).",
   }),
   ...instanceIds,
   provider_scope: key(is.text(), {
     type: "text",
     default: "unknown",
     description:
-      "The machine's account and region at AWS, or its project at Nebius. `fleet sync` records it ([rentals.md](rentals.md#regions-and-projects)). **New key.**",
+      "The machine's account and region at AWS, or its project at Nebius. `fleet sync` records it ([rentals](../operate/rentals.md#regions-and-projects)). **New key.**",
   }),
 } as const satisfies Record<string, z.ZodType>;
 
@@ -283,7 +284,7 @@ export const FLEET_SCHEMA = {
   preferred_leader: {
     type: "host name",
     default: "none",
-    description: "The coordinator that leads ([leader.md](leader.md)).",
+    description: "The coordinator that leads ([leader](../operate/leader.md)).",
   },
   elo_sync: {
     type: "mapping",

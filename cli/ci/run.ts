@@ -40,7 +40,7 @@ export interface PreviewOptions extends CiOptions {
 const KEPT = 200_000;
 
 const OLD_WORKFLOW =
-  'warning: this workflow may deploy an unconfirmed or outdated commit; see "Upgrading a workflow" in docs/pull-requests.md';
+  'warning: this workflow may deploy an unconfirmed or outdated commit; see "Upgrading a workflow" in docs/operate/pull-requests.md';
 
 /** `fleet ci check` @returns the exit code of `fleet check`, or that of `fleet plan` */
 export async function checkInCi(options: CiOptions): Promise<number> {

@@ -15,7 +15,7 @@ type Config = ReadonlyMap<string, string>;
 const DEADLINE_MS = 10_000;
 const RETRY = "check the network, then try again";
 const TAILSCALE_LOGIN =
-  "set tailscale:oauthClientId and, with --secret, tailscale:oauthClientSecret: docs/tailnet.md";
+  "set tailscale:oauthClientId and, with --secret, tailscale:oauthClientSecret: docs/network/tailnet.md";
 const CLOUDFLARE_LOGIN = "pulumi config set --secret cloudflare:apiToken";
 
 export async function checkTailscale(

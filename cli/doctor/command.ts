@@ -9,11 +9,11 @@ export function doctorCommand(): Command {
     .description("Check this machine, the stack and its credentials, and say what to do.")
     .option("-s, --stack <name>", "the stack (default: the selected one, or the only one)")
     .option("--offline", "do not ask the APIs of Tailscale, Cloudflare and the providers")
-    .option("--json", "print JSON (docs/json.md)")
+    .option("--json", "print JSON (docs/reference/json.md)")
     .addHelpText(
       "after",
       notes(
-        "Checks Node, the Pulumi CLI, plugins, login, stack and lock, settings, pins, secrets, SSH keys and API credentials. It changes nothing, contacts no host, and prints no secret. See docs/doctor.md.",
+        "Checks Node, the Pulumi CLI, plugins, login, stack and lock, settings, pins, secrets, SSH keys and API credentials. It changes nothing, contacts no host, and prints no secret. See docs/troubleshoot/messages.md#your-own-machine.",
         "Exit codes: 0 nothing failed (there may be warnings), 1 a check failed, 2 wrong usage.",
       ),
     )

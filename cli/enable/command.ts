@@ -15,7 +15,7 @@ export function enableCommand(): Command {
     .option("-n, --dry-run", "show the changes; write nothing and contact no host")
     .option("--no-trust", "contact no host; fleet trust pins the keys later")
     .option("-y, --yes", "record the keys without asking")
-    .option("--json", "print JSON (docs/json.md); records keys only with --yes")
+    .option("--json", "print JSON (docs/reference/json.md); records keys only with --yes")
     .addHelpText(
       "after",
       notes(

@@ -13,7 +13,7 @@ export function importCommand(): Command {
     )
     .option("-o, --output <file>", "write to a file; by default to standard output")
     .option("--force", "replace the output file if it exists")
-    .option("--json", "print JSON (docs/json.md)")
+    .option("--json", "print JSON (docs/reference/json.md)")
     .addHelpText(
       "after",
       notes(

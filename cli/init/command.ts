@@ -16,7 +16,7 @@ export function initCommand(): Command {
     .option("--no-install", "do not add the Pulumi SDK where the project lacks it")
     .option("--stack <name>", "name of the stack", "prod")
     .option("-y, --yes", "do not ask")
-    .option("--json", "print JSON (docs/json.md)")
+    .option("--json", "print JSON (docs/reference/json.md)")
     .addHelpText(
       "after",
       notes(

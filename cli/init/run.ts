@@ -107,7 +107,7 @@ export async function runInit(given: string, options: InitOptions): Promise<void
 
 /** Warns if a file that was kept makes Pulumi run something other than the fleet. */
 function foreignProgram(folder: string, main: string, written: readonly string[]): string[] {
-  const advice = "To add the fleet to a program of your own, see docs/component.md.";
+  const advice = "To add the fleet to a program of your own, see docs/reference/component.md.";
   const file = join(folder, main);
   if (written.includes(main))
     return written.includes("Pulumi.yaml")

@@ -26,7 +26,7 @@ export function findSource(repository: string | undefined, name?: string): Sourc
   if (/^https?:\/\/[^/]*@|:\/\/[^/]*:[^/]*@/.test(repository))
     throw new UsageError(
       "--repository: has a login, which would be written into the settings in clear",
-      "leave it out, and set the address as a secret later: docs/private-addresses.md",
+      "leave it out, and set the address as a secret later: docs/network/proxies.md#private-repositories-indexes-and-mirrors",
     );
   const commit = name?.toLowerCase() ?? "";
   return { repository, commit: COMMIT.test(commit) ? commit : ask(repository, name ?? "HEAD") };

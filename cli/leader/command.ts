@@ -11,7 +11,7 @@ export function leaderCommand(): Command {
     .description("Show who leads and who follows whom, or choose another leader.")
     .argument("[name]", "the host that is to lead; shows the edit of the inventory as a diff")
     .option("--write", "change the file; comments, order and quotes stay")
-    .option("--json", "print JSON (docs/json.md)")
+    .option("--json", "print JSON (docs/reference/json.md)")
     .addOption(inventoryOption())
     .addOption(stackOption())
     .option("--controller <host>", "the host on which this runs")

@@ -17,7 +17,7 @@ const EXIT_CODES =
 function withCommonOptions(command: Command): Command {
   return command
     .option("-y, --yes", "do not ask; without it and a terminal, only the plan is shown")
-    .option("--json", "print JSON (docs/json.md)")
+    .option("--json", "print JSON (docs/reference/json.md)")
     .addOption(inventoryOption())
     .addOption(stackOption())
     .option("--controller <host>", "the host on which this runs");

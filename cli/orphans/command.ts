@@ -13,7 +13,7 @@ export function orphansCommand(): Command {
     .option("--file <file>", "inventory (default: the stack's)")
     .option("-s, --stack <name>", "the stack (default: the selected one, or the only one)")
     .option("--remove", "remove those that this stack has made")
-    .option("--json", "print JSON (docs/json.md)")
+    .option("--json", "print JSON (docs/reference/json.md)")
     .addHelpText(
       "after",
       notes(

@@ -19,12 +19,12 @@ export function pinCommand(): Command {
     .option("--dry-run", "only show the diff")
     .option("--mirror <url>", "ask this mirror (default: p2p:mirror, or the vendors)")
     .option("--force", "accept a new checksum for the pinned version")
-    .option("--json", "print JSON (docs/json.md)")
+    .option("--json", "print JSON (docs/reference/json.md)")
     .addHelpText(
       "after",
       notes(
         "Takes the newest release that is not a pre-release, for x86_64 and aarch64. Comments in Pulumi.<stack>.yaml stay. If one program fails, nothing is written.",
-        "GITHUB_TOKEN or GH_TOKEN raises GitHub's rate limit. See docs/pin.md.",
+        "GITHUB_TOKEN or GH_TOKEN raises GitHub's rate limit. See docs/reference/pin.md.",
         "Exit codes: 0 done, 1 a lookup failed, or --check found a newer version or a missing pin, 2 wrong usage.",
         "Example: fleet pin tailscale prometheus@3.5.3",
       ),

@@ -10,7 +10,7 @@ export function secretsCommand(): Command {
     .option("-s, --stack <name>", "the stack (default: the selected one, or the only one)")
     .option("--create-stack", "create the stack if the backend does not have it, and select it")
     .option("-n, --dry-run", "show what would be set")
-    .option("--json", "print JSON (docs/json.md)")
+    .option("--json", "print JSON (docs/reference/json.md)")
     .addHelpText(
       "after",
       notes(

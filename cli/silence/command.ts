@@ -17,7 +17,7 @@ export function silenceCommand(): Command {
     .option("--end", "end the silence")
     .addOption(inventoryOption())
     .addOption(stackOption())
-    .option("--json", "print JSON (docs/json.md)")
+    .option("--json", "print JSON (docs/reference/json.md)")
     .addHelpText(
       "after",
       notes(

@@ -40,7 +40,7 @@ export function statusCommand(): Command {
   return new Command("status")
     .description("Probe every deployed host now: HEALTHY, NOT STARTED, CRASHED and why.")
     .argument("[file]", INVENTORY_ARGUMENT)
-    .option("--json", "print JSON (docs/json.md); with --watch one line for each probe")
+    .option("--json", "print JSON (docs/reference/json.md); with --watch one line for each probe")
     .option("--html <file>", "also write an HTML page, to publish or attach")
     .option("--strict", "also exit with 1 for problems of jobs, services, copies and results")
     .option("--watch", "repeat until Ctrl-C")
@@ -55,7 +55,7 @@ export function statusCommand(): Command {
       "after",
       notes(
         "For a healthy node, the time is the start of its daemon. For others, it is the first of the successive probes that found this state; results are stored in ~/.cache/p2p-fleet.",
-        "Exit codes: 0 every node is HEALTHY, 1 some are not, there is no leader or more than one, a tunnel's name is open to everybody, or --strict finds problems (docs/queue.md), 2 wrong usage, 3 the voters have no quorum.",
+        "Exit codes: 0 every node is HEALTHY, 1 some are not, there is no leader or more than one, a tunnel's name is open to everybody, or --strict finds problems (docs/reference/status.md#problems), 2 wrong usage, 3 the voters have no quorum.",
         "Example: fleet status --watch --html /srv/www/fleet.html",
       ),
     )

@@ -23,7 +23,7 @@ export const REMEDIES: Readonly<Record<Problem["kind"], string>> = {
   "gpu-unseen": "the daemon looks for a GPU only once: restart it",
   "service-down":
     "fleet logs HOST --service NAME has its output, and fleet up starts one that is stopped",
-  "copy-fails": "docs/transfers.md has the remedy for each error",
+  "copy-fails": "docs/troubleshoot/messages.md#when-a-copy-fails has the remedy for each error",
   "result-waiting": "it is kept on the host, and delivered when the leader takes it",
   "result-refused":
     "the model is still on the host: a copy of candidates or fleet drain --collect brings it to the leader",

@@ -21,7 +21,7 @@ export function syncCommand(): Command {
       "--from <file>",
       "read the devices from what `pulumi stack output --json` printed, not from the API",
     )
-    .option("--json", "print JSON (docs/json.md)")
+    .option("--json", "print JSON (docs/reference/json.md)")
     .addHelpText(
       "after",
       notes(
@@ -63,7 +63,7 @@ function providerCommand(name: ProviderName): Command {
         "hosts that the list does not have: mark them as terminated, or keep them as they are (default: mark, if the list has others of the file and covers their region or project; an incomplete list marks none)",
       ).choices(["mark", "keep"]),
     )
-    .option("--json", "print JSON (docs/json.md)")
+    .option("--json", "print JSON (docs/reference/json.md)")
     .addHelpText(
       "after",
       notes(

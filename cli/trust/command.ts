@@ -20,7 +20,7 @@ export function trustCommand(): Command {
     .option("-y, --yes", "record without asking")
     .option("--replace <host>", "replace a different recorded key; repeatable", collect, [])
     .option("--renew <host>", "create new host keys on a host with a copied disk, and record them")
-    .option("--json", "print JSON (docs/json.md); records only with --yes")
+    .option("--json", "print JSON (docs/reference/json.md); records only with --yes")
     .addHelpText(
       "after",
       notes(

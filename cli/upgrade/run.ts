@@ -57,7 +57,7 @@ export async function upgrade(
   if (!options.diff) say(`the whole preview: ${command("npx fleet preview --diff")}`);
   if ("file" in saving) {
     say(`the stack's state is saved in ${saving.file}`);
-    say(`the way back: ${join(installed, "docs", "install.md")}#going-back`);
+    say(`the way back: ${join(installed, "docs", "operate", "upgrade.md")}#going-back`);
   } else {
     say(`warning: the stack's state is NOT saved: ${saving.why}`);
     say(`for a way back, save it before up: ${command("pulumi stack export --file FILE")}`);

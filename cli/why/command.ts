@@ -9,7 +9,7 @@ export function whyCommand(): Command {
   return new Command("why")
     .description("Explain one host: its state, why it gets no work, and what to run next.")
     .argument("<host>", "any host of the inventory, also one that is skipped or refused")
-    .option("--json", "print JSON (docs/json.md)")
+    .option("--json", "print JSON (docs/reference/json.md)")
     .addOption(inventoryOption())
     .addOption(stackOption())
     .option("--controller <host>", "the host on which this runs")

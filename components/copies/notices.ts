@@ -8,7 +8,7 @@ import { uselessReceivers } from "./part";
 type Settings = Pick<FleetSettings, "copies" | "transfers" | "paths" | "inventoryCopy">;
 
 const NO_RULES =
-  "p2p:copies has no rules: workers keep their first model and training file, and a container's games stay there (docs/transfers.md#copies); this is said once";
+  "p2p:copies has no rules: workers keep their first model and training file, and a container's games stay there (docs/operate/transfers.md#copies); this is said once";
 
 /** @param wasTold an earlier run had rules, or has said what is missing without them */
 export function copiesNotices(

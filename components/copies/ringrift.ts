@@ -1,4 +1,4 @@
-/** RingRift's rules for `p2p:copies`, as `fleet init` writes them. docs/transfers.md has the reasons. */
+/** RingRift's rules for `p2p:copies`, as `fleet init` writes them. docs/operate/transfers.md has the reasons. */
 
 export const RINGRIFT_COPIES = {
   "promoted-models": {

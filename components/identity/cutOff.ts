@@ -68,5 +68,5 @@ export function splitWarning(
   const [before = "", after = ""] = [last.roots[0], next.roots[0]];
   return last.roots.includes(after) && next.roots.includes(before)
     ? undefined
-    : `p2p:identitySecret is replaced in one step: ${split}; docs/identity.md has the steps that avoid it`;
+    : `p2p:identitySecret is replaced in one step: ${split}; docs/security/identity.md has the steps that avoid it`;
 }

@@ -16,7 +16,7 @@ export type ModeDecision =
 
 const NO_SECRET =
   "p2p:identitySecret is not set, so nodes have no identities: a copy of one host's disk can act as any node, " +
-  "also after that host is retired (see docs/identity.md)";
+  "also after that host is retired (see docs/security/identity.md)";
 
 const NO_PATHS =
   "p2p:identitySecret has no effect without the path forwarders: set p2p:paths.enabled to true";

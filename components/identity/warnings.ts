@@ -11,7 +11,7 @@ export function rentedVotersWarning({ hosts }: Pick<FleetPlan, "hosts">): string
     .map(({ name }) => name);
   return rented.length === 0
     ? undefined
-    : `voters and the leader may do everything in the fleet, and whoever rents out their machines can read their disks: ${rented.join(", ")} (see docs/security.md)`;
+    : `voters and the leader may do everything in the fleet, and whoever rents out their machines can read their disks: ${rented.join(", ")} (see docs/security/overview.md)`;
 }
 
 /** A warning about workers through which daemons in their own relay mode would get commands. */

@@ -51,7 +51,7 @@ export function bypassingRules(userspace: readonly DeployHostPlan[], policy: str
     if (rule === null) return [];
     const hosts = [...names].sort().join(", ");
     return [
-      `tailnet: its policy opens port ${port} of ${tag} by ${rule.place}: in userspace networking that leads to the daemons of ${hosts} around their forwarders, and they record these peers as 127.0.0.1; close it (docs/paths.md)`,
+      `tailnet: its policy opens port ${port} of ${tag} by ${rule.place}: in userspace networking that leads to the daemons of ${hosts} around their forwarders, and they record these peers as 127.0.0.1; close it (docs/network/paths.md)`,
     ];
   });
 }

@@ -53,7 +53,7 @@ function macNotes(host: ReadHost): Report[] {
       path: ["hosts", host.name],
       atKey: true,
       message,
-      hint: "write p2p_managed: false and install it from its folder (docs/self-managed.md); if it runs Linux, write supervisor: systemd",
+      hint: "write p2p_managed: false and install it from its folder (docs/operate/self-managed.md); if it runs Linux, write supervisor: systemd",
     },
   ];
 }

@@ -1,5 +1,5 @@
 /**
- * What grows with the fleet in the program itself, for docs/scale.md: the inventory, the plan, the list of nodes that every
+ * What grows with the fleet in the program itself, for docs/reference/scale.md: the inventory, the plan, the list of nodes that every
  * path forwarder has, the outputs, and the shares of ten stacks. Prints one JSON object.
  *
  * usage: node test/bench/scale.js [HOSTS]       default: 5000

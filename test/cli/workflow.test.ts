@@ -1,4 +1,4 @@
-/** The workflow that `fleet init` writes. docs/pull-requests.md has the commands to check it with actionlint and zizmor. */
+/** The workflow that `fleet init` writes. docs/operate/pull-requests.md has the commands to check it with actionlint and zizmor. */
 
 import { readFileSync } from "node:fs";
 import { join } from "node:path";

@@ -144,8 +144,11 @@ async function record(version: string, named: string | undefined): Promise<void>
   const source = await checkOut(commit);
   if (!versions().includes(version)) startRelease(version);
   // 0.1.0 had no such page; its list is from its commands and its Pulumi.yaml.
-  const page = join(source, "docs", "public.md");
-  if (existsSync(page))
+  // Up to 0.3.0, it was directly in the docs folder.
+  const page = ["reference", "."]
+    .map((part) => join(source, "docs", part, "public.md"))
+    .find(existsSync);
+  if (page !== undefined)
     writeFileSync(surfaceFile(version), json(surfaceIn(readFileSync(page, "utf8"))));
 
   const projects: Record<string, string> = {};

@@ -13,14 +13,15 @@ export interface Surface {
 
 export const surfaceFile = (version: string): string => join(FIXTURES, version, "public.json");
 
-/** @param page the text of docs/public.md */
+/** @param page the text of docs/reference/public.md */
 export function surfaceIn(page: string): Surface {
   const found = (heading: string, pattern: RegExp) => {
     const section = page.split(/^## /m).find((text) => text.startsWith(`${heading}\n`)) ?? "";
     const lines = [...section.matchAll(pattern)].map(
       ([, name = "", rest = ""]) => [name, rest] as const,
     );
-    if (lines.length === 0) throw new Error(`docs/public.md lists nothing under "${heading}"`);
+    if (lines.length === 0)
+      throw new Error(`docs/reference/public.md lists nothing under "${heading}"`);
     return lines;
   };
   const row = /^\| `(\w+)` +\| (.*?) *\|$/gm;

@@ -194,7 +194,7 @@ export class LabFleet {
     return stdout + stderr;
   }
 
-  /** Like up, after a run that may have been killed: does what docs/operations.md says about the real CLI's messages. */
+  /** Like up, after a run that may have been killed: does what docs/troubleshoot/messages.md says about the real CLI's messages. */
   async nextUp(): Promise<RunResult> {
     let result = await this.up();
     const says = (message: RegExp) => message.test(result.stdout + result.stderr);

@@ -278,7 +278,7 @@ onLab(title, () => {
           const archive = fleet.lab.directory.file("mirror/stable/tailscale_1.102.2_amd64.tgz");
           await runChecked("tar", ["tar", "xzf", archive, "--strip-components=1", "-C", into]);
         });
-        // With userspace networking this ends the session, so the verdict is lost (docs/tailnet.md).
+        // With userspace networking this ends the session, so the verdict is lost (docs/network/tailnet.md).
         const printed = await fleet.up();
         expect(printed.code).not.toBe(0);
         for (const host of HOSTS) expect(both(printed)).toMatch(warned(host));

@@ -46,7 +46,7 @@ module.exports = (isGood) => {
 };
 `;
 
-/** The program of docs/install.md, which extends the package's program. */
+/** The program of docs/reference/component.md, which extends the package's program. */
 const PROGRAM = `
 const fleet = require("p2p-fleet");
 module.exports = async () => {

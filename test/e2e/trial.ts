@@ -64,7 +64,7 @@ export async function tryOut(
   if (next.code !== 0) trouble.push(`the next up ended with ${next.code}\n${shown(first, next)}`);
   const preview = await fleet.pulumi("preview", "--expect-no-changes");
   if (preview.code !== 0) trouble.push(`not settled:\n${shown(preview)}`);
-  // The real CLI keeps warning about an interrupted create, although the next run completed it (docs/operations.md).
+  // The real CLI keeps warning about an interrupted create, although the next run completed it (docs/troubleshoot/messages.md).
   const operations = (await stateOf(fleet)).deployment.pending_operations ?? [];
   const pending = operations.filter(({ type }) => type !== "creating");
   if (pending.length > 0) trouble.push(`pending: ${pending.map((one) => one.resource.urn).join()}`);

@@ -1,4 +1,4 @@
-/** The commands of docs/tutorial.md and docs/takeover.md, from the installed package and on the real CLI. */
+/** The commands of docs/start/tutorial.md and docs/start/takeover.md, from the installed package and on the real CLI. */
 
 import { execFileSync } from "node:child_process";
 import { cpSync, mkdtempSync, rmSync, symlinkSync, writeFileSync } from "node:fs";
@@ -46,7 +46,7 @@ const SERVER = { kind: "systemd", tun: true };
 
 /** @param installation a folder in which the package is installed by the time the tests run */
 export function tutorialTests(installation: string): void {
-  const chapter = (number: number) => linesOf("docs/tutorial.md", `${number}.`);
+  const chapter = (number: number) => linesOf("docs/start/tutorial.md", `${number}.`);
   const hosts = IS_LONG ? [...HUBS, RENTED] : HUBS;
   let folder: string;
   let fleet: LabFleet;
@@ -112,7 +112,7 @@ export function tutorialTests(installation: string): void {
       const first = lines.slice(0, 5);
       expect(
         linesOf("README.md", "Your own fleet").map((line) => line.replace(/ +#.*/, "")),
-      ).toEqual([linesOf("docs/tutorial.md", "Install").at(-1), ...first]);
+      ).toEqual([linesOf("docs/start/tutorial.md", "Install").at(-1), ...first]);
       await reader.paste(...first);
       expect(await commitsOnHosts(HUBS)).toEqual(HUBS.map(() => reader.replacements["OLD_COMMIT"]));
       expect(await fleet.leadership(HUBS)).toEqual({ leaders: ["hub-1"], granted: true });
@@ -190,7 +190,7 @@ export function tutorialTests(installation: string): void {
 
 /** @param installation a folder in which the package is installed by the time the test runs */
 export function takeoverTest(installation: string): void {
-  const step = (number: number) => linesOf("docs/takeover.md", `${number}.`);
+  const step = (number: number) => linesOf("docs/start/takeover.md", `${number}.`);
   const hosts = [...HUBS, "gpu-7", "gpu-8"];
 
   long(

@@ -30,11 +30,11 @@ export function writePrograms(folder: string): string {
 }
 
 /**
- * The lines of docs/install.md.
+ * The lines of docs/operate/upgrade.md.
  * @param upgrade what `fleet upgrade` has printed
  */
 export function wayBack(upgrade: string): string[] {
-  const page = readFileSync(join(projectRoot(), "docs", "install.md"), "utf8");
+  const page = readFileSync(join(projectRoot(), "docs", "operate", "upgrade.md"), "utf8");
   const [, block] = /## Going back\n[^]*?```bash\n([^`]+)\n```/.exec(page) ?? [];
   const [saved] = /saved-states\/\S+\.json/.exec(upgrade) ?? [];
   if (block === undefined || saved === undefined) throw new Error(`no way back after: ${upgrade}`);

@@ -1,5 +1,5 @@
 # Pull requests are checked, forks too: that needs no secret and contacts no host. The other jobs start once the
-# repository's variable FLEET_CI is on; what they need is in node_modules/p2p-fleet/docs/pull-requests.md.
+# repository's variable FLEET_CI is on; what they need is in node_modules/p2p-fleet/docs/operate/pull-requests.md.
 name: fleet
 on:
   pull_request:

@@ -8,7 +8,7 @@ const SHORT: readonly (readonly [RegExp, string])[] = [
   [/^(not started at boot): .*/, "$1: no usable start script"],
   [/^(\S+ was edited by hand and is kept); .*/, "$1"],
   [/^its volume ignores file modes, .*/, "whoever shares its volume can read its keys"],
-  [/^(models will not reach the leader), .*/, "$1: see docs/transfers.md"],
+  [/^(models will not reach the leader), .*/, "$1: see docs/operate/transfers.md"],
   [/^(cloudflared cannot use the host's proxy): .*/, "$1"],
 ];
 

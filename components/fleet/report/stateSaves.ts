@@ -1,6 +1,6 @@
 /**
  * How often the Pulumi CLI saves the state. Without Pulumi's service it writes all of it twice for each command that changes,
- * which takes time and memory that grow with the square of the hosts (docs/operations.md).
+ * which takes time and memory that grow with the square of the hosts (docs/reference/scale.md#size-of-the-state).
  */
 
 import { recapVariable } from "./recapFile";
@@ -30,6 +30,6 @@ export function adviseOnSaves(
   if (environment["PULUMI_ENGINE"] === "embedded") return undefined;
   return (
     `${changing} hosts will change, and Pulumi saves the whole state twice for each. Where the program has no other resources, ` +
-    "`npx fleet up` saves it once, and needs much less time and memory (docs/operations.md)"
+    "`npx fleet up` saves it once, and needs much less time and memory (docs/reference/scale.md#size-of-the-state)"
   );
 }

@@ -23,7 +23,7 @@ import { type FolderOutput } from "../member";
 export interface HostOutput {
   readonly action: ShownAction;
   readonly provider: string;
-  /** Outcome of the last run; docs/operations.md lists them. */
+  /** Outcome of the last run; docs/operate/runs.md lists them. */
   readonly state: string;
   readonly detail: string;
   /** Digest of the release that was last seen healthy; null where unknown. */

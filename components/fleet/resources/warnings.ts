@@ -84,7 +84,7 @@ function foreignFileNotes({ prepare }: HostSpecs, { files }: Facts): string[] {
     .filter((file) => isYielded(file, files[file.path]))
     .map(({ path }) => {
       const name = path.replace(`${prepare.aiServicePath}/`, "");
-      return `${name} was edited by hand and is kept; a leader gets its lease only if the voters' addresses are in it (docs/host.md)`;
+      return `${name} was edited by hand and is kept; a leader gets its lease only if the voters' addresses are in it (docs/reference/daemon.md)`;
     });
 }
 

@@ -81,7 +81,7 @@ export const SETTINGS = z.object({
   }),
   rollout: rollout.meta({
     description:
-      "`{soakSeconds, drainSeconds, endJobs}`: how long the canary has to stay healthy, and what happens to running training ([docs/releases.md](docs/releases.md)).",
+      "`{soakSeconds, drainSeconds, endJobs}`: how long the canary has to stay healthy, and what happens to running training ([docs/operate/releases.md](docs/operate/releases.md)).",
     unset: "`60`, `0`, `false`",
   }),
   voterReturnSeconds: count(120, 3600).meta({
@@ -118,7 +118,7 @@ export const SETTINGS = z.object({
   }),
   firewall: firewall.meta({
     description:
-      "Who may reach the daemons besides the fleet itself: `on`, `off` (no rules), or `{allow, hosts}` ([docs/security.md](docs/security.md)).",
+      "Who may reach the daemons besides the fleet itself: `on`, `off` (no rules), or `{allow, hosts}` ([docs/security/overview.md](docs/security/overview.md)).",
   }),
   mirror: optional(
     url("the base URL of a mirror", HTTP).transform((base) => base.replace(/\/+$/, "")),

@@ -8,15 +8,15 @@ export const SECRET_MEANINGS = {
   fleetSecret:
     "Shared secret of the forwarders, unless `identity` is `required`. Setting it enables `paths` if the tailnet, tunnels or the relay are on.",
   identitySecret:
-    "Secret from which every node's certificate is derived; it reaches no host. It enables `paths` like `fleetSecret`: [docs/identity.md](docs/identity.md).",
+    "Secret from which every node's certificate is derived; it reaches no host. It enables `paths` like `fleetSecret`: [docs/security/identity.md](docs/security/identity.md).",
   joinAccess:
-    "Service token for the entry of a mesh whose tunnels are not this stack's: [docs/paths.md](docs/paths.md).",
+    "Service token for the entry of a mesh whose tunnels are not this stack's: [docs/reference/forwarders.md](docs/reference/forwarders.md).",
   proxyLogins:
-    "Logins for the proxies of hosts' entries, as `http://user:password@host:port`, separated by spaces: [docs/proxy.md](docs/proxy.md).",
+    "Logins for the proxies of hosts' entries, as `http://user:password@host:port`, separated by spaces: [docs/network/proxies.md](docs/network/proxies.md).",
   receiverSecret:
     "For integrations under `monitoring.receiver`; on the monitors at `/etc/ringrift/receiver-secret`.",
   secretEnv:
-    "Secret variables of the daemons and their jobs, for all hosts or by pattern: [docs/jobs.md](docs/jobs.md).",
+    "Secret variables of the daemons and their jobs, for all hosts or by pattern: [docs/operate/jobs.md](docs/operate/jobs.md).",
   slackWebhook: "Incoming webhook of the Slack channel that gets alerts.",
   relaySecret:
     "Secret from which the nodes' broker logins are derived; required if the stack runs the brokers (`relay.nats`, `relay.redis`, `relay.rabbitmq`).",

@@ -21,5 +21,5 @@ export function stepsToTransfers(settings: Settings): string {
     ...(settings.paths ? [] : ["turn on the path forwarders (p2p:fleetSecret, p2p:paths.enabled)"]),
     ...(settings.inventoryCopy === "without-ssh" ? [] : ["set p2p:inventoryCopy to without-ssh"]),
   ];
-  return `${steps.join(", and ")} (docs/transfers.md)`;
+  return `${steps.join(", and ")} (docs/operate/transfers.md)`;
 }

@@ -46,7 +46,7 @@ export function loopNotes(
     const danger = loopDanger(variables);
     const advice = ours
       ? `the service ${teamName(ours.name)} does not start until you stop and disable it`
-      : "it is left alone, and does not move with the leader (docs/services.md)";
+      : "it is left alone, and does not move with the leader (docs/operate/services.md)";
     return [
       `${kind} ${id} runs a training loop outside p2p:services: ${advice}`,
       ...(danger === undefined ? [] : [`the training loop of ${kind} ${id} ${danger}`]),

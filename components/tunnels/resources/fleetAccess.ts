@@ -35,7 +35,7 @@ export interface TunnelAccessControl {
 }
 
 /** Stands for the hosts of other stacks, which this one does not see. */
-const ELSEWHERE = "hosts of other stacks (docs/scale.md)";
+const ELSEWHERE = "hosts of other stacks (docs/reference/scale.md)";
 
 export class FleetAccess implements TunnelAccessControl {
   /** Whether Access is in the wanted state. */

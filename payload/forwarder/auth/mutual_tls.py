@@ -1,4 +1,4 @@
-"""Connections on which both forwarders have shown their certificates (docs/paths-protocol.md)."""
+"""Connections on which both forwarders have shown their certificates (docs/internals/paths-protocol.md)."""
 
 from __future__ import annotations
 

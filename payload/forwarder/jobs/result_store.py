@@ -1,4 +1,4 @@
-"""Results of jobs that the leader has not taken, each in a file (docs/paths.md)."""
+"""Results of jobs that the leader has not taken, each in a file (docs/reference/transfers.md)."""
 
 from __future__ import annotations
 

@@ -151,5 +151,5 @@ def require_inside(path: str, word: str, access: Access) -> None:
     if access.allows(path):
         return
     is_by_link = any(path.startswith(folder + "/") for folder in access.folders)
-    why = ", by a link that is not followed (docs/transfers.md)" if is_by_link else ""
+    why = ", by a link that is not followed (docs/reference/transfers.md)" if is_by_link else ""
     raise Denied(f"{word[:200]} is outside {' and '.join(access.folders)}{why}")

@@ -1,4 +1,4 @@
-"""Serves other nodes' rsync calls below /.p2p/transfers/ (docs/paths-protocol.md)."""
+"""Serves other nodes' rsync calls below /.p2p/transfers/ (docs/internals/paths-protocol.md)."""
 
 from __future__ import annotations
 

@@ -71,7 +71,7 @@ describe("p2p:copies", () => {
   });
 
   it("is in the manual as fleet init writes it", () => {
-    const page = readFileSync(join(__dirname, "../../../docs/transfers.md"), "utf8");
+    const page = readFileSync(join(__dirname, "../../../docs/operate/transfers.md"), "utf8");
     const [example = ""] = /^p2p:copies:\n[^`]*/m.exec(page) ?? [];
     expect(parse(example)).toEqual({ "p2p:copies": RINGRIFT_COPIES });
   });

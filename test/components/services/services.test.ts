@@ -123,7 +123,7 @@ describe("warnings", () => {
 
   it("have nothing to say about RingRift's entry, which the manual shows", () => {
     expect(warningsOf(LOOP)).toBe("");
-    const page = readFileSync(join(__dirname, "../../../docs/services.md"), "utf8");
+    const page = readFileSync(join(__dirname, "../../../docs/operate/services.md"), "utf8");
     const example = parse(/```yaml\n([^`]*)```/.exec(page)![1]!) as { config: object };
     expect(example.config).toEqual({ "p2p:services": RINGRIFT_SERVICES });
   });

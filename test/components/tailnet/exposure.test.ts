@@ -10,7 +10,7 @@ const container = (name: string, more: Partial<DeployHostPlan> = {}) =>
   });
 const policy = (...grants: object[]) => JSON.stringify({ grants }, null, 2);
 const said = (rule: string, hosts: string, port = 8770) => [
-  `tailnet: its policy opens port ${port} of tag:vast-nodes by ${rule}: in userspace networking that leads to the daemons of ${hosts} around their forwarders, and they record these peers as 127.0.0.1; close it (docs/paths.md)`,
+  `tailnet: its policy opens port ${port} of tag:vast-nodes by ${rule}: in userspace networking that leads to the daemons of ${hosts} around their forwarders, and they record these peers as 127.0.0.1; close it (docs/network/paths.md)`,
 ];
 
 describe("D loopback ports that a foreign policy leaves open", () => {

@@ -6,7 +6,7 @@
 #     hint: close its ports by another firewall, or turn p2p:paths on: the daemon then listens on the loopback alone
 #   warning mac-not-deployed hosts.mac-1 40:3
 #     this is a Mac (launchd), which cannot be deployed: no run logs in to it
-#     hint: write p2p_managed: false and install it from its folder (docs/self-managed.md); if it runs Linux, write supervisor: systemd
+#     hint: write p2p_managed: false and install it from its folder (docs/operate/self-managed.md); if it runs Linux, write supervisor: systemd
 # plan:
 #   hub-a: deploy, status: absent, taken as ready
 #   hub-b: deploy, status: absent, taken as ready

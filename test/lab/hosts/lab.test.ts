@@ -6,7 +6,7 @@ import { machineFacts, whyNoLab } from "../../../lab/fleet/machineCheck";
 import { until } from "../../../lab/fleet/until";
 import { pinned, tracesOf, unpin } from "./traces";
 
-// Not covered: systems with only control groups v2, and systemd as the machine's own PID 1 (docs/lab.md describes how
+// Not covered: systems with only control groups v2, and systemd as the machine's own PID 1 (docs/internals/lab.md describes how
 // they were tested), because this depends on the test machine.
 
 const why = whyNoLab(machineFacts());

@@ -84,7 +84,7 @@ function leaderNotes(task: Task, all: readonly Task[]): string[] {
   const names = training.map(({ name }) => name);
   const now = names.length > 0 ? ` (training now: ${hostList(names, SHOWN_HOSTS)})` : "";
   return [
-    `the leader never learns of a model whose training ends during this restart${now}; path forwarders would keep the result (docs/paths.md#results-of-jobs)`,
+    `the leader never learns of a model whose training ends during this restart${now}; path forwarders would keep the result (docs/reference/transfers.md#results-of-jobs)`,
   ];
 }
 

@@ -139,6 +139,6 @@ const copies = z
 export const copiesSettings = {
   copies: copies.meta({
     description:
-      "Rules, by name, for files that nodes keep current: models to the workers, games to the leader ([docs/transfers.md](docs/transfers.md#copies)).",
+      "Rules, by name, for files that nodes keep current: models to the workers, games to the leader ([docs/operate/transfers.md](docs/operate/transfers.md#copies)).",
   }),
 };

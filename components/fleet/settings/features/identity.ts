@@ -15,7 +15,7 @@ const mode = z.preprocess(
 export const identitySettings = {
   identity: optional(mode).meta({
     description:
-      "How forwarders authenticate each other. `off`: with `p2p:fleetSecret`; `required`: with a certificate for each node; `both`: with either, during a migration ([docs/identity.md](docs/identity.md)).",
+      "How forwarders authenticate each other. `off`: with `p2p:fleetSecret`; `required`: with a certificate for each node; `both`: with either, during a migration ([docs/security/identity.md](docs/security/identity.md)).",
     unset:
       "`off` without `p2p:identitySecret`; with it, `required` for a new stack and `both` for an existing one",
   }),

@@ -48,12 +48,12 @@ export const requirements = z
 export const jobsSettings = {
   env: env.meta({
     description:
-      "Environment variables of every daemon and its jobs: [docs/jobs.md](docs/jobs.md).",
+      "Environment variables of every daemon and its jobs: [docs/operate/jobs.md](docs/operate/jobs.md).",
     unset: "none",
   }),
   requirements: requirements.meta({
     description:
-      "Python packages for jobs: a requirements file in the checkout, or a list ([docs/jobs.md](docs/jobs.md)).",
+      "Python packages for jobs: a requirements file in the checkout, or a list ([docs/operate/jobs.md](docs/operate/jobs.md)).",
     unset: "none",
   }),
 };

@@ -41,6 +41,6 @@ export const limitsSettings = {
     .prefault({})
     .meta({
       description:
-        "Limits for the daemon with its jobs, on hosts with systemd. A change restarts these daemons ([docs/limits.md](docs/limits.md)).",
+        "Limits for the daemon with its jobs, on hosts with systemd. A change restarts these daemons ([docs/operate/jobs.md](docs/operate/jobs.md#memory-and-process-limits)).",
     }),
 };

@@ -110,7 +110,7 @@ export type PinnedArchive = MonitoringSettings["prometheus"];
 export const monitoringSettings = {
   monitoring: monitoring.meta({
     description:
-      "Prometheus and Alertmanager on two hosts, an exporter on every one: [docs/monitoring.md](docs/monitoring.md).",
+      "Prometheus and Alertmanager on two hosts, an exporter on every one: [docs/operate/monitoring.md](docs/operate/monitoring.md).",
     unset: "off",
   }),
 };

@@ -77,7 +77,7 @@ export function activePaths(
 export const pathsSettings = {
   paths: paths.meta({
     description:
-      "Forwarders that fail over between the paths to each node: [docs/paths.md](docs/paths.md).",
+      "Forwarders that fail over between the paths to each node: [docs/network/paths.md](docs/network/paths.md).",
     unset: "auto",
   }),
 };

@@ -13,7 +13,7 @@ const EXCEPTIONS = "domains, addresses and ranges, separated by commas";
 export const proxySettings = {
   proxy: optional(z.string(PROXY_EXPECTED).refine(isProxy, PROXY_EXPECTED)).meta({
     description:
-      "HTTP proxy for the hosts' downloads, tailscaled and the forwarder, or `none`; with a login, set it with `--secret`: [docs/proxy.md](docs/proxy.md).",
+      "HTTP proxy for the hosts' downloads, tailscaled and the forwarder, or `none`; with a login, set it with `--secret`: [docs/network/proxies.md](docs/network/proxies.md).",
     unset: "each host's own",
   }),
   noProxy: z

@@ -92,6 +92,6 @@ export const relay = z
 export const relaySettings = {
   relay: relay.meta({
     description:
-      "`on`: nodes without inbound connectivity get their traffic through relay hosts ([docs/relay.md](docs/relay.md)).",
+      "`on`: nodes without inbound connectivity get their traffic through relay hosts ([docs/network/relay.md](docs/network/relay.md)).",
   }),
 };

@@ -37,7 +37,8 @@ export const selfProvisioning = feature({
 
 export const rentalsSettings = {
   selfProvisioning: selfProvisioning.meta({
-    description: "Lets rented machines join without a run: [docs/rentals.md](docs/rentals.md).",
+    description:
+      "Lets rented machines join without a run: [docs/operate/self-provisioning.md](docs/operate/self-provisioning.md).",
     unset: "off",
   }),
 };

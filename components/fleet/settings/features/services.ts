@@ -91,7 +91,7 @@ export const servicesSettings = {
     .prefault({})
     .meta({
       description:
-        "The team's own programs beside the daemon, by name ([docs/services.md](docs/services.md)).",
+        "The team's own programs beside the daemon, by name ([docs/operate/services.md](docs/operate/services.md)).",
       unset: "none",
     }),
 };

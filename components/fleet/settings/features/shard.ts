@@ -35,7 +35,8 @@ export type ShardSettings = NonNullable<z.output<typeof shard>>;
 
 export const shardSettings = {
   shard: shard.meta({
-    description: "Splits the fleet over several stacks: [docs/scale.md](docs/scale.md).",
+    description:
+      "Splits the fleet over several stacks: [docs/reference/scale.md](docs/reference/scale.md).",
     unset: "one stack",
   }),
 };

@@ -87,7 +87,8 @@ export type TailnetSettings = NonNullable<z.output<typeof tailnet>>;
 
 export const tailnetSettings = {
   tailnet: tailnet.meta({
-    description: "Joins every host to a tailnet: [docs/tailnet.md](docs/tailnet.md).",
+    description:
+      "Joins every host to a tailnet: [docs/network/tailnet.md](docs/network/tailnet.md).",
     unset: "off",
   }),
 };

@@ -5,6 +5,6 @@ import { onOff } from "../kinds";
 export const transfersSettings = {
   transfers: onOff(true).meta({
     description:
-      "Nodes fetch models and training data from each other, through the forwarders ([docs/transfers.md](docs/transfers.md)).",
+      "Nodes fetch models and training data from each other, through the forwarders ([docs/operate/transfers.md](docs/operate/transfers.md)).",
   }),
 };

@@ -132,7 +132,8 @@ export function adoptionOf(settings: CloudflareSettings, node: string): Adoption
 
 export const tunnelsSettings = {
   cloudflare: cloudflare.meta({
-    description: "A tunnel and a DNS name for every node: [docs/tunnels.md](docs/tunnels.md).",
+    description:
+      "A tunnel and a DNS name for every node: [docs/network/tunnels.md](docs/network/tunnels.md).",
     unset: "off",
   }),
 };

@@ -19,6 +19,6 @@ export const watchdogSettings = {
   watchdog: watchdog.meta({
     inputType: 'number | "off" | false',
     description:
-      "Seconds after which a host restarts a hung daemon, or `off` ([docs/watchdog.md](docs/watchdog.md)).",
+      "Seconds after which a host restarts a hung daemon, or `off` ([docs/troubleshoot/hosts.md](docs/troubleshoot/hosts.md#a-hung-daemon)).",
   }),
 };

@@ -93,7 +93,7 @@ describe("the recap on a terminal", () => {
       "Notes:",
       "  a, b: has a GPU and training enabled, but its Python has no torch",
       "  gpu-0, gpu-1 and 7 more: no firewall of ours; only the health port is open",
-      "  models will not reach the leader: see docs/transfers.md",
+      "  models will not reach the leader: see docs/operate/transfers.md",
       "",
     ]);
   });

@@ -81,9 +81,9 @@ describe("readConfig", () => {
     expect(read({ ...empty, ...objects, mirror: "" })).toEqual(defaults);
   });
 
-  it("has every setting in docs/settings.md, and those that the engine checks in Pulumi.yaml", () => {
+  it("has every setting in docs/reference/settings.md, and those that the engine checks in Pulumi.yaml", () => {
     const root = join(__dirname, "..", "..", "..", "..");
-    const page = readFileSync(join(root, "docs", "settings.md"), "utf8");
+    const page = readFileSync(join(root, "docs", "reference", "settings.md"), "utf8");
     const project = readFileSync(join(root, "Pulumi.yaml"), "utf8");
     const settings = Object.keys(read({}));
     expect(settings.filter((key) => !page.includes(`\n| \`${key}\``))).toEqual([]);

@@ -17,5 +17,5 @@ it.each<[Record<string, string>, boolean, string | undefined]>([
 ])("with the settings %j, the stack carries transfers: %s", (given, carries, steps) => {
   const { settings } = readSettings({ names: Object.keys(given), get: (name) => given[name] });
   expect(carriesTransfers(settings)).toBe(carries);
-  expect(transfersNotice(settings)).toBe(steps && `${LOST}: ${steps} (docs/transfers.md)`);
+  expect(transfersNotice(settings)).toBe(steps && `${LOST}: ${steps} (docs/operate/transfers.md)`);
 });

@@ -259,7 +259,7 @@ describe("training", () => {
       return keepRunningWork(tasks, settings)[0]?.plannedNotes;
     };
     expect(notesWith(null)).toEqual([
-      "the leader never learns of a model whose training ends during this restart (training now: w1); path forwarders would keep the result (docs/paths.md#results-of-jobs)",
+      "the leader never learns of a model whose training ends during this restart (training now: w1); path forwarders would keep the result (docs/reference/transfers.md#results-of-jobs)",
     ]);
     expect(notesWith({ watched: {} })).toEqual([]);
   });
