@@ -131,11 +131,10 @@ const RUN_BY: Readonly<Record<string, { readonly test?: string; readonly why?: s
 };
 
 describe("the documented commands that contact nobody", () => {
+  const LAB_SSH_CONFIG = "/run/fleet-lab/ID/ssh_config";
   const folder = mkdtempSync(join(tmpdir(), "documented-"));
   beforeAll(() => {
     writeFileSync(join(folder, "hosts.ini"), "[gpu]\na ansible_host=192.0.2.7\nb\n");
-    const sections = [1, 2, 5].map((n) => `Host h${n}\n  HostName 192.0.2.${n}\n`);
-    writeFileSync(join(folder, "ssh_config"), sections.join(""));
     const devices = { a: { tailnet: { name: "a", addresses: ["100.64.0.7"], tags: [] } } };
     writeFileSync(join(folder, "o.json"), JSON.stringify({ hosts: devices }));
   });
@@ -149,16 +148,23 @@ describe("the documented commands that contact nobody", () => {
 
   // In this order, because the first command creates the project.
   it.each(["init", "check", "plan", "import", "ci check"])("fleet %s", (part) => {
-    const names = {
-      FILE: "hosts.ini",
-      FOLDER: "another",
-      "/run/fleet-lab/ID/ssh_config": "ssh_config",
-    };
+    const names = { FILE: "hosts.ini", FOLDER: "another" };
     // test/e2e/tutorial.ts runs the command that needs a repository.
     const commands = commandsToRun("fleet", part, names).filter(
-      (words) => !words.includes("--repository"),
+      (words) => !words.includes("--repository") && !words.includes(LAB_SSH_CONFIG),
     );
     expect(faults(commands)).toEqual([]);
+  });
+
+  it("fleet init, from a lab's ssh_config", () => {
+    const project = join(folder, "lab");
+    mkdirSync(project);
+    const sections = [1, 2, 5].map((n) => `Host h${n}\n  HostName 10.77.0.1${n}\n`);
+    writeFileSync(join(project, "ssh_config"), sections.join(""));
+    const commands = commandsToRun("fleet", "init", { [LAB_SSH_CONFIG]: "ssh_config" });
+    const [, ...words] = commands.find((one) => one.includes("ssh_config")) ?? [];
+    expect(fleet(words, "", project)).toMatchObject({ code: 0 });
+    expect(fleet(["check"], "", project).stdout).toContain("3 deploy");
   });
 
   // Without a name, the command asks the hosts.

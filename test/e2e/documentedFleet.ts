@@ -5,7 +5,7 @@ import { type TeamProject } from "./teamProject";
 
 const NAMES = {
   ...{ "gpu-7": "h2", h4: "h2", HOST: "h2", NAME: "h2" },
-  ...{ "vast-*": "h*", MONITOR: "h1" },
+  ...{ "vast-*": "h*", "vast-3": "h2", MONITOR: "h1" },
 };
 
 /** In this order: commands that restart a daemon come before the `up` that waits for it. */
