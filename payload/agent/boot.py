@@ -39,6 +39,8 @@ exec(codes.get("import_hook.py") or dict(m)["import_hook.py"], hook)
 hook["install"](dict(m), codes)
 from agent import main
 main.run(sys.argv[1], m, p)  # noqa: F821
-if sys.argv[1] == "facts":
-    # The answer is sent and nothing was written, so the interpreter need not clean up.
+# The answer is sent and all files are closed, so the interpreter need not clean up.
+try:
+    sys.stderr.flush()
+finally:
     os._exit(0)

@@ -41,12 +41,10 @@ def out_of_time(number, frame):
 
 
 def perform(doing, request, modules, packed):
-    from agent.phases import activate, join, prepare, rollback, secrets_files
-    from agent.release import switch_journal, switching
-    # Phases that first undo a switch that was interrupted.
-    AFTER_RECOVERY = {"prepare": prepare.prepare, "activate": activate.activate, "rollback": rollback.rollback, "restart": rollback.restart}
-    if doing.phase == "recover" and switch_journal.are_starts_allowed():
-        return
+    if doing.phase == "recover":
+        from agent.release import switch_journal
+        if switch_journal.are_starts_allowed():
+            return
     if not doing.step("lock", take_lock, doing):
         return
     # A switch is undone by the agent that began it, whichever version has come since.
@@ -62,6 +60,10 @@ def perform(doing, request, modules, packed):
             doing.step("content " + digest[:12], contents.keep, digest, packed)
         doing.step("old contents", contents.prune, request["contents"])
         return
+    from agent.phases import activate, join, prepare, rollback, secrets_files
+    from agent.release import switching
+    # Phases that first undo a switch that was interrupted.
+    AFTER_RECOVERY = {"prepare": prepare.prepare, "activate": activate.activate, "rollback": rollback.rollback, "restart": rollback.restart}
     if doing.phase == "recover":
         return guard(doing, lambda run, spec: switching.recover(run, spec.get("start", False)), request)
     if doing.phase == "drain":

@@ -122,6 +122,7 @@ def activate(run, spec):
     run.more["release"] = release.current() or ""
     # A start script that this run has made must restore the host keys too.
     run.step("ssh host keys", host_keys.keep, spec["node"])
-    fact = service.fact()
+    # A unit is enabled when it is installed.
+    fact = service.manager != "systemd" and service.fact()
     if fact and not fact["enabled"]:
         run.note("not started at boot: " + (fact["boot"] or "this container runs no start script known to us, or it is no shell script"))
