@@ -4,7 +4,7 @@ import { type Client } from "ssh2";
 import { briefProbeScript, probeScript } from "../remoteText";
 import { clean } from "../../untrusted";
 import { parseFacts } from "../verdict";
-import { Budget, budgetOf, type TimeLimits } from "../../ssh/budget";
+import { type Budget, budgetOf, type TimeLimits } from "../../ssh/budget";
 import { withLogin } from "../../ssh/dial";
 import { execute, NoAnswer, type RemoteResult } from "../../ssh/exec";
 import { DialFailure, TooSlow, Untrusted } from "../../ssh/failure";
