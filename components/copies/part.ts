@@ -11,7 +11,7 @@ import { type CopyRule, type CopyRules } from "../fleet/settings/features/copies
 /** In the forwarder's folder, where it finds the list of nodes, and where the forwarder finds it. */
 export const COPIER = `${BASE}/paths/copier.py`;
 const RULES = `${BASE}/paths/copies.json`;
-/** payload/host/copy_status.py knows this text. */
+/** payload/agent/facts/copy_status.py knows this text. */
 const NO_RULES = '{"rules": []}\n';
 const GROUPS = ["leader", "workers", "trainers"];
 

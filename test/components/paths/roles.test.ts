@@ -3,7 +3,7 @@ import { gzipSync } from "node:zlib";
 import { answers, certified, type CertifiedNode } from "./certified";
 import { ask, cleanUp } from "./forwarders";
 
-// Roles between real forwarders. python/test_roles.py has the lists and the normalization.
+// Roles between real forwarders. The lists and the normalization: test/payload/forwarder/test_roles.py.
 
 jest.setTimeout(240_000);
 
