@@ -98,7 +98,7 @@ else
   builds=$!
   if [ "$part" != e2e ]; then
     say "unit tests with servers"
-    run servers --maxWorkers=2
+    run servers --maxWorkers=3
     servers_code=$?
     say "in the background: the other unit tests"
     # With a memory limit, jest uses a worker that it can replace, even if there is only one.
@@ -109,8 +109,8 @@ else
     tail -n 5 .cache/setup.txt
     say "not all of it could be built here; tests that need the rest are skipped by name, or build it themselves"
   fi
-  say "end-to-end tests (up to three files at a time, each with a lab of its own)"
-  run e2e --maxWorkers=3
+  say "end-to-end tests (up to four files at a time)"
+  run e2e --maxWorkers=4
   e2e_code=$?
   if [ "$part" != e2e ]; then
     wait "$compute"
