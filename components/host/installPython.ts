@@ -25,7 +25,7 @@ const CAUSE = [
   `cut -c1-300`,
 ].join(" | ");
 
-/** Like `apt_options` in payload/host/packages.py. */
+/** Like `apt_options` in payload/agent/system/packages.py. */
 const USE_MIRROR = [
   `case $mirror in "deb "*) ;; *) mirror="deb $mirror $(. /etc/os-release; echo "\${VERSION_CODENAME:-stable}") main";; esac`,
   `folder=$("$@" mktemp -d)`,
@@ -66,7 +66,7 @@ export function installPython(hasMirror: boolean): readonly string[] {
   ];
 }
 
-/** The mirror with its login, which apt decodes twice. Like `in_apt_source` in payload/host/logins.py. */
+/** The mirror with its login, which apt decodes twice. Like `in_apt_source` in payload/agent/system/logins.py. */
 export function mirrorWithLogin(
   mirror: string | null,
   logins: readonly SettingLogin[] = [],

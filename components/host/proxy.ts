@@ -4,7 +4,7 @@ import { encodeLogin, type Login, splitLogins } from "../../hosts/logins";
 import { type DeployHostPlan, type FleetPlan } from "../../hosts/plan/types";
 import { readProxy } from "../../hosts/proxy";
 
-/** Read by payload/host/proxy.py. */
+/** Read by payload/agent/network/proxy.py. */
 export interface ProxySpec {
   /** `system`, `none`, or an address without its login. */
   readonly use: string;

@@ -6,7 +6,7 @@ import { type ProxyRequest } from "./proxy";
 /** Becomes root first, because sudo drops variables. The first line of stdin is run there, so it is on no command line. */
 const RUN_FIRST_LINE = `exec sh -c 'set --; [ "$(id -u)" = 0 ] || ! sudo -n true 2>/dev/null || set -- sudo -n; exec "$@" sh -c "read -r line; eval \\"\\$line\\""'`;
 
-/** A simpler form of payload/host/system_proxy.py. */
+/** A simpler form of payload/agent/network/system_proxy.py. */
 const FROM_FILES = String.raw`for one in $(sed -n -E "s/^(export +)?((https?|no)_proxy)=[\"']?([^\"' \$][^\"' ]*).*/\2=\4/p" /etc/profile.d/*.sh /etc/environment 2>/dev/null); do export "$one"; done`;
 
 const quoted = (text: string): string => `'${text.replaceAll("'", `'\\''`)}'`;

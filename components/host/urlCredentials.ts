@@ -4,7 +4,7 @@ import { encodeLogin, type Login, splitLogins } from "../../hosts/logins";
 import { type PackageIndex, type Requirements } from "./spec";
 
 export interface SettingLogin extends Login {
-  /** Below `p2p:`, such as `source.repository`; payload/host/logins.py knows these names. */
+  /** Below `p2p:`, such as `source.repository`; payload/agent/system/logins.py knows these names. */
   readonly setting: string;
 }
 

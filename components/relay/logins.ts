@@ -22,7 +22,7 @@ export function certificateOf(secret: string, relay: string): Promise<RelayCerti
   return relayCertificate(derived(secret, "certificate", relay));
 }
 
-/** How a node logs in at a broker; read by payload/forwarder/brokers.py. */
+/** How a node logs in at a broker; read by payload/forwarder/relay/brokers.py. */
 export interface BrokerLogin {
   readonly url: string;
   /** The only certificate that is trusted there, in PEM, and the name in it; without it a public one is expected. */

@@ -97,7 +97,7 @@ export function renderDefinitions(users: ServerOptions["users"]): string {
 
 /**
  * A node reads its own mailbox and writes to all, in its own name only. Queues, exchange and routing keys are those of
- * payload/forwarder/rabbitmq_link.py.
+ * payload/forwarder/relay/rabbitmq_link.py.
  */
 function permissionsOf(node: string) {
   const own = `^p2p\\.(nodes|${mailboxWord(node)})$`;

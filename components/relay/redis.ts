@@ -92,7 +92,7 @@ export function renderRedis(
   ].join("\n");
 }
 
-/** A node reads its own mailbox and writes to all, in its own name only. Channels are those of payload/forwarder/redis_link.py. */
+/** A node reads its own mailbox and writes to all, in its own name only. Channels are those of payload/forwarder/relay/redis_link.py. */
 function userLine(node: string, password: string): string {
   const [own, digest] = [mailboxWord(node), createHash("sha256").update(password).digest("hex")];
   return [

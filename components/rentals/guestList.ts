@@ -7,7 +7,7 @@ import { type FleetPlan } from "../../hosts/plan/types";
 import { isGoneWord } from "../../hosts/status";
 import { type GuestsOutput } from "../fleet/state/guests";
 
-/** "guests" in the list of nodes; payload/forwarder/guests.py reads it. */
+/** "guests" in the list of nodes; payload/forwarder/auth/guests.py reads it. */
 export interface GuestsHead {
   readonly generation: number;
   readonly issuers: readonly string[];

@@ -1,4 +1,4 @@
-/** A voter's files for admitting guests; payload/forwarder/join_server.py reads them. No other host gets any of them. */
+/** A voter's files for admitting guests; payload/forwarder/join/join_server.py reads them. No other host gets any of them. */
 
 import { createHmac } from "node:crypto";
 import { sha256 } from "../host/digest";

@@ -1,6 +1,6 @@
 /**
  * The key with which a machine requests its bundle. It is derived from a secret, the provider, an expiry date and a
- * generation, so it is not stored. payload/forwarder/join_rules.py derives the same from the join secret, and
+ * generation, so it is not stored. payload/forwarder/join/join_rules.py derives the same from the join secret, and
  * start_bundle.py, in a fleet without identities, from the fleet's secret.
  */
 

@@ -29,7 +29,7 @@ def parse_rules(document: Any) -> list[Rule]:
 
 
 class Problem(Exception):
-    """Why a copy did not happen. components/transfers/facts.ts lists the kinds."""
+    """Why a copy did not happen. components/host/facts/transfers.ts lists the kinds."""
 
     def __init__(self, kind: str, text: str) -> None:
         # The text may come from another node.

@@ -6,7 +6,7 @@ import { alikeDevices, deviceName } from "../../../hosts/plan/deviceName";
 import { type DeployHostPlan, type FleetPlan } from "../../../hosts/plan/types";
 import { isMapped, knownAddresses, type KnownAddresses } from "./routes";
 
-/** `voter`: voters and the leader. payload/forwarder/roles.py has what each role may ask. */
+/** `voter`: voters and the leader. payload/forwarder/auth/roles.py has what each role may ask. */
 export type Role = "voter" | "worker";
 
 export interface NodeEntry {

@@ -3,7 +3,7 @@
 import * as z from "zod";
 import { count, text } from "../../untrusted";
 
-/** What payload/host/gpu.py reports; absent where the probe did not ask. */
+/** What payload/agent/facts/gpu.py reports; absent where the probe did not ask. */
 export const gpuFact = z
   .object({
     expected: count,

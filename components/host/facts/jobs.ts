@@ -1,4 +1,4 @@
-/** The job processes that a probe finds on a host (payload/host/running_jobs.py). */
+/** The job processes that a probe finds on a host (payload/agent/release/running_jobs.py). */
 
 import * as z from "zod";
 import { count, list, text } from "../../untrusted";

@@ -1,4 +1,4 @@
-/** What payload/host/job_queue.py reports. It is also the key `queue` of `fleet status --json`. */
+/** What payload/agent/facts/job_queue.py reports. It is also the key `queue` of `fleet status --json`. */
 
 import * as z from "zod";
 import { count, list, text } from "../../untrusted";

@@ -1,4 +1,4 @@
-/** What payload/host/transfers.py and copy_status.py report. */
+/** What payload/agent/network/transfers.py and copy_status.py report. */
 
 import * as z from "zod";
 import { alteration } from "./service";

@@ -1,4 +1,4 @@
-/** What payload/host/workload.py reports; absent where the probe did not ask, or no daemon answers. */
+/** What payload/agent/facts/workload.py reports; absent where the probe did not ask, or no daemon answers. */
 
 import * as z from "zod";
 import { count } from "../../untrusted";

@@ -19,7 +19,7 @@ if TYPE_CHECKING:
     from typing import Any
 
 OLDEST_PYTHON = (3, 10)
-# components/jobs/warnings.ts has the same text.
+# components/host/notes/jobs.ts has the same text.
 NO_TORCH = (
     "has a GPU and training enabled, but its Python has no torch: "
     "add it to p2p:requirements, or set venv_activate"

@@ -15,7 +15,7 @@ TYPE_CHECKING = False
 if TYPE_CHECKING:
     from typing import Any
 
-# components/services/loop.ts has the same.
+# components/host/notes/loop.ts has the same.
 LOOP = r"(?<![\w.-])(master_loop\.py|scripts\.master_loop)(?![\w.-])"
 # Only switches and numbers, so that no secret leaves the host.
 SETTING = r"(?i)\b((?:RINGRIFT|VAST)_\w+)(?:=|</key>\s*<string>)[\"']?(\d{1,12}|true|false)\b"

@@ -10,7 +10,7 @@ import { parseVerdict } from "../../../host/verdict";
 import { runOnHost } from "../../../ssh/runOnHost";
 import { type CommandResult } from "../../resources/commandResult";
 
-/** Time limit for new connections in milliseconds, shorter than the host's timer (payload/host/undo.py). */
+/** Time limit for new connections in milliseconds, shorter than the host's timer (payload/agent/services/undo.py). */
 const TIMEOUT_MS = 75_000;
 const PAUSE_MS = 2_000;
 /** Time limit for one attempt in milliseconds. */

@@ -4,7 +4,7 @@ import * as z from "zod";
 import { splitPatterns } from "../../limit";
 import { count, mapping, optional, orAbsent, text } from "../kinds";
 
-/** payload/forwarder/transfer_listing.py has the same limits. */
+/** payload/forwarder/transfers/transfer_listing.py has the same limits. */
 const MAX_PATTERNS = 32;
 const MAX_STARS = 4;
 const MAX_RULES = 32;
