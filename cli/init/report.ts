@@ -23,7 +23,7 @@ export function renderResult(result: InitResult, about: readonly string[]): stri
     "",
     ...notes.map(escapeControls),
     "Commit these files and the lock file, which CI installs from.",
-    "Pulumi needs a backend: pulumi login, or pulumi login --local to keep the state on this machine.",
+    "If Pulumi has no backend yet: pulumi login, or pulumi login --local to keep the state on this machine.",
     "",
     "Next:",
     ...result.next.map((command) => `  ${command}`),
