@@ -92,7 +92,7 @@ describe("imports", () => {
 });
 
 describe("folders", () => {
-  it.each(["components", "cli", "hosts"])("in %s/ have at most 40 files", (top) => {
+  it.each(["components", "payload", "cli", "hosts"])("in %s/ have at most 40 files", (top) => {
     const crowded = (folder: string): string[] => {
       const entries = readdirSync(join(ROOT, folder), { withFileTypes: true });
       const below = entries.filter((entry) => entry.isDirectory());
