@@ -29,6 +29,8 @@ export function forward(
         else if (error) reject(notForwarded(error as Error & { reason?: unknown }, where));
         else {
           channel.on("error", () => undefined);
+          // Unlike a socket, a channel stays half open when the host closes, and ssh2 then stops its keepalives.
+          channel.once("end", () => channel.destroy());
           resolve(channel);
         }
       });

@@ -282,9 +282,7 @@ onLab(title, () => {
         const printed = await fleet.up();
         expect(printed.code).not.toBe(0);
         for (const host of HOSTS) expect(both(printed)).toMatch(warned(host));
-        expect(both(printed)).toMatch(
-          /c1-prepare .*error: wait: remote command exited without exit/,
-        );
+        expect(both(printed)).toMatch(/c1.*error: prepare: the command did not finish/);
         expect(await runs("h1")).toContain("tailscaled-1.102.9");
         const isBack = async () => (await runs("c1")).includes("tailscaled-1.102.2");
         expect(await until(isBack, 400_000, 1000)).not.toBe(null);

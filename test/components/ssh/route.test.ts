@@ -219,6 +219,18 @@ describe("D a jump host", () => {
     });
   });
 
+  it("reports a connection that the host behind it closes during a command", async () => {
+    const { connection } = await setUp();
+    const dying = await serve("127.4.1.4", { stall: "exec" });
+    const running = run({ ...connection, host: "127.4.1.4", port: dying.port }, 60_000);
+    await until(() => dying.commands.length > 0);
+    await dying.close();
+    expect(await running).toMatchObject({
+      kind: "no-answer",
+      reason: "logged in, but the connection was lost",
+    });
+  });
+
   it("can be used to scan the key behind it", async () => {
     const { server, connection } = await setUp();
     const scans = await scanHostKeys([

@@ -90,7 +90,9 @@ export async function startServer(options: ServerOptions): Promise<TestServer> {
         outward.once("error", () => reject());
         outward.once("connect", () => {
           const channel = accept();
-          outward.pipe(channel).pipe(outward);
+          // Like OpenSSH, it passes the end of one direction on, and keeps the channel open.
+          outward.once("end", () => channel.write("", () => channel.eof()));
+          outward.pipe(channel, { end: false }).pipe(outward);
           const end = () => outward.destroy();
           channel.on("error", end).on("close", end);
         });
