@@ -29,7 +29,9 @@ def watch(service: Any, spec: dict[str, Any], seconds: float) -> None:
     while True:
         elapsed = time.monotonic() - began
         if not pid or inspection.stat_of(pid)[0] is None:
-            error = services.last_error(added(log, service.tail()))
+            # Its manager needs a moment to record how it ended.
+            time.sleep(0.5)
+            error = services.why_ended(service, added(log, service.tail()))
             detail = f"; last error: {error}" if error else ""
             raise Failed(f"the daemon ended after {elapsed:.0f} of {seconds} s{detail}")
         if elapsed >= seconds:

@@ -115,11 +115,19 @@ class Supervisord:
 
     def restarts(self, error: str) -> int:
         """Exits since the program was last stopped on purpose. Where supervisord keeps no log, how often the program's own has `error`."""
-        log, name = self.main_log(), re.escape(self.name)
-        if "spawned: " not in log:
-            return self.tail(200).count(error)
+        log = self.main_log()
+        return len(self.exits(log)) if "spawned: " in log else self.tail().count(error)
+
+    def exits(self, log: str) -> list:
+        """What supervisord says of each exit since the program was last stopped on purpose."""
+        name = re.escape(self.name)
         since_stop = re.split(r"stopped: %s |supervisord started with pid" % name, log)[-1]
-        return len(re.findall(r"exited: %s " % name, since_stop))
+        return re.findall(r"exited: %s (.*)" % name, since_stop)
+
+    def ending(self) -> "str | None":
+        """How the last of these exits came about."""
+        found = re.search(r"terminated by (\w+)|exit status (\d+)", "".join(self.exits(self.main_log())[-1:]))
+        return found and ("killed by " + found[1] if found[1] else "exited with status " + found[2])
 
     def main_log(self):
         return self.call("maintail", "-20000", quiet=True, timeout=15)[1]
@@ -209,10 +217,10 @@ class Supervisord:
             program_text.remove_log(self.log)
         return "present", "absent"
 
-    def tail(self, lines=60):
+    def tail(self, lines=200):
         try:
             with open(self.log, "rb") as stream:
-                stream.seek(max(0, os.path.getsize(self.log) - 16384))
+                stream.seek(max(0, os.path.getsize(self.log) - 32768))
                 return "\n".join(stream.read().decode("utf-8", "replace").splitlines()[-lines:])
         except OSError:
             return ""

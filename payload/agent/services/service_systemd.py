@@ -137,5 +137,5 @@ class Systemd:
         run(["systemctl", "reset-failed", self.unit], quiet=True)
         return "present", "absent"
 
-    def tail(self, lines=60):
+    def tail(self, lines=200):
         return run(["journalctl", "-u", self.unit, "-n", str(lines), "-o", "cat", "--no-pager", "-q"], quiet=True, timeout=15)[1]

@@ -1,11 +1,12 @@
 """Finds the service manager that runs our services."""
-import re, time
+import time
 from agent.journal import Failed
 from agent.paths import SERVICE
 from agent.services.service_own import Own
 from agent.services.service_supervisord import Supervisord
 from agent.services.service_systemd import Systemd
 from agent.system import inspection
+from agent.system.causes import last_error
 
 KINDS = {"systemd": Systemd, "supervisord": Supervisord, "own": Own}
 NEEDS = {"systemd": "systemd", "supervisord": "supervisord"}
@@ -31,16 +32,14 @@ def here(name=SERVICE):
     return [kind(name=name) for kind in kinds.get(inspection.init(), [])]
 
 
-def last_error(text):
-    """The last line of a log that names an error; after a traceback this is the exception."""
-    lines = [line.strip() for line in text.splitlines()]
-    told = [line for line in lines if re.match(r"^(\w+\.)*\w*(Error|Exception|Interrupt|Exit)\b", line) or re.search(r"(?i)\b(error|fatal|exiting)\b:", line)]
-    return told[-1][:500] if told else None
+def why_ended(service: "Systemd | Supervisord", log: "str | None" = None) -> "str | None":
+    """The cause of a service's last failure. systemd's journal says how a process ended; supervisord has that in a log of its own."""
+    return last_error(service.tail() if log is None else log, service.ending() if isinstance(service, Supervisord) else None)
 
 
 def failure(service: "Systemd | Supervisord", fact: "dict | None") -> dict:
     """The facts `lastError` and `service` of a daemon that does not listen. supervisord's restarts are only counted here, because that reads its log."""
-    error = last_error(service.tail())
+    error = why_ended(service)
     if fact and error and isinstance(service, Supervisord):
         fact = dict(fact, restarts=service.restarts(error))
     return {"lastError": error, "service": fact}
@@ -66,7 +65,7 @@ class Patience:
         # Starts that count as a crash loop. systemd waits five seconds between them; supervisord one, two, three …, so it needs more.
         looping = fact.get("state") == "failed" or fact.get("restarts", 0) - self.restarts >= 3 or len(self.pids) > 5
         if looping or time.monotonic() > self.end:
-            told = last_error(self.service.tail())
+            told = why_ended(self.service)
             end = "crash loop" if looping else "not %s within %d s" % (self.wanted, self.seconds)
             raise Failed("%s: %s%s" % (end, why, "; last error: " + told if told else ""))
         time.sleep(pause)

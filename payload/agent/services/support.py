@@ -230,6 +230,6 @@ def facts(manager, start_script, requests, names=None):
         fact["alterations"] = fact["alterations"] + [altered] * bool(altered)
         fact["digest"] = started(name) if spec and not altered else None
         fact["file"] = service.look(request.get("service"))
-        fact["lastError"] = why or (None if fact["state"] == "running" else services.last_error(service.tail()))
+        fact["lastError"] = why or (None if fact["state"] == "running" else services.why_ended(service))
         found[name] = fact
     return found

@@ -1,6 +1,7 @@
 """Runs programs, never through a shell; what they print goes to the log."""
 import os, pwd, select, time
 from agent.journal import Failed, say
+from agent.system import causes
 
 PATH = "/usr/local/sbin:/usr/local/bin:/usr/sbin:/usr/bin:/sbin:/bin"
 # No questions from package managers, and no restarts by needrestart, which often runs after them.
@@ -98,13 +99,15 @@ def must(argv, **options):
     """Output of a program that has to succeed; otherwise raises Failed with its error message."""
     code, output = run(argv, **options)
     if code:
-        raise Failed("%s: exit %d: %s" % (os.path.basename(argv[0]), code, last_words(output)))
+        ending = causes.killed_by(-code) if code < 0 else "exit %d" % code
+        raise Failed("%s: %s: %s" % (os.path.basename(argv[0]), ending, last_words(output)))
     return output
 
 
 def last_words(output):
-    """The most useful line of the output: an error of pip, apt or nft, else the last line. systemctl ends with where to look."""
+    """The most useful line of the output: an error of pip, apt or nft, else another error, else the last line. systemctl ends with where to look."""
     lines = [line.strip() for line in output.splitlines() if line.strip()]
     told = [line for line in lines if line.startswith(("ERROR:", "E:", "fatal:", "error:")) or ": Error: " in line]
     reasons = [line for line in lines if not line.startswith("See ")]
-    return (told or reasons or lines or [""])[-1][:400]
+    error = None if told or lines[-1:] == ["out of time"] else causes.error_in(causes.lines_of(output), causes.PLAIN)
+    return (error or (told or reasons or lines or [""])[-1])[:400]

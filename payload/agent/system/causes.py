@@ -1,0 +1,155 @@
+"""Finds the line of a program's output that says why it ended."""
+
+from __future__ import annotations
+
+import re
+
+LONGEST = 500
+# A fatal error counts before plain ones that follow it within so many lines.
+AFTERMATH = 40
+
+COLOUR = r"\x1b\[[0-9;]*m"
+TIME = r"^\[?\d{4}[-/]\d\d[-/]\d\d[ T]\d\d:\d\d:\d\d[\d.,:+Z]*\]?[\s|-]*"
+LEVEL = r"(?:\b|(?<=\[))(DEBUG|INFO|WARN|WARNING|ERR|ERROR|CRITICAL|CRIT|FATAL|FTL|PANIC)\b"
+NAMED_LEVEL = r"""(?i)(?:\b(?:level|levelname|severity)"?[=:] ?"?|\[)(debug|info|warn|warning|error|critical|fatal)\b"""  # noqa: E501
+EXCEPTION = r"(\w+\.)*\w*(Error|Exception|Interrupt|Exit)\b"
+# Of argparse, the loader, the shell, and the runtimes of C, C++, Go and Python.
+FATAL = (
+    r"^\S+: error: |error while loading shared libraries|symbol lookup error|version `.*' not found"
+    r"|^Fatal Python error|^(panic|fatal|fatal error): |^what\(\): |Assertion .* failed"
+    r"|Segmentation fault|Illegal instruction|Bus error|Exec format error|bad interpreter"
+    r"|can't open file|command not found|Failed at step "
+)
+ERROR = (
+    r"(?i)\b(error|fatal|exiting):|permission denied|no space left|no such file or directory"
+    r"|address already in use|read-only file system|cannot allocate memory|out of memory"
+    r"|disk quota exceeded|operation not permitted"
+)
+# What a program complains of because it is ending.
+CHATTER = (
+    r"(?i)unclosed (client session|connector)|task was destroyed|event loop is closed"
+    r"|CancelledError|(during|while|on|at) (shutdown|cleanup|closing|stopping|shutting down)"
+    r"|(CRITICAL|FATAL|ERROR)\W+([\w.]+\W+)?(shutting down|exiting|aborting|stopping)\W*$"
+)
+NONE, WEAK, PLAIN, GRAVE = range(4)
+
+SYSTEMD = r"(\S+\.service: |(Started|Starting|Stopped|Stopping) (\S+\.service|.*p2p-fleet))"
+EXIT = r"\S+\.service: Main process exited, code=(\w+), status=(\d+)(?:/(\S+))?"
+
+
+def lines_of(text: str) -> list[str]:
+    """Without times, so that the same error has the same text on all hosts and at each start."""
+    lines = (re.sub(TIME, "", line).rstrip() for line in re.sub(COLOUR, "", text).splitlines())
+    return [line for line in lines if line]
+
+
+def level_of(line: str) -> str:
+    found = re.search(LEVEL, line[:80]) or re.search(NAMED_LEVEL, line[:120])
+    return found[1].upper() if found else ""
+
+
+def weight_of(line: str) -> int:
+    level = "" if re.match(EXCEPTION + ":", line) else level_of(line)
+    if level.startswith(("DEBUG", "INFO", "WARN")):
+        return WEAK if re.search(r"(?i)\b(error|fatal|exiting):", line) else NONE
+    if level:
+        return PLAIN if level.startswith("ERR") else GRAVE
+    if re.match(EXCEPTION, line) or re.search(FATAL, line):
+        return GRAVE
+    return PLAIN if re.search(ERROR, line) else NONE
+
+
+def weigh(lines: list[str]) -> list[int]:
+    weights = []
+    in_traceback = is_ignored = False
+    for whole in lines:
+        line = whole.strip()[:LONGEST]
+        if line.startswith("Exception ignored"):
+            weight, is_ignored = NONE, True
+        elif line.endswith("Traceback (most recent call last):"):
+            weight, in_traceback = NONE, True
+        elif in_traceback and whole[0].isspace():
+            weight = NONE
+        else:
+            # An exception's class may have any name.
+            is_raised = in_traceback and re.match(r"[A-Za-z_][\w.<>]*(: |$)", line)
+            weight = GRAVE if is_raised else weight_of(line)
+            if is_ignored or re.search(CHATTER, line):
+                weight = min(weight, WEAK)
+            in_traceback = is_ignored = False
+        weights.append(weight)
+    return weights
+
+
+def error_in(lines: list[str], least: int = WEAK) -> str | None:
+    weights = weigh(lines)
+    errors = [index for index, weight in enumerate(weights) if weight >= PLAIN]
+    found = errors or [index for index, weight in enumerate(weights) if weight >= least]
+    if not found:
+        return None
+    last = found[-1]
+    for index in reversed(errors):
+        # The same line again is that of the start before.
+        if last - index > AFTERMATH or (index < last and lines[index] == lines[last]):
+            break
+        # A traceback that others follow was only logged, but the program went on.
+        is_logged = index < last and not level_of(lines[index]) and level_of(lines[last])
+        if weights[index] == GRAVE and not is_logged:
+            last = index
+            break
+    return lines[last].strip()[:LONGEST] if weights[last] >= least else None
+
+
+def killed_by(number: int) -> str:
+    import signal
+
+    names = {one.value: one.name for one in signal.Signals}
+    return f"killed by {names.get(number, f'signal {number}')}"
+
+
+def last_run(lines: list[str]) -> tuple[list[str], str | None]:
+    """From a journal: the output of the last start that has failed, and how it ended."""
+    own: list[str] = []
+    failed: tuple[list[str], str | None] | None = None
+    is_stopping = is_automatic = is_oom = False
+    for line in lines:
+        ended = re.match(EXIT, line)
+        if "Failed at step " in line or not re.match(SYSTEMD, line):
+            own.append(line)
+        elif "OOM killer" in line:
+            is_oom = True
+        elif line.startswith("Stopping"):
+            is_stopping = True
+        elif "Scheduled restart job" in line:
+            is_automatic = True
+        elif line.startswith("Started") or (is_automatic and line.startswith("Stopped")):
+            is_stopping = is_automatic = False
+        elif line.startswith("Stopped"):
+            # After a stop on purpose, earlier errors may be those of another release.
+            own, failed, is_stopping = [], None, False
+        elif not is_stopping and (ended or line.endswith(": Deactivated successfully.")):
+            how = f"exited with status {ended[2] if ended else 0}"
+            if ended and ended[1] != "exited":
+                how = killed_by(int(ended[2])) + (" (out of memory)" if is_oom else "")
+            own, failed, is_oom = [], (own, how), False
+    return failed or (own, None)
+
+
+def last_error(text: str, ending: str | None = None) -> str | None:
+    """
+    Why a service has ended, from its log or journal; None if nothing tells.
+    `ending`: as `killed by SIGKILL` or `exited with status 1`, where the text does not have it.
+    """
+    lines, told = last_run(lines_of(text))
+    ending = ending or told
+    if ending and ending.startswith("killed"):
+        # What it has logged while it ran is not the cause.
+        fatal = [line.strip() for line in lines[-AFTERMATH:] if re.search(FATAL, line.strip())]
+        return ": ".join([ending, *fatal[-1:]])[:LONGEST]
+    error = error_in(lines, PLAIN)
+    if error or not ending:
+        return error or error_in(lines)
+    # Such as the text of sys.exit().
+    plain = [line.strip() for line in lines[-1:] if level_of(line) not in ("DEBUG", "INFO")]
+    said = plain[0] if plain else error_in(lines)
+    return (f"{ending}: {said}" if said else ending)[:LONGEST]
