@@ -3,6 +3,7 @@
 import { setTimeout as sleep } from "node:timers/promises";
 import { type Connection } from "../../hosts/plan/types";
 import { type DialContext } from "../ssh/dialContext";
+import { saying } from "../ssh/output";
 import { runOnHost, type RunResult } from "../ssh/runOnHost";
 import { type Phase, phaseText } from "./remoteText";
 import { parseVerdict, type Verdict } from "./verdict";
@@ -52,6 +53,8 @@ function phaseResultOf(phase: Phase, result: RunResult): PhaseResult {
   const parsed = parseVerdict(result.stdout);
   if (parsed.ok) return { kind: "verdict", verdict: parsed.value };
   // The command exits with 0 whenever it runs to its end.
-  if (result.code === 0) return { kind: "lost", why: parsed.error };
-  return lost(`the SSH session ended${result.code === null ? "" : ` with code ${result.code}`}`);
+  const said = saying(result.stderr);
+  if (result.code === 0) return { kind: "lost", why: `${parsed.error}${said}` };
+  const code = result.code === null ? "" : ` with code ${result.code}`;
+  return lost(`the SSH session ended${code}${said}`);
 }

@@ -51,9 +51,22 @@ export class Output {
   }
 }
 
-/** A host's output, in one line, to append to an error; empty if there is none. */
+const CAUSE =
+  /\w*(Error|Exception)(: |$)|\b(ERROR|FATAL|[Ee]rror|[Ff]atal)\b|denied|not (found|permitted|allowed|available)|[Nn]o (such file|space left)|[Cc]annot |expired|quota exceeded|Read-only file|temporarily unavailable|Killed|Segmentation fault|Illegal instruction|Bus error/;
+/** Login scripts print these on hosts that work. */
+const HARMLESS = /warning:|setlocale|\.(bashrc|profile|zshenv|zshrc|bash_logout)\b|resolve host/i;
+
+/** The last line of a host's output that names an error; undefined if none does. */
+export function errorLine(text: string): string | undefined {
+  const lines = clean(text).split("\n");
+  const errors = lines.filter((line) => CAUSE.test(line) && !HARMLESS.test(line));
+  return errors.at(-1)?.trim().slice(0, MAX_QUOTE_LENGTH);
+}
+
+/** A host's output, in one line, to append to an error; empty if there is none. Of a long one, the error. */
 export function saying(text: string): string {
-  const words = clean(text).replace(/\s+/g, " ").trim();
+  const all = clean(text).replace(/\s+/g, " ").trim();
+  const words = all.length > MAX_QUOTE_LENGTH ? (errorLine(text) ?? all) : all;
   const shown =
     words.length > MAX_QUOTE_LENGTH ? `${words.slice(0, MAX_QUOTE_LENGTH - 1)}…` : words;
   return shown === "" ? "" : `; it said: ${shown}`;

@@ -8,7 +8,7 @@ import { Budget, budgetOf, type TimeLimits } from "../../ssh/budget";
 import { withLogin } from "../../ssh/dial";
 import { execute, NoAnswer, type RemoteResult } from "../../ssh/exec";
 import { DialFailure, TooSlow, Untrusted } from "../../ssh/failure";
-import { saying } from "../../ssh/output";
+import { errorLine, saying } from "../../ssh/output";
 import { endpointOf, noteLimit } from "../../ssh/recentAnswers";
 import { makeDialContext, type DialContext } from "../../ssh/dialContext";
 import { type ProbeOptions, type ProbeResult, type ProbeTarget } from "./types";
@@ -119,9 +119,9 @@ function shortcoming(
   return facts.error;
 }
 
-/** The script's last line of errors explains more than the JSON error. */
+/** The script's error, or else its last line, explains more than the JSON error. */
 function whyNot({ code, stderr }: RemoteResult, parseError: string): string {
-  const last = clean(stderr).trim().split("\n").at(-1)?.slice(0, 200);
+  const last = errorLine(stderr) ?? clean(stderr).trim().split("\n").at(-1)?.slice(0, 200);
   if (code === 124 || code === 137) return "it ran out of time on the host";
   if (code !== 0 && last) return `exit code ${code ?? "unknown"}, ${last}`;
   return parseError;
