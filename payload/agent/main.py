@@ -86,7 +86,7 @@ def perform(doing, request, modules, packed):
             if name == firewall.TIMER and doing.error is None:
                 firewall.confirm()
     try:
-        state.update(lastRun={"id": doing.id, "phase": doing.phase, "at": now(), "ok": doing.error is None, "error": doing.error})
+        state.update(lastRun={"id": doing.id, "phase": doing.phase, "node": doing.node, "at": now(), "ok": doing.error is None, "error": doing.error})
     except OSError as error:
         doing.error = doing.error or "the run could not be recorded: %s" % error
 
@@ -94,6 +94,7 @@ def perform(doing, request, modules, packed):
 def leave(run: Run, spec: dict) -> None:
     from agent.phases import absent
     from agent.release import switching
+    absent.check_owner(run.node)
     if running_jobs.may_restart(run, spec, None):
         # The checkout stays, so it has to be whole.
         switching.recover(run, False)

@@ -51,6 +51,15 @@ const jobs = z.object({
   hasTorch: z.boolean().nullable(),
 });
 
+const installation = z.object({
+  /** Whose it is: the release's node, then that of the last run. Empty on a copied disk. */
+  nodes: list(text(128), 2),
+  /** Equal for two logins to one running machine or container. */
+  machine: text(64).nullable(),
+  /** `folder` and `disk` are equal where two hosts have one checkout. */
+  checkout: z.object({ folder: text(64), disk: text(64), isRemote: z.boolean() }).nullable(),
+});
+
 const NO_JOB_FACTS = { changes: [], isPending: false, linger: null, hasTorch: null };
 
 export const factsSchema = z.object({
@@ -170,6 +179,7 @@ export const factsSchema = z.object({
   limitsConnections: z.boolean().optional(),
   /** Its disk was copied from another machine, and still has that machine's identity. */
   isCopy: z.boolean().default(false),
+  installation: installation.optional(),
   /** Folder on a container's volume for its tailscaled's state. */
   tailnetFolder: text(300).nullable().default(null),
   /** Nodes that get no work from its daemon, which is the leader. */

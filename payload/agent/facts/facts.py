@@ -4,7 +4,7 @@ probe, so modules of the standard library that only changes need are imported wh
 """
 import os, sys
 from agent import state, written_by
-from agent.facts import checks, forwarder_status, gpu, hangs, unmanaged, work, workload
+from agent.facts import checks, forwarder_status, gpu, hangs, installation, unmanaged, work, workload
 from agent.journal import now
 from agent.network import firewall, ports, proxy_services, tailnet, transfers
 from agent.paths import BASE, LOG_DIR, MARK, PYTHON, SERVICE, START_SCRIPTS, UNIT
@@ -194,6 +194,7 @@ def collect(request, modules, packed):
     guarded(facts, "transfers", lambda: transfers.fact(request.get("transfers")))
     guarded(facts, "proxy", lambda: proxy_services.fact(request))
     guarded(facts, "limitsConnections", lambda: os.path.isdir(RECENT_TABLES) and bool(os.listdir(RECENT_TABLES)))
+    guarded(facts, "installation", lambda: installation.fact(request["aiServicePath"]))
     guarded(facts, "isCopy", lambda: machine.is_copy(request["node"]))
     guarded(facts, "tailnetFolder", lambda: tailnet.folder(request["node"]))
     guarded(facts, "hostKeys", lambda: host_keys.fact(request["node"]))

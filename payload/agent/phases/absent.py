@@ -1,12 +1,21 @@
 """Removes everything that we installed and restores what we replaced. Data and other people's files stay."""
 import os
 from agent import state
+from agent.facts import installation
+from agent.journal import Failed
 from agent.network import firewall, tailnet
 from agent.paths import BASE, LOG_DIR
 from agent.services import deadman, linger, program_text, services, support
 from agent.source import doubled, source
 from agent.system import contents, files, host_keys, machine, packages
 from agent.takeover import competitors
+
+
+def check_owner(node: str) -> None:
+    """The machine may have got another name since the controller looked."""
+    owners = installation.nodes()
+    if owners and node not in owners:
+        raise Failed("the installation here belongs to %s, not to %s; nothing was removed" % (owners[0], node))
 
 
 def absent(run):

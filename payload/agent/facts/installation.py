@@ -1,0 +1,86 @@
+"""Whose installation this is, and what tells that two hosts have one machine or one checkout."""
+
+from __future__ import annotations
+
+import os
+import re
+
+from agent import state
+from agent.release import release
+from agent.system import files, machine
+
+TYPE_CHECKING = False
+if TYPE_CHECKING:
+    from typing import Any
+
+NETWORK = ("nfs", "cifs", "smb", "ceph", "lustre", "gpfs", "beegfs", "wekafs", "virtiofs", "9p")
+
+
+def release_node() -> str | None:
+    content = release.load(release.current()) or {}
+    node: str | None = content.get("launch", {}).get("environment", {}).get("RINGRIFT_NODE_ID")
+    return node
+
+
+def nodes() -> list[str]:
+    """
+    The release's node, then that of the last run: two while a rename is not finished.
+    What came with another machine's disk is nobody's.
+    """
+    if machine.is_copy():
+        return []
+    names = (release_node(), (state.load()["lastRun"] or {}).get("node"))
+    return list(dict.fromkeys(name for name in names if name))
+
+
+def digest(*parts: object) -> str:
+    return str(files.sha(repr(parts).encode())[:16])
+
+
+def boot() -> str:
+    return str(files.text_of("/proc/sys/kernel/random/boot_id").strip())
+
+
+def running_machine() -> str | None:
+    """Differs between copies of one image, and between containers on one kernel."""
+    if not boot():
+        return None
+    root, processes = os.stat("/"), os.stat("/proc/self/ns/pid")
+    return digest(boot(), processes.st_ino, root.st_dev, root.st_ino, os.uname().nodename)
+
+
+def exported_path(path: str, mounts: str) -> str | None:
+    """A path's place on its file server, whose name may differ between hosts; None if local."""
+    found, longest = None, -1
+    for line in mounts.splitlines():
+        words = [re.sub(r"\\040", " ", word) for word in line.split(" ")]
+        root, point = words[3], words[4].rstrip("/")
+        kind, source = words[words.index("-") + 1 :][:2]
+        if len(point) >= longest and (path + "/").startswith(point + "/"):
+            is_remote = kind.startswith(NETWORK) or (kind.startswith("fuse") and kind != "fuseblk")
+            export = source.rpartition(":/")[2] if ":/" in source else ""
+            place = os.path.normpath("/".join([".", export, root, path[len(point) :]]))
+            found, longest = place if is_remote and "overlay" not in kind else None, len(point)
+    return found
+
+
+def checkout(path: str) -> dict[str, Any]:
+    """`folder` is also equal on copies of a disk; `disk` tells those apart."""
+    wanted = there = os.path.realpath(path)
+    while not os.path.exists(there):
+        there = os.path.dirname(there)
+    info = os.stat(there)
+    exported = exported_path(there, files.text_of("/proc/self/mountinfo"))
+    return {
+        "folder": digest(info.st_ino, info.st_ctime_ns, os.path.relpath(wanted, there)),
+        "disk": digest(exported) if exported else digest(boot() or os.urandom(8), info.st_dev),
+        "isRemote": exported is not None,
+    }
+
+
+def fact(path: str | None) -> dict[str, Any]:
+    return {
+        "nodes": nodes(),
+        "machine": running_machine(),
+        "checkout": checkout(path) if path else None,
+    }
