@@ -228,6 +228,10 @@ const rules = {
     severity: "warning",
     rule: "No two machines have the same `ssh_host_key`, as after copying a disk.",
   },
+  "same-machine": {
+    severity: "warning",
+    rule: "No two entries describe one machine, whatever their status: by SSH address, tailnet address, instance id or host key.",
+  },
   "relay-flags": {
     severity: "info",
     rule: "`nat_blocked` and `force_relay_mode` agree; if not, either one turns relay mode on.",

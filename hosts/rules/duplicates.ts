@@ -1,4 +1,4 @@
-/** Values that must be unique among active hosts. */
+/** Values that must be unique among hosts. */
 
 import { hashNumber } from "../plan/number";
 import { isLoopback } from "../checkedInventory";
@@ -17,7 +17,7 @@ interface Claim {
 
 export function duplicateRules(fleet: ReadFleet): Report[] {
   const hosts = [...fleet.hosts.values()];
-  const active = hosts.filter((host) => host.status.kind === "active" && host.p2pEnabled === true);
+  const active = hosts.filter(isActive);
   const addresses = active.flatMap((host) =>
     host.tailnetAddress === null
       ? []
@@ -54,17 +54,60 @@ export function duplicateRules(fleet: ReadFleet): Report[] {
     ...conflicts("duplicate-endpoint", endpoints, (value) => `${value} is also where SSH finds`),
     ...sharedHostKeys(active),
     ...conflicts("duplicate-instance-id", ids, (value) => `${value} is also the instance of`),
+    ...sameMachines(hosts),
     ...numberCollisions(hosts),
   ];
 }
 
+const isActive = (host: ReadHost): boolean =>
+  host.status.kind === "active" && host.p2pEnabled === true;
+
+const keyOf = ({ ssh }: ReadHost): string | undefined =>
+  ssh.hostKey?.split(" ").slice(0, 2).join(" ");
+
+/** What identifies a host's machine, the surest first. */
+function machineClaims(host: ReadHost): Claim[] {
+  const { host: address, port, jump } = host.ssh;
+  const isDialled = address !== "" && (jump !== null || !isLoopback(address));
+  const values: [string, string | null | undefined][] = [
+    ["ssh_host", isDialled ? `${address.toLowerCase()} ${port} ${jump ?? ""}` : null],
+    ...Object.entries(host.instanceIds),
+    ["tailscale_ip", host.tailnetAddress],
+    ["ssh_host_key", keyOf(host)],
+  ];
+  return values.flatMap(([key, value]) => (value ? [{ host, key, value: `${key} ${value}` }] : []));
+}
+
+/** Entries for one machine that the rules about active hosts leave out. One report for each entry. */
+function sameMachines(hosts: readonly ReadHost[]): Report[] {
+  const reports = new Map<string, Report>();
+  for (const group of groups(hosts.flatMap(machineClaims)).flatMap(byHostKey)) {
+    const idle = group.filter(({ host }) => !isActive(host));
+    const isBehindJump = group.every(({ host, key }) => key === "ssh_host" && host.ssh.jump);
+    for (const { host, key = "" } of idle.length === 0 && isBehindJump ? group : idle) {
+      if (reports.has(host.name)) continue;
+      const copy = key === "ssh_host_key" ? ", or a copy of its disk" : "";
+      reports.set(host.name, {
+        code: "same-machine",
+        path: ["hosts", host.name, key === "tailscale_ip" ? writtenKey(host) : key],
+        message: `is the same machine as ${others(group, host)}${copy}`,
+        hint: "a machine is one node: keep one entry; a renamed host needs none for its old name",
+      });
+    }
+  }
+  return [...reports.values()];
+}
+
+/** Providers give an address to the next machine, which then has another key. */
+function byHostKey(group: readonly Claim[]): (readonly Claim[])[] {
+  const keys = new Set(group.flatMap(({ host }) => keyOf(host) ?? []));
+  if (keys.size <= 1) return [group];
+  return groups(group.map((claim) => ({ ...claim, value: keyOf(claim.host) ?? claim.host.name })));
+}
+
 /** Only for different addresses, because one machine may be reached at several ports. */
 function sharedHostKeys(active: readonly ReadHost[]): Report[] {
-  const claims = active.flatMap((host) =>
-    host.ssh.hostKey === null
-      ? []
-      : [{ host, key: "ssh_host_key", value: host.ssh.hostKey.split(" ").slice(0, 2).join(" ") }],
-  );
+  const claims = active.flatMap(machineClaims).filter(({ key }) => key === "ssh_host_key");
   return groups(claims)
     .filter((group) => new Set(group.map(({ host }) => host.ssh.host.toLowerCase())).size > 1)
     .flatMap((group) =>
