@@ -14,7 +14,7 @@ import { at, type Instance, textAt } from "./instance";
 /** Hetzner's prices are in the account's currency, which its list does not name. */
 export const HETZNER_CURRENCY = "EUR";
 
-/** Before tax, as at the other providers. A server type has one price for each location. */
+/** The list price before tax. A server type has one price for each location. */
 function hetznerPrice(item: unknown): number {
   const location =
     textAt(item, "location", "name") || textAt(item, "datacenter", "location", "name");
@@ -70,6 +70,8 @@ export function priceValues(
 ): Readonly<Record<string, string>> {
   const isBilled = state === "stopped" ? findProvider(provider)?.billsStopped : state !== "gone";
   if (perHour === undefined || !isBilled) return {};
+  // Hetzner lists what a new server of the type costs; an older one keeps the price at which it was ordered.
+  if (provider === "hetzner" && present && present.perHour !== perHour) return {};
   const isSame =
     present?.perHour === perHour &&
     (present.currency ?? DEFAULT_CURRENCY) === (currency ?? DEFAULT_CURRENCY);

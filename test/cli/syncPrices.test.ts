@@ -81,6 +81,11 @@ describe("fleet sync and prices", () => {
     );
   });
 
+  it("keeps the team's price at Hetzner, whose list has only that of a new server", () => {
+    const text = file("hetzner", "    cost_per_hour: 0.0074 EUR\n");
+    expect(sync("hetzner", text, [hetzner()]).price).toBe("0.0074 EUR");
+  });
+
   it("keeps the currency of a Hetzner account, also for new hosts", () => {
     const { text } = sync("hetzner", file("hetzner"), [hetzner()], "USD");
     const later = sync("hetzner", text, [hetzner(), { ...hetzner(), id: 8 }]);
