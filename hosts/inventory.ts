@@ -25,6 +25,8 @@ export interface Inventory {
   /** Undefined if the whole file cannot be used. */
   readonly plan: FleetPlan | undefined;
   readonly fleet: CheckedInventory | undefined;
+  /** The file's values, unchecked. */
+  readonly root?: unknown;
   /** In file order. */
   readonly findings: readonly Finding[];
 }
@@ -57,7 +59,7 @@ export function loadInventory(text: string, file: string, options: PlanOptions =
     ...secretRules(parsed.document.root),
   ];
   const located = reports.map((report) => toFinding(report, file, parsed));
-  return { ...checked, findings: sorted([...findings, ...located]) };
+  return { ...checked, root: parsed.document.root, findings: sorted([...findings, ...located]) };
 }
 
 function otherFormatOf(text: string, { document }: ParsedText): OtherFormat | undefined {

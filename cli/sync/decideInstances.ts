@@ -8,7 +8,7 @@ import { type HostEntry } from "../newHosts";
 import { type Instance } from "./instance";
 import { LIST_FORMATS } from "./lists";
 import { matchInstances } from "./matchInstances";
-import { isAt, movedTo, usesPublicAddress } from "./movedTo";
+import { hasOtherPublicHost, isAt, movedTo, usesPublicAddress } from "./movedTo";
 import { newEntry } from "../../components/rentals/newEntry";
 import { currencyOfList, priceValues } from "./prices";
 import { type InstanceList } from "./readList";
@@ -153,6 +153,9 @@ function remarksOn(host: Host, instance: Instance, title: string): string[] {
   const isBack = "status" in unmarkHost(host);
   return [
     ...(isPaid && !isBack ? [`${name}: is ${status.word} in the file, but still runs`] : []),
+    ...(isInUse(host) && hasOtherPublicHost(host, instance)
+      ? [`${name}: its p2p_public_host is not the address that ${title} lists`]
+      : []),
     ...(publicPort !== undefined && !endpoints.some((one) => isAt(host, one))
       ? [`${name}: its p2p_public_port may have moved, too`]
       : []),

@@ -18,6 +18,7 @@ const field = (name: string, neighbours: readonly string[]): HostField => ({
 const FIELDS: readonly HostField[] = [
   field("ssh_host", []),
   field("ssh_port", ["ssh_host"]),
+  field("p2p_public_host", SSH),
   ...INSTANCE_ID_KEYS.map((key) => field(key, SSH)),
   field(SCOPE_KEY, [...SSH, ...INSTANCE_ID_KEYS]),
   field(PRICE_KEY, [...SSH, ...INSTANCE_ID_KEYS]),

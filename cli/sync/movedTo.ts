@@ -38,6 +38,17 @@ export function movedTo(
   const isSameHost = canonical(now) === canonical(next.host);
   return {
     ...(isSameHost ? {} : { ssh_host: `${user}${next.host}` }),
+    ...(isSameHost || canonical(host.publicHost ?? next.host) !== canonical(now)
+      ? {}
+      : { p2p_public_host: next.host }),
     ...(next.port === null || next.port === port ? {} : { ssh_port: `${next.port}` }),
   };
+}
+
+/** True if SSH takes another way, and `p2p_public_host` is not the address that the provider lists. */
+export function hasOtherPublicHost(host: Host, { endpoints }: Instance): boolean {
+  const address = host.publicHost ?? "";
+  if (usesPublicAddress(host) || isIP(address) === 0 || isPrivate(address)) return false;
+  const listed = endpoints.filter((one) => isIP(one.host) === isIP(address));
+  return listed.length > 0 && listed.every((one) => canonical(one.host) !== canonical(address));
 }

@@ -15,6 +15,7 @@ import { UsageError } from "../usageError";
 import { decideInstances } from "./decideInstances";
 import { editEntries } from "./editEntries";
 import { fetchPages } from "./fetchPages";
+import { leftAtFormerAddresses } from "./formerAddresses";
 import { asJson, isConclusive, report } from "./providerReport";
 import { fromPages, type InstanceList, readInstances } from "./readList";
 
@@ -49,13 +50,18 @@ export async function runSyncProvider(
   reportFaults(planned.plan);
   const list = await readFrom(provider, from);
   const today = new Date().toISOString().slice(0, 10);
-  const decision = decideInstances(provider, planned.fleet, list, {
+  const decided = decideInstances(provider, planned.fleet, list, {
     today,
     unlisted,
     enable,
     currency,
   });
-  const { text: edited, refused } = editEntries(text, decision.changes);
+  const { text: edited, refused } = editEntries(text, decided.changes);
+  const moved = decided.changes
+    .filter(({ host, values }) => "ssh_host" in values && !refused.includes(host))
+    .map(({ host }) => [host, planned.fleet.hosts.get(host)?.ssh.host ?? ""] as const);
+  const remarks = [...decided.remarks, ...leftAtFormerAddresses(edited, moved)];
+  const decision = { ...decided, remarks };
   const extended = addHosts(edited, decision.added);
   const after = extended ?? edited;
   const isWritten = write && after !== text;

@@ -17,6 +17,7 @@ import { replaceFile } from "../trust/replaceFile";
 import { UsageError } from "../usageError";
 import { adoptDevices } from "./adopt";
 import { editAddresses } from "./edit";
+import { leftAtFormerAddresses } from "./formerAddresses";
 import { fromApi, type Matching, matchDevices, type SeenDevice } from "./match";
 import { nextStep } from "./providerReport";
 import { tailscaleAccess } from "./tailscaleAccess";
@@ -75,6 +76,11 @@ export async function runSyncTailscale(options: SyncOptions): Promise<void> {
     if (added.size > 0 && extended !== undefined)
       process.stderr.write(`fleet: ${nextStep(added, isWritten)}\n`);
   }
+  const moved = matching.changes.flatMap(({ host, before }) =>
+    before && !refused.includes(host) ? [[host, before] as const] : [],
+  );
+  for (const remark of leftAtFormerAddresses(edited.text, moved))
+    process.stderr.write(`fleet: ${remark}\n`);
   if (extended === undefined)
     process.stderr.write(
       `fleet: ${file} cannot be extended safely; add by hand:\n${renderHosts(added)}`,
