@@ -4,7 +4,7 @@ import { describeCheck } from "../checks/text";
 import { foldRecap } from "./foldRecap";
 import { hostList } from "./hostList";
 import { cell, inline } from "./markdownText";
-import { type Recap, retryCommand } from "./report";
+import { adviceOf, type Recap } from "./report";
 
 /** Hosts of one line. */
 const SHOWN_HOSTS = 12;
@@ -15,7 +15,7 @@ export function renderMarkdown(whole: Recap): string {
   const recap = foldRecap(whole, SHOWN_LINES);
   const { declared, effective, quorum, margin } = recap.voters;
   const list = (hosts: readonly string[]) => hostList(hosts, SHOWN_HOSTS);
-  const retry = retryCommand(recap);
+  const advice = adviceOf(recap);
   const lines = [
     `**Fleet: ${recap.light}**${recap.reasons.length > 0 ? ` (${recap.reasons.map((reason) => inline(reason)).join("; ")})` : ""}`,
     "",
@@ -54,7 +54,7 @@ export function renderMarkdown(whole: Recap): string {
         ...(recap.notices ?? []).map((notice) => [notice, "the fleet"]),
       ],
     ),
-    ...(retry === null ? [] : ["", "To try again:", "", "```bash", retry, "```"]),
+    ...(advice === null ? [] : ["", inline(advice.text), "", "```bash", advice.command, "```"]),
   ];
   return `${lines.join("\n")}\n`;
 }

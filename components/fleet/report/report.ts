@@ -2,7 +2,9 @@
 
 import { type VoterPlan } from "../../../hosts/plan/types";
 import { type FailedCheck } from "../checks/text";
+import { type BadCommit } from "./badCommit";
 import { groupBy } from "./groupBy";
+import { hostList } from "./hostList";
 import { type Leadership } from "../leader/leadership";
 import { type Debt, type Outcome, type OutcomeKind } from "./outcome";
 import { type Judgement } from "./policy";
@@ -50,9 +52,14 @@ export interface Recap {
   readonly paid: readonly { readonly since: string; readonly hosts: readonly string[] }[];
   /** Value for `p2p:limit` that retries the pending and failed hosts; null if there are none. */
   readonly retry: string | null;
+  /** A new commit that failed and was rolled back; left out if there is none. */
+  readonly badCommit?: BadCommit;
 }
 
-export interface RecapInput extends Pick<Recap, "version" | "leader" | "notices" | "failedChecks"> {
+export interface RecapInput extends Pick<
+  Recap,
+  "version" | "leader" | "notices" | "failedChecks" | "badCommit"
+> {
   readonly outcomes: readonly Outcome[];
   readonly debts: Readonly<Record<string, Debt>>;
   /** Pending hosts before this run. @default none */
@@ -161,6 +168,7 @@ export function makeRecap(input: RecapInput): Recap {
         hosts: names(members),
       }),
     ).sort((a, b) => compare(a.since, b.since)),
+    ...(input.badCommit ? { badCommit: input.badCommit } : {}),
     retry: limitFor(
       names(
         outcomes.filter(
@@ -183,6 +191,20 @@ export interface RetryWith {
 }
 
 const PLAIN: RetryWith = { up: "pulumi up", outputs: "npx fleet outputs" };
+
+/** The recap's last words, and a command for copying; null if nothing is left to do. */
+export function adviceOf(
+  recap: Pick<Recap, "retry" | "badCommit">,
+  commands: RetryWith = PLAIN,
+): { readonly text: string; readonly command: string } | null {
+  if (recap.badCommit) {
+    const { commit, hosts } = recap.badCommit;
+    const text = `Commit ${commit.slice(0, 7)} failed on ${hostList(hosts, 3)}. Fix or revert it, set p2p:source to that commit, and run:`;
+    return { text, command: commands.up };
+  }
+  const command = retryCommand(recap, commands);
+  return command === null ? null : { text: "To try again:", command };
+}
 
 /** A command to retry, for copying; null if there is nothing to retry. */
 export function retryCommand(

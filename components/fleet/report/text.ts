@@ -4,7 +4,7 @@ import { describeCheck } from "../checks/text";
 import { ALIKE, foldRecap } from "./foldRecap";
 import { groupBy } from "./groupBy";
 import { hostList } from "./hostList";
-import { type Recap, retryCommand, type RetryWith } from "./report";
+import { adviceOf, type Recap, type RetryWith } from "./report";
 import { shortNote } from "./shortNotes";
 
 export { type RetryWith } from "./report";
@@ -30,7 +30,7 @@ export function renderText(
   const recap = foldRecap(details ? whole : brief(whole), SHOWN_GROUPS);
   const { declared, effective, quorum, margin } = recap.voters;
   const reasons = recap.reasons.length > 0 ? ` (${recap.reasons.join("; ")})` : "";
-  const retry = retryCommand(recap, retryWith);
+  const advice = adviceOf(recap, retryWith);
   const indent = 2 + Math.max(0, ...recap.groups.map(({ kind }) => kind.length));
   const lines = [
     ...wrap(`Fleet: ${recap.light}${reasons}`, width, "", "  "),
@@ -59,7 +59,7 @@ export function renderText(
       width,
     ),
     ...notesOf(details ? whole : recap, width, details),
-    ...(retry === null ? [] : ["To try again:", `  ${retry}`]),
+    ...(advice === null ? [] : [...wrap(advice.text, width, "", ""), `  ${advice.command}`]),
   ];
   return `${lines.join("\n")}\n`;
 }

@@ -5,6 +5,8 @@ import { checkFleet } from "../checks/resources/afterRun";
 import { summarizeChecks } from "../checks/text";
 import { exposedHosts } from "./exposed";
 import { type FleetConfig } from "./config";
+import { findBadCommit, type Trial } from "../report/badCommit";
+import { commitOf } from "../../host/restart";
 import { isolatedNodes, withIsolated } from "../report/isolation";
 import { renderMarkdown } from "../report/markdown";
 import { debtsOf, type Outcome } from "../report/outcome";
@@ -100,6 +102,7 @@ export async function report(
     voters: plan.voters,
     leader,
     failedChecks,
+    badCommit: findBadCommit(trialsOf(end)),
     selfManaged: [...(end.members?.keys() ?? [])],
     notices: notices.flatMap(({ light, reason }) => (light === "green" ? [reason] : [])),
   });
@@ -114,6 +117,15 @@ export async function report(
     debt,
     recap,
     report: renderMarkdown(recap),
+  });
+}
+
+function trialsOf({ tasks, results }: RunEnd): Trial[] {
+  return [...tasks.values()].flatMap(({ name, activate: { spec }, facts }) => {
+    if (spec.state === "absent") return [];
+    const ending = results.get(name)?.activate;
+    const verdict = ending?.kind === "verdict" ? ending.verdict : undefined;
+    return [{ name, wanted: commitOf(spec.release), release: facts?.release, verdict }];
   });
 }
 
