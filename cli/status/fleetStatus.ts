@@ -5,6 +5,7 @@ import { type DeployHostPlan, type FleetPlan } from "../../hosts/plan/types";
 import { type Bound, boundOf } from "../../components/fleet/report/exposure";
 import { identityStatus, type IdentityStatus } from "../../components/identity/status";
 import { pathsOf, type PathsStatus } from "../../components/paths/health";
+import { sharedCheckouts, sharedCheckoutText } from "../../components/fleet/membership/machines";
 import { ISOLATED, isolatedNodes } from "../../components/fleet/report/isolation";
 import {
   isBroken,
@@ -158,6 +159,7 @@ export function judgeFleet(
   for (const { name, selfManaged } of deployed) if (selfManaged) found.push([name, undefined]);
   const seen = new Map(found);
   const isolated = isolatedNodes(seen);
+  const shared = sharedCheckouts(seen);
   const limits = leaderLimits(seen.values());
   const hosts = deployed.flatMap((host): HostStatus[] => {
     if (host.selfManaged) return [selfManagedStatus(host, seen)];
@@ -176,6 +178,7 @@ export function judgeFleet(
     const since = started ? new Date(started * 1000).toISOString() : null;
     const warnings = facts ? [...jobWarnings(host, facts), ...volumeWarnings(facts)] : [];
     if (facts) warnings.unshift(...startWarnings(facts), ...diskWarnings(facts));
+    warnings.unshift(...shared.filter((names) => names.includes(name)).map(sharedCheckoutText));
     const tooNew = whyTooNew("it", facts?.writtenBy);
     if (tooNew !== undefined) warnings.unshift(tooNew);
     const gpu = gpuStatus(facts?.gpu);

@@ -21,7 +21,7 @@ const schema = z.object({
 export type FleetRecord = Readonly<z.infer<typeof schema>>;
 
 /** Compressed, because the stack's outputs usually repeat them, and the engine saves the state many times in a run. */
-const LONG = ["hosts", "nodeConf", "p2pDiscovery", "recap", "report"];
+const LONG = ["hosts", "nodeConf", "p2pDiscovery", "recap", "report", "sshHosts"];
 
 /** @returns the component's outputs: the short ones as they are, and everything else in `record` */
 export function packRecord(record: FleetRecord): Outputs {

@@ -33,13 +33,17 @@ export interface DroppedNotice {
   readonly reason: string;
 }
 
-/** @param voters of the last run and of the file */
+/**
+ * @param voters of the last run and of the file
+ * @param renamed former names of machines that are still in the file
+ */
 export function droppedNotices(
   plan: FleetPlan,
   last: Readonly<Record<string, LastHost>>,
   voters: readonly string[],
+  renamed: readonly string[],
 ): DroppedNotice[] {
-  const dropped = droppedHosts(plan, last);
+  const dropped = droppedHosts(plan, last).filter((name) => !renamed.includes(name));
   if (dropped.length === 0) return [];
   const note: DroppedNotice = {
     light: "green",

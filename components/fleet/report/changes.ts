@@ -9,6 +9,8 @@ export interface HostChange {
   readonly hasSecrets: boolean;
   /** `first`: no release of ours was there; `takeover`: another manager ran the daemon; `removal`: the host leaves. */
   readonly scope: "first" | "takeover" | "removal" | "update";
+  /** The name that the machine was installed under. @default its own */
+  readonly formerName?: string | undefined;
   /** The commit, if it is a new one. */
   readonly commit: string | null;
   readonly hasPackages: boolean;
@@ -21,6 +23,7 @@ const VERBS = {
   first: ["install", "installed"],
   takeover: ["take over", "taken over"],
   removal: ["remove", "removed"],
+  rename: ["rename", "renamed"],
   update: ["update", "updated"],
   repair: ["repair", "repaired"],
   start: ["start", "started"],
@@ -73,6 +76,7 @@ export function summarizeChange(change: HostChange, tense: "planned" | "done"): 
     return [tense === "planned" ? `${verb(name)} ${and(parts)}` : `${and(parts)} ${verb(name)}`];
   };
   const clauses = [
+    ...(change.formerName === undefined ? [] : [`${verb("rename")} from ${change.formerName}`]),
     ...(change.commit === null ? [] : [`new commit ${change.commit.slice(0, 7)}`]),
     ...clause("update", updated),
     ...clause("repair", repaired),

@@ -31,6 +31,7 @@ import { endOfRun, report } from "./runReport";
 import { makeGoals, type HostGoal, type GoalOptions, withTokens } from "./goals";
 import { InventoryRunError, planInventory, type Planned } from "./inventory";
 import { keepHeapSmaller } from "./smallerHeap";
+import { onOwnMachines } from "../membership/resources/tasks";
 import { makeTask } from "./tasks";
 import { selfManagedVoters } from "../../../hosts/plan/selfManaged";
 
@@ -136,14 +137,15 @@ async function probeFleetForGoals(start: Start, features: Features): Promise<Fou
 
 /** The tasks of all hosts, with the agent staged where there is work. */
 async function makeTasks(
-  { config, now }: RunStart,
+  { config, plan, now }: RunStart,
   features: Features,
   { goals, probes, atOnce }: Found,
 ): Promise<readonly Task[]> {
   const decided = goals.map((goal) =>
     makeTask(goal, probes.get(goal.name) ?? NOT_PROBED, config, now, atOnce),
   );
-  const registered = keepRunningWork(await features.register(decided), config.rollout);
+  const own = onOwnMachines(decided, plan);
+  const registered = keepRunningWork(await features.register(own), config.rollout);
   return pulumi.runtime.isDryRun() ? registered : stageAll(registered);
 }
 

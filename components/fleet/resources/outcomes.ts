@@ -24,7 +24,7 @@ export function outcomesOf(
     const task = tasks.get(host.name);
     const result = results.get(host.name);
     const isVoter = host.action === "deploy" && host.voter;
-    const role = !task ? "none" : isVoter ? "voter" : "worker";
+    const role = !task || task.skipped !== undefined ? "none" : isVoter ? "voter" : "worker";
     return {
       host: host.name,
       provider: host.provider,
@@ -59,6 +59,7 @@ function endOf(
   result: TaskResult,
   more: readonly string[],
 ): Pick<Outcome, "kind" | "detail" | "summary" | "notes"> {
+  if (task.skipped !== undefined) return { kind: "skipped", detail: task.skipped, notes: [] };
   const endings = [result.prepare, result.secrets, result.join, result.activate];
   const all = endings.flatMap((ending) => (ending.kind === "verdict" ? [ending.verdict] : []));
   const verdicts = all.filter(({ outcome }) => outcome !== "deferred");
@@ -119,6 +120,7 @@ function changeOf(task: Task, restarts: boolean): HostChange {
     drift: drift.filter(({ what }) => !packages.has(what)),
     hasSecrets: secrets?.work.kind === "needed",
     scope: scopeOf(task),
+    formerName: task.formerName,
     commit: wanted === running ? null : wanted,
     hasPackages: packages.size > 0,
     daemon: restarts ? daemon : null,

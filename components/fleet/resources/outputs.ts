@@ -100,6 +100,8 @@ export interface FleetOutputs {
   readonly exposed?: Readonly<Record<string, string>>;
   /** The inventory's voters, also while a change of them waits. The policy pack reads it. */
   readonly plannedVoters?: Pick<FleetPlan["voters"], "declared" | "effective">;
+  /** `ssh_host` by host, so that the next run notices a move. */
+  readonly sshHosts?: Readonly<Record<string, string>>;
   /** Settings with a login in an address; left out where there are none. */
   readonly privateAddresses?: readonly string[];
   /** Names of the rules of `p2p:copies`; left out without transfers. */

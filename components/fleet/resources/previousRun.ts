@@ -44,6 +44,8 @@ export interface PreviousRun extends FleetState {
   readonly stateFormat: StateFormat;
   /** undefined if the stack has never admitted guests. */
   readonly guests?: GuestsOutput;
+  /** `ssh_host` by host; undefined in the outputs of an older version. */
+  readonly sshHosts?: Readonly<Record<string, string>>;
   /** The logins in addresses are out of the state, or it has no hosts yet. */
   readonly hidesLogins?: boolean;
   /** It had rules for copies, or has said what is missing without them. */
@@ -73,6 +75,7 @@ export function previousRun(outputs: Outputs): PreviousRun {
       Object.entries(states).flatMap(([host, { machine }]) => (machine ? [[host, machine]] : [])),
     ),
     tunnels: (tunnels ?? null) as TunnelState | null,
+    sshHosts: (outputs["sshHosts"] ?? undefined) as PreviousRun["sshHosts"],
     hidesLogins: privateAddresses !== undefined || Object.keys(states).length === 0,
     knowsCopies: outputs["copies"] !== undefined,
     // Format 1 has no such output.

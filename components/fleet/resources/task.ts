@@ -35,6 +35,10 @@ export interface Task {
   readonly target?: ProbeTarget;
   /** The probe's facts; undefined if the host could not be probed. */
   readonly facts: Facts | undefined;
+  /** The name that its machine was installed under. @default its own */
+  readonly formerName?: string;
+  /** Why nothing is done for this entry, whose machine is another one's. @default it is its own */
+  readonly skipped?: string;
   /** Its daemon runs, and `activate` only changes files beside it. @default false */
   readonly keepsRunning?: boolean;
   /** Texts by digest that `prepare` needs, staged with the agent, because its input only has their digests. */

@@ -1,6 +1,7 @@
-/** Dangerous edits of the inventory: hosts that are dropped, and changes of the voters. */
+/** Dangerous edits of the inventory: hosts that are dropped, renamed or moved, and changes of the voters. */
 
 import * as pulumi from "@pulumi/pulumi";
+import { formerAddressRemarks } from "../../../../hosts/addressKeys";
 import { matchesLimit } from "../../limit";
 import {
   type CommonOutputs,
@@ -15,10 +16,11 @@ import { type Task } from "../../resources/task";
 import { type Decision, decideVoters } from "../decision";
 import { droppedHosts, droppedNotices } from "../dropped";
 import { isSameList, leaderList } from "../lease";
+import { formerName, sharedCheckouts, sharedCheckoutText } from "../machines";
 import { HELD, votersLine } from "../messages";
 import { runningOf, type Seen } from "../running";
 import { type Running } from "../voterChange";
-import { hasSwitched, outputsWith, withDeployed } from "./outputs";
+import { hasSwitched, outputsWith, sshHostsOf, withDeployed } from "./outputs";
 import { holdTask, inSafeOrder } from "./tasks";
 
 /**
@@ -30,6 +32,9 @@ export function isChangeHeld(runs: readonly FeatureRun[]): boolean {
 }
 
 export const membershipFeature: Feature = (start) => Promise.resolve(new Membership(start));
+
+const note = (reason: string): Notice => ({ light: "green", reason });
+const yellow = (reason: string): Notice => ({ light: "yellow", reason });
 
 class Membership implements FeatureRun {
   private seen: Seen = new Map();
@@ -79,7 +84,22 @@ class Membership implements FeatureRun {
   notices(): Notice[] {
     const { plan, previous } = this.start;
     const voters = [...(previous.voters ?? []), ...plan.voters.declared];
-    return [...droppedNotices(plan, previous.hosts, voters), ...this.voterNotices()];
+    const renames = [...this.seen].flatMap(([name, facts]) => {
+      const former = formerName(name, facts, plan);
+      return former === undefined ? [] : [{ former, name }];
+    });
+    const renamed = renames.map(({ former }) => former);
+    return [
+      ...droppedNotices(plan, previous.hosts, voters, renamed),
+      ...renames.map(({ former, name }) =>
+        note(
+          `${former} is renamed to ${name}: the machine keeps its data, and needs no other entry`,
+        ),
+      ),
+      ...sharedCheckouts(this.seen).map((hosts) => yellow(sharedCheckoutText(hosts))),
+      ...this.addressNotices(),
+      ...this.voterNotices(),
+    ];
   }
 
   outputs(end: RunEnd, common: CommonOutputs): Promise<Partial<CommonOutputs>> {
@@ -91,6 +111,7 @@ class Membership implements FeatureRun {
     const voters = this.remaining ?? this.votersElsewhere();
     return Promise.resolve({
       hosts: { ...withDeployed(common.hosts, start, end), ...Object.fromEntries(kept) },
+      sshHosts: sshHostsOf(start, Object.keys(common.hosts)),
       ...(voters ? outputsWith(voters, start, common) : {}),
     });
   }
@@ -118,10 +139,17 @@ class Membership implements FeatureRun {
     return voters && !isSameList(voters, plan.voters.declared) ? voters : undefined;
   }
 
+  private addressNotices(): Notice[] {
+    const { inventory, previous } = this.start;
+    const before = previous.sshHosts ?? {};
+    return Object.entries(sshHostsOf(this.start, Object.keys(before))).flatMap(([name, now]) => {
+      const former = before[name] ?? now;
+      return former === now ? [] : formerAddressRemarks(inventory.root, name, former).map(note);
+    });
+  }
+
   private voterNotices(): Notice[] {
     const { decision, remaining } = this;
-    const note = (reason: string): Notice => ({ light: "green", reason });
-    const yellow = (reason: string): Notice => ({ light: "yellow", reason });
     const elsewhere = this.votersElsewhere();
     if (elsewhere) {
       const stack = this.start.config.fromVoters?.stack ?? "";

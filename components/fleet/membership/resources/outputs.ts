@@ -33,6 +33,19 @@ export function withDeployed(
   );
 }
 
+/** `ssh_host` of those of the hosts that have one. */
+export function sshHostsOf(
+  { inventory }: RunStart,
+  names: readonly string[],
+): Record<string, string> {
+  return Object.fromEntries(
+    names.flatMap((name) => {
+      const address = inventory.fleet?.hosts.get(name)?.ssh.host.toLowerCase();
+      return address ? [[name, address]] : [];
+    }),
+  );
+}
+
 /** The outputs that name voters, for the list that the leader still has. */
 export function outputsWith(
   voters: readonly string[],

@@ -1,4 +1,4 @@
-/** Applies a decision about the voters to the hosts' tasks. */
+/** Applies the decisions about machines and voters to the hosts' tasks. */
 
 import { planFleet } from "../../../../hosts/plan/planFleet";
 import { type FleetPlan } from "../../../../hosts/plan/types";
@@ -9,6 +9,7 @@ import { hold, type CommandDecision } from "../../commandDecision";
 import { sha256 } from "../../../host/digest";
 import { renderVoterFile, voterFilePath } from "../../../host/voterFile";
 import { isSameList, leaderList } from "../lease";
+import { formerName, machineConflicts } from "../machines";
 import { OVERRIDE } from "../messages";
 import { type SafeChange } from "../voterChange";
 
@@ -23,6 +24,38 @@ export function holdTask(task: Task, why: string): Task {
     ...(task.join ? { join: held(task.join) } : {}),
     activate: held(task.activate),
   };
+}
+
+/** An entry whose machine is another node's changes nothing there, and does not take that node's facts for its own. */
+export function onOwnMachines(tasks: readonly Task[], plan: FleetPlan): Task[] {
+  const conflicts = machineConflicts(
+    tasks.map(({ name, activate, facts }) => ({
+      name,
+      isLeaving: activate.spec.state === "absent",
+      installation: facts?.installation,
+    })),
+  );
+  return tasks.map((task): Task => {
+    const conflict = conflicts.get(task.name);
+    if (!conflict) {
+      const former = formerName(task.name, task.facts, plan);
+      return former === undefined ? task : { ...task, formerName: former };
+    }
+    const isHeld = conflict.kind === "held";
+    const work: CommandDecision = isHeld ? hold(conflict.why) : { kind: "in-order" };
+    return {
+      ...task,
+      prepare: { ...task.prepare, work },
+      secrets: task.secrets && { ...task.secrets, work },
+      ...(task.join ? { join: { ...task.join, work } } : {}),
+      activate: { ...task.activate, work },
+      facts: undefined,
+      target: undefined,
+      together: undefined,
+      warnings: [conflict.why],
+      ...(isHeld ? {} : { skipped: conflict.why }),
+    };
+  });
 }
 
 export function inSafeOrder(tasks: readonly Task[], change: SafeChange, start: RunStart): Task[] {

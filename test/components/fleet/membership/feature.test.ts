@@ -27,17 +27,22 @@ interface Edit {
   readonly dropped?: readonly string[];
   readonly statuses?: Record<string, string>;
   readonly dead?: readonly string[];
+  /** Names under which hosts are installed. */
+  readonly installed?: Record<string, string>;
   readonly config?: object;
   readonly previous?: object;
+  /** Of h5. */
+  readonly sshHost?: string;
 }
 
 /** A preview of an edit, on six hosts that run with three voters. */
 async function preview(edit: Edit) {
-  const { voters = OLD, dropped = [], statuses = {}, dead = [] } = edit;
+  const { voters = OLD, dropped = [], statuses = {}, dead = [], installed = {} } = edit;
   const entries = HOSTS.filter((name) => !dropped.includes(name)).map((name) => {
     const address = `192.0.2.${name.slice(1)}`;
     const role = name === "h1" ? ", role: coordinator" : "";
-    return `  ${name}: {ssh_host: ${address}, p2p_public_host: ${address}, p2p_enabled: true, ringrift_path: /srv/r, status: ${statuses[name] ?? "ready"}${role}}\n`;
+    const ssh = (name === "h5" ? edit.sshHost : undefined) ?? address;
+    return `  ${name}: {ssh_host: ${ssh}, p2p_public_host: ${address}, p2p_enabled: true, ringrift_path: /srv/r, status: ${statuses[name] ?? "ready"}${role}}\n`;
   });
   const inventory = loadInventory(
     `p2p_voters: [${voters.join()}]\nhosts:\n${entries.join("")}`,
@@ -55,7 +60,9 @@ async function preview(edit: Edit) {
     .filter(({ action }) => action === "deploy")
     .map(({ name }) => ({
       name,
-      facts: dead.includes(name) ? undefined : running(name, OLD, dead),
+      facts: dead.includes(name)
+        ? undefined
+        : { ...running(name, OLD, dead), installation: { nodes: [installed[name] ?? name] } },
       prepare: { spec: { state: "present", files: [] }, work },
       activate: { work },
       contents: new Map(),
@@ -80,6 +87,23 @@ async function preview(edit: Edit) {
 
 beforeEach(() => jest.spyOn(pulumi.runtime, "isDryRun").mockReturnValue(true));
 afterEach(() => jest.restoreAllMocks());
+
+it("describes a rename, and does not advise to retire the old name", async () => {
+  const { notes } = await preview({ dropped: ["h6"], installed: { h5: "h6" } });
+  expect(notes).toEqual([expect.stringMatching(/^h6 is renamed to h5: /)]);
+});
+
+it("names the keys that an edit of ssh_host has left behind", async () => {
+  const { notes } = await preview({ previous: { sshHosts: { h5: "192.0.2.5" } } });
+  expect(notes).toEqual([]);
+  const moved = await preview({
+    sshHost: "192.0.2.99",
+    previous: { sshHosts: { h5: "192.0.2.5" } },
+  });
+  expect(moved.notes).toEqual([
+    "h5: its former address 192.0.2.5 is still in hosts.h5.p2p_public_host",
+  ]);
+});
 
 describe("hosts that are dropped from the file", () => {
   it("are named, and up to a third of them leave the light green", async () => {
