@@ -13,6 +13,7 @@ TYPE_CHECKING = False
 if TYPE_CHECKING:
     from typing import Any
 
+BOOT_ID = "/proc/sys/kernel/random/boot_id"
 NETWORK = ("nfs", "cifs", "smb", "ceph", "lustre", "gpfs", "beegfs", "wekafs", "virtiofs", "9p")
 
 
@@ -38,7 +39,14 @@ def digest(*parts: object) -> str:
 
 
 def boot() -> str:
-    return str(files.text_of("/proc/sys/kernel/random/boot_id").strip())
+    return str(files.text_of(BOOT_ID).strip())
+
+
+def kernel(mounts: str) -> object:
+    """Equal for containers on one host. LXC and systemd-nspawn give each a boot ID of its own."""
+    if f" {BOOT_ID} " not in mounts:
+        return boot() or os.urandom(8)
+    return re.findall(r"btime \d+", files.text_of("/proc/stat")), os.uname().version
 
 
 def running_machine() -> str | None:
@@ -70,10 +78,11 @@ def checkout(path: str) -> dict[str, Any]:
     while not os.path.exists(there):
         there = os.path.dirname(there)
     info = os.stat(there)
-    exported = exported_path(there, files.text_of("/proc/self/mountinfo"))
+    mounts = files.text_of("/proc/self/mountinfo")
+    exported = exported_path(there, mounts)
     return {
         "folder": digest(info.st_ino, info.st_ctime_ns, os.path.relpath(wanted, there)),
-        "disk": digest(exported) if exported else digest(boot() or os.urandom(8), info.st_dev),
+        "disk": digest(exported) if exported else digest(kernel(mounts), info.st_dev),
         "isRemote": exported is not None,
     }
 
