@@ -83,6 +83,8 @@ function sameMachines(hosts: readonly ReadHost[]): Report[] {
   const reports = new Map<string, Report>();
   for (const group of groups(hosts.flatMap(machineClaims)).flatMap(byHostKey)) {
     const idle = group.filter(({ host }) => !isActive(host));
+    // A key that several active hosts have is that of their image.
+    if (group[0]?.key === "ssh_host_key" && group.length - idle.length > 1) continue;
     const isBehindJump = group.every(({ host, key }) => key === "ssh_host" && host.ssh.jump);
     for (const { host, key = "" } of idle.length === 0 && isBehindJump ? group : idle) {
       if (reports.has(host.name)) continue;

@@ -48,11 +48,10 @@ describe("fleet check", () => {
   });
 
   it("prints a finding that many hosts share once, with the hosts' names", () => {
-    const body = "{ssh_host: x.example, p2p_enabled: false, ssh_prot: 22}";
-    const { stdout } = fleet(
-      ["check", "-"],
-      `${CLEAN}  m-1: ${body}\n  m-2: ${body}\n  m-3: ${body}\n`,
+    const entries = [1, 2, 3].map(
+      (n) => `  m-${n}: {ssh_host: ${n}.example, p2p_enabled: false, ssh_prot: 22}\n`,
     );
+    const { stdout } = fleet(["check", "-"], `${CLEAN}${entries.join("")}`);
     expect(stdout.split("\n").slice(0, 3)).toEqual([
       "  warning -:24:50 hosts.m-1.ssh_prot: unknown key; it is kept and not used [misspelt-key]",
       "          also m-2 m-3",
