@@ -27,6 +27,12 @@ def refusal(code: int, output: str) -> "str | None":
     return re.sub(r"error: <class [^>]*>, |: file: \S+ line: \d+", "", said)[:600]
 
 
+def exits(name: str, log: str) -> list:
+    """What supervisord's log says of each exit of a program since it was last stopped on purpose."""
+    since_stop = re.split(r"stopped: %s |supervisord started with pid" % re.escape(name), log)[-1]
+    return re.findall(r"exited: %s (.*)" % re.escape(name), since_stop)
+
+
 class Supervisord:
     manager, pid = "supervisord", None
 
@@ -116,17 +122,11 @@ class Supervisord:
     def restarts(self, error: str) -> int:
         """Exits since the program was last stopped on purpose. Where supervisord keeps no log, how often the program's own has `error`."""
         log = self.main_log()
-        return len(self.exits(log)) if "spawned: " in log else self.tail().count(error)
-
-    def exits(self, log: str) -> list:
-        """What supervisord says of each exit since the program was last stopped on purpose."""
-        name = re.escape(self.name)
-        since_stop = re.split(r"stopped: %s |supervisord started with pid" % name, log)[-1]
-        return re.findall(r"exited: %s (.*)" % name, since_stop)
+        return len(exits(self.name, log)) if "spawned: " in log else self.tail(200).count(error)
 
     def ending(self) -> "str | None":
-        """How the last of these exits came about."""
-        found = re.search(r"terminated by (\w+)|exit status (\d+)", "".join(self.exits(self.main_log())[-1:]))
+        """How the program last ended, unless it was stopped on purpose since."""
+        found = re.search(r"terminated by (\w+)|exit status (\d+)", "".join(exits(self.name, self.main_log())[-1:]))
         return found and ("killed by " + found[1] if found[1] else "exited with status " + found[2])
 
     def main_log(self):

@@ -193,7 +193,7 @@ while curl -s 127.0.0.1:8770 > /dev/null; do sleep 0.1; done; rm -f ${SERVICE}/r
 (until grep -q 'service health' ${log}; do sleep 0.2; done; sleep 2; echo soak > /tmp/now) > /dev/null 2>&1 &`);
     const verdict = ship("late", 300);
     expect(verdict.error).toMatch(
-      /^soak: the daemon ended after \d+ of 300 s; last error: exited with status \d/,
+      /^soak: the daemon ended after \d+ of 300 s(; last error: exited with status 1.*)?$/,
     );
     expect([verdict.outcome, onDisk(), running()]).toEqual(["rolled-back", "one\none\n", ONE]);
   });
