@@ -90,7 +90,7 @@ onLab(`${title}, seed ${seed}`, () => {
     // A bad commit reaches only the canary, so the limit makes this worker the canary.
     fleet.configure("p2p:limit", release === "good" ? undefined : [host, ...VOTERS].join());
     const trial = async (): Promise<void> => {
-      await shipAndKill(lab, kill, good, next);
+      await shipAndKill(lab, kill, next);
       if (victim === "run") await fleet.lab.restart(host);
       const found = await lab.inspectAll();
       if (release !== "good") return expect(found).toEqual(former);

@@ -15,7 +15,7 @@ const MOMENTS = {
   checkout: 1200,
   "new link": 1000,
   "new start": 1000,
-  "checkout back": 1200,
+  "checkout back": 300,
 };
 type Moment = keyof typeof MOMENTS;
 
@@ -51,7 +51,7 @@ export function planKills(seed: number, count: number): Kill[] {
 }
 
 /** @returns a function that tells whether the moment has come since this call */
-function watchFor(lab: ReleasesLab, { host, moment }: Kill, from: Commit, to: Commit) {
+function watchFor(lab: ReleasesLab, { host, moment }: Kill, to: Commit) {
   const gains = (file: string, text: string) => {
     const { length } = lab.read(host, file);
     return () => lab.read(host, file).includes(text, length);
@@ -63,7 +63,8 @@ function watchFor(lab: ReleasesLab, { host, moment }: Kill, from: Commit, to: Co
     checkout: gains("/srv/checkouts", to),
     "new link": () => lab.currentLink(host) !== link,
     "new start": gains("/srv/starts", to),
-    "checkout back": gains("/srv/checkouts", from),
+    // The way back renames files, so no filter runs.
+    "checkout back": gains(AGENT_LOG, '"rollback stop"'),
   };
   return signs[moment];
 }
@@ -72,18 +73,13 @@ function watchFor(lab: ReleasesLab, { host, moment }: Kill, from: Commit, to: Co
  * Ships a commit and kills. Returns when the host is on again, and neither the run nor its agent is at work.
  * @throws when the run ends before the moment has come
  */
-export async function shipAndKill(
-  lab: ReleasesLab,
-  kill: Kill,
-  from: Commit,
-  to: Commit,
-): Promise<void> {
+export async function shipAndKill(lab: ReleasesLab, kill: Kill, to: Commit): Promise<void> {
   const { fleet } = lab;
   const { host } = kill;
   const slow = lab.path(host, "/srv/slow");
   lab.select(to);
   writeFileSync(slow, "");
-  const hasCome = watchFor(lab, kill, from, to);
+  const hasCome = watchFor(lab, kill, to);
   let hasEnded = false;
   const running = fleet.nextUp().finally(() => (hasEnded = true));
   const first = await until(() => (hasCome() ? "moment" : hasEnded && "end"), Infinity, 10);

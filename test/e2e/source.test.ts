@@ -1,5 +1,5 @@
 import { type ChildProcess, execFileSync, spawn } from "node:child_process";
-import { cpSync, mkdirSync, mkdtempSync, rmSync, writeFileSync } from "node:fs";
+import { appendFileSync, cpSync, mkdirSync, mkdtempSync, rmSync, writeFileSync } from "node:fs";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { stringify } from "yaml";
@@ -138,6 +138,7 @@ ls /usr/lib/python3.11/EXTERNALLY-MANAGED; python3 -m pip --version`,
 
   it("switches to another commit, but never overwrites local changes", async () => {
     writeFileSync(join(work, "ai-service", "NEWS"), "second\n");
+    appendFileSync(join(work, "ai-service", "README.md"), "second\n");
     const [first] = Object.values(await heads());
     const commit = publish("second");
     await fleet.on("h1", "echo by hand >> ~/ringrift/ai-service/README.md");
@@ -149,7 +150,7 @@ ls /usr/lib/python3.11/EXTERNALLY-MANAGED; python3 -m pip --version`,
     expect(preview.stdout).toContain("has local changes, which are kept");
     const { code, stdout } = await fleet.up();
     expect(code).not.toBe(0);
-    expect(stdout).toMatch(/has local changes at [0-9a-f]{12}; commit or discard them first/);
+    expect(stdout).toMatch(/has local changes that [0-9a-f]{12} would replace: ai-service\/README/);
     expect(await heads()).toEqual({ h1: first, c2: commit });
     expect(await fleet.on("h1", "tail -n 1 ~/ringrift/ai-service/README.md")).toBe("by hand");
     await fleet.on("h1", "git -C ~/ringrift checkout -q ai-service/README.md");

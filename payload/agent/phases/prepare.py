@@ -56,7 +56,7 @@ def converge(run: Run, spec: dict) -> None:
     host_keys.warn(run)
     python, mirror = spec["python"], spec["aptMirror"]
     next_source.discard()
-    if spec["source"] and not run.step("source", source.converge, spec["source"], mirror, "file" in python.get("requirements", {})):
+    if spec["source"] and not run.step("source", source.converge, spec["source"], mirror, "file" in python.get("requirements", {}), run.note):
         next_source.discard()
     run.step("lingering", linger.converge, python["user"])
     if not runtime_build.converge(run, python, spec["aiServicePath"], mirror, venv_works):

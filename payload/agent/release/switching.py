@@ -10,11 +10,11 @@ from __future__ import annotations
 import time
 
 from agent import state
-from agent.journal import Failed, Run
+from agent.journal import Failed, Held, Run
 from agent.python import runtime_switch
 from agent.release import health, history, release, running_jobs, soak, switch_journal, versions
 from agent.services import handover, services, team_control, team_services
-from agent.source import checkout, git, next_source
+from agent.source import checkout, git, next_source, obstacles
 
 TYPE_CHECKING = False
 if TYPE_CHECKING:
@@ -34,32 +34,56 @@ def is_code_new(switch: dict[str, Any]) -> bool:
 
 
 def check_checkout(switch: dict[str, Any]) -> None:
-    target = switch["target"]
-    if switch["head"]:
-        repository = repository_of(release.load(target["digest"]))
-        if switch["action"] == "up" and not next_source.is_ready(target["commit"]):
-            raise Failed(f"{target['commit'][:12]} is not prepared here; run `up` again")
-        checkout.check(repository, switch["head"], target["commit"])
+    """As `prepare` did, but hours of training may have passed since."""
+    head, commit = switch["head"], switch["target"]["commit"]
+    if not head:
+        return
+    repository = repository_of(release.load(switch["target"]["digest"]))
+    if switch["action"] == "up" and not next_source.is_ready(commit):
+        raise Failed(f"{commit[:12]} is not prepared here; run `up` again")
+    if repository.head() != head:
+        raise Held(f"{repository.path} has left {head[:12]} meanwhile; run the command again")
+    if not next_source.may_leave(head):
+        obstacles.hold_for(obstacles.of_commits(repository, head, commit))
+    obstacles.check(repository, head, commit, switch["fallback"]["commit"])
+    obstacles.hold_for(obstacles.of_room(repository, head, commit))
 
 
-def move(run: Run, repository: git.Repository, old: str, new: str) -> tuple[str, str]:
-    for path in checkout.move(repository, old, new):
+def move(
+    run: Run, repository: git.Repository, old: str, new: str, is_back: bool = False
+) -> tuple[str, str]:
+    for path in (checkout.move_back if is_back else checkout.move)(repository, old, new):
         run.note(f"a file that was in the way of {new[:12]} is now {path}")
     return old[:12], new[:12]
+
+
+def save_commit(run: Run, switch: dict[str, Any]) -> None:
+    """One that somebody has made during the switch gets a branch, before HEAD leaves it."""
+    version = switch["target" if switch["head"] else "fallback"]
+    if not version["commit"]:
+        return
+    repository = repository_of(release.load(version["digest"]))
+    head, name = repository.head(), git.saved_name()
+    ours = (switch["head"], switch["target"]["commit"], switch["fallback"]["commit"])
+    if head and head not in ours:
+        is_saved = repository.run("update-ref", "refs/heads/" + name, head)[0] == 0
+        place = f"on the branch {name}" if is_saved else "only in git's reflog"
+        run.note(f"the commit {head[:12]}, which was made during the switch, is now {place}")
 
 
 def move_back(run: Run, switch: dict[str, Any]) -> tuple[str, str] | None:
     """A checkout that was deleted meanwhile is left to the next `prepare`."""
     target, fallback, result = switch["target"], switch["fallback"], None
+    save_commit(run, switch)
     if switch["head"]:
         repository = repository_of(release.load(target["digest"]))
         if repository.has(switch["head"]):
-            result = move(run, repository, target["commit"], switch["head"])
+            result = move(run, repository, target["commit"], switch["head"], True)
     if fallback["commit"]:
         repository = repository_of(release.load(fallback["digest"]))
         head = repository.head()
         if head and head != fallback["commit"] and repository.has(fallback["commit"]):
-            result = move(run, repository, head, fallback["commit"])
+            result = move(run, repository, head, fallback["commit"], True)
     return result
 
 
@@ -162,7 +186,7 @@ def undo(run: Run, switch: dict[str, Any], service: Any, restarts: bool) -> bool
     is_started = not restarts or run.step("rollback restart", restart, service)
     switch_journal.close()
     team_control.bring_back(run, switch["fallback"]["digest"], service)
-    run.step("old versions", prune)
+    run.step("old versions", prune, switch)
     return bool(is_started)
 
 
@@ -182,7 +206,9 @@ def roll_back(run: Run, switch: dict[str, Any], spec: dict[str, Any], service: A
     run.error, run.outcome = first, "rolled-back" if is_done else "failed"
 
 
-def prune() -> None:
+def prune(switch: dict[str, Any]) -> None:
+    if switch["head"]:
+        checkout.forget(repository_of(release.load(switch["target"]["digest"])))
     previous = versions.previous() or {}
     runtime_switch.prune(previous.get("venv"))
     versions.prune_secrets()
@@ -200,7 +226,7 @@ def begin(switch: dict[str, Any], service: Any) -> None:
         # An earlier agent has checked the commit out already, and kept no ref to the former one.
         repository = repository_of(release.load(switch["target"]["digest"]))
         repository.remember()
-        repository.keep({commit, former, *versions.commits()})
+        repository.keep(set(), {commit, former, *versions.commits()})
     # Its room on the disk is what the checkout needs.
     next_source.discard()
     switch_journal.begin(switch)
@@ -221,7 +247,7 @@ def perform(run: Run, switch: dict[str, Any], spec: dict[str, Any], service: Any
             run.more["switched"] = True
         if is_new:
             history.add(switch, "ok")
-        run.step("old versions", prune)
+        run.step("old versions", prune, switch)
         run.step("old tokens", release.forget_tokens, release.load(target["digest"]))
         return
     if has_way_back:

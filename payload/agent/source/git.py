@@ -2,6 +2,7 @@
 
 from __future__ import annotations
 
+import contextlib
 import glob
 import os
 import subprocess
@@ -12,7 +13,13 @@ from agent.journal import Failed, say
 from agent.source import git_command
 from agent.system import files, inspection, logins, shell
 
+TYPE_CHECKING = False
+if TYPE_CHECKING:
+    from typing import Iterator
+
 REFS = "refs/p2p-fleet/"
+# In the names of files and branches that keep the team's work.
+SAVED = "p2p-saved-"
 SECONDS = 300
 REF_LOCKS = ("packed-refs.lock", REFS + "*.lock", "refs/remotes/p2p-fleet/**/*.lock")
 
@@ -20,6 +27,7 @@ REF_LOCKS = ("packed-refs.lock", REFS + "*.lock", "refs/remotes/p2p-fleet/**/*.l
 class Repository:
     def __init__(self, path: str, owner: str, settings: list[str] | None = None) -> None:
         self.path, self.owner, self.settings = path, owner, settings or []
+        self.folders: list[str] = []
 
     def run(self, *words: str, stdin: bytes = b"", index: str | None = None) -> tuple[int, str]:
         """(exit code, stdout); stderr in place of stdout if it failed."""
@@ -64,6 +72,24 @@ class Repository:
             state.update(runningGit=None)
         return code, output
 
+    @contextlib.contextmanager
+    def as_owner(self) -> Iterator[None]:
+        """Meanwhile this process has the rights that git has."""
+        entry = git_command.account(self.owner)
+        if not entry:
+            yield
+            return
+        users, group, groups = os.getresuid(), os.getresgid(), os.getgroups()
+        try:
+            os.initgroups(entry.pw_name, entry.pw_gid)
+            os.setresgid(entry.pw_gid, entry.pw_gid, -1)
+            os.setresuid(entry.pw_uid, entry.pw_uid, 0)
+            yield
+        finally:
+            os.setresuid(*users)
+            os.setresgid(*group)
+            os.setgroups(groups)
+
     def init(self) -> None:
         """Without the host's template, which may bring hooks and settings."""
         code, output = self.run("init", "-q", "--template=")
@@ -79,28 +105,48 @@ class Repository:
 
     def git_folders(self) -> list[str]:
         """Its own first; a linked work tree shares a second one."""
-        names = self.must("rev-parse", "--git-dir", "--git-common-dir").splitlines()
-        return list(dict.fromkeys(os.path.join(self.path, name) for name in names))
+        own = self.path + "/.git"
+        if os.path.isdir(own) and not os.path.exists(own + "/commondir"):
+            return [own]
+        if not self.folders:
+            names = self.must("rev-parse", "--git-dir", "--git-common-dir").splitlines()
+            self.folders = list(dict.fromkeys(os.path.join(self.path, name) for name in names))
+        return self.folders
 
     def head(self) -> str | None:
+        # After a move it is detached, and needs no process.
+        with contextlib.suppress(OSError):
+            text: str = files.text_of(self.path + "/.git/HEAD").strip()
+            if is_id(text):
+                return text
         code, output = self.run("rev-parse", "-q", "--verify", "HEAD")
         return None if code else output.strip()
 
     def has(self, commit: str) -> bool:
         return self.run("cat-file", "-e", commit + "^{commit}")[0] == 0
 
+    def is_shallow(self) -> bool:
+        return os.path.exists(self.git_folders()[-1] + "/shallow")
+
+    def keeps(self, commit: str) -> bool:
+        """Without a process, so it misses a ref that git has packed."""
+        return os.path.exists(f"{self.git_folders()[-1]}/{REFS}{commit}")
+
     def refs(self, *prefixes: str) -> list[str]:
         return self.must("for-each-ref", "--format=%(refname)", *prefixes).split()
 
     def remember(self) -> None:
         """Before it gets refs of ours, so that they are removed when the host leaves."""
-        state.update(checkouts={**state.load().get("checkouts", {}), self.path: self.owner})
+        known = state.load().get("checkouts", {})
+        if known.get(self.path) != self.owner:
+            state.update(checkouts={**known, self.path: self.owner})
 
-    def keep(self, commits: set[str]) -> None:
+    def keep(self, commits: set[str], if_there: set[str]) -> None:
         """Makes these commits, and no others, reachable by refs of ours."""
         have = {ref[len(REFS) :] for ref in self.refs(REFS)}
-        lines = [f"update {REFS}{one} {one}" for one in commits - have if self.has(one)]
-        self.update_refs(lines + [f"delete {REFS}{one}" for one in have - commits])
+        wanted = commits | {one for one in if_there - commits if one in have or self.has(one)}
+        lines = [f"update {REFS}{one} {one}" for one in wanted - have]
+        self.update_refs(lines + [f"delete {REFS}{one}" for one in have - wanted])
 
     def update_refs(self, lines: list[str]) -> None:
         if lines:
@@ -108,9 +154,31 @@ class Repository:
             checked(*self.write(REF_LOCKS, "update-ref", "--stdin", stdin=text))
 
 
+def is_id(text: str) -> bool:
+    return len(text) in (40, 64) and not text.strip("0123456789abcdef")
+
+
+def saved_name() -> str:
+    return f"{SAVED}{time.time_ns()}"
+
+
+def reason(output: str) -> str:
+    """
+    git's first error has the cause, or the lines before it, which are from ssh, a filter or the
+    server. Its last error says what failed, and the rest is advice.
+    """
+    lines = [line.strip() for line in output.splitlines()]
+    lines = [one for one in lines if one and not one.lower().startswith(("warning:", "hint:"))]
+    errors = [index for index, line in enumerate(lines) if line.startswith(("fatal:", "error:"))]
+    if not errors:
+        return str(shell.last_words(output))
+    told = [*lines[max(0, errors[0] - 2) : errors[0] + 1], lines[errors[-1]]]
+    return "; ".join(dict.fromkeys(line[:300].rstrip(".") for line in told))
+
+
 def checked(code: int, output: str) -> str:
     if code:
-        raise Failed(f"git: exit {code}: {shell.last_words(output)}")
+        raise Failed(f"git: exit {code}: {reason(output)}")
     return output
 
 

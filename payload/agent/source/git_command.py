@@ -29,6 +29,7 @@ SETTINGS = (
     "core.safecrlf=false",
     # Some volumes show every file as executable, or none.
     "core.fileMode=false",
+    "core.quotePath=false",
     # For submodules. See `command` for the checkout itself.
     "safe.directory=*",
 )
@@ -76,6 +77,17 @@ def look(path: str, user: str, *words: str) -> list[str] | None:
     return None if code else os.fsdecode(output).split("\n")
 
 
+def is_change(folder: str, line: str) -> bool:
+    """For a line of `git status` there. git takes files below a link to a volume for deleted."""
+    if line.startswith("1 .D "):
+        above = os.path.dirname(line.split(" ", 8)[8].lstrip('"'))
+        while above:
+            if os.path.islink(f"{folder}/{above}"):
+                return False
+            above = os.path.dirname(above)
+    return line.startswith(("1 ", "2 ", "u "))
+
+
 def status(path: str, user: str, ours: list[str]) -> dict[str, object] | None:
     """The commit, and whether tracked files other than `ours` were changed."""
     if not top_of(path):
@@ -83,9 +95,9 @@ def status(path: str, user: str, ours: list[str]) -> dict[str, object] | None:
     below = [one[len(path) + 1 :] for one in ours if one.startswith(path + "/")]
     options = ("--porcelain=v2", "--branch", "--no-ahead-behind", "--untracked-files=no")
     excluded = (":(exclude,literal)" + one for one in below)
-    lines = look(path, user, "status", *options, "--", ":/", *excluded)
+    lines = look(path, user, "status", *options, "--ignore-submodules=all", "--", ":/", *excluded)
     found = lines or look(path, user, "rev-parse", "-q", "--verify", "HEAD") or []
     commits = (line.replace("# branch.oid ", "") for line in found)
     commit = next((one for one in commits if len(one) in (40, 64) and one.isalnum()), None)
-    is_dirty = lines is None or any(line.startswith(("1 ", "2 ", "u ")) for line in lines)
+    is_dirty = lines is None or any(is_change(path, line) for line in lines)
     return {"commit": commit, "dirty": is_dirty} if commit else None

@@ -15,6 +15,14 @@ from agent.system import files
 ALIAS = "p2p-fleet-source:"
 SERVER_HOME = CACHE + "/git-server"
 LOCKS = ("shallow.lock", *git.REF_LOCKS)
+EVERYTHING = (
+    "+refs/heads/*:refs/remotes/p2p-fleet/*",
+    "+refs/tags/*:refs/remotes/p2p-fleet/p2p-fleet-tags/*",
+)
+# With this, git asks the server also for a commit that it has.
+DEEPEN = ("--deepen=1",)
+# git's default for `gc.autoPackLimit`.
+MOST_PACKS = 50
 
 
 def host_of(url: str) -> str:
@@ -32,7 +40,15 @@ def local_options(url: str) -> list[str]:
     return [f"--upload-pack=HOME={shlex.quote(SERVER_HOME)} GIT_NO_LAZY_FETCH=1 git upload-pack"]
 
 
-def fetch(repository: git.Repository, url: str, commit: str, depth: tuple[str, ...]) -> None:
+def ask_for(repository: git.Repository, url: str, commit: str) -> None:
+    """If the server has this commit of the checkout too, `local_commits` knows that afterwards."""
+    if repository.is_shallow():
+        fetch(repository, url, commit, DEEPEN)
+    else:
+        fetch(repository, url, None, ())
+
+
+def fetch(repository: git.Repository, url: str, commit: str | None, depth: tuple[str, ...]) -> None:
     """A rewrite by the host is tried second, and only if it keeps the server, as for a login."""
     rewritten = repository.run("ls-remote", "--get-url", url)[1].strip()
     if rewritten == url or "=" in url:
@@ -54,11 +70,20 @@ def fetch(repository: git.Repository, url: str, commit: str, depth: tuple[str, .
 
 
 def attempt(
-    repository: git.Repository, url: str, commit: str, depth: tuple[str, ...], alias: str = ""
+    repository: git.Repository,
+    url: str,
+    commit: str | None,
+    depth: tuple[str, ...],
+    alias: str = "",
 ) -> tuple[int, str]:
-    words = ("fetch", "-q", "--no-tags", *local_options(url))
-    result = repository.write(LOCKS, *words, *depth, alias or url, commit)
-    if result[0] <= 0:
-        return result
+    packs = files.matching(repository.git_folders()[-1] + "/objects/pack/*.pack")
+    upkeep = () if len(packs) >= MOST_PACKS else ("--no-auto-gc",)
+    words = ("fetch", "-q", "--no-tags", *upkeep, *local_options(url))
+    if commit:
+        code, output = repository.write(LOCKS, *words, *depth, alias or url, commit)
+        if code <= 0:
+            return code, output
+        if depth == DEEPEN and "not our ref" in output:
+            return 0, ""
     # Some servers refuse to send a single commit by its ID; then everything is fetched.
-    return repository.write(LOCKS, *words, alias or url, "+refs/heads/*:refs/remotes/p2p-fleet/*")
+    return repository.write(LOCKS, *words, alias or url, *EVERYTHING)

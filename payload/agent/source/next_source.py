@@ -5,11 +5,12 @@ from __future__ import annotations
 import os
 
 from agent.paths import CACHE, NEXT_SOURCE
-from agent.source import checkout, git
+from agent.source import checkout, differences, git
 from agent.system import as_user, files
 
 INDEX = NEXT_SOURCE + "/index"
 READY = NEXT_SOURCE + "/ready"
+ORIGIN = NEXT_SOURCE + "/origin"
 
 
 def discard() -> None:
@@ -26,6 +27,11 @@ def is_ready(commit: str) -> bool:
     return bool(files.text_of(READY) == commit)
 
 
+def may_leave(commit: str) -> bool:
+    """True where `prepare` has found that this is no local commit."""
+    return bool(files.text_of(ORIGIN) == commit)
+
+
 def export(repository: git.Repository, old: str, new: str, is_whole: bool) -> None:
     """
     Writes the files that differ, so that filters such as LFS download now and not in the switch.
@@ -35,9 +41,10 @@ def export(repository: git.Repository, old: str, new: str, is_whole: bool) -> No
     target = NEXT_SOURCE + repository.path
     files.make_dirs(CACHE)
     files.make_dirs(target, repository.owner)
-    found = checkout.changes(repository, old, new)
+    files.write(ORIGIN, old.encode())
+    found = differences.changes(repository, old, new)
     repository.must("read-tree", new, index=INDEX)
-    checkout.write_files(repository, found, target + "/", INDEX)
+    checkout.export(repository, found, target + "/", INDEX)
     if is_whole:
         link_rest(repository, new, {one.path for one in found})
 

@@ -1,14 +1,14 @@
 """Fetches the wanted commit; `activate` checks it out. Never overwrites local changes."""
 import os
 from agent import state
-from agent.journal import Failed, Held
+from agent.journal import Failed, Held, say
 from agent.paths import CURRENT
 from agent.release import versions
-from agent.source import checkout, git, git_remote, next_source
+from agent.source import access, checkout, differences, git, git_remote, local_commits, next_source, obstacles
 from agent.system import files, packages
 
 
-def converge(spec, mirror, has_requirements_file=False):
+def converge(spec, mirror, has_requirements_file=False, note=say):
     if not packages.which("git"):
         packages.install(["git"], mirror)
     path, wanted = spec["path"], spec["commit"]
@@ -17,19 +17,27 @@ def converge(spec, mirror, has_requirements_file=False):
     have = repository.head() if os.path.lexists(repository.path + "/.git") else None
     if have == wanted:
         return None
-    if have and checkout.has_local_changes(repository):
-        raise Held("%s has local changes at %s; commit or discard them first" % (path, have[:12]))
     if not have:
         if os.path.isdir(path) and os.listdir(path) and not os.path.isdir(path + "/.git"):
             raise Held("%s is not empty and not a checkout; move it away, or remove p2p:source" % path)
         files.make_dirs(path, spec["owner"])
         repository.init()
+    obstacles.hold_for(access.of_git(repository) + access.of_room(repository, []))
     repository.remember()
+    known = local_commits.known_elsewhere(repository) | {wanted}
     fetch(repository, spec["repository"], wanted, have)
-    repository.keep({wanted, have or wanted, *versions.commits()})
-    checkout.check(repository, have, wanted)
-    if have and os.path.lexists(CURRENT):
+    repository.keep({wanted, have or wanted}, versions.commits())
+    if have:
+        check_commits(repository, spec["repository"], have, known)
+    obstacles.check(repository, have, wanted, versions.commit_of(state.load()["good"]))
+    submodules = differences.submodules(repository, have, wanted)
+    if submodules:
+        note("submodules are left out of the release: " + access.listed(submodules))
+    is_in_use = have and os.path.lexists(CURRENT)
+    if is_in_use:
         next_source.export(repository, have, wanted, has_requirements_file)
+    obstacles.hold_for(obstacles.of_room(repository, have, wanted))
+    if is_in_use:
         return have[:12], wanted[:12] + " is fetched"
     # No daemon of ours runs from these files.
     state.update(firstCheckout={"path": repository.path, "old": have, "new": wanted})
@@ -37,14 +45,24 @@ def converge(spec, mirror, has_requirements_file=False):
     return (have[:12] if have else "none"), wanted[:12]
 
 
+def check_commits(repository: git.Repository, url: str, have: str, known: set) -> None:
+    """The server is asked only about a commit that the host's own records do not explain."""
+    if not local_commits.find(repository, have, known):
+        return
+    git_remote.ask_for(repository, url, have)
+    commits = local_commits.find(repository, have, known | local_commits.known_elsewhere(repository))
+    if commits:
+        raise Held(local_commits.describe(repository, commits))
+
+
 def fetch(repository: git.Repository, url: str, commit: str, have: "str | None") -> None:
     # An interrupted fetch may have left the commit without all that belongs to it.
-    if repository.run("rev-list", "--objects", "--quiet", commit, "--not", "--all")[0] == 0:
+    if repository.keeps(commit) or repository.run("rev-list", "--objects", "--quiet", commit, "--not", "--all")[0] == 0:
         return
-    is_complete = have and not os.path.exists(repository.git_folders()[-1] + "/shallow")
+    is_complete = have and not repository.is_shallow()
     depth = () if is_complete else ("--depth", "1")
     git_remote.fetch(repository, url, commit, depth)
-    if not repository.has(commit):
+    if commit not in files.text_of(repository.git_folders()[0] + "/FETCH_HEAD") and not repository.has(commit):
         raise Failed("the repository has no commit %s" % commit)
 
 
@@ -55,6 +73,7 @@ def finish_checkout(repository: git.Repository) -> None:
         return
     if record["path"] == repository.path and repository.has(record["new"]):
         checkout.move(repository, record["old"], record["new"])
+        checkout.forget(repository)
     state.update(firstCheckout=None)
 
 

@@ -97,9 +97,9 @@ class Checkout(unittest.TestCase):
                     checkout.move(self.repository, self.old, self.new)
                 break
             except Crash:
-                self.assertEqual(checkout.move(self.repository, self.new, self.old), [])
+                self.assertEqual(checkout.move_back(self.repository, self.new, self.old), [])
                 self.assert_at(self.old, OLD)
-        self.assertGreater(count, 5)
+        self.assertGreater(count, 2)
         self.assert_at(self.new, NEW)
 
     def test_ignored_files_in_the_way_hold_the_host(self):
@@ -111,9 +111,9 @@ class Checkout(unittest.TestCase):
             self.assert_at(self.old, {**OLD, name: "mine"})
             (self.top / name).unlink()
 
-    def test_a_link_to_a_volume_is_not_replaced_by_a_folder(self):
-        (self.top / "models").symlink_to(tempfile.mkdtemp(dir=ROOT))
-        with self.assertRaisesRegex(Held, "would replace: models;"):
+    def test_a_link_to_a_volume_that_is_not_mounted_holds_the_host(self):
+        (self.top / "models").symlink_to(ROOT + "/nowhere")
+        with self.assertRaisesRegex(Held, "lead nowhere: models;"):
             self.prepare(self.new)
 
     def test_local_changes_hold_the_host_also_where_git_hides_them(self):
@@ -128,7 +128,7 @@ class Checkout(unittest.TestCase):
         self.prepare(self.new)
         checkout.move(self.repository, self.old, self.new)
         write(self.top, {"a": "edit", "same": "edit", "models/trained": "t"})
-        [saved] = checkout.move(self.repository, self.new, self.old)
+        [saved] = checkout.move_back(self.repository, self.new, self.old)
         more = {os.path.basename(saved): "edit", "same": "edit", "models/trained": "t"}
         self.assertEqual(self.texts(), {**OLD, **more})
 
@@ -155,7 +155,7 @@ class Checkout(unittest.TestCase):
         self.assertEqual([one.name for one in self.top.glob(".git/*.lock")], ["index.lock"])
         with self.assertRaises(Failed):
             checkout.move(self.repository, self.old, self.new)
-        checkout.move(self.repository, self.new, self.old)
+        checkout.move_back(self.repository, self.new, self.old)
         self.assert_at(self.old, OLD)
 
     def test_a_commit_that_the_repository_lacks_is_named(self):

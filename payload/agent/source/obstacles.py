@@ -1,0 +1,106 @@
+"""What would make a move or its way back fail, or cost somebody's work; each with its remedy."""
+
+from __future__ import annotations
+
+import os
+import time
+
+from agent import state
+from agent.journal import Failed, Held
+from agent.source import access, checkout, differences, git, local_commits
+
+LOCK_SECONDS = 2
+
+
+def hold_for(obstacles: list[str]) -> None:
+    if obstacles:
+        raise Held(". ".join(obstacles))
+
+
+def of_work(repository: git.Repository, old: str | None, new: str, staged: list[str]) -> list[str]:
+    top, result = repository.path, []
+    found = differences.of_files(repository, differences.changes(repository, old, new))
+    paths = differences.in_the_way(top, found, differences.blobs_on_disk(repository, found), False)
+    folders = {above for one in found for above in differences.folders_above(one.path)}
+    broken = [path for path in paths if path in folders and not os.path.exists(f"{top}/{path}")]
+    if broken:
+        names = access.listed(broken)
+        result.append(f"{top} has links that lead nowhere: {names}; mount their volume first")
+    for names_left, kind, remedy in (
+        ([one for one in paths if one not in broken + staged], "local", "move them away first"),
+        (staged, "staged", "keep them with `git stash push -- FILE` first"),
+    ):
+        if names_left:
+            names = access.listed(names_left)
+            result.append(
+                f"{top} has {kind} changes that {new[:12]} would replace: {names}; {remedy}"
+            )
+    return result
+
+
+def of_paths(
+    repository: git.Repository, old: str | None, new: str, fallback: str | None
+) -> list[str]:
+    """`fallback`: the commit that a rollback ends at. After a pull by hand, it is not `old`."""
+    found = differences.changes(repository, old, new)
+    staged = differences.staged_in_the_way(repository, old, new)
+    if old and fallback and fallback not in (old, new) and repository.has(fallback):
+        found = found + differences.changes(repository, old, fallback)
+        staged = sorted({*staged, *differences.staged_in_the_way(repository, old, fallback)})
+    refusals = access.of_files(repository, differences.of_files(repository, found))
+    return refusals + of_work(repository, old, new, staged)
+
+
+def of_room(repository: git.Repository, old: str | None, new: str) -> list[str]:
+    found = differences.changes(repository, old, new)
+    return access.of_room(repository, differences.of_files(repository, found))
+
+
+def of_locks(repository: git.Repository, waits: bool) -> list[str]:
+    """A git that is at work is given a moment."""
+    own = repository.git_folders()[0]
+    locks = [f"{own}/{name}" for name in (checkout.INDEX_LOCK, checkout.HEAD_LOCK)]
+    if waits and any(map(os.path.exists, locks)):
+        time.sleep(LOCK_SECONDS)
+    found = filter(os.path.exists, locks)
+    return [f"{lock} belongs to another git; remove it if that has ended" for lock in found]
+
+
+def of_commits(repository: git.Repository, head: str, new: str) -> list[str]:
+    """Without the network."""
+    commits = local_commits.find(
+        repository, head, local_commits.known_elsewhere(repository) | {new}
+    )
+    return [local_commits.describe(repository, commits)] if commits else []
+
+
+def check(repository: git.Repository, old: str | None, new: str, fallback: str | None) -> None:
+    git.remove_our_locks()
+    hold_for(of_locks(repository, True) + of_paths(repository, old, new, fallback))
+
+
+def fact(path: str, owner: str, head: str, new: str) -> list[str]:
+    """For a preview. Until the new commit is fetched, nobody knows which paths it touches."""
+    repository = git.at(path, owner)
+    result = []
+    try:
+        result += access.of_git(repository) + access.of_room(repository, [])
+        # `prepare` removes those of a killed git of ours.
+        result += [] if state.load().get("runningGit") else of_locks(repository, False)
+        result += of_commits(repository, head, new)
+        if repository.keeps(new):
+            result += of_paths(repository, head, new, None)
+        else:
+            refusals = access.of_folders(repository, folders_to_try(repository, head))
+            result += [f"if {new[:12]} changes files there: {one}" for one in refusals]
+    except (Failed, OSError):
+        # `prepare` meets the same error, and reports it.
+        pass
+    return [one[:600] for one in result[:8]]
+
+
+def folders_to_try(repository: git.Repository, head: str) -> list[str]:
+    """Only a read-only mount keeps root out, which is not worth a process."""
+    if repository.owner == "root":
+        return [""]
+    return repository.must("ls-tree", "-r", "-d", "-z", "--name-only", head).split("\0")
