@@ -127,6 +127,8 @@ export const factsSchema = z.object({
   /** Last error of the service from the journal or its log. */
   lastError: text(600).nullable(),
   source: z.object({ commit: text(64), dirty: z.boolean() }).nullable(),
+  /** What would keep the wanted commit from the checkout, each with its remedy. */
+  obstacles: list(text(600), 8).optional(),
   competitors: list(competitor, 64),
   oldDaemon: oldDaemon.nullable().default(null),
   /** null: not checked, or there is no tailscale. */
