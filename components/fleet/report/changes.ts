@@ -23,12 +23,15 @@ const VERBS = {
   removal: ["remove", "removed"],
   update: ["update", "updated"],
   repair: ["repair", "repaired"],
+  check: ["check", "checked"],
   start: ["start", "started"],
   restart: ["restart", "restarted"],
 } as const;
 
 const SETTINGS = "settings";
 const PACKAGES = "packages";
+/** Files of the checkout that differ from those that the daemon last started on. */
+const SOURCES = "sources and their imports";
 
 /** The part of a host that a difference belongs to; the first match counts. */
 const PARTS: readonly (readonly [RegExp, string])[] = [
@@ -51,7 +54,7 @@ const PARTS: readonly (readonly [RegExp, string])[] = [
 ];
 /** These say that the daemon or its commit changes, which is reported by itself. */
 const DAEMON = new RegExp(
-  `^(${SERVICE_RESTART}|service|process|switch|source|port|/health.*|/status.*)$`,
+  `^(${SERVICE_RESTART}|service|process|switch|source|${SOURCES}|port|/health.*|/status.*)$`,
 );
 /** The user's own data, which is named in every scope. */
 const MOVE = / \((\d+ files?) to move\)$/;
@@ -68,14 +71,17 @@ export function summarizeChange(change: HostChange, tense: "planned" | "done"): 
   });
   if (change.scope !== "update") return [verb(change.scope), ...moves].join("; ");
   const { updated, repaired } = partsOf(change);
-  const clause = (name: "update" | "repair", parts: readonly string[]): string[] => {
+  const clause = (name: "update" | "repair" | "check", parts: readonly string[]): string[] => {
     if (parts.length === 0) return [];
     return [tense === "planned" ? `${verb(name)} ${and(parts)}` : `${and(parts)} ${verb(name)}`];
   };
+  const hasOtherSources =
+    change.commit === null && change.drift.some(({ what }) => what === SOURCES);
   const clauses = [
     ...(change.commit === null ? [] : [`new commit ${change.commit.slice(0, 7)}`]),
     ...clause("update", updated),
     ...clause("repair", repaired),
+    ...clause("check", hasOtherSources ? ["sources"] : []),
     ...moves,
     ...(change.daemon === null ? [] : [verb(change.daemon)]),
   ];

@@ -102,14 +102,16 @@ function endOf(
     kind: "planned",
     detail: planned,
     summary: summarizeChange(changeOf(task, restarts), "planned"),
-    notes: [...notes, ...(task.plannedNotes ?? [])],
+    notes: [...notes, ...(task.facts?.obstacles ?? []), ...(task.plannedNotes ?? [])],
   };
 }
 
 function changeOf(task: Task, restarts: boolean): HostChange {
   const { prepare, secrets, join, activate, facts } = task;
   const wanted = activate.spec.state === "present" ? commitOf(activate.spec.release) : null;
-  const running = facts?.release.goodCommit ?? facts?.source?.commit;
+  // Somebody may have pulled or committed since the last release.
+  const present = [facts?.release.goodCommit, facts?.source?.commit].flatMap((one) => one ?? []);
+  const isPresent = present.length > 0 && present.every((one) => one === wanted);
   const packages = new Set(facts ? compareVenv(facts).map(({ what }) => what) : []);
   const drift = [prepare, join, activate].flatMap((step) =>
     step?.work.kind === "needed" ? step.work.drift : [],
@@ -119,7 +121,7 @@ function changeOf(task: Task, restarts: boolean): HostChange {
     drift: drift.filter(({ what }) => !packages.has(what)),
     hasSecrets: secrets?.work.kind === "needed",
     scope: scopeOf(task),
-    commit: wanted === running ? null : wanted,
+    commit: isPresent ? null : wanted,
     hasPackages: packages.size > 0,
     daemon: restarts ? daemon : null,
   };

@@ -26,6 +26,16 @@ it.each<[Partial<HostChange>, string, string]>([
   ],
   [{ scope: "removal" }, "remove", "removed"],
   [
+    { commit: "1a2b3c4d5e", drift: drift("source", "sources and their imports = a was changed") },
+    "new commit 1a2b3c4",
+    "new commit 1a2b3c4",
+  ],
+  [
+    { drift: drift("sources and their imports = a was changed") },
+    "check sources",
+    "sources checked",
+  ],
+  [
     {
       commit: "1a2b3c4d5e",
       drift: drift("source", "release", "service restart"),
