@@ -30,6 +30,9 @@ import { compareLeaving } from "./join";
 
 export { type Drift } from "./drift";
 
+const LOCAL_CHANGES =
+  "has local changes, which are kept; they hold the host only if the new commit touches their paths";
+
 /** The facts that a probe has to collect so that they can be compared with the specs. */
 export function factsRequest(
   prepare: PrepareSpec,
@@ -79,6 +82,7 @@ export function factsRequest(
     address: activate.health.address,
     port: activate.health.port,
     source: prepare.source?.path ?? null,
+    ...(prepare.source ? { commit: prepare.source.commit } : {}),
     tools: prepare.tools.map(({ name }) => name),
     firewall: prepare.firewall,
     ...(prepare.transfers ? { transfers: prepare.transfers } : {}),
@@ -126,11 +130,12 @@ export function comparePrepare(spec: PrepareSpec, facts: Facts): Drift[] {
     ...(spec.dropsSecrets ? leftoverSecrets([], facts) : []),
   );
   if (spec.source && facts.source?.commit !== spec.source.commit) {
+    const remarks = [...(facts.source?.dirty ? [LOCAL_CHANGES] : []), ...(facts.obstacles ?? [])];
     drift.push({
       what: "source",
       want: spec.source.commit,
       is: facts.source ? facts.source.commit : "no checkout",
-      ...(facts.source?.dirty ? { detail: "has local changes, which are kept" } : {}),
+      ...(remarks.length > 0 ? { detail: remarks.join("\n") } : {}),
     });
   }
   return drift;

@@ -119,7 +119,11 @@ describe("comparePrepare", () => {
     const item = { what: "source", want: "a".repeat(40), is: "b".repeat(40) };
     expect(comparePrepare(spec, found(false))).toEqual([item]);
     expect(comparePrepare(spec, found(true))).toEqual([
-      { ...item, detail: "has local changes, which are kept" },
+      { ...item, detail: expect.stringMatching(/^has local changes, which are kept;/) as string },
+    ]);
+    const obstacles = ["has a local commit", "has a lock"];
+    expect(comparePrepare(spec, { ...found(false), obstacles })).toEqual([
+      { ...item, detail: obstacles.join("\n") },
     ]);
     expect(comparePrepare(prepare, found(true))).toEqual([]);
   });
