@@ -36,16 +36,19 @@ def is_code_new(switch: dict[str, Any]) -> bool:
 def check_checkout(switch: dict[str, Any]) -> None:
     """As `prepare` did, but hours of training may have passed since."""
     head, commit = switch["head"], switch["target"]["commit"]
-    if not head:
+    fallback = switch["fallback"]["commit"]
+    if not commit or (not head and fallback in (None, commit)):
         return
     repository = repository_of(release.load(switch["target"]["digest"]))
+    if not head:
+        obstacles.check(repository, commit, commit, fallback)
+        return
     if switch["action"] == "up" and not next_source.is_ready(commit):
         raise Failed(f"{commit[:12]} is not prepared here; run `up` again")
     if repository.head() != head:
         raise Held(f"{repository.path} has left {head[:12]} meanwhile; run the command again")
-    if not next_source.may_leave(head):
-        obstacles.hold_for(obstacles.of_commits(repository, head, commit))
-    obstacles.check(repository, head, commit, switch["fallback"]["commit"])
+    obstacles.hold_for(obstacles.of_commits(repository, head, commit))
+    obstacles.check(repository, head, commit, fallback)
     obstacles.hold_for(obstacles.of_room(repository, head, commit))
 
 

@@ -7,7 +7,8 @@ import time
 
 from agent import state
 from agent.journal import Failed, Held
-from agent.source import access, checkout, differences, git, local_commits
+from agent.release import versions
+from agent.source import access, checkout, differences, git, local_commits, next_source
 
 LOCK_SECONDS = 2
 
@@ -68,6 +69,8 @@ def of_locks(repository: git.Repository, waits: bool) -> list[str]:
 
 def of_commits(repository: git.Repository, head: str, new: str) -> list[str]:
     """Without the network."""
+    if head == new or next_source.may_leave(head):
+        return []
     commits = local_commits.find(
         repository, head, local_commits.known_elsewhere(repository) | {new}
     )
@@ -76,7 +79,8 @@ def of_commits(repository: git.Repository, head: str, new: str) -> list[str]:
 
 def check(repository: git.Repository, old: str | None, new: str, fallback: str | None) -> None:
     git.remove_our_locks()
-    hold_for(of_locks(repository, True) + of_paths(repository, old, new, fallback))
+    hold_for(access.of_git(repository) + of_locks(repository, True))
+    hold_for(of_paths(repository, old, new, fallback))
 
 
 def fact(path: str, owner: str, head: str, new: str) -> list[str]:
@@ -88,8 +92,8 @@ def fact(path: str, owner: str, head: str, new: str) -> list[str]:
         # `prepare` removes those of a killed git of ours.
         result += [] if state.load().get("runningGit") else of_locks(repository, False)
         result += of_commits(repository, head, new)
-        if repository.keeps(new):
-            result += of_paths(repository, head, new, None)
+        if head == new or repository.keeps(new):
+            result += of_paths(repository, head, new, versions.commit_of(state.load()["good"]))
         else:
             refusals = access.of_folders(repository, folders_to_try(repository, head))
             result += [f"if {new[:12]} changes files there: {one}" for one in refusals]

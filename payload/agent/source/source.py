@@ -15,7 +15,11 @@ def converge(spec, mirror, has_requirements_file=False, note=say):
     repository = git.at(path, spec["owner"])
     finish_checkout(repository)
     have = repository.head() if os.path.lexists(repository.path + "/.git") else None
+    good = versions.commit_of(state.load()["good"])
     if have == wanted:
+        # After a pull by hand nothing moves, unless the release fails.
+        if good not in (None, wanted):
+            obstacles.check(repository, have, wanted, good)
         return None
     if not have:
         if os.path.isdir(path) and os.listdir(path) and not os.path.isdir(path + "/.git"):
@@ -29,7 +33,7 @@ def converge(spec, mirror, has_requirements_file=False, note=say):
     repository.keep({wanted, have or wanted}, versions.commits())
     if have:
         check_commits(repository, spec["repository"], have, known)
-    obstacles.check(repository, have, wanted, versions.commit_of(state.load()["good"]))
+    obstacles.check(repository, have, wanted, good)
     submodules = differences.submodules(repository, have, wanted)
     if submodules:
         note("submodules are left out of the release: " + access.listed(submodules))

@@ -148,6 +148,17 @@ class BeforeTheStop(Case):
         os.chown(host.top / ".git/logs/HEAD", 0, 0)
         self.assert_held(commits[2], "logs/HEAD, owned by root")
 
+    @unittest.skipUnless(IS_ROOT, "needs a second user")
+    def test_after_a_pull_by_root_the_way_back_is_checked_too(self):
+        host, commits = self.start(owner=OTHER)
+        host.git("fetch", "-q", host.url, commits[2])
+        host.git("checkout", "-q", commits[2])
+        os.chown(host.top / "notes", 0, 0)
+        for commit in commits[2:]:
+            self.assert_held(commit, "notes, owned by root")
+        with self.assertRaisesRegex(Held, "notes, owned by root"):
+            host.plan(commits[2])
+
     def test_a_full_disk_a_read_only_one_and_a_lock_are_named(self):
         host, commits = self.start()
         real = os.statvfs(host.top)
