@@ -360,7 +360,7 @@ export interface FactsRequest {
   readonly address: string;
   readonly port: number;
   readonly source: string | null;
-  /** Where the checkout has another commit, report what stands in the way of this one. @default no report */
+  /** Where the host has another commit, report what stands in the way of this one. @default no report */
   readonly commit?: string;
   /** Ask nvidia-smi, which has to find this many GPUs. @default no check */
   readonly gpus?: number;

@@ -178,7 +178,7 @@ def collect(request, modules, packed):
     guarded(facts, "jobs", lambda: dict(runtime.fact(request), linger=linger.fact(request["user"])))
     guarded(facts, "lacksRootVenv", lambda: "python" in request and root_python.is_missing(request["python"]))
     guarded(facts, "source", lambda: inspection.commit(request["source"] or request["aiServicePath"], contents.ours(), request["user"]))
-    if facts["source"] and request.get("commit") not in (None, facts["source"]["commit"]):
+    if facts["source"] and "commit" in request and {facts["source"]["commit"], facts["release"].get("goodCommit")} - {None, request["commit"]}:
         from agent.source import obstacles
         guarded(facts, "obstacles", lambda: obstacles.fact(request["source"], request["user"], facts["source"]["commit"], request["commit"]))
     # Also on a host that is to leave.
