@@ -19,7 +19,7 @@ from agent.journal import Failed, Run
 from agent.network import transfers
 from agent.paths import BASE, BIN, DAEMON_LOG, LOG_DIR, PYTHON, VENV
 from agent.phases import absent, secrets_files
-from agent.python import requirements, venv, wheels
+from agent.python import pip_errors, requirements, venv, wheels
 from agent.release import health, release
 from agent.services import services, support
 from agent.services.readiness import unready
@@ -139,7 +139,7 @@ def install_requirements(spec: dict[str, Any], checkout: str) -> None:
         command = venv.pip_install(spec, None, PYTHON) + arguments
         code, output = as_user.pip(command, spec["user"], PIP_SECONDS, {}, checkout)
         if code:
-            raise Failed("pip: " + requirements.explain(output))
+            raise Failed("pip: " + pip_errors.explain(output))
 
 
 def put_files(run: Run, folder: NodeFolder, programs: dict[str, str]) -> None:

@@ -7,7 +7,7 @@ import sys
 
 from agent.journal import Failed
 from agent.paths import CACHE
-from agent.python import distributions, pip_config, requirements
+from agent.python import distributions, pip_config, pip_errors
 from agent.system import as_user, files, shell
 
 TYPE_CHECKING = False
@@ -68,5 +68,5 @@ def download(spec: dict[str, Any], version: str) -> list[str]:
     command += ["--disable-pip-version-check", "--retries", "1", "--timeout", "15"]
     code, output = as_user.pip(command, "root", 120, pip_config.variables(spec))
     if code:
-        raise Failed(f"cannot get a pip for Python {version}: {requirements.explain(output)}")
+        raise Failed(f"cannot get a pip for Python {version}: {pip_errors.explain(output)}")
     return found_in(DOWNLOADED)

@@ -1,4 +1,4 @@
-"""Reads `p2p:requirements`, and explains why pip could not install them."""
+"""Reads `p2p:requirements`."""
 
 from __future__ import annotations
 
@@ -8,23 +8,12 @@ import re
 from agent.journal import Failed
 from agent.python import distributions
 from agent.system import files
-from agent.system.shell import last_words
 
 TYPE_CHECKING = False
 if TYPE_CHECKING:
     from typing import Any
 
 INCLUDES = ("--requirement", "--constraint", "-r", "-c")
-# Errors of pip that name a package, the most useful first.
-NAMING_ERRORS = (
-    "Cannot install",
-    "No matching distribution",
-    "Invalid requirement",
-    "Failed building",
-    "Failed to build",
-    "Could not build",
-    "requires a different Python",
-)
 
 
 class Requirements:
@@ -78,16 +67,3 @@ def lines_of(path: str, parents: tuple[str, ...]) -> list[str]:
         is_constraint = option in ("-c", "--constraint")
         lines += [f"-c {one}" if is_constraint else one for one in included]
     return lines
-
-
-def explain(output: str) -> str:
-    """pip's error, with the package that it was working on if the error names none."""
-    lines = [line.strip() for line in without_login(output).splitlines()]
-    for words in NAMING_ERRORS:
-        for line in lines:
-            if line.startswith("ERROR:") and words in line:
-                return line[:400]
-    steps = ("Collecting ", "Processing ", "Obtaining ", "Installing collected packages: ")
-    current = [line[len(step) :] for line in lines for step in steps if line.startswith(step)]
-    error = str(last_words("\n".join(lines)))
-    return f"{current[-1].partition(' (from ')[0][:200]}: {error}" if current else error

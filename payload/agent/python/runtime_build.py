@@ -14,6 +14,7 @@ from agent.python import (
     distributions,
     imported,
     pip_config,
+    pip_errors,
     requirements,
     runtime,
     runtime_switch,
@@ -225,10 +226,10 @@ def pip(wanted: runtime.Wanted, arguments: list[str], mirror: str | None, cwd: s
     variables = dict(wanted.environment, **pip_config.variables(wanted.spec))
     code, output = as_user.pip(command + arguments, user, PIP_SECONDS, variables, cwd)
     if code == OUT_OF_TIME:
-        raise Failed(f"pip: {requirements.explain(output)}; the next run reuses the downloads")
+        raise Failed(f"pip: {pip_errors.explain(output)}; the next run reuses the downloads")
     files.remove_tree(DOWNLOADS)
     if code:
-        raise Failed("pip: " + requirements.explain(output))
+        raise Failed("pip: " + pip_errors.explain(output))
 
 
 def relocate() -> None:

@@ -3,7 +3,7 @@ import json, os, re, sys
 from agent import state
 from agent.journal import Failed
 from agent.paths import BYTECODE, CACHE, PYTHON
-from agent.python import imported, pip_config, pip_wheels
+from agent.python import imported, pip_config, pip_errors, pip_wheels
 from agent.system import as_user, files, logins, packages
 from agent.system.shell import account, last_words, run
 
@@ -214,7 +214,7 @@ def pip(spec, requirements, mirror, python=PYTHON):
     command = pip_install(spec, mirror, python) + ["--no-cache-dir", "--ignore-installed"]
     code, output = as_user.pip(command + list(requirements), spec["user"], 400, pip_config.variables(spec))
     if code:
-        raise Failed("pip: " + last_words(output))
+        raise Failed("pip: " + pip_errors.explain(output))
 
 
 def install(spec, names, mirror):

@@ -9,7 +9,7 @@ import os
 
 from agent.journal import Failed, Run
 from agent.paths import BIN, CACHE, PYTHON, TOOLS
-from agent.python import pip_config, requirements, venv
+from agent.python import pip_config, pip_errors, venv
 from agent.system import as_user, files, tools
 
 TYPE_CHECKING = False
@@ -67,7 +67,7 @@ def download(wheel: dict[str, str], python: dict[str, Any], mirror: str | None) 
         files.remove_tree(INCOMING)
     if code or not found:
         raise Failed(
-            f"{advice(requirement, python['index'])} (pip: {requirements.explain(output)})"
+            f"{advice(requirement, python['index'])} (pip: {pip_errors.explain(output)})"
         )
     digest = files.sha(found[0] or b"")
     if digest != wheel["sha256"]:

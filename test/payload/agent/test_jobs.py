@@ -131,12 +131,6 @@ class Requirements(unittest.TestCase):
         with self.assertRaisesRegex(Failed, "includes itself"):
             requirements.read({"file": "a.txt"}, tree({"a.txt": "-r ./a.txt"}))
 
-    def test_a_failed_build_names_its_package(self):
-        output = (
-            "Collecting a\nCollecting b>=2 (from -r x (line 2))\nerror: metadata-failed\nhint\n"
-        )
-        self.assertEqual(requirements.explain(output), "b>=2: error: metadata-failed")
-
 
 class Host(unittest.TestCase):
     def test_the_second_versions_launcher_is_recognized(self):

@@ -1,0 +1,86 @@
+"""Finds out from pip's output why it failed."""
+
+from __future__ import annotations
+
+import re
+
+from agent.python.requirements import without_login
+from agent.system.shell import last_words
+
+# Errors of pip that name a package, the most useful first.
+NAMING_ERRORS = (
+    "Cannot install",
+    "No matching distribution",
+    "Invalid requirement",
+    "Failed building",
+    "Failed to build",
+    "Could not build",
+    "requires a different Python",
+)
+STEPS = ("Collecting ", "Processing ", "Obtaining ", "Installing collected packages: ")
+# In the output of a build or of git, the most useful first: a compiler's or git's own error, an
+# exception, any other error.
+CAUSES = (
+    r"(\S+: (fatal )?error: |fatal: |ssh: |.*Permission denied \(|Host key verification)",
+    r"([\w.]+(Error|Exception)|Exception): ",
+    r"(?i)(error\b|cmake error|.*: (command )?not found)",
+)
+# Why pip saw no fitting version.
+UNSEEN = (
+    r"(?:connection broken by|Could not fetch URL \S+|WARNING: (?=40[13] Error)) ?(.*)",
+    r"(Location '.*' is ignored.*|The repository located at \S+ is not a trusted or secure host)",
+    r"(require a different python version: .*)",
+)
+
+
+def of_subprocess(lines: list[str]) -> list[str]:
+    """What the last failed program has printed. That of git comes before pip's frame."""
+    starts = [at for at, line in enumerate(lines) if line.endswith(" lines of output]")]
+    if starts:
+        rest = lines[starts[0] + 1 :]
+        ends = [at for at, line in enumerate(rest) if line == "[end of output]"]
+        return rest[: ends[0]] if ends else rest
+    if "error: subprocess-exited-with-error" not in lines:
+        return []
+    before = lines[: lines.index("error: subprocess-exited-with-error")]
+    starts = [at for at, line in enumerate(before) if line.startswith("Running command ")]
+    return before[starts[-1] + 1 :] if starts else []
+
+
+def cause_in(printed: list[str]) -> str:
+    for pattern in CAUSES:
+        found = [line for line in printed if re.match(pattern, line)]
+        if found:
+            # Later errors of a compiler follow from the first; of exceptions, the last one counts.
+            return found[0] if pattern == CAUSES[0] else found[-1]
+    return printed[-1] if printed else ""
+
+
+def cause_of(error: str, lines: list[str]) -> str:
+    if "The conflict is caused by:" in lines:
+        rest = lines[lines.index("The conflict is caused by:") + 1 :]
+        return ", ".join(line for line in rest[:4] if re.search("depends on|requested", line))
+    printed = of_subprocess(lines)
+    if printed or "No matching distribution" not in error:
+        return cause_in(printed)
+    matches = (re.search(pattern, line) for pattern in UNSEEN for line in reversed(lines))
+    unseen = next((match.group(1) for match in matches if match), "")
+    return re.sub(r"<[\w.]+ object at \w+>[:,] ", "", unseen)
+
+
+def error_of(lines: list[str]) -> str:
+    for words in NAMING_ERRORS:
+        for line in lines:
+            if line.startswith("ERROR:") and words in line:
+                return line[:400]
+    current = [line[len(step) :] for line in lines for step in STEPS if line.startswith(step)]
+    error = str(last_words("\n".join(lines)))
+    return f"{current[-1].partition(' (from ')[0][:200]}: {error}" if current else error
+
+
+def explain(output: str) -> str:
+    """pip's error, with the package that it was working on and the line that says why."""
+    lines = [line.strip() for line in without_login(output).splitlines() if line.strip()]
+    error = error_of(lines)
+    cause = cause_of(error, lines)[:300]
+    return error if cause in error else f"{error} ({cause})"
