@@ -85,6 +85,7 @@ print(json.dumps({name: plistlib.load(open(name, "rb")) for name in sorted(glob.
         ProgramArguments: [`/opt/ringrift-p2p/${run}/run`],
         UserName,
         KeepAlive: true,
+        ProcessType: "Interactive",
       }) as unknown,
     });
     expect(jobs).toEqual({
