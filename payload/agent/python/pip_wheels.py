@@ -52,6 +52,19 @@ def is_installed(python: str, user: str) -> bool:
     return succeeds([python, "-IBm", "pip", "--version"], user)
 
 
+def supports(wheel: str, version: str) -> bool:
+    """Whether its metadata names this version of Python."""
+    import zipfile
+
+    line = "Programming Language :: Python :: {}.{}\n".format(*version.split("."))
+    try:
+        with zipfile.ZipFile(wheel) as archive:
+            name = "-".join(os.path.basename(wheel).split("-")[:2]) + ".dist-info/METADATA"
+            return line.encode() in archive.read(name)
+    except (KeyError, OSError, zipfile.BadZipFile):
+        return False
+
+
 def works(python: str, wheel: str, user: str) -> bool:
     """`--version` would not load the modules that a newer Python breaks."""
     return succeeds([python, "-B", wheel + "/pip", "install", "--help"], user)

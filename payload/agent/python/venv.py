@@ -160,9 +160,9 @@ def pip_wheel(index, version):
     return path
 
 
-def other_wheels(spec: dict, mirror: "str | None", python: str) -> "typing.Iterator[str]":
+def other_wheels(spec: dict, mirror: "str | None", python: str, version: str) -> "typing.Iterator[str]":
     """Wheels of pip that may run on an interpreter without one of its own, the cheapest first."""
-    index, version = spec["index"], ask(python, spec["user"])["version"]
+    index = spec["index"]
     if index["kind"] == "wheelhouse":
         yield from pip_wheels.found_in(index["path"])
     yield from pip_wheels.of_system() + pip_wheels.found_in(pip_wheels.DOWNLOADED)
@@ -186,12 +186,13 @@ def pip_command(spec, mirror, python=PYTHON):
     if pip_wheels.is_installed(python, user):
         return [python, "-m", "pip"]
     bundled = pip_wheels.bundled_with(python, user)
-    wheels = bundled or (wheel for wheel in other_wheels(spec, mirror, python) if pip_wheels.works(python, wheel, user))
+    version = None if bundled else ask(python, user)["version"]
+    wheels = bundled or (wheel for wheel in other_wheels(spec, mirror, python, version) if pip_wheels.supports(wheel, version) or pip_wheels.works(python, wheel, user))
     wheel = next(iter(wheels), None)
     if wheel:
         return [python, wheel + "/pip"]
     if not pip_wheels.is_installed(python, user):
-        raise Failed("no pip here runs on Python %s; put a current wheel of pip into p2p:packageIndex" % ask(python, user)["version"])
+        raise Failed("no pip here runs on Python %s; put a current wheel of pip into p2p:packageIndex" % version)
     return [python, "-m", "pip"]
 
 
@@ -238,15 +239,20 @@ def required(spec, lacking, mirror):
     return "cannot import " + " ".join(mine), "imports " + " ".join(mine)
 
 
-def converge(run, spec, mirror):
-    names = dict(spec["required"], **spec["wanted"])
+def try_imports(spec: dict) -> tuple:
+    """(what cannot be imported, where the venv looks for packages). A success is remembered for later runs."""
     # To compile Python's library and the packages once more for the daemon would take most of its first start.
-    lacking, places, used = check(PYTHON, names, spec["user"], bytecode=own_bytecode(spec["user"]))
+    lacking, places, used = check(PYTHON, dict(spec["required"], **spec["wanted"]), spec["user"], bytecode=own_bytecode(spec["user"]))
     if lacking:
         imported.forget()
     else:
         plans_venv = os.path.dirname(os.path.dirname(resolve(spec["interpreter"])))
         imported.remember(spec, used + [plans_venv + "/pyvenv.cfg"], places)
+    return lacking, places
+
+
+def converge(run, spec, mirror):
+    lacking, places = try_imports(spec)
     run.step("dependencies", required, spec, lacking, mirror)
     for name in sorted(set(lacking) & set(spec["wanted"])):
         try:
@@ -255,4 +261,4 @@ def converge(run, spec, mirror):
             run.step("optional " + name, lambda: ("missing", "installed"))
         except Failed as error:
             run.note("%s could not be installed: %s" % (name, error))
-    state.update(searchPath=check(PYTHON, names, spec["user"], "find")[1] if lacking else places)
+    state.update(searchPath=try_imports(spec)[1] if lacking else places)
