@@ -44,6 +44,8 @@ class Check:
         self.pid: int | None = None
         self.error: str | None = None
         self.pipe = -1
+        # Its version, once `result` has found that it works.
+        self.driver: str | None = None
         unreaped[:] = [pid for pid in unreaped if os.waitpid(pid, os.WNOHANG)[0] == 0]
         self.start()
 
@@ -105,7 +107,12 @@ class Check:
         if code is None:
             unreaped.append(self.pid)
             return None, f"nvidia-smi hangs: no answer within {self.seconds:g} s"
-        return judge(code, output.decode("utf-8", "replace"))
+        text = output.decode("utf-8", "replace")
+        found, error = judge(code, text)
+        if found and not error:
+            lines = [line for line in text.splitlines() if not line.startswith("WARNING")]
+            self.driver = "".join(lines).rpartition(",")[2].strip()[:32]
+        return found, error
 
     def wait(self, pid: int) -> tuple[int | None, bytes]:
         """(exit code, output); the code is None after the deadline."""

@@ -14,6 +14,8 @@ if TYPE_CHECKING:
     from typing import Any
 
 INCLUDES = ("--requirement", "--constraint", "-r", "-c")
+ARCHIVES = (".whl", ".tar.gz", ".zip")
+NAME_IN_URL = r"[#&]egg=([\w.-]+)|([\w.]+)-[^/]*\.whl"
 
 
 class Requirements:
@@ -33,6 +35,38 @@ class Requirements:
 
 def names(lines: list[str]) -> list[str]:
     return [distributions.name_of(line) for line in lines if line[0].isalnum()]
+
+
+def unconstrained(line: str) -> str:
+    """The line as its constraints file has it."""
+    return unconstrained(line[3:]) if line.startswith("-c ") else line
+
+
+def is_direct(line: str) -> bool:
+    """Whether it names a URL, a folder or a file, in place of a package of the index."""
+    text = line.partition(";")[0].strip()
+    return text.startswith(".") or "/" in text or "@" in text or text.endswith(ARCHIVES)
+
+
+def sources(lines: list[str]) -> list[str]:
+    """
+    The lines that say where packages come from or how they are built. pip does not apply them to a
+    package whose version is installed. Only the order of options matters.
+    """
+    lines = [without_login(unconstrained(line)) for line in lines]
+    options = [line for line in lines if line.startswith("-")]
+    others = [line for line in lines if line not in options and (is_direct(line) or " --" in line)]
+    return options + sorted(others)
+
+
+def direct(lines: list[str]) -> dict[str, str]:
+    """Name -> line, of the packages that are asked for by a URL or as a wheel."""
+    found = {}
+    for line in (line for line in lines if not line.startswith("-") and is_direct(line)):
+        named = re.match(r"([\w.-]+) *(\[.*\])? *@", line) or re.search(NAME_IN_URL, line)
+        if named:
+            found[distributions.normalize(named.group(1) or named.group(2))] = line
+    return found
 
 
 def without_login(text: str) -> str:

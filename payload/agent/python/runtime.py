@@ -19,7 +19,7 @@ if TYPE_CHECKING:
     from typing import Any
 
 OLDEST_PYTHON = (3, 10)
-# components/jobs/warnings.ts has the same text.
+# components/host/notes/jobs.ts has the same text.
 NO_TORCH = (
     "has a GPU and training enabled, but its Python has no torch: "
     "add it to p2p:requirements, or set venv_activate"
@@ -30,10 +30,14 @@ class Wanted:
     """A spec with what this host contributes: the interpreter's path and the image's variables."""
 
     def __init__(
-        self, spec: dict[str, Any], ai_service: str, reads_next_source: bool = False
+        self,
+        spec: dict[str, Any],
+        ai_service: str,
+        reads_next_source: bool = False,
+        is_mac: bool = False,
     ) -> None:
-        self.reads_next_source = reads_next_source
-        is_container = spec.get("container") or inspection.init() != "systemd"
+        self.reads_next_source, self.is_mac = reads_next_source, is_mac
+        is_container = not is_mac and (spec.get("container") or inspection.init() != "systemd")
         self.ai_service = ai_service
         self.environment = image.environment() if is_container else {}
         interpreter = spec["interpreter"]
@@ -51,6 +55,11 @@ class Wanted:
             return requirements.read(self.spec.get("requirements"), folder)
         except Failed as error:
             raise Failed(str(error).replace(NEXT_SOURCE, "")) from None
+
+    def sources(self, lines: list[str]) -> str:
+        """A digest of where the requirements come from, with `p2p:packageIndex`."""
+        index = self.spec["index"] if lines else None
+        return str(files.digest_of([index, requirements.sources(lines)]))
 
 
 def load(folder: str) -> dict[str, Any]:
@@ -70,6 +79,20 @@ def save(folder: str, record: dict[str, Any]) -> None:
     files.write(folder + VENV_RECORD, json.dumps(record, sort_keys=True).encode())
     if folder == VENV:
         state.update(venv=record["base"], searchPath=record["searchPath"])
+
+
+def has_other_sources(
+    wanted: Wanted, asked: requirements.Requirements, record: dict[str, Any]
+) -> bool:
+    """False for a venv of an earlier version, whose record does not say."""
+    return record.get("sources") not in (None, wanted.sources(asked.lines))
+
+
+def adopt_sources(wanted: Wanted) -> None:
+    """Completes the record of an earlier version's venv, which is as wanted."""
+    record = load(VENV)
+    if "sources" not in record and wanted.spec.get("requirements"):
+        save(VENV, dict(record, sources=wanted.sources(wanted.requirements().lines)))
 
 
 def is_pending() -> bool:
@@ -145,6 +168,8 @@ def package_changes(wanted: Wanted, record: dict[str, Any]) -> list[dict[str, st
         detail = contents.edits("\n".join(record["lines"]), "\n".join(asked.shown()))
         found = "edited" if record["digest"] else "not installed"
         changes.append(drift("requirements", "installed", found, detail=detail))
+    elif has_other_sources(wanted, asked, record):
+        changes.append(drift("requirements", "installed", "from another index"))
     for name, version in sorted(record["versions"].items()):
         if versions.get(name) != version:
             changes.append(drift(f"package {name}", version, versions.get(name) or "absent"))
@@ -159,7 +184,17 @@ def changes(wanted: Wanted) -> list[dict[str, str]]:
 
 
 def has_torch(python: str, user: str) -> bool:
+    if python == PYTHON and not may_have_torch(user):
+        return False
     return not venv.missing(python, ["torch"], user, "find")
+
+
+def may_have_torch(user: str) -> bool:
+    """False where no file is named after it, so that the interpreter need not be started."""
+    places = state.load()["searchPath"]
+    of_user = files.matching(files.account(user).pw_dir + "/.local/lib/*/site-packages")
+    names = (name for place in places + of_user for name in files.fitting(place, "", ""))
+    return not places or any("torch" in name for name in names)
 
 
 def fact(request: dict[str, Any]) -> dict[str, Any]:

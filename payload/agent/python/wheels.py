@@ -66,9 +66,7 @@ def download(wheel: dict[str, str], python: dict[str, Any], mirror: str | None) 
     finally:
         files.remove_tree(INCOMING)
     if code or not found:
-        raise Failed(
-            f"{advice(requirement, python['index'])} (pip: {pip_errors.explain(output)})"
-        )
+        raise Failed(f"{advice(requirement, python['index'])} (pip: {pip_errors.explain(output)})")
     digest = files.sha(found[0] or b"")
     if digest != wheel["sha256"]:
         raise Failed(

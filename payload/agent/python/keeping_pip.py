@@ -1,0 +1,94 @@
+"""
+Runs pip, and keeps each package that it has downloaded completely. pip's own cache leaves out what
+a server marks as `no-store`, what comes over plain HTTP, and what a redirect gives a new address.
+
+It runs in the venv's interpreter, which cannot import the agent:
+    python keeping_pip.py FOLDER WHEEL_OF_PIP_OR_EMPTY ARGUMENTS...
+"""
+
+from __future__ import annotations
+
+import hashlib
+import importlib
+import os
+import runpy
+import sys
+from typing import Any, Iterator
+from urllib.parse import unquote, urlsplit
+
+ARCHIVES = (".whl", ".tar.gz", ".tgz", ".tar.bz2", ".tar.xz", ".zip")
+VALIDATORS = ("ETag", "Last-Modified", "Content-Length")
+
+
+def short(text: str) -> str:
+    return hashlib.sha256(text.encode()).hexdigest()[:12]
+
+
+def edition(response: Any) -> str:
+    """Differs if the server has another file at the same address."""
+    return short(repr([response.headers.get(name) for name in VALIDATORS]))
+
+
+def copy_while_read(response: Any, path: str) -> None:
+    stream = response.raw.stream
+
+    def copying(*arguments: Any, **options: Any) -> Iterator[bytes]:
+        part = os.path.dirname(path) + f"/part-{id(response)}"
+        try:
+            with open(part, "wb") as copy:
+                for chunk in stream(*arguments, **options):
+                    copy.write(chunk)
+                    yield chunk
+            size = str(os.path.getsize(part))
+            if response.headers.get("Content-Length", size) == size:
+                os.rename(part, path)
+        finally:
+            if os.path.exists(part):
+                os.unlink(part)
+
+    response.raw.stream = copying
+
+
+def keep_downloads(folder: str) -> None:
+    """Uses only the public interface of `requests`, because pip's own changes with each release."""
+    session = importlib.import_module("pip._vendor.requests").Session
+    plain = session.request
+
+    def request(self: Any, method: str, url: str, *arguments: Any, **options: Any) -> Any:
+        name = os.path.basename(unquote(urlsplit(url).path))
+        headers = options.get("headers") or {}
+        is_whole = method == "GET" and options.get("stream") and "Range" not in headers
+        if not (is_whole and url.startswith("http") and name.endswith(ARCHIVES)):
+            return plain(self, method, url, *arguments, **options)
+        # So that pip's cache does not hold a second copy.
+        options["headers"] = {**headers, "Cache-Control": "no-store"}
+        start = short(url) + "-"
+        for kept in [one for one in os.listdir(folder) if one.startswith(start)]:
+            now = plain(self, "HEAD", url, *arguments, **options)
+            now.close()
+            if now.status_code != 200 or kept.startswith(start + edition(now)):
+                from urllib.request import pathname2url
+
+                return plain(self, "GET", "file://" + pathname2url(f"{folder}/{kept}"), stream=True)
+            os.unlink(f"{folder}/{kept}")
+        response = plain(self, method, url, *arguments, **options)
+        if response.status_code == 200:
+            copy_while_read(response, f"{folder}/{start}{edition(response)}-{name[-200:]}")
+        return response
+
+    session.request = request
+
+
+def main() -> None:
+    folder, wheel = sys.argv[1:3]
+    del sys.argv[1:3]
+    sys.path[:1] = [wheel] if wheel else []
+    try:
+        keep_downloads(folder)
+    except ImportError as error:
+        print("downloads are not kept:", error)
+    runpy.run_module("pip", run_name="__main__", alter_sys=True)
+
+
+if __name__ == "__main__":
+    main()

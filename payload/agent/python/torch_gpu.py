@@ -1,0 +1,190 @@
+"""
+Whether torch can use the GPU. To import it takes seconds, so a run asks once for each venv and
+driver, and records the answer. A probe only looks it up.
+"""
+
+from __future__ import annotations
+
+import json
+import os
+
+from agent import state
+from agent.facts import gpu
+from agent.journal import Held
+from agent.paths import NEXT_VENV, STATE, VENV
+from agent.python import distributions, runtime
+from agent.release import daemon_env, release
+from agent.system import files, shell
+
+TYPE_CHECKING = False
+if TYPE_CHECKING:
+    from typing import Any
+
+RECORD = STATE + "/torch.json"
+# The venv in use, the next one and the previous one.
+KEPT_ANSWERS = 3
+SECONDS = 60
+MARK = "torch says "
+# It allocates nothing on the GPU, whose memory a job may have taken.
+ASK = f"""
+import json, warnings
+def fault():
+    import torch
+    mps = getattr(getattr(torch, "backends", None), "mps", None)
+    with warnings.catch_warnings(record=True) as said:
+        warnings.simplefilter("always")
+        if not torch.cuda.is_available():
+            if mps and mps.is_available():
+                return None
+            if not torch.version.cuda and not getattr(torch.version, "hip", None):
+                return "it is a build without CUDA"
+            why = str(said[0].message).split(". ")[0] if said else "CUDA is not available"
+            return "it is built for CUDA %s: %s" % (torch.version.cuda, why)
+    names = getattr(torch.cuda, "get_arch_list", list)()
+    built = [(name[0], int(name.split("_")[1].rstrip("af"))) for name in names if "_" in name]
+    have = built and int("%d%d" % torch.cuda.get_device_capability())
+    if built and not any(n <= have and (kind == "c" or n // 10 == have // 10) for kind, n in built):
+        return "it has no code for this GPU (sm_%d), only for %s" % (have, " ".join(names))
+try:
+    answer = fault()
+except Exception as error:
+    answer = "%s: %s" % (type(error).__name__, error)
+print("\\n{MARK}" + json.dumps(answer), flush=True)
+"""
+# The oldest driver for each major version of CUDA.
+DRIVERS = ((580, 13), (525, 12), (450, 11))
+
+
+class Torch:
+    """The torch that a venv sees, with the variables that jobs would get."""
+
+    def __init__(self, folder: str, record: dict[str, Any], user: str) -> None:
+        self.python, self.user, self.record = folder + "/bin/python", user, record
+        self.places = [place.replace(VENV, folder, 1) for place in record["searchPath"]]
+        paths = (f"{place}/torch{end}" for place in self.places for end in ("/__init__.py", ".py"))
+        self.path = next(filter(os.path.exists, paths), None)
+
+    def version(self) -> str | None:
+        return distributions.version(distributions.find(self.places).get("torch"))
+
+    def variables(self) -> dict[str, str]:
+        content = release.load(release.current())
+        found = {
+            **self.record["environment"],
+            **(content["launch"]["environment"] if content else {}),
+        }
+        return {name: found[name] for name in found if name.startswith(daemon_env.ABOUT_MACHINE)}
+
+    def key(self, driver: str) -> str:
+        """The same before and after the venv is switched to."""
+        info = os.stat(self.path or "/")
+        built_from = [self.record.get(name) for name in ("base", "digest", "versions")]
+        stamp = [info.st_size, info.st_mtime_ns]
+        return str(files.digest_of([driver, self.user, self.variables(), built_from, stamp]))
+
+    def ask(self) -> str | None:
+        """Why it cannot use the GPU; None if it can."""
+        env = shell.environment(**self.variables())
+        command = [self.python, "-Bc", ASK]
+        code, output = shell.run(command, timeout=SECONDS, user=self.user, env=env, quiet=True)
+        if MARK not in output:
+            return f"its import ended with {code}: {shell.last_words(output)}"[:200]
+        answer = json.loads(output.rpartition(MARK)[2].splitlines()[0])
+        return " ".join(answer.split())[:200] if answer else None
+
+    def recorded(self, driver: str) -> dict[str, Any] | None:
+        """A reboot may have repaired the GPU, so a fault counts only until then."""
+        key = self.key(driver)
+        found = (one for one in answers() if one["key"] == key)
+        return next((one for one in found if not one["fault"] or one["boot"] == boot()), None)
+
+    def fault(self, driver: str | None, is_fresh: bool = False) -> str | None:
+        """Like `ask`, from the record if that has the answer."""
+        known = self.recorded(driver) if driver and not is_fresh else None
+        if known:
+            return str(known["fault"]) if known["fault"] else None
+        fault = self.ask()
+        if driver:
+            answer = {"key": self.key(driver), "fault": fault, "boot": boot()}
+            others = [one for one in answers() if one["key"] != answer["key"]]
+            files.write(RECORD, json.dumps([answer, *others][:KEPT_ANSWERS]).encode(), 0o600)
+        return fault
+
+    def describe(self, fault: str, driver: str | None) -> str:
+        name = " ".join(filter(None, ["torch", self.version()]))
+        return f"{name} cannot use the GPU{f' (driver {driver})' if driver else ''}: {fault}"
+
+    def warning(self, fault: str, driver: str) -> str:
+        major = distributions.numbers(driver)[:1]
+        cuda = next((f" {cuda}" for oldest, cuda in DRIVERS if major >= (oldest,)), "")
+        return f"{self.describe(fault, driver)}; put a build for CUDA{cuda} into p2p:requirements"
+
+
+def answers() -> list[dict[str, Any]]:
+    try:
+        return list(json.loads(files.text_of(RECORD)))
+    except (TypeError, ValueError):
+        return []
+
+
+def boot() -> str:
+    return str(files.text_of("/proc/sys/kernel/random/boot_id").strip())
+
+
+def in_use(user: str) -> Torch:
+    return Torch(VENV, runtime.load(VENV), user)
+
+
+def ask_driver() -> tuple[str | None, bool]:
+    """The driver's version if it works, and whether it hangs. torch would then hang too."""
+    check = gpu.Check(0)
+    error = check.result()["error"]
+    return check.driver, "hangs" in str(error)
+
+
+def remedy(old: Torch) -> str:
+    version = old.version()
+    if version is None:
+        return "keep the torch in use: take torch out of p2p:requirements"
+    if (old.path or "").startswith(VENV + "/"):
+        return f"torch=={version} works here, from the index that it came from"
+    return f"torch=={version} works here, and this host's Python has it already"
+
+
+def hold_if_lost(record: dict[str, Any], user: str) -> None:
+    """`record`: that of the next venv. Raises Held if only the venv in use can use the GPU."""
+    old, new = in_use(user), Torch(NEXT_VENV, record, user)
+    if old.path is None:
+        return
+    driver, hangs = ask_driver()
+    if hangs or not (new.fault(driver) and old.fault(driver, is_fresh=True) is None):
+        return
+    # The GPU works now, so a recorded fault may be one that has passed.
+    fault = new.fault(driver, is_fresh=True)
+    if fault:
+        cause = new.describe(fault, driver) if new.path else "it has no torch"
+        raise Held(f"jobs would lose the GPU: {cause}; {remedy(old)}")
+
+
+def check(torch: Torch) -> str | None:
+    """In a run. Returns a warning, where NVIDIA's driver works and torch cannot use it."""
+    driver = ask_driver()[0] if torch.path else None
+    fault = torch.fault(driver) if driver else None
+    return torch.warning(fault, driver) if fault and driver else None
+
+
+def refresh() -> None:
+    """After a switch, which may have brought other variables."""
+    content = release.load(release.current())
+    if content:
+        check(in_use(content["user"]))
+
+
+def fact(user: str, driver: str) -> dict[str, Any] | None:
+    """None without a torch, and until a release was healthy here."""
+    torch = in_use(user)
+    if torch.path is None or not state.load()["good"]:
+        return None
+    known = torch.recorded(driver)
+    fault = known and known["fault"]
+    return {"isChecked": bool(known), "problem": torch.warning(fault, driver) if fault else None}
