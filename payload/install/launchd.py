@@ -19,15 +19,14 @@ from agent.journal import Failed, Run
 from agent.network import transfers
 from agent.paths import BASE, BIN, DAEMON_LOG, LOG_DIR, PYTHON, VENV
 from agent.phases import absent, secrets_files
-from agent.python import pip_errors, requirements, venv, wheels
+from agent.python import runtime, runtime_build, runtime_switch, venv, wheels
 from agent.release import health, release
 from agent.services import services, support
 from agent.services.readiness import unready
 from agent.source import doubled
-from agent.system import as_user, contents, files, logins, shell
+from agent.system import contents, files, logins, shell
 
 DAEMON = "node"
-PIP_SECONDS = 3600
 PROGRAM_FOLDERS = ("/opt/homebrew/bin", "/usr/local/bin", "/usr/bin")
 
 
@@ -44,9 +43,9 @@ def install(run: Run, folder: NodeFolder, python: str, end_jobs: bool) -> None:
     files.remove_tree(BASE + "/paths/folder")
     logins.use(folder.logins())
     try:
-        build_venv(run, spec, python)
-        if run.error is None:
-            wheels.converge(run, spec)
+        if not converge_venv(run, folder, python, end_jobs):
+            return
+        wheels.converge(run, spec)
     finally:
         logins.forget()
     if run.error is None:
@@ -110,36 +109,40 @@ def is_rsync_3(path: str) -> bool:
     return words[:2] == ["rsync", "version"] and words[2].lstrip("v") >= "3"
 
 
-def venv_key(spec: dict[str, Any], python: str) -> list[Any]:
+def wanted_venv(spec: dict[str, Any], python: str) -> runtime.Wanted:
+    asked = dict(spec["python"], interpreter=python)
+    return runtime.Wanted(asked, spec["aiServicePath"], is_mac=True)
+
+
+def venv_key(wanted: runtime.Wanted) -> list[Any]:
     """What the venv is built from; a change restarts everything that runs on it."""
-    wanted = requirements.read(spec["python"].get("requirements"), spec["aiServicePath"])
-    return [python, os.path.realpath(python), wanted.digest()]
+    python = wanted.interpreter
+    return [python, os.path.realpath(python), wanted.requirements().digest()]
 
 
-def build_venv(run: Run, spec: dict[str, Any], python: str) -> None:
-    wanted, key = dict(spec["python"], interpreter=python), venv_key(spec, python)
+def has_venv(wanted: runtime.Wanted) -> bool:
+    if state.load().get("launchdVenv") != venv_key(wanted) or not os.path.exists(PYTHON):
+        return False
+    return not runtime.has_other_sources(wanted, wanted.requirements(), runtime.load(VENV))
 
-    def make() -> tuple[str, str] | None:
-        if state.load().get("launchdVenv") == key and os.path.exists(PYTHON):
-            return None
+
+def converge_venv(run: Run, folder: NodeFolder, python: str, end_jobs: bool) -> bool:
+    """Builds a new one beside the one in use. Returns whether the wanted one is in use."""
+    wanted = wanted_venv(folder.prepare, python)
+    if has_venv(wanted):
+        runtime_build.keep_venv(wanted)
+    else:
+        changes = [runtime.drift("venv", python, "absent or other")]
+        is_built = run.step("venv", runtime_build.build, wanted, changes, None)
+        # Training may have begun during the build.
+        if not (is_built and may_stop(run, folder, end_jobs)):
+            return False
         state.update(launchdVenv=None, launchdStarted={})
-        venv.create(VENV, python, venv.ask(python, wanted["user"]), None, wanted["user"])
-        install_requirements(wanted, spec["aiServicePath"])
-        state.update(launchdVenv=key)
-        return "absent or other", python
-
-    if run.step("venv", make):
-        venv.converge(run, wanted, None)
-
-
-def install_requirements(spec: dict[str, Any], checkout: str) -> None:
-    wanted = requirements.read(spec.get("requirements"), checkout)
-    if wanted.lines:
-        arguments = ["-r", wanted.file] if wanted.file else wanted.lines
-        command = venv.pip_install(spec, None, PYTHON) + arguments
-        code, output = as_user.pip(command, spec["user"], PIP_SECONDS, {}, checkout)
-        if code:
-            raise Failed("pip: " + pip_errors.explain(output))
+        if runtime_switch.is_pending():
+            runtime_build.switch_now()
+        state.update(launchdVenv=venv_key(wanted))
+    venv.converge(run, wanted.spec, None)
+    return run.error is None
 
 
 def put_files(run: Run, folder: NodeFolder, programs: dict[str, str]) -> None:
@@ -194,7 +197,7 @@ def daemon_key(folder: NodeFolder) -> str:
 
 
 def is_restart_due(folder: NodeFolder, python: str) -> bool:
-    is_same_venv = state.load().get("launchdVenv") == venv_key(folder.prepare, python)
+    is_same_venv = has_venv(wanted_venv(folder.prepare, python))
     return not (is_same_venv and is_started(DAEMON, daemon_key(folder)))
 
 

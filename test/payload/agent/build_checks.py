@@ -1,0 +1,217 @@
+"""Building the next venv, with the real pip and an index on the loopback."""
+
+import http.server
+import io
+import os
+import subprocess
+import sys
+import threading
+import unittest
+import zipfile
+from pathlib import Path
+from types import SimpleNamespace
+from unittest import mock
+
+from private import PAYLOAD, ROOT
+
+# isort: split
+from agent import state
+from agent.journal import Run
+from agent.paths import BASE, CURRENT, NEXT_VENV, PYTHON, STATE, VENV
+from agent.python import downloads, runtime, runtime_build, runtime_switch, torch_gpu, venv
+from agent.system import files
+
+sys.path.append(os.path.join(PAYLOAD, "install"))
+import launchd
+
+TORCH = """
+import types
+open({log!r}, "a").write("imported ")
+version = types.SimpleNamespace(cuda={cuda!r})
+cuda = types.SimpleNamespace(is_available=lambda: bool(version.cuda))
+"""
+IMPORTS = ROOT + "/imports-of-torch"
+
+
+def wheel(name, version, text):
+    data, info = io.BytesIO(), f"{name}-{version}.dist-info"
+    texts = {
+        f"{name}.py": text,
+        f"{info}/METADATA": f"Metadata-Version: 2.1\nName: {name}\nVersion: {version}\n",
+        f"{info}/WHEEL": "Wheel-Version: 1.0\nRoot-Is-Purelib: true\nTag: py3-none-any\n",
+    }
+    texts[f"{info}/RECORD"] = "".join(f"{path},,\n" for path in [*texts, f"{info}/RECORD"])
+    with zipfile.ZipFile(data, "w") as archive:
+        for path, content in texts.items():
+            archive.writestr(path, content)
+    return data.getvalue()
+
+
+class Index(http.server.BaseHTTPRequestHandler):
+    """Each folder is an index. Nothing may be cached."""
+
+    def answer(self):
+        folder = "/" + self.path.split("/")[1] + "/"
+        links = [f'<a href="{one}">x</a>' for one in self.server.wheels if one.startswith(folder)]
+        body = self.server.wheels.get(self.path) or "".join(links).encode()
+        self.send_response(200)
+        self.send_header("Content-Type", "text/html")
+        self.send_header("Content-Length", len(body))
+        self.send_header("Cache-Control", "no-store")
+        self.end_headers()
+        return body
+
+    def do_HEAD(self):
+        self.answer()
+
+    def do_GET(self):
+        self.server.asked.append(self.path)
+        body = self.answer()
+        self.wfile.write(body[:99] if self.path in self.server.cut else body)
+
+    def log_message(self, *words):
+        pass
+
+
+@unittest.skipUnless(os.geteuid() == 0 and sys.version_info >= (3, 10), "needs root and 3.10")
+class Builds(unittest.TestCase):
+    def setUp(self):
+        self.clean()
+        self.addCleanup(self.clean)
+        self.server = http.server.ThreadingHTTPServer(("127.0.0.1", 0), Index)
+        self.server.wheels, self.server.asked, self.server.cut = {}, [], []
+        threading.Thread(target=self.server.serve_forever, args=[0.01]).start()
+        self.addCleanup(self.server.server_close)
+        self.addCleanup(self.server.shutdown)
+        self.url = f"http://127.0.0.1:{self.server.server_port}"
+        # An image that has pip, which starts faster than its wheel.
+        self.image = BASE + "/image"
+        subprocess.run([sys.executable, "-m", "venv", "--without-pip", self.image], check=True)
+        self.site = files.matching(self.image + "/lib/*/site-packages")[0]
+        import pip
+
+        os.symlink(pip.__path__[0], self.site + "/pip")
+        os.mkdir(CURRENT)
+        self.spec = {"interpreter": self.image + "/bin/python", "user": "root"}
+        self.spec.update(required={}, wanted={}, index=self.index("a"))
+        self.driver = "570.1"
+        for patch in (
+            mock.patch.object(runtime.image, "environment", dict),
+            mock.patch.object(runtime_build.pip_config, "FILES", ()),
+            mock.patch.object(venv.pip_wheels, "is_installed", lambda *_: True),
+            mock.patch.object(torch_gpu, "ask_driver", lambda: (self.driver, False)),
+            mock.patch("sys.stdout", io.StringIO()),
+        ):
+            patch.start()
+            self.addCleanup(patch.stop)
+
+    def clean(self):
+        for path in BASE, IMPORTS:
+            files.remove_tree(path)
+        os.makedirs(STATE)
+
+    def index(self, folder):
+        return {"kind": "index", "url": f"{self.url}/{folder}"}
+
+    def serve(self, folder, name, version, text=""):
+        path = f"/{folder}/{name}-{version}-py3-none-any.whl"
+        self.server.wheels[path] = wheel(name, version, text)
+        return path
+
+    def put_into_image(self, name, version, text):
+        zipfile.ZipFile(io.BytesIO(wheel(name, version, text))).extractall(self.site)
+
+    def prepare(self, *lines):
+        self.spec["requirements"] = {"list": lines}
+        run = Run("prepare", "n1")
+        runtime_build.converge(run, self.spec, ROOT, None, lambda _: False)
+        return run
+
+    def release(self, *lines):
+        self.assertIsNone(self.prepare(*lines).error)
+        runtime_build.switch_now()
+        self.assertEqual(runtime.changes(runtime.Wanted(self.spec, ROOT)), [])
+
+    def build_of(self, name):
+        command = [PYTHON, "-Bc", f"import {name}; print({name}.BUILD)"]
+        return subprocess.check_output(command, text=True).strip()
+
+    def test_another_index_or_url_takes_effect_under_the_same_version(self):
+        paths = {one: self.serve(one, "rules", "1", f"BUILD = {one!r}") for one in "abc"}
+        self.release("rules")
+        self.spec["index"] = self.index("b")
+        self.release("rules")
+        self.assertEqual(self.build_of("rules"), "b")
+        self.put_into_image("rules", "1", "BUILD = 'image'")
+        self.release(f"rules @ {self.url}{paths['c']}")
+        self.assertEqual(self.build_of("rules"), "c")
+
+    def test_downloads_outlast_a_failure_and_a_build_outlasts_a_wait(self):
+        first, changed, last = (self.serve("a", name, "1") for name in ("one", "two", "zed"))
+        self.server.cut = [last]
+        self.assertIn("zed", self.prepare("one", "two", "zed").error)
+        self.server.cut = []
+        self.serve("a", "two", "1", "BUILD = 'repaired'")
+        self.assertIsNone(self.prepare("one", "two", "zed").error)
+        self.assertFalse(os.path.exists(downloads.FOLDER))
+        self.release("one", "two", "zed")
+        self.assertEqual([self.server.asked.count(one) for one in (first, changed)], [1, 2])
+        self.assertEqual(self.build_of("two"), "repaired")
+
+    def test_a_torch_without_cuda_is_held_and_named(self):
+        self.put_into_image("torch", "2.7.0", TORCH.format(log=IMPORTS, cuda="12.8"))
+        path = self.serve("a", "torch", "2.9.1", TORCH.format(log=IMPORTS, cuda=None))
+        for _ in range(2):
+            self.assertEqual(self.prepare().notes, [])
+        self.assertEqual(Path(IMPORTS).read_text(), "imported ")
+        for _ in range(2):
+            step = self.prepare("torch==2.9.1").steps[-1]
+            self.assertEqual(step["status"], "held")
+            self.assertRegex(step["error"], "2.9.1 .* without CUDA; torch==2.7.0 works here")
+            self.assertFalse(runtime_switch.is_pending())
+        self.assertEqual(self.server.asked.count(path), 1)
+
+        # As an earlier version has left it.
+        with mock.patch.object(torch_gpu, "hold_if_lost"):
+            self.release("torch==2.9.1")
+        state.update(good="digest")
+        before = Path(IMPORTS).read_text()
+        self.assertRegex(torch_gpu.fact("root", "570.1")["problem"], "without CUDA; .* CUDA 12 ")
+        self.assertEqual(torch_gpu.fact("root", "580.1"), {"isChecked": False, "problem": None})
+        self.assertEqual(Path(IMPORTS).read_text(), before)
+        # A looser version brings the image's back.
+        self.release("torch>=2.4")
+        self.assertEqual(torch_gpu.fact("root", "570.1"), {"isChecked": True, "problem": None})
+
+    def test_a_mac_keeps_its_venv_through_an_upgrade_and_a_failure(self):
+        def install(*lines):
+            python = dict(self.spec, requirements={"list": lines})
+            folder = SimpleNamespace(prepare={"python": python, "aiServicePath": ROOT})
+            folder.activate, run = {"health": {}}, Run("install", "mac")
+            return launchd.converge_venv(run, folder, self.spec["interpreter"], True)
+
+        # As an earlier version has left it: without a record.
+        base = self.spec["interpreter"]
+        venv.create(VENV, base, venv.ask(base, "root"), None, "root")
+        Path(files.matching(VENV + "/lib/*/site-packages")[0], "old.py").write_text("BUILD = 1")
+        state.update(launchdVenv=[base, os.path.realpath(base), None], launchdStarted={"node": 1})
+        self.assertTrue(install())
+        self.assertFalse(install("nowhere"))
+        self.assertEqual([self.build_of("old"), state.load()["launchdStarted"]], ["1", {"node": 1}])
+        self.serve("a", "rules", "1", "BUILD = 2")
+        self.assertTrue(install("rules"))
+        self.assertEqual([self.build_of("rules"), state.load()["launchdStarted"]], ["2", {}])
+        self.assertFalse(os.path.exists(NEXT_VENV))
+
+    def test_a_run_after_an_installation_starts_no_interpreter(self):
+        self.serve("a", "rules", "1")
+        self.spec.update(required={"rules": "rules"}, trains=True)
+        self.prepare()
+        run = Run("prepare", "n1")
+        with mock.patch.object(venv, "run", side_effect=AssertionError):
+            runtime_build.converge(run, self.spec, ROOT, None, venv.is_unchanged)
+        self.assertEqual([run.error, run.notes], [None, [runtime.NO_TORCH]])
+
+
+if __name__ == "__main__":
+    unittest.main()
