@@ -12,6 +12,12 @@ export function compareVenv({ jobs }: Facts): Drift[] {
   return jobs.isPending ? [UNFINISHED] : [];
 }
 
+/** A probe does not import torch. `prepare` does, and restarts nothing for it. */
+export function compareTorch(facts: Facts): Drift[] {
+  const isDue = facts.torch?.isChecked === false && compareVenv(facts).length === 0;
+  return isDue ? [{ what: "torch", want: "checked with this driver", is: "not checked yet" }] : [];
+}
+
 export function compareLinger({ jobs }: Facts): Drift[] {
   return jobs.linger === null ? [] : [asDrift(jobs.linger)];
 }

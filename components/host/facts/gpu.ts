@@ -13,6 +13,16 @@ export const gpuFact = z
   })
   .optional();
 
+/** What a run has found out about the torch in use. Absent without a torch or a working driver. */
+export const torchFact = z
+  .object({
+    /** false: not for this venv and driver. */
+    isChecked: z.boolean(),
+    /** Why it cannot use the GPU, with the remedy. */
+    problem: text(400).nullable(),
+  })
+  .nullish();
+
 type GpuFact = z.infer<typeof gpuFact>;
 
 export interface GpuStatus {

@@ -1,7 +1,7 @@
 import * as z from "zod";
 import { checksFact } from "./checks";
 import { writtenBySchema } from "../../version";
-import { gpuFact } from "./gpu";
+import { gpuFact, torchFact } from "./gpu";
 import { proxyFact } from "./proxy";
 import { ownLoopsFact, teamServicesFact } from "./teamServices";
 import { NO_TRANSFERS, transfersFact } from "./transfers";
@@ -161,6 +161,7 @@ export const factsSchema = z.object({
   drain: drainFact,
   runningJobs: jobsFact,
   gpu: gpuFact,
+  torch: torchFact,
   checks: checksFact,
   work: workFact,
   proxy: proxyFact,

@@ -7,5 +7,13 @@ export const NO_TORCH =
 
 /** Why jobs will fail on a host whose daemon is healthy. These are notes, not failures. */
 export function jobWarnings(host: Pick<DeployHostPlan, "trains">, facts: Facts): string[] {
-  return host.trains === true && facts.jobs.hasTorch === false ? [NO_TORCH] : [];
+  const lacksTorch = host.trains === true && facts.jobs.hasTorch === false;
+  // Of a venv that is going to be replaced, `prepare` reports the new one's.
+  const problem = facts.jobs.changes.length === 0 ? facts.torch?.problem : null;
+  return [...(lacksTorch ? [NO_TORCH] : []), ...(problem ? [problem] : [])];
+}
+
+/** For status; a run makes the check instead. */
+export function uncheckedTorch({ torch }: Pick<Facts, "torch">): string[] {
+  return torch?.isChecked === false ? ["torch was not checked with this GPU driver: run up"] : [];
 }

@@ -199,4 +199,7 @@ def collect(request, modules, packed):
     guarded(facts, "hostKeys", lambda: host_keys.fact(request["node"]))
     if gpus:
         guarded(facts, "gpu", gpus.result)
+        if gpus.driver:
+            from agent.python import torch_gpu
+            guarded(facts, "torch", lambda: torch_gpu.fact(request["user"], gpus.driver))
     return facts

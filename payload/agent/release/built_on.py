@@ -112,7 +112,7 @@ def record_packages(modules: dict[str, list[str]], user: str, used: list[str] | 
 
 
 def just_imported() -> list[str] | None:
-    """What `prepare` has found a moment ago; None if it had to install packages."""
+    """What `prepare` has found a moment ago; None if a package is lacking."""
     try:
         return list(json.loads(files.text_of(imported.RECORD))[0])
     except ValueError:
@@ -208,11 +208,14 @@ def converge(run: Run, spec: dict[str, Any]) -> None:
 
 def refresh(run: Run) -> None:
     """After a switch or a restart. What fails here stays drift, and `prepare` reports it."""
+    from agent.python import torch_gpu
+
     if run.outcome in ("deferred", "blocked") or not state.load()["good"]:
         return
     has_started = any(step["name"] == "service health" for step in run.steps) and not run.error
     part = load().get("packages")
     try:
+        torch_gpu.refresh()
         if part and changed(part):
             record_packages(part["modules"], part["user"], None)
         if release.intact(release.current()):
