@@ -25,7 +25,7 @@ import { type DrainFact } from "../../components/host/facts/drain";
 import { type Facts } from "../../components/host/facts";
 import { lacksStartFiles, startWarnings } from "../../components/host/notes/start";
 import { volumeWarnings } from "../../components/host/notes/volume";
-import { jobWarnings } from "../../components/host/notes/jobs";
+import { jobWarnings, uncheckedTorch } from "../../components/host/notes/jobs";
 import { type ProbeOptions, type ProbeResult } from "../../components/host/probe/types";
 import { formerLeadersOn } from "../../components/fleet/leader/part";
 import { type UnmanagedNode, unmanagedIn } from "../../components/rentals/unmanaged";
@@ -176,6 +176,7 @@ export function judgeFleet(
     const since = started ? new Date(started * 1000).toISOString() : null;
     const warnings = facts ? [...jobWarnings(host, facts), ...volumeWarnings(facts)] : [];
     if (facts) warnings.unshift(...startWarnings(facts), ...diskWarnings(facts));
+    if (facts) warnings.push(...uncheckedTorch(facts));
     const tooNew = whyTooNew("it", facts?.writtenBy);
     if (tooNew !== undefined) warnings.unshift(tooNew);
     const gpu = gpuStatus(facts?.gpu);

@@ -1,5 +1,5 @@
 import { packAgent } from "./agent";
-import { compareLinger, compareVenv } from "./compareJobs";
+import { compareLinger, compareTorch, compareVenv } from "./compareJobs";
 import { compareServices } from "./compareServices";
 import { canonicalJson, sha256 } from "./digest";
 import { compareDoubled, compareTransfers } from "./compareData";
@@ -111,7 +111,7 @@ export function comparePrepare(spec: PrepareSpec, facts: Facts): Drift[] {
     const error = facts.missing[module];
     if (error !== undefined) drift.push({ what: `import ${module}`, want: "works", is: error });
   }
-  drift.push(...compareVenv(facts), ...compareLinger(facts));
+  drift.push(...compareVenv(facts), ...compareTorch(facts), ...compareLinger(facts));
   drift.push(...compareSwitch(facts), ...compareFiles(spec.files, facts));
   drift.push(
     ...compareVersion(facts),
