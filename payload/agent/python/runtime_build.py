@@ -7,35 +7,28 @@ from __future__ import annotations
 
 import json
 import os
-import shutil
 
 from agent.journal import Failed, Run
-from agent.paths import CACHE, CURRENT, NEXT_SOURCE, NEXT_VENV, PYTHON, VENV, VENV_RECORD
+from agent.paths import CURRENT, NEXT_SOURCE, NEXT_VENV, PYTHON, VENV, VENV_RECORD
 from agent.python import (
     distributions,
     downloads,
     imported,
-    pip_config,
-    pip_errors,
+    next_venv,
     requirements,
     runtime,
     runtime_switch,
     torch_gpu,
     venv,
 )
-from agent.system import as_user, files, logins, shell
+from agent.system import files, shell
 
 TYPE_CHECKING = False
 if TYPE_CHECKING:
     from typing import Any, Callable
 
-NEXT_PYTHON = NEXT_VENV + "/bin/python"
 # The record of a finished venv that must not be switched to.
 HELD_RECORD = NEXT_VENV + "/p2p-fleet.held.json"
-# The host ends the whole command after 900 s.
-PIP_SECONDS = 720
-PIP_SECONDS_ON_MAC = 3600
-OUT_OF_TIME = 124
 
 
 def converge(
@@ -146,7 +139,8 @@ def finished(wanted: runtime.Wanted) -> dict[str, Any] | None:
         return None
     if any(record.get(key) != fresh[key] for key in fresh if key != "searchPath"):
         return None
-    lacking, places, _ = venv.check(NEXT_PYTHON, needed_modules(wanted), wanted.spec["user"])
+    modules = next_venv.needed_modules(wanted)
+    lacking, places, _ = venv.check(next_venv.NEXT_PYTHON, modules, wanted.spec["user"])
     versions = distributions.versions(places)
     is_whole = places and not lacking and record["versions"].items() <= versions.items()
     return dict(record) if is_whole and not runtime.outdated(wanted.spec, versions) else None
@@ -163,7 +157,7 @@ def build_anew(wanted: runtime.Wanted, mirror: str | None) -> dict[str, Any] | N
             runtime_switch.discard()
             runtime.save(VENV, record)
             return None
-        relocate()
+        next_venv.relocate()
         # pip does not flush what it writes, and the record declares the venv complete.
         shell.run(["sync", "-f", NEXT_VENV], quiet=True)
         files.write(HELD_RECORD, json.dumps(record, sort_keys=True).encode())
@@ -219,12 +213,13 @@ def fill(wanted: runtime.Wanted, live: dict[str, Any], mirror: str | None) -> di
     is_superset = set(requirements.names(live["lines"])) <= set(names)
     is_same_python = all(about[key] == live["base"].get(key) for key in ("path", "lib"))
     may_copy = is_superset and is_same_python and has_same_sources(wanted, live)
-    if not (may_copy and copy_venv(wanted, set(live["lines"]) - set(asked.shown()), mirror)):
+    former = set(live["lines"]) - set(asked.shown())
+    if not (may_copy and next_venv.copy_venv(wanted, former, mirror)):
         venv.create(NEXT_VENV, wanted.interpreter, about, mirror, wanted.spec["user"])
     if asked.lines:
-        install_requirements(wanted, asked, mirror)
-    install_own(wanted, names, mirror)
-    places = search_path(wanted)
+        next_venv.install_requirements(wanted, asked, mirror)
+    next_venv.install_own(wanted, names, mirror)
+    places = next_venv.search_path(wanted)
     found = distributions.find(places)
     tracked = distributions.with_dependencies(names, found)
     versions = {name: distributions.version(found[name]) for name in tracked}
@@ -234,128 +229,3 @@ def fill(wanted: runtime.Wanted, live: dict[str, Any], mirror: str | None) -> di
         versions={name: version for name, version in versions.items() if version},
         searchPath=[place.replace(NEXT_VENV, VENV, 1).replace(NEXT_SOURCE, "") for place in places],
     )
-
-
-def copy_venv(wanted: runtime.Wanted, former: set[str], mirror: str | None) -> bool:
-    """
-    Copies the venv in use, without the packages of the `former` lines: pip has to choose those
-    again, also if the new line allows the old version. Returns whether that worked.
-    """
-    spec = wanted.spec
-    if not venv.ask(PYTHON, spec["user"]):
-        return False
-    shutil.copytree(VENV, NEXT_VENV, symlinks=True, copy_function=link_or_copy)
-    names = requirements.names([requirements.unconstrained(line) for line in former])
-    stale = sorted(own_packages() & set(names))
-    if not stale:
-        return True
-    command = [*venv.pip_command(spec, mirror, NEXT_PYTHON), "uninstall", "--yes", *stale]
-    return as_user.pip(command, spec["user"], 120, pip_config.variables(spec))[0] == 0
-
-
-def own_packages() -> set[str]:
-    return set(distributions.find(files.matching(NEXT_VENV + "/lib/*/site-packages")))
-
-
-def link_or_copy(source: str, target: str) -> None:
-    """pip replaces files instead of writing into them, so two venvs can share their packages."""
-    if source in (VENV + VENV_RECORD, VENV + runtime_switch.ID):
-        return
-    if not source.endswith((".pth", ".cfg")):
-        try:
-            return os.link(source, target)
-        except OSError:
-            pass
-    shutil.copy2(source, target)
-
-
-def search_path(wanted: runtime.Wanted) -> list[str]:
-    return list(venv.check(NEXT_PYTHON, [], wanted.spec["user"], "find")[1])
-
-
-def install_requirements(
-    wanted: runtime.Wanted, asked: requirements.Requirements, mirror: str | None
-) -> None:
-    file = asked.file or write_lines(asked.lines, wanted.spec["user"])
-    cwd = wanted.ai_service if wanted.is_mac else os.path.dirname(file)
-    pip(wanted, ["-r", file], mirror, cwd)
-    # pip also skips a URL if the image has that package in the same version.
-    direct = requirements.direct(asked.lines)
-    skipped = [direct[name] for name in sorted(set(direct) - own_packages())]
-    if skipped:
-        options = [line for line in asked.lines if line.startswith("-")]
-        options = [
-            line for line in options if not line.startswith(("-c", "-r", "-e", "--editable"))
-        ]
-        file = write_lines(options + skipped, wanted.spec["user"])
-        pip(wanted, ["--no-deps", "--ignore-installed", "-r", file], mirror, cwd)
-
-
-def write_lines(lines: list[str], user: str) -> str:
-    files.make_dirs(CACHE)
-    text = "\n".join(map(logins.in_requirement, lines))
-    files.write(logins.REQUIREMENTS, text.encode(), 0o600, user)
-    return logins.REQUIREMENTS
-
-
-def needed_modules(wanted: runtime.Wanted) -> list[str]:
-    """With the optional ones that work now: a support service may need them at its next start."""
-    spec = wanted.spec
-    absent = venv.missing(PYTHON, spec["wanted"], spec["user"])
-    modules = {**spec["wanted"], **spec["required"]}
-    return [name for name in modules if name in spec["required"] or name not in absent]
-
-
-def install_own(wanted: runtime.Wanted, names: list[str], mirror: str | None) -> None:
-    """The packages of the daemon and its support services."""
-    spec = wanted.spec
-    versions = distributions.versions(search_path(wanted))
-    for requirement in runtime.outdated(spec, versions).values():
-        name = distributions.name_of(requirement)
-        if name in names and name in versions:
-            found = f"{name} {versions[name]}"
-            raise Failed(f"p2p:requirements gives {found}, and the daemon needs {requirement}")
-        pip(wanted, [requirement], mirror)
-    modules, needed = {**spec["wanted"], **spec["required"]}, needed_modules(wanted)
-    absent = venv.missing(NEXT_PYTHON, needed, spec["user"], "find")
-    if absent:
-        pip(wanted, sorted(modules[name] for name in absent), mirror)
-    broken = venv.missing(NEXT_PYTHON, needed, spec["user"])
-    # The image's copy may be damaged; a version that the team asked for is not replaced.
-    repairs = [
-        modules[name] for name in broken if distributions.name_of(modules[name]) not in names
-    ]
-    if repairs:
-        venv.pip(spec, sorted(repairs), mirror, NEXT_PYTHON)
-        broken = venv.missing(NEXT_PYTHON, needed, spec["user"])
-    if broken:
-        raise Failed("; ".join(f"import {name}: {error}" for name, error in sorted(broken.items())))
-
-
-def pip(wanted: runtime.Wanted, arguments: list[str], mirror: str | None, cwd: str = "/") -> None:
-    """Installs what the next venv does not see in a fitting version."""
-    user = wanted.spec["user"]
-    command = downloads.keeping(venv.pip_install(wanted.spec, mirror, NEXT_PYTHON), user)
-    # Packages that are built from source need the image's compilers and CUDA.
-    variables = dict(wanted.environment, **pip_config.variables(wanted.spec))
-    # On a Mac, pip reads its own configuration, which is in other places.
-    seconds, variables = (PIP_SECONDS_ON_MAC, {}) if wanted.is_mac else (PIP_SECONDS, variables)
-    code, output = as_user.pip(command + arguments, user, seconds, variables, cwd)
-    if code:
-        downloads.after_failure(output)
-        more = "; the next run reuses the downloads" if code == OUT_OF_TIME else ""
-        raise Failed(f"pip: {pip_errors.explain(output)}{more}")
-
-
-def relocate() -> None:
-    """Scripts name the venv's folder, and editable packages the commit's: both change."""
-    paths = files.matching(NEXT_VENV + "/bin/*") + [NEXT_VENV + "/pyvenv.cfg"]
-    for name in ("*.pth", "*.egg-link", "__editable__*.py"):
-        paths += files.matching(f"{NEXT_VENV}/lib/*/site-packages/{name}")
-    for path in paths:
-        if os.path.islink(path) or not os.path.isfile(path) or os.path.getsize(path) > 1 << 20:
-            continue
-        data = files.read(path)
-        moved = data.replace(NEXT_VENV.encode(), VENV.encode()).replace(NEXT_SOURCE.encode(), b"")
-        if moved != data and b"\0" not in data:
-            files.write(path, moved, os.stat(path).st_mode & 0o777)

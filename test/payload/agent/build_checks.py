@@ -97,7 +97,7 @@ class Builds(unittest.TestCase):
         self.driver = "570.1"
         for patch in (
             mock.patch.object(runtime.image, "environment", dict),
-            mock.patch.object(runtime_build.pip_config, "FILES", ()),
+            mock.patch.object(venv.pip_config, "FILES", ()),
             mock.patch.object(venv.pip_wheels, "is_installed", lambda *_: True),
             mock.patch.object(torch_gpu, "ask_driver", lambda: (self.driver, False)),
             mock.patch("sys.stdout", io.StringIO()),
