@@ -26,7 +26,7 @@ import { type DrainFact } from "../../components/host/facts/drain";
 import { type Facts } from "../../components/host/facts";
 import { lacksStartFiles, startWarnings } from "../../components/host/notes/start";
 import { volumeWarnings } from "../../components/host/notes/volume";
-import { jobWarnings } from "../../components/host/notes/jobs";
+import { jobWarnings, uncheckedTorch } from "../../components/host/notes/jobs";
 import { type ProbeOptions, type ProbeResult } from "../../components/host/probe/types";
 import { formerLeadersOn } from "../../components/fleet/leader/part";
 import { type UnmanagedNode, unmanagedIn } from "../../components/rentals/unmanaged";
@@ -179,6 +179,7 @@ export function judgeFleet(
     const warnings = facts ? [...jobWarnings(host, facts), ...volumeWarnings(facts)] : [];
     if (facts) warnings.unshift(...startWarnings(facts), ...diskWarnings(facts));
     warnings.unshift(...shared.filter((names) => names.includes(name)).map(sharedCheckoutText));
+    if (facts) warnings.push(...uncheckedTorch(facts));
     const tooNew = whyTooNew("it", facts?.writtenBy);
     if (tooNew !== undefined) warnings.unshift(tooNew);
     const gpu = gpuStatus(facts?.gpu);

@@ -7,7 +7,7 @@ import sys
 
 from agent.journal import Failed
 from agent.paths import CACHE
-from agent.python import distributions, pip_config, requirements
+from agent.python import distributions, pip_config, pip_errors
 from agent.system import as_user, files, shell
 
 TYPE_CHECKING = False
@@ -52,6 +52,19 @@ def is_installed(python: str, user: str) -> bool:
     return succeeds([python, "-IBm", "pip", "--version"], user)
 
 
+def supports(wheel: str, version: str) -> bool:
+    """Whether its metadata names this version of Python."""
+    import zipfile
+
+    line = "Programming Language :: Python :: {}.{}\n".format(*version.split("."))
+    try:
+        with zipfile.ZipFile(wheel) as archive:
+            name = "-".join(os.path.basename(wheel).split("-")[:2]) + ".dist-info/METADATA"
+            return line.encode() in archive.read(name)
+    except (KeyError, OSError, zipfile.BadZipFile):
+        return False
+
+
 def works(python: str, wheel: str, user: str) -> bool:
     """`--version` would not load the modules that a newer Python breaks."""
     return succeeds([python, "-B", wheel + "/pip", "install", "--help"], user)
@@ -68,5 +81,5 @@ def download(spec: dict[str, Any], version: str) -> list[str]:
     command += ["--disable-pip-version-check", "--retries", "1", "--timeout", "15"]
     code, output = as_user.pip(command, "root", 120, pip_config.variables(spec))
     if code:
-        raise Failed(f"cannot get a pip for Python {version}: {requirements.explain(output)}")
+        raise Failed(f"cannot get a pip for Python {version}: {pip_errors.explain(output)}")
     return found_in(DOWNLOADED)

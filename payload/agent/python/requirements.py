@@ -1,4 +1,4 @@
-"""Reads `p2p:requirements`, and explains why pip could not install them."""
+"""Reads `p2p:requirements`."""
 
 from __future__ import annotations
 
@@ -8,23 +8,14 @@ import re
 from agent.journal import Failed
 from agent.python import distributions
 from agent.system import files
-from agent.system.shell import last_words
 
 TYPE_CHECKING = False
 if TYPE_CHECKING:
     from typing import Any
 
 INCLUDES = ("--requirement", "--constraint", "-r", "-c")
-# Errors of pip that name a package, the most useful first.
-NAMING_ERRORS = (
-    "Cannot install",
-    "No matching distribution",
-    "Invalid requirement",
-    "Failed building",
-    "Failed to build",
-    "Could not build",
-    "requires a different Python",
-)
+ARCHIVES = (".whl", ".tar.gz", ".zip")
+NAME_IN_URL = r"[#&]egg=([\w.-]+)|([\w.]+)-[^/]*\.whl"
 
 
 class Requirements:
@@ -44,6 +35,38 @@ class Requirements:
 
 def names(lines: list[str]) -> list[str]:
     return [distributions.name_of(line) for line in lines if line[0].isalnum()]
+
+
+def unconstrained(line: str) -> str:
+    """The line as its constraints file has it."""
+    return unconstrained(line[3:]) if line.startswith("-c ") else line
+
+
+def is_direct(line: str) -> bool:
+    """Whether it names a URL, a folder or a file, in place of a package of the index."""
+    text = line.partition(";")[0].strip()
+    return text.startswith(".") or "/" in text or "@" in text or text.endswith(ARCHIVES)
+
+
+def sources(lines: list[str]) -> list[str]:
+    """
+    The lines that say where packages come from or how they are built. pip does not apply them to a
+    package whose version is installed. Only the order of options matters.
+    """
+    lines = [without_login(unconstrained(line)) for line in lines]
+    options = [line for line in lines if line.startswith("-")]
+    others = [line for line in lines if line not in options and (is_direct(line) or " --" in line)]
+    return options + sorted(others)
+
+
+def direct(lines: list[str]) -> dict[str, str]:
+    """Name -> line, of the packages that are asked for by a URL or as a wheel."""
+    found = {}
+    for line in (line for line in lines if not line.startswith("-") and is_direct(line)):
+        named = re.match(r"([\w.-]+) *(\[.*\])? *@", line) or re.search(NAME_IN_URL, line)
+        if named:
+            found[distributions.normalize(named.group(1) or named.group(2))] = line
+    return found
 
 
 def without_login(text: str) -> str:
@@ -78,16 +101,3 @@ def lines_of(path: str, parents: tuple[str, ...]) -> list[str]:
         is_constraint = option in ("-c", "--constraint")
         lines += [f"-c {one}" if is_constraint else one for one in included]
     return lines
-
-
-def explain(output: str) -> str:
-    """pip's error, with the package that it was working on if the error names none."""
-    lines = [line.strip() for line in without_login(output).splitlines()]
-    for words in NAMING_ERRORS:
-        for line in lines:
-            if line.startswith("ERROR:") and words in line:
-                return line[:400]
-    steps = ("Collecting ", "Processing ", "Obtaining ", "Installing collected packages: ")
-    current = [line[len(step) :] for line in lines for step in steps if line.startswith(step)]
-    error = str(last_words("\n".join(lines)))
-    return f"{current[-1].partition(' (from ')[0][:200]}: {error}" if current else error
