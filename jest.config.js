@@ -48,6 +48,7 @@ const long = [
   "test/cli/(doctor|monitors|operate|pin|restartService|statusRound|why).test.ts",
   "test/cli/workflow(Lint|Run).test.ts",
   "test/components/copies/copier.test.ts",
+  "test/components/jobs/builds.test.ts",
   "test/components/paths/(bounds|cutBodies|failover|forwarderSettings|hostFaults).test.ts",
   "test/components/paths/(identity|migration|mutualTls|properties|revocation).test.ts",
   "test/components/relay/(brokers|failover|install|libraries|limits|otherServers).test.ts",
