@@ -1,4 +1,7 @@
-"""Connections on which both forwarders have shown their certificates (docs/internals/paths-protocol.md)."""
+"""
+Connections on which both forwarders have shown their certificates
+(docs/internals/paths-protocol.md).
+"""
 
 from __future__ import annotations
 

@@ -7,7 +7,7 @@ const EDITED = { what: "requirements", want: "installed", is: "edited" };
 
 function factsWith(torch: Facts["torch"], changes: Facts["jobs"]["changes"] = []): Facts {
   const jobs = { changes, isPending: false, linger: null, hasTorch: true };
-  return { ...NOTHING_FOUND, jobs, torch } as Facts;
+  return { ...NOTHING_FOUND, jobs, torch } as unknown as Facts;
 }
 
 describe("a torch that cannot use the GPU", () => {
