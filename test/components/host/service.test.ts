@@ -61,6 +61,7 @@ describe("renderService", () => {
       UserName: "ubuntu",
       RunAtLoad: true,
       KeepAlive: true,
+      ProcessType: "Interactive",
       ThrottleInterval: 10,
       ExitTimeOut: 20,
       SoftResourceLimits: { NumberOfFiles: 10240 },
