@@ -17,7 +17,7 @@ Exit codes:
   4    no such lab, or there is one already
   130  interrupted; nothing is left of a lab that was being made
 
-A lab is one per checkout unless --id names another. docs/internals/lab.md describes it.`;
+A lab is one per checkout unless --id names another. See docs/start/lab.md.`;
 
 /** `fleet lab …`: a fleet of real hosts on this machine, in its own network. */
 export function labCommand(): Command {
