@@ -100,7 +100,7 @@ const asOver = (title: string): string => title.replace(/^\d+ ×/, "OK:");
   const heard = async (wanted: readonly string[], from: number, left = /^$/) => {
     const told = () => receiver.told("/slack", from).filter(({ title }) => !left.test(title));
     const titles = () => told().map((message) => message.title);
-    await until(() => wanted.every((one) => titles().includes(one)), 600_000, 500);
+    await until(() => wanted.every((one) => titles().includes(one)), 1_200_000, 500);
     return told();
   };
   const expectOnce = (told: readonly Message[], wanted: readonly string[], speaker: string) => {
@@ -300,7 +300,7 @@ const asOver = (title: string): string => title.replace(/^\d+ ×/, "OK:");
       ];
       const from = receiver.messages.length;
       await onEach(MONITORS, `${HURRY}; ${LOOK}`);
-      // Supervisord waits longer after each start, so with the short window this is no crash loop for long.
+      // Supervisord waits a second longer after each start, so with the short window the crash loop ends after some ten minutes.
       await fleet.lab.break("c1", "daemon-missing-module");
       await fleet.lab.break("h5", "cut");
       await fleet.on("h6", ISOLATE);
