@@ -72,5 +72,9 @@ def are_starts_allowed() -> bool:
 
 def close() -> None:
     files.remove_tree(SWITCH_JOURNAL)
-    files.remove_tree(SWITCH)
+    try:
+        files.remove_tree(SWITCH)
+    except OSError:
+        # A launcher that has just seen the journal runs flock, which makes its file again.
+        files.remove_tree(SWITCH)
     forbid_starts()
