@@ -1,4 +1,4 @@
-/** Slow tests that only `npm run test:soak` runs, because the whole suite has to stay within an hour. List their files in test/soak.sh. */
+/** Slow tests that only `npm run test:soak` runs, because CI has no time for them. List their files in test/soak.sh. */
 
 export const isSoak = process.env["SOAK"] === "1";
 

@@ -118,7 +118,7 @@ def collect(request, modules, packed):
         "tailnet": None, "paths": None, "listening": [],
         "traces": [], "hostKeys": None, "needrestart": None, "isCopy": False, "tailnetFolder": None, "refusedWork": [], "unmanaged": [], "error": None,
     }
-    guarded(facts, "bootId", lambda: files.text_of("/proc/sys/kernel/random/boot_id").strip())
+    guarded(facts, "bootId", machine.boot_id)
     guarded(facts, "uptimeSeconds", uptime)
     guarded(facts, "init", inspection.init)
     guarded(facts, "container", inspection.is_container)

@@ -13,7 +13,6 @@ TYPE_CHECKING = False
 if TYPE_CHECKING:
     from typing import Any
 
-BOOT_ID = "/proc/sys/kernel/random/boot_id"
 NETWORK = ("nfs", "cifs", "smb", "ceph", "lustre", "gpfs", "beegfs", "wekafs", "virtiofs", "9p")
 
 
@@ -38,23 +37,20 @@ def digest(*parts: object) -> str:
     return str(files.sha(repr(parts).encode())[:16])
 
 
-def boot() -> str:
-    return str(files.text_of(BOOT_ID).strip())
-
-
 def kernel(mounts: str) -> object:
     """Equal for containers on one host. LXC and systemd-nspawn give each a boot ID of its own."""
-    if f" {BOOT_ID} " not in mounts:
-        return boot() or os.urandom(8)
+    if f" {machine.BOOT_ID} " not in mounts:
+        return machine.boot_id() or os.urandom(8)
     return re.findall(r"btime \d+", files.text_of("/proc/stat")), os.uname().version
 
 
 def running_machine() -> str | None:
     """Differs between copies of one image, and between containers on one kernel."""
-    if not boot():
+    boot = machine.boot_id()
+    if not boot:
         return None
     root, processes = os.stat("/"), os.stat("/proc/self/ns/pid")
-    return digest(boot(), processes.st_ino, root.st_dev, root.st_ino, os.uname().nodename)
+    return digest(boot, processes.st_ino, root.st_dev, root.st_ino, os.uname().nodename)
 
 
 def exported_path(path: str, mounts: str) -> str | None:

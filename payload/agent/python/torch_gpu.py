@@ -14,7 +14,7 @@ from agent.journal import Held
 from agent.paths import NEXT_VENV, STATE, VENV
 from agent.python import distributions, runtime
 from agent.release import daemon_env, release
-from agent.system import files, shell
+from agent.system import files, machine, shell
 
 TYPE_CHECKING = False
 if TYPE_CHECKING:
@@ -96,7 +96,9 @@ class Torch:
         """A reboot may have repaired the GPU, so a fault counts only until then."""
         key = self.key(driver)
         found = (one for one in answers() if one["key"] == key)
-        return next((one for one in found if not one["fault"] or one["boot"] == boot()), None)
+        return next(
+            (one for one in found if not one["fault"] or one["boot"] == machine.boot_id()), None
+        )
 
     def fault(self, driver: str | None, is_fresh: bool = False) -> str | None:
         """Like `ask`, from the record if that has the answer."""
@@ -105,7 +107,7 @@ class Torch:
             return str(known["fault"]) if known["fault"] else None
         fault = self.ask()
         if driver:
-            answer = {"key": self.key(driver), "fault": fault, "boot": boot()}
+            answer = {"key": self.key(driver), "fault": fault, "boot": machine.boot_id()}
             others = [one for one in answers() if one["key"] != answer["key"]]
             files.write(RECORD, json.dumps([answer, *others][:KEPT_ANSWERS]).encode(), 0o600)
         return fault
@@ -125,10 +127,6 @@ def answers() -> list[dict[str, Any]]:
         return list(json.loads(files.text_of(RECORD)))
     except (TypeError, ValueError):
         return []
-
-
-def boot() -> str:
-    return str(files.text_of("/proc/sys/kernel/random/boot_id").strip())
 
 
 def in_use(user: str) -> Torch:

@@ -9,7 +9,7 @@ from agent.journal import Run
 from agent.paths import CURRENT, SERVICE
 from agent.release import launcher, release
 from agent.services import oom, program_text, services, support
-from agent.system import files, inspection
+from agent.system import files, inspection, machine
 
 TYPE_CHECKING = False
 if TYPE_CHECKING:
@@ -128,7 +128,7 @@ def repair_scores(run: Run) -> tuple[str, str] | None:
         if pid and is_unprotected(name, pid):
             results.append(oom.set_score(pid, oom.PROTECTED))
     if not all(results):
-        state.update(oomRefused=files.text_of("/proc/sys/kernel/random/boot_id").strip())
+        state.update(oomRefused=machine.boot_id())
         run.note(REFUSED)
     return ("as inherited", "jobs first") if any(results) else None
 

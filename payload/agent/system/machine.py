@@ -5,6 +5,7 @@ from agent.system import files, inspection
 MACHINE_ID, INSTANCE_ID = "/etc/machine-id", "/var/lib/cloud/data/instance-id"
 HARDWARE_ID = "/sys/class/dmi/id/product_uuid"
 NODE_ID = "/etc/ringrift/node-id"
+BOOT_ID = "/proc/sys/kernel/random/boot_id"
 # cloud-init's placeholder where the provider gives no instance ID.
 NO_INSTANCE = "iid-datasource-none"
 
@@ -14,6 +15,11 @@ def read(path):
         return files.text_of(path).strip().lower()
     except OSError:
         return ""
+
+
+def boot_id() -> str:
+    """Changes with every start of the kernel; empty where it cannot be read."""
+    return str(read(BOOT_ID))
 
 
 KNOWN = {}

@@ -70,13 +70,13 @@ class Checkout(unittest.TestCase):
         self.assertNotEqual(look(first), look(copy))
 
     def test_kernel_is_the_same_for_containers_with_boot_ids_of_their_own(self):
-        mounts = f"6 1 0:5 /id {installation.BOOT_ID} ro - tmpfs tmpfs rw\n"
-        with mock.patch.object(installation, "boot", side_effect=["a", "b"]):
+        mounts = f"6 1 0:5 /id {installation.machine.BOOT_ID} ro - tmpfs tmpfs rw\n"
+        with mock.patch.object(installation.machine, "boot_id", side_effect=["a", "b"]):
             self.assertEqual(installation.kernel(mounts), installation.kernel(mounts))
 
     def test_has_another_disk_on_another_machine_of_the_same_image(self):
         def on(boot):
-            with mock.patch.object(installation, "boot", lambda: boot):
+            with mock.patch.object(installation.machine, "boot_id", lambda: boot):
                 return installation.fact("/")
 
         with mock.patch.object(installation.files, "text_of", return_value=""):
