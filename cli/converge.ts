@@ -11,6 +11,9 @@ const COMMANDS = {
 /** The CLI and Go plugins collect garbage earlier, which costs them next to no time. */
 const SMALLER_HEAP = { GOGC: "25" };
 
+const STEPS =
+  "Raises Pulumi's parallelism, unless --parallel or PULUMI_PARALLEL is given. With p2p:commandRunner: plugin it continues on errors.";
+
 const MANY =
   "For 100 hosts or more, the state is saved once, at the end, unless the program has resources of your own: see docs/reference/scale.md#size-of-the-state.";
 
@@ -24,8 +27,8 @@ export function convergeCommand(name: keyof typeof COMMANDS): Command {
       "after",
       notes(
         `Runs \`pulumi ${name} --suppress-outputs\` and ends with the recap. The outputs are in the stack: fleet outputs.`,
-        "Exit codes: Pulumi's own; 0 done, 1 an error, or more hosts missing or failed than p2p:policy allows.",
-        ...(name === "up" ? [MANY] : []),
+        `Exit codes: Pulumi's own; 0 done, 1 an error, or ${name === "up" ? "more hosts missing or failed than p2p:policy allows" : "up would end red"}.`,
+        ...(name === "up" ? [STEPS, MANY] : []),
         `Example: fleet ${name} --stack prod${name === "up" ? " --yes" : " --diff"}`,
       ),
     )
@@ -36,6 +39,7 @@ export function convergeCommand(name: keyof typeof COMMANDS): Command {
       const { stackForPulumi } = await import("./stack/choice");
       const { SAVE_ONCE } = await import("../components/fleet/report/stateSaves");
       const { savesOnce } = await import("./savesOnce");
+      const { upEnvironment } = await import("./upEnvironment");
       const { showsProgress, withProgress } = await import("./upProgress");
       const { withCurrentUrns } = await import("./targets/arguments");
       const pulumi = choosePulumi();
@@ -54,13 +58,14 @@ export function convergeCommand(name: keyof typeof COMMANDS): Command {
         savesOnce(chosen?.name ?? valueIn(STACK, given))
           ? { [SAVE_ONCE]: "true" }
           : {};
+      const settings = name === "up" ? upEnvironment(chosen?.name ?? valueIn(STACK, given)) : {};
       const words = await withCurrentUrns([...added, ...args], (...asked) =>
         runPulumi(asked, undefined, "no state"),
       );
       const run = (more: Record<string, string>) =>
         recapLast([name, ...words, ...(details ? ["--details"] : [])], retry, (all, environment) =>
           foreground([pulumi.command, ...all], {
-            env: { ...SMALLER_HEAP, ...saving, ...pulumi.env, ...environment, ...more },
+            env: { ...SMALLER_HEAP, ...saving, ...settings, ...pulumi.env, ...environment, ...more },
           }),
         );
       const { code, recap } = await (name === "up" && showsProgress(args)

@@ -1,3 +1,4 @@
+import { PARALLELISM } from "../../components/fleet/report/stepNotes";
 import { type Lab } from "../../lab/fleet/lab";
 import { run, runChecked } from "../../lab/fleet/run";
 import { foreground } from "../foreground";
@@ -50,5 +51,5 @@ async function start(
   }
   const last = commands[commands.length - 1];
   if (last === undefined) return 0;
-  return foreground(last.argv, { env: { ...last.env, ...environment }, cwd: last.cwd, stdout });
+  return foreground(last.argv, { env: { ...PARALLELISM, ...last.env, ...environment }, cwd: last.cwd, stdout });
 }

@@ -3,6 +3,7 @@
 import * as pulumi from "@pulumi/pulumi";
 import { MAX_COMMAND_MS, type PhaseResult } from "../../host/runPhase";
 import { internalsOf } from "./sdk";
+import { stepsIfAny } from "./steps";
 
 export type CommandResult =
   /** Nothing was run: there was no work, it has to wait, the command before it was lost, or this is a preview. */
@@ -13,24 +14,35 @@ export type CommandResult =
 
 /** More than the API timeout of the providers (a minute). */
 const MAX_ANSWER_MS = 120_000;
+const TICK_MS = 1000;
+
+/**
+ * Waits for an answer of the engine. The time does not count while hosts' commands occupy its slots.
+ * @returns undefined if it did not come in time
+ */
+async function answerOf<T>(answer: Promise<T>, milliseconds: number): Promise<T | undefined> {
+  let timer: NodeJS.Timeout | undefined;
+  const deadline = new Promise<undefined>((resolve) => {
+    const tick = Math.min(TICK_MS, milliseconds);
+    let left = milliseconds;
+    timer = setInterval(() => {
+      if (!stepsIfAny()?.isBusy && (left -= tick) <= 0) resolve(undefined);
+    }, tick);
+  });
+  return Promise.race([answer, deadline]).finally(() => clearInterval(timer));
+}
 
 /**
  * The value of an output, without its secret mark; undefined if it is unknown (in a preview), was lost with its
  * resource, or did not come in time.
  */
-export async function valueOf<T>(
+export function valueOf<T>(
   output: pulumi.Output<T>,
   milliseconds = MAX_ANSWER_MS,
 ): Promise<T | undefined> {
   const inner = internalsOf(pulumi.unsecret(output));
-  let timer: NodeJS.Timeout | undefined;
-  const deadline = new Promise<undefined>((resolve) => {
-    timer = setTimeout(() => resolve(undefined), milliseconds);
-  });
   const known = inner.isKnown.then((isKnown) => (isKnown ? inner.promise() : undefined));
-  const value = await Promise.race([known, deadline]);
-  clearTimeout(timer);
-  return value;
+  return answerOf(known, milliseconds);
 }
 
 /** Outputs of a command that show whether the engine has recorded it. */
@@ -39,22 +51,48 @@ export interface CommandOutputs {
   readonly stdout: pulumi.Output<string | undefined>;
 }
 
+/** What the engine did with a command. */
+export type Recorded =
+  | { readonly kind: "recorded"; readonly stdout: string }
+  | { readonly kind: "left out" }
+  /** Its step has failed, or that of a resource which it depends on. */
+  | { readonly kind: "failed" };
+
 /**
- * Waits until the engine has recorded a command, which it does only within `--target`, its plan and the policy packs.
+ * Waits until the engine is done with a command, which it records only within `--target`, its plan and the policy packs.
  * @param asked the command's `stdin` in this run
- * @returns that input if the command may run; else how it ended
  */
-export async function acceptedInput(
+export async function recordOf(
   { stdin, stdout }: CommandOutputs,
   asked: pulumi.Input<string>,
-): Promise<string | CommandResult> {
-  // The output of an excluded new command is known to be empty; that of a refused command is unknown.
-  const text = await valueOf(
-    stdout.apply((said) => said ?? null),
-    MAX_COMMAND_MS,
-  );
-  if (text === undefined) return { kind: "lost", why: "the engine did not accept the command" };
-  const inputs = [stdin, pulumi.output(asked)].map((input) => valueOf(input, MAX_COMMAND_MS));
-  const [given, expected] = await Promise.all(inputs);
-  return text === null || given === undefined || given !== expected ? { kind: "left out" } : given;
+): Promise<Recorded> {
+  // Not through `apply`: after a failed step that never settles, and the engine deletes what was not registered yet.
+  const isKnown = await answerOf(internalsOf(stdout).isKnown, MAX_COMMAND_MS);
+  const isPreview = pulumi.runtime.isDryRun();
+  if (!isKnown && !isPreview) return { kind: "failed" };
+  const outputs = [stdout, stdin, pulumi.output(asked)].map((output) => valueOf(output));
+  const [said, given, expected] = await Promise.all(outputs);
+  // The output of an excluded new command is known to be empty, and the SDK fills in its inputs.
+  const isLeftOut = (said === undefined && !isPreview) || given === undefined || given !== expected;
+  return isLeftOut ? { kind: "left out" } : { kind: "recorded", stdout: said ?? "" };
+}
+
+/** The error of a command that failed; `blocked` and `deferred` do not count as failures. */
+export function failureOf(ending: CommandResult): string | undefined {
+  if (ending.kind === "lost") return ending.why;
+  if (ending.kind !== "verdict") return undefined;
+  const { verdict } = ending;
+  if (verdict.ok || verdict.outcome === "blocked" || verdict.outcome === "deferred")
+    return undefined;
+  const failed = verdict.steps.filter((step) => step.status === "failed");
+  const steps = failed.map(({ name, error }) => `${name}: ${error ?? "failed"}`);
+  const errors = [...(verdict.error === undefined ? steps : [verdict.error])];
+  const { rollback } = verdict;
+  if (rollback) {
+    const back = rollback.ok
+      ? "is healthy again"
+      : `is not healthy either: ${rollback.error ?? ""}`;
+    errors.push(`rolled back to release ${rollback.to}, which ${back}`);
+  }
+  return `${verdict.phase}: ${errors.join("; ") || verdict.outcome}`;
 }

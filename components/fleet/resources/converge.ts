@@ -178,6 +178,7 @@ function rolloutOptions(
     ),
     operator: isWriting ? operatorName() : undefined,
     run: (connection, phase, stdin) => runPhase(connection, phase, stdin, dials),
+    commandRunner: config.commandRunner,
     allowQuorumLoss: config.allowQuorumLoss,
     stateFormat: previous.stateFormat,
     quorum: plan.voters.quorum,

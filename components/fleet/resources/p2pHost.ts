@@ -3,8 +3,7 @@ import * as pulumi from "@pulumi/pulumi";
 import { describeDrift, nonceOf, type CommandDecision } from "../commandDecision";
 import { type Connection } from "../../../hosts/plan/types";
 import { briefOf, joinDetails } from "../../host/brief";
-import { type Phase } from "../../host/remoteText";
-import { type PhaseRunner } from "../../host/runPhase";
+import { type Phase, phaseText } from "../../host/remoteText";
 import {
   type ActivatePresent,
   type ActivateSpec,
@@ -13,9 +12,11 @@ import {
 } from "../../host/spec";
 import { type SettingLogin } from "../../host/urlCredentials";
 import { type JoinSpec } from "../../host/join";
-import { acceptedInput, type CommandResult } from "./commandResult";
-import { connectionInputs } from "./connection";
+import { type CommandResult } from "./commandResult";
+import { connectionInputs, pluginConnection } from "./connection";
+import { type Call, HostCommands, type Runner } from "./hostCommands";
 import { type Scope, TOP_LEVEL } from "./scope";
+import { steps } from "./steps";
 
 const COMPONENT = "p2p:components:P2pHost";
 
@@ -39,13 +40,11 @@ export interface Step<Spec> {
   readonly work: CommandDecision;
 }
 
-/** What belongs to one run. It goes to the host beside the spec, and is neither in the state nor in a diff. */
+/** What belongs to one run. The program sends it beside the spec, so it is neither in the state nor in a diff. */
 export type ActivateOptions = Pick<
   ActivatePresent,
   "soakSeconds" | "drainSeconds" | "endJobs" | "operator"
 >;
-
-const NOT_RUN: CommandResult = { kind: "not run" };
 
 /**
  * One host of the fleet: installed files (`prepare`), secret files (`secrets`) and the running daemon (`activate`).
@@ -53,35 +52,33 @@ const NOT_RUN: CommandResult = { kind: "not run" };
  * `absent` first.
  *
  * The commands are registered by methods, because a rollout registers a host's `activate` only when it is that host's
- * turn. The resources only record them: the program runs each over its own connection, because the engine ends the whole
- * run when a resource fails (docs/decisions/0036-the-program-runs-commands.md).
+ * turn. Each runs during its resource's step: see hostCommands.ts.
  *
  * @example
- * const host = new P2pHost("gpu-7", connection, new HostParent("hosts"), runPhase);
+ * const host = new P2pHost("gpu-7", connection, new HostParent("hosts"), { run: runPhase });
  * host.prepare({ spec, work: { kind: "needed", drift, nonce } });
  */
 export class P2pHost {
   private last: pulumi.Resource[] = [];
-  /** How the latest command that had work ended. */
-  private previous: Promise<CommandResult> = Promise.resolve(NOT_RUN);
-  /** A command was lost, so no later one runs. */
-  private isLost = false;
-  /** The input of `activate`, once the engine has accepted it. */
-  private activation: string | undefined;
+  private readonly commands: HostCommands;
+  /** The latest `activate`. */
+  private activation: Call | undefined;
 
   constructor(
     private readonly name: string,
     private readonly connection: Connection,
     private readonly parent: HostParent,
-    private readonly runPhase: PhaseRunner,
+    private readonly runner: Runner,
     /** The inputs in the state may have passwords: they are replaced, and no diff shows them. */
     private readonly replacesInputs = false,
-  ) {}
+  ) {
+    this.commands = new HostCommands(name, connection, runner.run);
+  }
 
   /** Shows messages beside the host's name, also where no component has it. */
   get messages(): pulumi.Resource {
     const { prefix, parent } = this.parent.scope;
-    return { urn: pulumi.createUrn(prefix + this.name, COMPONENT, parent) } as pulumi.Resource;
+    return rowOf(prefix + this.name, COMPONENT, parent);
   }
 
   /**
@@ -90,18 +87,19 @@ export class P2pHost {
    */
   prepare(
     { spec, work }: Step<PrepareSpec>,
+    confirm?: Call["confirm"],
     logins?: readonly SettingLogin[],
   ): Promise<CommandResult> {
-    return this.run("prepare", stdinOf(briefOf(spec).spec, work), work, (input) => {
-      const isSent = logins !== undefined && spec.state === "present";
-      const whole = isSent ? JSON.stringify({ ...(JSON.parse(input) as object), logins }) : input;
-      return this.runPhase(this.connection, "prepare", whole);
-    });
+    const stdin = stdinOf(briefOf(spec).spec, work);
+    const hasLogins = logins !== undefined && logins.length > 0 && spec.state === "present";
+    // The plugin could get them only through the state.
+    const secret = hasLogins ? { extra: { logins }, isByPlugin: false } : {};
+    return this.run({ ...this.call("prepare", stdin), confirm, ...secret }, work);
   }
 
   /** Writes files of mode 0600. */
-  secrets({ spec, work }: Step<SecretsSpec>): Promise<CommandResult> {
-    return this.run("secrets", stdinOf(briefOf(spec).spec, work), work);
+  secrets({ spec, work }: Step<SecretsSpec>, confirm?: Call["confirm"]): Promise<CommandResult> {
+    return this.run({ ...this.call("secrets", stdinOf(briefOf(spec).spec, work)), confirm }, work);
   }
 
   /**
@@ -109,61 +107,56 @@ export class P2pHost {
    * @param key null if none is needed
    */
   join({ spec, work }: Step<JoinSpec>, key: pulumi.Output<string> | null): Promise<CommandResult> {
-    if (work.kind === "waiting") return this.run("join", stdinOf({}, work), work);
+    if (work.kind === "waiting") return this.run(this.call("join", stdinOf({}, work)), work);
     // Pulumi masks the words of a secret input everywhere in its output, so there are no others than the key.
     const details = joinDetails(spec, nonceOf(work)).digest;
     const stdin = pulumi.output(key).apply((text) => JSON.stringify({ details, key: text }));
-    return this.run("join", pulumi.secret(stdin), work);
+    return this.run(this.call("join", pulumi.secret(stdin)), work);
   }
 
   /** Switches the release and waits until it is healthy. */
   activate(
     { spec, work }: Step<ActivateSpec>,
     options: ActivateOptions = {},
+    whyNot?: Call["whyNot"],
   ): Promise<CommandResult> {
-    return this.run("activate", stdinOf(briefOf(spec).spec, work), work, (input) => {
-      this.activation = input;
-      return this.activateAgain(options);
-    });
+    // The plugin sends nothing but the resource's input.
+    const recorded = this.runner.commandRunner === "plugin" ? options : {};
+    this.activation = this.call("activate", stdinOf({ ...briefOf(spec).spec, ...recorded }, work));
+    return this.run({ ...this.activation, extra: options, whyNot }, work);
   }
 
-  /** Repeats `activate` on a host that was deferred. */
+  /** Repeats `activate` on a host that was deferred. Its step has ended, so that the wait occupies no slot. */
   activateAgain(options: ActivateOptions): Promise<CommandResult> {
-    if (this.activation === undefined) return Promise.resolve(NOT_RUN);
-    const input = { ...(JSON.parse(this.activation) as object), ...options };
-    return this.runPhase(this.connection, "activate", JSON.stringify(input));
+    if (this.activation === undefined) return Promise.resolve({ kind: "not run" });
+    return this.commands.repeat({ ...this.activation, extra: options });
   }
 
-  private run(
-    phase: Phase,
-    stdin: pulumi.Input<string>,
-    work: CommandDecision,
-    perform = (input: string): Promise<CommandResult> =>
-      this.runPhase(this.connection, phase, input),
-  ): Promise<CommandResult> {
-    const resource = this.register(phase, stdin, work);
-    if (work.kind !== "needed" || pulumi.runtime.isDryRun()) return Promise.resolve(NOT_RUN);
-    this.previous = this.previous.then(async () => {
-      if (this.isLost) return NOT_RUN;
-      const input = await acceptedInput(resource, stdin);
-      const ending = typeof input === "string" ? await perform(input) : input;
-      this.isLost = ending.kind === "lost";
-      return ending;
-    });
-    return this.previous;
+  private call(phase: Phase, stdin: pulumi.Input<string>): Call {
+    const name = `${this.parent.scope.prefix}${this.name}-${phase}`;
+    const row = () => rowOf(name, "command:remote:Command", this.parent);
+    return { name, phase, stdin, row, isByPlugin: this.runner.commandRunner === "plugin" };
+  }
+
+  private run(call: Call, work: CommandDecision): Promise<CommandResult> {
+    const register = () => this.register(call, work);
+    if (work.kind === "needed") return this.commands.run(call, register);
+    register();
+    return Promise.resolve({ kind: "not run" });
   }
 
   private register(
-    phase: Phase,
-    stdin: pulumi.Input<string>,
+    { name, phase, stdin, isByPlugin }: Call,
     work: CommandDecision,
   ): command.remote.Command {
     const isReplaced = this.replacesInputs && (phase === "prepare" || phase === "activate");
     const resource = new command.remote.Command(
-      `${this.parent.scope.prefix}${this.name}-${phase}`,
+      name,
       {
         // Without `create`, the plugin never connects.
-        connection: connectionInputs(this.connection),
+        ...(isByPlugin && work.kind === "needed"
+          ? { connection: pluginConnection(this.connection), create: phaseText(phase) }
+          : { connection: connectionInputs(this.connection) }),
         stdin,
         logging: command.remote.Logging.None,
         addPreviousOutputInEnv: false,
@@ -171,6 +164,7 @@ export class P2pHost {
       {
         parent: this.parent,
         dependsOn: this.last,
+        hooks: steps().hooks,
         // Only a command with work to do may change: see components/fleet/commandDecision.ts.
         ignoreChanges: work.kind === "needed" || isReplaced ? [] : ["*"],
         ...(isReplaced ? { hideDiffs: ["stdin"] } : {}),
@@ -180,6 +174,11 @@ export class P2pHost {
     this.last = [resource];
     return resource;
   }
+}
+
+/** For log messages. One about the resource itself would wait for the end of its step, and hold up all others. */
+function rowOf(name: string, type: string, parent: pulumi.Resource | undefined): pulumi.Resource {
+  return { urn: pulumi.createUrn(name, type, parent) } as pulumi.Resource;
 }
 
 /** JSON with the desired state first, then why the command runs or waits. */

@@ -68,6 +68,10 @@ export const SETTINGS = z.object({
   maxParallel: count(8, 512).meta({
     description: "Workers that are restarted at the same time.",
   }),
+  commandRunner: choice("program", "plugin").default("program").meta({
+    description:
+      "Who runs a host's commands: this program over its own SSH connections, or the `command` plugin. See [the runners](runners.md).",
+  }),
   allowQuorumLoss: flag(false).meta({
     description:
       "Restart voters even if that breaks the quorum. `P2P_ALLOW_QUORUM_LOSS` sets it for one run.",

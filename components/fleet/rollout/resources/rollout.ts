@@ -32,7 +32,7 @@ export async function rollOut(
   // registering them, the engine would delete them.
   const shared = options.stateFormat === 1 ? undefined : new HostParent("hosts", options.scope);
   const hosts = tasks.map(
-    (task) => new HostRun(task, shared ?? new HostParent(task.name, options.scope), options.run),
+    (task) => new HostRun(task, shared ?? new HostParent(task.name, options.scope), options),
   );
   if (hosts.some((host) => isActing(host) && host.task.together === "paths"))
     void pulumi.log.warn(

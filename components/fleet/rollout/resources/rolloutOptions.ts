@@ -1,16 +1,15 @@
-import { type PhaseRunner } from "../../../host/runPhase";
 import { type FleetPolicy } from "../../report/policy";
 import { type RolloutSettings } from "../../settings/rollout";
 import { type VoterWatchOptions } from "../voterWatch";
+import { type Runner } from "../../resources/hostCommands";
 import { type StateFormat } from "../../resources/previousRun";
 import { type Scope } from "../../resources/scope";
 
-export interface RolloutOptions extends VoterWatchOptions {
+export interface RolloutOptions extends VoterWatchOptions, Runner {
   /** @default directly below the stack */
   readonly scope?: Scope;
   readonly maxParallel: number;
   readonly settings: RolloutSettings;
-  readonly run: PhaseRunner;
   /** How many hosts may be lost before the others are held. @default none */
   readonly policy?: FleetPolicy;
   /** `p2p:limit`. @default every host */

@@ -6,7 +6,7 @@ import { allowed } from "../../report/policy";
 import { VoterWatch } from "../voterWatch";
 import { type Wave } from "../waves";
 import { hold, type CommandDecision } from "../../commandDecision";
-import { failureOf, type HostRun } from "./hostRun";
+import { failureOf, type HostRun, LEFT_OUT } from "./hostRun";
 import { progress } from "../../resources/progress";
 import { restartOf } from "./soak";
 import { type RolloutOptions } from "./rolloutOptions";
@@ -35,6 +35,9 @@ const WAVES: Readonly<Record<Wave, string>> = {
  * gone does not restart hours later.
  */
 const SLICE_SECONDS = 60;
+
+/** How long a check of the quorum is good for, in milliseconds. */
+const QUORUM_CHECK_MS = 1000;
 
 export class Turns {
   /** Why every host whose turn has not come is held. */
@@ -80,9 +83,14 @@ export class Turns {
     const drainSeconds = Math.min(SLICE_SECONDS, this.drainLeft(host));
     const { endJobs } = settings;
     const soak = soakSeconds > 0 ? `${soakSeconds} s of health` : "a healthy daemon";
+    const checked = performance.now();
+    // The step may wait in the engine's queue, while a voter goes down or another host fails.
+    const lateRefusal = async (): Promise<CommandDecision | undefined> =>
+      this.stopRefusal(host, turn) ??
+      (performance.now() - checked > QUORUM_CHECK_MS ? this.quorumRefusal(host, turn) : undefined);
     const ending = await progress.during(
       { host: host.name, wave: WAVES[turn], what: drainSeconds > 0 ? "training to end" : soak },
-      host.activate({ soakSeconds, drainSeconds, endJobs, operator }),
+      host.activate({ soakSeconds, drainSeconds, endJobs, operator }, lateRefusal),
     );
     const turned = await this.judge(host, turn, ending);
     if (isTrial && turned === "done") this.recordTrial(host, ending);
@@ -104,7 +112,8 @@ export class Turns {
   }
 
   private beginDrain(host: HostRun): void {
-    const { drainSeconds } = this.options.settings;
+    // The plugin runs a command once.
+    const drainSeconds = this.options.commandRunner === "plugin" ? 0 : this.options.settings.drainSeconds;
     this.drainEnds.set(host.name, performance.now() + drainSeconds * 1000);
     if (drainSeconds > 0) host.log("info", `waiting up to ${drainSeconds} s for its training`);
   }
@@ -112,7 +121,9 @@ export class Turns {
   private async refusal(host: HostRun, turn: Wave): Promise<CommandDecision | undefined> {
     const isUnsoaked = this.unsoaked.has(host.name);
     const unprepared = await host.whyUnprepared();
-    if (this.stopped !== undefined && (turn !== "paths" || isUnsoaked)) return hold(this.stopped);
+    if (await host.isLeftOut()) return LEFT_OUT;
+    const stop = this.stopRefusal(host, turn);
+    if (stop) return stop;
     if (unprepared) {
       // What cannot be built for the canary is probably wrong for all hosts.
       if (unprepared.isFailure && isUnsoaked && turn === "canary" && !this.mayLose(host))
@@ -120,6 +131,15 @@ export class Turns {
       return hold(unprepared.why);
     }
     if (isUnsoaked && this.withoutCanary) return this.withoutCanary;
+    return this.quorumRefusal(host, turn);
+  }
+
+  private stopRefusal({ name }: HostRun, turn: Wave): CommandDecision | undefined {
+    const isHeld = turn !== "paths" || this.unsoaked.has(name);
+    return this.stopped !== undefined && isHeld ? hold(this.stopped) : undefined;
+  }
+
+  private async quorumRefusal(host: HostRun, turn: Wave): Promise<CommandDecision | undefined> {
     if (!this.takesVote(host, turn)) return undefined;
     // Meanwhile another host may have failed.
     const wait = { host: host.name, wave: WAVES[turn], what: "a spare vote" };

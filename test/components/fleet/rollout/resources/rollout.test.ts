@@ -125,7 +125,7 @@ describe("rollOut", () => {
     }));
     const tasks = ["w1", "w2", "w3", "w4"].map((name) => task(name, NEEDED));
     const results = await rollOut(tasks, options());
-    const held = { kind: "waiting", cause: "held", why: "held: outside --target" };
+    const held = { kind: "waiting", cause: "limited", why: "skipped: outside --target" };
     expect([...results].map(([name, { activateWork }]) => [name, activateWork]).sort()).toEqual([
       ["w1", NEEDED],
       ["w2", held],

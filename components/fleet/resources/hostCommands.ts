@@ -1,0 +1,152 @@
+/** Runs one host's commands in order, each during the engine's step for its resource. */
+
+import * as pulumi from "@pulumi/pulumi";
+import { type Connection } from "../../../hosts/plan/types";
+import { type Phase } from "../../host/remoteText";
+import { type PhaseRunner } from "../../host/runPhase";
+import { parseVerdict } from "../../host/verdict";
+import {
+  type CommandOutputs,
+  type CommandResult,
+  failureOf,
+  type Recorded,
+  recordOf,
+  valueOf,
+} from "./commandResult";
+import { logError } from "./stackRun";
+import { type OpenStep, steps } from "./steps";
+
+export interface Runner {
+  /** Runs a phase over the program's own connection. */
+  readonly run: PhaseRunner;
+  /** `p2p:commandRunner`. @default "program" */
+  readonly commandRunner?: "program" | "plugin";
+}
+
+export interface Call {
+  /** Of its resource. */
+  readonly name: string;
+  readonly phase: Phase;
+  readonly stdin: pulumi.Input<string>;
+  readonly isByPlugin: boolean;
+  /** Where its messages are shown. */
+  readonly row: () => pulumi.Resource;
+  /** What the program sends beside `stdin`. */
+  readonly extra?: object;
+  /** Asked when the step begins; with an answer, the command does not run. */
+  readonly whyNot?: () => Promise<string | undefined>;
+  /** Follows the command at once, and may change its result. */
+  readonly confirm?: (ending: CommandResult) => Promise<CommandResult>;
+}
+
+const NOT_RUN: CommandResult = { kind: "not run" };
+
+export class HostCommands {
+  /** How the latest command ended. */
+  private previous: Promise<CommandResult> = Promise.resolve(NOT_RUN);
+  /** A command was lost, so no later one runs. */
+  private isLost = false;
+
+  constructor(
+    private readonly host: string,
+    private readonly connection: Connection,
+    private readonly runPhase: PhaseRunner,
+  ) {}
+
+  /** @param register makes the command's resource, which has to depend on that of the previous command */
+  run(call: Call, register: () => CommandOutputs): Promise<CommandResult> {
+    const begun = steps().expect(call.name);
+    const recorded = recordOf(register(), call.stdin);
+    if (pulumi.runtime.isDryRun()) return previewOf(begun, recorded);
+    this.previous = this.previous.then(async () => {
+      const step = await steps().whileQueued(Promise.race([begun, recorded.then(() => undefined)]));
+      // A step that comes after the time limit is nobody's turn.
+      if (!step) void begun.then((late) => late.refuse("the run has given up this command"));
+      const ending = await (step
+        ? steps().whileOpen(() => this.during(step, call, recorded))
+        : this.withoutStep(call, await recorded));
+      this.isLost ||= ending.kind === "lost";
+      return ending;
+    });
+    return this.previous;
+  }
+
+  /** Runs a command again, after its step. */
+  async repeat(call: Call): Promise<CommandResult> {
+    return this.finish(call, await this.send(call));
+  }
+
+  private async during(
+    step: OpenStep,
+    call: Call,
+    recorded: Promise<Recorded>,
+  ): Promise<CommandResult> {
+    try {
+      const why = await this.whyNot(call);
+      // Nothing else keeps the plugin from running it.
+      if (why !== undefined && call.isByPlugin) step.refuse(why);
+      if (why !== undefined) return NOT_RUN;
+      if (!call.isByPlugin) return await this.repeat(call);
+      step.close();
+      const ended = await steps().whileRunning({ host: this.host, ...call }, () => recorded);
+      return await this.finish(call, pluginResult(call.phase, ended));
+    } finally {
+      step.close();
+    }
+  }
+
+  /** The engine has left the command out, or has recorded it without the hook: under mocks, or if a transform replaced that. */
+  private async withoutStep(call: Call, recorded: Recorded): Promise<CommandResult> {
+    if (this.isLost) return NOT_RUN;
+    if (recorded.kind === "left out") return recorded;
+    if (recorded.kind === "failed")
+      return this.report(call, { kind: "lost", why: "the engine did not accept the command" });
+    if (call.isByPlugin) return this.finish(call, pluginResult(call.phase, recorded));
+    return (await this.whyNot(call)) === undefined ? this.repeat(call) : NOT_RUN;
+  }
+
+  private async whyNot(call: Call): Promise<string | undefined> {
+    const why = this.isLost ? "not run: the command before it was lost" : await call.whyNot?.();
+    if (why !== undefined) void pulumi.log.warn(why, call.row());
+    return why;
+  }
+
+  private async send({ phase, stdin, extra }: Call): Promise<CommandResult> {
+    const input = JSON.parse((await valueOf(pulumi.output(stdin))) ?? "{}") as object;
+    return steps().whileRunning({ host: this.host, phase }, () =>
+      this.runPhase(this.connection, phase, JSON.stringify({ ...input, ...extra })),
+    );
+  }
+
+  private async finish(call: Call, ending: CommandResult): Promise<CommandResult> {
+    return this.report(call, (await call.confirm?.(ending)) ?? ending);
+  }
+
+  private report({ row }: Call, ending: CommandResult): CommandResult {
+    const failure = failureOf(ending);
+    if (failure !== undefined) logError(failure, row());
+    if (ending.kind === "verdict" && ending.verdict.outcome === "blocked")
+      void pulumi.log.warn(ending.verdict.error ?? "blocked", row());
+    return ending;
+  }
+}
+
+/** A preview runs nothing, but its steps show what `--target` excludes. */
+async function previewOf(
+  begun: Promise<OpenStep>,
+  recorded: Promise<Recorded>,
+): Promise<CommandResult> {
+  const step = await Promise.race([begun, recorded.then(() => undefined)]);
+  step?.close();
+  const isLeftOut = !step && steps().hooks && (await recorded).kind === "left out";
+  return isLeftOut ? { kind: "left out" } : NOT_RUN;
+}
+
+function pluginResult(phase: Phase, recorded: Recorded): CommandResult {
+  if (recorded.kind !== "recorded")
+    return { kind: "lost", why: `${phase}: the command did not finish: the plugin has failed` };
+  const parsed = parseVerdict(recorded.stdout);
+  return parsed.ok
+    ? { kind: "verdict", verdict: parsed.value }
+    : { kind: "lost", why: parsed.error };
+}
