@@ -176,10 +176,10 @@ export class Project {
 
   /** The state from its file, in the format of `stack export`, without starting the engine. */
   readState(): string {
-    const { checkpoint } = JSON.parse(fs.readFileSync(this.stateFile, "utf8")) as {
+    const { checkpoint, ...format } = JSON.parse(fs.readFileSync(this.stateFile, "utf8")) as {
       checkpoint: { latest?: unknown };
     };
-    return JSON.stringify({ version: 3, deployment: checkpoint.latest ?? null });
+    return JSON.stringify({ ...format, deployment: checkpoint.latest ?? null });
   }
 
   remove(): void {

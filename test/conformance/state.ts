@@ -93,14 +93,15 @@ function normaliseDependencies(dependencies: Json): Json {
 
 /** An exported state without ids and times, and with a stable order. */
 export interface State {
+  readonly format: Json;
   readonly resources: Json[];
   readonly pending: Json[];
 }
 
 /** Parses the output of `stack export`. */
 export function normaliseState(text: string): State {
-  const parsed = JSON.parse(text) as { deployment: Json | null };
-  const deployment = parsed.deployment ?? {};
+  const { deployment: found, ...format } = JSON.parse(text) as { deployment: Json | null };
+  const deployment = found ?? {};
   const providers = deployment["secrets_providers"] as { state?: { salt?: string } } | undefined;
   const salt = providers?.state?.salt ?? "";
   const list = (key: string) => (deployment[key] as Json[] | undefined) ?? [];
@@ -110,5 +111,5 @@ export function normaliseState(text: string): State {
     resource: (operation["resource"] as Json)["urn"],
   }));
   const key = (resource: Json) => `${String(resource["urn"])} ${String(resource["delete"] ?? "")}`;
-  return { resources: resources.sort((a, b) => (key(a) < key(b) ? -1 : 1)), pending };
+  return { format, resources: resources.sort((a, b) => (key(a) < key(b) ? -1 : 1)), pending };
 }

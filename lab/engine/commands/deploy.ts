@@ -144,9 +144,12 @@ async function confirm(kind: Kind): Promise<boolean> {
   return false;
 }
 
-/** Concurrent provider calls: as given, or four per processor like the CLI. */
+/** Concurrent steps, like the CLI: as given, else PULUMI_PARALLEL, else four per processor. */
 function readParallel(text: string | undefined): number {
-  if (text === undefined) return os.cpus().length * 4;
+  if (text === undefined) {
+    const wanted = Number(process.env["PULUMI_PARALLEL"]);
+    return Number.isInteger(wanted) && wanted > 0 ? wanted : os.availableParallelism() * 4;
+  }
   const number = Number(text);
   if (!Number.isInteger(number))
     throw new EngineError(`--parallel: "${text}" is not a whole number`);

@@ -100,7 +100,10 @@ function addDeployCommands(program: Command, guard: string, finish: (code: numbe
 
 function addDeployOptions(command: Command): void {
   stackOption(command)
-    .option("-p, --parallel <number>", "provider calls at a time (default: four per processor)")
+    .option(
+      "-p, --parallel <number>",
+      "steps at a time (default: PULUMI_PARALLEL, or four per processor)",
+    )
     .option("--continue-on-error", "continue with resources that do not depend on the failed one")
     .option("--diff", "show every property that changes")
     .option("--expect-no-changes", "exit with 7 if anything changes")

@@ -4,6 +4,7 @@ import { EngineService } from "@pulumi/pulumi/proto/engine_grpc_pb";
 import { ResourceMonitorService } from "@pulumi/pulumi/proto/resource_grpc_pb";
 import { messageOf } from "../errors";
 import { type Context } from "../deployment/context";
+import { Hooks } from "../deployment/hooks";
 import { Outcome } from "../deployment/outcome";
 import { Run } from "../deployment/run";
 import { type RunRecord } from "../display/record";
@@ -64,6 +65,7 @@ export async function perform(
     outcome.fail({ message: messageOf(error) }, true);
   } finally {
     await registry.stop();
+    run.context.hooks.close();
     server.forceShutdown();
     interrupts.close();
   }
@@ -99,7 +101,9 @@ async function runProgram(
 
 function makeSnapshot(session: Session, isPreview: boolean): Snapshot {
   if (isPreview) return new Snapshot(session.deployment, () => Promise.resolve());
-  const saver = new Saver(session.vault, (text) => session.store.write(session.id, text));
+  const saver = new Saver(session.vault, (text, format) =>
+    session.store.write(session.id, text, format),
+  );
   return new Snapshot(session.deployment, (snapshot) => saver.save(snapshot));
 }
 
@@ -122,6 +126,7 @@ function makeContext(
     snapshot: parts.snapshot,
     registry: parts.registry,
     limiter: pLimit(options.parallel),
+    hooks: new Hooks(parts.record, options.isPreview),
     events: parts.record,
     outcome: parts.outcome,
   };

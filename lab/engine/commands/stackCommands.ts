@@ -4,7 +4,7 @@ import { EngineError } from "../errors";
 import { loadProject } from "../project/project";
 import { openCipher, readStackFile, stackFilePath } from "../project/stackConfig";
 import { parseStackName, resolveStack, selectStack } from "../project/workspace";
-import { deploymentPieces, readDeployment, writeResource } from "../state/checkpoint";
+import { deploymentPieces, formatOf, readDeployment, writeResource } from "../state/checkpoint";
 import { cancelLocks, takeLock } from "../state/lock";
 import { STACK_TYPE, type ResourceState } from "../state/resource";
 import { Saver } from "../state/saver";
@@ -63,7 +63,8 @@ export async function stackExport(
     const pieces = deploymentPieces(opened.resources.map(resource), operations, opened.salt, time);
     deployment = JSON.parse(Buffer.concat(pieces).toString());
   }
-  const json = JSON.stringify({ version: 3, deployment }, null, 4);
+  const { resources } = deployment as { resources?: ResourceState[] };
+  const json = JSON.stringify({ ...formatOf(resources), deployment }, null, 4);
   if (!options.file) return json;
   writeAtomically(options.file, `${json}\n`);
   return undefined;
@@ -93,6 +94,7 @@ export async function stackImport(options: GlobalOptions & { file?: string }): P
     place.store.write(
       place.id,
       saver.serialize(deployment.resources, deployment.pendingOperations),
+      formatOf(deployment.resources),
     );
   } finally {
     lock.release();

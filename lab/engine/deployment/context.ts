@@ -5,6 +5,7 @@ import { BUILT_IN_PACKAGE, providerPackage, urnType } from "../plan/urn";
 import { providerUrn, type ResourceState } from "../state/resource";
 import { type Snapshot } from "../state/snapshot";
 import { type Events } from "./events";
+import { type Hooks } from "./hooks";
 import { type Outcome } from "./outcome";
 import { type ValueMap } from "../wire";
 
@@ -22,6 +23,7 @@ export interface Context {
   readonly snapshot: Snapshot;
   readonly registry: Registry;
   readonly limiter: Limit;
+  readonly hooks: Hooks;
   readonly events: Events;
   readonly outcome: Outcome;
 }

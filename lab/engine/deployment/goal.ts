@@ -29,6 +29,7 @@ export interface Goal {
   retainOnDelete: boolean;
   /** ID of an existing resource to import instead of creating one. */
   importId?: string;
+  hooks?: ResourceState["resourceHooks"];
 }
 
 /** Result of a registration. */
@@ -74,6 +75,7 @@ export function readGoal(request: RegisterResourceRequest): Goal {
     replaceOnChanges: request.getReplaceonchangesList(),
     retainOnDelete: request.getRetainondelete() ?? false,
     importId: request.getImportid() || undefined,
+    hooks: readHooks(request),
   };
 }
 
@@ -95,6 +97,7 @@ export function newState(urn: string, goal: Goal): ResourceState {
     ignoreChanges: goal.ignoreChanges,
     hideDiff: goal.hideDiffs,
     replaceOnChanges: goal.replaceOnChanges,
+    resourceHooks: goal.hooks,
   };
 }
 
@@ -106,7 +109,7 @@ function refuse(request: RegisterResourceRequest): void {
     "the option replacementTrigger": request.hasReplacementTrigger(),
     "the option pluginDownloadURL": request.getPlugindownloadurl() !== "",
     "the option transforms": request.getTransformsList().length > 0,
-    "resource hooks": hasHooks(request),
+    "hooks other than beforeCreate and beforeUpdate of a custom resource": hasOtherHooks(request),
     "parameterized packages": request.getPackageref() !== "",
     "the option envVarMappings": request.getEnvvarmappingsMap().getLength() > 0,
     "structured aliases": request.getAliasesList().length > 0,
@@ -117,10 +120,19 @@ function refuse(request: RegisterResourceRequest): void {
   }
 }
 
-function hasHooks(request: RegisterResourceRequest): boolean {
-  const hooks = request.getHooks();
-  if (!hooks) return false;
-  return Object.values(hooks.toObject()).some((list) => list.length > 0);
+function hasOtherHooks(request: RegisterResourceRequest): boolean {
+  const supported = request.getCustom() ? ["beforeCreateList", "beforeUpdateList"] : [];
+  return Object.entries(request.getHooks()?.toObject() ?? {}).some(
+    ([type, names]) => names.length > 0 && !supported.includes(type),
+  );
+}
+
+function readHooks(request: RegisterResourceRequest): ResourceState["resourceHooks"] {
+  const { beforeCreateList = [], beforeUpdateList = [] } = request.getHooks()?.toObject() ?? {};
+  return {
+    ...(beforeCreateList.length > 0 && { BeforeCreate: beforeCreateList }),
+    ...(beforeUpdateList.length > 0 && { BeforeUpdate: beforeUpdateList }),
+  };
 }
 
 /** Assets are not supported: they would have to be hashed and compared by content. */

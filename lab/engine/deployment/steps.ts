@@ -40,7 +40,7 @@ export class Steps {
     const now = new Date().toISOString();
     const base = { ...next, created: now, modified: now };
     const op: Op = replaced ? "create-replacement" : "create";
-    const step = this.start(op, next, replaced?.old, replaced?.diff);
+    const step = stepOf(op, next, replaced?.old, replaced?.diff);
     const settle = (state: ResourceState): void => {
       if (!replaced) context.snapshot.replace(undefined, state);
       else if (replaced.isDeleted) context.snapshot.replace(replaced.old, state);
@@ -70,7 +70,7 @@ export class Steps {
   async update(old: ResourceState, next: ResourceState, diff: Diff): Promise<ResourceState> {
     const { context } = this;
     const base = { ...next, id: old.id, created: old.created, modified: new Date().toISOString() };
-    const step = this.start("update", next, old, diff);
+    const step = stepOf("update", next, old, diff);
     const settle = (state: ResourceState): void => {
       // A resource that is not initialised keeps its old inputs, so that the next run updates it.
       const isReady = (state.initErrors ?? []).length === 0;
@@ -158,15 +158,15 @@ export class Steps {
     }
   }
 
-  private start(op: Op, next: ResourceState, old?: ResourceState, diff?: Diff): StepEvent {
-    const step: StepEvent = { op, urn: next.urn, provider: next.provider, old, next, diff };
+  private start(op: Op, next: ResourceState, old?: ResourceState): StepEvent {
+    const step = stepOf(op, next, old);
     this.context.events.stepStarted(step);
     return step;
   }
 
   /**
-   * Records the operation, calls the provider, and records the result. A partial failure keeps what exists of the
-   * resource.
+   * Records the operation, runs the hooks, calls the provider, and records the result. A partial failure keeps what
+   * exists of the resource.
    */
   private async perform(
     type: OperationType,
@@ -175,21 +175,27 @@ export class Steps {
     settle: (state: ResourceState) => void,
     call: () => Promise<{ id: string; outputs: ValueMap }>,
   ): Promise<ResourceState> {
-    const { snapshot, events, isPreview, limiter } = this.context;
-    const isRecorded = !isPreview && !isProviderType(next.type);
-    const operation = isRecorded ? await snapshot.begin(type, next) : undefined;
-    let result: { id: string; outputs: ValueMap };
-    try {
-      result = await limiter(() => bracketed(isRecorded, METHODS[type], call));
-    } catch (error) {
-      return this.recordFailure(operation, step, error, (partial) =>
-        settle(finished(next, { ...partial, id: partial.id || next.id || "" }, partial.reasons)),
-      );
-    }
-    const state = finished(next, result, []);
-    await snapshot.end(operation, () => settle(state));
-    events.stepEnded(step, "done", state);
-    return state;
+    const { snapshot, events, isPreview, limiter, hooks, outcome } = this.context;
+    // A step that waits for a slot has not started: it is neither shown nor pending, and a stop cancels it.
+    return limiter(async () => {
+      outcome.check();
+      events.stepStarted(step);
+      const isRecorded = !isPreview && !isProviderType(next.type);
+      const operation = isRecorded ? await snapshot.begin(type, next) : undefined;
+      let result: { id: string; outputs: ValueMap };
+      try {
+        await hooks.runBefore(next, type === "updating" ? step.old : undefined);
+        result = await bracketed(isRecorded, METHODS[type], call);
+      } catch (error) {
+        return this.recordFailure(operation, step, error, (partial) =>
+          settle(finished(next, { ...partial, id: partial.id || next.id || "" }, partial.reasons)),
+        );
+      }
+      const state = finished(next, result, []);
+      await snapshot.end(operation, () => settle(state));
+      events.stepEnded(step, "done", state);
+      return state;
+    });
   }
 
   /** @throws StepFailed always. */
@@ -213,6 +219,10 @@ export class Steps {
     outcome.fail({ urn: step.urn, message });
     throw new StepFailed(message);
   }
+}
+
+function stepOf(op: Op, next: ResourceState, old?: ResourceState, diff?: Diff): StepEvent {
+  return { op, urn: next.urn, provider: next.provider, old, next, diff };
 }
 
 /** The fields of a recorded resource that a provider call needs. */

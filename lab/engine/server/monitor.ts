@@ -11,7 +11,7 @@ import { refuse, unary } from "./calls";
 import { fromStruct, toStruct } from "../wire";
 
 /** Supported features. The SDK refuses to use any other that it asks for. */
-const FEATURES = new Set(["secrets"]);
+const FEATURES = new Set(["secrets", "resourceHooks"]);
 
 /** Serves the program's calls about resources. */
 export function monitorService(run: Run): UntypedServiceImplementation {
@@ -30,6 +30,10 @@ export function monitorService(run: Run): UntypedServiceImplementation {
       await run.registerOutputs(request.getUrn(), fromStruct(request.getOutputs()));
       return new Empty();
     }),
+    registerResourceHook: serve((request: proto.RegisterResourceHookRequest) => {
+      run.context.hooks.register(request);
+      return Promise.resolve(new Empty());
+    }),
     readResource: serve((request: proto.ReadResourceRequest) => readResource(run, request)),
     invoke: serve((request: proto.ResourceInvokeRequest) => callFunction(run, request)),
     // Not tracked, because it waits for all tracked calls.
@@ -41,7 +45,6 @@ export function monitorService(run: Run): UntypedServiceImplementation {
     call: refuse("method calls on resources"),
     registerStackTransform: refuse("stack transforms"),
     registerStackInvokeTransform: refuse("invoke transforms"),
-    registerResourceHook: refuse("resource hooks"),
     registerErrorHook: refuse("error hooks"),
     registerPackage: refuse("parameterized packages"),
   };

@@ -1,5 +1,5 @@
 import { EngineError, Unsupported } from "../errors";
-import { type Operation, type ResourceState } from "./resource";
+import { HOOK_TYPES, type Operation, type ResourceState } from "./resource";
 import { type Value, type ValueMap } from "../wire";
 
 /** A stack's state between runs. */
@@ -15,7 +15,7 @@ const RESOURCE_FIELDS = new Set([
   ...["external", "dependencies", "initErrors", "provider", "propertyDependencies"],
   ...["pendingReplacement", "additionalSecretOutputs", "aliases", "customTimeouts", "importID"],
   ...["retainOnDelete", "created", "modified", "sourcePosition", "stackTrace", "ignoreChanges"],
-  ...["hideDiff", "replaceOnChanges"],
+  ...["hideDiff", "replaceOnChanges", "resourceHooks"],
 ]);
 
 const DEPLOYMENT_FIELDS = new Set([
@@ -68,6 +68,11 @@ function readResource(raw: unknown, open: (value: Value) => Value): ResourceStat
   if (typeof state.urn !== "string" || typeof state.type !== "string") {
     throw new EngineError("the state holds a resource without urn or type");
   }
+  for (const type of Object.keys(state.resourceHooks ?? {})) {
+    if (!HOOK_TYPES.some((known) => known === type)) {
+      throw new Unsupported(`the ${type} hook that ${state.urn} has in the state`);
+    }
+  }
   if (state.inputs) state.inputs = openMap(state.inputs, open);
   if (state.outputs) state.outputs = openMap(state.outputs, open);
   return state;
@@ -107,7 +112,22 @@ export function writeResource(state: ResourceState, seal: (value: Value) => Valu
     ignoreChanges: nonEmpty(state.ignoreChanges),
     hideDiff: nonEmpty(state.hideDiff),
     replaceOnChanges: nonEmpty(state.replaceOnChanges),
+    resourceHooks: nonEmptyMap(state.resourceHooks),
   });
+}
+
+/** The fields beside a deployment, in a state file and in an export. */
+export interface Format {
+  version: number;
+  features?: string[];
+}
+
+/** Like the CLI: version 4 with its list of features only while a resource uses one. */
+export function formatOf(
+  resources: ReadonlyArray<Pick<ResourceState, "resourceHooks">> = [],
+): Format {
+  const hasHooks = resources.some((state) => nonEmptyMap(state.resourceHooks));
+  return hasHooks ? { version: 4, features: ["hooks"] } : { version: 3 };
 }
 
 /**

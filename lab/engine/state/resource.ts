@@ -34,7 +34,12 @@ export interface ResourceState {
   ignoreChanges?: string[];
   hideDiff?: unknown[];
   replaceOnChanges?: string[];
+  /** Names of the program's hooks. */
+  resourceHooks?: Partial<Record<HookType, string[]>>;
 }
+
+export const HOOK_TYPES = ["BeforeCreate", "BeforeUpdate"] as const;
+export type HookType = (typeof HOOK_TYPES)[number];
 
 /** Seconds per kind of call; zero or missing means the provider's own default. */
 export interface CustomTimeouts {

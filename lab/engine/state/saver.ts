@@ -1,6 +1,6 @@
 import { crashPoint } from "../crashPoint";
 import { type Vault } from "../crypto/vault";
-import { deploymentPieces, writeResource } from "./checkpoint";
+import { deploymentPieces, type Format, formatOf, writeResource } from "./checkpoint";
 import { type Operation, type ResourceState } from "./resource";
 import { type Snapshot } from "./snapshot";
 
@@ -16,7 +16,7 @@ export class Saver {
 
   constructor(
     private readonly vault: Vault,
-    private readonly write: (deployment: Buffer[]) => void,
+    private readonly write: (deployment: Buffer[], format: Format) => void,
   ) {}
 
   /** Resolves when this snapshot or a later one is on disk. */
@@ -26,7 +26,8 @@ export class Saver {
         this.next = undefined;
         try {
           crashPoint("before-save");
-          this.write(this.serialize(snapshot.resources(), snapshot.pendingOperations()));
+          const resources = snapshot.resources();
+          this.write(this.serialize(resources, snapshot.pendingOperations()), formatOf(resources));
           crashPoint("after-save");
           this.writes++;
           resolve();

@@ -147,6 +147,7 @@ export function mustWrite(old: ResourceState, next: ResourceState): boolean {
     (old.provider ?? "") !== (next.provider ?? "") ||
     (old.parent ?? "") !== (next.parent ?? "") ||
     JSON.stringify(old.customTimeouts ?? {}) !== JSON.stringify(next.customTimeouts ?? {}) ||
+    JSON.stringify(old.resourceHooks ?? {}) !== JSON.stringify(next.resourceHooks ?? {}) ||
     !sameSet(old.dependencies, next.dependencies) ||
     !equalValues(old.inputs ?? {}, next.inputs ?? {}) ||
     !equalValues(old.outputs ?? {}, next.outputs ?? {})

@@ -2,6 +2,7 @@ import * as fs from "node:fs";
 import * as os from "node:os";
 import * as path from "node:path";
 import { EngineError, ExitCode, Unsupported } from "../errors";
+import { formatOf } from "./checkpoint";
 
 /** Identifies a stack: the backend's folder, the project and the stack's name. */
 export interface StackId {
@@ -71,11 +72,12 @@ export class Store {
   }
 
   /** Writes the pieces of a deployment's JSON to a temporary file that only its owner can read, and renames it. */
-  write(id: StackId, deployment: readonly Buffer[] | undefined): void {
+  write(id: StackId, deployment: readonly Buffer[] | undefined, format = formatOf()): void {
     const file = this.stackFile(id);
     const name = JSON.stringify(`${ORGANIZATION}/${id.project}/${id.stack}`);
     this.writeMeta();
-    const start = `{"version":3,"checkpoint":{"stack":${name}${deployment ? ',"latest":' : ""}`;
+    const head = JSON.stringify(format).slice(0, -1);
+    const start = `${head},"checkpoint":{"stack":${name}${deployment ? ',"latest":' : ""}`;
     writeAtomically(file, [Buffer.from(start), ...(deployment ?? []), Buffer.from("}}\n")]);
   }
 
@@ -92,11 +94,12 @@ export class Store {
 
 /** Refuses versions and features that this engine does not support. */
 export function checkVersion(document: Record<string, unknown>, where: string): void {
-  if (document["version"] !== 3) {
+  if (document["version"] !== 3 && document["version"] !== 4) {
     throw new Unsupported(`version ${String(document["version"])} of the state format (${where})`);
   }
-  const features = document["features"];
-  if (Array.isArray(features) && features.length > 0) {
+  const listed = document["features"];
+  const features = Array.isArray(listed) ? listed.filter((name) => name !== "hooks") : [];
+  if (features.length > 0) {
     throw new Unsupported(`states with the features ${features.join(", ")} (${where})`);
   }
 }

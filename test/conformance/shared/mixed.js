@@ -5,7 +5,12 @@ module.exports.program = ({ pulumi, conf, config, step }) => {
     region: "north",
     password: config.requireSecret("token"),
   });
-  const first = new conf.Thing("first", { value: step, tokenText: pulumi.secret("planted-token") });
+  const hook = new pulumi.ResourceHook("hook", () => undefined);
+  const first = new conf.Thing(
+    "first",
+    { value: step, tokenText: pulumi.secret("planted-token") },
+    { hooks: { beforeCreate: [hook], beforeUpdate: [hook] } },
+  );
   const second = new conf.Thing(
     "second",
     { value: { deep: [first.computed, pulumi.secret("planted-nested")] }, identity: 1 },

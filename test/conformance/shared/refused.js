@@ -14,7 +14,7 @@ const features = {
   },
   hooks: ({ pulumi, conf }) => {
     const hook = new pulumi.ResourceHook("hook", async () => undefined);
-    new conf.Thing("thing", {}, { hooks: { beforeCreate: [hook] } });
+    new conf.Thing("thing", {}, { hooks: { afterCreate: [hook] } });
   },
   remote: ({ pulumi }) => {
     new (class extends pulumi.ComponentResource {

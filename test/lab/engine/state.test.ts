@@ -72,6 +72,20 @@ describe("a state file", () => {
     expect(fs.readdirSync(path.dirname(file))).toEqual(["s.json"]);
   });
 
+  it.each([
+    [{ BeforeUpdate: ["work"] }, { version: 4, features: ["hooks"] }],
+    [{}, { version: 3 }],
+  ])("with the hooks %j has the format %j", async (resourceHooks, format) => {
+    const store = new Store(folder);
+    const saver = new Saver(vault, (...written) => store.write(id, ...written));
+    const resources = [resource("x", { resourceHooks })];
+    await saver.save(new Snapshot({ resources, pendingOperations: [] }, () => Promise.resolve()));
+    const file = JSON.parse(fs.readFileSync(store.stackFile(id), "utf8")) as object;
+    expect({ ...file, checkpoint: undefined }).toEqual(format);
+    const [read] = readDeployment(store.read(id), (value) => value).resources;
+    expect(read?.resourceHooks ?? {}).toEqual(resourceHooks);
+  });
+
   it("has no resources for a stack without updates", () => {
     const store = new Store(folder);
     store.write(id, undefined);
@@ -83,8 +97,8 @@ describe("a state file", () => {
   });
 
   it.each([
-    ["a newer format", { version: 4 }, "version 4 of the state format"],
-    ["features", { version: 3, features: ["views"] }, "states with the features views"],
+    ["a newer format", { version: 5 }, "version 5 of the state format"],
+    ["features", { version: 4, features: ["hooks", "views"] }, "states with the features views"],
     ["no JSON", undefined, "is not a JSON object"],
   ])("is rejected with %s", (_, document, message) => {
     const store = new Store(folder);
@@ -101,6 +115,10 @@ describe("a state file", () => {
     [
       { resources: [{ ...resource("x"), deletedWith: "urn" }] },
       '"deletedWith", which urn:pulumi:s::p::t:i:T::x has',
+    ],
+    [
+      { resources: [{ ...resource("x"), resourceHooks: { AfterDelete: ["h"] } }] },
+      "AfterDelete hook",
     ],
     [{ resources: [{ ...resource("x"), viewOf: "urn" }] }, '"viewOf"'],
     [{ snippets: [{ a: 1 }] }, 'states with "snippets"'],
