@@ -44,7 +44,8 @@ export async function recapLast(
   const { code, recaps } = await recapsOf(isAsked(args) ? ["up"] : ["preview", "up"], start);
   const recap = kind === "up" ? recapOfUp(code, recaps) : recaps.preview;
   return {
-    code,
+    // Pulumi exits with 0 after a preview, so that a red one does not keep `up` from repairing the fleet.
+    code: kind === "preview" && code === 0 && recap?.light === "red" ? 1 : code,
     recap: recap === undefined ? "" : renderText(recap, tableWidth(), retry, details),
   };
 }
