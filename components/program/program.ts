@@ -3,13 +3,16 @@
 import * as pulumi from "@pulumi/pulumi";
 import { hasOtherResources, PROGRAM_FLEET } from "../fleet/placement";
 import { type CommonOutputs } from "../fleet/resources/feature";
-import { FleetResource } from "../fleet/resources/fleetResource";
+import { FleetResource, RUN_FAILED } from "../fleet/resources/fleetResource";
 import { endWithEngine, limitEnd } from "./runEnd";
 import { keepHeapSmall } from "../fleet/resources/smallerHeap";
 import { checkedStackSource, stackSource } from "../fleet/resources/source";
 import { isInline, childrenOf, requireSdkMembers } from "../fleet/resources/sdk";
 import { hasRunFailed, stackState } from "../fleet/resources/stackRun";
 import { FEATURES } from "./features";
+
+/** The exit code after which the language host fails the run without adding "an unhandled error occurred". */
+const ALREADY_REPORTED = 32;
 
 /** @returns the stack's outputs */
 export async function runProgram(): Promise<CommonOutputs> {
@@ -32,7 +35,10 @@ export async function runProgram(): Promise<CommonOutputs> {
     if (pulumi.runtime.hasEngine()) process.exitCode = 1;
     throw error;
   } finally {
-    if (hasRunFailed()) process.exitCode = 1;
+    if (hasRunFailed()) {
+      void pulumi.log.error(RUN_FAILED);
+      process.exitCode = ALREADY_REPORTED;
+    }
     limitEnd(() => isAlone(fleet));
   }
 }
