@@ -9,7 +9,13 @@ export type CommandDecision =
   /** No drift: the resource keeps its inputs. */
   | { readonly kind: "in-order" }
   /** There is drift. `nonce` gives the resource new inputs even if the same drift occurs again. */
-  | { readonly kind: "needed"; readonly drift: readonly Drift[]; readonly nonce: string }
+  | {
+      readonly kind: "needed";
+      readonly drift: readonly Drift[];
+      readonly nonce: string;
+      /** The host has no Python: `up` installs it, and compares again. */
+      readonly isTentative?: true;
+    }
   /** It must not or cannot be done now. No connection is made, and the next run retries it. */
   | { readonly kind: "waiting"; readonly cause: WaitingCause; readonly why: string };
 
@@ -18,7 +24,7 @@ export type WaitingCause =
 
 /**
  * @param isLimited the host is outside `p2p:limit`
- * @param nonce text that differs from run to run, such as the time of the probe
+ * @param nonce differs from the one in the resource's recorded inputs
  */
 export function decideWork(
   probe: ProbeResult,
@@ -32,7 +38,7 @@ export function decideWork(
   const drift = facts ? compare(facts) : [];
   if (drift.length === 0) return { kind: "in-order" };
   if (isLimited) return { kind: "waiting", cause: "limited", why: "held: outside p2p:limit" };
-  return { kind: "needed", drift, nonce };
+  return { kind: "needed", drift, nonce, ...(facts?.python === null && { isTentative: true }) };
 }
 
 /** Empty where there is no work. */

@@ -114,7 +114,7 @@ function hostsWithCommands(state: StackState): string[] {
   );
 }
 
-function stackOutputs(state: StackState): Outputs {
+export function stackOutputs(state: StackState): Outputs {
   return Object.values(state).find(({ type }) => type === "pulumi:pulumi:Stack")?.outputs ?? {};
 }
 

@@ -14,12 +14,14 @@ const MAX_CLOCK_ERROR = 366 * 86_400;
  * @param digest of the list without its serial
  * @param reported the serials that hosts use
  * @param now seconds since 1970
+ * @param usesPlan a changed list gets the next number, because preview and update have to agree on it
  */
 export function decideSerial(
   digest: string,
   last: { readonly digest: string; readonly serial: number } | undefined,
   reported: readonly ReportedSerial[],
   now: number,
+  usesPlan = false,
 ): number {
   // Otherwise a host could report the largest number, and no later list would count.
   const credible = reported.filter(
@@ -27,5 +29,5 @@ export function decideSerial(
   );
   const highest = Math.max(last?.serial ?? 0, ...credible.map(({ serial }) => serial));
   const isCurrent = last?.digest === digest && last.serial === highest;
-  return isCurrent ? highest : Math.max(highest + 1, now);
+  return isCurrent ? highest : Math.max(highest + 1, usesPlan ? 0 : now);
 }

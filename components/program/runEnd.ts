@@ -1,9 +1,8 @@
 /** Ends the program together with its engine, and limits how long hanging providers can delay the end of a run. */
 
-import { spawnSync } from "node:child_process";
-import { existsSync, readdirSync, readFileSync } from "node:fs";
 import { setTimeout } from "node:timers/promises";
 import * as pulumi from "@pulumi/pulumi";
+import { type RunningProcess, runningProcesses } from "../processes";
 
 /** Longer than a provider's own retries, and than a few thousand deletions. */
 const MAX_END_SECONDS = 900;
@@ -17,12 +16,6 @@ export function endWithEngine(): void {
     if (process.ppid !== parent) process.exit(1);
   };
   setInterval(poll, 1000).unref();
-}
-
-export interface RunningProcess {
-  readonly pid: number;
-  readonly parent: number;
-  readonly command: string;
 }
 
 /**
@@ -70,26 +63,4 @@ export function pluginsBeside(program: number, all: readonly RunningProcess[]): 
     if (plugins.length > 0) return plugins.map((one) => one.pid);
   }
   return [];
-}
-
-function runningProcesses(): RunningProcess[] {
-  if (!existsSync("/proc/self/stat")) {
-    const { stdout } = spawnSync("ps", ["-A", "-o", "pid=,ppid=,args="], { encoding: "utf8" });
-    return (stdout ?? "").split("\n").flatMap((line) => {
-      const [, pid, parent, command = ""] = /^\s*(\d+)\s+(\d+)\s+(.*)$/.exec(line) ?? [];
-      return pid === undefined ? [] : [{ pid: Number(pid), parent: Number(parent), command }];
-    });
-  }
-  return readdirSync("/proc")
-    .filter((name) => /^\d+$/.test(name))
-    .flatMap((name) => {
-      try {
-        // The program's name, in parentheses, may contain any character.
-        const parent = /^.*\) \S+ (\d+)/s.exec(readFileSync(`/proc/${name}/stat`, "utf8"))?.[1];
-        const command = readFileSync(`/proc/${name}/cmdline`, "utf8").replaceAll("\0", " ");
-        return [{ pid: Number(name), parent: Number(parent), command }];
-      } catch {
-        return [];
-      }
-    });
 }

@@ -88,12 +88,12 @@ export function planDns(
   wish: DnsSettings,
   live: LiveDns | null,
   last: DnsState | null,
-  now: string,
+  nonce: string,
 ): DnsPlan {
   const isEdited = live !== null && dnsDifferences(wish, live).length > 0;
   const isSameSettings = last?.wish ? dnsDifferences(wish, last.wish).length === 0 : false;
   const generation =
-    isEdited && isSameSettings ? now.replace(/[^0-9TZ]/g, "") : (last?.generation ?? "");
+    isEdited && isSameSettings ? nonce.replace(/[^0-9TZ]/g, "") : (last?.generation ?? "");
   return {
     configuration: wholeDns(wish, live),
     generation,

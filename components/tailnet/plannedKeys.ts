@@ -78,13 +78,13 @@ export function ownerWarnings(tags: readonly string[], policy: string | null): s
 
 /** Description of a key: 50 characters, letters, digits, hyphens and blanks (the API's rule). */
 export function keyDescription(name: string, nonce: string): string {
-  const time = nonce.replace(/[^0-9TZ]/g, "");
-  return `p2p ${name.replace(/[^A-Za-z0-9-]/g, "-").slice(0, 29)} ${time}`.slice(0, 50);
+  const mark = nonce.replace(/[^0-9TZ]/g, "");
+  return `p2p ${name.replace(/[^A-Za-z0-9-]/g, "-").slice(0, 29)} ${mark}`.slice(0, 50);
 }
 
 const STAMP = /^\/\/ p2p-fleet: written .*\n/;
 
-/** The text with the current time on top, so that writing the same text again is a change. */
+/** The text with the nonce on top, so that writing the same text again is a change. */
 export function stamped(text: string, nonce: string): string {
   return `// p2p-fleet: written ${nonce}\n${text.replace(STAMP, "")}`;
 }

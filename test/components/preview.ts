@@ -27,7 +27,7 @@ export async function preview(
     (_type, name, inputs) => ({ id: `${name}-id`, state: inputs }),
     true,
   );
-  const scope = { prefix: "", lastOutputs: { ...previous } };
+  const scope = { prefix: "", lastOutputs: { ...previous }, nonce: "1" };
   const outputs = await convergeFleet({ ...readConfig(), scope }, FEATURES);
   // A preview does not wait for its commands.
   await pulumi.runtime.disconnect();

@@ -2,7 +2,8 @@
 
 import * as pulumi from "@pulumi/pulumi";
 import { readFleetConfig } from "../shard/resources/fromVoters";
-import { pathInFleet, placeFleet, type Placement, resourcesOf } from "../placement";
+import { pathInFleet, placeFleet, type Placement, resourcesOf, stackOutputs } from "../placement";
+import { nextNonce } from "../nonce";
 import { FLEET_TYPE, nameInUrn, type Outputs, packRecord, whyStackTooNew } from "../record";
 import { STACK_ADVICE } from "../../version";
 import { type FleetConfig } from "./config";
@@ -11,8 +12,16 @@ import { convergeFleet } from "./converge";
 import { planInventory, type Planned } from "./inventory";
 import { type ConfigSource, resolveInput, type UnknownArguments } from "./source";
 import { isInline, preventDeletions, requireSdkMembers, untestedSdkWarning } from "./sdk";
-import { fullStackName, hasRunFailed, referenceTo, stackRun, stackState } from "./stackRun";
-import { registerUnchanged } from "./unchanged";
+import { keptOutputs, outputsForPlan } from "./operations";
+import {
+  engineCommand,
+  fullStackName,
+  hasRunFailed,
+  referenceTo,
+  stackRun,
+  stackState,
+} from "./stackRun";
+import { registerProviders, registerUnchanged } from "./unchanged";
 
 export interface FleetRequest {
   readonly source: () => Promise<ConfigSource | UnknownArguments>;
@@ -87,7 +96,13 @@ export class FleetResource extends pulumi.ComponentResource {
     // Also waits for `dependsOn`.
     const urn = String((await resolveInput(this.urn)).value);
     const below = `${urn.split("::").slice(0, 3).join("::")}$`;
-    const resources = resourcesOf(await stackState(), prefix);
+    const state = await stackState();
+    const resources = resourcesOf(state, prefix);
+    // No host and no API is contacted. The engine refreshes or deletes the resources as the state has them.
+    if (engineCommand().skipsUpdates) {
+      await registerProviders(resources, this, prefix);
+      return keptOutputs(placement.outputs, stackOutputs(state), work?.planned) as CommonOutputs;
+    }
     for (const old of Object.keys(resources))
       if (!old.startsWith(below)) moved.set(pathInFleet(old), old);
     // Nothing reads it, but a preview would list its removal.
@@ -95,16 +110,21 @@ export class FleetResource extends pulumi.ComponentResource {
     if (!work) return registerUnchanged(resources, this).then(() => undefined);
 
     if (placement.lacksRecord) void pulumi.log.warn(NO_RECORD, this);
-    const scope = { parent: this, prefix, lastOutputs: placement.outputs };
+    const scope = {
+      parent: this,
+      prefix,
+      lastOutputs: placement.outputs,
+      nonce: nextNonce(resources),
+    };
     const outputs = await convergeFleet({ ...work.config, scope }, features, work.planned);
     super.registerOutputs(
-      packRecord({ version: 1, prefix, hasSelfReference, outputs: plain(outputs) }),
+      outputsForPlan(packRecord({ version: 1, prefix, hasSelfReference, outputs: plain(outputs) })),
     );
     if (hasRunFailed() && isInline()) {
       preventDeletions();
       void pulumi.log.error(RUN_FAILED, this);
     }
-    return outputs;
+    return outputsForPlan(outputs);
   }
 }
 

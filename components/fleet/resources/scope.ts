@@ -12,10 +12,12 @@ export interface Scope {
   readonly prefix: string;
   /** The outputs of the fleet's last finished run; empty before the first. */
   readonly lastOutputs: Outputs;
+  /** For the inputs of resources that have work in this run. */
+  readonly nonce: string;
 }
 
 /** Directly below the stack, without a history. */
-export const TOP_LEVEL: Scope = { prefix: "", lastOutputs: {} };
+export const TOP_LEVEL: Scope = { prefix: "", lastOutputs: {}, nonce: "0" };
 
 /**
  * The settings of the provider that the fleet's resources use, so that the program's own requests go to the same account:

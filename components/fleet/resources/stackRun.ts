@@ -1,6 +1,15 @@
 /** What all fleets of one preview or update share. One process may run several, one after the other or at once. */
 
+import { createHash } from "node:crypto";
 import * as pulumi from "@pulumi/pulumi";
+import { runningProcesses } from "../../processes";
+import {
+  engineAbove,
+  type EngineCommand,
+  enginesBelow,
+  PLAIN_UPDATE,
+  readEngineCommand,
+} from "../engineCommand";
 import { type StackState } from "../placement";
 import { isInline } from "./sdk";
 
@@ -14,6 +23,7 @@ interface StackRun {
   callsFunction: boolean;
   hasFailed: boolean;
   state?: Promise<StackState>;
+  command?: EngineCommand;
 }
 
 /** By the stack's resource, so that an entry ends with its run. Mocks have none, but a monitor for each run. */
@@ -55,13 +65,38 @@ async function readState(): Promise<StackState> {
   const answer = (await pulumi.runtime.invoke("pulumi:pulumi:readStackResourceOutputs", {
     stackName: fullStackName(),
   })) as { outputs?: StackState };
-  // The outputs of commands are most of the state, and nothing reads them.
+  // The outputs of commands are most of the state, and only the nonce depends on them.
   return Object.fromEntries(
     Object.entries(answer.outputs ?? {}).map(([urn, resource]) => [
       urn,
-      resource.type.startsWith("command:") ? { type: resource.type } : resource,
+      resource.type.startsWith("command:")
+        ? { type: resource.type, outputs: { stdin: digestOf(resource.outputs?.["stdin"]) } }
+        : resource,
     ]),
   );
+}
+
+function digestOf(value: unknown): string {
+  return createHash("sha256")
+    .update(JSON.stringify(value ?? null))
+    .digest("base64");
+}
+
+/** @throws RunError if an inline program cannot tell which of several engines is its own */
+export function engineCommand(): EngineCommand {
+  return (stackRun().command ??= findEngineCommand());
+}
+
+function findEngineCommand(): EngineCommand {
+  if (!pulumi.runtime.hasEngine()) return PLAIN_UPDATE;
+  const [stack, all] = [pulumi.getStack(), runningProcesses()];
+  const lines = isInline() ? enginesBelow(process.pid, stack, all) : engineAbove(process.pid, all);
+  const commands = lines.map((line) => readEngineCommand(line, process.env));
+  if (new Set(commands.map(({ skipsUpdates }) => skipsUpdates)).size > 1)
+    throw new pulumi.RunError(
+      `this process updates a stack named ${stack} while it refreshes or destroys another of that name with runProgram. Nothing was changed. Run one after the other`,
+    );
+  return commands.find(({ usesPlan }) => usesPlan) ?? commands[0] ?? PLAIN_UPDATE;
 }
 
 /** Logs an error that does not fail the run by itself. In an inline program every error would, so it is a warning there. */

@@ -26,7 +26,7 @@ import { type HostGoal } from "./goals";
 
 /**
  * Compares a goal with the probe's result.
- * @param nonce differs from run to run
+ * @param nonce for the commands that have work
  * @param atOnce daemons that will require another token change together
  */
 export function makeTask(

@@ -1,4 +1,4 @@
-/** For a preview that cannot plan a fleet, and would otherwise list all its resources as deleted. */
+/** For runs that do not plan a fleet: a preview with unknown arguments, `refresh` and `destroy`. */
 
 import * as pulumi from "@pulumi/pulumi";
 import { pathInFleet, type StackState } from "../placement";
@@ -15,7 +15,23 @@ async function providerVersions(): Promise<Readonly<Record<string, string>>> {
   };
 }
 
-/** Registers a fleet's resources as the state has them. */
+/**
+ * Has the engine configure the providers of these resources with today's credentials, which is what `--run-program` is
+ * for. It does so for the first resource of each package, even one that it skips, as `refresh` and `destroy` do with a new
+ * one. The real ones are not registered, because they would lose their dependencies and `retainOnDelete`.
+ */
+export async function registerProviders(
+  resources: StackState,
+  fleet: pulumi.Resource,
+  prefix: string,
+): Promise<void> {
+  for (const [name, version] of Object.entries(await providerVersions())) {
+    const used = Object.values(resources).find(({ type }) => type.startsWith(`${name}:`));
+    if (used) new Unchanged(used.type, `${prefix}${name} provider`, {}, { parent: fleet, version });
+  }
+}
+
+/** Registers a fleet's resources as the state has them, so that a preview does not list them as deleted. */
 export async function registerUnchanged(
   resources: StackState,
   fleet: pulumi.Resource,

@@ -21,6 +21,7 @@ import { type Seen, withIdentities } from "../members";
 import { type ActiveMode, type IdentityState } from "../../fleet/state/identity";
 import { listNotices, type ListReach } from "../notices";
 import { type HostIdentity } from "../part";
+import { engineCommand } from "../../fleet/resources/stackRun";
 import { decideSerial } from "../serial";
 import { type Authorities } from "./authorities";
 
@@ -150,7 +151,8 @@ export class FleetIdentity implements FeatureRun {
       serial: facts?.paths?.identity?.serial ?? 0,
       isVoter: plan.voters.effective.includes(name),
     }));
-    return decideSerial(digest, previous.identity, reported, Math.floor(Date.parse(now) / 1000));
+    const seconds = Math.floor(Date.parse(now) / 1000);
+    return decideSerial(digest, previous.identity, reported, seconds, engineCommand().usesPlan);
   }
 
   private cutOff(next: IdentityState, end: RunEnd): Notice[] {

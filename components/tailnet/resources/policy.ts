@@ -29,7 +29,7 @@ export interface PolicyContext {
 
 export interface TailnetContext extends PolicyContext {
   readonly config: FleetConfig;
-  /** Time of the run; also the nonce of new resources. */
+  /** Time of the run. */
   readonly now: string;
 }
 

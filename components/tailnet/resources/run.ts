@@ -112,7 +112,7 @@ export class TailnetRun {
    */
   async register(tasks: readonly Task[]): Promise<Task[]> {
     const { context, survey, decision } = this;
-    const { settings, now, config } = context;
+    const { settings, config } = context;
     const waiting = config.tailnetAuthKey ? tasks : tasks.map((task) => this.orWait(task));
     const sdk = await import("@pulumi/tailscale");
     this.dns = this.dnsPlan();
@@ -122,7 +122,7 @@ export class TailnetRun {
       policy: policyArgs(context, survey, decision),
       dns: this.dns,
       keySeconds: settings.keyMinutes * 60,
-      nonce: now,
+      nonce: config.scope.nonce,
     });
     this.tailnet = tailnet;
     // Reported before, because the engine ends the program as soon as the resource fails.
@@ -149,11 +149,16 @@ export class TailnetRun {
   }
 
   private dnsPlan(): DnsPlan | null {
-    const { settings, previous, now } = this.context;
+    const { settings, previous, config } = this.context;
     const { dns } = this.survey;
     if (settings.dns === null || dns === null || ("why" in dns && previous.dns === null))
       return null;
-    return planDns(settings.dns, "value" in dns ? dns.value : null, previous.dns, now);
+    return planDns(
+      settings.dns,
+      "value" in dns ? dns.value : null,
+      previous.dns,
+      config.scope.nonce,
+    );
   }
 
   /** Postpones a join whose key cannot be created, with the reason. */

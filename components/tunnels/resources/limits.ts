@@ -2,6 +2,7 @@
 
 import * as pulumi from "@pulumi/pulumi";
 import { applicationsFor, limitWarnings } from "../limits";
+import { engineCommand } from "../../fleet/resources/stackRun";
 import { type Survey, type Wanted } from "../survey";
 import { type TunnelsArgs } from "./types";
 
@@ -30,4 +31,15 @@ export function warnOfLimits(
     void pulumi.log.warn(
       `p2p:cloudflare: the entry leads to port ${entry.port}, and ${entry.passedOver.join(", ")} listen elsewhere: they do not serve it`,
     );
+}
+
+/**
+ * For a run with new tunnels. `up` creates them through the API and imports them, so no plan can have their IDs.
+ * @throws RunError in an update with a plan, before it has created any
+ */
+export function refusePlan(): void {
+  if (!engineCommand().usesPlan) return;
+  const text = "p2p:cloudflare: an update plan cannot create tunnels: run up without a plan once";
+  if (!pulumi.runtime.isDryRun()) throw new pulumi.RunError(text);
+  void pulumi.log.warn(text);
 }

@@ -24,7 +24,7 @@ import { NodeTunnel } from "./nodeTunnel";
 import { type Tunnel } from "./tunnel";
 import { deleteConnected, deleteWithNames, dropConnections } from "./connections";
 import { idleTunnels, stillConnected } from "./kept";
-import { warnOfLimits } from "./limits";
+import { refusePlan, warnOfLimits } from "./limits";
 import { TunnelMaker } from "./tunnelMaker";
 import { urlsOf } from "./otherStacks";
 import { messageOf, report, TunnelOwnership } from "./ownership";
@@ -79,6 +79,7 @@ class Tunnels implements FleetTunnels {
     const { ownership } = this;
     await ownership.inspect();
     const wanted = ownership.wanted();
+    if (wanted.some(({ known }) => known.tunnel === null)) refusePlan();
     warnOfLimits(this.args, wanted, ownership.survey);
     for (const line of this.maker.drift()) void pulumi.log.warn(`p2p:cloudflare: ${line}`);
     // Creates one new tunnel first, so that an error that affects all of them is reported once.
