@@ -57,13 +57,13 @@ export function enginesBelow(
   stack: string,
   all: readonly RunningProcess[],
 ): string[] {
-  return all
-    .filter(({ parent, command }) => {
-      const named = / --stack[ =](\S+)/.exec(command)?.[1]?.split("/").at(-1);
-      // Without `--run-program`, these engines ask for no program.
-      const isIdle =
-        readEngineCommand(command, {}).skipsUpdates && !/ --run-program(=true)?( |$)/.test(command);
-      return parent === program && command.includes(" --client=") && named === stack && !isIdle;
-    })
-    .map(({ command }) => command);
+  const lines = all.flatMap(({ parent, command }) => {
+    const named = / --stack[ =](\S+)/.exec(command)?.[1]?.split("/").at(-1);
+    return parent === program && command.includes(" --client=") && named === stack ? [command] : [];
+  });
+  // A plain `refresh` or `destroy` asks for no program, unless the environment says so.
+  const asking = lines.filter(
+    (line) => !readEngineCommand(line, {}).skipsUpdates || / --run-program(=true)?( |$)/.test(line),
+  );
+  return asking.length > 0 ? asking : lines;
 }

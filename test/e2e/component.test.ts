@@ -161,7 +161,7 @@ describe("the component, with hosts that cannot be logged in to", () => {
     });
   });
 
-  it("as the function, runs inline with an up after a preview", async () => {
+  it("as the function, runs inline with an up after a preview, and a destroy that probes nothing", async () => {
     // Also writes the stack's settings.
     await stack.state();
     const script = `const { LocalWorkspace } = require("@pulumi/pulumi/automation");
@@ -169,6 +169,8 @@ describe("the component, with hosts that cannot be logged in to", () => {
       LocalWorkspace.selectStack(args, { workDir: __dirname }).then(async (stack) => {
         await stack.preview();
         console.log(String((await stack.up()).outputs.peers.value));
+        const { stdout } = await stack.destroy({ runProgram: true });
+        if (stdout.includes("probed")) throw new Error(stdout);
       });`;
     writeFileSync(join(stack.project, "drive.js"), script);
     expect(await stack.exec([process.execPath, "drive.js"])).toMatchObject({

@@ -1,3 +1,4 @@
+import { join } from "node:path";
 import { machineFacts, whyNoLab } from "../../lab/fleet/machineCheck";
 import { both } from "./tailnetLab";
 import { TailnetStack } from "./tailnetStack";
@@ -64,6 +65,12 @@ interface Key {
       expect(await ask("GET", `/keys/${id}`)).toBe(theirKey);
     };
     const dns = async () => JSON.parse(await ask("GET", "/dns/configuration")) as object;
+    const plan = () => join(stack.folder, "plan.json");
+    const must = async (...args: string[]) => {
+      const result = await stack.pulumi(...args);
+      expect([result.code, result.code === 0 ? "" : both(result)]).toEqual([0, ""]);
+      return both(result);
+    };
     const hasNothingToDo = async () => {
       expect(await stack.mustUp()).toMatch(NOTHING);
       const preview = await stack.pulumi("preview", "--expect-no-changes");
@@ -103,7 +110,7 @@ interface Key {
       await hasNothingToDo();
     });
 
-    it("restores its rules and its key, and keeps foreign rules", async () => {
+    it("restores its rules and its key by a saved plan, and keeps foreign rules", async () => {
       const written = await ask("GET", "/acl");
       const theirs = written.replace('"grants": [', `"grants": [\n    ${THEIR_RULE},`);
       const withTags = theirs.replace('"tagOwners": {', '"tagOwners": {"tag:db": [], ');
@@ -114,15 +121,26 @@ interface Key {
       const [key] = await ours();
       await ask("DELETE", `/keys/${key?.id}`);
       await ask("POST", "/dns/configuration", "{}");
-      const preview = both(await stack.pulumi("preview"));
+      const preview = await must("preview", "--save-plan", plan());
       expect(preview).toMatch(/vast-nodes-\S+ was revoked or deleted/);
       expect(preview).toContain("searchPaths lab.example → none");
-      await stack.mustUp();
+      await must("up", "--yes", "--skip-preview", "--plan", plan());
       expect(await ask("GET", "/acl")).toContain(THEIR_RULE);
       expect(await ask("GET", "/acl")).toContain("tcp:8770");
       expect(await ours()).toHaveLength(1);
       expect(await dns()).toMatchObject({ searchPaths: ["lab.example"] });
       await hasNothingToDo();
+    });
+
+    it("keeps an edited policy and all outputs in a refresh that runs the program", async () => {
+      const policy = await ask("GET", "/acl");
+      const outputs = await stack.outputs();
+      expect(outputs["startKeys"]).toBe("[secret]");
+      await ask("POST", "/acl", ALLOWS_ALL);
+      await must("refresh", "--yes", "--skip-preview", "--run-program");
+      expect(await ask("GET", "/acl")).toBe(ALLOWS_ALL);
+      expect(await stack.outputs()).toEqual(outputs);
+      await ask("POST", "/acl", policy);
     });
 
     it("can be destroyed after its key was deleted, and removes nothing foreign", async () => {

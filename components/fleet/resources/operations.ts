@@ -3,6 +3,7 @@
 import * as pulumi from "@pulumi/pulumi";
 import { type CommandDecision } from "../commandDecision";
 import { type Outputs } from "../record";
+import { valueOf } from "./commandResult";
 import { type Planned } from "./inventory";
 import { type FleetOutputs, planOutputs } from "./outputs";
 import { unknownValue } from "./sdk";
@@ -43,23 +44,48 @@ const kindOf = (key: string) => OUTPUTS[key as keyof typeof OUTPUTS] as string |
 
 const isMakingPlan = (): boolean => pulumi.runtime.isDryRun() && engineCommand().usesPlan;
 
+/**
+ * An unknown value as the protocol writes it. The SDK sends an unknown secret as not secret, and the engine takes the
+ * secret of the update for a violation of the plan; this text can be inside a secret.
+ */
+const UNKNOWN_TEXT = pulumi.runtime.unknownValue;
+
 /** A plan also binds outputs. In the preview that makes one, the results of the run are therefore unknown. */
 export function outputsForPlan<Given extends object>(outputs: Given): Given {
   if (!isMakingPlan()) return outputs;
-  const entries = Object.entries(outputs).map(([key, value]: [string, unknown]) => [
-    key,
-    kindOf(key) === "planned" ? value : pulumi.output(unknownValue()),
-  ]);
+  const entries = Object.entries(outputs).map(([key, value]: [string, unknown]) => {
+    if (kindOf(key) === "planned") return [key, value];
+    return [
+      key,
+      pulumi.Output.isInstance(value) ? unknownSecret(value) : pulumi.output(unknownValue()),
+    ];
+  });
   return Object.fromEntries(entries) as Given;
 }
 
-/** A command's input; unknown in a plan if `up` will decide it from another probe. */
+/** Keeps the keys of an object, because programs take single entries. */
+function unknownSecret(secret: pulumi.Output<unknown>): pulumi.Output<unknown> {
+  const blank = (value: unknown) =>
+    typeof value === "object" && value !== null
+      ? Object.fromEntries(Object.keys(value).map((key) => [key, UNKNOWN_TEXT]))
+      : UNKNOWN_TEXT;
+  return pulumi.secret(valueOf(secret).then(blank));
+}
+
+/**
+ * A command's input. In a plan it is unknown if `up` will decide it from another probe, or has to create its auth key.
+ * @param stdin a text, or a secret
+ */
 export function inputForPlan(
   stdin: pulumi.Input<string>,
   work: CommandDecision,
 ): pulumi.Input<string> {
-  const isUnknown = work.kind === "needed" && work.isTentative === true && isMakingPlan();
-  return isUnknown ? pulumi.output(unknownValue() as string) : stdin;
+  if (work.kind !== "needed" || !engineCommand().usesPlan) return stdin;
+  const isUnknown = work.isTentative === true && isMakingPlan();
+  if (typeof stdin === "string") return isUnknown ? UNKNOWN_TEXT : stdin;
+  // Also in the update, which has waited for the key: both must have the same dependencies.
+  const text = valueOf(pulumi.output(stdin));
+  return pulumi.secret(text.then((known) => (isUnknown ? undefined : known) ?? UNKNOWN_TEXT));
 }
 
 /** Whether inputs are those of an update. Other previews show more of the drift than the state should keep. */

@@ -1,0 +1,55 @@
+import {
+  engineAbove,
+  enginesBelow,
+  readEngineCommand,
+} from "../../../components/fleet/engineCommand";
+
+describe("readEngineCommand", () => {
+  it.each([
+    ["pulumi up --yes", false, false],
+    ["pulumi up --refresh --run-program -m destroy the old ones", false, false],
+    ["pulumi -C destroy --stack down up", false, false],
+    ["/opt/my tools/pulumi --non-interactive refresh --run-program", true, false],
+    ["pulumi -s up dn --run-program", true, false],
+    ["pulumi preview --save-plan=plan.json", false, true],
+    ["pulumi up --plan plan.json", false, true],
+    ["pulumi up --strict", false, true],
+    ["pulumi up --strict=false --plan=", false, false],
+  ])("%s", (line, skipsUpdates, usesPlan) => {
+    expect(readEngineCommand(line, {})).toEqual({ skipsUpdates, usesPlan });
+  });
+
+  it("takes a plan from the environment, for the command that has that option", () => {
+    const environment = { PULUMI_OPTION_PLAN: "plan.json" };
+    expect(readEngineCommand("pulumi up", environment).usesPlan).toBe(true);
+    expect(readEngineCommand("pulumi preview", environment).usesPlan).toBe(false);
+  });
+});
+
+describe("the engine of a program", () => {
+  const running = [
+    { pid: 2, parent: 1, command: "sh -c pulumi destroy; pulumi up" },
+    { pid: 10, parent: 2, command: "pulumi refresh --run-program" },
+    { pid: 11, parent: 10, command: "/usr/bin/pulumi-language-nodejs 127.0.0.1:4000" },
+    { pid: 12, parent: 11, command: "sh /shims/node cmd/run" },
+    { pid: 13, parent: 12, command: "node cmd/run" },
+    { pid: 20, parent: 2, command: "node lab/bin/pulumi up" },
+    { pid: 21, parent: 20, command: "node cmd/run" },
+    { pid: 31, parent: 30, command: "pulumi up --client=127.0.0.1:1 --stack acme/p/prod" },
+    { pid: 32, parent: 30, command: "pulumi destroy --client=127.0.0.1:2 --stack acme/q/prod" },
+    { pid: 33, parent: 30, command: "pulumi destroy --client=127.0.0.1:3 --stack test" },
+    { pid: 34, parent: 30, command: "pulumi stack output --stack test" },
+  ];
+
+  it("is the parent of its language host, and no other ancestor", () => {
+    expect(engineAbove(13, running)).toEqual(["pulumi refresh --run-program"]);
+    expect(engineAbove(21, running)).toEqual([]);
+    expect(engineAbove(99, running)).toEqual([]);
+  });
+
+  it("is the child that asks an inline program for its stack", () => {
+    expect(enginesBelow(30, "prod", running)).toEqual([expect.stringMatching(/^pulumi up /)]);
+    expect(enginesBelow(30, "test", running)).toEqual([expect.stringMatching(/^pulumi destroy /)]);
+    expect(enginesBelow(2, "prod", running)).toEqual([]);
+  });
+});
