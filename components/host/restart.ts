@@ -21,19 +21,30 @@ export function startDigest(release: Release): string {
   return shortDigest({ ...release, files: null, services: undefined, launch });
 }
 
-/** True unless the host is certain to keep its daemon running when it switches to this release. */
+/**
+ * True unless the host is certain to keep its daemon running when it switches to this release. The agent has the same
+ * rule: `needs_restart` in payload/agent/phases/activate.py.
+ */
 export function restartsDaemon(spec: ActivateSpec, facts: Facts): boolean {
   if (spec.state === "absent") return true;
-  const { release, service, health, files } = facts;
+  const { release, service, health } = facts;
   const isUp =
     service?.state === "running" && health?.status === 200 && health.nodeId === spec.node;
   const isAsInstalled =
-    release.intact &&
+    (release.intact || release.current === spec.digest) &&
     !switchesCode(spec.release, facts) &&
     release.runs !== false &&
-    service?.alterations.length === 0 &&
-    files["service"]?.digest === sha256(spec.release.service);
+    !runsOnEdits(spec.release, facts);
   return !isUp || !isAsInstalled || release.starts !== startDigest(spec.release);
+}
+
+/** Edits that were made after the daemon's start are undone without a restart. */
+function runsOnEdits(wanted: Release, { service, files }: Facts): boolean {
+  if (!service) return false;
+  // A daemon that has outlived its supervisord.
+  if (service.alterations.some(({ what }) => what === "process")) return true;
+  const isEdited = service.alterations.length > 0 || files["service"]?.digest !== sha256(wanted.service);
+  return isEdited && service.startedEdited !== false;
 }
 
 /** The commit of `p2p:source`; null where the checkout is not managed. */

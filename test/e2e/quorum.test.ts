@@ -130,6 +130,11 @@ token | grep -rlsF -f - /etc /opt /var /root /home /tmp /workspace /run; true`,
     await fleet.lab.break("h3", "off");
     const before = await fleet.startTimes(["h1", "h2"]);
     changeEveryHost(fleet);
+    const predicted = await fleet.command("preview", "--stack", "lab");
+    expect([predicted.code, predicted.stdout]).toEqual([
+      1,
+      expect.stringMatching(/\nFleet: red [^]*2 alive, quorum 2, margin 0\n[^]*\nheld +1 h1\n/),
+    ]);
     const held = await fleet.up();
     expect(held.code).toBe(1);
     // A voter heard from less than a minute ago counts as unknown, not yet as down.

@@ -4,7 +4,7 @@ import { describeCheck } from "../checks/text";
 import { foldRecap } from "./foldRecap";
 import { hostList } from "./hostList";
 import { cell, inline } from "./markdownText";
-import { adviceOf, type Recap } from "./report";
+import { adviceOf, describeVoters, type Recap } from "./report";
 
 /** Hosts of one line. */
 const SHOWN_HOSTS = 12;
@@ -13,13 +13,12 @@ const SHOWN_LINES = 20;
 
 export function renderMarkdown(whole: Recap): string {
   const recap = foldRecap(whole, SHOWN_LINES);
-  const { declared, effective, quorum, margin } = recap.voters;
   const list = (hosts: readonly string[]) => hostList(hosts, SHOWN_HOSTS);
   const advice = adviceOf(recap);
   const lines = [
     `**Fleet: ${recap.light}**${recap.reasons.length > 0 ? ` (${recap.reasons.map((reason) => inline(reason)).join("; ")})` : ""}`,
     "",
-    `Voters: ${declared} declared, ${effective} effective, quorum ${quorum}, margin ${margin}.`,
+    `Voters: ${describeVoters(recap)}.`,
     ...(recap.leader ? ["", `Leader: ${inline(recap.leader.text)}.`] : []),
     ...(recap.version ? ["", `Version: p2p-fleet ${recap.version}.`] : []),
     ...table(

@@ -23,7 +23,10 @@ export interface Recap {
   readonly voters: {
     readonly declared: number;
     readonly effective: number;
+    /** After the run; missing where that is unknown, and in the recap of an older version. */
+    readonly alive?: number;
     readonly quorum: number;
+    /** Voters that are alive, else the effective ones, minus the quorum. */
     readonly margin: number;
   };
   /** null where no daemon is meant to run; missing in the recap of an older version. */
@@ -66,6 +69,8 @@ export interface RecapInput extends Pick<
   readonly previous?: Readonly<Record<string, Debt>>;
   readonly judgement: Judgement;
   readonly voters: VoterPlan;
+  /** Voters that are alive after the run. @default unknown */
+  readonly alive?: number;
   /** Hosts that another run cannot help. @default none */
   readonly selfManaged?: readonly string[];
 }
@@ -101,9 +106,9 @@ const PAID: readonly OutcomeKind[] = ["healthy", "changed", "member", "absent"];
 const NO_NODE: readonly OutcomeKind[] = ["skipped", "refused", "absent"];
 
 export function makeRecap(input: RecapInput): Recap {
-  const { outcomes, debts, previous, judgement, voters, leader, notices } = input;
+  const { outcomes, debts, previous, judgement, voters, alive, leader, notices } = input;
   const { light, reasons } = judgement;
-  const { declared, effective, quorum, margin } = voters;
+  const { declared, effective, quorum } = voters;
   const names = (members: readonly { readonly host: string }[]) =>
     members.map(({ host }) => host).sort();
   const groups = groupBy(
@@ -127,7 +132,7 @@ export function makeRecap(input: RecapInput): Recap {
     version: input.version,
     light,
     reasons,
-    voters: { declared: declared.length, effective: effective.length, quorum, margin },
+    voters: { declared: declared.length, effective: effective.length, ...(alive === undefined ? {} : { alive }), quorum, margin: (alive ?? effective.length) - quorum },
     leader,
     groups: groups.sort(
       (a, b) => ORDER.indexOf(a.kind) - ORDER.indexOf(b.kind) || compare(a.detail, b.detail),
@@ -178,6 +183,13 @@ export function makeRecap(input: RecapInput): Recap {
       names(outcomes),
     ),
   };
+}
+
+/** `3 declared, 3 effective, 2 alive, quorum 2, margin 0`; those alive only if some are not. */
+export function describeVoters({ voters }: Pick<Recap, "voters">): string {
+  const { declared, effective, alive = effective, quorum, margin } = voters;
+  const living = alive === effective ? "" : `${alive} alive, `;
+  return `${declared} declared, ${effective} effective, ${living}quorum ${quorum}, margin ${margin}`;
 }
 
 /** Longest value that is printed; the stack's outputs have all hosts. */

@@ -4,7 +4,7 @@ import { describeCheck } from "../checks/text";
 import { ALIKE, foldRecap } from "./foldRecap";
 import { groupBy } from "./groupBy";
 import { hostList } from "./hostList";
-import { adviceOf, type Recap, type RetryWith } from "./report";
+import { adviceOf, describeVoters, type Recap, type RetryWith } from "./report";
 import { shortNote } from "./shortNotes";
 
 export { type RetryWith } from "./report";
@@ -28,14 +28,13 @@ export function renderText(
   details = false,
 ): string {
   const recap = foldRecap(details ? whole : brief(whole), SHOWN_GROUPS);
-  const { declared, effective, quorum, margin } = recap.voters;
   const reasons = recap.reasons.length > 0 ? ` (${recap.reasons.join("; ")})` : "";
   const advice = adviceOf(recap, retryWith);
   const indent = 2 + Math.max(0, ...recap.groups.map(({ kind }) => kind.length));
   const lines = [
     ...wrap(`Fleet: ${recap.light}${reasons}`, width, "", "  "),
     ...wrap(
-      `Voters: ${declared} declared, ${effective} effective, quorum ${quorum}, margin ${margin}`,
+      `Voters: ${describeVoters(recap)}`,
       width,
       "",
       "  ",

@@ -14,6 +14,7 @@ import { judge, type Judgement, worsen } from "../report/policy";
 import { makeRecap } from "../report/report";
 import { THIS_VERSION, VERSION } from "../../version";
 import { versionNotes } from "../report/versions";
+import { votersAlive, whyNoQuorum } from "../report/voters";
 import { type FleetPlan } from "../../../hosts/plan/types";
 import { waitsForVoters } from "../membership/messages";
 import { machineOf } from "../../host/machine";
@@ -29,6 +30,7 @@ import { TOKEN_MISSING } from "./fleetToken";
 import { judgeLeader } from "../leader/resources/recap";
 import { outcomesOf, withMember } from "./outcomes";
 import { type FleetOutputs, planOutputs } from "./outputs";
+import { predictLeader, retryNotices } from "./predictedEnd";
 import { type PreviousRun } from "./previousRun";
 import { progress } from "./progress";
 import { writeRecap } from "./recapOutput";
@@ -86,13 +88,14 @@ export async function report(
   const debt = debtsOf(outcomes, previous.debt, now);
   progress.begin("checks");
   const failedChecks = await checkFleet(start, end);
-  const { leader, reason } = await judgeLeader(start, end);
+  const { leader, reason } = await (pulumi.runtime.isDryRun() ? predictLeader : judgeLeader)(start, end);
   progress.end();
   const notices = features.notices();
   const problems: Notice[] = reason === undefined ? [] : [{ light: "red", reason }];
   const notWorking = summarizeChecks(failedChecks);
   if (notWorking !== undefined) problems.unshift({ light: "yellow", reason: notWorking });
-  const judgement = judgeRun(outcomes, config, [...notices, ...problems]);
+  const alive = config.probe ? votersAlive(plan.voters, end) : undefined;
+  const judgement = judgeRun(outcomes, start, [...notices, ...retryNotices(end), ...problems], alive);
   const recap = makeRecap({
     version: VERSION,
     outcomes,
@@ -100,6 +103,7 @@ export async function report(
     previous: previous.debt,
     judgement,
     voters: plan.voters,
+    alive,
     leader,
     failedChecks,
     badCommit: findBadCommit(trialsOf(end)),
@@ -129,21 +133,27 @@ function trialsOf({ tasks, results }: RunEnd): Trial[] {
   });
 }
 
-/** Fails a run that is beyond the policy. */
+/**
+ * Fails a run that is beyond the policy.
+ * @param alive voters after the run; undefined if that is unknown
+ */
 function judgeRun(
   outcomes: readonly Outcome[],
-  { policy }: FleetConfig,
+  { config: { policy, state }, plan }: RunStart,
   notices: readonly Notice[],
+  alive: number | undefined,
 ): Judgement {
   // A held change of voters has a yellow notice of its own.
   const judged = judge(
     outcomes.filter((outcome) => !waitsForVoters(outcome)),
     policy,
   );
-  const judgement = notices.reduce(
+  const noticed = notices.reduce(
     (sum, { light, reason }) => (light === "green" ? sum : worsen(sum, { light, reason })),
     judged,
   );
+  const reason = state === "present" ? whyNoQuorum(plan.voters, alive, noticed.light) : undefined;
+  const judgement = reason === undefined ? noticed : worsen(noticed, { light: "yellow", reason });
   if (judged.light === "red") logError(`beyond p2p:policy: ${judged.reasons.join("; ")}`);
   // Not in a preview. A failure would also keep the engine from deleting removed resources.
   if (judgement.light === "red" && !pulumi.runtime.isDryRun()) failRun();

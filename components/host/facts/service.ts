@@ -47,6 +47,8 @@ export const service = managed.extend({
   boot: text(300).nullable(),
   /** Its unit or program differs from the one in the host's current release. */
   edited: z.boolean().optional(),
+  /** The process may have been started from an edited unit or program, or with a drop-in. */
+  startedEdited: z.boolean().optional(),
 });
 
 export const tool = z.object({

@@ -149,7 +149,7 @@ def collect(request, modules, packed):
         if facts["service"]:
             guarded(facts, "service", lambda: dict(facts["service"], alterations=(handover.alterations(service, [one["pid"] for one in facts["port"]]) + facts["service"]["alterations"])[:8]))
         if facts["service"] and facts["elevated"]:
-            guarded(facts, "service", lambda: dict(facts["service"], edited=release.is_service_edited(service)))
+            guarded(facts, "service", lambda: dict(facts["service"], edited=release.is_service_edited(service), startedEdited=release.is_started_edited(facts["service"]["startedAt"], service)))
         guarded(facts, "oldDaemon", lambda: competitors.old_daemon([owner["pid"] for owner in facts["port"] if not owner["ours"]]))
         if facts["port"]:
             answers = {}

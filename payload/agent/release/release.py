@@ -83,6 +83,21 @@ def is_service_edited(service: object) -> bool:
     return bool(wanted and service.path and os.path.exists(service.path)) and service.text() != wanted
 
 
+def tampered_since(begun: "float | None", service: object, text: "str | None") -> bool:
+    """True when the process may have been started from a service file with manual edits."""
+    if not begun:
+        return False
+    path = service.path
+    if path and os.path.exists(path) and service.text() != text and os.path.getmtime(path) <= begun:
+        return True
+    return any(os.lstat(path).st_mtime <= begun for path in service.overrides())
+
+
+def is_started_edited(begun: "float | None", service: object) -> bool:
+    """Whether the edits of the daemon's service, if any, are older than its process."""
+    return tampered_since(begun, service, (load(current()) or {}).get("service"))
+
+
 def runs(digest, pid):
     """
     Whether a process was started from this release; None when that is unknown, because it is starting or has changed

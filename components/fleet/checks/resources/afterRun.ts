@@ -1,4 +1,4 @@
-/** The checks for the recap: as a preview finds them, or after `up` has given them time. */
+/** The checks for the recap: those that a preview expects to go on failing, or after `up` has given them time. */
 
 import { randomUUID } from "node:crypto";
 import { setTimeout } from "node:timers/promises";
@@ -11,11 +11,11 @@ import { factsOf } from "../../commandDecision";
 import { probeFleet, withoutGpuCheck } from "../../../host/probe/probe";
 import { chooseMonitors } from "../../monitors";
 import { isWatched } from "../../nodes/list";
-import { type CheckedFacts, failedChecks } from "../judge";
+import { type CheckedFacts, failedChecks, type OpenCheck } from "../judge";
 import { type FailedCheck, groupChecks, waitsOf } from "../text";
 import { awaitChecks } from "../wait";
 
-const SETTLED: readonly OutcomeKind[] = ["healthy", "changed", "isolated", "deferred"];
+const SETTLED: readonly OutcomeKind[] = ["healthy", "changed", "planned", "isolated", "deferred"];
 
 export async function checkFleet(
   start: RunStart,
@@ -27,10 +27,15 @@ export async function checkFleet(
   const seen = new Map(tasks.map((task) => [task.name, stays(task) ? task.facts : undefined]));
   // Self-managed nodes have no facts, and the run cannot make them answer.
   for (const name of end.members?.keys() ?? []) seen.set(name, undefined);
-  if (pulumi.runtime.isDryRun()) return groupChecks(failedChecks(seen));
   const settled = end.outcomes
     .filter(({ host, kind }) => SETTLED.includes(kind) && seen.get(host) !== undefined)
     .map(({ host }) => host);
+  if (pulumi.runtime.isDryRun()) {
+    const repaired = tasks.filter(repairsNetwork).map(({ name }) => name);
+    const lasts = ({ host, name }: OpenCheck): boolean =>
+      settled.includes(host) && !repaired.includes(host) && !repaired.includes(name);
+    return groupChecks(failedChecks(seen).filter(lasts));
+  }
   const changed = tasks.filter((task) => settled.includes(task.name) && changesSetup(task));
   const outdated = outdatedBy(changed, start).filter((host) => seen.get(host) !== undefined);
   const check = changed.length > 0 ? { run: randomUUID() } : {};
@@ -59,6 +64,12 @@ function changesSetup({ prepare, secrets, join }: Task): boolean {
   return [prepare, secrets, join].some(
     (step) => step?.work.kind === "needed" && step.work.drift.some(({ what }) => what !== "source"),
   );
+}
+
+/** What fails there now says nothing about the time after the run. */
+function repairsNetwork({ prepare: { work }, secrets, join }: Task): boolean {
+  if (secrets?.work.kind === "needed" || join?.work.kind === "needed") return true;
+  return work.kind === "needed" && work.drift.some(({ what }) => /^(service |firewall)/.test(what));
 }
 
 /** Hosts whose reports say nothing about the time after these changes. */

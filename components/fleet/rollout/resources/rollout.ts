@@ -10,7 +10,9 @@ import { changesServices } from "../../../host/compareServices";
 import { type CanaryChoice, type CanaryHost, chooseCanary } from "../canary";
 import { orderRestarts, type Wave } from "../waves";
 import { defer, hold, type CommandDecision } from "../../commandDecision";
+import { Forecast } from "../forecast";
 import { HostRun } from "./hostRun";
+import { previewOptions, PreviewRun } from "./previewRun";
 import { progress } from "../../resources/progress";
 import { canaryHosts, restartOf } from "./soak";
 import { type RolloutOptions } from "./rolloutOptions";
@@ -21,7 +23,10 @@ export { failureOf } from "./hostRun";
 export { type RolloutOptions } from "./rolloutOptions";
 export { type Task, type TaskResult } from "../../resources/task";
 
-/** @returns the results of all tasks, including postponed ones */
+/**
+ * A preview makes the same decisions as `up`, on a forecast of the hosts' answers.
+ * @returns the results of all tasks, including postponed ones
+ */
 export async function rollOut(
   tasks: readonly Task[],
   options: RolloutOptions,
@@ -31,18 +36,25 @@ export async function rollOut(
   // Every `prepare` is registered before the first wait: they restart nothing, and if the program stopped before
   // registering them, the engine would delete them.
   const shared = options.stateFormat === 1 ? undefined : new HostParent("hosts", options.scope);
-  const hosts = tasks.map(
-    (task) => new HostRun(task, shared ?? new HostParent(task.name, options.scope), options.run),
-  );
+  const forecast = pulumi.runtime.isDryRun() && new Forecast(tasks, options.selfManaged);
+  const hosts = tasks.map((task) => {
+    const host = [task, shared ?? new HostParent(task.name, options.scope), options.run] as const;
+    return forecast ? new PreviewRun(forecast, ...host) : new HostRun(...host);
+  });
   if (hosts.some((host) => isActing(host) && host.task.together === "paths"))
     void pulumi.log.warn(
       "p2p:paths is off now: all daemons that had a forwarder restart at once, and for those seconds the voters have no quorum",
     );
   const idle = hosts.filter((host) => !isActing(host));
   const settled = idle.map((host) => host.postpone(host.task.activate.work));
-  const waves = new Waves(hosts, options);
-  await Promise.all([...settled, pulumi.runtime.isDryRun() ? waves.preview() : waves.run()]);
-  return new Map(hosts.flatMap(({ name, result }) => (result ? [[name, result]] : [])));
+  const waves = new Waves(hosts, forecast ? previewOptions(options, forecast) : options);
+  await Promise.all([...settled, waves.run()]);
+  return new Map(
+    hosts.flatMap((host) => {
+      const result = host instanceof PreviewRun ? host.planned : host.result;
+      return result ? [[host.name, result]] : [];
+    }),
+  );
 }
 
 const isActing = ({ task }: HostRun): boolean => task.activate.work.kind === "needed";
@@ -64,21 +76,6 @@ class Waves {
     this.candidates = canaryHosts(tasks, options);
     for (const { name, isUnsoaked } of this.candidates)
       if (isUnsoaked) this.turns.unsoaked.add(name);
-  }
-
-  /** Shows every restart at once, except those that would wait for a canary in vain. */
-  async preview(): Promise<void> {
-    const choice = this.chooseCanary();
-    const { soakSeconds } = this.options.settings;
-    if (choice.kind === "host")
-      this.acting
-        .get(choice.name)
-        ?.log("info", `canary: up tries the new release here first, for ${soakSeconds} s`);
-    const workOf = ({ name, task }: HostRun): CommandDecision =>
-      choice.kind === "wait" && this.turns.unsoaked.has(name)
-        ? waiting(choice)
-        : task.activate.work;
-    await Promise.all(this.pending().map((host) => host.postpone(workOf(host))));
   }
 
   async run(): Promise<void> {

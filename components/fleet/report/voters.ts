@@ -1,0 +1,52 @@
+/** The voters after a run, or after the run that a preview predicts. Pure. */
+
+import { type VoterPlan } from "../../../hosts/plan/types";
+import { SERVICE_RESTART } from "../../host/restart";
+import { isAlive, witnessed } from "../quorum";
+import { type RunEnd } from "../resources/feature";
+import { isActivated, type Task, type TaskResult } from "../resources/task";
+import { isPlanned } from "../rollout/forecast";
+import { type Light } from "./policy";
+
+type End = Pick<RunEnd, "tasks" | "results" | "members">;
+
+/**
+ * As in `fleet status`, a voter that cannot be probed does not count.
+ * @returns undefined if the voters belong to another stack, and no daemon of this one can tell
+ */
+export function votersAlive({ effective }: VoterPlan, end: End): number | undefined {
+  const { tasks, results, members } = end;
+  const states = effective.map((name) => {
+    const [task, member] = [tasks.get(name), members?.get(name)];
+    if (task) return runsAfter(task, results.get(name));
+    if (member) return member.outcome.kind === "member";
+    const seen = [...tasks.values()].map((other) => witnessed(other.name, other.facts, name));
+    return seen.includes(true) || seen.find((one) => one !== undefined);
+  });
+  return states.includes(undefined) ? undefined : states.filter(Boolean).length;
+}
+
+function runsAfter({ name, facts, activate }: Task, result: TaskResult | undefined): boolean {
+  if (isPlanned(result) || isActivated(result)) return activate.spec.state === "present";
+  const ending = result?.activate;
+  if (ending?.kind === "lost") return false;
+  if (ending?.kind !== "verdict") return isAlive(name, facts);
+  const { rollback, steps } = ending.verdict;
+  const wasStopped = steps.some((step) => [SERVICE_RESTART, "service stop"].includes(step.name));
+  return rollback?.ok ?? (!wasStopped && isAlive(name, facts));
+}
+
+/**
+ * A fleet without a quorum is not green. It is not red for that alone: `p2p:policy` says which runs fail.
+ * @param light without this reason; if it is not green, its reasons name the missing voters already
+ */
+export function whyNoQuorum(
+  { effective, quorum }: VoterPlan,
+  alive: number | undefined,
+  light: Light,
+): string | undefined {
+  if (effective.length === 0) return "no effective voter";
+  const votes = alive ?? effective.length;
+  if (votes >= quorum || light !== "green") return undefined;
+  return `no quorum: ${votes} of ${quorum} votes`;
+}

@@ -1,0 +1,37 @@
+/** What a preview's recap says about the fleet as `up` would leave it. */
+
+import { hasFailedBefore } from "../../host/restart";
+import { judgeLeader, type LeaderVerdict } from "../leader/resources/recap";
+import { hostList } from "../report/hostList";
+import { afterRestart, isPlanned, verdictOf } from "../rollout/forecast";
+import { type Notice, type RunEnd, type RunStart } from "./feature";
+import { type Task } from "./task";
+
+const SHOWN_HOSTS = 3;
+
+/** The text describes the present state and its change; the colour is that of the state after the run. */
+export async function predictLeader(start: RunStart, end: RunEnd): Promise<LeaderVerdict> {
+  const [found, left] = [new Map(end.tasks), new Map(end.tasks)];
+  const results = new Map(end.results);
+  for (const [name, task] of end.tasks) {
+    const result = end.results.get(name);
+    if (result && task.facts && isPlanned(result) && !task.keepsRunning) {
+      left.set(name, { ...task, facts: afterRestart(task, task.facts) });
+      const verdict = verdictOf(task, "activate");
+      results.set(name, { ...result, activate: { kind: "verdict", verdict } });
+    } else for (const tasks of [found, left]) tasks.set(name, { ...task, keepsRunning: true });
+  }
+  const { leader } = await judgeLeader(start, { ...end, tasks: found });
+  const { reason } = await judgeLeader(start, { ...end, tasks: left, results });
+  return { leader, reason };
+}
+
+/** Only trying shows whether the cause is gone. The preview lists all restarts that would follow a success. */
+export function retryNotices({ tasks, results }: RunEnd): Notice[] {
+  const isRetried = ({ name, activate, facts }: Task): boolean =>
+    isPlanned(results.get(name)) && facts !== undefined && hasFailedBefore(activate.spec, facts);
+  const hosts = [...tasks.values()].filter(isRetried).map(({ name }) => name);
+  if (hosts.length === 0) return [];
+  const reason = `this release has failed on ${hostList(hosts, SHOWN_HOSTS)}; up is red if it fails again`;
+  return [{ light: "yellow", reason }];
+}

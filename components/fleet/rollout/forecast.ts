@@ -1,0 +1,108 @@
+/**
+ * What the hosts would answer in a rollout, from the probe's facts. A preview runs the rollout against these answers.
+ * A command succeeds unless the facts show that it cannot. Pure.
+ */
+
+import { type Facts } from "../../host/facts";
+import { trainingOf } from "../../host/facts/jobs";
+import { bringsNewCode } from "../../host/restart";
+import { type Verdict } from "../../host/verdict";
+import { isAlive, isWitnessed } from "../quorum";
+import { type ActivateOptions } from "../resources/p2pHost";
+import { type Task, type TaskResult } from "../resources/task";
+
+/** Obstacles that may vanish once `prepare` has asked the repository (payload/agent/source/). */
+const UNCERTAIN = /^if \w+ changes files there: | has the local commit /;
+
+export class Forecast {
+  private readonly facts: Map<string, Facts>;
+  /** Nodes that a restarted daemon will meet, besides the probed ones. */
+  private readonly witnessed: readonly string[];
+
+  /** @param selfManaged voters that cannot be probed */
+  constructor(tasks: readonly Task[], selfManaged: readonly string[] = []) {
+    this.facts = new Map(tasks.flatMap(({ name, facts }) => (facts ? [[name, facts]] : [])));
+    this.witnessed = selfManaged.filter((name) => isWitnessed(name, this.facts));
+  }
+
+  /** The hosts after the activations so far. Daemons that run are assumed to reach each other. */
+  probe(names: readonly string[]): Map<string, Facts> {
+    const alive = names.filter((name) => isAlive(name, this.facts.get(name)));
+    return new Map(
+      names.flatMap((name) => {
+        const facts = this.facts.get(name);
+        return facts ? [[name, alive.includes(name) ? meeting(facts, alive) : facts]] : [];
+      }),
+    );
+  }
+
+  activate(task: Task, { soakSeconds = 0, endJobs = false }: ActivateOptions): Verdict {
+    const { name, facts, activate, keepsRunning } = task;
+    const verdict = verdictOf(task, "activate");
+    if (!facts || keepsRunning) return verdict;
+    if (!endJobs && trainingOf(facts).length > 0) return { ...verdict, outcome: "deferred" };
+    this.facts.set(name, afterRestart(task, facts, this.witnessed));
+    const soaks = soakSeconds > 0 && bringsNewCode(activate.spec, facts);
+    return soaks ? { ...verdict, soaked: soakSeconds } : verdict;
+  }
+}
+
+/** How `prepare` is certain to fail; undefined if nothing is known to stop it. */
+export function prepareFailure(task: Task): Verdict | undefined {
+  const { prepare, facts } = task;
+  if (prepare.work.kind !== "needed" || !prepare.work.drift.some(({ what }) => what === "source"))
+    return undefined;
+  const certain = (facts?.obstacles ?? []).filter(
+    (obstacle) => !UNCERTAIN.test(obstacle) || facts?.lastRun?.error?.includes(obstacle),
+  );
+  if (certain.length === 0) return undefined;
+  const error = `would fail: ${certain.join(". ")}`;
+  return { ...verdictOf(task, "prepare"), ok: false, outcome: "failed", error };
+}
+
+/** True in a preview where `up` would activate the host. */
+export function isPlanned(result: TaskResult | undefined): boolean {
+  return result?.activateWork.kind === "needed" && result.activate.kind === "not run";
+}
+
+export function verdictOf({ name }: Task, phase: Verdict["phase"]): Verdict {
+  return { phase, node: name, ok: true, outcome: "ok", steps: [], notes: [] };
+}
+
+/**
+ * A host whose daemon has just started on the wanted release, or was removed.
+ * @param peers nodes that the daemon meets
+ */
+export function afterRestart(
+  { name, activate: { spec } }: Task,
+  facts: Facts,
+  peers: readonly string[] = [],
+): Facts {
+  const stopped = { ...facts, service: null, port: [], health: null, status: null };
+  if (spec.state === "absent") return stopped;
+  const { manager, launch } = spec.release;
+  const role = launch.environment["RINGRIFT_IS_COORDINATOR"] === "true" ? "leader" : "follower";
+  const voters = launch.environment["RINGRIFT_P2P_VOTERS"]?.split(",") ?? [];
+  const daemon = { nodeId: name, role, leaderId: null, error: null };
+  return {
+    ...stopped,
+    runningJobs: [],
+    service: {
+      ...{ manager, state: "running", detail: "", enabled: true, boot: null, pid: null },
+      ...{ startedAt: null, restarts: 0, alterations: [], stale: false },
+    },
+    health: { ...daemon, status: 200, healthy: true, activePeers: null, uptimeSeconds: 0 },
+    status: {
+      ...{ ...daemon, version: null, voters, votersAlive: null, alivePeers: null },
+      ...{ alive: [...peers], heard: facts.status?.heard ?? {} },
+    },
+  };
+}
+
+/** The daemon has exchanged heartbeats with these nodes, however young it is. */
+function meeting(facts: Facts, nodes: readonly string[]): Facts {
+  const { health, status } = facts;
+  if (!health || !status) return facts;
+  const alive = [...new Set([...status.alive, ...nodes])];
+  return { ...facts, health: { ...health, uptimeSeconds: null }, status: { ...status, alive } };
+}

@@ -1,0 +1,54 @@
+/** One host in a preview: it registers what `up` would register, and its commands end as forecast. */
+
+import { type CommandResult } from "../../resources/commandResult";
+import { type ActivateOptions } from "../../resources/p2pHost";
+import { type TaskResult } from "../../resources/task";
+import { type Forecast, prepareFailure } from "../forecast";
+import { HostRun } from "./hostRun";
+import { type RolloutOptions } from "./rolloutOptions";
+
+export class PreviewRun extends HostRun {
+  constructor(
+    private readonly forecast: Forecast,
+    ...host: ConstructorParameters<typeof HostRun>
+  ) {
+    super(...host);
+  }
+
+  override async whyUnprepared(): ReturnType<HostRun["whyUnprepared"]> {
+    const unprepared = await super.whyUnprepared();
+    return unprepared ?? (prepareFailure(this.task) && { why: "prepare failed", isFailure: true });
+  }
+
+  override async activate(options: ActivateOptions): Promise<CommandResult> {
+    await this.postpone(this.task.activate.work);
+    const { result } = this;
+    if (result?.activateWork.kind !== "needed") return result?.activate ?? { kind: "not run" };
+    const activate = { kind: "verdict", verdict: this.forecast.activate(this.task, options) } as const;
+    this.result = { ...result, activate };
+    return activate;
+  }
+
+  /** For the recap: only what goes wrong or waits has a verdict, because nothing has been done. */
+  get planned(): TaskResult | undefined {
+    const { result } = this;
+    if (!result) return undefined;
+    const failure = result.prepare.kind === "not run" && prepareFailure(this.task);
+    const isDone = result.activate.kind === "verdict" && result.activate.verdict.outcome === "ok";
+    return {
+      ...result,
+      ...(failure ? { prepare: { kind: "verdict", verdict: failure } } : {}),
+      ...(isDone ? { activate: { kind: "not run" } } : {}),
+    };
+  }
+}
+
+/** No host changes in a preview, so no wait would end otherwise than it begins. */
+export function previewOptions(options: RolloutOptions, forecast: Forecast): RolloutOptions {
+  return {
+    ...options,
+    settings: { ...options.settings, drainSeconds: 0 },
+    voterReturnMilliseconds: 0,
+    probe: (names) => Promise.resolve(forecast.probe(names)),
+  };
+}
