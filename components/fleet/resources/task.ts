@@ -29,6 +29,8 @@ export interface Task {
   readonly together?: "token" | "paths";
   /** Its part in a move of the leader: `from` has to stop leading before `to` starts. @default none */
   readonly handover?: "from" | "to";
+  /** It leads, and restarts only so that its queue knows these hosts: after all others. @default none */
+  readonly restartsFor?: readonly string[];
   /** Its place in a change of voters. @default none */
   readonly voterStep?: VoterStep;
   /** How the host is probed again after the run. @default it is not */
