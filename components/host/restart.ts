@@ -43,7 +43,8 @@ function runsOnEdits(wanted: Release, { service, files }: Facts): boolean {
   if (!service) return false;
   // A daemon that has outlived its supervisord.
   if (service.alterations.some(({ what }) => what === "process")) return true;
-  const isEdited = service.alterations.length > 0 || files["service"]?.digest !== sha256(wanted.service);
+  const isEdited =
+    service.alterations.length > 0 || files["service"]?.digest !== sha256(wanted.service);
   return isEdited && service.startedEdited !== false;
 }
 

@@ -132,7 +132,13 @@ export function makeRecap(input: RecapInput): Recap {
     version: input.version,
     light,
     reasons,
-    voters: { declared: declared.length, effective: effective.length, ...(alive === undefined ? {} : { alive }), quorum, margin: (alive ?? effective.length) - quorum },
+    voters: {
+      declared: declared.length,
+      effective: effective.length,
+      ...(alive === undefined ? {} : { alive }),
+      quorum,
+      margin: (alive ?? effective.length) - quorum,
+    },
     leader,
     groups: groups.sort(
       (a, b) => ORDER.indexOf(a.kind) - ORDER.indexOf(b.kind) || compare(a.detail, b.detail),

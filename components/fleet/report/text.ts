@@ -33,12 +33,7 @@ export function renderText(
   const indent = 2 + Math.max(0, ...recap.groups.map(({ kind }) => kind.length));
   const lines = [
     ...wrap(`Fleet: ${recap.light}${reasons}`, width, "", "  "),
-    ...wrap(
-      `Voters: ${describeVoters(recap)}`,
-      width,
-      "",
-      "  ",
-    ),
+    ...wrap(`Voters: ${describeVoters(recap)}`, width, "", "  "),
     ...(recap.leader ? wrap(`Leader: ${recap.leader.text}`, width, "", "  ") : []),
     ...(recap.version ? [`Version: p2p-fleet ${recap.version}`] : []),
     ...groupsOf(recap, width, indent, details ? Infinity : SHOWN_DETAIL),

@@ -88,14 +88,22 @@ export async function report(
   const debt = debtsOf(outcomes, previous.debt, now);
   progress.begin("checks");
   const failedChecks = await checkFleet(start, end);
-  const { leader, reason } = await (pulumi.runtime.isDryRun() ? predictLeader : judgeLeader)(start, end);
+  const { leader, reason } = await (pulumi.runtime.isDryRun() ? predictLeader : judgeLeader)(
+    start,
+    end,
+  );
   progress.end();
   const notices = features.notices();
   const problems: Notice[] = reason === undefined ? [] : [{ light: "red", reason }];
   const notWorking = summarizeChecks(failedChecks);
   if (notWorking !== undefined) problems.unshift({ light: "yellow", reason: notWorking });
   const alive = config.probe ? votersAlive(plan.voters, end) : undefined;
-  const judgement = judgeRun(outcomes, start, [...notices, ...retryNotices(end), ...problems], alive);
+  const judgement = judgeRun(
+    outcomes,
+    start,
+    [...notices, ...retryNotices(end), ...problems],
+    alive,
+  );
   const recap = makeRecap({
     version: VERSION,
     outcomes,

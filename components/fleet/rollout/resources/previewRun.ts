@@ -24,7 +24,10 @@ export class PreviewRun extends HostRun {
     await this.postpone(this.task.activate.work);
     const { result } = this;
     if (result?.activateWork.kind !== "needed") return result?.activate ?? { kind: "not run" };
-    const activate = { kind: "verdict", verdict: this.forecast.activate(this.task, options) } as const;
+    const activate = {
+      kind: "verdict",
+      verdict: this.forecast.activate(this.task, options),
+    } as const;
     this.result = { ...result, activate };
     return activate;
   }

@@ -100,6 +100,7 @@ class Waves {
       this.wave("voter", rest.voter, 1).then(() => this.drainVoters()),
       this.workerWave([...rest.running, ...rest.worker]),
     ]);
+    await this.restartLeader();
   }
 
   /** Hosts whose turn has not come. */
@@ -116,7 +117,7 @@ class Waves {
     const tasks = this.pending().map(({ task }) => task);
     return orderRestarts(
       tasks
-        .filter(({ name, handover, voterStep }) => !handover && !voterStep && fits(name))
+        .filter((task) => !task.handover && !task.voterStep && !task.restartsFor && fits(task.name))
         .map((task) => restartOf(task, this.options)),
     );
   }
@@ -270,6 +271,20 @@ class Waves {
       await Promise.all([...later, ...others].map((host) => host.postpone(work)));
       return;
     }
+  }
+
+  /** A leader that restarts only for new hosts does so last, and not if none of them has started. */
+  private async restartLeader(): Promise<void> {
+    const leader = this.pending().find(({ task }) => task.restartsFor);
+    if (!leader) return;
+    const names = leader.task.restartsFor ?? [];
+    const failed = this.named(names).filter(
+      (host) => this.turnOf(host) === "starting" && !isActivated(host.result),
+    );
+    if (failed.length === names.length)
+      return leader.postpone(defer("it restarts once a new host runs"));
+    do await this.turns.take(leader, this.turnOf(leader));
+    while (this.turns.isDraining(leader));
   }
 }
 
