@@ -58,7 +58,7 @@ export function convergeCommand(name: keyof typeof COMMANDS): Command {
         savesOnce(chosen?.name ?? valueIn(STACK, given))
           ? { [SAVE_ONCE]: "true" }
           : {};
-      const settings = name === "up" ? upEnvironment(chosen?.name ?? valueIn(STACK, given)) : {};
+      const settings = name === "up" ? upEnvironment(chosen?.name ?? valueIn(STACK, given) ?? shortStackIn(args), valueIn(FOLDER, wordsOf(FOLDER, args))) : {};
       const words = await withCurrentUrns([...added, ...args], (...asked) =>
         runPulumi(asked, undefined, "no state"),
       );
@@ -96,6 +96,11 @@ const FOLDER = /^(-C|--cwd)(=|$)/;
 /** The value in `--stack=prod` or `--stack prod`. */
 const valueIn = (option: RegExp, words: readonly string[]): string | undefined =>
   words.at(-1)?.replace(option, "");
+
+function shortStackIn(args: readonly string[]): string | undefined {
+  const index = args.findIndex((arg) => SHORT_STACK.test(arg));
+  return index < 0 ? undefined : args[index]?.replace(/^-[a-zA-Z]*?s=?/, "") || args[index + 1];
+}
 
 /** Arguments of an option that takes a value; empty if it is not given. */
 function wordsOf(option: RegExp, args: readonly string[]): string[] {

@@ -3,17 +3,21 @@
 import { PARALLELISM } from "../components/fleet/report/stepNotes";
 import { loadStackContext } from "./stack/settings";
 
-/** @param stack as given on the command line */
-export function upEnvironment(stack: string | undefined): Record<string, string> {
+/** @param stack and `folder` as given on the command line */
+export function upEnvironment(stack: string | undefined, folder = "."): Record<string, string> {
   // Otherwise one lost session would stop the other hosts, and the run would have no recap.
-  return { ...PARALLELISM, ...(usesPlugin(stack) && { PULUMI_CONTINUE_ON_ERROR: "true" }) };
+  return { ...PARALLELISM, ...(usesPlugin(stack, folder) && { PULUMI_CONTINUE_ON_ERROR: "true" }) };
 }
 
-function usesPlugin(stack: string | undefined): boolean {
+function usesPlugin(stack: string | undefined, folder: string): boolean {
+  const here = process.cwd();
   try {
-    return loadStackContext(undefined, { stack }).settings.commandRunner === "plugin";
+    process.chdir(folder);
+    return loadStackContext(undefined, { stack }, "all").settings.commandRunner === "plugin";
   } catch {
     // Whatever is wrong with the settings, the run itself says.
     return false;
+  } finally {
+    process.chdir(here);
   }
 }

@@ -137,12 +137,12 @@ async function probeFleetForGoals(start: Start, features: Features): Promise<Fou
 
 /** The tasks of all hosts, with the agent staged where there is work. */
 async function makeTasks(
-  { config, plan, now }: RunStart,
+  { config, plan }: RunStart,
   features: Features,
   { goals, probes, atOnce }: Found,
 ): Promise<readonly Task[]> {
   const decided = goals.map((goal) =>
-    makeTask(goal, probes.get(goal.name) ?? NOT_PROBED, config, now, atOnce),
+    makeTask(goal, probes.get(goal.name) ?? NOT_PROBED, config, config.scope.nonce, atOnce),
   );
   const own = onOwnMachines(decided, plan);
   const registered = keepRunningWork(await features.register(own), config.rollout);

@@ -12,10 +12,12 @@ import {
 } from "../../host/spec";
 import { type SettingLogin } from "../../host/urlCredentials";
 import { type JoinSpec } from "../../host/join";
-import { type CommandResult } from "./commandResult";
+import { type CommandResult, valueOf } from "./commandResult";
 import { connectionInputs, pluginConnection } from "./connection";
 import { type Call, HostCommands, type Runner } from "./hostCommands";
+import { hasStoredInputs, inputForPlan } from "./operations";
 import { type Scope, TOP_LEVEL } from "./scope";
+import { engineCommand } from "./stackRun";
 import { steps } from "./steps";
 
 const COMPONENT = "p2p:components:P2pHost";
@@ -60,6 +62,7 @@ export type ActivateOptions = Pick<
  */
 export class P2pHost {
   private last: pulumi.Resource[] = [];
+  private readonly calls: Call[] = [];
   private readonly commands: HostCommands;
   /** The latest `activate`. */
   private activation: Call | undefined;
@@ -120,8 +123,9 @@ export class P2pHost {
     options: ActivateOptions = {},
     whyNot?: Call["whyNot"],
   ): Promise<CommandResult> {
-    // The plugin sends nothing but the resource's input.
-    const recorded = this.runner.commandRunner === "plugin" ? options : {};
+    // The plugin sends nothing but the resource's input. A saved plan binds that, whoever applies it.
+    const operator = engineCommand().usesPlan ? undefined : options.operator;
+    const recorded = this.runner.commandRunner === "plugin" ? { ...options, operator } : {};
     this.activation = this.call("activate", stdinOf({ ...briefOf(spec).spec, ...recorded }, work));
     return this.run({ ...this.activation, extra: options, whyNot }, work);
   }
@@ -132,6 +136,15 @@ export class P2pHost {
     return this.commands.repeat({ ...this.activation, extra: options });
   }
 
+  /**
+   * Whether `--target` or `--exclude` leaves the whole host out. The engine shows that only for a command that would
+   * change, so for a host that waits it is read from the command line.
+   */
+  async isUntargeted(): Promise<boolean> {
+    const urns = this.calls.map(({ row }) => valueOf(row().urn));
+    return (await Promise.all(urns)).every((urn) => urn !== undefined && steps().isLeftOut(urn));
+  }
+
   private call(phase: Phase, stdin: pulumi.Input<string>): Call {
     const name = `${this.parent.scope.prefix}${this.name}-${phase}`;
     const row = () => rowOf(name, "command:remote:Command", this.parent);
@@ -139,6 +152,7 @@ export class P2pHost {
   }
 
   private run(call: Call, work: CommandDecision): Promise<CommandResult> {
+    this.calls.push(call);
     const register = () => this.register(call, work);
     if (work.kind === "needed") return this.commands.run(call, register);
     register();
@@ -157,7 +171,7 @@ export class P2pHost {
         ...(isByPlugin && work.kind === "needed"
           ? { connection: pluginConnection(this.connection), create: phaseText(phase) }
           : { connection: connectionInputs(this.connection) }),
-        stdin,
+        stdin: inputForPlan(stdin, work),
         logging: command.remote.Logging.None,
         addPreviousOutputInEnv: false,
       },
@@ -187,7 +201,7 @@ function stdinOf(spec: object, work: CommandDecision): string {
     case "in-order":
       return JSON.stringify(spec);
     case "needed": {
-      const drift = describeDrift(work.drift, !pulumi.runtime.isDryRun());
+      const drift = describeDrift(work.drift, hasStoredInputs());
       // The nonce is the key, so that the same drift in a later run is a difference again.
       return JSON.stringify({ ...spec, drift: { [work.nonce]: drift } });
     }

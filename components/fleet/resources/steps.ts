@@ -8,7 +8,10 @@
 
 import * as pulumi from "@pulumi/pulumi";
 import { type Phase } from "../../host/remoteText";
+import { runningProcesses } from "../../processes";
+import { engineAbove, enginesBelow } from "../engineCommand";
 import { interruptedText, slowedText } from "../report/stepNotes";
+import { isLeftOutBy } from "../targets";
 import { isInline } from "./sdk";
 import { stackRun } from "./stackRun";
 
@@ -39,6 +42,7 @@ export class Steps {
   private queued = 0;
   private occupied = 0;
   private hasWarned = false;
+  private engines: readonly string[] | undefined;
 
   constructor() {
     if (pulumi.runtime.getEngine() === undefined) return;
@@ -84,6 +88,15 @@ export class Steps {
   /** Whether other resources may be waiting for a slot that a command has. */
   get isBusy(): boolean {
     return this.occupied > 0;
+  }
+
+  /** Whether the engine's command line excludes a resource. */
+  isLeftOut(urn: string): boolean {
+    if (this.hooks === undefined) return false;
+    this.engines ??= isInline()
+      ? enginesBelow(process.pid, pulumi.getStack(), runningProcesses())
+      : engineAbove(process.pid, runningProcesses());
+    return this.engines.length > 0 && this.engines.every((line) => isLeftOutBy(line, urn));
   }
 
   private begin(resourceName: string): Promise<void> {

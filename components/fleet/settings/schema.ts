@@ -68,9 +68,9 @@ export const SETTINGS = z.object({
   maxParallel: count(8, 512).meta({
     description: "Workers that are restarted at the same time.",
   }),
-  commandRunner: choice("program", "plugin").default("program").meta({
+  commandRunner: choice("program", "plugin").meta({
     description:
-      "Who runs a host's commands: this program over its own SSH connections, or the `command` plugin. See [the runners](runners.md).",
+      "Who runs a host's commands: this program over its own SSH connections, or the `command` plugin. The plugin waits for no training, and a lost session fails its run.",
   }),
   allowQuorumLoss: flag(false).meta({
     description:

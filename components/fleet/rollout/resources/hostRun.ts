@@ -74,11 +74,11 @@ export class HostRun {
   }
 
   /** Registers `activate` without running it. A host that has been deferred stays so. */
-  async postpone(work: CommandDecision): Promise<void> {
+  async postpone(work: CommandDecision, options?: ActivateOptions): Promise<void> {
     if (this.result !== undefined) return;
-    await this.register(work);
+    const { activateWork } = await this.register(work, options);
     progress.finish(this.name);
-    if (work !== this.task.activate.work && work.kind === "waiting" && work.cause !== "limited")
+    if (work !== this.task.activate.work && work.kind === "waiting" && activateWork !== LEFT_OUT)
       this.log("warn", work.why);
   }
 
@@ -88,7 +88,7 @@ export class HostRun {
    */
   async activate(options: ActivateOptions, lateRefusal?: LateRefusal): Promise<CommandResult> {
     if (this.result === undefined)
-      return this.register(this.task.activate.work, options, lateRefusal);
+      return (await this.register(this.task.activate.work, options, lateRefusal)).activate;
     const activate = await this.host.activateAgain(options);
     this.result = { ...this.result, activate };
     return activate;
@@ -98,7 +98,7 @@ export class HostRun {
     work: CommandDecision,
     options?: ActivateOptions,
     lateRefusal?: LateRefusal,
-  ): Promise<CommandResult> {
+  ): Promise<TaskResult> {
     let decided = work;
     const whyNot = async (): Promise<string | undefined> => {
       decided = (await lateRefusal?.()) ?? work;
@@ -106,9 +106,9 @@ export class HostRun {
     };
     const step = { spec: this.task.activate.spec, work };
     const activate = await this.host.activate(step, options, whyNot);
-    const isLeftOut = activate.kind === "left out" || (await this.isLeftOut());
+    const isLeftOut = activate.kind === "left out" || (await this.isLeftOut()) || (work.kind === "waiting" && (await this.host.isUntargeted()));
     this.result = { ...(await this.before), activate, activateWork: isLeftOut ? LEFT_OUT : decided };
-    return activate;
+    return this.result;
   }
 }
 

@@ -21,7 +21,7 @@ export class PreviewRun extends HostRun {
   }
 
   override async activate(options: ActivateOptions): Promise<CommandResult> {
-    await this.postpone(this.task.activate.work);
+    await this.postpone(this.task.activate.work, options);
     const { result } = this;
     if (result?.activateWork.kind !== "needed") return result?.activate ?? { kind: "not run" };
     const activate = {
