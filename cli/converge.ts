@@ -68,6 +68,8 @@ export function convergeCommand(name: keyof typeof COMMANDS): Command {
             env: { ...SMALLER_HEAP, ...saving, ...settings, ...pulumi.env, ...environment, ...more },
           }),
         );
+      let isInterrupted = false;
+      process.once("SIGINT", () => (isInterrupted = true));
       const { code, recap } = await (name === "up" && showsProgress(args)
         ? withProgress(run)
         : run({}));
@@ -84,6 +86,8 @@ export function convergeCommand(name: keyof typeof COMMANDS): Command {
       // With --json, standard output contains nothing else.
       const isJson = args.some((arg) => /^(-j|--json)$/.test(arg));
       process[isJson ? "stderr" : "stdout"].write(recap);
+      if (name === "up" && isInterrupted && code !== 0)
+        process.stderr.write(`Interrupted. Hosts finish what they have begun; \`${retry.up}\` does the rest.\n`);
       process.exitCode = code;
     });
 }

@@ -11,7 +11,7 @@ const LOCAL_COMMAND = "command:local:Command";
 export const isCommand = ({ type }: { readonly type: string }): boolean =>
   type === REMOTE_COMMAND || type === LOCAL_COMMAND;
 
-/** The scripts of a command. The fleet's own have none: the program runs them. */
+/** The scripts of a command. The fleet's own have one only with `p2p:commandRunner: plugin`. */
 export function textsOf(props: Properties): readonly string[] {
   return ["create", "update", "delete"].flatMap((name) => {
     const text: unknown = props[name];

@@ -38,7 +38,7 @@ async function openAgent(keyPath: string | null, name: string): Promise<string |
   return path;
 }
 
-export function serveAgent(keys: readonly ParsedKey[]): Server {
+function serveAgent(keys: readonly ParsedKey[]): Server {
   return createServer((stream) => {
     const agent = new AgentProtocol(false);
     agent.on("identities", (request) => agent.getIdentitiesReply(request, [...keys]));

@@ -102,7 +102,7 @@ onLab(title, () => {
       const served = `${rootFromOutside(fleet.lab, host)}/srv/repo`;
       cpSync(join(folder, "repo"), served, { recursive: true });
       await sh(host, "printf '[safe]\\ndirectory = *\\n' >> /etc/gitconfig");
-      await fleet.on(host, "rm -rf ~/ringrift");
+      await fleet.on(host, "rm -rf ~/ringrift /workspace/ringrift");
     }
     // The first command creates the stack's settings file.
     await fleet.pulumi("stack", "ls");

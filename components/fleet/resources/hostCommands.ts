@@ -102,7 +102,7 @@ export class HostCommands {
     if (recorded.kind === "failed")
       return this.report(call, { kind: "lost", why: "the engine did not accept the command" });
     if (call.isByPlugin) return this.finish(call, pluginResult(call.phase, recorded));
-    return (await this.whyNot(call)) === undefined ? this.repeat(call) : NOT_RUN;
+    return this.repeat(call);
   }
 
   private async whyNot(call: Call): Promise<string | undefined> {

@@ -1,4 +1,5 @@
 import * as pulumi from "@pulumi/pulumi";
+import { Steps } from "../../../../../components/fleet/resources/steps";
 import { missingContents } from "../../../../../components/fleet/resources/stage";
 import {
   rollOut,
@@ -234,6 +235,37 @@ describe("rollOut", () => {
       why: expect.stringContaining("held: restarting voter v1 would leave 1 of 2 votes") as string,
     });
   });
+
+  it.each([
+    ["program", "close"],
+    ["plugin", "refuse"],
+  ] as const)(
+    "holds a voter if another goes down while its step is queued, with the %s",
+    async (commandRunner, method) => {
+      await startMocks(answers([]));
+      const names = ["v1", "v2", "v3"];
+      let alive = names;
+      const step = { close: jest.fn(), refuse: jest.fn() };
+      jest.spyOn(Steps.prototype, "expect").mockImplementation((name) => {
+        if (name !== "v1-activate") return new Promise(() => undefined);
+        alive = ["v1", "v2"];
+        const now = performance.now.bind(performance);
+        jest.spyOn(performance, "now").mockImplementation(() => now() + 60_000);
+        return Promise.resolve(step);
+      });
+      const voters = names.map((name) =>
+        task(name, name === "v1" ? NEEDED : IN_ORDER, { isVoter: true, facts: facts(name, names) }),
+      );
+      const probe = () => Promise.resolve(new Map(alive.map((name) => [name, facts(name, alive)])));
+      const results = await rollOut(voters, options({ probe, commandRunner }));
+      expect(dialled()).not.toContain("v1-activate");
+      expect(step[method]).toHaveBeenCalled();
+      expect(results.get("v1")).toMatchObject({
+        activate: { kind: "not run" },
+        activateWork: { why: expect.stringContaining("would leave 1 of 2 votes") as string },
+      });
+    },
+  );
 
   it("changes files beside the last voters' daemons, which keep running", async () => {
     await startMocks(answers([]));
