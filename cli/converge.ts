@@ -58,7 +58,7 @@ export function convergeCommand(name: keyof typeof COMMANDS): Command {
         savesOnce(chosen?.name ?? valueIn(STACK, given))
           ? { [SAVE_ONCE]: "true" }
           : {};
-      const settings = name === "up" ? upEnvironment(chosen?.name ?? valueIn(STACK, given)) : {};
+      const settings = name === "up" ? upEnvironment(chosen?.name ?? valueIn(STACK, given) ?? shortStackIn(args), valueIn(FOLDER, wordsOf(FOLDER, args))) : {};
       const words = await withCurrentUrns([...added, ...args], (...asked) =>
         runPulumi(asked, undefined, "no state"),
       );
@@ -68,6 +68,8 @@ export function convergeCommand(name: keyof typeof COMMANDS): Command {
             env: { ...SMALLER_HEAP, ...saving, ...settings, ...pulumi.env, ...environment, ...more },
           }),
         );
+      let isInterrupted = false;
+      process.once("SIGINT", () => (isInterrupted = true));
       const { code, recap } = await (name === "up" && showsProgress(args)
         ? withProgress(run)
         : run({}));
@@ -84,6 +86,8 @@ export function convergeCommand(name: keyof typeof COMMANDS): Command {
       // With --json, standard output contains nothing else.
       const isJson = args.some((arg) => /^(-j|--json)$/.test(arg));
       process[isJson ? "stderr" : "stdout"].write(recap);
+      if (name === "up" && isInterrupted && code !== 0)
+        process.stderr.write(`Interrupted. Hosts finish what they have begun; \`${retry.up}\` does the rest.\n`);
       process.exitCode = code;
     });
 }
@@ -96,6 +100,11 @@ const FOLDER = /^(-C|--cwd)(=|$)/;
 /** The value in `--stack=prod` or `--stack prod`. */
 const valueIn = (option: RegExp, words: readonly string[]): string | undefined =>
   words.at(-1)?.replace(option, "");
+
+function shortStackIn(args: readonly string[]): string | undefined {
+  const index = args.findIndex((arg) => SHORT_STACK.test(arg));
+  return index < 0 ? undefined : args[index]?.replace(/^-[a-zA-Z]*?s=?/, "") || args[index + 1];
+}
 
 /** Arguments of an option that takes a value; empty if it is not given. */
 function wordsOf(option: RegExp, args: readonly string[]): string[] {
