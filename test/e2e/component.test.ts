@@ -179,6 +179,17 @@ describe("the component, with hosts that cannot be logged in to", () => {
     });
   });
 
+  it("as the function, ends a red fleet up with the recap, and with no unhandled error", async () => {
+    stack.program('module.exports = require("p2p-fleet");');
+    stack.config["p2p:policy"] = { maxUnreachable: 0 };
+    await stack.state();
+    const { code, stdout, stderr } = await stack.fleet(["up", "--yes", "--skip-preview"]);
+    expect(code).toBe(1);
+    expect(stdout + stderr).not.toContain("unhandled error");
+    expect(stdout).toMatch(/error: the run has failed[^]*\nFleet: red/);
+    expect(await stack.outputs()).toHaveProperty("debt.h1");
+  });
+
   it("as the function, lets a slow resource of the team outlive the limit for providers", async () => {
     stack.program(`module.exports = async () => {
       const outputs = await require("p2p-fleet")();

@@ -88,7 +88,6 @@ export function engineCommand(): EngineCommand {
 }
 
 function findEngineCommand(): EngineCommand {
-  if (!pulumi.runtime.hasEngine()) return PLAIN_UPDATE;
   const [stack, all] = [pulumi.getStack(), runningProcesses()];
   const lines = isInline() ? enginesBelow(process.pid, stack, all) : engineAbove(process.pid, all);
   const commands = lines.map((line) => readEngineCommand(line, process.env));
