@@ -1,13 +1,14 @@
 /** What the seeded comparisons of a preview with its `up` share. */
 
 import { type Recap } from "../components/fleet/report/report";
+import { randomNumbers } from "./conformance/random";
 
 /** Decisions from a seed. */
 export class Dice {
-  private state: number;
+  private readonly next: () => number;
 
   constructor(seed: number) {
-    this.state = Math.imul(seed, 0x9e3779b1) >>> 0;
+    this.next = randomNumbers(seed);
   }
 
   chance(share: number): boolean {
@@ -16,11 +17,6 @@ export class Dice {
 
   pick<T>(items: readonly T[]): T {
     return items[Math.floor(this.next() * items.length)] as T;
-  }
-
-  private next(): number {
-    this.state = (Math.imul(this.state, 1664525) + 1013904223) >>> 0;
-    return this.state / 2 ** 32;
   }
 }
 

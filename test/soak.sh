@@ -33,6 +33,8 @@ long=(
   test/e2e/converge
   test/e2e/quorum
   test/e2e/prediction
+  test/e2e/pulumiOptions
+  test/components/fleet/rollout/prediction.test.ts
   test/e2e/twoScreens
   test/e2e/support
   test/e2e/services
