@@ -38,7 +38,7 @@ export async function rollOut(
   const shared = options.stateFormat === 1 ? undefined : new HostParent("hosts", options.scope);
   const forecast = pulumi.runtime.isDryRun() && new Forecast(tasks, options.selfManaged);
   const hosts = tasks.map((task) => {
-    const host = [task, shared ?? new HostParent(task.name, options.scope), options.run] as const;
+    const host = [task, shared ?? new HostParent(task.name, options.scope), options] as const;
     return forecast ? new PreviewRun(forecast, ...host) : new HostRun(...host);
   });
   if (hosts.some((host) => isActing(host) && host.task.together === "paths"))
