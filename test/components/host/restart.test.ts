@@ -55,13 +55,28 @@ describe("restartsDaemon", () => {
   const found = factsInOrder(renderPrepare(plan, OPTIONS), wanted);
   const changed: ActivatePresent = { ...wanted, release: earlier({ LANG: "C" }) };
 
+  const launcher = { ...found.release, intact: false };
+  const editedUnit = (startedEdited: boolean): Partial<Facts> => ({
+    files: {},
+    service: found.service && { ...found.service, startedEdited },
+  });
+
+  it.each([
+    ["its unit", editedUnit(false)],
+    ["its launcher", { release: launcher }],
+  ])("is false where %s was edited after the daemon's start", (_, facts) => {
+    expect(restartsDaemon(wanted, { ...found, ...facts })).toBe(false);
+  });
+
   it("is false where only files beside a running daemon change", () => {
     expect(restartsDaemon({ ...wanted, release: earlier() }, found)).toBe(false);
   });
 
   it.each<[string, Partial<Facts>, ActivatePresent?]>([
     ["another environment", {}, changed],
-    ["an edited release", { release: { ...found.release, intact: false } }],
+    ["an edited release", { release: { ...found.release, intact: false, starts: null } }],
+    ["an edited launcher of another release", { release: { ...launcher, current: "other" } }],
+    ["a daemon that was started from an edited unit", editedUnit(true)],
     ["a process of another release", { release: { ...found.release, runs: false } }],
     ["an edited unit", { files: {} }],
     ["a daemon that does not answer", { health: null }],

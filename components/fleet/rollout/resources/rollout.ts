@@ -9,7 +9,7 @@ import { newLeaderNotReady, oldLeaderStays } from "../../leader/handover";
 import { changesServices } from "../../../host/compareServices";
 import { type CanaryChoice, type CanaryHost, chooseCanary } from "../canary";
 import { orderRestarts, type Wave } from "../waves";
-import { defer, hold, type CommandDecision } from "../../commandDecision";
+import { defer, hold } from "../../commandDecision";
 import { Forecast } from "../forecast";
 import { HostRun } from "./hostRun";
 import { previewOptions, PreviewRun } from "./previewRun";
@@ -18,6 +18,7 @@ import { canaryHosts, restartOf } from "./soak";
 import { type RolloutOptions } from "./rolloutOptions";
 import { isActivated, type Task, type TaskResult } from "../../resources/task";
 import { type ActivationResult, Turns } from "./turns";
+import { behind, obstacleOf, waiting } from "./waiting";
 
 export { failureOf } from "./hostRun";
 export { type RolloutOptions } from "./rolloutOptions";
@@ -286,22 +287,4 @@ class Waves {
     do await this.turns.take(leader, this.turnOf(leader));
     while (this.turns.isDraining(leader));
   }
-}
-
-function waiting({ cause, why }: Extract<CanaryChoice, { kind: "wait" }>): CommandDecision {
-  return cause === "deferred" ? defer(why) : hold(why);
-}
-
-/** A host that waits for a deferred one is deferred too. */
-function behind({ task, result }: HostRun, why: string): CommandDecision {
-  const { work } = task.activate;
-  const cause = result ? obstacleOf(result).cause : work.kind === "waiting" && work.cause;
-  return cause === "deferred" ? defer(why) : hold(why);
-}
-
-/** Why a host that has had its turn gets no other. */
-function obstacleOf({ activate, activateWork }: TaskResult): { cause: string; why: string } {
-  if (activateWork.kind === "waiting") return activateWork;
-  const cause = activate.kind === "verdict" ? activate.verdict.outcome : activate.kind;
-  return { cause, why: cause === "lost" ? "its session was lost" : cause };
 }

@@ -1,0 +1,24 @@
+/** Whether a host that waits for another is held or deferred. Pure. */
+
+import { type CommandDecision, defer, hold } from "../../commandDecision";
+import { type TaskResult } from "../../resources/task";
+import { type CanaryChoice } from "../canary";
+import { type HostRun } from "./hostRun";
+
+export function waiting({ cause, why }: Extract<CanaryChoice, { kind: "wait" }>): CommandDecision {
+  return cause === "deferred" ? defer(why) : hold(why);
+}
+
+/** A host that waits for a deferred one is deferred too. */
+export function behind({ task, result }: HostRun, why: string): CommandDecision {
+  const { work } = task.activate;
+  const cause = result ? obstacleOf(result).cause : work.kind === "waiting" && work.cause;
+  return cause === "deferred" ? defer(why) : hold(why);
+}
+
+/** Why a host that has had its turn gets no other. */
+export function obstacleOf({ activate, activateWork }: TaskResult): { cause: string; why: string } {
+  if (activateWork.kind === "waiting") return activateWork;
+  const cause = activate.kind === "verdict" ? activate.verdict.outcome : activate.kind;
+  return { cause, why: cause === "lost" ? "its session was lost" : cause };
+}

@@ -1,0 +1,32 @@
+import { writeFileSync } from "node:fs";
+import { recapLast } from "../../cli/recapLast";
+import { recapVariable } from "../../components/fleet/report/recapFile";
+
+const RECAP = {
+  ...{ reasons: [], voters: { declared: 1, effective: 1, quorum: 1, margin: 0 } },
+  ...{ groups: [], providers: [], notes: [], debts: [], paid: [], retry: null },
+};
+
+it.each([
+  ["preview", "green", 0, 0],
+  ["preview", "yellow", 0, 0],
+  ["preview", "red", 0, 1],
+  ["preview", "red", 7, 7],
+  ["up", "red", 0, 0],
+])(
+  "fleet %s with a %s preview and Pulumi's exit code %d exits with %d",
+  async (kind, light, code, wanted) => {
+    const ended = await recapLast(
+      [kind, "--yes"],
+      { up: "up", outputs: null },
+      (_, environment) => {
+        writeFileSync(
+          environment[recapVariable("preview")] ?? "",
+          JSON.stringify({ ...RECAP, light }),
+        );
+        return Promise.resolve(code);
+      },
+    );
+    expect(ended.code).toBe(wanted);
+  },
+);
