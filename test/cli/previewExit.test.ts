@@ -1,6 +1,7 @@
 import { writeFileSync } from "node:fs";
 import { recapLast } from "../../cli/recapLast";
 import { recapVariable } from "../../components/fleet/report/recapFile";
+import { failsPreview, NOT_PROBED } from "../../components/fleet/report/report";
 
 const RECAP = {
   ...{ reasons: [], voters: { declared: 1, effective: 1, quorum: 1, margin: 0 } },
@@ -30,3 +31,12 @@ it.each([
     expect(ended.code).toBe(wanted);
   },
 );
+
+it("does not fail a preview that has asked no host", () => {
+  const fails = (detail: string) =>
+    failsPreview({ light: "red", groups: [{ kind: "unreachable", detail, hosts: ["h1"] }] });
+  expect([fails(`unreachable: ${NOT_PROBED}`), fails("unreachable: refused")]).toEqual([
+    false,
+    true,
+  ]);
+});

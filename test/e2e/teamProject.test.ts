@@ -93,7 +93,8 @@ onLab(title, () => {
   });
 
   const preview = async (extras = "", ...args: string[]) => {
-    project.environment = { ...SERVICES, EXTRAS: extras };
+    // The upgrade restarts each daemon, and this fleet has no vote to spare.
+    project.environment = { ...SERVICES, EXTRAS: extras, P2P_ALLOW_QUORUM_LOSS: "true" };
     const words = ["fleet", "preview", "--stack", "prod", "--non-interactive", ...PACK, ...args];
     const { code, stdout, stderr } = await project.run(...words);
     project.environment = SERVICES;
@@ -192,9 +193,10 @@ onLab(title, () => {
     });
 
     it("lists the hosts that a change of the inventory affects", async () => {
-      const { code, comment } = await told("preview", () =>
-        project.edit(INVENTORY, ["hosts", "h2", "p2p_port"], 8780),
-      );
+      const { code, comment } = await told("preview", () => {
+        project.edit(INVENTORY, ["hosts", "h2", "p2p_port"], 8780);
+        project.edit(SETTINGS, ["config", "p2p:allowQuorumLoss"], true);
+      });
       expect(comment).toContain("### Fleet `prod`: 3 hosts to change\n");
       // For the other host, this is a change of a peer's port.
       expect(comment).toMatch(/\| planned \| 1 \| h2 \| .*firewall, release, /);

@@ -198,6 +198,14 @@ export function describeVoters({ voters }: Pick<Recap, "voters">): string {
   return `${declared} declared, ${effective} effective, ${living}quorum ${quorum}, margin ${margin}`;
 }
 
+/** Begins the reason of every host with `p2p:probe: off`. */
+export const NOT_PROBED = "not probed (p2p:probe is off)";
+
+/** Whether `fleet preview` fails. A preview that has asked no host knows of none that is missing. */
+export function failsPreview({ light, groups }: Pick<Recap, "light" | "groups">): boolean {
+  return light === "red" && !groups.some(({ detail }) => detail.includes(NOT_PROBED));
+}
+
 /** Longest value that is printed; the stack's outputs have all hosts. */
 const MAX_LIMIT_LENGTH = 300;
 

@@ -1,6 +1,7 @@
 /** `p2p:probe: off`: replaces the probe's results with the last run's outcomes. */
 
 import { type ProbeResult } from "../../host/probe/types";
+import { NOT_PROBED } from "../report/report";
 import { type PreviousRun } from "./previousRun";
 import { type HostGoal } from "./goals";
 
@@ -18,8 +19,8 @@ export function resultsWithoutProbe(
       const isCurrent =
         activate.state === "present" && previous.releases[goal.name] === activate.digest;
       const reason = isCurrent
-        ? "not probed (p2p:probe is off); its release was healthy in the last run"
-        : "not probed (p2p:probe is off); a release is waiting for it";
+        ? `${NOT_PROBED}; its release was healthy in the last run`
+        : `${NOT_PROBED}; a release is waiting for it`;
       return [goal.name, { class: "unreachable", kind: "timed-out", reason, milliseconds: 0 }];
     }),
   );
