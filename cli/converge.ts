@@ -39,6 +39,7 @@ export function convergeCommand(name: keyof typeof COMMANDS): Command {
       const { stackForPulumi } = await import("./stack/choice");
       const { SAVE_ONCE } = await import("../components/fleet/report/stateSaves");
       const { savesOnce } = await import("./savesOnce");
+      const { interruptedText } = await import("../components/fleet/report/stepNotes");
       const { upEnvironment } = await import("./upEnvironment");
       const { showsProgress, withProgress } = await import("./upProgress");
       const { withCurrentUrns } = await import("./targets/arguments");
@@ -68,10 +69,11 @@ export function convergeCommand(name: keyof typeof COMMANDS): Command {
             env: { ...SMALLER_HEAP, ...saving, ...settings, ...pulumi.env, ...environment, ...more },
           }),
         );
-      let isInterrupted = false;
-      process.once("SIGINT", () => (isInterrupted = true));
-      const { code, recap } = await (name === "up" && showsProgress(args)
-        ? withProgress(run)
+      let lastWords = "";
+      const { code, recap } = await (name === "up"
+        ? withProgress(run, showsProgress(args) ? process.stdout : null, (running) => {
+            lastWords = `${interruptedText(running, retry.up)}\n`;
+          })
         : run({}));
       if (name === "up" && recap !== "") {
         const { clearPendingCreates } = await import("./pendingCreates");
@@ -86,8 +88,7 @@ export function convergeCommand(name: keyof typeof COMMANDS): Command {
       // With --json, standard output contains nothing else.
       const isJson = args.some((arg) => /^(-j|--json)$/.test(arg));
       process[isJson ? "stderr" : "stdout"].write(recap);
-      if (name === "up" && isInterrupted && code !== 0)
-        process.stderr.write(`Interrupted. Hosts finish what they have begun; \`${retry.up}\` does the rest.\n`);
+      if (code !== 0) process.stderr.write(lastWords);
       process.exitCode = code;
     });
 }

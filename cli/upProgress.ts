@@ -8,6 +8,7 @@ import {
   progressLine,
   PROGRESS_VARIABLE,
 } from "../components/fleet/report/progress";
+import { type RunningCommand } from "../components/fleet/report/stepNotes";
 
 /** Pulumi erases the row when its table grows into it, so the line is drawn again and again. */
 const DRAW_MILLISECONDS = 50;
@@ -29,42 +30,54 @@ export function showsProgress(
 /**
  * Shows the program's progress while it runs. No terminal mode is changed, so there is nothing to restore after a kill.
  * @param run starts Pulumi with these additional environment variables
+ * @param terminal null: nothing is shown
+ * @param onInterrupt gets the commands that are at work at the moment of Ctrl-C
  */
 export async function withProgress<T>(
   run: (environment: Record<string, string>) => Promise<T>,
-  terminal: Terminal = process.stdout,
+  terminal: Terminal | null,
+  onInterrupt?: (running: readonly RunningCommand[]) => void,
 ): Promise<T> {
   const folder = mkdtempSync(join(tmpdir(), "fleet-progress-"));
   const file = join(folder, "progress.json");
   let isShown = false;
   const draw = (text: string): void => {
-    if (text === "" && !isShown) return;
+    if (terminal === null || (text === "" && !isShown)) return;
     isShown = text !== "";
     const line = text.length < terminal.columns ? text : `${text.slice(0, terminal.columns - 2)}…`;
     // One write, which saves and restores the cursor, so that it can fall between any two of Pulumi's.
     terminal.write(`\u001b7\u001b[${terminal.rows};1H\u001b[0m${line}\u001b[K\u001b8`);
   };
-  const timer = setInterval(() => draw(lineIn(file)), DRAW_MILLISECONDS);
+  const drawLine = (): void => {
+    const progress = progressIn(file);
+    draw(progress === null ? "" : progressLine(progress));
+  };
+  const timer = terminal === null ? undefined : setInterval(drawLine, DRAW_MILLISECONDS);
   const stop = (): void => {
     clearInterval(timer);
     draw("");
   };
-  process.on("SIGINT", stop);
+  const interrupted = (): void => {
+    stop();
+    onInterrupt?.(progressIn(file)?.running ?? []);
+  };
+  process.once("SIGINT", interrupted);
   try {
     return await run({ [PROGRESS_VARIABLE]: file });
   } finally {
-    process.off("SIGINT", stop);
+    process.off("SIGINT", interrupted);
     stop();
     rmSync(folder, { recursive: true, force: true });
   }
 }
 
-/** Empty before the program has begun, and after its end. */
-function lineIn(file: string): string {
+type Written = Progress & { readonly running?: readonly RunningCommand[] };
+
+/** Null before the program has begun, and after its end. */
+function progressIn(file: string): Written | null {
   try {
-    const progress = JSON.parse(readFileSync(file, "utf8")) as Progress | null;
-    return progress === null ? "" : progressLine(progress);
+    return JSON.parse(readFileSync(file, "utf8")) as Written | null;
   } catch {
-    return "";
+    return null;
   }
 }

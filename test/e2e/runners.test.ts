@@ -5,6 +5,8 @@ import { join } from "node:path";
 import { projectRoot } from "../../cli/projectRoot";
 import { phaseText } from "../../components/host/remoteText";
 import { machineFacts, whyNoLab } from "../../lab/fleet/machineCheck";
+import { silent } from "../../lab/fleet/progress";
+import { ensurePulumi } from "../../lab/fleet/pulumiCli";
 import { rootFromOutside } from "../../lab/hosts/boot";
 import { eventually } from "../eventually";
 import { LabFleet } from "./labFleet";
@@ -149,7 +151,8 @@ onLab(title, () => {
       select("broken");
       const result = await up();
       expect(result).toEqual(ended(1, /Command \(c1-activate\):\n\s+error: activate: .*cannot start/s));
-      expect(result.said).toMatch(/Fleet: red.*held: canary c1 failed/s);
+      expect(result.said).toContain("c1-activate **updating failed");
+      expect(result.said).toMatch(/Fleet: red.*held +2 c2, h1\n\s+canary c1 failed/s);
       expect(await Promise.all(HOSTS.map(running))).toEqual(before);
     });
 
@@ -165,7 +168,7 @@ onLab(title, () => {
       expect(result.said).toMatch(/failed +1 c1\n.*did not finish.*changed +2 c2, h1\n/s);
       expect(await urns()).toEqual(before);
       // The host finishes by itself.
-      await eventually(async () => expect(await running(CANARY)).toBe(runner) ?? true, 600);
+      await eventually(async () => (await running(CANARY)) === runner || undefined, 600);
       expect(await Promise.all(HOSTS.map(running))).toEqual(HOSTS.map(() => runner));
     });
   });
@@ -188,13 +191,24 @@ onLab(title, () => {
 
   soakIt("says after Ctrl-C which host is still finishing, and what to run next", async () => {
     fleet.configure("p2p:allowQuorumLoss", true);
+    fleet.configure("p2p:env", { TRIAL: "interrupted" });
     await slowDown(CANARY);
     const starting = `${rootFromOutside(fleet.lab, CANARY)}/srv/starting`;
-    const interrupt = `(until [ -e ${starting} ]; do sleep 0.1; done; kill -INT $$) & exec "$@"`;
-    const args = ["up", "--yes", "--skip-preview"];
-    const { stdout } = await fleet.pulumiWith({ around: ["sh", "-c", interrupt, "sh"] }, ...args);
+    // The official language host passes the signal on to the program; the lab's does not.
+    const program = "$(pgrep -P $(pgrep -P $$ -f pulumi-language-nodejs))";
+    const script = `#!/bin/sh
+[ $1 != up ] || (until [ -e ${starting} ]; do sleep 0.1; done; kill -INT $PPID ${program}) &
+exec ${await ensurePulumi(silent)} "$@"
+`;
+    fleet.environment = { FLEET_PULUMI: join(folder, "pulumi") };
+    writeFileSync(join(folder, "pulumi"), script, { mode: 0o755 });
+    const { code, said } = await up();
+    fleet.environment = {};
     await sh(CANARY, "rm /srv/slow");
-    expect(stdout).toMatch(/still finishing without this run: c1 \(activate\).*npx fleet up/);
+    const words = "interrupted while these hosts were still finishing, which they do by themselves: c1 (activate). To do the rest, run: npx fleet up --stack lab\n";
+    expect(code).not.toBe(0);
+    expect(said).toContain(`warning: ${words}`);
+    expect(said.slice(-words.length)).toBe(words);
     expect(await up()).toEqual(ended(0, "Fleet: green"));
   });
 });

@@ -15,18 +15,22 @@ export function slowedText(slots: number): string {
   );
 }
 
-/** @param running the commands that are at work on hosts */
-export function interruptedText(
-  running: readonly { readonly host: string; readonly phase: string }[],
-  stack: string,
-): string {
+/** A command that is at work on its host. */
+export interface RunningCommand {
+  readonly host: string;
+  readonly phase: string;
+}
+
+/** @param up the command that continues the run */
+export function interruptedText(running: readonly RunningCommand[], up: string): string {
   const phases = groupBy(
     running,
     ({ phase }) => phase,
     ([{ phase }], members) => `${hostList(members.map(({ host }) => host), SHOWN_HOSTS)} (${phase})`,
   );
-  return (
-    `interrupted; still finishing without this run: ${phases.join("; ")}. No other command begins. ` +
-    `Next: \`npx fleet status --stack ${stack}\` shows the hosts, and \`npx fleet up --stack ${stack}\` does the rest`
-  );
+  const hosts =
+    phases.length === 0
+      ? "while no host was at work"
+      : `while these hosts were still finishing, which they do by themselves: ${phases.join("; ")}`;
+  return `interrupted ${hosts}. To do the rest, run: ${up}`;
 }

@@ -4,6 +4,7 @@ import { renameSync, writeFileSync } from "node:fs";
 import * as pulumi from "@pulumi/pulumi";
 import { groupBy } from "../report/groupBy";
 import { type Progress, PROGRESS_VARIABLE } from "../report/progress";
+import { type RunningCommand } from "../report/stepNotes";
 
 /** Events of many hosts are written together. */
 const WRITE_MILLISECONDS = 100;
@@ -19,6 +20,7 @@ class RunProgress {
   private changing: ReadonlySet<string> = new Set();
   private readonly finished = new Set<string>();
   private readonly waits = new Set<Wait>();
+  private running: Iterable<RunningCommand> = [];
   private timer: NodeJS.Timeout | undefined;
 
   /** A step of the run, shown while no host has its turn in a wave. */
@@ -47,6 +49,12 @@ class RunProgress {
     }
   }
 
+  /** For what `fleet up` says after Ctrl-C. */
+  setRunning(commands: Iterable<RunningCommand>): void {
+    this.running = commands;
+    this.changed();
+  }
+
   finish(host: string): void {
     if (this.changing.has(host)) this.finished.add(host);
     this.changed();
@@ -63,7 +71,7 @@ class RunProgress {
       this.timer ??= setTimeout(() => this.write(), WRITE_MILLISECONDS).unref();
   }
 
-  private current(): Progress | null {
+  private current(): (Progress & { running: RunningCommand[] }) | null {
     if (this.step === null) return null;
     // Hosts in a wave come first, because the line may be cut.
     const all = [...this.waits].sort((a, b) => Number(!a.wave) - Number(!b.wave));
@@ -78,6 +86,7 @@ class RunProgress {
       total: this.changing.size,
       done: this.finished.size,
       waits: [...this.step.waits, ...waits],
+      running: [...this.running],
     };
   }
 

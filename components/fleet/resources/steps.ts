@@ -7,11 +7,11 @@
  */
 
 import * as pulumi from "@pulumi/pulumi";
-import { type Phase } from "../../host/remoteText";
 import { runningProcesses } from "../../processes";
 import { engineAbove, enginesBelow } from "../engineCommand";
-import { interruptedText, slowedText } from "../report/stepNotes";
+import { interruptedText, type RunningCommand, slowedText } from "../report/stepNotes";
 import { isLeftOutBy } from "../targets";
+import { progress } from "./progress";
 import { isInline } from "./sdk";
 import { stackRun } from "./stackRun";
 
@@ -20,11 +20,6 @@ const HOOK = "p2p";
 
 /** How long an interrupted program waits for the engine to take its last message, in milliseconds. */
 const LAST_WORDS_MS = 2000;
-
-export interface HostCommand {
-  readonly host: string;
-  readonly phase: Phase;
-}
 
 /** A step that the engine has begun. */
 export interface OpenStep {
@@ -38,7 +33,7 @@ export class Steps {
   /** For every command's options. Mocks have no engine, and cannot register a hook. */
   readonly hooks: pulumi.ResourceHookBinding | undefined;
   private readonly expected = new Map<string, (step: OpenStep) => void>();
-  private readonly running = new Set<HostCommand>();
+  private readonly running = new Set<RunningCommand>();
   private queued = 0;
   private occupied = 0;
   private hasWarned = false;
@@ -73,14 +68,16 @@ export class Steps {
   }
 
   /** Counts a command that is at work on its host. */
-  async whileRunning<T>(command: HostCommand, work: () => Promise<T>): Promise<T> {
+  async whileRunning<T>(command: RunningCommand, work: () => Promise<T>): Promise<T> {
     // An inline program's process is not ours to end.
     if (this.running.size === 0 && !isInline()) process.once("SIGINT", this.interrupted);
     this.running.add(command);
+    progress.setRunning(this.running);
     try {
       return await work();
     } finally {
       this.running.delete(command);
+      progress.setRunning(this.running);
       if (this.running.size === 0) process.off("SIGINT", this.interrupted);
     }
   }
@@ -117,7 +114,7 @@ export class Steps {
   private readonly interrupted = (): void => {
     const end = (): void => void process.kill(process.pid, "SIGINT");
     setTimeout(end, LAST_WORDS_MS);
-    pulumi.log.warn(interruptedText([...this.running], pulumi.getStack())).then(end, end);
+    pulumi.log.warn(interruptedText([...this.running], `npx fleet up --stack ${pulumi.getStack()}`)).then(end, end);
   };
 }
 
