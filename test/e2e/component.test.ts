@@ -161,7 +161,7 @@ describe("the component, with hosts that cannot be logged in to", () => {
     });
   });
 
-  it("as the function, runs inline with an up after a preview", async () => {
+  it("as the function, runs inline with an up after a preview, and a destroy that probes nothing", async () => {
     // Also writes the stack's settings.
     await stack.state();
     const script = `const { LocalWorkspace } = require("@pulumi/pulumi/automation");
@@ -169,12 +169,25 @@ describe("the component, with hosts that cannot be logged in to", () => {
       LocalWorkspace.selectStack(args, { workDir: __dirname }).then(async (stack) => {
         await stack.preview();
         console.log(String((await stack.up()).outputs.peers.value));
+        const { stdout } = await stack.destroy({ runProgram: true });
+        if (stdout.includes("probed")) throw new Error(stdout);
       });`;
     writeFileSync(join(stack.project, "drive.js"), script);
     expect(await stack.exec([process.execPath, "drive.js"])).toMatchObject({
       code: 0,
       stdout: "192.0.2.1:8770,192.0.2.2:8770\n",
     });
+  });
+
+  it("as the function, ends a red fleet up with the recap, and with no unhandled error", async () => {
+    stack.program('module.exports = require("p2p-fleet");');
+    stack.config["p2p:policy"] = { maxUnreachable: 0 };
+    await stack.state();
+    const { code, stdout, stderr } = await stack.fleet(["up", "--yes", "--skip-preview"]);
+    expect(code).toBe(1);
+    expect(stdout + stderr).not.toContain("unhandled error");
+    expect(stdout).toMatch(/error: the run has failed[^]*\nFleet: red/);
+    expect(await stack.outputs()).toHaveProperty("debt.h1");
   });
 
   it("as the function, lets a slow resource of the team outlive the limit for providers", async () => {

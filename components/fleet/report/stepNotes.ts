@@ -1,0 +1,36 @@
+/** What a run says about the engine's steps. Pure. */
+
+import { groupBy } from "./groupBy";
+import { hostList } from "./hostList";
+
+/** Slots for `fleet up` and the workflow. Pulumi's default is four for each core, and a host's command takes one. */
+export const PARALLELISM = { PULUMI_PARALLEL: "1024" } as const;
+
+const SHOWN_HOSTS = 20;
+
+export function slowedText(slots: number): string {
+  return (
+    `hosts are waiting for Pulumi, which runs ${slots === 1 ? "1 step" : `${slots} steps`} at a time, so this run is slower than it could be: ` +
+    `use \`npx fleet up\`, or raise --parallel or PULUMI_PARALLEL to ${PARALLELISM.PULUMI_PARALLEL}`
+  );
+}
+
+/** A command that is at work on its host. */
+export interface RunningCommand {
+  readonly host: string;
+  readonly phase: string;
+}
+
+/** @param up the command that continues the run */
+export function interruptedText(running: readonly RunningCommand[], up: string): string {
+  const phases = groupBy(
+    running,
+    ({ phase }) => phase,
+    ([{ phase }], members) => `${hostList(members.map(({ host }) => host), SHOWN_HOSTS)} (${phase})`,
+  );
+  const hosts =
+    phases.length === 0
+      ? "while no host was at work"
+      : `while these hosts were still finishing, which they do by themselves: ${phases.join("; ")}`;
+  return `interrupted ${hosts}. To do the rest, run: ${up}`;
+}

@@ -1,0 +1,113 @@
+/** A fleet in runs other than a plain preview or update: with an update plan, and in `refresh` and `destroy`. */
+
+import * as pulumi from "@pulumi/pulumi";
+import { type CommandDecision } from "../commandDecision";
+import { type Outputs } from "../record";
+import { valueOf } from "./commandResult";
+import { type Planned } from "./inventory";
+import { type FleetOutputs, planOutputs } from "./outputs";
+import { unknownValue } from "./sdk";
+import { engineCommand } from "./stackRun";
+
+/** `planned` ones follow from the inventory and the probe; the others depend on how the run goes. */
+const OUTPUTS: Record<keyof FleetOutputs | "shared", "planned" | "result" | "secret"> = {
+  peers: "planned",
+  seeds: "planned",
+  voters: "planned",
+  exposed: "planned",
+  plannedVoters: "planned",
+  quorum: "result",
+  hosts: "result",
+  nodeConf: "result",
+  p2pDiscovery: "result",
+  leftNumbers: "result",
+  leader: "result",
+  identity: "result",
+  writtenBy: "result",
+  stateFormat: "result",
+  sshHosts: "result",
+  privateAddresses: "result",
+  copies: "result",
+  debt: "result",
+  recap: "result",
+  report: "result",
+  tunnels: "result",
+  tailnet: "result",
+  guests: "result",
+  startKeys: "secret",
+  nodeKeys: "secret",
+  nodeFolders: "secret",
+  shared: "secret",
+};
+
+const kindOf = (key: string) => OUTPUTS[key as keyof typeof OUTPUTS] as string | undefined;
+
+const isMakingPlan = (): boolean => pulumi.runtime.isDryRun() && engineCommand().usesPlan;
+
+/**
+ * An unknown value as the protocol writes it. The SDK sends an unknown secret as not secret, and the engine takes the
+ * secret of the update for a violation of the plan; this text can be inside a secret.
+ */
+const UNKNOWN_TEXT = pulumi.runtime.unknownValue;
+
+/** A plan also binds outputs. In the preview that makes one, the results of the run are therefore unknown. */
+export function outputsForPlan<Given extends object>(outputs: Given): Given {
+  if (!isMakingPlan()) return outputs;
+  const entries = Object.entries(outputs).map(([key, value]: [string, unknown]) => {
+    if (kindOf(key) === "planned") return [key, value];
+    return [
+      key,
+      pulumi.Output.isInstance(value) ? unknownSecret(value) : pulumi.output(unknownValue()),
+    ];
+  });
+  return Object.fromEntries(entries) as Given;
+}
+
+/** Keeps the keys of an object, because programs take single entries. */
+function unknownSecret(secret: pulumi.Output<unknown>): pulumi.Output<unknown> {
+  const blank = (value: unknown) =>
+    typeof value === "object" && value !== null
+      ? Object.fromEntries(Object.keys(value).map((key) => [key, UNKNOWN_TEXT]))
+      : UNKNOWN_TEXT;
+  return pulumi.secret(valueOf(secret).then(blank));
+}
+
+/**
+ * A command's input. In a plan it is unknown if `up` will decide it from another probe, or has to create its auth key.
+ * @param stdin a text, or a secret
+ */
+export function inputForPlan(
+  stdin: pulumi.Input<string>,
+  work: CommandDecision,
+): pulumi.Input<string> {
+  if (work.kind !== "needed" || !engineCommand().usesPlan) return stdin;
+  const isUnknown = work.isTentative === true && isMakingPlan();
+  if (typeof stdin === "string") return isUnknown ? UNKNOWN_TEXT : stdin;
+  // Also in the update, which has waited for the key: both must have the same dependencies.
+  const text = valueOf(pulumi.output(stdin));
+  return pulumi.secret(text.then((known) => (isUnknown ? undefined : known) ?? UNKNOWN_TEXT));
+}
+
+/** Whether inputs are those of an update. Other previews show more of the drift than the state should keep. */
+export function hasStoredInputs(): boolean {
+  return !pulumi.runtime.isDryRun() || engineCommand().usesPlan;
+}
+
+/**
+ * The outputs of a run that changes nothing.
+ * @param last of the fleet's last run
+ * @param ofStack the stack's outputs, the only place that has the secret ones
+ * @param planned gives the addresses before a first run has finished, because programs build on them
+ */
+export function keptOutputs(last: Outputs, ofStack: Outputs, planned?: Planned): Outputs {
+  const { peers, seeds } = planned
+    ? planOutputs(planned.plan, planned.inventory, { nodes: {}, entry: null })
+    : {};
+  const known: Outputs = { peers, seeds, ...last };
+  return Object.fromEntries(
+    Object.entries(OUTPUTS).flatMap(([key, kind]) => {
+      const value = (kind === "secret" ? ofStack : known)[key];
+      return value === undefined ? [] : [[key, kind === "secret" ? pulumi.secret(value) : value]];
+    }),
+  );
+}

@@ -1,0 +1,38 @@
+/** What the seeded comparisons of a preview with its `up` share. */
+
+import { type Recap } from "../components/fleet/report/report";
+import { randomNumbers } from "./conformance/random";
+
+/** Decisions from a seed. */
+export class Dice {
+  private readonly next: () => number;
+
+  constructor(seed: number) {
+    this.next = randomNumbers(seed);
+  }
+
+  chance(share: number): boolean {
+    return this.next() < share;
+  }
+
+  pick<T>(items: readonly T[]): T {
+    return items[Math.floor(this.next() * items.length)] as T;
+  }
+}
+
+/** What has to be equal in the recaps of a preview and of the `up` after it. */
+export function courseOf({ light, voters, groups }: Recap) {
+  const applied = ["planned", "changed", "healthy", "absent"];
+  const waiting = groups
+    .filter(({ kind }) => !applied.includes(kind))
+    .flatMap(({ kind, hosts }) => hosts.map((host) => `${host} ${kind}`));
+  return { light, voters, waiting: waiting.sort() };
+}
+
+/** Hosts on which a preview says that the daemon starts. */
+export function plannedStarts({ groups }: Recap): string[] {
+  return groups
+    .filter(({ kind, summary = "" }) => kind === "planned" && /(start|^install)$/.test(summary))
+    .flatMap(({ hosts }) => hosts)
+    .sort();
+}
