@@ -13,6 +13,9 @@ interface ConfigKey {
 
 const WIDTH = 100;
 
+/** Not the defaults, because they would change what existing stacks and scripts do. */
+const NEW_STACK_SETTINGS = { onboarding: "automatic" };
+
 /**
  * The file ends with a setting. When Pulumi rewrites it, comments after the last setting lose their indentation, and
  * would be outside `config:` once they are uncommented.
@@ -21,7 +24,11 @@ const WIDTH = 100;
 export function renderStackFile(project: string, stack: string, source?: Source): string {
   const { config } = parse(project) as { config: Readonly<Record<string, ConfigKey>> };
   const keys = Object.entries(config).filter(([name]) => name !== "inventory");
-  const chosen: Readonly<Record<string, unknown>> = { ...RINGRIFT_SETTINGS, source };
+  const chosen: Readonly<Record<string, unknown>> = {
+    ...RINGRIFT_SETTINGS,
+    ...NEW_STACK_SETTINGS,
+    source,
+  };
   return [
     `# Settings of the stack ${stack}. Uncomment a key to set it; the value shown is its default.`,
     "# Keys that commands have set are at the end of the file: change those there.",

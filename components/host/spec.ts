@@ -300,6 +300,8 @@ export interface ActivatePresent {
   };
   /** Disable the known old managers (recorded, so that leaving restores them). */
   readonly takeover: boolean;
+  /** Restart the daemon even if it is in order. @default false */
+  readonly restart?: boolean;
   /** Seconds for which new code, packages or a new interpreter have to stay healthy. @default 0 */
   readonly soakSeconds?: number;
   /** Seconds for which a restart waits for training, before the host is deferred. @default 0 */

@@ -6,6 +6,12 @@ export interface FormerLeader {
   readonly stepsDown: boolean;
 }
 
+/**
+ * Host → since when the leader's copy of the inventory has it, in seconds by the leader's clock; null: not yet. A daemon
+ * that has started later knows the host.
+ */
+export type UnknownHosts = Readonly<Record<string, number | null>>;
+
 /** The stack's output `leader`. */
 export interface LeaderState {
   /** The host that the inventory chooses; null without a coordinator. */
@@ -18,6 +24,8 @@ export interface LeaderState {
   readonly pending: readonly FormerLeader[];
   /** `pending` at the start of the last move. It stays until the next move, so that it can be stored on a host. */
   readonly movedFrom: readonly FormerLeader[];
+  /** Hosts that the leader's queue refuses until it restarts; only with `p2p:onboarding: automatic`. @default none */
+  readonly unknownHosts?: UnknownHosts;
 }
 
 const NO_LEADER = { node: null, term: 0, stepsDown: false, pending: [], movedFrom: [] };

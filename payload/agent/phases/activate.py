@@ -108,7 +108,7 @@ def activate(run, spec):
         return
     old_venv, new_venv = runtime_switch.plan()
     switch = plan(run, spec, {"digest": digest, "commit": versions.commit_of(digest), "venv": new_venv}, old_venv)
-    switch["restarts"] = bool(switch["head"] or new_venv) or needs_restart(spec, service)
+    switch["restarts"] = bool(switch["head"] or new_venv or spec.get("restart")) or needs_restart(spec, service)
     try:
         if not may_switch(run, switch, spec, service):
             return

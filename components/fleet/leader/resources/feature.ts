@@ -1,13 +1,20 @@
 /** Exactly one leader: its part on the hosts, the order of a move, and what the stack remembers. */
 
+import * as pulumi from "@pulumi/pulumi";
 import { hold, type CommandDecision } from "../../commandDecision";
 import { type Handover, isFlagged, planHandover } from "../handover";
-import { assignLeader, type FormerLeader, type LeaderState } from "../../state/leader";
+import {
+  assignLeader,
+  type FormerLeader,
+  type LeaderState,
+  type UnknownHosts,
+} from "../../state/leader";
 import { leaderPart, starterProgram } from "../part";
 import { formerLeaderWarning } from "../leadershipText";
 import { sha256 } from "../../../host/digest";
 import { type Feature, type RunEnd, type RunStart } from "../../resources/feature";
 import { isActivated, type Task } from "../../resources/task";
+import { endQueueRestart, planQueueRestart, type QueueRestart } from "./queueRestart";
 
 export const leaderFeature: Feature = (start) => {
   const { config, plan, previous } = start;
@@ -17,16 +24,24 @@ export const leaderFeature: Feature = (start) => {
   const keepsState = config.state === "present" && (config.shard?.voters ?? null) === null;
   const former = keepsState ? memory.pending : [];
   let notices: readonly string[] = [];
+  let restart: QueueRestart = { tasks: [], unknown: {}, asking: [] };
+  let unknown: UnknownHosts = {};
   return Promise.resolve({
     staged: new Map(config.paths ? [[sha256(starterProgram()), starterProgram()]] : []),
     part: (host) => leaderPart(host, memory, hasCopy),
-    register: (tasks) => Promise.resolve(withHandover(tasks, plan.coordinator, former)),
+    register: (tasks) => {
+      restart = planQueueRestart(withHandover(tasks, plan.coordinator, former), start);
+      return Promise.resolve(restart.tasks);
+    },
     finish: (end) => {
-      notices = noticesOf(start, former, end);
+      const queue = endQueueRestart(restart, plan.coordinator, end, pulumi.runtime.isDryRun());
+      unknown = queue.unknown;
+      notices = [...noticesOf(start, former, end), ...queue.notices];
       return Promise.resolve();
     },
     notices: () => notices.map((reason) => ({ light: "green", reason })),
-    outputs: (end) => Promise.resolve(keepsState ? { leader: remember(start, memory, end) } : {}),
+    outputs: (end) =>
+      Promise.resolve(keepsState ? { leader: remember(start, memory, unknown, end) } : {}),
   });
 };
 
@@ -84,7 +99,12 @@ function noticesOf(start: RunStart, former: readonly FormerLeader[], end: RunEnd
   return warnings;
 }
 
-function remember({ config, part }: RunStart, memory: LeaderState, end: RunEnd): LeaderState {
+function remember(
+  { config, part }: RunStart,
+  memory: LeaderState,
+  unknownHosts: UnknownHosts,
+  end: RunEnd,
+): LeaderState {
   const isCurrent = (host: string): boolean =>
     end.members?.get(host)?.isCurrent === true ||
     isActivated(end.results.get(host)) ||
@@ -94,10 +114,13 @@ function remember({ config, part }: RunStart, memory: LeaderState, end: RunEnd):
     const task = end.tasks.get(host);
     return !task?.facts || task.activate.spec.state === "absent" || isFlagged(task.facts, false);
   };
-  const { node } = memory;
+  const { node, term, movedFrom } = memory;
   return {
-    ...memory,
+    node,
+    term,
     stepsDown: node !== null && isCurrent(node) ? config.paths !== null : memory.stepsDown,
     pending: memory.pending.filter(mayHaveFlag),
+    movedFrom,
+    ...(Object.keys(unknownHosts).length > 0 ? { unknownHosts } : {}),
   };
 }

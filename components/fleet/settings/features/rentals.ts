@@ -1,7 +1,7 @@
-/** `p2p:selfProvisioning`: rented machines that join the fleet without a run. */
+/** `p2p:onboarding` and `p2p:selfProvisioning`: how rented machines join the fleet. */
 
 import * as z from "zod";
-import { count, feature, flag, orAbsent } from "../kinds";
+import { choice, count, feature, flag, orAbsent } from "../kinds";
 
 /** Inventory keys for a provider's machines; null: they do not join by themselves. */
 const machines = (provider: string) =>
@@ -36,6 +36,10 @@ export const selfProvisioning = feature({
 });
 
 export const rentalsSettings = {
+  onboarding: choice("manual", "automatic").meta({
+    description:
+      "`automatic`: `fleet sync --write --enable` offers to pin new hosts' keys, and `up` restarts the leader so that they get work.",
+  }),
   selfProvisioning: selfProvisioning.meta({
     description:
       "Lets rented machines join without a run: [docs/operate/self-provisioning.md](docs/operate/self-provisioning.md).",

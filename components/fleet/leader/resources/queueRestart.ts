@@ -1,0 +1,103 @@
+/** `p2p:onboarding: automatic`: restarts the leader so that new hosts get work. Pure. */
+
+import { SERVICE_RESTART } from "../../../host/restart";
+import { matchesLimit } from "../../limit";
+import { isAlive } from "../../quorum";
+import { hostList } from "../../report/hostList";
+import { type RunEnd, type RunStart } from "../../resources/feature";
+import { isActivated, type Task } from "../../resources/task";
+import { type UnknownHosts } from "../../state/leader";
+import { inCopySince, unknownHosts } from "../newHosts";
+
+const SHOWN_HOSTS = 6;
+
+export interface QueueRestart {
+  readonly tasks: readonly Task[];
+  readonly unknown: UnknownHosts;
+  /** The unknown hosts that ask for work after this run. */
+  readonly asking: readonly string[];
+}
+
+export function planQueueRestart(tasks: readonly Task[], start: RunStart): QueueRestart {
+  const { config, plan, part, previous, now } = start;
+  const leader = tasks.find(({ name }) => name === plan.coordinator);
+  const isOn = config.onboarding === "automatic" && config.inventoryCopy !== "none";
+  if (!isOn || leader?.activate.spec.state !== "present") return { tasks, unknown: {}, asking: [] };
+  // Without an earlier run, nothing shows which hosts are new.
+  const isFirst = Object.keys(previous.hosts).length === 0;
+  const unknown = unknownHosts({
+    names: [...plan.hosts.keys()].filter((name) => name !== leader.name),
+    added: [...part.hosts.keys()].filter(
+      (name) => !isFirst && !Object.hasOwn(previous.hosts, name),
+    ),
+    remembered: previous.leader?.unknownHosts ?? {},
+    facts: leader.facts,
+  });
+  const asking = Object.keys(unknown).filter((name) => {
+    const task = tasks.find((one) => one.name === name);
+    return task ? willRun(task) : leader.facts?.refusedWork.includes(name);
+  });
+  const isFree =
+    matchesLimit(leader.name, config.limit) &&
+    [leader.prepare, leader.activate].every(({ work }) => work.kind !== "waiting");
+  if (asking.length === 0 || !isFree) return { tasks, unknown, asking };
+  const restarted = withRestart(leader, asking, now);
+  return { tasks: tasks.map((task) => (task === leader ? restarted : task)), unknown, asking };
+}
+
+function willRun({ name, activate, facts }: Task): boolean {
+  if (activate.spec.state === "absent") return false;
+  return activate.work.kind === "needed" || isAlive(name, facts);
+}
+
+function withRestart(task: Task, hosts: readonly string[], nonce: string): Task {
+  const { spec, work } = task.activate;
+  if (!task.facts || spec.state === "absent") return task;
+  // The note on refused hosts would advise a restart by hand.
+  const refusedWork = task.facts.refusedWork.filter((name) => !hosts.includes(name));
+  const facts = { ...task.facts, refusedWork };
+  // A restart for another reason keeps its place in the run.
+  if (work.kind === "needed" && task.keepsRunning !== true) return { ...task, facts };
+  const drift = [
+    ...(work.kind === "needed" ? work.drift : []),
+    { what: SERVICE_RESTART, want: "none", is: `needed for ${hostList(hosts, SHOWN_HOSTS)}` },
+  ];
+  return {
+    ...task,
+    facts,
+    activate: { spec: { ...spec, restart: true }, work: { kind: "needed", drift, nonce } },
+    keepsRunning: false,
+    restartsFor: hosts,
+  };
+}
+
+export interface QueueEnd {
+  /** For the next run. */
+  readonly unknown: UnknownHosts;
+  readonly notices: readonly string[];
+}
+
+export function endQueueRestart(
+  { unknown, asking }: QueueRestart,
+  leader: string | null,
+  end: Pick<RunEnd, "tasks" | "results">,
+  isPreview: boolean,
+): QueueEnd {
+  const [task, result] = [end.tasks.get(leader ?? ""), end.results.get(leader ?? "")];
+  if (!task) return { unknown, notices: [] };
+  const hosts = hostList(asking, SHOWN_HOSTS);
+  const isDone = isPreview ? result?.activateWork.kind === "needed" : isActivated(result);
+  if (isDone && task.keepsRunning !== true) {
+    const verb = isPreview ? "up restarts" : "up has restarted";
+    const text = `${verb} the leader ${task.name} last, so that its queue gives work to ${hosts}`;
+    return { unknown: {}, notices: task.restartsFor ? [text] : [] };
+  }
+  const hasCopy =
+    task.prepare.work.kind === "in-order" ||
+    (result?.prepare.kind === "verdict" && result.prepare.verdict.ok);
+  const text = `the leader ${task.name} gives no training to ${hosts} until a later up restarts it`;
+  return {
+    unknown: hasCopy && task.facts ? inCopySince(unknown, task.facts) : unknown,
+    notices: asking.length > 0 ? [text] : [],
+  };
+}
