@@ -1,14 +1,29 @@
 /** A yes-or-no question on the terminal. */
 
+import { openSync } from "node:fs";
 import { createInterface } from "node:readline/promises";
+import { ReadStream } from "node:tty";
 
-export function canAsk(): boolean {
-  return process.stdin.isTTY && process.stderr.isTTY;
+export function canAsk(input: NodeJS.ReadStream = process.stdin): boolean {
+  return input.isTTY && process.stderr.isTTY;
+}
+
+/** The terminal, for a command whose standard input is data; undefined without one. */
+export function openTerminal(): ReadStream | undefined {
+  if (!process.stderr.isTTY) return undefined;
+  try {
+    return new ReadStream(openSync("/dev/tty", "r"));
+  } catch {
+    return undefined;
+  }
 }
 
 /** Anything but yes is no, also Ctrl-C and Ctrl-D. */
-export async function confirm(question: string): Promise<boolean> {
-  const terminal = createInterface({ input: process.stdin, output: process.stderr });
+export async function confirm(
+  question: string,
+  input: NodeJS.ReadStream = process.stdin,
+): Promise<boolean> {
+  const terminal = createInterface({ input, output: process.stderr });
   try {
     return /^y(es)?$/i.test((await terminal.question(`${question} [y/N] `)).trim());
   } catch (error) {

@@ -30,6 +30,8 @@ export interface Enabled {
 export interface EditOptions {
   /** `ringrift_path` for all of the hosts. */
   readonly path?: string;
+  /** For a host without a path, if no similar host has one. @default DEFAULT_PATH */
+  readonly defaultPath?: string | undefined;
   readonly planOptions?: PlanOptions;
 }
 
@@ -81,7 +83,12 @@ function edit(before: string, names: readonly string[], options: EditOptions): E
   set(
     field("ringrift_path"),
     hosts.flatMap((host) => {
-      const path = options.path ?? host.ringriftPath ?? usualPath(host, fleet);
+      const path =
+        options.path ??
+        host.ringriftPath ??
+        usualPath(host, fleet) ??
+        options.defaultPath ??
+        DEFAULT_PATH;
       return path === host.ringriftPath ? [] : [[host.name, path]];
     }),
   );
@@ -109,7 +116,7 @@ function edit(before: string, names: readonly string[], options: EditOptions): E
 }
 
 /** The most frequent path among the enabled hosts of the provider, else among all of the same kind. */
-function usualPath(host: Host, fleet: CheckedInventory | undefined): string {
+function usualPath(host: Host, fleet: CheckedInventory | undefined): string | undefined {
   const alike = [...(fleet?.hosts.values() ?? [])].filter(
     (other) => other.p2pEnabled && other.ringriftPath && other.isContainer === host.isContainer,
   );
@@ -117,7 +124,7 @@ function usualPath(host: Host, fleet: CheckedInventory | undefined): string {
   const counts = new Map<string | undefined, number>();
   for (const { ringriftPath } of siblings.length > 0 ? siblings : alike)
     counts.set(ringriftPath, (counts.get(ringriftPath) ?? 0) + 1);
-  return [...counts].sort(([, a], [, b]) => b - a)[0]?.[0] ?? DEFAULT_PATH;
+  return [...counts].sort(([, a], [, b]) => b - a)[0]?.[0];
 }
 
 /**

@@ -1,20 +1,19 @@
 /** Chooses the hosts, edits the inventory, and continues as `fleet trust` does. */
 
 import { matchesLimit, uselessPatterns, splitPatterns } from "../../components/fleet/limit";
-import { escapeControls, formatFinding, shellWord } from "../../hosts/finding";
+import { escapeControls, formatFinding } from "../../hosts/finding";
 import { type CheckedInventory } from "../../hosts/checkedInventory";
 import { loadInventory } from "../../hosts/inventory";
-import { type FleetPlan } from "../../hosts/plan/types";
 import { suggestFrom } from "../../hosts/suggestions";
 import { planOrErrors, readInventory } from "../inventoryFile";
 import { type InventoryOptions } from "../remote/target";
 import { NETWORK } from "../stack/mistakes";
 import { loadStackContext } from "../stack/settings";
 import { printJson } from "../terminal";
-import { chooseHosts } from "../trust/choose";
 import { replaceFile } from "../trust/replaceFile";
 import { UsageError } from "../usageError";
 import { enableHosts, FORGE_USER } from "./edit";
+import { nextCommand, pinMissing, withoutKey } from "./pin";
 
 export interface EnableOptions extends InventoryOptions {
   readonly path?: string;
@@ -45,18 +44,13 @@ export async function runEnable(words: readonly string[], options: EnableOptions
   if (changes.length > 0) say(isWritten ? `${file}: written` : "nothing is written with --dry-run");
   else if (enabled.length > 0) say(`already switched on: ${enabled.join(", ")}`);
 
-  const { fleet, plan, findings } = loadInventory(text, file, planOptions);
-  const errors = findings.filter(({ severity }) => severity === "error");
+  const inventory = loadInventory(text, file, planOptions);
+  const errors = inventory.findings.filter(({ severity }) => severity === "error");
   for (const finding of errors) warn(formatFinding(finding));
-  const missing = fleet && plan ? withoutKey(enabled, plan) : [];
+  const missing = inventory.plan ? withoutKey(enabled, inventory.plan) : [];
   const trust =
-    fleet && plan && missing.length > 0 && options.trust && !options.dryRun
-      ? await import("../trust/run").then(({ pinKeys }) =>
-          pinKeys(chooseHosts(missing, false, fleet, plan), file, text, {
-            ...options,
-            replace: [],
-          }),
-        )
+    options.trust && !options.dryRun
+      ? await pinMissing(missing, inventory, { file, text }, options)
       : undefined;
   const isDone = refused.size === 0 && trust?.isComplete !== false;
   if (options.json)
@@ -68,14 +62,9 @@ export async function runEnable(words: readonly string[], options: EnableOptions
       written: isWritten,
       trust: trust?.json ?? null,
     });
-  const where = [
-    ...(options.file === undefined ? [] : ["--file", options.file]),
-    ...(options.stack === undefined ? [] : ["--stack", options.stack]),
-  ];
   if (!options.dryRun && missing.length > 0 && !trust?.isComplete)
-    say(`Next: npx fleet trust ${[...missing, ...where].map(shellWord).join(" ")}`);
-  else if ((isWritten || trust) && errors.length === 0)
-    say(`Next: npx fleet up${options.stack ? ` --stack ${shellWord(options.stack)}` : ""}`);
+    say(nextCommand(missing, options));
+  else if ((isWritten || trust) && errors.length === 0) say(nextCommand([], options));
   process.exitCode = isDone ? 0 : 1;
 }
 
@@ -99,18 +88,4 @@ function select(words: readonly string[], fleet: CheckedInventory, file: string)
       suggestFrom(fleet.names)(useless).hint,
     );
   return candidates.filter((name) => matchesLimit(name, patterns));
-}
-
-/** Those of the hosts, and of their jump hosts, that a run logs in to and that have no pinned key. */
-function withoutKey(names: readonly string[], plan: FleetPlan): string[] {
-  const found = names.flatMap((name) => {
-    const host = plan.hosts.get(name);
-    if (host?.action !== "deploy" || host.selfManaged) return [];
-    const { hostKey, jump } = host.connection;
-    return [
-      ...(hostKey === null ? [name] : []),
-      ...(jump?.name && jump.hostKey === null ? [jump.name] : []),
-    ];
-  });
-  return [...new Set(found)];
 }

@@ -57,6 +57,7 @@ function providerCommand(name: ProviderName): Command {
     .option("--dry-run", "only show the diff (the default)")
     .option("--write", "change the file; comments, order and quotes stay")
     .option("--enable", "deploy new hosts")
+    .option("-y, --yes", "with --write --enable: record their SSH keys without asking")
     .addOption(
       new Option(
         "--unlisted <what>",
@@ -68,11 +69,12 @@ function providerCommand(name: ProviderName): Command {
       "after",
       notes(
         "Follows moved SSH addresses, marks hosts whose machine is stopped or gone with a dated note, adds new ones, and records hourly prices where the list has them. Nothing is deleted or uninstalled. Several pages or regions may follow each other.",
+        "With p2p:onboarding: automatic, which fleet init writes, or with --yes, --enable switches new hosts on as fleet enable does, and --write then offers to pin the keys that the provider's enabled hosts lack. Without a terminal, or with --json, only --yes records them.",
         "A host is marked as gone only if the list is provably complete. Do not filter the list, or add --unlisted keep.",
         ...(api
           ? [`Without --from the provider's API is asked, with the key in ${api.variable}.`]
           : []),
-        "Exit codes: 0 the file is current, 1 it is not, or the list lacks pages or addresses, 2 wrong usage, or there is no list.",
+        "Exit codes: 0 the file is current, 1 it is not, the list lacks pages or addresses, or a key was not pinned, 2 wrong usage, or there is no list.",
         `Example: ${LIST_FORMATS[name].command} | fleet sync ${name} --from -`,
       ),
     )

@@ -2,18 +2,25 @@
 
 import { readFileSync } from "node:fs";
 import { decodeForeignText } from "../../hosts/encoding";
+import { escapeControls } from "../../hosts/finding";
+import { loadInventory } from "../../hosts/inventory";
+import { type PlanOptions } from "../../hosts/plan/planFleet";
 import { isCurrency } from "../../hosts/price";
 import { type ProviderName, PROVIDERS } from "../../hosts/providers";
 import { whyUnreadable } from "../../hosts/unreadable";
+import { openTerminal } from "../confirm";
+import { nextCommand, pinMissing, withoutKey } from "../enable/pin";
 import { planOrErrors, readInventory } from "../inventoryFile";
 import { addHosts } from "../newHosts";
 import { loadStackContext } from "../stack/settings";
 import { printJson } from "../terminal";
 import { textDiff } from "../../components/diff";
 import { replaceFile } from "../trust/replaceFile";
+import { type Pinned } from "../trust/run";
 import { UsageError } from "../usageError";
 import { decideInstances } from "./decideInstances";
 import { editEntries } from "./editEntries";
+import { enableNew } from "./enableNew";
 import { fetchPages } from "./fetchPages";
 import { leftAtFormerAddresses } from "./formerAddresses";
 import { asJson, isConclusive, report } from "./providerReport";
@@ -26,6 +33,7 @@ export interface SyncProviderOptions {
   readonly write?: boolean;
   readonly dryRun?: boolean;
   readonly enable?: boolean;
+  readonly yes?: boolean;
   readonly unlisted?: "mark" | "keep";
   readonly currency?: string;
   readonly json?: boolean;
@@ -36,8 +44,9 @@ export async function runSyncProvider(
   options: SyncProviderOptions,
 ): Promise<void> {
   const { stack, from, write = false, dryRun = false, enable = false, unlisted } = options;
-  const { file, planOptions, reportFaults } = loadStackContext(options.file, { stack });
+  const { file, planOptions, reportFaults, settings } = loadStackContext(options.file, { stack });
   if (write && dryRun) throw new UsageError("--write and --dry-run exclude each other");
+  if (options.yes && !(write && enable)) throw new UsageError("--yes needs --write and --enable");
   if (file === "-" && write) throw new UsageError("--write: a file is needed");
   if (file === "-" && from === "-")
     throw new UsageError("--file and --from cannot both be standard input");
@@ -50,10 +59,11 @@ export async function runSyncProvider(
   reportFaults(planned.plan);
   const list = await readFrom(provider, from);
   const today = new Date().toISOString().slice(0, 10);
+  const onboards = enable && (options.yes === true || settings.onboarding === "automatic");
   const decided = decideInstances(provider, planned.fleet, list, {
     today,
     unlisted,
-    enable,
+    enable: enable && !onboards,
     currency,
   });
   const { text: edited, refused } = editEntries(text, decided.changes);
@@ -61,9 +71,17 @@ export async function runSyncProvider(
     .filter(({ host, values }) => "ssh_host" in values && !refused.includes(host))
     .map(({ host }) => [host, planned.fleet.hosts.get(host)?.ssh.host ?? ""] as const);
   const remarks = [...decided.remarks, ...leftAtFormerAddresses(edited, moved)];
-  const decision = { ...decided, remarks };
-  const extended = addHosts(edited, decision.added);
-  const after = extended ?? edited;
+  const extended = addHosts(edited, decided.added);
+  const enabled =
+    onboards && extended !== undefined
+      ? enableNew(extended, provider, decided.added, planOptions)
+      : undefined;
+  const leftOff = [...(enabled?.refused ?? [])];
+  remarks.push(
+    ...leftOff.map(([name, why]) => escapeControls(`${name}: stays switched off: ${why}`)),
+  );
+  const decision = { ...decided, added: enabled?.added ?? decided.added, remarks };
+  const after = enabled?.text ?? extended ?? edited;
   const isWritten = write && after !== text;
   if (isWritten) replaceFile(file, text, after);
   const outcome = {
@@ -71,16 +89,50 @@ export async function runSyncProvider(
     isWritten,
     isExtended: extended !== undefined,
     isFetched: from === undefined,
+    onboards,
   };
-  if (options.json) printJson({ file, provider, ...asJson(decision, list, outcome) });
-  else {
+  if (!options.json) {
     process.stdout.write(textDiff(file, text, after));
     process.stderr.write(report(file, provider, decision, list, outcome));
   }
+  const trust =
+    onboards && write
+      ? await pinKeysOf(provider, { file, text: after }, planOptions, options)
+      : undefined;
+  if (options.json)
+    printJson({
+      file,
+      provider,
+      ...asJson(decision, list, outcome),
+      ...(onboards ? { trust: trust?.json ?? null } : {}),
+    });
   const isUnsure =
     !isConclusive(decision, list) || (decision.unlisted.length > 0 && unlisted !== "keep");
   const isOpen = refused.length > 0 || !outcome.isExtended || (after !== text && !isWritten);
-  process.exitCode = isOpen || isUnsure ? 1 : 0;
+  const isUnready = leftOff.length > 0 || trust?.isComplete === false;
+  process.exitCode = isOpen || isUnsure || isUnready ? 1 : 0;
+}
+
+/** Of all the provider's hosts that lack one, so that the same command finishes what it has left open. */
+async function pinKeysOf(
+  provider: ProviderName,
+  written: { readonly file: string; readonly text: string },
+  planOptions: PlanOptions,
+  options: SyncProviderOptions,
+): Promise<Pinned | undefined> {
+  const inventory = loadInventory(written.text, written.file, planOptions);
+  const { plan } = inventory;
+  if (!plan) return undefined;
+  const names = [...plan.hosts.values()]
+    .filter((host) => host.provider === provider)
+    .map(({ name }) => name);
+  const missing = withoutKey(names, plan);
+  const input = options.from === "-" ? openTerminal() : undefined;
+  const trust = await pinMissing(missing, inventory, written, { ...options, input });
+  input?.destroy();
+  if (trust && !options.json)
+    process.stderr.write(`${nextCommand(trust.isComplete ? [] : missing, options)}\n`);
+  return trust;
 }
 
 async function readFrom(provider: ProviderName, from: string | undefined): Promise<InstanceList> {

@@ -15,6 +15,8 @@ export interface Outcome {
   readonly isExtended: boolean;
   /** The list is from the provider's API, not from `--from`. */
   readonly isFetched: boolean;
+  /** The command itself goes on to pin the new hosts' keys. @default false */
+  readonly onboards?: boolean;
 }
 
 /** False if the list lacks pages or addresses, so that the file may be outdated without a visible difference. */
@@ -53,7 +55,7 @@ export function report(
   provider: ProviderName,
   decision: InstanceDecision,
   list: InstanceList,
-  { refused, isWritten, isExtended, isFetched }: Outcome,
+  { refused, isWritten, isExtended, isFetched, onboards }: Outcome,
 ): string {
   const { title } = PROVIDERS[provider];
   const { changes, added, unlisted, withoutAddress, remarks } = decision;
@@ -72,7 +74,7 @@ export function report(
     ...gapLines(provider, list, isFetched),
     unlistedLine(provider, unlisted, list),
     agrees ? `${file} agrees with ${title}'s list of ${list.instances.length}` : "",
-    isExtended ? nextStep(added, isWritten) : "",
+    isExtended && !onboards ? nextStep(added, isWritten) : "",
     isWritten ? `${file}: written` : isUnchanged ? "" : "nothing is written without --write",
   ];
   return lines

@@ -45,7 +45,10 @@ export interface Pinned {
   readonly isComplete: boolean;
 }
 
-type PinOptions = Pick<TrustOptions, "replace" | "yes" | "json">;
+export interface PinOptions extends Pick<TrustOptions, "replace" | "yes" | "json"> {
+  /** Where the answer is typed. @default standard input */
+  readonly input?: NodeJS.ReadStream | undefined;
+}
 
 /**
  * Shows the hosts' keys unless JSON is wanted, and records them once that is confirmed. Nothing passes through a jump
@@ -164,13 +167,13 @@ function keysOf(
 export async function ask(
   count: number,
   file: string,
-  { json }: Pick<TrustOptions, "json">,
+  { json, input }: Pick<PinOptions, "json" | "input">,
 ): Promise<boolean> {
-  if (json || !canAsk()) {
+  if (json || !canAsk(input)) {
     process.stderr.write("fleet: nothing is recorded without --yes\n");
     return false;
   }
-  if (await confirm(`Record ${many(count)} in ${file}?`)) return true;
+  if (await confirm(`Record ${many(count)} in ${file}?`, input)) return true;
   process.stderr.write("fleet: nothing is recorded\n");
   return false;
 }

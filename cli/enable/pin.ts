@@ -1,0 +1,45 @@
+/** Pins the keys of hosts that have just been switched on, and names the next command. */
+
+import { type Inventory } from "../../hosts/inventory";
+import { shellWord } from "../../hosts/finding";
+import { type FleetPlan } from "../../hosts/plan/types";
+import { type InventoryOptions } from "../remote/target";
+import { chooseHosts } from "../trust/choose";
+import { type Pinned, type PinOptions } from "../trust/run";
+
+/** Those of the hosts, and of their jump hosts, that a run logs in to and that have no pinned key. */
+export function withoutKey(names: readonly string[], plan: FleetPlan): string[] {
+  const found = names.flatMap((name) => {
+    const host = plan.hosts.get(name);
+    if (host?.action !== "deploy" || host.selfManaged) return [];
+    const { hostKey, jump } = host.connection;
+    return [
+      ...(hostKey === null ? [name] : []),
+      ...(jump?.name && jump.hostKey === null ? [jump.name] : []),
+    ];
+  });
+  return [...new Set(found)];
+}
+
+/** @returns undefined where there is nothing to pin */
+export async function pinMissing(
+  missing: readonly string[],
+  { fleet, plan }: Inventory,
+  { file, text }: { readonly file: string; readonly text: string },
+  options: Omit<PinOptions, "replace">,
+): Promise<Pinned | undefined> {
+  if (!fleet || !plan || missing.length === 0) return undefined;
+  const { pinKeys } = await import("../trust/run");
+  return pinKeys(chooseHosts(missing, false, fleet, plan), file, text, { ...options, replace: [] });
+}
+
+/** @param unpinned hosts that still lack a key */
+export function nextCommand(
+  unpinned: readonly string[],
+  { file, stack }: InventoryOptions,
+): string {
+  const onStack = stack === undefined ? [] : ["--stack", stack];
+  const onFile = file === undefined ? [] : ["--file", file];
+  const words = unpinned.length > 0 ? ["trust", ...unpinned, ...onFile] : ["up"];
+  return `Next: npx fleet ${[...words, ...onStack].map(shellWord).join(" ")}`;
+}
