@@ -146,8 +146,18 @@ export function tutorialTests(installation: string): void {
     async () => {
       const ssh_host = fleet.lab.machine(RENTED).address;
       const list = [{ id: 4711003, actual_status: "running", ssh_host, ssh_port: 22 }];
-      reader.program("vastai", `echo '${JSON.stringify(list)}'`);
-      await reader.paste(...chapter(3));
+      writeFileSync(join(reader.home, "vast.json"), JSON.stringify(list));
+      reader.replacements["sync vast"] = "sync vast --from ~/vast.json";
+      const [sync = "", up = "", ...more] = chapter(3);
+      expect(more).toEqual([]);
+      await reader.paste(sync);
+      const restart = `the leader hub-1 last, so that its queue gives work to ${RENTED}`;
+      expect(await reader.paste("npx fleet preview")).toContain(`up restarts ${restart}`);
+      expect(await reader.paste(up)).toContain(`up has restarted ${restart}`);
+      const claim = `curl -s '127.0.0.1:8770/work/claim?node_id=${RENTED}&capabilities=selfplay'`;
+      const isServed = async () => /claimed|no_work_available/.test(await fleet.on("hub-1", claim));
+      expect(await until(isServed, 5 * MINUTES, 2_000)).toBe(true);
+      await expectNoChanges();
       expect(await fleet.leadership(hosts)).toEqual({ leaders: ["hub-1"], granted: true });
     },
     30 * MINUTES,
