@@ -1,5 +1,5 @@
 """Switches the release, restarts the daemon if anything that it was started from has changed, and waits for health."""
-import os, time
+import time
 from agent import state
 from agent.journal import Failed, Run
 from agent.network import ports
@@ -27,16 +27,6 @@ def port_is_free_or_ours(service, port):
     raise Blocked("port %d: blocked by %s" % (port, ", ".join(map(ports.name_of, foreign))))
 
 
-def tampered_since(begun, service, text):
-    """True when the process may have been started from a service file with manual edits."""
-    if not begun:
-        return False
-    path = service.path
-    if path and os.path.exists(path) and service.text() != text and os.path.getmtime(path) <= begun:
-        return True
-    return any(os.lstat(path).st_mtime <= begun for path in service.overrides())
-
-
 def check_port(run: Run, spec: dict, service) -> bool:
     if run.step("port", port_is_free_or_ours, service, spec["health"]["port"]):
         return True
@@ -49,7 +39,7 @@ def needs_restart(spec: dict, service) -> bool:
     was, before = service.fact() or {}, release.current()
     if not release.starts_alike(spec["digest"], before) or release.runs(before, was.get("pid")) is False:
         return True
-    if tampered_since(was.get("startedAt"), service, spec["release"]["service"]):
+    if release.tampered_since(was.get("startedAt"), service, spec["release"]["service"]):
         return True
     return health.lasting_fault(service, spec["node"], spec["health"]["address"], spec["health"]["port"]) is not None
 
