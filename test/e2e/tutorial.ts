@@ -154,8 +154,11 @@ export function tutorialTests(installation: string): void {
       const restart = `the leader hub-1 last, so that its queue gives work to ${RENTED}`;
       expect(await reader.paste("npx fleet preview")).toContain(`up restarts ${restart}`);
       expect(await reader.paste(up)).toContain(`up has restarted ${restart}`);
-      const claim = `curl -s '127.0.0.1:8770/work/claim?node_id=${RENTED}&capabilities=selfplay'`;
-      const isServed = async () => /claimed|no_work_available/.test(await fleet.on("hub-1", claim));
+      // It needs no GPU, and only the container may claim it.
+      const job = JSON.stringify({ work_type: "tournament", config: { target_node: RENTED } });
+      const queue = (path: string) => fleet.on("hub-1", `curl -sf 127.0.0.1:8770/work/${path}`);
+      await queue(`add -H 'content-type: application/json' -d '${job}'`);
+      const isServed = async () => /"attempts": [1-9]/.test(await queue("history"));
       expect(await until(isServed, 5 * MINUTES, 2_000)).toBe(true);
       await expectNoChanges();
       expect(await fleet.leadership(hosts)).toEqual({ leaders: ["hub-1"], granted: true });
