@@ -38,7 +38,7 @@ export const selfProvisioning = feature({
 export const rentalsSettings = {
   onboarding: choice("manual", "automatic").meta({
     description:
-      "`automatic`: `fleet sync --write --enable` offers to pin new hosts' keys, and `up` restarts the leader so that they get work.",
+      "`automatic`: `fleet sync vast --write --enable` offers to pin new hosts' keys, and `up` restarts the leader so that they get work.",
   }),
   selfProvisioning: selfProvisioning.meta({
     description:
