@@ -1,7 +1,8 @@
-/** The HTTP client for all APIs: a deadline, and retries where they are safe. */
+/** The HTTP client for all APIs: a deadline, the operator's proxy, and retries where they are safe. */
 
 import { hasLogin, maskLogins } from "../hosts/logins";
 import { isSecretName, maskCredentials } from "./httpErrors";
+import { fetchWithProxy, hasProxy } from "./httpProxy";
 
 export interface HttpRequest {
   /** @default "GET" */
@@ -11,7 +12,7 @@ export interface HttpRequest {
   /** A body that is sent as JSON. */
   readonly json?: object;
   /** @default "error" if a header other than Authorization has a secret, which fetch would send on to any host */
-  readonly redirect?: "follow" | "error";
+  readonly redirect?: "follow" | "error" | "manual";
   /** Milliseconds for one attempt, including the response's body. */
   readonly deadline: number;
   /** Sending the request twice has the same effect as sending it once. @default true for GET and HEAD */
@@ -128,7 +129,8 @@ function checkedHeaders(headers: HttpRequest["headers"]): Headers {
   }
 }
 
-const fetchOnce: Transport = (request, signal) => fetch(request, { signal });
+const fetchOnce: Transport = (request, signal) =>
+  hasProxy(process.env) ? fetchWithProxy(request, signal) : fetch(request, { signal });
 
 async function readWhole(response: Response, request: HttpRequest): Promise<Response> {
   const body =

@@ -1,8 +1,9 @@
 /** The package's programs, each with the packages that stay outside of its bundle. */
 exports.ENTRY_POINTS = {
   // The program has to use the same copy of the SDK as its runner.
-  "index.ts": ["@pulumi/*", "ssh2"],
-  "cli/main.ts": ["ssh2"],
+  "index.ts": ["@pulumi/*", "ssh2", "undici"],
+  // undici is large, and loaded only behind a proxy.
+  "cli/main.ts": ["ssh2", "undici"],
   "lab/engine/launch/launcher.ts": [],
   "lab/providers/command/main.ts": ["ssh2"],
   "lab/providers/cloudflare/main.ts": [],

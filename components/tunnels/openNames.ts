@@ -1,8 +1,8 @@
 /** Requests the fleet's names without the service token, to find those that are open to everyone. */
 
 import { type IncomingHttpHeaders } from "node:http";
-import { type RequestOptions, request } from "node:https";
 import pLimit from "p-limit";
+import { sendRequest } from "../http";
 
 export interface OpenNames {
   /** Names whose node answers without the token, sorted. */
@@ -16,16 +16,10 @@ const DEADLINE_MS = 10_000;
 /** A path that every tunnel allows. */
 const PATH = "/health";
 
-/**
- * @param options additional ones for each request
- */
-export async function findOpenNames(
-  hostnames: readonly string[],
-  options: RequestOptions = {},
-): Promise<OpenNames> {
+export async function findOpenNames(hostnames: readonly string[]): Promise<OpenNames> {
   const limit = pLimit(PARALLEL);
   const answers = await Promise.all(
-    hostnames.map((name) => limit(async () => [name, await ask(name, options)] as const)),
+    hostnames.map((name) => limit(async () => [name, await ask(name)] as const)),
   );
   const those = (wanted: boolean | undefined): string[] =>
     answers.flatMap(([name, isOpen]) => (isOpen === wanted ? [name] : [])).sort();
@@ -33,19 +27,20 @@ export async function findOpenNames(
 }
 
 /** Whether a name is open to everyone; undefined if unknown. */
-function ask(hostname: string, options: RequestOptions): Promise<boolean | undefined> {
-  // The edge may challenge clients without a User-Agent.
-  const headers = { host: hostname, "user-agent": "p2p-fleet" };
-  const signal = AbortSignal.timeout(DEADLINE_MS);
-  const target = { host: hostname, servername: hostname, path: PATH, headers, signal };
-  return new Promise((resolve) => {
-    request({ ...target, ...options }, (response) => {
-      resolve(isOpenResponse(response.statusCode ?? 0, response.headers));
-      response.destroy();
-    })
-      .on("error", () => resolve(undefined))
-      .end();
-  });
+async function ask(hostname: string): Promise<boolean | undefined> {
+  try {
+    const { status, headers } = await sendRequest(`https://${hostname}${PATH}`, {
+      // The edge may challenge clients without a User-Agent.
+      headers: { "user-agent": "p2p-fleet" },
+      redirect: "manual",
+      deadline: DEADLINE_MS,
+      // The name of a node that is down answers with 5xx; `status` does not wait for retries.
+      idempotent: false,
+    });
+    return isOpenResponse(status, Object.fromEntries(headers));
+  } catch {
+    return undefined;
+  }
 }
 
 /** Access refuses with 403, or redirects to a login page. Other responses come from the node, or prove nothing. */

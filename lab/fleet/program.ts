@@ -17,6 +17,7 @@ import { type Lab } from "./lab";
 import { type LabRecord } from "./labDirectory";
 import { labEngine } from "./labEngine";
 import { LabError } from "./labError";
+import { LAB_ADDRESS } from "./network";
 import { projectRoot } from "../../cli/projectRoot";
 import { roundSettings } from "./roundSettings";
 import { tailnetSettings } from "./tailnet";
@@ -63,6 +64,8 @@ export function pulumiEnv(
     PULUMI_CONFIG_PASSPHRASE: passphrase,
     PULUMI_SKIP_UPDATE_CHECK: "true",
     PULUMI_DISABLE_AUTOMATIC_PLUGIN_ACQUISITION: "true",
+    // No proxy reaches the lab's APIs.
+    NO_PROXY: [LAB_ADDRESS, env["NO_PROXY"] || env["no_proxy"] || []].flat().join(","),
     FLEET_LAB: run.split("/").pop(),
   };
 }
