@@ -40,7 +40,7 @@ export function checkCommand(): Command {
           planOptions,
           reportFaults,
           findings = [],
-        } = loadStackContext(given, options, "all");
+        } = loadStackContext(given, { ...options, onlyReports: true }, "all");
         const read = loadInventory(readInventory(file), file, planOptions);
         const inventory = { ...read, findings: [...findings, ...read.findings.map(withCommand)] };
         const summary = countFindings(inventory);

@@ -40,7 +40,11 @@ export function planCommand(): Command {
       notes("Exit codes: 0 there is a plan, 1 the file as a whole cannot be used, 2 wrong usage."),
     )
     .action((given: string | undefined, options: PlanCommandOptions) => {
-      const { file, planOptions, reportFaults, divide } = loadStackContext(given, options, PLANNED);
+      const { file, planOptions, reportFaults, divide } = loadStackContext(
+        given,
+        { ...options, onlyReports: true },
+        PLANNED,
+      );
       const { plan, findings } = loadInventory(readInventory(file), file, planOptions);
       if (!plan) {
         if (options.json) printJson({ file, findings });

@@ -6,6 +6,7 @@ import { MANY_HOSTS } from "../components/fleet/report/stateSaves";
 import { PROGRAM } from "./init/project";
 import { DEFAULT_INVENTORY } from "./inventoryFile";
 import { projectRoot } from "./projectRoot";
+import { peekStackFiles } from "./stack/files";
 import { findProjectFile, isRecord, parseYaml } from "./stack/projectFile";
 import { loadStackContext } from "./stack/settings";
 
@@ -19,6 +20,7 @@ export function savesOnce(stack: string | undefined): boolean {
     if (file === undefined) return false;
     const root = dirname(file);
     if (!isOurs(root, parseYaml(file, readFileSync(file, "utf8"))["main"])) return false;
+    if (stack !== undefined && peekStackFiles(stack).unopened) return false;
     const inventory =
       stack === undefined
         ? join(root, DEFAULT_INVENTORY)

@@ -7,6 +7,7 @@ import { foreground } from "../foreground";
 import { tellOfPreview } from "../monitors/tellPreview";
 import { projectRoot } from "../projectRoot";
 import { recapOf } from "../recapLast";
+import { ESC_OPTIONAL } from "../stack/mistakes";
 import { choosePulumi, runPulumi } from "../stack/pulumi";
 import { withCurrentUrns } from "../targets/arguments";
 import { UsageError } from "../usageError";
@@ -48,7 +49,8 @@ export async function checkInCi(options: CiOptions): Promise<number> {
   const ask = async (command: "check" | "plan") => {
     let output = "";
     const code = await foreground([process.execPath, fleet, command, "--stack", options.stack], {
-      env: { ...process.env, NO_COLOR: "1" },
+      // The job has no login, so that it can check forks too.
+      env: { ...process.env, NO_COLOR: "1", [ESC_OPTIONAL]: "1" },
       onOutput: (text) => (output += text.toString("utf8")),
     });
     return { code, output };

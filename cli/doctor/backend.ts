@@ -1,14 +1,15 @@
 /** The login to Pulumi's backend, the stack in it, its lock, and the passphrase of its secrets. */
 
-import { existsSync, readFileSync } from "node:fs";
+import { existsSync } from "node:fs";
 import { basename, join, resolve } from "node:path";
 import * as z from "zod";
 import { expandHome } from "../../components/ssh/keyFile";
 import { secretsCommandLine } from "../init/next";
 import { parseJson } from "../pin/site";
 import { describeLock, findLocks, hereNow, isStale } from "../stack/locks";
+import { storedLogin } from "../stack/login";
+import { findStack, listArguments, namesakesOf } from "../stack/name";
 import { type Check, failed, ok, reasonOf, skipped, warning } from "./check";
-import { pulumiHome } from "./programs";
 import { type Project } from "./project";
 import { type PulumiCall } from "./pulumiCall";
 
@@ -36,19 +37,23 @@ const LOGIN = "pulumi login, or for state in a local folder: pulumi login --loca
 const PASSPHRASE =
   "set PULUMI_CONFIG_PASSPHRASE or PULUMI_CONFIG_PASSPHRASE_FILE to the stack's passphrase";
 
-/** Found without the CLI, which would start a login if there is none. */
-function backendOf(project: Project, env: NodeJS.ProcessEnv): string | undefined {
-  const named = env["PULUMI_BACKEND_URL"] || project.backend || storedBackend(env);
-  return named || (env["PULUMI_ACCESS_TOKEN"] ? "https://api.pulumi.com" : undefined);
-}
+const whoamiSchema = z.object({ url: z.string().default("") });
 
-function storedBackend(env: NodeJS.ProcessEnv): string | undefined {
-  const file = join(env["PULUMI_CREDENTIALS_PATH"] || pulumiHome(env), "credentials.json");
-  try {
-    return z.object({ current: z.string() }).parse(JSON.parse(readFileSync(file, "utf8"))).current;
-  } catch {
-    return undefined;
-  }
+/**
+ * Asks the CLI only for an encrypted login, because it would start a login if there is none.
+ * @returns empty for a service whose address Pulumi does not print
+ */
+async function backendOf(
+  pulumi: PulumiCall,
+  project: Project,
+  env: NodeJS.ProcessEnv,
+): Promise<string | undefined> {
+  const { backend, isEncrypted } = storedLogin(env);
+  const named = env["PULUMI_BACKEND_URL"] || project.backend || backend;
+  if (named) return named;
+  if (isEncrypted)
+    return whoamiSchema.safeParse(parseJson(await pulumi("whoami", "--json"))).data?.url ?? "";
+  return env["PULUMI_ACCESS_TOKEN"] ? "https://api.pulumi.com" : undefined;
 }
 
 export async function checkBackend(
@@ -57,29 +62,35 @@ export async function checkBackend(
   stack: string | undefined,
   env: NodeJS.ProcessEnv,
 ): Promise<BackendChecks> {
-  // Its options may hold keys.
-  const url = backendOf(project, env)?.replace(/\?.*/s, "");
   const refused = (why: string): BackendChecks => ({
     checks: [failed("login", why, LOGIN), skipped("stack", "needs the login")],
   });
-  if (url === undefined) return refused("not logged in to a backend for the state");
+  let url: string | undefined;
   let stacks: z.infer<typeof stacksSchema>;
+  const label = (): string => url || "the encrypted login";
   try {
-    const text = isUnusedFolder(url) ? "[]" : await pulumi("stack", "ls", "--json");
+    // Its options may hold keys.
+    url = (await backendOf(pulumi, project, env))?.replace(/\?.*/s, "");
+    if (url === undefined) return refused("not logged in to a backend for the state");
+    const text = isUnusedFolder(url) ? "[]" : await pulumi(...listArguments(stack));
     const listed = stacksSchema.safeParse(parseJson(text));
-    if (!listed.success) return refused(`${url}: Pulumi's list of stacks cannot be read`);
+    if (!listed.success) return refused(`${label()}: Pulumi's list of stacks cannot be read`);
     stacks = listed.data;
   } catch (error) {
-    return refused(`${url}: ${reasonOf(error).replace(/\?[^\s"]+/g, "")}`);
+    return refused(`${label()}: ${reasonOf(error).replace(/\?[^\s"]+/g, "")}`);
   }
-  const login = ok("login", url);
+  const login = ok("login", label());
   if (stack === undefined) {
     const fix = stacks.length > 0 ? "pulumi stack select, or --stack NAME" : "pulumi stack init";
     return { checks: [login, failed("stack", "none is selected", fix)] };
   }
-  const found = stacks.find(({ name }) => isSameStack(name, stack));
+  const found = findStack(stacks, stack);
   if (!found) {
-    const fix = `${secretsCommandLine(stack)}; if it is deployed already, log in to its backend instead`;
+    const [namesake] = namesakesOf(stacks, stack);
+    const fix =
+      namesake === undefined
+        ? `${secretsCommandLine(stack)}; if it is deployed already, log in to its backend instead`
+        : `name the one that exists: --stack ${namesake}, or pulumi stack select ${namesake}`;
     return { checks: [login, failed("stack", `${stack} does not exist in this backend`, fix)] };
   }
   const lock = checkLock(url, project, stack, found.updateInProgress);
@@ -96,17 +107,11 @@ function isUnusedFolder(url: string): boolean {
   return folder !== undefined && existsSync(folder) && !existsSync(join(folder, ".pulumi"));
 }
 
-/** Either may be `name`, `organization/name` or `organization/project/name`. */
-function isSameStack(a: string, b: string): boolean {
-  const owners = [a, b].flatMap((name) => (name.includes("/") ? name.split("/", 1) : []));
-  return basename(a) === basename(b) && new Set(owners).size <= 1;
-}
-
 /** @param isUpdating what Pulumi Cloud says */
 export function checkLock(url: string, project: Project, stack: string, isUpdating = false): Check {
   const cancel = `pulumi cancel --stack ${stack}`;
   const wait = `wait for it; if that run is gone: ${cancel}`;
-  if (/^https?:/.test(url))
+  if (url === "" || /^https?:/.test(url))
     return isUpdating ? warning("lock", "an update is in progress", wait) : ok("lock", "none");
   const state = localFolder(url);
   if (state === undefined)

@@ -2,13 +2,15 @@
 
 import { existsSync, readFileSync, realpathSync } from "node:fs";
 import { createRequire } from "node:module";
-import { homedir } from "node:os";
-import { dirname, join } from "node:path";
+import { basename, dirname, join } from "node:path";
+import * as z from "zod";
 import { type FleetSettings } from "../../components/fleet/settings/fleetSettings";
 import { dependencies, engines } from "../../package.json";
 import { compareVersions } from "../pin/releases";
+import { parseJson } from "../pin/site";
 import { projectRoot } from "../projectRoot";
 import { findExecutable } from "../stack/executables";
+import { pulumiHome } from "../stack/login";
 import { parseYaml } from "../stack/projectFile";
 import { choosePulumi, type PulumiCommand } from "../stack/pulumi";
 import { type Check, failed, ok, reasonOf, warning } from "./check";
@@ -16,9 +18,6 @@ import { pulumiCall } from "./pulumiCall";
 
 const versionIn = (text: string): string => /\d+(\.\d+)+/.exec(text)?.[0] ?? "";
 const INSTALL = "https://www.pulumi.com/docs/install/";
-
-export const pulumiHome = (env: NodeJS.ProcessEnv): string =>
-  env["PULUMI_HOME"] || join(homedir(), ".pulumi");
 
 export function checkNode(version: string): Check {
   const oldest = versionIn(engines.node);
@@ -62,28 +61,65 @@ function findPlugin(name: string, { command, env }: PulumiCommand): string | und
   );
 }
 
-export function checkPlugins(pulumi: PulumiCommand, settings: FleetSettings | undefined): Check {
+/** The language host reports the plugin of every installed provider package, so the CLI downloads unused ones too. */
+export function checkPlugins(
+  pulumi: PulumiCommand,
+  settings: FleetSettings | undefined,
+  projectFile?: string,
+): Check {
   if (isLab(pulumi)) return ok("plugins", "the lab's stand-ins");
-  const names = [
-    "command" as const,
-    ...(settings?.tailnet ? ["tailscale" as const] : []),
-    ...(settings?.cloudflare ? ["cloudflare" as const] : []),
-  ];
-  const plugins = names.map((name) => {
-    const version = dependencies[`@pulumi/${name}`];
+  const ours = (["command", "tailscale", "cloudflare"] as const).map((name) => ({
+    name,
+    version: dependencies[`@pulumi/${name}`],
+  }));
+  const unused = [
+    settings?.tailnet ? [] : ["tailscale"],
+    settings?.cloudflare ? [] : ["cloudflare"],
+  ].flat();
+  const others = projectFile === undefined ? [] : pluginsOfPackages(dirname(projectFile));
+  const plugins = [...ours, ...others].map(({ name, version }) => {
     const folder = join(pulumiHome(pulumi.env), "plugins", `resource-${name}-v${version}`);
     // The marker of an interrupted download lies beside the folder.
     const isInstalled = existsSync(folder) && !existsSync(`${folder}.partial`);
     const ambient = findExecutable(`pulumi-resource-${name}`, pulumi.env["PATH"]);
     const label = ambient ? `${name} at ${ambient}` : `${name} ${version}`;
-    return { label, isMissing: !isInstalled && !ambient };
+    return { name, label, isMissing: !isInstalled && !ambient };
   });
-  const missing = plugins.filter(({ isMissing }) => isMissing).map(({ label }) => label);
-  if (missing.length === 0) return ok("plugins", plugins.map(({ label }) => label).join(", "));
-  const fix = missing.map((label) => `pulumi plugin install resource ${label}`).join(" && ");
-  return /^(1|true)$/i.test(pulumi.env["PULUMI_DISABLE_AUTOMATIC_PLUGIN_ACQUISITION"] ?? "")
-    ? failed("plugins", `not installed, and downloads are disabled: ${missing.join(", ")}`, fix)
-    : warning("plugins", `not installed; the first run downloads: ${missing.join(", ")}`, fix);
+  const labelsOf = (some: typeof plugins): string[] => [...new Set(some.map(({ label }) => label))];
+  const missing = plugins.filter(({ isMissing }) => isMissing);
+  if (missing.length === 0) return ok("plugins", labelsOf(plugins).join(", "));
+  const list = labelsOf(missing).join(", ");
+  const fix = labelsOf(missing)
+    .map((label) => `pulumi plugin install resource ${label}`)
+    .join(" && ");
+  if (!/^(1|true)$/i.test(pulumi.env["PULUMI_DISABLE_AUTOMATIC_PLUGIN_ACQUISITION"] ?? ""))
+    return warning("plugins", `not installed; the first run downloads: ${list}`, fix);
+  return missing.every(({ name }) => unused.includes(name))
+    ? warning("plugins", `not installed, and not used by this stack: ${list}`, fix)
+    : failed("plugins", `not installed, and downloads are disabled: ${list}`, fix);
+}
+
+const manifestSchema = z.object({
+  version: z.string().optional(),
+  dependencies: z.record(z.string(), z.string()).default({}),
+  pulumi: z
+    .object({ resource: z.boolean(), name: z.string(), version: z.string() })
+    .partial()
+    .optional(),
+});
+
+/** The plugins of the provider packages that the project itself depends on. */
+function pluginsOfPackages(root: string): { name: string; version: string }[] {
+  const manifestIn = (folder: string) => {
+    const file = join(folder, "package.json");
+    return manifestSchema.safeParse(existsSync(file) && parseJson(readFileSync(file, "utf8"))).data;
+  };
+  return Object.keys(manifestIn(root)?.dependencies ?? {}).flatMap((dependency) => {
+    const { pulumi, version = "" } = manifestIn(join(root, "node_modules", dependency)) ?? {};
+    if (!pulumi?.resource) return [];
+    const name = pulumi.name ?? basename(dependency);
+    return [{ name, version: (pulumi.version ?? version).replace(/^v/, "") }];
+  });
 }
 
 /** Pulumi's language host loads the SDK from the project's own folder. */

@@ -49,29 +49,41 @@ export interface SettingsChecks {
   /** A setting with a mistake has its default. */
   readonly settings?: FleetSettings;
   readonly inventory?: string;
+  /** An ESC environment cannot be opened, and may name another inventory. */
+  readonly isUnknown?: boolean;
   /** Features with an API that are on, but have a mistake. */
   readonly unusable?: readonly string[];
 }
 
 export function checkSettings(stack: string): SettingsChecks {
   try {
-    const { file, folder, values, encrypted } = readStackFiles(stack);
+    const { file, folder, values, encrypted, imported, ...own } = readStackFiles(stack);
     const names = [...values.keys()];
-    const { settings, mistakes, missing } = readOf({ names, get: (name) => values.get(name) });
+    const read = readOf(stack, { names, get: (name) => values.get(name) });
+    const { settings, mistakes, missing, unopened = own.unopened } = read;
+    if (unopened) {
+      const { message, hint = "" } = unopened.error;
+      return { checks: [failed("settings", message, hint)], isUnknown: true };
+    }
+    const place = imported.length > 0 ? `${file} or its ESC environment` : file;
     const others = mistakes.filter((text) => !programPinnedBy(text.split(": ")[0] ?? ""));
     const isEncrypted = (name: string): boolean => encrypted.includes(name);
     const inClear = [
       ...secretsInClear(names, isEncrypted),
       ...loginsInClear(settings.logins, isEncrypted),
     ];
-    const present = SECRETS.filter((name) => names.includes(name));
+    const fromEsc = SECRETS.filter((name) => imported.includes(name)).length;
+    const present = [
+      ...SECRETS.filter((name) => names.includes(name) && !imported.includes(name)),
+      ...(fromEsc > 0 ? [`${fromEsc} from ESC`] : []),
+    ];
     const checks = [
       ...orElse(
         [
-          ...others.map((text) => failed("settings", text, `correct it in ${file}`)),
+          ...others.map((text) => failed("settings", text, `correct it in ${place}`)),
           ...outsideConfigOf(folder, basename(stack)).map(straySetting),
         ],
-        ok("settings", file),
+        ok("settings", imported.length > 0 ? `${file} and its ESC environment` : file),
       ),
       ...checkPins(values, mistakes, stack),
       ...orElse(

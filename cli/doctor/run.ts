@@ -5,13 +5,21 @@ import { type CheckedInventory } from "../../hosts/checkedInventory";
 import { type ProviderName } from "../../hosts/providers";
 import { DEFAULT_INVENTORY } from "../inventoryFile";
 import { stackForPulumi } from "../stack/choice";
+import { importCredentials } from "../stack/files";
+import { shortName } from "../stack/name";
 import { LIST_APIS } from "../sync/fetchPages";
 import { printJson } from "../terminal";
 import { checkCloudflare, checkProvider, checkTailscale } from "./apis";
 import { type BackendChecks, checkBackend, type OpenConfig } from "./backend";
-import { type Check, renderCheck, skipped, withoutSecrets } from "./check";
+import { type Check, failed, reasonOf, renderCheck, skipped, withoutSecrets } from "./check";
 import { checkNode, checkPackages, checkPlugins, checkPulumi } from "./programs";
-import { checkInventory, checkProject, checkSettings, type SettingsChecks } from "./project";
+import {
+  checkInventory,
+  checkProject,
+  checkSettings,
+  type InventoryChecks,
+  type SettingsChecks,
+} from "./project";
 import { pulumiCall } from "./pulumiCall";
 import { checkSsh } from "./ssh";
 
@@ -28,8 +36,8 @@ const secretsIn = (entries: Iterable<readonly [string, string | undefined]>): st
 
 export async function runDoctor(options: DoctorOptions): Promise<void> {
   const { env } = process;
-  // Outside Pulumi Cloud, the selected stack is stored as `organization/<project>/<name>`.
-  const stack = options.stack ?? stackForPulumi().name?.replace(/^organization\/[^/]+\//, "");
+  const chosen = options.stack === undefined ? stackForPulumi().name : undefined;
+  const stack = chosen === undefined ? options.stack : shortName(chosen);
   const secrets = secretsIn(Object.entries(env));
   const checks: Check[] = [];
   const report = (...found: readonly Check[]): void => {
@@ -47,14 +55,23 @@ export async function runDoctor(options: DoctorOptions): Promise<void> {
     project && stack !== undefined
       ? checkSettings(stack)
       : { checks: [skipped("settings", "needs a stack")] };
-  if (pulumi) report(checkPlugins(pulumi, own.settings));
+  if (pulumi) report(checkPlugins(pulumi, own.settings, project?.file));
   const { checks: backend, config }: BackendChecks =
     pulumi && project
       ? await checkBackend(pulumiCall(pulumi), project, stack, env)
       : { checks: [skipped("login", "needs the Pulumi CLI and a project")] };
   if (config) secrets.push(...config.secrets, ...secretsIn(config.values));
   report(...backend, ...own.checks);
-  const { check, fleet, plan } = checkInventory(own.inventory ?? DEFAULT_INVENTORY, own.settings);
+  if (stack !== undefined && config && own.settings && !options.offline) {
+    try {
+      secrets.push(...secretsIn(Object.entries(importCredentials(stack))));
+    } catch (error) {
+      report(failed("decryption", reasonOf(error), `see: pulumi config --open --stack ${stack}`));
+    }
+  }
+  const { check, fleet, plan }: InventoryChecks = own.isUnknown
+    ? { check: skipped("inventory", "needs the stack's ESC environment") }
+    : checkInventory(own.inventory ?? DEFAULT_INVENTORY, own.settings);
   report(check, ...(await checkSsh(plan)));
   report(...(own.unusable ?? []).map((name) => skipped(name, "needs valid settings and pins")));
   if (options.offline) report(skipped("APIs", "--offline"));

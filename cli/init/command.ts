@@ -14,7 +14,11 @@ export function initCommand(): Command {
     .option("--repository <url>", "Git repository from which hosts get the daemon's code")
     .option("--commit <name>", "its commit ID, branch or tag (default: HEAD)")
     .option("--no-install", "do not add the Pulumi SDK where the project lacks it")
-    .option("--stack <name>", "name of the stack", "prod")
+    .option(
+      "--stack <name>",
+      "name of the stack; in a Pulumi Cloud organization: ORGANIZATION/NAME",
+      "prod",
+    )
     .option("-y, --yes", "do not ask")
     .option("--json", "print JSON (docs/reference/json.md)")
     .addHelpText(

@@ -1,5 +1,6 @@
 /** The files of a new project. */
 
+import { basename } from "node:path";
 import { DEFAULT_INVENTORY } from "../inventoryFile";
 import { type Source } from "./source";
 import { renderStackFile } from "./stackFile";
@@ -33,6 +34,7 @@ export interface NewProject {
 export function projectFiles(project: NewProject): ReadonlyMap<string, string> {
   const { stack, inventory, source, dependency, isModule, own } = project;
   const main = mainFile(isModule);
+  const stackFile = `Pulumi.${basename(stack)}.yaml`;
   const [, oldestCli = ""] = /^requiredPulumiVersion: (.*)$/m.exec(own.projectFile) ?? [];
   const manifest = {
     private: true,
@@ -42,7 +44,7 @@ export function projectFiles(project: NewProject): ReadonlyMap<string, string> {
     ["package.json", `${JSON.stringify(manifest, null, 2)}\n`],
     [
       "Pulumi.yaml",
-      `# The name makes the settings p2p:<key>; Pulumi.${stack}.yaml lists them.
+      `# The name makes the settings p2p:<key>; ${stackFile} lists them.
 name: p2p
 description: Converges the fleet in ${DEFAULT_INVENTORY}.
 main: ${main}
@@ -57,7 +59,7 @@ runtime:
 `,
     ],
     [main, `${PROGRAM}\n`],
-    [`Pulumi.${stack}.yaml`, renderStackFile(own.projectFile, stack, source)],
+    [stackFile, renderStackFile(own.projectFile, stack, source)],
     [DEFAULT_INVENTORY, inventory],
     [".gitignore", "node_modules/\n"],
     [".github/workflows/fleet.yml", own.workflow.replaceAll("STACK_NAME", stack)],

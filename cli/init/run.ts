@@ -1,7 +1,7 @@
 /** Creates a new project without changing existing files. */
 
 import { existsSync, mkdirSync, readFileSync, writeFileSync } from "node:fs";
-import { dirname, join, relative, resolve } from "node:path";
+import { basename, dirname, join, relative, resolve } from "node:path";
 import { createInterface } from "node:readline/promises";
 import { shellWord } from "../../hosts/finding";
 import { importFile } from "../import/run";
@@ -9,6 +9,7 @@ import { type ImportedHost } from "../import/importedHost";
 import { DEFAULT_INVENTORY } from "../inventoryFile";
 import { printJson } from "../terminal";
 import { projectRoot } from "../projectRoot";
+import { parseYaml } from "../stack/projectFile";
 import { UsageError } from "../usageError";
 import { dependencyFor, type Installation, projectAround, whyNotInCi } from "./dependency";
 import { firstInventory, type HostChoice } from "./inventory";
@@ -98,7 +99,7 @@ export async function runInit(given: string, options: InitOptions): Promise<void
     source
       ? `Hosts get the daemon's code at commit ${source.commit}.`
       : "Each host needs the daemon's code at its ringrift_path; p2p:source can put it there.",
-    ...(written.includes(`Pulumi.${stack}.yaml`)
+    ...(written.includes(`Pulumi.${basename(stack)}.yaml`)
       ? ["The leader also runs the training loop: see p2p:services."]
       : []),
   ];
@@ -120,15 +121,33 @@ function foreignProgram(folder: string, main: string, written: readonly string[]
 
 /** @throws UsageError also for an option whose file exists, because it would have no effect */
 function checkOptions(folder: string, { stack, hosts, path, repository }: InitOptions): void {
-  if (!/^[\w.-]{1,100}$/.test(stack))
-    throw new UsageError(`--stack: expected letters, digits, . _ -, got ${JSON.stringify(stack)}`);
+  checkStackName(folder, stack);
   if ((hosts ?? path) !== undefined && existsSync(join(folder, DEFAULT_INVENTORY)))
     throw new UsageError(
       `${DEFAULT_INVENTORY} exists, and is not changed`,
       "fleet enable HOSTS switches hosts on",
     );
-  if (repository !== undefined && existsSync(join(folder, `Pulumi.${stack}.yaml`)))
-    throw new UsageError(`Pulumi.${stack}.yaml exists, and is not changed`, "set p2p:source there");
+  const stackFile = `Pulumi.${basename(stack)}.yaml`;
+  if (repository !== undefined && existsSync(join(folder, stackFile)))
+    throw new UsageError(`${stackFile} exists, and is not changed`, "set p2p:source there");
+}
+
+/** @throws UsageError for a name that Pulumi would refuse in this project */
+function checkStackName(folder: string, stack: string): void {
+  const parts = stack.split("/");
+  if (parts.length > 3 || !parts.every((part) => /^(?!\.+$)[\w.-]{1,100}$/.test(part)))
+    throw new UsageError(
+      `--stack: expected letters, digits, . _ -, got ${JSON.stringify(stack)}`,
+      "a stack is NAME, ORGANIZATION/NAME or ORGANIZATION/PROJECT/NAME",
+    );
+  if (parts.length < 3) return;
+  const file = join(folder, "Pulumi.yaml");
+  const project = existsSync(file) ? parseYaml(file, readFileSync(file, "utf8"))["name"] : "p2p";
+  if (parts[1] !== project)
+    throw new UsageError(
+      `--stack: the project is ${String(project)}, not ${parts[1]}`,
+      `--stack ${parts[0]}/${parts[2]}`,
+    );
 }
 
 /**

@@ -15,7 +15,8 @@ const LASTS_MS = 30 * 3_600_000;
  * @returns why a monitor could not be told, a line each; none where the stack has no monitors
  */
 export async function tellOfPreview(stack: string, found: string | null): Promise<string[]> {
-  const { values } = readStackFiles(stack);
+  const { values, unopened } = readStackFiles(stack);
+  if (unopened) return [unopened.error.message];
   const { settings } = readSettings({
     names: [...values.keys()],
     get: (name) => values.get(name),

@@ -2,8 +2,8 @@
 
 import * as z from "zod";
 import { whyStackTooNew } from "../../components/fleet/record";
-import { parsePulumi, readStackConfig, type StackConfig } from "../stack/config";
-import { runPulumi } from "../stack/pulumi";
+import { readStackConfig, type StackConfig } from "../stack/config";
+import { parsePulumi, runPulumi } from "../stack/pulumi";
 import { UsageError } from "../usageError";
 import { recordedOutputs } from "../stack/fleetOutputs";
 

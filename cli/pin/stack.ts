@@ -6,6 +6,8 @@ import { type ProgramName, programPinnedBy, PROGRAMS } from "../../components/ho
 import { stackForInventory } from "../stack/choice";
 import { readStackConfig } from "../stack/config";
 import { readStackFiles } from "../stack/files";
+import { goOnWithout } from "../stack/mistakes";
+import { siblingOf } from "../stack/name";
 import { configText, isRecord } from "../stack/projectFile";
 import { UsageError } from "../usageError";
 import { ownSetting } from "./edit";
@@ -16,6 +18,8 @@ export interface PinStack {
   readonly name: string;
   readonly file: string;
   readonly settings: SettingTexts;
+  /** Names of the settings that Pulumi merges with an ESC environment's. */
+  readonly imported: readonly string[];
 }
 
 const ENCRYPTED = "[secret]";
@@ -28,14 +32,15 @@ export function openStack(named: string | undefined): PinStack {
       "there is no stack to pin for",
       "run this in the project's folder, with --stack if it has several",
     );
-  const { file, values } = readStackFiles(name);
+  const { file, values, imported, unopened } = readStackFiles(name);
+  if (unopened) goOnWithout(unopened.error);
   const shard = parseJson(values.get("shard") ?? "");
   if (isRecord(shard) && typeof shard["voters"] === "string")
     throw new UsageError(
       `${file}: this stack takes its pins from the stack with the voters`,
-      `fleet pin --stack ${shard["voters"]}`,
+      `fleet pin --stack ${siblingOf(name, shard["voters"])}`,
     );
-  return { name, file, settings: values };
+  return { name, file, settings: values, imported };
 }
 
 /**
@@ -51,13 +56,17 @@ export function mirrorOf(stack: PinStack, given: string | undefined): string | u
 }
 
 /** @throws UsageError if the program's setting is not in the stack's file as text, so that a pin there would replace it */
-export function refuseForeign({ file, settings }: PinStack, text: string, name: ProgramName): void {
+export function refuseForeign(
+  { file, settings, imported }: PinStack,
+  text: string,
+  name: ProgramName,
+): void {
   const [feature] = PROGRAMS[name].setting;
   const effective = settings.get(feature) ?? "";
   if (effective === ENCRYPTED)
     throw new UsageError(`${file}: p2p:${feature} is encrypted as a whole, and cannot be edited`);
   const isDefault = ["", "off"].includes(effective) || isEmpty(parseJson(effective));
-  if (!isDefault && ownSetting(text, feature).value === undefined)
+  if (!isDefault && !imported.includes(feature) && ownSetting(text, feature).value === undefined)
     throw new UsageError(
       `p2p:${feature} is set in Pulumi.yaml; a pin in ${file} would replace all of it`,
       `move it to ${file}`,
@@ -65,12 +74,21 @@ export function refuseForeign({ file, settings }: PinStack, text: string, name: 
 }
 
 /** The settings with the file's new text. */
-export function settingsAfter({ settings }: PinStack, text: string): SettingTexts {
+export function settingsAfter({ settings, imported }: PinStack, text: string): SettingTexts {
   const edited = Object.values(PROGRAMS).flatMap(({ setting: [feature] }) => {
     const { value } = ownSetting(text, feature);
-    return value === undefined ? [] : [[feature, configText(hideSecrets(value))] as const];
+    if (value === undefined) return [];
+    const base = imported.includes(feature) ? parseJson(settings.get(feature) ?? "") : undefined;
+    return [[feature, configText(mergeOver(base, hideSecrets(value)))] as const];
   });
   return new Map([...settings, ...edited]);
+}
+
+/** As Pulumi does: mappings are merged key by key, and any other value replaces the base. */
+function mergeOver(base: unknown, value: unknown): unknown {
+  if (!isRecord(base) || !isRecord(value)) return value;
+  const merged = Object.entries(value).map(([key, one]) => [key, mergeOver(base[key], one)]);
+  return { ...base, ...Object.fromEntries(merged) };
 }
 
 function hideSecrets(value: unknown): unknown {

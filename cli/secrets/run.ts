@@ -2,13 +2,13 @@
 
 import { randomBytes } from "node:crypto";
 import { readFileSync } from "node:fs";
-import { basename } from "node:path";
 import * as z from "zod";
 import { settingsOutsideConfig } from "../../components/fleet/settings/outsideConfig";
 import { formatFinding } from "../../hosts/finding";
 import { stackForPulumi } from "../stack/choice";
-import { parsePulumi } from "../stack/config";
-import { readStackFiles } from "../stack/files";
+import { hasEnvironment, readOwnFiles, requireEnvironment } from "../stack/files";
+import { findStack, listArguments, namesakesOf } from "../stack/name";
+import { parsePulumi } from "../stack/pulumi";
 import { printJson } from "../terminal";
 import { UsageError } from "../usageError";
 import { needsOf } from "./needs";
@@ -28,24 +28,24 @@ export async function runSecrets(options: SecretsOptions): Promise<void> {
   const stack = options.stack ?? stackForPulumi().name;
   if (stack === undefined)
     throw new UsageError("no stack is chosen", "run this in your project's folder, with --stack");
-  const { file, values: inFile } = readStackFiles(stack);
+  const { file, values: inFile } = readOwnFiles(stack);
   const text = readFileSync(file, "utf8");
   // Pulumi drops such lines when it writes the file.
   const [stray] = settingsOutsideConfig(text, file);
   if (stray) throw new UsageError(formatFinding(stray), stray.hint ?? undefined);
 
   const pulumi = new PulumiSession(!/^encryptionsalt:/m.test(text));
-  const stacks = stackList.parse(parsePulumi(await pulumi.run(["stack", "ls", "--json"])));
-  const found =
-    stacks.find(({ name }) => name === stack) ??
-    stacks.find(({ name }) => stack.includes("/") && basename(name) === basename(stack));
-  if (!found && !options.createStack)
+  const stacks = stackList.parse(parsePulumi(await pulumi.run(listArguments(stack))));
+  const found = findStack(stacks, stack);
+  const [namesake] = namesakesOf(stacks, stack);
+  const missing = `the backend that you are logged in to has no stack ${stack}`;
+  // Both would use the same settings file, and so the same hosts.
+  if (!found && namesake !== undefined && !(options.createStack && stack.includes("/")))
     throw new UsageError(
-      `the backend that you are logged in to has no stack ${stack}`,
-      "--create-stack creates it",
+      `${missing}, but ${namesake}`,
+      `use --stack ${namesake}; to create another one, name it as ORGANIZATION/NAME`,
     );
-  const values = found ? await settingsOf(pulumi, stack) : inFile;
-  const { create, keep, turnsOnPaths } = needsOf(values, !found?.resourceCount);
+  if (!found && !options.createStack) throw new UsageError(missing, "--create-stack creates it");
 
   const say = (verb: string, what: string): void => {
     if (!options.json) process.stdout.write(`${verb.padEnd(8)}${what}\n`);
@@ -55,6 +55,12 @@ export async function runSecrets(options: SecretsOptions): Promise<void> {
     say(options.dryRun ? "missing" : args[0] === "stack" ? "created" : "set", what);
   };
   if (!found) await change(`stack ${stack}`, ["stack", "init"]);
+  // Pulumi opens an environment only for a stack that exists.
+  const isKnown = found !== undefined || (hasEnvironment(stack) && !options.dryRun);
+  if (!isKnown && hasEnvironment(stack))
+    process.stderr.write("warning: secrets in the stack's ESC environment are not counted yet\n");
+  const values = isKnown ? await settingsOf(pulumi, stack) : inFile;
+  const { create, keep, turnsOnPaths } = needsOf(values, !found?.resourceCount);
   for (const name of create) {
     const secret = randomBytes(32).toString("hex");
     await change(`p2p:${name}`, ["config", "set", "--secret", `p2p:${name}`], secret);
@@ -81,9 +87,14 @@ export async function runSecrets(options: SecretsOptions): Promise<void> {
     process.stdout.write("the stack's settings need no random secret\n");
 }
 
-/** From Pulumi, because a stack may also get secrets from an environment. */
-async function settingsOf(pulumi: PulumiSession, stack: string): Promise<Map<string, string>> {
+/** @throws UsageError if an environment cannot be opened: a new secret in the file would replace the one there */
+async function settingsOf(
+  pulumi: PulumiSession,
+  stack: string,
+): Promise<ReadonlyMap<string, string>> {
+  // This also asks for the passphrase, if it is needed.
   const printed = await pulumi.run(["config", "--json", "--stack", stack]);
+  if (hasEnvironment(stack)) return requireEnvironment(stack).values;
   return new Map(
     Object.entries(configList.parse(parsePulumi(printed)))
       .filter(([key]) => key.startsWith("p2p:"))

@@ -8,8 +8,7 @@ import { choosePulumi } from "../stack/pulumi";
 import { UsageError } from "../usageError";
 
 export class PulumiSession {
-  private readonly pulumi = choosePulumi();
-  private passphrase: string | undefined;
+  private hasAsked = false;
 
   /** @param isNewKey whether a passphrase would be a new one, which has to be typed twice */
   constructor(private readonly isNewKey: boolean) {}
@@ -20,18 +19,18 @@ export class PulumiSession {
    * @throws UsageError with Pulumi's message
    */
   async run(args: readonly string[], input = ""): Promise<string> {
-    const { command, env } = this.pulumi;
-    const asked =
-      this.passphrase === undefined ? {} : { PULUMI_CONFIG_PASSPHRASE: this.passphrase };
+    const { command, env } = choosePulumi();
     const { error, status, stdout, stderr } = spawnSync(command, [...args, "--non-interactive"], {
       encoding: "utf8",
-      env: { ...env, ...asked },
+      env,
       input,
     });
     if (error) throw new UsageError(`cannot run ${command}: ${error.message}`);
     if (status === 0) return stdout;
-    if (/passphrase must be set/.test(stderr) && this.passphrase === undefined && canAsk()) {
-      this.passphrase = await askForPassphrase(this.isNewKey);
+    if (/passphrase must be set/.test(stderr) && !this.hasAsked && canAsk()) {
+      this.hasAsked = true;
+      // For every later call of Pulumi, also outside this class.
+      process.env["PULUMI_CONFIG_PASSPHRASE"] = await askForPassphrase(this.isNewKey);
       return this.run(args, input);
     }
     const message = stderr.trim().replace(/^error: /m, "");

@@ -5,6 +5,7 @@ import { basename, dirname, join, resolve, sep } from "node:path";
 import { escapeControls } from "../../hosts/finding";
 import { DEFAULT_INVENTORY } from "../inventoryFile";
 import { peekStackFiles } from "./files";
+import { shortName } from "./name";
 import { findProjectFile, isRecord, parseYaml, readSettingsBlock } from "./projectFile";
 import { selectedStacks } from "./selection";
 
@@ -92,7 +93,9 @@ function belongsTo(choice: Choice, file: string): boolean {
     return true;
   return (choice.kind === "several" ? choice.stacks : [choice.stack]).some((stack) => {
     try {
-      const inventory = peekStackFiles(stack).values.get("inventory") || DEFAULT_INVENTORY;
+      const { values, unopened } = peekStackFiles(stack);
+      if (unopened && !unopened.knowsInventory) return true;
+      const inventory = values.get("inventory") || DEFAULT_INVENTORY;
       return realPath(resolve(choice.root, inventory)) === path;
     } catch {
       return false;
@@ -106,6 +109,12 @@ function realPath(path: string): string {
   } catch {
     return resolve(path);
   }
+}
+
+/** The stack that `stackForPulumi` chooses. Prints nothing. */
+export function chosenStack(): string | undefined {
+  const choice = chooseStack(process.cwd());
+  return choice?.kind === "several" ? undefined : choice?.stack;
 }
 
 export interface PulumiStack {
@@ -131,5 +140,5 @@ function describe(choice: Choice, consequence: string): string {
     return `none of ${choice.stacks.join(", ")} is selected${consequence}. Choose one with --stack`;
   const why = choice.kind === "only" ? "the only one" : "selected";
   const lack = consequence === "" ? "" : ` has no settings file${consequence}`;
-  return `${basename(choice.stack)} (${why})${lack}`;
+  return `${shortName(choice.stack)} (${why})${lack}`;
 }

@@ -2,8 +2,10 @@
 
 import * as z from "zod";
 import { type FleetSettings, readSettings } from "../../components/fleet/settings/fleetSettings";
+import { chosenStack } from "./choice";
+import { hasEnvironment, importCredentials, requireEnvironment } from "./files";
 import { mistakeOf, type Needs, refuseOrWarn } from "./mistakes";
-import { runPulumi } from "./pulumi";
+import { parsePulumi, runPulumi } from "./pulumi";
 import { UsageError } from "../usageError";
 
 /** By full name, such as `cloudflare:apiToken`; a hidden secret is `[secret]`. */
@@ -12,11 +14,17 @@ export type StackConfig = ReadonlyMap<string, string>;
 const schema = z.record(z.string(), z.object({ value: z.string().optional() }));
 
 /**
- * @param withSecrets needs the stack's passphrase
+ * @param withSecrets needs the stack's passphrase; also sets the credentials of its ESC environments in this process
  * @throws UsageError with Pulumi's message
  */
 export function readStackConfig(stack: string | undefined, withSecrets: boolean): StackConfig {
   const args = ["config", "--json", ...(withSecrets ? ["--show-secrets"] : [])];
+  const name = stack ?? chosenStack();
+  if (name !== undefined && hasEnvironment(name)) {
+    requireEnvironment(name);
+    if (withSecrets) importCredentials(name);
+    args.push("--open");
+  }
   return stackConfigOf(parsePulumi(runPulumi(args, stack, "no settings")));
 }
 
@@ -26,14 +34,6 @@ function stackConfigOf(value: unknown): StackConfig {
   return new Map(
     Object.entries(parsed.data).map(([key, { value: text }]) => [key, text ?? "[secret]"]),
   );
-}
-
-export function parsePulumi(text: string): unknown {
-  try {
-    return JSON.parse(text);
-  } catch {
-    throw new UsageError("Pulumi's answer is not JSON");
-  }
 }
 
 /** @throws UsageError with every mistake, if one is in a needed setting */

@@ -1,12 +1,20 @@
-/** Reads a stack's settings from Pulumi.yaml and the stack's own file, as Pulumi passes them to the program. */
+/** Reads a stack's settings as Pulumi passes them to the program. Only a stack with ESC environments needs Pulumi for that. */
 
 import { readFileSync } from "node:fs";
 import { basename, dirname, join, relative } from "node:path";
+import { isDeepStrictEqual } from "node:util";
 import { whyUnreadable } from "../../hosts/unreadable";
+import {
+  importsEnvironment,
+  type OpenEnvironment,
+  openEnvironment,
+  secretVariables,
+} from "./environment";
 import { openConfig, type Refuse } from "./openConfig";
 import {
   findProjectFile,
   isRecord,
+  normalizeKey,
   parseYaml,
   readSettingsBlock,
   StackFileError,
@@ -20,13 +28,26 @@ export interface StackFiles {
   readonly folder: string;
   /** By name without `p2p:`; JSON for lists and mappings, and a placeholder for a secret. */
   readonly values: ReadonlyMap<string, string>;
-  /** Names of encrypted settings. */
+  /** Names of settings that cannot be read in the repository: encrypted ones, and those from ESC. */
   readonly encrypted: readonly string[];
+  /** Names of settings that come from ESC, in whole or in part. */
+  readonly imported: readonly string[];
+  /** Variables such as P2P_LIMIT that the environments set for the program. */
+  readonly variables?: Readonly<Record<string, string>>;
+  /** Set if the stack's environments cannot be opened; `values` then has only the files' settings. */
+  readonly unopened?: Unopened;
+}
+
+export interface Unopened {
+  readonly error: UsageError;
+  /** The stack's own file names the inventory, so no environment can name another. */
+  readonly knowsInventory: boolean;
 }
 
 const PROJECT = "p2p";
 /** Placeholder, because secrets cannot be read without the passphrase. */
 const CLOSED = { decrypt: () => "[secret]" };
+const IGNORE: Refuse = () => undefined;
 
 /**
  * @param stack its name, also as `organization/project/name`
@@ -34,37 +55,139 @@ const CLOSED = { decrypt: () => "[secret]" };
  * @throws UsageError if a file cannot be read, or Pulumi would refuse it
  */
 export function readStackFiles(stack: string, refuse?: Refuse): StackFiles {
-  const here = process.cwd();
-  const projectFile = findProjectFile(here);
-  const root = projectFile === undefined ? here : dirname(projectFile);
-  const name = `Pulumi.${basename(stack)}.yaml`;
-  try {
-    const project = projectFile === undefined ? {} : readYaml(projectFile);
-    // Keys without a namespace belong to the project, which may have any name.
-    const projectName = typeof project["name"] === "string" ? project["name"] : PROJECT;
-    const { stackConfigFolder, config } = readSettingsBlock(projectName, root, project);
-    const file = relative(here, join(stackConfigFolder, name));
-    const own = readYaml(file)["config"];
-    const { values, secretKeys } = openConfig(
-      { name: projectName, file: projectFile ?? "Pulumi.yaml", config },
-      { config: isRecord(own) ? own : {} },
-      CLOSED,
-      refuse,
+  return inStackFile(stack, () => {
+    const files = findFiles(stack);
+    const { file, project, content, own } = files;
+    if (!importsEnvironment(content)) return settingsOf(files, own, refuse);
+
+    const inFiles = settingsOf(files, own, IGNORE);
+    const ownKeys = Object.keys(own).map((key) => normalizeKey(project.name, key));
+    const known = [...ownKeys, ...Object.keys(project.config)];
+    const opened = remembered(stack, content, () => openEnvironment(stack, content, known));
+    if (opened instanceof UsageError) {
+      const error = new UsageError(
+        `${file}: its ESC environment cannot be opened: ${opened.message}`,
+        opened.hint ?? `see: pulumi config --open --stack ${stack}`,
+      );
+      const knowsInventory = ownKeys.includes(`${PROJECT}:inventory`);
+      return { ...inFiles, unopened: { error, knowsInventory } };
+    }
+    const merged = settingsOf(files, opened.config, refuse);
+    const imported = [...merged.values.keys()].filter(
+      (name) => !isSameText(merged.values.get(name), inFiles.values.get(name)),
     );
-    return {
-      file,
-      folder: relative(here, root),
-      values: new Map(Object.entries(values).flatMap(([key, value]) => ours(key, value))),
-      encrypted: secretKeys.flatMap((key) => ours(key, key).map(([setting]) => setting)),
-    };
-  } catch (error) {
-    if (error instanceof StackFileError) throw new UsageError(`${name}: ${error.message}`);
-    throw error;
-  }
+    const encrypted = [...merged.encrypted, ...imported];
+    return { ...merged, imported, encrypted, variables: opened.variables };
+  });
 }
 
 /** For a caller that wants one setting, whatever is wrong with the others. */
-export const peekStackFiles = (stack: string): StackFiles => readStackFiles(stack, () => undefined);
+export const peekStackFiles = (stack: string): StackFiles => readStackFiles(stack, IGNORE);
+
+/** Without the stack's environments, for a stack that may not exist yet. @throws UsageError */
+export function readOwnFiles(stack: string): StackFiles {
+  return inStackFile(stack, () => {
+    const files = findFiles(stack);
+    return settingsOf(files, files.own, importsEnvironment(files.content) ? IGNORE : undefined);
+  });
+}
+
+/** False also if the stack's file cannot be read, which the caller or Pulumi reports. */
+export function hasEnvironment(stack: string): boolean {
+  try {
+    return importsEnvironment(findFiles(stack).content);
+  } catch {
+    return false;
+  }
+}
+
+/** @throws UsageError if the stack's environments cannot be opened */
+export function requireEnvironment(stack: string): StackFiles {
+  const files = peekStackFiles(stack);
+  if (files.unopened) throw files.unopened.error;
+  return files;
+}
+
+/**
+ * Sets the credentials that the stack's environments have as variables, such as CLOUDFLARE_API_TOKEN, in this process.
+ * @returns those variables
+ * @throws UsageError
+ */
+export function importCredentials(stack: string): Record<string, string> {
+  if (!hasEnvironment(stack)) return {};
+  const variables = secretVariables(stack);
+  Object.assign(process.env, variables);
+  return variables;
+}
+
+function findFiles(stack: string) {
+  const here = process.cwd();
+  const projectFile = findProjectFile(here);
+  const root = projectFile === undefined ? here : dirname(projectFile);
+  const raw = projectFile === undefined ? {} : readYaml(projectFile);
+  // Keys without a namespace belong to the project, which may have any name.
+  const name = typeof raw["name"] === "string" ? raw["name"] : PROJECT;
+  const { stackConfigFolder, config } = readSettingsBlock(name, root, raw);
+  const file = relative(here, join(stackConfigFolder, fileName(stack)));
+  const project = { name, file: projectFile ?? "Pulumi.yaml", config };
+  const content = readYaml(file);
+  const own = isRecord(content["config"]) ? content["config"] : {};
+  return { file, folder: relative(here, root), project, content, own };
+}
+
+function settingsOf(
+  { file, folder, project }: ReturnType<typeof findFiles>,
+  config: Record<string, unknown>,
+  refuse: Refuse | undefined,
+): StackFiles {
+  const { values, secretKeys } = openConfig(project, { config }, CLOSED, refuse);
+  return {
+    file,
+    folder,
+    values: new Map(Object.entries(values).flatMap(([key, value]) => ours(key, value))),
+    encrypted: secretKeys.flatMap((key) => ours(key, key).map(([setting]) => setting)),
+    imported: [],
+  };
+}
+
+const fileName = (stack: string): string => `Pulumi.${basename(stack)}.yaml`;
+
+function inStackFile<T>(stack: string, read: () => T): T {
+  try {
+    return read();
+  } catch (error) {
+    if (!(error instanceof StackFileError)) throw error;
+    throw new UsageError(`${fileName(stack)}: ${error.message}`);
+  }
+}
+
+/** A command reads the settings several times, and `status --watch` in every round. */
+const REMEMBERED_MS = 60_000;
+const answers = new Map<string, { until: number; answer: OpenEnvironment | UsageError }>();
+
+function remembered(stack: string, content: object, open: () => OpenEnvironment) {
+  const key = JSON.stringify([stack, content]);
+  const last = answers.get(key);
+  if (last && last.until > Date.now()) return last.answer;
+  let answer: OpenEnvironment | UsageError;
+  try {
+    answer = open();
+  } catch (error) {
+    if (!(error instanceof UsageError)) throw error;
+    answer = error;
+  }
+  answers.set(key, { until: Date.now() + REMEMBERED_MS, answer });
+  return answer;
+}
+
+/** Pulumi sorts the keys of a mapping. */
+function isSameText(a = "", b = ""): boolean {
+  try {
+    return a === b || isDeepStrictEqual(JSON.parse(a), JSON.parse(b));
+  } catch {
+    return false;
+  }
+}
 
 function readYaml(file: string): Record<string, unknown> {
   try {

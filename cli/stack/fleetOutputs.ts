@@ -4,8 +4,7 @@ import { isDeepStrictEqual } from "node:util";
 import * as z from "zod";
 import { FLEET_TYPE, nameInUrn, type Outputs, recordIn } from "../../components/fleet/record";
 import { UsageError } from "../usageError";
-import { parsePulumi } from "./config";
-import { runPulumi } from "./pulumi";
+import { parsePulumi, runPulumi } from "./pulumi";
 
 /** For outputs that the state has only if the program exports them. */
 export const EXPORT_ADVICE = "a program with new Fleet has to export fleet.outputs for this";

@@ -28,6 +28,23 @@ export function mistakeOf(text: string, key = text): Mistake {
 /** `status --watch` reads the settings again and again. */
 const warned = new Set<string>();
 
+/** Lets every command go on with the files' settings if the stack's ESC environment cannot be opened. */
+export const ESC_OPTIONAL = "FLEET_ESC_OPTIONAL";
+
+/**
+ * For a stack whose environment cannot be opened: warns on standard error, if the command may go on.
+ * @param isHarmless the environment cannot change which hosts the command acts on, or how
+ * @throws UsageError otherwise
+ */
+export function goOnWithout({ message, hint }: UsageError, isHarmless = false): void {
+  if (!isHarmless && !/^(1|true)$/i.test(process.env[ESC_OPTIONAL] ?? ""))
+    throw new UsageError(message, `${hint}; with ${ESC_OPTIONAL}=1, only the files count`);
+  if (warned.has(message)) return;
+  warned.add(message);
+  const consequence = "this command goes on with the files alone; fleet up may see other settings";
+  process.stderr.write(`warning: ${message}\n  ${consequence}\n`);
+}
+
 /**
  * Warns on standard error of mistakes in other settings than those needed.
  * @param more further lines for the error

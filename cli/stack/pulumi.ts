@@ -36,12 +36,14 @@ export function choosePulumi(env: NodeJS.ProcessEnv = process.env): PulumiComman
 /**
  * Runs a Pulumi command and returns its output.
  * @param failure text in front of Pulumi's error
+ * @param deadline milliseconds
  * @throws UsageError
  */
 export function runPulumi(
   args: readonly string[],
   stack: string | undefined,
   failure: string,
+  deadline?: number,
 ): string {
   const words = [...args, ...(stack === undefined ? [] : ["--stack", stack])];
   const { command, env } = choosePulumi();
@@ -49,10 +51,22 @@ export function runPulumi(
     encoding: "utf8",
     env,
     maxBuffer: 256 * 1024 * 1024,
+    timeout: deadline,
+    killSignal: "SIGKILL",
   });
+  if (deadline && (result.error as NodeJS.ErrnoException | undefined)?.code === "ETIMEDOUT")
+    throw new UsageError(`${failure}: no answer within ${deadline / 1000} s`);
   if (result.error) throw new UsageError(`cannot run ${command}: ${result.error.message}`);
   if (result.status !== 0) throw new UsageError(`${failure}: ${whyOf(result.stderr)}`);
   return result.stdout;
+}
+
+export function parsePulumi(text: string): unknown {
+  try {
+    return JSON.parse(text);
+  } catch {
+    throw new UsageError("Pulumi's answer is not JSON");
+  }
 }
 
 /** Only the error, because the launcher also prints which engine runs. */

@@ -2,9 +2,9 @@
 
 import { createHash } from "node:crypto";
 import { existsSync, readFileSync, realpathSync } from "node:fs";
-import { homedir } from "node:os";
 import { join, relative, resolve } from "node:path";
 import * as z from "zod";
+import { pulumiHome, storedLogin } from "./login";
 
 export interface ProjectIdentity {
   /** Absolute path of Pulumi.yaml. */
@@ -25,7 +25,8 @@ export function selectedStacks(project: ProjectIdentity, env: NodeJS.ProcessEnv)
   const named = env["PULUMI_OPTION_STACK"] || env["PULUMI_STACK"];
   if (named) return [named];
   const { stack, stacks } = readWorkspace(project, env);
-  const backend = env["PULUMI_BACKEND_URL"] || project.backend;
+  const current = Object.keys(stacks).find((url) => url === storedLogin(env).backend);
+  const backend = env["PULUMI_BACKEND_URL"] || project.backend || current;
   const entries = Object.entries(stacks).filter(
     ([url]) => backend === undefined || withoutOptions(url) === withoutOptions(backend),
   );
@@ -39,7 +40,7 @@ function readWorkspace(
   project: ProjectIdentity,
   env: NodeJS.ProcessEnv,
 ): z.infer<typeof workspace> {
-  const folder = join(env["PULUMI_HOME"] || join(homedir(), ".pulumi"), "workspaces");
+  const folder = join(pulumiHome(env), "workspaces");
   for (const path of pathsOf(project.file, env["PWD"])) {
     const digest = createHash("sha1").update(path).digest("hex");
     try {

@@ -14,7 +14,7 @@ import {
 } from "../../components/fleet/settings/fleetSettings";
 import { outsideConfigOf } from "../../components/fleet/settings/outsideConfig";
 import { planOptionsOf } from "../../components/fleet/settings/planOptions";
-import { secretsInClear } from "../../components/fleet/settings/secrets";
+import { SECRETS, secretsInClear } from "../../components/fleet/settings/secrets";
 import { strayNames } from "../../components/fleet/settings/strayNames";
 import { checkSecretEnv } from "../../components/jobs/secretEnv";
 import { loginsInClear } from "../../components/host/urlCredentials";
@@ -23,8 +23,9 @@ import { readPartSettings } from "../../components/fleet/shard/sharedSettings";
 import { planTunnels } from "../../components/tunnels/plan";
 import { DEFAULT_INVENTORY } from "../inventoryFile";
 import { stackForInventory } from "./choice";
-import { readStackFiles } from "./files";
-import { type Mistake, mistakeOf, type Needs, refuseOrWarn } from "./mistakes";
+import { readStackFiles, type StackFiles, type Unopened } from "./files";
+import { goOnWithout, type Mistake, mistakeOf, type Needs, refuseOrWarn } from "./mistakes";
+import { siblingOf } from "./name";
 import { type Refuse } from "./openConfig";
 import { UsageError } from "../usageError";
 
@@ -65,6 +66,13 @@ export interface StackContext {
   readonly divide?: (plan: FleetPlan) => Division;
 }
 
+interface StackOptions {
+  readonly stack?: string;
+  readonly controller?: string;
+  /** The command contacts no host and writes no file. */
+  readonly onlyReports?: boolean;
+}
+
 /**
  * @param inventory path of the inventory; else the stack's, or the default one
  * @param needs besides the inventory's path. Other settings with a mistake have their defaults, and get a warning.
@@ -72,7 +80,7 @@ export interface StackContext {
  */
 export function loadStackContext(
   inventory: string | undefined,
-  { stack: named, controller }: { readonly stack?: string; readonly controller?: string },
+  { stack: named, controller, onlyReports = false }: StackOptions,
   needs: Needs = [],
 ): StackContext {
   const { stack, file: given } =
@@ -93,12 +101,26 @@ export function loadStackContext(
   }
   const refusals: Mistake[] = [];
   const refuse: Refuse = (key, message) => refusals.push(mistakeOf(message, key));
-  const { file, folder, values, encrypted } = readStackFiles(stack, refuse);
+  const { file, folder, values, encrypted, imported, variables, unopened } = readStackFiles(
+    stack,
+    refuse,
+  );
+  // As in `up`, they replace those of the shell.
+  Object.assign(process.env, variables);
+  const isHarmless = onlyReports || needs.length === 0;
+  if (unopened)
+    goOnWithout(unopened.error, isHarmless && (given !== undefined || unopened.knowsInventory));
   const names = [...values.keys()];
   const name = basename(stack);
-  const read = readOf({ names, get: (name) => values.get(name) }, refuse);
-  const { settings, mistakes, missing } = read;
-  const inFile = (text: string): string => `${file}: ${text}`;
+  const read = readOf(stack, sourceOf({ values, unopened }), refuse);
+  if (read.unopened) goOnWithout(read.unopened.error, isHarmless);
+  const { settings, mistakes } = read;
+  // What the files lack may be in the environment.
+  const missing = (unopened ?? read.unopened) ? [] : read.missing;
+  const inFile = (text: string): string => {
+    const isImported = imported.some((one) => one === mistakeOf(text).setting);
+    return `${file}${isImported ? " with its ESC environment" : ""}: ${text}`;
+  };
   refuseOrWarn(
     [...refusals, ...mistakes.map((text) => mistakeOf(text))].map((one) => ({
       ...one,
@@ -132,22 +154,40 @@ export function loadStackContext(
       const env = plan && secrets?.startsWith("{") ? checkSecretEnv(secrets, plan) : undefined;
       const refused = [...missing, ...(env?.mistakes ?? [])];
       const notes = [...inClear, ...(stray?.mistakes ?? []), ...faults, ...(env?.warnings ?? [])];
-      for (const text of [...refused, ...notes]) process.stderr.write(`${file}: ${text}\n`);
+      for (const text of [...refused, ...notes]) process.stderr.write(`${inFile(text)}\n`);
       return refused.length > 0 || stray?.matchesNone === true;
     },
     ...(settings.shard ? { divide: (plan) => divisionOf(plan, settings, name) } : {}),
   };
 }
 
+/** An environment that cannot be opened is assumed to have the secrets that the files' settings need. */
+function sourceOf({ values, unopened }: Pick<StackFiles, "values" | "unopened">): SettingsSource {
+  const get = (name: string): string | undefined => values.get(name);
+  const faultsWith = (names: readonly string[]): number => {
+    const { mistakes, missing } = readSettings({ names, get });
+    return mistakes.length + missing.length;
+  };
+  const names = [...values.keys()];
+  // The identity first, because it makes p2p:fleetSecret unnecessary.
+  for (const secret of unopened ? ["identitySecret", ...SECRETS] : [])
+    if (faultsWith([...names, secret]) < faultsWith(names)) names.push(secret);
+  return { names, get };
+}
+
 /** With `p2p:shard.voters`, most settings are in the file of the stack with the voters. */
-export function readOf(own: SettingsSource, refuse?: Refuse): ReadSettings {
+export function readOf(
+  stack: string,
+  own: SettingsSource,
+  refuse?: Refuse,
+): ReadSettings & { readonly unopened?: Unopened } {
   const read = readSettings(own);
   const voters = read.settings.shard?.voters ?? null;
   if (voters === null) return read;
   try {
-    const { values } = readStackFiles(voters, refuse);
-    const shared = { names: [...values.keys()], get: (name: string) => values.get(name) };
-    return readPartSettings(own, shared, voters);
+    const { values, unopened } = readStackFiles(siblingOf(stack, voters), refuse);
+    const shared = sourceOf({ values, unopened });
+    return { ...readPartSettings(own, shared, voters), unopened };
   } catch (error) {
     if (!refuse || !(error instanceof UsageError)) throw error;
     refuse("p2p:shard", `p2p:shard.voters: ${error.message}`);

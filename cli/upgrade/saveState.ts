@@ -5,8 +5,7 @@ import { basename, join } from "node:path";
 import * as z from "zod";
 import { writersOf } from "../../components/fleet/record";
 import { writtenBySchema } from "../../components/version";
-import { parsePulumi } from "../stack/config";
-import { runPulumi } from "../stack/pulumi";
+import { parsePulumi, runPulumi } from "../stack/pulumi";
 import { UsageError } from "../usageError";
 
 const SAVED_STATES = "saved-states";

@@ -4,7 +4,7 @@ import { type AddressInfo } from "node:net";
 import { hostname, tmpdir } from "node:os";
 import { join } from "node:path";
 import { checkCloudflare, checkProvider } from "../../cli/doctor/apis";
-import { checkLock } from "../../cli/doctor/backend";
+import { checkBackend, checkLock } from "../../cli/doctor/backend";
 import { failed, withoutSecrets } from "../../cli/doctor/check";
 import { checkNode, checkPlugins, checkPulumi } from "../../cli/doctor/programs";
 import { pulumiCall } from "../../cli/doctor/pulumiCall";
@@ -42,16 +42,50 @@ it("ends a Pulumi that does not answer", async () => {
   await expect(call("version")).rejects.toThrow("Pulumi did not answer within 0.1 s");
 });
 
-it("finds a plugin only if it is completely installed", () => {
-  const status = (more = {}) =>
-    checkPlugins({ command: "pulumi", env: { PULUMI_HOME: folder, ...more } }, undefined).status;
-  expect(status()).toBe("warning");
-  expect(status({ PULUMI_DISABLE_AUTOMATIC_PLUGIN_ACQUISITION: "true" })).toBe("failed");
-  const plugin = join(folder, "plugins", `resource-command-v${dependencies["@pulumi/command"]}`);
-  mkdirSync(plugin, { recursive: true });
-  expect(status()).toBe("ok");
+it("wants every provider package's plugin, and finds one only if it is completely installed", () => {
+  const check = (more = {}, project?: string) =>
+    checkPlugins({ command: "pulumi", env: { PULUMI_HOME: folder, ...more } }, undefined, project);
+  const install = (name: "command" | "tailscale" | "cloudflare"): string => {
+    const plugin = join(folder, "plugins", `resource-${name}-v${dependencies[`@pulumi/${name}`]}`);
+    mkdirSync(plugin, { recursive: true });
+    return plugin;
+  };
+  const offline = { PULUMI_DISABLE_AUTOMATIC_PLUGIN_ACQUISITION: "true" };
+  expect([check().status, check(offline).status]).toEqual(["warning", "failed"]);
+  const plugin = install("command");
+  expect(check().message).toMatch(/downloads: tailscale [\d.]+, cloudflare [\d.]+$/);
+  expect(check(offline).status).toBe("warning");
+  install("tailscale");
+  install("cloudflare");
+  expect(check().status).toBe("ok");
+
+  const aws = join(folder, "node_modules/@pulumi/aws");
+  mkdirSync(aws, { recursive: true });
+  writeFileSync(join(aws, "package.json"), '{"version": "7.1.0", "pulumi": {"resource": true}}');
+  writeFileSync(join(folder, "package.json"), '{"dependencies": {"@pulumi/aws": "7", "x": "1"}}');
+  expect(check({}, join(folder, "Pulumi.yaml")).fix).toBe(
+    "pulumi plugin install resource aws 7.1.0",
+  );
   writeFileSync(`${plugin}.partial`, "");
-  expect(status()).toBe("warning");
+  expect(check().status).toBe("warning");
+});
+
+it("asks Pulumi for the backend of an encrypted login, and for no other", async () => {
+  const project = { file: "", name: "p2p", backend: undefined };
+  const login = async (credentials: object, whoami: string) => {
+    writeFileSync(join(folder, "credentials.json"), JSON.stringify(credentials));
+    const body = `case $1 in whoami) ${whoami} ;; stack) echo '[]' ;; esac`;
+    const pulumi = pulumiCall({ command: script("cli", body), env: {} });
+    const { checks } = await checkBackend(pulumi, project, "prod", { PULUMI_HOME: folder });
+    return `${checks[0]?.status}: ${checks[0]?.message}`;
+  };
+  const encrypted = { $pulumiSecureStore: 1, data: "AA==" };
+  const answer = `echo '{"user": "alice", "url": "s3://bucket?key=planted"}'`;
+  expect(await login(encrypted, answer)).toBe("ok: s3://bucket");
+  expect(await login(encrypted, "echo 'error: the keyring is locked' >&2; exit 1")).toBe(
+    "failed: the encrypted login: the keyring is locked",
+  );
+  expect(await login({}, answer)).toBe("failed: not logged in to a backend for the state");
 });
 
 it("does not call a lock stale while its run may be alive", () => {

@@ -119,7 +119,9 @@ describe("fleet init", () => {
     [["--commit", "main"], "--commit needs --repository"],
     [["--repository", "nowhere"], "cannot read nowhere"],
     [["--repository", "https://me:planted@example.com/r.git"], "has a login"],
-    [["--stack", "a/b"], '--stack: expected letters, digits, . _ -, got "a/b"'],
+    [["--stack", "a b"], '--stack: expected letters, digits, . _ -, got "a b"'],
+    [["--stack", "a/p2p/b/c"], "ORGANIZATION/PROJECT/NAME"],
+    [["--stack", "acme/other/prod"], "the project is p2p, not other"],
   ])("writes nothing for wrong usage: %j", (args, message) => {
     writeFileSync(join(folder, "empty.ini"), "[gpu]\n");
     const { code, stderr } = init(...args);
