@@ -40,6 +40,12 @@ config:
     type: integer
     default: 8
     description: Workers that are restarted at the same time.
+  commandRunner:
+    type: string
+    default: program
+    description: >-
+      Who runs a host's commands: this program over its own SSH connections, or the command plugin. The plugin
+      waits for no training, and a lost session fails its run.
   allowQuorumLoss:
     type: boolean
     default: false
@@ -186,6 +192,12 @@ config:
     type: object
     default: {}
     description: The team's own programs beside the daemon, by name (docs/operate/services.md).
+  onboarding:
+    type: string
+    default: manual
+    description: >-
+      automatic: fleet sync vast --write --enable offers to pin new hosts' keys, and up restarts the leader so
+      that they get work.
   selfProvisioning:
     type: object
     default: {}

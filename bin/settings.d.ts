@@ -18,6 +18,8 @@ export interface Settings {
   readonly limit?: Input<string | readonly string[]>;
   /** Workers that are restarted at the same time. */
   readonly maxParallel?: Input<number>;
+  /** Who runs a host's commands: this program over its own SSH connections, or the `command` plugin. The plugin waits for no training, and a lost session fails its run. */
+  readonly commandRunner?: Input<"program" | "plugin">;
   /** Restart voters even if that breaks the quorum. `P2P_ALLOW_QUORUM_LOSS` sets it for one run. */
   readonly allowQuorumLoss?: Input<boolean>;
   /** How many hosts may be unreachable or failed before the run fails. */
@@ -338,6 +340,8 @@ export interface Settings {
       >
     >
   >;
+  /** `automatic`: `fleet sync vast --write --enable` offers to pin new hosts' keys, and `up` restarts the leader so that they get work. */
+  readonly onboarding?: Input<"manual" | "automatic">;
   /** Lets rented machines join without a run: [docs/operate/self-provisioning.md](docs/operate/self-provisioning.md). */
   readonly selfProvisioning?: Input<{
     /** `false` turns it off without deleting the settings. */
