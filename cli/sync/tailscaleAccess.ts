@@ -3,7 +3,7 @@
 import { readFileSync } from "node:fs";
 import { type ApiAccess, apiAccess, SETTINGS } from "../../components/tailnet/credentials";
 import { readStackConfig } from "../stack/config";
-import { peekStackFiles } from "../stack/files";
+import { hasEnvironment, peekStackFiles } from "../stack/files";
 import { UsageError } from "../usageError";
 
 /**
@@ -21,7 +21,8 @@ export function tailscaleAccess(stack: string | undefined): ApiAccess {
 
 function accessOfStack(stack: string): ApiAccess | null {
   const { file, folder } = peekStackFiles(stack);
-  if (!/^[^#\n]*\btailscale:\w/m.test(readFileSync(file, "utf8"))) return null;
+  const isInFile = /^[^#\n]*\btailscale:\w/m.test(readFileSync(file, "utf8"));
+  if (!isInFile && !hasEnvironment(stack)) return null;
   const config = readStackConfig(stack, true);
   const configured = SETTINGS.map((key) => [key, config.get(`tailscale:${key}`)]);
   return accessWith(Object.fromEntries(configured) as object, folder);
