@@ -71,6 +71,7 @@ describe("fleet init", () => {
       "p2p:env": { RINGRIFT_QUEUE_MAX_CLAIMED_AGE_HOURS: "6" },
       "p2p:services": RINGRIFT_SERVICES,
       "p2p:copies": RINGRIFT_COPIES,
+      "p2p:onboarding": "automatic",
     });
     expect(read("Pulumi.prod.yaml")).toMatch(/# .* destroy Vast.*\n +VAST_IDLE_ENABLED: "false"/);
   });
