@@ -50,7 +50,9 @@ function describeRelease({ release, commit }: ReleaseName): string {
 export function onNewestRelease(hosts: ReadonlyMap<string, HostFacts>): string[] | undefined {
   const attempts = [...hosts.values()].flatMap((facts) =>
     (facts.history ?? []).flatMap((entry) =>
-      entry.action === "up" && entry.outcome !== "deferred" ? [{ entry, facts }] : [],
+      entry.action === "up" && entry.outcome !== "deferred" && !entry.leadershipOnly
+        ? [{ entry, facts }]
+        : [],
     ),
   );
   // A run is named by its start on the controller's clock, which unlike the hosts' clocks is one.
@@ -62,22 +64,30 @@ export function onNewestRelease(hosts: ReadonlyMap<string, HostFacts>): string[]
   if (newest === undefined) return undefined;
   const ofNewest = attempts.filter(({ entry }) => runOf(entry) === newest);
   const shipped = ofNewest.flatMap(({ entry, facts }) => {
-    const isInUse = entry.digest === facts.release.current;
+    const isInUse = entry.digest === releaseInUse(facts);
     const before = isInUse ? facts.release.previous?.commit : facts.source?.commit;
     return entry.commit && before && entry.commit !== before ? [entry.commit] : [];
   });
   const runsNewest = (facts: HostFacts): boolean => {
-    const { current, previous } = facts.release;
+    const { previous } = facts.release;
     const commit = facts.source?.commit ?? "";
     return (
       (shipped.includes(commit) && previous?.commit !== commit) ||
       ofNewest.some(
         ({ entry, facts: its }) =>
-          its === facts && entry.outcome === "ok" && entry.digest === current,
+          its === facts && entry.outcome === "ok" && entry.digest === releaseInUse(facts),
       )
     );
   };
   return [...hosts].flatMap(([name, facts]) => (runsNewest(facts) ? [name] : []));
+}
+
+/** The digest with which the host's release was installed. Each move of the leader since has given it another. */
+function releaseInUse({ release, history = [] }: HostFacts): string | null {
+  const installed = history.filter(({ outcome }) => outcome === "ok");
+  const [last] = installed;
+  if (!last?.leadershipOnly || last.digest !== release.current) return release.current;
+  return installed.find(({ leadershipOnly }) => !leadershipOnly)?.digest ?? null;
 }
 
 export interface StackState {

@@ -2,7 +2,7 @@
 
 import { oneLine } from "../../components/drain/text";
 import { minute } from "../../components/fleet/report/text";
-import { type HistoryEntry } from "../../components/host/facts/history";
+import { actionOf, type HistoryEntry } from "../../components/host/facts/history";
 import { probeHost } from "../../components/host/probe/probe";
 import { type Parsed } from "../../components/untrusted";
 import { factsOf } from "../../components/fleet/commandDecision";
@@ -28,12 +28,13 @@ export function renderReleases(releases: Releases, width: number): string {
   const header = ["TIME", "RELEASE", "COMMIT", "OPERATOR", "OUTCOME"].map((name) =>
     colour.bold(name),
   );
-  const rows = releases.value.map(({ at, digest, commit, operator, action, outcome, error }) => {
+  const rows = releases.value.map((entry) => {
+    const { at, digest, commit, operator, outcome, error } = entry;
     const paint =
       outcome === "ok" ? colour.green : outcome === "deferred" ? colour.yellow : colour.red;
     const cells = [minute(at), digest, commit?.slice(0, 12) ?? "-", operator ?? "-"].map(oneLine);
     const why = error === null ? "" : `: ${oneLine(error)}`;
-    return [...cells, `${action} ${paint(outcome)}${why}`];
+    return [...cells, `${actionOf(entry)} ${paint(outcome)}${why}`];
   });
   return `${renderTable([header, ...rows], width)}\n`;
 }

@@ -35,7 +35,8 @@ export function restartsDaemon(spec: ActivateSpec, facts: Facts): boolean {
     !switchesCode(spec.release, facts) &&
     release.runs !== false &&
     !runsOnEdits(spec.release, facts);
-  return !isUp || !isAsInstalled || release.starts !== startDigest(spec.release);
+  const starts = [release.starts, release.startsWithoutLeader];
+  return !isUp || !isAsInstalled || !starts.includes(startDigest(spec.release));
 }
 
 /** Edits that were made after the daemon's start are undone without a restart. */

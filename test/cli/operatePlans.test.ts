@@ -25,14 +25,17 @@ const up = (
   error: null,
 });
 
+const move = (run: number): HistoryEntry => ({ ...up(run, ""), leadershipOnly: true });
+
 /** A host after these runs, the newest first. */
 function after(...history: HistoryEntry[]): Facts {
-  const [now, before] = history.filter(({ outcome }) => outcome === "ok");
+  const installed = history.filter(({ outcome }) => outcome === "ok");
+  const [now, before] = installed.filter(({ leadershipOnly }) => !leadershipOnly);
   const previous = before && now?.action === "up" ? { ...before, otherPackages: false } : null;
   const facts = healthy("h");
   return {
     ...facts,
-    release: { ...facts.release, current: now?.digest ?? null, previous },
+    release: { ...facts.release, current: installed[0]?.digest ?? null, previous },
     source: { commit: now?.commit ?? "", dirty: false },
     history,
   };
@@ -56,6 +59,8 @@ describe("a rollback without hosts", () => {
     ["takes a commit back that came in two runs", [up(3, BAD)], [up(4, BAD)], ["a", "b"]],
     ["takes it back where it failed only later", [up(3, BAD)], [up(4, BAD, "rolled-back")], ["a"]],
     ["takes settings back only where they arrived", [up(3, OLD)], [], ["a"]],
+    ["looks past moves of the leader", [move(5), move(4), up(3, BAD)], [move(5)], ["a"]],
+    ["does nothing the second time, also after a move", [move(5), back, up(3, BAD)], [move(5)], []],
     ["takes back the last run alone", [up(4, BAD), up(3, BAD)], [up(3, BAD)], ["a"]],
   ])("%s", (_, a, b, expected) => {
     const hosts = new Map([

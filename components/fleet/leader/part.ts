@@ -21,8 +21,17 @@ export const starterProgram = onePythonFile(
   "forwarder.leader.leader_start",
 );
 
-/** @param hasCopy whether the stack manages the daemon's copy of the inventory */
-export function leaderPart(host: DeployHostPlan, memory: LeaderState, hasCopy: boolean): HostPart {
+/**
+ * payload/agent/release/leadership.py knows what this adds to a release.
+ * @param hasCopy whether the stack manages the daemon's copy of the inventory
+ * @param isSpared the host gets its training files without the daemon's help
+ */
+export function leaderPart(
+  host: DeployHostPlan,
+  memory: LeaderState,
+  hasCopy: boolean,
+  isSpared = false,
+): HostPart {
   const { node } = memory;
   const copy = hasCopy ? `${host.aiServicePath}/config/distributed_hosts.yaml` : "";
   return {
@@ -30,7 +39,7 @@ export function leaderPart(host: DeployHostPlan, memory: LeaderState, hasCopy: b
     // The starter is on every host, because a former leader needs it until its release has changed.
     files: [...(host.forwarded ? [starterFile()] : []), ...formerLeadersFile(host, memory)],
     // The daemon reads `preferred_leader` once, and fetches training data from that host. So a move restarts it.
-    environment: hasCopy && node !== null ? { P2P_FLEET_LEADER: node } : {},
+    environment: hasCopy && !isSpared && node !== null ? { P2P_FLEET_LEADER: node } : {},
     ...(host.coordinator && host.forwarded ? { starter: starterCommand(host.name, copy) } : {}),
   };
 }

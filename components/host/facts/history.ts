@@ -12,6 +12,8 @@ const entry = z.object({
   /** Of p2p-fleet; left out before 0.4.0. */
   version: text(40).optional(),
   action: z.enum(["up", "rollback"]),
+  /** Only who leads has changed, which is no release that a rollback could undo. */
+  leadershipOnly: z.boolean().optional(),
   /** `rolled-back`: it failed, and the release before is healthy again. `interrupted`: undone after a crash. */
   outcome: z.enum(["ok", "failed", "rolled-back", "interrupted", "deferred"]),
   error: text(200).nullable(),
@@ -21,3 +23,7 @@ const entry = z.object({
 export const historyFact = list(entry, 10).catch([]).optional();
 
 export type HistoryEntry = z.infer<typeof entry>;
+
+export function actionOf({ action, leadershipOnly }: HistoryEntry): string {
+  return leadershipOnly ? `${action} (leadership only)` : action;
+}

@@ -115,6 +115,8 @@ export const factsSchema = z.object({
     runs: z.boolean().nullable().default(null),
     /** `startDigest` of it; null: there is none, or it was changed. */
     starts: text(64).nullable().default(null),
+    /** The same without `P2P_FLEET_LEADER`, whose removal needs no restart. */
+    startsWithoutLeader: text(64).nullish(),
     /** The commit of `p2p:source` that `good` was healthy on. */
     goodCommit: text(64).nullish(),
     /** Where `fleet rollback` goes. `at`: when it was replaced; `otherPackages`: it has a venv of its own. */

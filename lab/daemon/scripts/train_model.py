@@ -1,14 +1,16 @@
 """Stand-in for training. Usage: train_model.py DATA MODEL SECONDS.
 
 The model is one line of JSON that says who made it from which data, then random weights.
+SIGUSR1 ends the wait, so that a test can choose when the job finishes.
 """
 
 import hashlib
 import json
 import os
+import signal
 import socket
 import sys
-import time
+import threading
 from pathlib import Path
 
 WEIGHT_BYTES = 256 * 1024
@@ -16,7 +18,9 @@ WEIGHT_BYTES = 256 * 1024
 
 def main(data: Path, model: Path, seconds: float) -> None:
     """Writes the model under another name first, so that nobody fetches half of it."""
-    time.sleep(seconds)
+    done = threading.Event()
+    signal.signal(signal.SIGUSR1, lambda *_: done.set())
+    done.wait(seconds)
     header = {
         "host": socket.gethostname(),
         "python": sys.executable,

@@ -38,6 +38,15 @@ def check_previous() -> None:
             raise Failed(f"{path}, which release {previous['digest']} needs, was removed")
 
 
+def store_target(target: dict[str, Any]) -> None:
+    """Makes it the previous release with the present leadership."""
+    content = versions.previous_content(target)
+    if content is None:
+        raise Failed("the release in use was changed, so who leads is not known: `up` repairs it")
+    target["digest"] = files.digest_of(content)
+    release.store(target["digest"], content)
+
+
 def restore_secrets(version: dict[str, Any]) -> None:
     content = release.load(version["digest"])
     for path in versions.secrets_of(version):
@@ -53,6 +62,8 @@ def rollback(run: Run, request: dict[str, Any]) -> None:
         return
     previous, service = versions.must_have_previous(), service_in_use()
     target = {key: previous[key] for key in ("digest", "commit", "venv")}
+    if not run.step("release", store_target, target):
+        return
     venv = runtime_switch.identify(VENV) if target["venv"] else None
     switch = dict(activate.plan(run, request, target, venv), action="rollback", restarts=True)
     if not activate.check_port(run, request, service):

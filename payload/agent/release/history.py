@@ -16,6 +16,7 @@ if TYPE_CHECKING:
 FILE = STATE + "/history.json"
 # Every probe carries all of them.
 MOST = 10
+MOST_MOVES = 4
 
 
 def fact() -> list[dict[str, Any]]:
@@ -39,6 +40,11 @@ def add(switch: dict[str, Any], outcome: str, error: str | None = None) -> None:
         return
     entry.update(at=now(), operator=switch["operator"], run=switch["run"])
     entry.update(version=written_by.OWN["version"], error=error and error[:160])
+    if switch.get("leadershipOnly"):
+        entry.update(leadershipOnly=True)
+        # Moves of the leader must not push out the release that a rollback looks for.
+        moves = [one for one in entries if one.get("leadershipOnly")]
+        entries = [one for one in entries if not any(one is old for old in moves[MOST_MOVES - 1 :])]
     try:
         files.write(FILE, json.dumps([entry, *entries][:MOST]).encode(), 0o600)
     except OSError as failure:

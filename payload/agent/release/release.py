@@ -4,6 +4,7 @@ from agent import state
 from agent.journal import Failed
 from agent.paths import BASE, CURRENT, LOG_DIR, PYTHON, RELEASES, SECRET_ENV
 from agent.python import venv
+from agent.release import leadership
 from agent.release.launcher import EARLIER, NEWER_FLAG, TEXT
 from agent.system import contents, files, inspection
 
@@ -73,6 +74,7 @@ def fact():
         "current": here, "good": state.load()["good"], "kept": kept(), "intact": here is None or intact(here),
         "altered": altered(here) if here else [], "requires": token_of(here), "runs": None,
         "starts": files.digest_of(start_of(load(here))) if here and not edited else None,
+        "startsWithoutLeader": files.digest_of(start_of(leadership.without_leader_name(load(here)))) if here and not edited else None,
         "text": files.text_of("%s/%s/release.json" % (RELEASES, here))[:16000] if edited else None,
     }
 
@@ -117,7 +119,7 @@ def runs(digest, pid):
         return False
     argv, asked = ([word for word in words if word != NEWER_FLAG] for words in (argv, launch["argv"]))
     # A starter comes before the daemon's own command line, and has replaced itself by now.
-    asked = asked[max((at for at, word in enumerate(asked) if word == PYTHON), default=0):]
+    asked = asked[leadership.daemon_at(asked):]
     return argv == asked and {one for one in wanted if one.isascii()} <= given
 
 
@@ -134,7 +136,7 @@ def start_of(release):
 def starts_alike(digest, before):
     """True where both releases start the daemon in the same way, so that one that runs keeps running."""
     # What was edited may have been read by the daemon.
-    return digest == before or intact(before) and start_of(load(before)) == start_of(load(digest))
+    return digest == before or intact(before) and start_of(load(digest)) in (start_of(load(before)), start_of(leadership.without_leader_name(load(before))))
 
 
 def token_of(digest):

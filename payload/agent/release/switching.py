@@ -2,7 +2,8 @@
 Switches the host from one version (versions.py) to another, and back if that fails. A switch is:
 `target`, `fallback` (equal to the target where there is no way back), `head` (the commit that the
 checkout leaves, if it moves), `restarts`, `services` (the team's that have to run afterwards),
-and for the records `id`, `action`, `operator`, `run`.
+and for the records `id`, `action`, `operator`, `run`. Where the leadership changes, it also has
+`before` and `leadershipOnly`.
 """
 
 from __future__ import annotations
@@ -186,6 +187,8 @@ def undo(run: Run, switch: dict[str, Any], service: Any, restarts: bool) -> bool
             run.step("rollback stop", stop, service)
     if not restore(run, switch, service):
         return False
+    if "before" in switch:
+        run.step("rollback record", versions.confirm_fallback, switch)
     is_started = not restarts or run.step("rollback restart", restart, service)
     switch_journal.close()
     team_control.bring_back(run, switch["fallback"]["digest"], service)
@@ -236,6 +239,7 @@ def begin(switch: dict[str, Any], service: Any) -> None:
 
 
 def perform(run: Run, switch: dict[str, Any], spec: dict[str, Any], service: Any) -> None:
+    switch = versions.with_fallback(switch, (service.fact() or {}).get("state") == "running")
     target = switch["target"]
     has_way_back = switch["fallback"] != target
     is_new = has_way_back or switch["head"] or release.current() != target["digest"]

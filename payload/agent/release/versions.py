@@ -1,6 +1,7 @@
 """
 A version is all that the daemon runs on: a release's `digest`, the `commit` of the checkout (None:
 not ours to switch) and the ID of a `venv` (None: the one in use). The previous one is kept.
+Who leads is no part of a version: see leadership.py.
 """
 
 from __future__ import annotations
@@ -11,7 +12,7 @@ import os
 from agent import state
 from agent.journal import Failed, now
 from agent.paths import SECRET_ENV, STATE, SWITCH_JOURNAL
-from agent.release import release
+from agent.release import leadership, release
 from agent.system import files
 
 TYPE_CHECKING = False
@@ -22,6 +23,7 @@ SECRETS = STATE + "/previous-secrets"
 MOST_FAILED = 8
 FIRST = "none was healthy here before the one in use"
 OTHER_TOKEN = "the one before has another cluster token, which would cut this node off"
+ONLY_LEADER = "the one before differs only in who leads, which a rollback does not change"
 WITHDRAWN = "the one before has a secret variable that was since taken from this host"
 
 
@@ -41,12 +43,67 @@ def previous() -> dict[str, Any] | None:
     return record if record and record["replacedBy"] == memory["good"] else None
 
 
+def with_leadership(digest: str, source: str | None) -> dict[str, Any] | None:
+    """A release's content with the leadership of another; None if one is missing or edited."""
+    if not source or not (release.gives_its_name(digest) and release.gives_its_name(source)):
+        return None
+    return leadership.carry(release.load(digest), release.load(source))
+
+
+def previous_content(record: dict[str, Any]) -> dict[str, Any] | None:
+    """What a rollback installs: the previous release, with the present leadership."""
+    sources = (release.current(), state.load()["good"])
+    return next(filter(None, (with_leadership(record["digest"], one) for one in sources)), None)
+
+
+def way_back() -> dict[str, Any] | None:
+    """`previous`, unless an earlier agent has recorded a mere move of the leader as a release."""
+    record, good = previous(), state.load()["good"]
+    if record is None or record["venv"]:
+        return record
+    return None if files.digest_of(with_leadership(record["digest"], good)) == good else record
+
+
 def must_have_previous() -> dict[str, Any]:
-    record = previous()
+    record = way_back()
     if record is None:
-        reason = state.load().get("whyNoPrevious") or FIRST
+        reason = ONLY_LEADER if previous() else state.load().get("whyNoPrevious") or FIRST
         raise Failed(f"there is no previous healthy release: {reason}")
     return record
+
+
+def with_fallback(switch: dict[str, Any], is_running: bool) -> dict[str, Any]:
+    """
+    Gives the fallback the target's leadership, so that a failed release moves no leader.
+    `before` is the release as it has run here.
+    """
+    target, fallback = switch["target"], switch["fallback"]
+    before = fallback["digest"]
+    content = with_leadership(before, target["digest"])
+    if content is None or files.digest_of(content) == before:
+        return switch
+    carried = dict(fallback, digest=files.digest_of(content))
+    switch = dict(switch, before=before, leadershipOnly=carried == target)
+    # The run starts no new leader after the old one has failed, so that one has to go on.
+    hands_over = leadership.leads(release.load(before)) and not leadership.leads(content)
+    if is_running and (hands_over or switch["leadershipOnly"]):
+        return switch
+    release.store(carried["digest"], content)
+    return dict(switch, fallback=carried)
+
+
+def after_move(memory: dict[str, Any], before: str, digest: str) -> dict[str, Any]:
+    """The records once the healthy release has another leadership. The previous one stays."""
+    record = memory.get("previous")
+    if before != memory["good"]:
+        return memory
+    if record and record["replacedBy"] == before:
+        record = dict(record, replacedBy=digest)
+    return dict(memory, good=digest, previous=record)
+
+
+def confirm_fallback(switch: dict[str, Any]) -> None:
+    state.save(after_move(state.load(), switch["before"], switch["fallback"]["digest"]))
 
 
 def commits() -> set[str]:
@@ -62,7 +119,10 @@ def confirm(switch: dict[str, Any]) -> None:
         left = {"digest": fallback["digest"], "commit": fallback["commit"], "at": now()}
         reason = f"this host was rolled back to it at {left['at']}"
         memory.update(previous=None, whyNoPrevious=reason, rolledBackFrom=left)
+    elif switch.get("leadershipOnly"):
+        memory = after_move(memory, switch["before"], target["digest"])
     elif fallback != target:
+        fallback = dict(fallback, digest=switch.get("before", fallback["digest"]))
         memory.update(previous=None, whyNoPrevious=FIRST, rolledBackFrom=None)
         if release.token_of(fallback["digest"]) != release.token_of(target["digest"]):
             memory.update(whyNoPrevious=OTHER_TOKEN)
@@ -121,12 +181,13 @@ def prune_secrets() -> None:
 
 
 def fact() -> dict[str, Any]:
-    memory, record = state.load(), previous()
+    memory, record = state.load(), way_back()
+    content = previous_content(record) if record else None
     return {
         "goodCommit": commit_of(memory["good"]),
         "previous": record
         and {
-            "digest": record["digest"],
+            "digest": files.digest_of(content) if content else record["digest"],
             "commit": record["commit"],
             "at": record["at"],
             "otherPackages": record["venv"] is not None,

@@ -58,7 +58,7 @@ const obstacle = Box.obstacle();
   let box: Box;
   const commitOf = (tag: string): string => box.sh(`git -C /srv/origin rev-parse ${tag}`).trim();
 
-  function specsOf(tag: string) {
+  function specsOf(tag: string, environment: Record<string, string> = { SETTING: tag }) {
     const plan = planOf({
       name: "c2",
       connection: { ...planOf().connection, user: "root" },
@@ -66,7 +66,7 @@ const obstacle = Box.obstacle();
       home: "/root",
       aiServicePath: SERVICE,
       listen: "127.0.0.1",
-      environment: { SETTING: tag },
+      environment,
       voterHosts: {},
     });
     const options: RenderOptions = {
@@ -265,6 +265,33 @@ while curl -s 127.0.0.1:8770 > /dev/null; do sleep 0.1; done; rm -f ${SERVICE}/r
     const before = facts().service?.pid;
     expect(byHand("restart").ok).toBe(true);
     expect(facts().service?.pid).not.toBe(before);
+    expect(running()).toBe(TWO);
+  });
+
+  it("keeps who leads out of releases and rollbacks", () => {
+    /** Without a setting, the daemon cannot start. */
+    const spec = (leader: string, setting?: string) =>
+      specsOf("two", {
+        ...(setting === undefined ? {} : { SETTING: setting }),
+        RINGRIFT_IS_COORDINATOR: String(leader === "c2"),
+        P2P_FLEET_LEADER: leader,
+      }).activate;
+    const install = (leader: string, setting?: string) => run("activate", spec(leader, setting));
+    const at = (leader: string, setting: string) => ({ release: spec(leader, setting).digest });
+
+    expect(install("h1", "next").ok).toBe(true);
+    expect(install("c2", "next").ok).toBe(true);
+    const moved = facts("two");
+    expect(moved.history?.slice(0, 2).map((one) => one.leadershipOnly)).toEqual([true, undefined]);
+    expect(moved.release.previous?.digest).toBe(spec("c2", "two").digest);
+
+    // The run starts no new leader after the old one has failed.
+    expect(install("h1")).toMatchObject({ outcome: "rolled-back", ...at("c2", "next") });
+    expect(install("h1", "next").ok).toBe(true);
+    expect(install("c2")).toMatchObject({ outcome: "rolled-back", ...at("c2", "next") });
+    expect(facts("two").release.good).toBe(spec("c2", "next").digest);
+
+    expect(byHand("rollback")).toMatchObject({ ok: true, ...at("c2", "two") });
     expect(running()).toBe(TWO);
   });
 

@@ -10,6 +10,7 @@ import {
   type UnknownHosts,
 } from "../../state/leader";
 import { leaderPart, starterProgram } from "../part";
+import { isSpared } from "../spared";
 import { formerLeaderWarning } from "../leadershipText";
 import { sha256 } from "../../../host/digest";
 import { type Feature, type RunEnd, type RunStart } from "../../resources/feature";
@@ -28,7 +29,9 @@ export const leaderFeature: Feature = (start) => {
   let unknown: UnknownHosts = {};
   return Promise.resolve({
     staged: new Map(config.paths ? [[sha256(starterProgram()), starterProgram()]] : []),
-    part: (host) => leaderPart(host, memory, hasCopy),
+    // The placeholder of self-provisioned machines is not in the plan, and gets no copies.
+    part: (host) =>
+      leaderPart(host, memory, hasCopy, plan.hosts.has(host.name) && isSpared(host, config)),
     register: (tasks) => {
       restart = planQueueRestart(withHandover(tasks, plan.coordinator, former), start);
       return Promise.resolve(restart.tasks);

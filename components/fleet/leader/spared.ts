@@ -1,0 +1,33 @@
+/** Which daemons keep running when the leader moves. Pure. */
+
+import { type DeployHostPlan } from "../../../hosts/plan/types";
+import { matchesLimit } from "../limit";
+import { type CopyRule, type CopyRules } from "../settings/features/copies";
+import { carriesTransfers } from "../settings/transfersMode";
+
+type Settings = Parameters<typeof carriesTransfers>[0] & { readonly copies: CopyRules };
+
+/** A pattern that can match data/training/NAME.npz. */
+const TRAINING_FILES = /^data\/(\*\*|(training|\*|\*\*)\/(\*\*\/)?[^/]*(\*|\.npz))$/;
+
+function trainingRules(settings: Settings): CopyRule[] {
+  if (!carriesTransfers(settings)) return [];
+  return Object.values(settings.copies).filter(
+    ({ from, files }) => from === "leader" && files.some((one) => TRAINING_FILES.test(one)),
+  );
+}
+
+/** True where copies bring training files, so that a move need not restart every daemon. */
+export function sparesWorkers(settings: Settings): boolean {
+  return trainingRules(settings).length > 0;
+}
+
+/** A worker's daemon needs the leader's name only to fetch training files that no copy has brought. */
+export function isSpared(
+  { name, coordinator, trains }: Pick<DeployHostPlan, "name" | "coordinator" | "trains">,
+  settings: Settings,
+): boolean {
+  const includesHost = (word: string): boolean =>
+    word === "workers" || word === "trainers" || matchesLimit(name, [word]);
+  return !coordinator && trainingRules(settings).some(({ to }) => !trains || to.some(includesHost));
+}
