@@ -12,6 +12,11 @@ import {
   judgeLeadership,
   type Leadership,
 } from "../../components/fleet/leader/leadership";
+import {
+  describeStragglers,
+  idleCoordinators,
+  stragglers,
+} from "../../components/fleet/leader/followers";
 import { formerLeaderWarning } from "../../components/fleet/leader/leadershipText";
 import { isAlive, isWitnessed } from "../../components/fleet/quorum";
 import { type NodeStatus, stateOf, withRemarks } from "../../components/fleet/report/state";
@@ -65,8 +70,10 @@ export interface HostStatus extends NodeStatus, HostRound {
 }
 
 export interface LeaderStatus extends Leadership {
-  /** About former leaders that would lead again. */
+  /** About former leaders that would lead again, and nodes that still follow one. */
   readonly warnings: readonly string[];
+  /** Hosts with `role: coordinator` that do not lead; left out if there are none. */
+  readonly withoutJobs?: readonly string[];
 }
 
 export interface FleetStatus extends FleetRound {
@@ -136,7 +143,18 @@ export async function probeFleetStatus(
   const { probes } = await probeHosts(managed, withWork, { ...options, onResult });
   progress.end();
   const status = judgeFleet(deployed, probes, plan as FleetPlan, options);
-  return { ...withCost(status, { plan, fleet }), ...unmanagedIn(probes, fleet) };
+  const whole = withIdleCoordinators(withCost(status, { plan, fleet }), { plan, fleet });
+  return { ...whole, ...unmanagedIn(probes, fleet) };
+}
+
+function withIdleCoordinators(
+  status: HostsStatus,
+  { plan, fleet }: Omit<Inventory, "findings">,
+): HostsStatus {
+  const { leader } = status;
+  if (!plan || !fleet || !leader) return status;
+  const withoutJobs = idleCoordinators(fleet, plan, leader);
+  return withoutJobs.length === 0 ? status : { ...status, leader: { ...leader, withoutJobs } };
 }
 
 function withCost(status: HostsStatus, { plan, fleet }: Omit<Inventory, "findings">): HostsStatus {
@@ -235,7 +253,11 @@ function leaderStatus(
   const former = planned === null ? [] : formerLeadersOn(facts.get(planned));
   const unchecked = former.filter((host) => hosts.has(host) && !facts.get(host));
   const warnings = unchecked.map((host) => formerLeaderWarning(host, false));
-  return { ...judgeLeadership({ planned, facts }), warnings };
+  const leadership = judgeLeadership({ planned, facts });
+  return {
+    ...leadership,
+    warnings: [...warnings, ...stragglers(leadership).map(describeStragglers)],
+  };
 }
 
 const ALONE: NodeStatus = { state: "ISOLATED", detail: ISOLATED };

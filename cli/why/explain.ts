@@ -7,6 +7,7 @@ import { type HistoryEntry } from "../../components/host/facts/history";
 import { type RunningJob } from "../../components/host/facts/jobs";
 import { type ProbeResult } from "../../components/host/probe/types";
 import { type UnreachableKind } from "../../components/ssh/failure";
+import { NO_JOBS, stragglers } from "../../components/fleet/leader/followers";
 import { isBroken } from "../../components/fleet/leader/leadership";
 import { describeLeadership } from "../../components/fleet/leader/leadershipText";
 import { type Sighting, sightingOf } from "../../components/selfManaged/sighting";
@@ -39,7 +40,15 @@ export interface Login {
 
 /** Something that keeps work away from the host. */
 export interface Obstacle {
-  readonly kind: NoWorkCause["kind"] | "drained" | "queue" | "leader" | "cut-off" | "gpu";
+  readonly kind:
+    | NoWorkCause["kind"]
+    | "drained"
+    | "queue"
+    | "leader"
+    | "old-leader"
+    | "role"
+    | "cut-off"
+    | "gpu";
   readonly text: string;
 }
 
@@ -139,6 +148,14 @@ export function explain(
   };
 }
 
+/**
+ * Peers count a node as alive for minutes after its machine has stopped. So their word shows that it runs only while
+ * something accepts connections at its own SSH address.
+ */
+export function mayHaveStopped({ login }: Pick<Explanation, "login">): boolean {
+  return login !== null && ["unresolved", "refused", "timed-out"].includes(login.result);
+}
+
 function isAbout(name: string, { path }: Finding): boolean {
   const entry = formatPath(["hosts", name]);
   return path === entry || path.startsWith(`${entry}.`) || path.startsWith(`${entry}[`);
@@ -183,6 +200,15 @@ function obstaclesOf(host: HostStatus, { status, facts }: Observation): Obstacle
     obstacles.push({ kind: "cut-off", text: "no path leads to enough voters" });
   if (leader && isBroken(leader))
     obstacles.push({ kind: "leader", text: `leader: ${describeLeadership(leader)}` });
+  for (const { old, hosts } of leader ? stragglers(leader) : [])
+    if (hosts.includes(host.host))
+      obstacles.push({
+        kind: "old-leader",
+        text: `it still asks ${old} for jobs, which no longer leads`,
+      });
+  // With both kinds of job switched off, it is meant to be idle.
+  if (leader?.withoutJobs?.includes(host.host) && host.work?.excused !== "disabled")
+    obstacles.push({ kind: "role", text: `it ${NO_JOBS}` });
   for (const [node, found] of facts) {
     if (!found?.refusedWork.includes(host.host)) continue;
     const text = `it was not in the inventory when the leader ${node} started, so the queue refuses it`;

@@ -8,7 +8,7 @@ import { shellWord } from "../../hosts/finding";
 import { type InventoryOptions } from "../remote/target";
 import { REMEDIES } from "../status/problems";
 import { LIST_APIS } from "../sync/fetchPages";
-import { type Explanation, type Obstacle } from "./explain";
+import { type Explanation, mayHaveStopped, type Obstacle } from "./explain";
 
 export interface NextStep {
   readonly advice: string;
@@ -131,7 +131,8 @@ function forUnhealthy(
   }
 }
 
-function forUnreachable({ host, provider, login, mesh }: Explanation, run: Commands): NextStep {
+function forUnreachable(why: Explanation, run: Commands): NextStep {
+  const { host, provider, login, mesh } = why;
   if (login?.result === "host-key-changed")
     return step(
       "find out why the key has changed; only then",
@@ -139,7 +140,8 @@ function forUnreachable({ host, provider, login, mesh }: Explanation, run: Comma
     );
   if (login?.result === "login-refused")
     return step("correct ssh_user and ssh_key, or authorize the key, then", run.onHost("ssh"));
-  const isUp = mesh.state === "up" || mesh.state === "silent";
+  const isHeard = mesh.state === "up" || mesh.state === "silent";
+  const isUp = isHeard && !mayHaveStopped(why);
   if (Object.hasOwn(LIST_APIS, provider) && login?.result !== "stalled")
     return step(
       isUp
@@ -150,7 +152,9 @@ function forUnreachable({ host, provider, login, mesh }: Explanation, run: Comma
   return step(
     isUp
       ? "the machine runs; check its SSH address, sshd and firewall, then"
-      : "check or reboot the machine at its provider, then",
+      : isHeard
+        ? "see at its provider whether the machine has stopped; if not, check its SSH address, sshd and firewall, then"
+        : "check or reboot the machine at its provider, then",
     run.onHost("ssh"),
   );
 }
@@ -179,6 +183,16 @@ function forObstacle({ kind, text }: Obstacle, why: Explanation, run: Commands):
       return step("read why its paths fail", run.onHost("logs"));
     case "leader":
       return step("the fleet needs one leader; to see who follows whom", run.fleet("leader"));
+    case "old-leader":
+      return step(
+        "a daemon learns of a move within minutes; if it does not, restart it",
+        run.onHost("restart"),
+      );
+    case "role":
+      return step(
+        "to let it work, give it another role in the inventory, run up, then",
+        run.onHost("restart"),
+      );
     case "queue":
       return step(
         "after an up with this host, restart the leader",

@@ -4,7 +4,9 @@ import { describeCheck } from "../../components/fleet/checks/text";
 import { oneLine } from "../../components/drain/text";
 import { hostList } from "../../components/fleet/report/hostList";
 import { minute } from "../../components/fleet/report/text";
+import { actionOf } from "../../components/host/facts/history";
 import { describeJobs } from "../../components/host/facts/jobs";
+import { describeStragglers, stragglers } from "../../components/fleet/leader/followers";
 import { describeLeadership } from "../../components/fleet/leader/leadershipText";
 import { describePaths } from "../../components/paths/health";
 import { describeNodeJobs } from "../../components/fleet/work/queueText";
@@ -13,7 +15,7 @@ import { escapeControls } from "../../hosts/finding";
 import { describeLag, describeService as describeTeamService } from "../status/round";
 import { renderTable } from "../table";
 import { colour } from "../terminal";
-import { type Explanation } from "./explain";
+import { type Explanation, mayHaveStopped } from "./explain";
 import { type NextStep } from "./next";
 
 /** Of each list, and characters of each row, so that it fits on a screen. The JSON has everything. */
@@ -39,6 +41,7 @@ export function renderWhy(why: Explanation, next: NextStep, width: number): stri
     ]),
     ["release", describeRelease(why)],
     ["leader", leader && `${describeLeadership(leader)}${describeFollowing(why)}`],
+    ...listed("", leader ? stragglers(leader).map(describeStragglers) : []),
     ["mesh", describeMesh(why)],
     ["paths", describeNetwork(why)],
     ["GPU", describeGpu(why)],
@@ -130,7 +133,7 @@ function describeRelease({ release }: Explanation): string | null {
   if (last === null) return running;
   const by = last.operator === null ? "" : ` by ${last.operator}`;
   const error = last.error === null ? "" : `: ${last.error}`;
-  return `${running}; last ${last.action} ${minute(last.at)}${by}, ${last.outcome}${error}`;
+  return `${running}; last ${actionOf(last)} ${minute(last.at)}${by}, ${last.outcome}${error}`;
 }
 
 function describeFollowing({ host, leader, follows }: Explanation): string {
@@ -139,7 +142,10 @@ function describeFollowing({ host, leader, follows }: Explanation): string {
   return isFollower ? `; this host follows ${follows ?? "nobody"}` : "";
 }
 
-function describeMesh({ mesh, status }: Explanation): string {
+function describeMesh(why: Explanation): string {
+  const { mesh, status } = why;
+  if (mesh.state === "up" && mayHaveStopped(why))
+    return `last heard by ${hostList(mesh.witnesses, SHOWN)}; peers take minutes to notice that a machine has stopped`;
   const still = status?.state === "HEALTHY" ? "" : "still ";
   return {
     up: `${still}in the mesh: heard by ${hostList(mesh.witnesses, SHOWN)}`,

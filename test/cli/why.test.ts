@@ -172,6 +172,29 @@ Next:  delete old games and checkpoints, or raise RINGRIFT_P2P_DISK_WARNING_THRE
     });
   });
 
+  it("names the nodes that still follow the old leader, as status does", async () => {
+    for (const name of ["w1", "v3"]) {
+      const own = healthy(name).health;
+      hosts.change(name, { health: own && { ...own, leaderId: "v2" } });
+    }
+    const line = "v3, w1 still follow v2, which no longer leads";
+    expect(flat((await fleet("status")).stdout)).toContain(line);
+    const { code, stdout } = await fleet("why", "w1");
+    expect(code).toBe(1);
+    expect(flat(stdout)).toContain(line);
+    expect(flat(stdout)).toMatch(/no work it still asks v2 for jobs.* npx fleet restart w1/);
+  });
+
+  it("gets no jobs as a coordinator that does not lead", async () => {
+    edit({ role: "coordinator" });
+    hosts.change("w1", { work: IDLE });
+    expect(await why("w1")).toMatchObject({
+      code: 1,
+      obstacles: [{ kind: "role" }],
+      leader: { withoutJobs: ["w1"] },
+    });
+  });
+
   it("asks the other workers before it judges a daemon that seems to be the only one", async () => {
     for (const voter of VOTERS) hosts.change(voter, { ...DOWN, service: null });
     hosts.change("w1", {
@@ -199,6 +222,14 @@ describe("a host without a login", () => {
     );
     forget(NAMES);
     expect(await why("w1")).toMatchObject({ mesh: { state: "down" }, service: null });
+  });
+
+  it("is not said to run while nothing answers at its address", async () => {
+    hosts.standIns["192.0.2.4:2223"] = "127.4.3.1:1";
+    edit({ ssh_port: 2223 });
+    const told = flat((await fleet("why", "w1")).stdout);
+    expect(told).toMatch(/mesh last heard by v1, v2, v3; .* whether the machine has stopped/);
+    expect(told).not.toMatch(/the machine runs|in the mesh/);
   });
 
   it.each([

@@ -11,7 +11,10 @@ export function describeLeadership(leadership: Leadership): string {
   const names = hostList(leaders, SHOWN_HOSTS);
   switch (state) {
     case "one": {
-      const how = indirect.length > 0 ? " (it cannot be checked, but its peers hear from it)" : "";
+      const how =
+        indirect.length > 0
+          ? " (it cannot be checked; its peers heard from it in the last minute)"
+          : "";
       return `${names}${how}${leaders[0] === planned ? "" : `; ${wanted(planned)}`}`;
     }
     case "several":

@@ -1,0 +1,44 @@
+/** Daemons that get no jobs because of who leads. Pure. */
+
+import { type CheckedInventory } from "../../../hosts/checkedInventory";
+import { type FleetPlan } from "../../../hosts/plan/types";
+import { hostList } from "../report/hostList";
+import { type Leadership } from "./leadership";
+
+const SHOWN_HOSTS = 6;
+
+export const NO_JOBS = "gets no jobs from the daemon: it has role: coordinator, but does not lead";
+
+/** Deployed hosts with the role that are neither chosen nor seen to lead. */
+export function idleCoordinators(
+  fleet: Pick<CheckedInventory, "hosts">,
+  plan: Pick<FleetPlan, "hosts" | "coordinator">,
+  { leaders }: Pick<Leadership, "leaders">,
+): string[] {
+  return [...plan.hosts.values()]
+    .filter(
+      ({ name, action }) => action === "deploy" && fleet.hosts.get(name)?.role === "coordinator",
+    )
+    .map(({ name }) => name)
+    .filter((name) => name !== plan.coordinator && !leaders.includes(name));
+}
+
+export interface Stragglers {
+  readonly old: string;
+  readonly hosts: readonly string[];
+}
+
+/** Daemons that name another node than the only leader. After a move they learn of it by gossip. */
+export function stragglers({ state, planned, leaders, followers }: Leadership): Stragglers[] {
+  if (state !== "one" && state !== "waiting") return [];
+  return followers.flatMap(({ leader, hosts }) =>
+    leader === null || leader === planned || leaders.includes(leader)
+      ? []
+      : [{ old: leader, hosts }],
+  );
+}
+
+export function describeStragglers({ old, hosts }: Stragglers): string {
+  const verb = hosts.length === 1 ? "follows" : "follow";
+  return `${hostList(hosts, SHOWN_HOSTS)} still ${verb} ${old}, which no longer leads`;
+}
