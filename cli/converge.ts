@@ -59,14 +59,27 @@ export function convergeCommand(name: keyof typeof COMMANDS): Command {
         savesOnce(chosen?.name ?? valueIn(STACK, given))
           ? { [SAVE_ONCE]: "true" }
           : {};
-      const settings = name === "up" ? upEnvironment(chosen?.name ?? valueIn(STACK, given) ?? shortStackIn(args), valueIn(FOLDER, wordsOf(FOLDER, args))) : {};
+      const settings =
+        name === "up"
+          ? upEnvironment(
+              chosen?.name ?? valueIn(STACK, given) ?? shortStackIn(args),
+              valueIn(FOLDER, wordsOf(FOLDER, args)),
+            )
+          : {};
       const words = await withCurrentUrns([...added, ...args], (...asked) =>
         runPulumi(asked, undefined, "no state"),
       );
       const run = (more: Record<string, string>) =>
         recapLast([name, ...words, ...(details ? ["--details"] : [])], retry, (all, environment) =>
           foreground([pulumi.command, ...all], {
-            env: { ...SMALLER_HEAP, ...saving, ...settings, ...pulumi.env, ...environment, ...more },
+            env: {
+              ...SMALLER_HEAP,
+              ...saving,
+              ...settings,
+              ...pulumi.env,
+              ...environment,
+              ...more,
+            },
           }),
         );
       let lastWords = "";

@@ -51,5 +51,9 @@ async function start(
   }
   const last = commands[commands.length - 1];
   if (last === undefined) return 0;
-  return foreground(last.argv, { env: { ...PARALLELISM, ...last.env, ...environment }, cwd: last.cwd, stdout });
+  return foreground(last.argv, {
+    env: { ...PARALLELISM, ...last.env, ...environment },
+    cwd: last.cwd,
+    stdout,
+  });
 }

@@ -87,7 +87,8 @@ onLab(title, () => {
   });
   const select = (name: keyof typeof COMMITS): void =>
     fleet.configure("p2p:source", { repository: "file:///srv/repo", commit: commits[name] });
-  const slowDown = (host: string) => sh(host, "rm -f /srv/starting; touch /srv/slow; chmod 777 /srv");
+  const slowDown = (host: string) =>
+    sh(host, "rm -f /srv/starting; touch /srv/slow; chmod 777 /srv");
   const commands = async () =>
     (await fleet.resources()).filter(({ type }) => type === "command:remote:Command");
 
@@ -150,7 +151,9 @@ onLab(title, () => {
       const before = await Promise.all(HOSTS.map(running));
       select("broken");
       const result = await up();
-      expect(result).toEqual(ended(1, /Command \(c1-activate\):\n\s+error: activate: .*cannot start/s));
+      expect(result).toEqual(
+        ended(1, /Command \(c1-activate\):\n\s+error: activate: .*cannot start/s),
+      );
       expect(result.said).toContain("c1-activate **updating failed");
       expect(result.said).toMatch(/Fleet: red.*held +2 c2, h1\n\s+canary c1 failed/s);
       expect(await Promise.all(HOSTS.map(running))).toEqual(before);
@@ -164,7 +167,9 @@ onLab(title, () => {
       await slowDown(CANARY);
       const [result] = await Promise.all([up(), sh(CANARY, CUT)]);
       fleet.configure("p2p:policy", undefined);
-      expect(result).toEqual(ended(runner === "plugin" ? 1 : 0, /Command \(c1-activate\):\n\s+error: /));
+      expect(result).toEqual(
+        ended(runner === "plugin" ? 1 : 0, /Command \(c1-activate\):\n\s+error: /),
+      );
       expect(result.said).toMatch(/failed +1 c1\n.*did not finish.*changed +2 c2, h1\n/s);
       expect(await urns()).toEqual(before);
       // The host finishes by itself.
@@ -205,7 +210,8 @@ exec ${await ensurePulumi(silent)} "$@"
     const { code, said } = await up();
     fleet.environment = {};
     await sh(CANARY, "rm /srv/slow");
-    const words = "interrupted while these hosts were still finishing, which they do by themselves: c1 (activate). To do the rest, run: npx fleet up --stack lab\n";
+    const words =
+      "interrupted while these hosts were still finishing, which they do by themselves: c1 (activate). To do the rest, run: npx fleet up --stack lab\n";
     expect(code).not.toBe(0);
     expect(said).toContain(`warning: ${words}`);
     expect(said.slice(-words.length)).toBe(words);

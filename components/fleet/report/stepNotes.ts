@@ -26,7 +26,11 @@ export function interruptedText(running: readonly RunningCommand[], up: string):
   const phases = groupBy(
     running,
     ({ phase }) => phase,
-    ([{ phase }], members) => `${hostList(members.map(({ host }) => host), SHOWN_HOSTS)} (${phase})`,
+    ([{ phase }], members) =>
+      `${hostList(
+        members.map(({ host }) => host),
+        SHOWN_HOSTS,
+      )} (${phase})`,
   );
   const hosts =
     phases.length === 0

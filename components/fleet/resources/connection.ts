@@ -29,5 +29,10 @@ export async function pluginConnection(connection: Connection): Promise<Connecti
 
 async function dialled(target: Connection | Jump): Promise<ConnectionArgs> {
   const agentSocketPath = await agentFor(target.keyPath, shortDigest(target.keyPath ?? ""));
-  return { ...hop(target), agentSocketPath, dialErrorLimit: DIAL_ERRORS, perDialTimeout: DIAL_SECONDS };
+  return {
+    ...hop(target),
+    agentSocketPath,
+    dialErrorLimit: DIAL_ERRORS,
+    perDialTimeout: DIAL_SECONDS,
+  };
 }

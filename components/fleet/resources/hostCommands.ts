@@ -88,7 +88,10 @@ export class HostCommands {
       if (why !== undefined) return NOT_RUN;
       if (!call.isByPlugin) return await this.repeat(call);
       step.close();
-      const ended = await steps().whileRunning({ host: this.host, phase: call.phase }, () => recorded);
+      const ended = await steps().whileRunning(
+        { host: this.host, phase: call.phase },
+        () => recorded,
+      );
       return await this.finish(call, pluginResult(call.phase, ended));
     } finally {
       step.close();

@@ -114,7 +114,9 @@ export class Steps {
   private readonly interrupted = (): void => {
     const end = (): void => void process.kill(process.pid, "SIGINT");
     setTimeout(end, LAST_WORDS_MS);
-    pulumi.log.warn(interruptedText([...this.running], `npx fleet up --stack ${pulumi.getStack()}`)).then(end, end);
+    pulumi.log
+      .warn(interruptedText([...this.running], `npx fleet up --stack ${pulumi.getStack()}`))
+      .then(end, end);
   };
 }
 

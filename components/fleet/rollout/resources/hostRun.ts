@@ -106,8 +106,15 @@ export class HostRun {
     };
     const step = { spec: this.task.activate.spec, work };
     const activate = await this.host.activate(step, options, whyNot);
-    const isLeftOut = activate.kind === "left out" || (await this.isLeftOut()) || (work.kind === "waiting" && (await this.host.isUntargeted()));
-    this.result = { ...(await this.before), activate, activateWork: isLeftOut ? LEFT_OUT : decided };
+    const isLeftOut =
+      activate.kind === "left out" ||
+      (await this.isLeftOut()) ||
+      (work.kind === "waiting" && (await this.host.isUntargeted()));
+    this.result = {
+      ...(await this.before),
+      activate,
+      activateWork: isLeftOut ? LEFT_OUT : decided,
+    };
     return this.result;
   }
 }

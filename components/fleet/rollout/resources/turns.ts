@@ -113,7 +113,8 @@ export class Turns {
 
   private beginDrain(host: HostRun): void {
     // The plugin runs a command once.
-    const drainSeconds = this.options.commandRunner === "plugin" ? 0 : this.options.settings.drainSeconds;
+    const drainSeconds =
+      this.options.commandRunner === "plugin" ? 0 : this.options.settings.drainSeconds;
     this.drainEnds.set(host.name, performance.now() + drainSeconds * 1000);
     if (drainSeconds > 0) host.log("info", `waiting up to ${drainSeconds} s for its training`);
   }
