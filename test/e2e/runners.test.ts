@@ -196,7 +196,7 @@ onLab(title, () => {
 
   soakIt("says after Ctrl-C which host is still finishing, and what to run next", async () => {
     fleet.configure("p2p:allowQuorumLoss", true);
-    fleet.configure("p2p:env", { TRIAL: "interrupted" });
+    select("first");
     await slowDown(CANARY);
     const starting = `${rootFromOutside(fleet.lab, CANARY)}/srv/starting`;
     // The official language host passes the signal on to the program; the lab's does not.
