@@ -8,7 +8,7 @@ import {
   recapVariable,
   wantsDetails,
 } from "../components/fleet/report/recapFile";
-import { type Recap } from "../components/fleet/report/report";
+import { failsPreview, type Recap } from "../components/fleet/report/report";
 import { renderText, type RetryWith } from "../components/fleet/report/text";
 import { tableWidth } from "./terminal";
 
@@ -45,7 +45,7 @@ export async function recapLast(
   const recap = kind === "up" ? recapOfUp(code, recaps) : recaps.preview;
   return {
     // Pulumi exits with 0 after a preview, so that a red one does not keep `up` from repairing the fleet.
-    code: kind === "preview" && code === 0 && recap?.light === "red" ? 1 : code,
+    code: kind === "preview" && code === 0 && recap !== undefined && failsPreview(recap) ? 1 : code,
     recap: recap === undefined ? "" : renderText(recap, tableWidth(), retry, details),
   };
 }

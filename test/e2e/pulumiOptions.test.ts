@@ -12,6 +12,8 @@ import { LabFleet } from "./labFleet";
 const why = isSoak ? whyNoLab(machineFacts()) : "npm run test:soak";
 const onLab = why === null ? describe : describe.skip;
 
+const TAILSCALE = "/opt/ringrift-p2p/bin/tailscale";
+
 jest.setTimeout(900_000);
 
 onLab(`Pulumi's options${why === null ? "" : ` (skipped here: ${why})`}`, () => {
@@ -29,7 +31,7 @@ onLab(`Pulumi's options${why === null ? "" : ` (skipped here: ${why})`}`, () => 
   const apply = ["up", "--yes", "--skip-preview", "--plan", plan];
   const service = () => fleet.on("h1", "systemctl is-active ringrift-p2p-node || true");
   const drift = async (): Promise<void> => {
-    await fleet.on("h1", "systemctl disable --now ringrift-p2p-node 2>&1; tailscale logout");
+    await fleet.on("h1", `systemctl disable --now ringrift-p2p-node 2>&1; ${TAILSCALE} logout`);
     await tailnet.setPolicy((await tailnet.policy()).replaceAll("8770", "8779"));
   };
 
@@ -72,7 +74,7 @@ onLab(`Pulumi's options${why === null ? "" : ` (skipped here: ${why})`}`, () => 
       await must(...apply);
       expect(await service()).toBe("active");
       expect(await tailnet.policy()).not.toContain("8779");
-      expect(await fleet.on("h1", "tailscale status --json")).toContain('"Running"');
+      expect(await fleet.on("h1", `${TAILSCALE} status --json`)).toContain('"Running"');
     }
     await drift();
     expect(both(await fleet.pulumi(...apply))).toContain("violates plan");
@@ -92,6 +94,8 @@ onLab(`Pulumi's options${why === null ? "" : ` (skipped here: ${why})`}`, () => 
   });
 
   it("changes no host in a destroy", async () => {
+    // Cloudflare refuses to delete a tunnel that is connected.
+    await fleet.on("h1", "systemctl stop '*cloudflared*'");
     await must("destroy", "--yes", "--run-program");
     expect(await service()).not.toBe("active");
     expect(await fleet.resources()).toEqual([]);
