@@ -104,7 +104,8 @@ else
 
     afterEach(async () => {
       for (const host of HOSTS) {
-        await lab().lab.heal(host);
+        // A daemon that is still starting would change between preview and up.
+        if ((await lab().lab.heal(host)).length > 0) await lab().restarted(host, null, 30_000);
         await sh(lab(), host, "systemctl stop training");
       }
     });

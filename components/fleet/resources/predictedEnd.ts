@@ -3,7 +3,7 @@
 import { hasFailedBefore } from "../../host/restart";
 import { judgeLeader, type LeaderVerdict } from "../leader/resources/recap";
 import { hostList } from "../report/hostList";
-import { afterRestart, isPlanned, verdictOf } from "../rollout/forecast";
+import { afterRestart, isPlanned, verdictOf } from "../rollout/resources/forecast";
 import { type Notice, type RunEnd, type RunStart } from "./feature";
 import { type Task } from "./task";
 

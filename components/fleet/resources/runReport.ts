@@ -14,7 +14,7 @@ import { judge, type Judgement, worsen } from "../report/policy";
 import { makeRecap } from "../report/report";
 import { THIS_VERSION, VERSION } from "../../version";
 import { versionNotes } from "../report/versions";
-import { votersAlive, whyNoQuorum } from "../report/voters";
+import { votersAlive, whyNoQuorum } from "./liveVoters";
 import { type FleetPlan } from "../../../hosts/plan/types";
 import { waitsForVoters } from "../membership/messages";
 import { machineOf } from "../../host/machine";

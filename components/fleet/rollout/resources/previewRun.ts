@@ -3,7 +3,7 @@
 import { type CommandResult } from "../../resources/commandResult";
 import { type ActivateOptions } from "../../resources/p2pHost";
 import { type TaskResult } from "../../resources/task";
-import { type Forecast, prepareFailure } from "../forecast";
+import { type Forecast, prepareFailure } from "./forecast";
 import { HostRun } from "./hostRun";
 import { type RolloutOptions } from "./rolloutOptions";
 

@@ -10,7 +10,7 @@ import { changesServices } from "../../../host/compareServices";
 import { type CanaryChoice, type CanaryHost, chooseCanary } from "../canary";
 import { orderRestarts, type Wave } from "../waves";
 import { defer, hold } from "../../commandDecision";
-import { Forecast } from "../forecast";
+import { Forecast } from "./forecast";
 import { HostRun } from "./hostRun";
 import { previewOptions, PreviewRun } from "./previewRun";
 import { progress } from "../../resources/progress";

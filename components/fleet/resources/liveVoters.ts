@@ -3,10 +3,10 @@
 import { type VoterPlan } from "../../../hosts/plan/types";
 import { SERVICE_RESTART } from "../../host/restart";
 import { isAlive, witnessed } from "../quorum";
-import { type RunEnd } from "../resources/feature";
-import { isActivated, type Task, type TaskResult } from "../resources/task";
-import { isPlanned } from "../rollout/forecast";
-import { type Light } from "./policy";
+import { type RunEnd } from "./feature";
+import { isActivated, type Task, type TaskResult } from "./task";
+import { isPlanned } from "../rollout/resources/forecast";
+import { type Light } from "../report/policy";
 
 type End = Pick<RunEnd, "tasks" | "results" | "members">;
 

@@ -3,13 +3,13 @@
  * A command succeeds unless the facts show that it cannot. Pure.
  */
 
-import { type Facts } from "../../host/facts";
-import { trainingOf } from "../../host/facts/jobs";
-import { bringsNewCode } from "../../host/restart";
-import { type Verdict } from "../../host/verdict";
-import { isAlive, isWitnessed } from "../quorum";
-import { type ActivateOptions } from "../resources/p2pHost";
-import { type Task, type TaskResult } from "../resources/task";
+import { type Facts } from "../../../host/facts";
+import { trainingOf } from "../../../host/facts/jobs";
+import { bringsNewCode } from "../../../host/restart";
+import { type Verdict } from "../../../host/verdict";
+import { isAlive, isWitnessed } from "../../quorum";
+import { type ActivateOptions } from "../../resources/p2pHost";
+import { type Task, type TaskResult } from "../../resources/task";
 
 /** Obstacles that may vanish once `prepare` has asked the repository (payload/agent/source/). */
 const UNCERTAIN = /^if \w+ changes files there: | has the local commit /;
