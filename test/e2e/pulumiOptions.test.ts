@@ -32,7 +32,7 @@ onLab(`Pulumi's options${why === null ? "" : ` (skipped here: ${why})`}`, () => 
   const service = () => fleet.on("h1", "systemctl is-active ringrift-p2p-node || true");
   const drift = async (): Promise<void> => {
     await fleet.on("h1", `systemctl disable --now ringrift-p2p-node 2>&1; ${TAILSCALE} logout`);
-    await tailnet.setPolicy((await tailnet.policy()).replaceAll("8770", "8779"));
+    await tailnet.setPolicy((await tailnet.policy()).replaceAll(":8779", ":8999"));
   };
 
   beforeAll(async () => {
@@ -73,7 +73,7 @@ onLab(`Pulumi's options${why === null ? "" : ` (skipped here: ${why})`}`, () => 
       await save();
       await must(...apply);
       expect(await service()).toBe("active");
-      expect(await tailnet.policy()).not.toContain("8779");
+      expect(await tailnet.policy()).not.toContain(":8999");
       expect(await fleet.on("h1", `${TAILSCALE} status --json`)).toContain('"Running"');
     }
     await drift();
@@ -95,7 +95,7 @@ onLab(`Pulumi's options${why === null ? "" : ` (skipped here: ${why})`}`, () => 
 
   it("changes no host in a destroy", async () => {
     // Cloudflare refuses to delete a tunnel that is connected.
-    await fleet.on("h1", "systemctl stop '*cloudflared*'");
+    await fleet.on("h1", "systemctl stop 'ringrift-p2p-*'");
     await must("destroy", "--yes", "--run-program");
     expect(await service()).not.toBe("active");
     expect(await fleet.resources()).toEqual([]);
