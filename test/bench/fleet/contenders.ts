@@ -3,8 +3,9 @@
 import { existsSync, mkdirSync, writeFileSync } from "node:fs";
 import { join } from "node:path";
 import { stringify } from "yaml";
+import { PARALLELISM } from "../../../components/fleet/report/stepNotes";
 import { chooseLabEngine } from "../../../lab/fleet/labEngine";
-import { programCommands } from "../../../lab/fleet/program";
+import { linkProgram, programCommands } from "../../../lab/fleet/program";
 import { projectRoot } from "../../../cli/projectRoot";
 import { run } from "../../../lab/fleet/run";
 import { CHECKOUT, latestCommit, REPOSITORY } from "./commits";
@@ -16,7 +17,7 @@ import { readWanted, wavesOf } from "./wanted";
 export interface Contender {
   readonly name: string;
   /** Says what would change, and changes nothing. */
-  readonly look: () => readonly Command[];
+  readonly look?: () => readonly Command[];
   /** Shows the state of every daemon. Plain ssh only logs in. */
   readonly status?: () => readonly Command[];
   /** Makes every host what it should be. Plain ssh cannot. */
@@ -133,20 +134,28 @@ export function ansible(bench: BenchLab, bin: string): Contender {
   };
 }
 
-/**
- * @param cli path of the Pulumi CLI
- * @param flags of `up`
- */
+interface Variant {
+  /** Of `up`. */
+  readonly flags?: readonly string[];
+  /** With Pulumi's own defaults, not with those of `fleet up`. */
+  readonly isPlain?: boolean;
+  /** Another checkout of this project, whose program runs instead. */
+  readonly checkout?: string;
+}
+
+/** @param cli path of the Pulumi CLI */
 export function ours(
   { lab, names }: BenchLab,
   cli: string,
-  flags: readonly string[] = [],
+  { flags = [], isPlain = false, checkout }: Variant = {},
 ): Required<Contender> {
-  // As `fleet up` does.
   const saving = names.length < 100 ? {} : { PULUMI_SKIP_CHECKPOINTS: "true" };
+  const settings = isPlain ? {} : { ...PARALLELISM, ...saving };
   const commands = (...words: string[]): readonly Command[] => {
     chooseLabEngine(lab.directory, cli);
-    return programCommands(lab, words).map((one) => ({ ...one, env: { ...one.env, ...saving } }));
+    const all = programCommands(lab, words);
+    if (checkout) linkProgram(checkout, lab.directory.file("project"));
+    return all.map((one) => ({ ...one, env: { ...one.env, ...settings } }));
   };
   const apply = () => commands("up", "--yes", "--skip-preview", "--suppress-outputs", ...flags);
   const status = (): Command[] => {

@@ -3,9 +3,11 @@
  * experienced user would. All apply the same configuration, and take turns on the same lab hosts.
  *
  *   npm run bench -- fleet [HOSTS ...] [--rounds N] [--without Ansible,...] [--only "first run,..."] [--containers]
+ *                          [--against CHECKOUT]
  *
  * `fleet status` against plain ssh alone: npm run bench -- fleet 50 --only status --without pyinfra,Ansible
  *
+ * `--against` adds the program of another checkout of this project, with its node_modules, under its commit ID.
  * `--only` takes beginnings of scenario names. `--without pyinfra:nothing` leaves a tool out of one scenario.
  * Default: 10, 50 and 100 hosts with systemd, then 50 and 200 containers; 3 rounds. What takes more than 200 s is done once.
  * Containers have no service manager, so more of them fit on a machine; only plain ssh and this project look at those.
@@ -13,9 +15,10 @@
  * Writes its results into docs/internals/performance.md, replacing older ones of the same kind, and redraws the picture.
  */
 
+import { execFileSync } from "node:child_process";
 import { mkdtempSync, readFileSync, rmSync, writeFileSync } from "node:fs";
 import { tmpdir } from "node:os";
-import { join } from "node:path";
+import { join, resolve } from "node:path";
 import { parseArgs } from "node:util";
 import { format } from "prettier";
 import { silent } from "../../../lab/fleet/progress";
@@ -26,7 +29,7 @@ import { ansible, type Contender, installTools, ours, plainSsh, pyinfra } from "
 import { type BenchLab, startLab, swapVoter } from "./hosts";
 import { measure, type Measured, settled } from "./measure";
 import { reportOf } from "./report";
-import { type Result } from "./result";
+import { OURS, type Result } from "./result";
 import { COMMIT, CONTAINERS, DEAD, type Scenario, SCENARIOS, SETTING } from "./scenarios";
 import { copyWanted } from "./wanted";
 
@@ -83,6 +86,17 @@ interface Options {
   readonly without: readonly string[];
   readonly only: readonly string[];
   readonly containers: boolean;
+  readonly against: string | undefined;
+}
+
+/** What our own runs are compared with: plain `pulumi up`, and another version. */
+function variants(bench: BenchLab, cli: string, against: string | undefined): Contender[] {
+  const { apply, roll, ship } = ours(bench, cli, { isPlain: true });
+  const plain = { name: `${OURS}, plain pulumi up`, apply, roll, ship };
+  if (against === undefined) return [plain];
+  const commit = execFileSync("git", ["-C", against, "rev-parse", "--short", "HEAD"]).toString();
+  const other = ours(bench, cli, { checkout: resolve(against) });
+  return [plain, { ...other, status: undefined, name: `${OURS} of ${commit.trim()}` }];
 }
 
 function isLeftOut(without: readonly string[], tool: string, scenario: Scenario): boolean {
@@ -95,7 +109,7 @@ function isLeftOut(without: readonly string[], tool: string, scenario: Scenario)
 /** Writes the results of each scenario as soon as it has them. */
 async function compare(
   count: number,
-  { times, without, only, containers }: Options,
+  { times, without, only, containers, against }: Options,
 ): Promise<void> {
   const isAsked = ({ name }: Scenario): boolean =>
     only.length === 0 || only.some((beginning) => name.startsWith(beginning));
@@ -111,7 +125,7 @@ async function compare(
     const own = ours(bench, cli);
     // Containers wait for their daemons longer than they work.
     const flags = containers ? ["--parallel", "32"] : [];
-    const converge = () => measure(bench.lab, ours(bench, cli, flags).apply());
+    const converge = () => measure(bench.lab, ours(bench, cli, { flags }).apply());
     await converge();
     const report = async (scenarios: readonly Scenario[], contenders: readonly Contender[]) => {
       for (const scenario of scenarios.filter(isWanted)) {
@@ -126,7 +140,8 @@ async function compare(
       await converge();
       await copyWanted(bench);
     }
-    const contenders = [plainSsh(bench), pyinfra(bench, tools), ansible(bench, tools), own];
+    const others = [plainSsh(bench), pyinfra(bench, tools), ansible(bench, tools)];
+    const contenders = [...others, own, ...variants(bench, cli, against)];
     await report(SCENARIOS, contenders);
     if (isWanted(COMMIT)) {
       await useRepository(bench);
@@ -151,6 +166,7 @@ async function main(): Promise<void> {
       without: { type: "string", default: "" },
       only: { type: "string", default: "" },
       containers: { type: "boolean", default: false },
+      against: { type: "string" },
     },
   });
   const listed = (text: string): string[] => text.split(",").filter((name) => name !== "");
@@ -159,6 +175,7 @@ async function main(): Promise<void> {
     without: listed(values.without),
     only: listed(values.only),
     containers: values.containers,
+    against: values.against,
   };
   const counts = positionals.map(Number).filter((count) => count > 0);
   for (const count of counts) await compare(count, options);

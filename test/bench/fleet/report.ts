@@ -140,6 +140,7 @@ Run times of p2p-fleet on the Pulumi CLI, beside plain ssh, pyinfra and Ansible.
 - The controller and all lab hosts run on one machine, ${ON}. Hosts run systemd; the "containers" scenarios use lighter containers without it.
 - All tools apply the same configuration, take turns on the same hosts, and check at least 50 at a time. Plain ssh only logs in and runs \`true\`.
 - Real daemons do not use the controller's cores. So the lab's daemons call each other less often and stop at once, and a run starts when they are idle.
+- p2p-fleet runs with the parallelism that \`fleet up\` sets. "Plain pulumi up" has [Pulumi's own](../reference/runners.md#parallelism): 8 steps at a time on 2 cores. A row with a commit ID is that version's program (\`--against\`).
 - From 100 hosts on, Pulumi [saves its state once](../reference/scale.md#size-of-the-state), at the end.
 - "One setting" replaces a voter, so every daemon restarts. All tools restart one worker first, then voters one at a time and workers eight at a time, and wait until each answers. p2p-fleet also checks the quorum around each voter, and restarts workers meanwhile.
 - In "a new commit", every host fetches from a repository on its own disk, then checks out and restarts in the same waves. p2p-fleet runs without the canary's soak (\`soakSeconds: 0\`), which by default adds 60 s. After each run, the benchmark checks that every daemon runs the new code.
