@@ -23,6 +23,9 @@ export interface ProgramRun {
   readonly recap: string;
 }
 
+/** With this variable, `fleet preview` exits as `pulumi preview` does, whatever the fleet's colour. */
+export const PULUMI_EXIT_CODE = "FLEET_PULUMI_EXIT_CODE";
+
 /**
  * @param args `up` or `preview`, with arguments; `--details` is ours, and Pulumi gets the others
  * @param retry commands for the recap's advice
@@ -43,9 +46,10 @@ export async function recapLast(
     run([kind, "--suppress-outputs", ...others], { ...environment, ...skipDebug, ...recapOptions });
   const { code, recaps } = await recapsOf(isAsked(args) ? ["up"] : ["preview", "up"], start);
   const recap = kind === "up" ? recapOfUp(code, recaps) : recaps.preview;
+  // Pulumi exits with 0 after a preview, so that a red one does not keep `up` from repairing the fleet.
+  const isJudged = kind === "preview" && code === 0 && !process.env[PULUMI_EXIT_CODE];
   return {
-    // Pulumi exits with 0 after a preview, so that a red one does not keep `up` from repairing the fleet.
-    code: kind === "preview" && code === 0 && recap !== undefined && failsPreview(recap) ? 1 : code,
+    code: isJudged && recap !== undefined && failsPreview(recap) ? 1 : code,
     recap: recap === undefined ? "" : renderText(recap, tableWidth(), retry, details),
   };
 }

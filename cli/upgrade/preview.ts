@@ -12,14 +12,14 @@ import { summarizePreview } from "./summary";
  */
 export async function previewBriefly(
   command: readonly string[],
-  cwd: string,
+  place: { readonly cwd: string; readonly env: NodeJS.ProcessEnv },
   passphrase?: string,
 ): Promise<number> {
   const chunks = { stdout: [] as Buffer[], stderr: [] as Buffer[] };
   const code = await foreground([...command, "--json"], {
-    cwd,
+    cwd: place.cwd,
     env: {
-      ...process.env,
+      ...place.env,
       ...(passphrase !== undefined && { PULUMI_CONFIG_PASSPHRASE: passphrase }),
     },
     print: (stream, text) => chunks[stream].push(text),
@@ -34,7 +34,7 @@ export async function previewBriefly(
     /passphrase must be set/.test(json + rest) &&
     canAsk()
   )
-    return previewBriefly(command, cwd, await askForPassphrase(false));
+    return previewBriefly(command, place, await askForPassphrase(false));
   const summary = summarizePreview(json);
   process.stdout.write(summary?.map((line) => `${line}\n`).join("") ?? json);
   process[summary ? "stdout" : "stderr"].write(rest);

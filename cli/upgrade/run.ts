@@ -5,6 +5,7 @@ import { join } from "node:path";
 import { foreground } from "../foreground";
 import { stackForPulumi } from "../stack/choice";
 import { UsageError } from "../usageError";
+import { PULUMI_EXIT_CODE } from "../recapLast";
 import { previewBriefly } from "./preview";
 import { saveState } from "./saveState";
 
@@ -50,9 +51,11 @@ export async function upgrade(
   say(`${PACKAGE} ${version} is installed; ${join(installed, "CHANGELOG.md")} says what is new`);
   const fleet = join(folder, installed, "bin", "fleet.js");
   const preview = [process.execPath, fleet, "preview"];
+  // A red fleet is no failure of the upgrade.
+  const place = { cwd: folder, env: { ...process.env, [PULUMI_EXIT_CODE]: "1" } };
   const code = await (options.diff
-    ? foreground([...preview, "--diff", ...stackWords], { cwd: folder })
-    : previewBriefly([...preview, ...stackWords], folder));
+    ? foreground([...preview, "--diff", ...stackWords], place)
+    : previewBriefly([...preview, ...stackWords], place));
   const command = (...words: string[]) => [...words, ...stackWords].join(" ");
   if (!options.diff) say(`the whole preview: ${command("npx fleet preview --diff")}`);
   if ("file" in saving) {
