@@ -73,7 +73,7 @@ class Stack {
       (_type, name, inputs) => ({ id: `${name}-id`, state: { ...inputs, stdout: "" } }),
       kind === "preview",
     );
-    const scope = { prefix: "", lastOutputs: { ...this.outputs } };
+    const scope = { prefix: "", nonce: "run", lastOutputs: { ...this.outputs } };
     const outputs = await convergeFleet({ ...readConfig(), scope }, FEATURES);
     await pulumi.runtime.disconnect();
     if (kind === "up") this.outputs = outputs;

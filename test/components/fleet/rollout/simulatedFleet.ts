@@ -5,6 +5,7 @@
 
 import { type HostGoal } from "../../../../components/fleet/resources/goals";
 import { type Facts, NOTHING_FOUND } from "../../../../components/host/facts";
+import { type RunningJob } from "../../../../components/host/facts/jobs";
 import { NODE_CONF } from "../../../../components/host/names";
 import { type ProbeResult } from "../../../../components/host/probe/types";
 import { commitOf, SERVICE_RESTART, startDigest } from "../../../../components/host/restart";
@@ -17,10 +18,10 @@ export const FAULTS = ["off", "no SSH", "stopped", "silent", "training", "port",
 export type Fault = (typeof FAULTS)[number];
 
 const LOCK = ".git/index.lock belongs to another git";
-const JOB = {
+const JOB: RunningJob = {
   ...{ pid: 9, kind: "training", program: "app.training.train", startedAt: SOUND_HOST.at },
   ...{ ageSeconds: 60, accounted: true, endsWithDaemon: true },
-} as const;
+};
 
 interface Host {
   goal: HostGoal;
