@@ -26,7 +26,13 @@ const PARTS: readonly string[] = [
 
 /** Commands that cannot run here, and why. */
 const NOT_RUN: Readonly<Record<string, string>> = {
-  login: "needs an account with Pulumi Cloud",
+  ...Object.fromEntries(
+    ["login", "stack select acme/prod", "stack init --remote-config", "env run"].map((text) => [
+      text,
+      "needs an account with Pulumi Cloud",
+    ]),
+  ),
+  "up --plan FILE": "needs a saved plan: test/e2e/pulumiOptions.test.ts",
   "stack import --stack prod --file SAVED": "needs a saved state: test/e2e/wayBack.test.ts",
   "state delete": "a sentence names it without the resource that it needs",
   "stack output startKeys --show-secrets": "needs a tailnet: test/e2e/provisioning.test.ts",
