@@ -36,10 +36,27 @@ const copyRule = z.object({
   problems: list(copyProblem, 5),
 });
 
+const standbyCopy = z.object({
+  /** The leader and the term of the last complete pass; null before the first. */
+  source: text(128).nullable(),
+  term: count.nullable(),
+  /** Since that pass began, by the standby's clock; null without one, or if that clock was set back. */
+  ageSeconds: count.nullable(),
+  /** `p2p:standby.maxAge`. */
+  maxAgeSeconds: count,
+  /** Why the latest pass was not complete; null if it was. */
+  error: text(400).nullable(),
+  generations: count,
+});
+
+export type StandbyCopy = z.infer<typeof standbyCopy>;
+
 const copiesFact = z.object({
   /** False if the copier has not written its status for a minute; the figures are then old. */
   running: z.boolean(),
   rules: list(copyRule, 40),
+  /** Only on the standby; it is also right while the copier is not running. */
+  standby: standbyCopy.optional(),
 });
 
 export type CopiesFact = z.infer<typeof copiesFact>;

@@ -38,7 +38,7 @@ function isPlainName(name: string): boolean {
   );
 }
 
-function patternList(form: RegExp, expected: string) {
+export function patternList(form: RegExp, expected: string) {
   const pattern = z
     .string(expected)
     .regex(form, { error: expected, abort: true })
@@ -48,7 +48,7 @@ function patternList(form: RegExp, expected: string) {
 }
 
 /** Bytes; units are powers of 1024. */
-function size(fallback: string) {
+export function size(fallback: string) {
   return z
     .preprocess(
       orAbsent,

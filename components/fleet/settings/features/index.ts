@@ -11,6 +11,7 @@ import { relaySettings } from "./relay";
 import { rentalsSettings } from "./rentals";
 import { servicesSettings } from "./services";
 import { shardSettings } from "./shard";
+import { standbySettings } from "./standby";
 import { tailnetSettings } from "./tailnet";
 import { transfersSettings } from "./transfers";
 import { tunnelsSettings } from "./tunnels";
@@ -26,6 +27,7 @@ export const FEATURE_SETTINGS = {
   ...relaySettings,
   ...transfersSettings,
   ...copiesSettings,
+  ...standbySettings,
   ...jobsSettings,
   ...proxySettings,
   ...limitsSettings,

@@ -1,0 +1,70 @@
+/** `p2p:standby`: the voter that keeps a copy of the leader's data. */
+
+import * as z from "zod";
+import { type FleetPlan } from "../../../../hosts/plan/types";
+import { suggestFrom } from "../../../../hosts/suggestions";
+import { count, flag, isEmpty, mapping, orAbsent, text } from "../kinds";
+import { patternList, size } from "./copies";
+
+const HOST = "the name of a host";
+/** With the built-in ones, they have to fit the limit of a rule. */
+const MAX_PATTERNS = 16;
+
+const patterns = z.preprocess(
+  orAbsent,
+  patternList(/^(models|data)\/./, "a pattern below models/ or data/")
+    .max(MAX_PATTERNS, `a list of up to ${MAX_PATTERNS} patterns`)
+    .default([]),
+);
+
+const standby = mapping(
+  {
+    host: text(/^\w[\w.-]*$/, HOST).meta({ description: "A voter that does not train." }),
+    interval: count(60, 86_400).meta({ description: "Seconds between two passes." }),
+    maxAge: count(600, 604_800).meta({ description: "Seconds after which the copy is stale." }),
+    generations: count(24, 1000).meta({
+      description: "Generations of the databases that are kept, one for each hour with a change.",
+    }),
+    games: flag(false).meta({ description: "Also copy `data/games/canonical_*.db`." }),
+    databases: patterns.meta({ description: "Patterns for further SQLite databases." }),
+    files: patterns.meta({ description: "Patterns for further files, without generations." }),
+    maxDatabase: size("1G").meta({
+      description: "A larger database, other than of games, makes the copy fail.",
+    }),
+  },
+  `${HOST}, or a mapping with host`,
+).refine(({ interval, maxAge }) => maxAge >= 2 * interval, {
+  path: ["maxAge"],
+  error: "at least twice the interval",
+});
+
+export type StandbySettings = z.output<typeof standby>;
+
+function asMapping(value: unknown): unknown {
+  if (value === undefined || value === "" || isEmpty(value)) return null;
+  return typeof value === "string" ? { host: value } : value;
+}
+
+export const standbySettings = {
+  standby: z.preprocess(asMapping, standby.nullable()).meta({
+    description:
+      "The voter that keeps a copy of the leader's data: its name, or a mapping with `host`. With it, a move takes the data along ([docs/reference/standby.md](docs/reference/standby.md)).",
+    unset: "none; a new leader starts without the data",
+  }),
+};
+
+/** Why this host is of no use as the standby; undefined if it is fit. */
+export function whyNoStandby(name: string, plan: FleetPlan): string | undefined {
+  const host = plan.hosts.get(name);
+  if (!host) {
+    const { hint } = suggestFrom([...plan.hosts.keys()])(name);
+    return `the inventory has no host ${name}${hint === undefined ? "" : `. ${hint}`}`;
+  }
+  if (host.action !== "deploy") return `${name} is not deployed, so no host keeps a copy`;
+  if (host.coordinator) return `${name} leads, so no host keeps a copy; name another voter`;
+  if (!plan.voters.effective.includes(name))
+    return `${name} is not an effective voter, so it cannot take over; name a voter`;
+  if (host.trains)
+    return `${name} trains, and a move would have to wait for its job; set training_enabled: false for it, or name another voter`;
+  return undefined;
+}
