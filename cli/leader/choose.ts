@@ -9,11 +9,12 @@ import { loadStackContext } from "../stack/settings";
 import { printJson } from "../terminal";
 import { replaceFile } from "../trust/replaceFile";
 import { UsageError } from "../usageError";
+import { dataOfMove } from "./data";
 import { changesFor, type LeaderChange, withLeader } from "./edit";
 import { type LeaderOptions } from "./options";
 
-export function chooseLeader(name: string, options: LeaderOptions): void {
-  const { file, planOptions, stack } = loadStackContext(options.file, options, NETWORK);
+export async function chooseLeader(name: string, options: LeaderOptions): Promise<void> {
+  const { file, planOptions, settings, stack } = loadStackContext(options.file, options, NETWORK);
   if (options.write && file === "-")
     throw new UsageError("--write cannot change standard input: name a file");
   const text = readInventory(file);
@@ -37,9 +38,12 @@ export function chooseLeader(name: string, options: LeaderOptions): void {
 
   const diff = textDiff(file, text, edited);
   const from = plan.coordinator;
-  if (options.json) return printJson({ file, from, to: name, changes, diff, written });
+  const isMove = from !== null && from !== name;
+  const data = isMove ? await dataOfMove(from, name, settings.standby, plan) : null;
+  if (options.json) return printJson({ file, from, to: name, changes, diff, written, data });
   // Only the diff goes to standard output, so that `git apply` can read it.
   process.stdout.write(diff);
+  if (data) process.stderr.write(`${data.text}\n`);
   process.stderr.write(`${summary(file, from, name, diff !== "", written)}\n`);
 }
 

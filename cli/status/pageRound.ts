@@ -13,6 +13,7 @@ import {
   type RoundHost,
   type ServiceRow,
   serviceRows,
+  standbyLine,
 } from "./round";
 import { moreRows, SHOWN_ROWS } from "./section";
 
@@ -89,7 +90,9 @@ export function copyTable(hosts: readonly RoundHost[]): string {
     { title: "Receiver", isObvious: true, cell: ({ host }) => escape(host) },
     { title: "State", kind: "text", isObvious: true, cell: stateCell },
   ];
-  return `<h2>Copies</h2>\n<p>${summary}</p>\n${shortTable(columns, behind)}\n`;
+  const standby = standbyLine(hosts);
+  const line = standby ? `<p class="${standby.isStale ? "ill" : ""}">Standby ${escape(standby.text)}</p>\n` : "";
+  return `<h2>Copies</h2>\n<p>${summary}</p>\n${line}${shortTable(columns, behind)}\n`;
 }
 
 function shortTable<Row>(columns: Column<Row>[], rows: readonly Row[], omitted = 0): string {

@@ -1,11 +1,12 @@
 /** Whether the work goes round: the queue, the team's services, copies and results. Pure. */
 
 import { type Lag, lagOf } from "../../components/copies/lag";
+import { describeCopy, isFresh } from "../../components/copies/standbyCopy";
 import { type Facts } from "../../components/host/facts";
 import { type Leadership } from "../../components/fleet/leader/leadership";
 import { workAlerts, type WorkAlerts } from "../../components/fleet/settings/features/monitoring";
 import { judgeServices, type ServiceStatus } from "../../components/services/status";
-import { type CopiesFact } from "../../components/host/facts/transfers";
+import { type CopiesFact, type StandbyCopy } from "../../components/host/facts/transfers";
 import { queueOf, workProblems } from "../../components/fleet/work/problems";
 import { type QueueFact } from "../../components/host/facts/queue";
 import { describeAge } from "../../components/fleet/work/text";
@@ -17,6 +18,8 @@ type Results = NonNullable<NonNullable<Facts["paths"]>["results"]>;
 export interface HostRound {
   readonly services?: readonly ServiceStatus[];
   readonly copies?: Lag & Pick<CopiesFact, "rules">;
+  /** Its copy of the leader's data. */
+  readonly standby?: StandbyCopy & { readonly isStale: boolean };
   /** Of its jobs, which the leader has not taken. */
   readonly results?: Results;
 }
@@ -41,10 +44,12 @@ export type RoundHost = HostRound & { readonly host: string; readonly selfManage
 export function hostRound(facts: Facts): HostRound {
   const services = judgeServices(facts);
   const { copies } = facts.transfers;
+  const copy = copies?.standby;
   const results = facts.paths?.results;
   return {
     ...(services.length > 0 ? { services } : {}),
     ...(copies ? { copies: { ...lagOf(copies), rules: copies.rules } } : {}),
+    ...(copy ? { standby: { ...copy, isStale: !isFresh(copy, copy.source ?? "") } } : {}),
     ...(results ? { results } : {}),
   };
 }
@@ -66,12 +71,13 @@ export function judgeRound(
   return { ...(queue ? { queue } : {}), ...(problems.length > 0 ? { problems } : {}) };
 }
 
-function problemsOf({ host, services = [], copies, results }: RoundHost): Problem[] {
+function problemsOf({ host, services = [], copies, standby, results }: RoundHost): Problem[] {
   const problem = (kind: Problem["kind"], text: string): Problem => ({ kind, host, text });
   const faults = services.filter(({ isFault }) => isFault);
   return [
     ...faults.map((one) => problem("service-down", `service ${describeService(one)}`)),
     ...(copies?.failing ?? []).map((text) => problem("copy-fails", text)),
+    ...(standby?.isStale ? [problem("standby-stale", describeCopy(standby))] : []),
     ...(results?.newest ?? []).map((one) =>
       problem(one.refused ? "result-refused" : "result-waiting", describeResult(one)),
     ),
@@ -128,6 +134,12 @@ export function copyRows(hosts: readonly RoundHost[]): { summary: string; behind
   const receivers = `${all.length} receiver${all.length === 1 ? "" : "s"}`;
   const summary = all.length === 0 ? "" : `${all.length - behind.length} of ${receivers} current`;
   return { summary, behind };
+}
+
+/** undefined unless a standby has answered. */
+export function standbyLine(hosts: readonly RoundHost[]): { text: string; isStale: boolean } | undefined {
+  const { host, standby } = hosts.find((one) => one.standby) ?? {};
+  return standby && { text: `${host}: ${describeCopy(standby)}`, isStale: standby.isStale };
 }
 
 /** A receiver's lag, with what holds it up, unless that is among the problems. */

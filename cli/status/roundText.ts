@@ -4,7 +4,7 @@ import { hostList } from "../../components/fleet/report/hostList";
 import { type Queue, type QueueFact } from "../../components/host/facts/queue";
 import { describeQueue } from "../../components/fleet/work/queueText";
 import { colour } from "../terminal";
-import { copyRows, describeLag, type RoundHost, serviceRows } from "./round";
+import { copyRows, describeLag, type RoundHost, serviceRows, standbyLine } from "./round";
 import { INDENT, indentedTable, moreRows, SHOWN_ROWS } from "./section";
 
 const SHOWN_HOSTS = 2;
@@ -49,7 +49,13 @@ export function copyLines(hosts: readonly RoundHost[], width: number): string[] 
   const { summary, behind } = copyRows(hosts);
   if (summary === "") return [];
   const rows = behind.map((row) => [row.host, describeLag(row)]);
-  return [`copies   ${summary}`, ...shortTable(["RECEIVER", "STATE"], rows, width), ""];
+  const standby = standbyLine(hosts);
+  return [
+    `copies   ${summary}`,
+    ...shortTable(["RECEIVER", "STATE"], rows, width),
+    ...(standby ? [`standby  ${standby.isStale ? colour.red(standby.text) : standby.text}`] : []),
+    "",
+  ];
 }
 
 function shortTable(columns: string[], rows: string[][], width: number, omitted = 0): string[] {

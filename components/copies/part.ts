@@ -7,6 +7,7 @@ import { BASE, VENV_PYTHON } from "../host/names";
 import { onePythonFile } from "../host/onePythonFile";
 import { type HostPart } from "../host/spec";
 import { type CopyRule, type CopyRules } from "../fleet/settings/features/copies";
+import { type StandbyRules } from "./standbyRules";
 
 /** In the forwarder's folder, where it finds the list of nodes, and where the forwarder finds it. */
 export const COPIER = `${BASE}/paths/copier.py`;
@@ -26,8 +27,8 @@ export function receives(host: Receiver, { from, to }: CopyRule): boolean {
   );
 }
 
-/** Text of a host's file of rules; null if it receives nothing. */
-export function renderRules(host: Receiver, rules: CopyRules): string | null {
+/** Text of a host's file of rules; null if it receives nothing. The leader has the standby's too, for a move. */
+export function renderRules(host: Receiver, rules: CopyRules, standby?: StandbyRules): string | null {
   const own = Object.entries(rules)
     .filter(([, rule]) => receives(host, rule))
     .sort(([a], [b]) => (a < b ? -1 : 1))
@@ -35,12 +36,14 @@ export function renderRules(host: Receiver, rules: CopyRules): string | null {
       ...{ name, files, exclude, interval, maxDatabase },
       ...(into === null ? {} : { into, quota }),
     }));
-  return own.length === 0 ? null : `${JSON.stringify({ rules: own }, null, 2)}\n`;
+  const hasPart = standby !== undefined && (host.coordinator || host.name === standby.host);
+  if (own.length === 0 && !hasPart) return null;
+  return `${JSON.stringify({ rules: own, ...(hasPart ? { standby } : {}) }, null, 2)}\n`;
 }
 
 /** Every host has the program, because any may be a source. The service reloads its rules by itself. */
-export function copiesPart(host: DeployHostPlan, rules: CopyRules): HostPart {
-  const text = renderRules(host, rules);
+export function copiesPart(host: DeployHostPlan, rules: CopyRules, standby?: StandbyRules): HostPart {
+  const text = renderRules(host, rules, standby);
   const copier = staged(COPIER, copierProgram());
   // A run removes no file, so a former receiver gets an empty one.
   if (text === null) return { ...EMPTY_PART, files: [copier, plain(RULES, NO_RULES, "root")] };

@@ -56,6 +56,9 @@ export const NODE_METRICS: Readonly<Record<string, readonly string[]>> = {
   p2p_copy_behind_seconds: ["rule"],
   p2p_copy_failing_sources: ["rule"],
   p2p_copy_error_info: ["error", "rule"],
+  p2p_standby_copy_age_seconds: [],
+  p2p_standby_copy_stale: [],
+  p2p_standby_copy_error_info: ["error"],
   p2p_secret_expiry_timestamp_seconds: ["secret"],
 };
 

@@ -60,6 +60,7 @@ const QUERIES = {
   LIMIT: lookUp("p2p:work_limit{node=%q,cause=%q}", ["node", "cause"], "value"),
   SERVICE_ERROR: lookUp("p2p_team_service_error_info{node=%q,service=%q}", ["node", "service"]),
   COPY_ERROR: lookUp("p2p_copy_error_info{node=%q,rule=%q}", ["node", "rule"]),
+  STANDBY_ERROR: lookUp("p2p_standby_copy_error_info{node=%q}", ["node"]),
   QUEUE_ERROR: lookUp("p2p_queue_error_info", []),
   JOB_ERROR: lookUp("p2p_queue_last_error_info{worker=%q,type=%q}", ["node", "type"]),
   ANY_JOB_ERROR: lookUp("p2p_queue_last_error_info{worker='',type=''}", []),

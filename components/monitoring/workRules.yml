@@ -148,6 +148,13 @@ groups:
         annotations:
           summary: "{{ with $labels.rule }}the copy {{ . }} keeps failing{{ else }}the copier is not running{{ end }}"
           description: "@COPY_ERROR@"
+      - alert: StandbyCopyStale
+        expr: p2p_standby_copy_stale == 1
+        for: 5m
+        labels: { severity: warning, scope: node }
+        annotations:
+          summary: "the standby has no fresh copy of the leader's data"
+          description: "@STANDBY_ERROR@"
       - alert: ResultNotDelivered
         expr: p2p_results_kept > 0
         # Longer than a restart of the leader.

@@ -11,11 +11,13 @@ import time
 
 from copies.copy_host import Host
 from copies.copy_job import Job
-from copies.copy_rules import Busy, Rule
+from copies.copy_rules import Busy, Problem, Rule, parse_standby
 from copies.copy_schedule import Schedule
 from copies.copy_send import send
 from copies.copy_source import Source, end_group
 from copies.copy_staging import sweep
+from copies.standby_move import prefetch, take_over
+from copies.standby_store import Store
 from forwarder.transfers.rsync_command import Denied
 from forwarder.transfers.transfer_listing import QUIET_SECONDS
 
@@ -62,6 +64,23 @@ def collect(host: Host, node: str, wanted: set[str] | None) -> int:
     return 1 if problems else 0
 
 
+def for_standby(host: Host, options: argparse.Namespace) -> None:
+    standby = parse_standby(host.read("copies.json"))
+    if standby is None:
+        sys.exit(f"error: {host.name} is neither the standby nor its leader (p2p:standby)")
+    if options.command == "prefetch":
+        print(json.dumps({"obstacle": prefetch(host, standby, options.node)}))
+    elif options.command == "restore":
+        take_over(host, standby, options.term)
+    else:
+        store = Store(host.access().service)
+        with store.locked():
+            if not store.record.get("isEmptied"):
+                sys.exit("error: no database of the leader is being refused")
+            store.update(isAccepting=True)
+        print(f"the next pass takes the leader's databases; {store.current('')} is kept")
+
+
 def stop(number: int, _frame: object) -> None:
     for pid in list(Source.running):
         end_group(pid)
@@ -75,6 +94,11 @@ def main(argv: list[str]) -> None:
     once = commands.add_parser("collect", help="fetch a node's games and models to data/collected")
     once.add_argument("node")
     once.add_argument("--only", action="store_true", help="only the paths on standard input")
+    commands.add_parser("accept", help="let the standby copy databases that have shrunk on purpose")
+    ahead = commands.add_parser("prefetch", help="copy the leader's data; a run does this")
+    ahead.add_argument("node")
+    restore = commands.add_parser("restore", help="take the data over; the leader's start does this")
+    restore.add_argument("term", type=int)
     sender = commands.add_parser("send", help="send one file; the forwarder does this")
     sender.add_argument("words", nargs="+")
     options = parser.parse_args(argv)
@@ -86,11 +110,13 @@ def main(argv: list[str]) -> None:
         if options.command == "send":
             path, terms, *rsync = options.words
             sys.exit(send(host, path, terms, rsync))
+        if options.command == "run":
+            Schedule(host).run()
+        if os.stat(host.forwarder_state).st_uid != os.geteuid():
+            sys.exit("error: run this as the daemon's user, who has to own the copies")
         if options.command == "collect":
-            if os.stat(os.path.dirname(host.state)).st_uid != os.geteuid():
-                sys.exit("error: run this as the daemon's user, who has to own the copies")
             wanted = set(sys.stdin.read().splitlines()) - {""} if options.only else None
             sys.exit(collect(host, options.node, wanted))
-        Schedule(host).run()
-    except (OSError, Denied) as error:
+        for_standby(host, options)
+    except (OSError, Denied, Problem) as error:
         sys.exit(f"error: {error}")

@@ -22,7 +22,8 @@ class Host:
 
     def __init__(self, folder: str) -> None:
         self.folder = folder
-        self.state = os.path.join(folder, "state", "copies")
+        self.forwarder_state = os.path.join(folder, "state")
+        self.state = os.path.join(self.forwarder_state, "copies")
         self.name: str = self.read("settings.json")["node"]
 
     def read(self, name: str) -> Any:
@@ -49,7 +50,7 @@ class Host:
 
     def leader(self) -> leader_record.Record | None:
         """The forwarder's record, which also knows of a move that no run has told this host."""
-        return leader_record.load(os.path.dirname(self.state))
+        return leader_record.load(self.forwarder_state)
 
     def disk_percent(self) -> int:
         """The limit from which the daemon gives this node no work. Its own variables come first."""

@@ -12,7 +12,7 @@ from typing import Iterator, NamedTuple
 from copies import copy_landing as landing
 from copies.copy_host import Host
 from copies.copy_rules import Problem, Rule, size_text
-from copies.copy_source import Source
+from copies.copy_source import Listing, Source
 from copies.copy_staging import staging
 from forwarder.transfers.rsync_command import Access, Denied
 from forwarder.transfers.transfer_listing import Entry
@@ -68,12 +68,20 @@ class Job:
     def place(self) -> str | None:
         return self.rule.into and f"{self.rule.into}/{self.source.name}"
 
+    def run(self, deadline: float) -> bool:
+        """One round. False if the time was over before the last file. Raises Busy."""
+        return self.copy_all(self.without_the_daemons(self.compare()), deadline)
+
+    def admit(self, listing: Listing) -> Listing:
+        """What may be copied of it. Raises Problem."""
+        if self.place is None and not listing.leads:
+            raise Problem("leader", "it does not lead; nothing is copied until a node does")
+        return listing
+
     def compare(self, only: set[str] | None = None) -> list[Entry]:
         """The files that this host lacks, of all or of some. Raises Busy."""
         try:
-            listing = self.source.list_files(self.rule)
-            if self.place is None and not listing.leads:
-                raise Problem("leader", "it does not lead; nothing is copied until a node does")
+            listing = self.admit(self.source.list_files(self.rule))
             service = self.host.access().service
         except (Problem, Denied) as error:
             self.note("", error)
@@ -95,7 +103,7 @@ class Job:
 
     def without_the_daemons(self, entries: list[Entry]) -> list[Entry]:
         """Where the daemon has brought games of this source, it gets time to bring the new ones."""
-        if self.place is None or not entries:
+        if self.rule.into is None or not entries:
             return entries
         service, due = self.host.access().service, time.time() - DAEMON_SYNC_SECONDS
         games = [path for path in self.listed if path.startswith(DAEMON_SYNCS)]
@@ -246,7 +254,7 @@ class Job:
                 (entry.size * 5 // 4 + GROWTH, limits[0][1]),
                 (self.rule.max_database, Problem("size", text)),
             ]
-        if self.place is not None:
+        if self.rule.into is not None and self.place is not None:
             if self._used is None:
                 self._used = landing.usage(os.path.join(self.host.access().service, self.place))
             left = self.rule.quota - self._used - self._folders_size(entry) - landing.BLOCK

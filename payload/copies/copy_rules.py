@@ -18,14 +18,42 @@ class Rule(NamedTuple):
     quota: int = 0
 
 
+class Standby(NamedTuple):
+    """`p2p:standby`, as the standby and the leader get it."""
+
+    host: str
+    rule: Rule
+    games: Rule | None
+    # The rule's patterns for small databases, and of these the ones that do not shrink in use.
+    databases: list[str]
+    lasting: list[str]
+    generations: int
+    max_age: int
+    # The leaders before the last move.
+    former: list[str]
+
+
+def parse_rule(one: Any) -> Rule:
+    return Rule(
+        *(one[key] for key in ("name", "files", "exclude", "interval", "maxDatabase")),
+        **{key: one[key] for key in ("into", "quota") if key in one},
+    )
+
+
 def parse_rules(document: Any) -> list[Rule]:
-    return [
-        Rule(
-            *(one[key] for key in ("name", "files", "exclude", "interval", "maxDatabase")),
-            **{key: one[key] for key in ("into", "quota") if key in one},
-        )
-        for one in document["rules"]
-    ]
+    return [parse_rule(one) for one in document["rules"]]
+
+
+def parse_standby(document: Any) -> Standby | None:
+    if "standby" not in document:
+        return None
+    one = document["standby"]
+    return Standby(
+        one["host"],
+        parse_rule(one["rule"]),
+        one["games"] and parse_rule(one["games"]),
+        *(one[key] for key in ("databases", "lasting", "generations", "maxAge", "former")),
+    )
 
 
 class Problem(Exception):

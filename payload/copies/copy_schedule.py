@@ -13,9 +13,13 @@ from typing import Any
 
 from copies.copy_host import Host
 from copies.copy_job import Job, Trouble
-from copies.copy_rules import Busy, Rule, parse_rules
+from copies.copy_rules import Busy, Rule, Standby, parse_rules, parse_standby
 from copies.copy_source import Source
 from copies.copy_staging import sweep
+from copies.standby_job import StandbyJob, StoreJob
+from copies.standby_store import Store
+from forwarder.leader.leader_record import Record
+from forwarder.transfers.rsync_command import Denied
 
 # Jobs at a time, and the seconds after which one lets others run before its next file.
 MAX_RUNNING, TURN_SECONDS = 16, 60
@@ -34,6 +38,15 @@ def sources_of(
     if rule.into is not None:
         return peers if leads else []
     return [leader] if leader in peers and leader != own and leader is not None else []
+
+
+def standby_source(standby: Standby, record: Record | None, last: str | None) -> str | None:
+    """While a move is held up, the old leader goes on, and so does the copy from it."""
+    if record is None:
+        return None
+    if record.confirmed or not standby.former:
+        return record.leader.node
+    return last if last in standby.former else standby.former[-1]
 
 
 def rule_status(rule: Rule, jobs: list[Job], idle: Trouble | None, now: float) -> dict[str, Any]:
@@ -66,6 +79,8 @@ class Schedule:
     def __init__(self, host: Host) -> None:
         self._host = host
         self._rules: list[Rule] = []
+        # Only on the standby; its rules are among the others.
+        self._standby: Standby | None = None
         self._jobs: dict[tuple[str, str], Job] = {}
         self._due: dict[Job, float] = {}
         self._running: set[Job] = set()
@@ -117,13 +132,30 @@ class Schedule:
             return
         self._stamps = stamps
         try:
-            rules = parse_rules(self._host.read("copies.json")) if stamps[0] else []
+            document = self._host.read("copies.json") if stamps[0] else {"rules": []}
+            rules, standby = parse_rules(document), parse_standby(document)
             peers = self._host.peers()
         except (OSError, ValueError, KeyError, TypeError) as error:
             print(f"the rules or the list of nodes cannot be read, and stay as they were: {error}")
             return
-        self._rules = rules
+        self._standby = standby if standby and standby.host == self._host.name else None
+        self._rules = rules + self._standby_rules()
         self._assign(peers)
+
+    def _standby_rules(self) -> list[Rule]:
+        return [one for one in (self._standby.rule, self._standby.games) if one] if self._standby else []
+
+    def _last_source(self) -> str | None:
+        with contextlib.suppress(Denied, OSError):
+            return Store(self._host.access().service).record.get("source")
+        return None
+
+    def _job(self, rule: Rule, source: Source) -> Job:
+        if self._standby is None or rule not in self._standby_rules():
+            return Job(self._host, rule, source)
+        if rule == self._standby.rule:
+            return StandbyJob(self._host, self._standby, source)
+        return StoreJob(self._host, rule, source)
 
     def _assign(self, peers: dict[str, tuple[str, int]]) -> None:
         own, record = self._host.name, self._host.leader()
@@ -132,17 +164,21 @@ class Schedule:
         old, self._jobs = self._jobs, {}
         idle, self._idle = self._idle, {}
         for rule in self._rules:
-            sources = sources_of(rule, own, leader, leads, list(peers))
+            origin = leader
+            if self._standby and rule in self._standby_rules():
+                origin = standby_source(self._standby, record, self._last_source())
+            sources = sources_of(rule, own, origin, leads, list(peers))
             if not sources and not leads:
                 text = f"{leader} leads now" if leader not in (None, own) else "no node leads yet"
                 since = idle[rule.name].since if rule.name in idle else time.time()
                 self._idle[rule.name] = Trouble("leader", text, since)
             for name in sources:
                 job = old.get((rule.name, name))
-                if job and (job.rule, job.source.address) == (rule, peers[name]):
+                is_outdated = isinstance(job, StandbyJob) and job.standby != self._standby
+                if job and (job.rule, job.source.address) == (rule, peers[name]) and not is_outdated:
                     del old[rule.name, name]
                 else:
-                    job = Job(self._host, rule, Source(self._host, name, peers[name]))
+                    job = self._job(rule, Source(self._host, name, peers[name]))
                     self._due[job] = time.monotonic()
                 self._jobs[rule.name, name] = job
         for job in old.values():
@@ -166,8 +202,7 @@ class Schedule:
     def _work(self, job: Job) -> None:
         pause = soon = min(SOON, job.rule.interval) * random.uniform(0.2, 1)
         try:
-            entries = job.without_the_daemons(job.compare())
-            if job.copy_all(entries, time.monotonic() + TURN_SECONDS):
+            if job.run(time.monotonic() + TURN_SECONDS):
                 ages = [time.time() - one.since for one in job.troubles.values()]
                 is_new = bool(ages) and max(ages) < NEW_TROUBLE_SECONDS
                 # Spread out, so that receivers which started together do not stay in step.

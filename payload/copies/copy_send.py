@@ -86,4 +86,6 @@ def snapshot(host: Host, database: str, target: str, most: int) -> None:
                 copy.execute("PRAGMA synchronous=OFF")
                 source.backup(copy)
     except sqlite3.Error as error:
-        raise Problem("error", f"no snapshot could be made: {error}") from error
+        # Locks and failing disks are OperationalErrors.
+        kind = "damaged" if type(error) is sqlite3.DatabaseError else "error"
+        raise Problem(kind, f"no snapshot could be made: {error}") from error

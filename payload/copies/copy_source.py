@@ -16,6 +16,7 @@ from urllib.parse import quote
 from copies.copy_host import Host
 from copies.copy_rules import Busy, Problem, Rule
 from copies.copy_send import MARK
+from forwarder.leader.tenure import Tenure
 from forwarder.transfers.rsync_command import SYSTEM_PATH, find_rsync
 from forwarder.transfers.transfer_listing import MAX_FILES, MAX_PROBLEMS, Entry, Patterns
 from transfers.transfer_client import Channel, TransferError
@@ -27,7 +28,7 @@ START_SECONDS, LEAST_BYTES_PER_SECOND = 600, 20 << 10
 # The kernel stops an rsync that is sent more than was announced, or an endless list of files.
 LIMITED = 'ulimit -c 0; ulimit -f "$0" || exit; ulimit -v 2097152 2>/dev/null; exec "$@"'
 BLOCK, MAX_OUTPUT = 512, 8192
-SOURCE_PROBLEM = re.compile(rf"^{MARK} (changing|disk|size|error) (.*)", re.MULTILINE)
+SOURCE_PROBLEM = re.compile(rf"^{MARK} (changing|damaged|disk|size|error) (.*)", re.MULTILINE)
 TRANSFER_PROBLEM = re.compile(r"^p2p-fleet transfers: (?:\S+: )?(.*)", re.MULTILINE)
 
 
@@ -35,6 +36,7 @@ class Listing(NamedTuple):
     leads: bool
     entries: list[Entry]
     problems: list[str]
+    tenure: Tenure = Tenure()
 
 
 def parse_listing(text: bytes, patterns: Patterns) -> Listing:
@@ -44,7 +46,9 @@ def parse_listing(text: bytes, patterns: Patterns) -> Listing:
         entries = [Entry(*one) for one in answer["files"][:MAX_FILES]]
         problems = [str(one) for one in answer["problems"][:MAX_PROBLEMS]]
         leads = answer["leads"] is True
-    except (ValueError, KeyError, TypeError, RecursionError) as error:
+        led, serves, stopped = answer.get("tenure", Tenure())
+        tenure = Tenure(int(led), serves is True, stopped is True)
+    except (ValueError, KeyError, TypeError, OverflowError, RecursionError) as error:
         raise Problem("error", "its list of files cannot be read") from error
     for entry in entries:
         is_sound = (
@@ -55,7 +59,8 @@ def parse_listing(text: bytes, patterns: Patterns) -> Listing:
         )
         if not is_sound or not patterns.matches(entry.path):
             raise Problem("error", f"it lists what was not asked for: {entry.path!r:.100}")
-    return Listing(leads, sorted({entry.path: entry for entry in entries}.values()), problems)
+    unique = sorted({entry.path: entry for entry in entries}.values())
+    return Listing(leads, unique, problems, tenure)
 
 
 def failure_in(output: str, code: int) -> Problem | Busy:

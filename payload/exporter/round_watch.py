@@ -22,11 +22,23 @@ def services() -> list[tuple[str, dict[str, str], Any]]:
     return samples
 
 
+def standby(copy: dict[str, Any]) -> list[tuple[str, dict[str, str], Any]]:
+    age, error = copy["ageSeconds"], copy["error"]
+    is_stale = age is None or age > copy["maxAgeSeconds"]
+    samples: list[tuple[str, dict[str, str], Any]] = [("p2p_standby_copy_stale", {}, is_stale)]
+    if age is not None:
+        samples.append(("p2p_standby_copy_age_seconds", {}, age))
+    if error:
+        samples.append(("p2p_standby_copy_error_info", {"error": steady(error)}, 1))
+    return samples
+
+
 def copies() -> list[tuple[str, dict[str, str], Any]]:
     found = copy_status.fact()
     if found is None:
         return []
     samples: list[tuple[str, dict[str, str], Any]] = [("p2p_copier_running", {}, found["running"])]
+    samples += standby(found["standby"]) if "standby" in found else []
     # The figures of a copier that has stopped are old.
     for rule in found["rules"] if found["running"] else []:
         name = rule["name"]

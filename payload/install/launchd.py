@@ -20,7 +20,7 @@ from agent.network import transfers
 from agent.paths import BASE, BIN, DAEMON_LOG, LOG_DIR, PYTHON, VENV
 from agent.phases import absent, secrets_files
 from agent.python import runtime, runtime_build, runtime_switch, venv, wheels
-from agent.release import health, release
+from agent.release import health, release, restore_watch
 from agent.services import services, support
 from agent.services.readiness import unready
 from agent.source import doubled
@@ -224,7 +224,9 @@ def start_daemon(run: Run, folder: NodeFolder, python: str) -> None:
     if not is_in_place:
         return
     if Job(DAEMON).write(content["service"]) or is_restart_due(folder, python) or fault():
+        began = time.time()
         start(run, DAEMON, daemon_key(folder), fault, where["deadlineSeconds"], DAEMON_LOG)
+        restore_watch.note(run, began)
     if run.error is None:
         run.step("old secrets", release.forget_tokens, content)
         run.step("old releases", release.prune, {digest})
@@ -240,6 +242,8 @@ def start(
     def wait() -> None:
         end = time.monotonic() + seconds
         while (why := fault()) is not None:
+            if name == DAEMON:
+                end += restore_watch.wait(float("inf"))
             if time.monotonic() > end:
                 error = services.last_error(tail(log))
                 raise Failed(f"not ready within {seconds} s: {error or why} (log: {log})")

@@ -21,7 +21,7 @@ from typing import IO, Any
 from agent.paths import CURRENT, SWITCH_JOURNAL, SWITCH_TRIAL
 from agent.release import daemon_env
 from agent.services import service_record
-from forwarder.leader import leader_start
+from forwarder.leader import leader_start, tenure
 from services import family
 
 UNIT_PREFIX = "ringrift-p2p-"
@@ -74,6 +74,27 @@ def is_switching() -> bool:
 def successor(program: dict[str, Any]) -> str | None:
     """For a service of the leader: the host that has replaced this one."""
     return leader_start.successor(*program["leader"]) if program.get("leader") else None
+
+
+def why_not_yet(program: dict[str, Any]) -> str | None:
+    """With a standby, a service of the leader needs the data, and a peer's word on who leads."""
+    if not program.get("leader") or successor(program):
+        return None
+    node, nodes_file, state = program["leader"]
+    if not tenure.has_standby(state):
+        return None
+    if leader_start.term_to_restore(node, nodes_file, state) or tenure.is_restoring(state):
+        return "the leader's data is not restored yet"
+    return None if tenure.has_heard(state) else "no other node has said yet who leads"
+
+
+def wait_for_leadership(name: str, program: dict[str, Any]) -> None:
+    told = None
+    while why := why_not_yet(program):
+        if why != told:
+            tell_pause(name, "waiting", why)
+        told = why
+        time.sleep(POLL_SECONDS)
 
 
 def wait_for_release(name: str) -> tuple[dict[str, Any], dict[str, Any]]:
@@ -161,7 +182,13 @@ def serve(name: str) -> None:
     # What a runner that was killed has left behind.
     family.end(FAMILY_STOP_SECONDS)
     release, program = wait_for_release(name)
-    ending, output = (None, "") if successor(program) else run_once(name, release, program)
+    wait_for_leadership(name, program)
+    with contextlib.ExitStack() as held:
+        if program.get("leader"):
+            # A successor takes its last copy only once this lock is free.
+            with contextlib.suppress(OSError):
+                held.enter_context(tenure.hold_services_lock(program["leader"][2]))
+        ending, output = (None, "") if successor(program) else run_once(name, release, program)
     if ending is None:
         tell_pause(name, "standby", f"{successor(program) or 'another host'} leads now")
         # If this host is chosen again, a run restarts the runner, after the other has stopped.

@@ -77,5 +77,8 @@ function holds(next: HandoverHost, old: readonly HandoverHost[]): Map<string, st
 
 export const oldLeaderStays = (host: string): string => `the old leader ${host} has to stop first`;
 
+export const dataNotCopied = (why: string): string =>
+  `the leader's data could not be copied to it: ${why}`;
+
 export const newLeaderNotReady = (host: string): string =>
   `it keeps leading until ${host} can take over`;

@@ -29,6 +29,8 @@ export interface Task {
   readonly together?: "token" | "paths";
   /** Its part in a move of the leader: `from` has to stop leading before `to` starts. @default none */
   readonly handover?: "from" | "to";
+  /** Copies the data of a leader that still runs to this new one; resolves with the reason if it cannot. @default none */
+  readonly fetchData?: () => Promise<string | undefined>;
   /** It leads, and restarts only so that its queue knows these hosts: after all others. @default none */
   readonly restartsFor?: readonly string[];
   /** Its place in a change of voters. @default none */

@@ -12,6 +12,7 @@ import { brokerOf } from "./features/relay";
 import { checkSoak, withEndJobs } from "./rollout";
 import { SETTINGS } from "./schema";
 import { SECRETS, type SecretName } from "./secrets";
+import { carriesTransfers, stepsToTransfers } from "./transfersMode";
 
 /** Where the settings come from: the running program, or the stack's own file. */
 export interface SettingsSource {
@@ -124,6 +125,9 @@ function missingSecrets(values: FleetSettings, has: (secret: SecretName) => bool
       hasPaths: values.paths !== null,
     }),
     ...missingForRelay(values.relay, has),
+    ...(values.standby && !carriesTransfers(values)
+      ? [`p2p:standby: needs transfers: ${stepsToTransfers(values)}`]
+      : []),
     ...(values.selfProvisioning && !values.paths
       ? ["p2p:selfProvisioning: needs p2p:paths, and with it p2p:fleetSecret"]
       : []),

@@ -2,6 +2,7 @@ import { uselessPatterns } from "../limit";
 import { unknownHosts } from "../../../hosts/plan/firewall";
 import { type FleetPlan } from "../../../hosts/plan/types";
 import { serviceWarnings } from "./features/serviceWarnings";
+import { whyNoStandby } from "./features/standby";
 import { type FleetSettings } from "./fleetSettings";
 
 export interface StrayNames {
@@ -13,10 +14,11 @@ export interface StrayNames {
 
 /** Host names in the settings that do not exist, probably because of typing errors, and doubtful services. */
 export function strayNames(
-  { limit, firewall, services }: Pick<FleetSettings, "limit" | "firewall" | "services">,
+  { limit, firewall, services, standby }: Pick<FleetSettings, "limit" | "firewall" | "services"> & Partial<Pick<FleetSettings, "standby">>,
   plan: FleetPlan,
 ): StrayNames {
   const useless = uselessPatterns(limit, [...plan.hosts.keys()]);
+  const unfit = standby ? whyNoStandby(standby.host, plan) : undefined;
   return {
     mistakes: [
       ...useless.map((pattern) => `p2p:limit: ${JSON.stringify(pattern)} matches no host`),
@@ -24,6 +26,7 @@ export function strayNames(
         (name) => `p2p:firewall.hosts.${name}: the inventory has no such host`,
       ),
       ...serviceWarnings(services, plan),
+      ...(unfit === undefined ? [] : [`p2p:standby: ${unfit}`]),
     ],
     matchesNone: useless.length > 0 && useless.length === limit.length,
   };

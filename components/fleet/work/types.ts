@@ -61,6 +61,7 @@ export interface Problem {
     | "gpu-unseen"
     | "service-down"
     | "copy-fails"
+    | "standby-stale"
     | "result-waiting"
     | "result-refused";
   /** null: the whole fleet. */

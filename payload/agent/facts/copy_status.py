@@ -17,6 +17,8 @@ NO_RULES = b'{"rules": []}'
 MAX_BYTES = 1 << 20
 # The copier writes its status every 15 s at least.
 SILENT_SECONDS = 60
+CLOCK_SLACK_SECONDS = 5
+LEADS = "it leads now, so no host keeps a copy; name another voter in p2p:standby"
 
 
 def fact(folder: str = PATHS) -> dict[str, Any] | None:
@@ -24,11 +26,52 @@ def fact(folder: str = PATHS) -> dict[str, Any] | None:
     if not _has_rules(folder):
         return None
     now = time.time()
+    standby = _standby(folder, now)
+    return {**_copier(folder, now), **({"standby": standby} if standby else {})}
+
+
+def read(path: str) -> Any:
+    """The file may belong to the daemon's user, and root may be reading it."""
+    with open(os.open(path, os.O_RDONLY | os.O_NONBLOCK | os.O_NOFOLLOW), "rb") as stream:
+        return json.loads(stream.read(MAX_BYTES))
+
+
+def _standby(folder: str, now: float) -> dict[str, Any] | None:
+    """From the store itself (payload/copies/standby_store.py), so a deleted copy has no age."""
     try:
-        # The file belongs to the daemon's user, and root may be reading it.
-        flags = os.O_RDONLY | os.O_NONBLOCK | os.O_NOFOLLOW
-        with open(os.open(folder + "/state/copies/status.json", flags), "rb") as stream:
-            status = json.loads(stream.read(MAX_BYTES))
+        settings = read(folder + "/copies.json")["standby"]
+        if settings["host"] != read(os.path.realpath(folder + "/settings.json"))["node"]:
+            return None
+        store = os.path.dirname(read(folder + "/transfers.json")["folders"][0]) + "/data/standby"
+    except (OSError, ValueError, LookupError, TypeError):
+        return None
+    copy: dict[str, Any] = {"source": None, "term": None, "ageSeconds": None, "error": None, "generations": 0}
+    try:
+        record = read(store + "/copy.json")
+        copy["error"] = record.get("error")
+        names = [name for name in os.listdir(store + "/generations") if name[0] != "."]
+        copy["generations"] = len(names)
+        if record["generation"] in names:
+            source, term, at = (record["confirmed"][key] for key in ("source", "term", "at"))
+            age = max(0, int(now - at)) if at < now + CLOCK_SLACK_SECONDS else None
+            copy.update(source=source, term=term, ageSeconds=age)
+    except (OSError, ValueError, KeyError, TypeError, AttributeError):
+        pass
+    leads = {"error": LEADS} if _leads(folder, settings["host"]) else {}
+    return {**copy, **leads, "maxAgeSeconds": settings["maxAge"]}
+
+
+def _leads(folder: str, node: str) -> bool:
+    try:
+        record = read(folder + "/state/leader.json")
+        return bool(record["confirmed"] and record["leader"]["node"] == node)
+    except (OSError, ValueError, KeyError, TypeError):
+        return False
+
+
+def _copier(folder: str, now: float) -> dict[str, Any]:
+    try:
+        status = read(folder + "/state/copies/status.json")
         rules = [_rule(rule, now) for rule in status["rules"]]
         return {"running": abs(now - status["at"]) < SILENT_SECONDS, "rules": rules}
     except (OSError, ValueError, KeyError, TypeError):

@@ -4,7 +4,7 @@ from agent import state
 from agent.journal import Failed, Run
 from agent.network import ports
 from agent.python import runtime_switch
-from agent.release import health, history, release, running_jobs, switching, versions
+from agent.release import health, history, release, restore_watch, running_jobs, switching, versions
 from agent.services import services
 from agent.system import host_keys
 from agent.takeover import competitors
@@ -106,7 +106,9 @@ def activate(run, spec):
             run.step("old managers", competitors.take_over)
             if not check_port(run, spec, service):
                 return
+        began = time.time()
         switching.perform(run, switch, spec, service)
+        restore_watch.note(run, began)
     finally:
         end_drain(run)
     run.more["release"] = release.current() or ""

@@ -1,6 +1,7 @@
 """Whether the daemon is up: its service, the owner of its port, and the node ID that it reports."""
 import json, time
 from agent.network import http_get, ports
+from agent.release import restore_watch
 from agent.services import services
 from agent.system import inspection
 
@@ -117,8 +118,10 @@ def listens(port):
 
 def wait(service, node, address, port, seconds):
     """Waits until the daemon is up. A crash loop ends the wait early, because waiting cannot fix it."""
+    limit = time.monotonic() + restore_watch.RESTORE_SECONDS
     patience = services.Patience(service, seconds, "healthy")
     while True:
+        patience.end += restore_watch.wait(limit)
         fact = service.fact()
         seen = fault(service, node, address, port, fact)
         if seen is None:

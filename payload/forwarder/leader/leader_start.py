@@ -1,5 +1,7 @@
 """Starts the daemon of the host with the coordinator flag, without the flag if it was replaced.
 
+With a standby, a new leader first restores the data.
+
 Arguments: NODE NODES_FILE STATE_FOLDER INVENTORY_COPY COMMAND...
 INVENTORY_COPY is empty where the stack does not manage that file.
 """
@@ -11,10 +13,12 @@ import json
 import os
 import re
 import shutil
+import signal
+import subprocess
 import sys
 import time
 
-from forwarder.leader import leader_record
+from forwarder.leader import leader_record, tenure
 
 PREFERRED_LEADER = re.compile(r"""^(preferred_leader:)[ \t]+["']?[\w.-]+["']?""", re.MULTILINE)
 LOCK_ATTEMPTS = 20
@@ -55,7 +59,7 @@ def correct_copy(path: str, leader: str) -> None:
     os.replace(path + ".new", path)
 
 
-def hold_lock(state: str) -> None:
+def hold_lock(state: str, restores: bool = False) -> int:
     """Tells the forwarder which process has the flag. The lock survives exec, but not fork."""
     descriptor = os.open(
         os.path.join(state, leader_record.LOCK_FILE), os.O_RDWR | os.O_CREAT, 0o644
@@ -63,6 +67,8 @@ def hold_lock(state: str) -> None:
     os.set_inheritable(descriptor, True)
     # The second byte keeps other starters out. The first is locked last, once the ID is written.
     fcntl.lockf(descriptor, fcntl.LOCK_EX | fcntl.LOCK_NB, 1, 1)
+    if restores:
+        fcntl.lockf(descriptor, fcntl.LOCK_EX, 1, tenure.RESTORE_BYTE)
     os.write(descriptor, f"{os.getpid():<16}\n".encode())
     for _ in range(LOCK_ATTEMPTS):
         try:
@@ -71,16 +77,46 @@ def hold_lock(state: str) -> None:
             # The forwarder is testing the lock.
             time.sleep(0.1)
         else:
-            return
+            return descriptor
     raise OSError("the leader's lock is taken")
+
+
+def term_to_restore(node: str, nodes_file: str, state: str) -> int | None:
+    """Returns this node's term, if it has not led in it yet and the stack has a standby."""
+    deployed = leader_record.assignment_in(leader_record.read_json(nodes_file))
+    if deployed is None or not tenure.has_standby(state):
+        return None
+    leader = leader_record.after_deployment(leader_record.load(state), deployed, node).leader
+    return leader.term if leader.node == node and tenure.led(state) < leader.term else None
+
+
+def restore(state: str, term: int) -> None:
+    """Exits if that fails. The lock comes first, because it makes the old leader step down."""
+    lock = hold_lock(state, restores=True)
+    copier = os.path.join(os.path.dirname(state), "copier.py")
+    child = subprocess.Popen([sys.executable, "-IB", copier, "restore", str(term)])
+    signal.signal(signal.SIGTERM, lambda number, _: sys.exit(128 + number))
+    try:
+        if child.wait() != 0:
+            sys.exit(1)
+    finally:
+        child.terminate()
+    signal.signal(signal.SIGTERM, signal.SIG_DFL)
+    fcntl.lockf(lock, fcntl.LOCK_UN, 1, tenure.RESTORE_BYTE)
 
 
 def main(argv: list[str]) -> None:
     node, nodes_file, state, copy, *command = argv
+    term = term_to_restore(node, nodes_file, state)
+    if term is not None:
+        restore(state, term)
     leader = successor(node, nodes_file, state)
+    if term is not None and leader is not None:
+        sys.exit(f"p2p-fleet: {leader} has become the leader during the restore")
     try:
         if leader is None:
-            hold_lock(state)
+            if term is None:
+                hold_lock(state)
         else:
             print(f"p2p-fleet: {leader} leads now; starting as a follower", file=sys.stderr)
             os.environ["RINGRIFT_IS_COORDINATOR"] = "false"

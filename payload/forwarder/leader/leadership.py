@@ -2,6 +2,7 @@
 
 from __future__ import annotations
 
+import contextlib
 import fcntl
 import json
 import os
@@ -11,7 +12,7 @@ import time
 from typing import Protocol
 
 from forwarder.events import write_whole
-from forwarder.leader import leader_record
+from forwarder.leader import leader_record, tenure
 from forwarder.leader.leader_record import Assignment, Record
 
 # The daemon may work on for minutes after SIGTERM. Its supervisors wait equally long.
@@ -36,6 +37,8 @@ class Leadership:
         self._saved = self._record
         self._is_assigned = False
         self._leads = False
+        self._has_heard = False
+        self._led = 0
         self._voter_heard_at = time.monotonic()
         # The daemon that was told to stop, and when.
         self._stopping: tuple[int, float] | None = None
@@ -58,6 +61,7 @@ class Leadership:
             return
         heard = leader_record.assignment_in(answer)
         if heard is not None and self._record is not None:
+            self._has_heard = True
             confirmed = answer["leader"].get("confirmed") is True
             self._record = leader_record.after_hearing(
                 self._record, heard, confirmed, self._own_name
@@ -82,8 +86,30 @@ class Leadership:
             record = record._replace(confirmed=True)
         self._record = record
         # Without the record on disk, the daemon would come back with its flag.
-        if self._save(self._state, record) and pid is not None and record.deposes(own_name):
-            self._stop(pid, record)
+        if not self._save(self._state, record):
+            return
+        if pid is not None:
+            self._note_term(self._state, pid, record)
+            if record.deposes(own_name):
+                self._stop(pid, record)
+        if self._has_heard and (self._leads or record.leader.node == own_name):
+            tenure.note_heard(self._state)
+        self._has_heard = False
+
+    def _note_term(self, state: str, pid: int, record: Record) -> None:
+        """A leader's data is that of its term, also if the term has risen without a restart."""
+        node, term = record.leader
+        # The second look at the flag rules out a starter whose restore has just failed.
+        if self._led == term or tenure.is_restoring(state) or flagged_daemon(state) != pid:
+            return
+        with contextlib.suppress(OSError):
+            led = tenure.led(state)
+            if node == self._own_name and led < term:
+                tenure.save_led(state, term)
+            elif led == 0:
+                # It has led since before this record was kept.
+                tenure.save_led(state, term - 1)
+            self._led = term
 
     def _is_alone(self) -> bool:
         return self._leads and time.monotonic() - self._voter_heard_at > ALONE_SECONDS

@@ -9,6 +9,7 @@ import stat
 import time
 from typing import NamedTuple
 
+from forwarder.leader.tenure import Tenure
 from forwarder.transfers.rsync_command import Access, Denied
 
 SQLITE_HEADER = b"SQLite format 3\0"
@@ -140,7 +141,7 @@ class Walk:
             self.problems.append(f"{path}: {error.strerror or error}")
 
 
-def listing(body: bytes, access: Access, leads: bool) -> bytes:
+def listing(body: bytes, access: Access, leads: bool, tenure: Tenure | None = None) -> bytes:
     """The answer to a request with `files` and `exclude`. Raises Denied."""
     try:
         request = json.loads(body)
@@ -149,7 +150,7 @@ def listing(body: bytes, access: Access, leads: bool) -> bytes:
         raise Denied("this is no request for a list of files") from error
     walk = Walk(patterns, access)
     files, problems = walk.entries[:MAX_FILES], walk.problems[:MAX_PROBLEMS]
-    answer = {"leads": leads, "files": files, "problems": problems}
+    answer = {"leads": leads, "files": files, "problems": problems, "tenure": tenure or Tenure()}
     return json.dumps(answer, separators=(",", ":")).encode()
 
 

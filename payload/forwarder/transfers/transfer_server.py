@@ -13,7 +13,7 @@ from forwarder.auth.signed.identity import answer_line
 from forwarder.http.exchange import Exchange, reply
 from forwarder.http.http1 import write_head
 from forwarder.http.wire import Gone, Wire
-from forwarder.leader import leader_record
+from forwarder.leader import leader_record, tenure
 from forwarder.relay.relay_pages import Unanswered
 from forwarder.transfers.rsync_command import (
     Denied,
@@ -96,13 +96,17 @@ class TransferServer:
 
     async def _list(self, exchange: Exchange, who: Any) -> bool:
         body, access = await read_body(exchange), read_access(os.path.dirname(self.fleet.nodes))
-        record = leader_record.load(self.fleet.state) if self.fleet.state else None
-        leads = bool(record and record.confirmed and record.leader.node == self.fleet.settings.node)
+        state, node = self.fleet.state, self.fleet.settings.node
+        record = leader_record.load(state) if state else None
+        is_chosen = bool(record and record.confirmed and record.leader.node == node)
+        # Until its restore has ended, a new leader has older files than its workers.
+        leads = is_chosen and tenure.has_data(state, node)
+        own = tenure.tenure_of(state, node) if state else None
         if not await self._listings.take(who.sender, WAIT):
             raise Unanswered(429, "busy: other nodes are listing files")
         try:
             loop = asyncio.get_running_loop()
-            text = await loop.run_in_executor(None, listing, body, access, leads)
+            text = await loop.run_in_executor(None, listing, body, access, leads, own)
         finally:
             self._listings.give_back(who.sender)
         chunks = [text[at : at + CHUNK] for at in range(0, len(text), CHUNK)]

@@ -175,7 +175,7 @@ print(json.dumps(copy_status.fact(sys.argv[2])))`;
   /** Holds the lock of a daemon that runs as the leader, which confirms the assignment. */
   lead(): ChildProcess {
     const program = `import fcntl, os, sys
-lock = open(sys.argv[1], "w"); fcntl.lockf(lock, fcntl.LOCK_EX); print(os.getpid(), file=lock, flush=True); sys.stdin.read()`;
+lock = open(sys.argv[1], "w"); fcntl.lockf(lock, fcntl.LOCK_EX, 1); print(os.getpid(), file=lock, flush=True); sys.stdin.read()`;
     fs.mkdirSync(join(this.folder, "state"), { recursive: true });
     return background("-c", program, join(this.folder, "state/leader.lock"));
   }
@@ -185,6 +185,10 @@ export interface Nodes<Name extends string> {
   readonly all: Readonly<Record<Name, Node>>;
   /** A run that reaches only these nodes moves the leader. */
   move(leader: Name, reached: readonly Name[]): void;
+  /** Only the run's `prepare`: no daemon starts. */
+  assign(leader: Name, term: number, reached: readonly Name[]): void;
+  /** Stands for the first leader's daemon. */
+  readonly daemon: ChildProcess;
 }
 
 export async function startNodes<Name extends string>(...names: Name[]): Promise<Nodes<Name>> {
@@ -204,14 +208,18 @@ export async function startNodes<Name extends string>(...names: Name[]): Promise
     const started = await forwarder({ name, daemonPort, inbound, nodes, head, ownAddress: true });
     all[name] = new Node(started, { host: loopbackAddress(nodes[name]?.number ?? 0), port });
   }
-  all[names[0] as Name].lead();
+  const assign = (node: Name, term: number, reached: readonly Name[]): void => {
+    for (const name of reached) {
+      const list = { methods: ["direct"], nodes: lists.get(name), leader: { node, term } };
+      all[name].forwarder.configure({}, list);
+    }
+  };
   return {
     all,
+    assign,
+    daemon: all[names[0] as Name].lead(),
     move(node, reached) {
-      for (const name of reached) {
-        const list = { methods: ["direct"], nodes: lists.get(name), leader: { node, term: 2 } };
-        all[name].forwarder.configure({}, list);
-      }
+      assign(node, 2, reached);
       all[node].lead();
     },
   };

@@ -5,7 +5,7 @@ import pLimit from "p-limit";
 import { trainingOf } from "../../../host/facts/jobs";
 import { HostParent } from "../../resources/p2pHost";
 import { hasWork } from "../../resources/stage";
-import { newLeaderNotReady, oldLeaderStays } from "../../leader/handover";
+import { dataNotCopied, newLeaderNotReady, oldLeaderStays } from "../../leader/handover";
 import { changesServices } from "../../../host/compareServices";
 import { type CanaryChoice, type CanaryHost, chooseCanary } from "../canary";
 import { orderRestarts, type Wave } from "../waves";
@@ -237,6 +237,7 @@ class Waves {
     const old = this.pending().filter(({ task }) => task.handover === "from");
     const isUntried = next && this.turns.withoutCanary && this.turns.unsoaked.has(next.name);
     const isPrepared = !next || (!isUntried && (await next.whyUnprepared()) === undefined);
+    if (next && isPrepared && !(await this.fetchData(next, old))) return;
     const isReady = isPrepared && !(next && old.length > 0 && (await this.isTraining(next)));
     for (const host of old) {
       if (isReady || !next) await this.turns.take(host, this.turnOf(host));
@@ -248,6 +249,18 @@ class Waves {
     );
     if (!isPrepared || !stuck) await this.turns.take(next, next.task.together ?? this.turnOf(next));
     else await next.postpone(behind(stuck, oldLeaderStays(stuck.name)));
+  }
+
+  /** While the old leader still leads. If that fails, both are held. */
+  private async fetchData(next: HostRun, old: readonly HostRun[]): Promise<boolean> {
+    if (!next.task.fetchData || this.turns.stopped !== undefined) return true;
+    await Promise.all(old.map((host) => host.whyUnprepared()));
+    const wait = { host: next.name, what: "the leader's data" };
+    const why = await progress.during(wait, next.task.fetchData());
+    if (why === undefined) return true;
+    for (const host of old) await host.postpone(hold(newLeaderNotReady(next.name)));
+    await next.postpone(hold(dataNotCopied(why)));
+    return false;
   }
 
   /** Training may have begun since the probe. A new leader that is deferred too late would leave the fleet without one. */

@@ -3,12 +3,14 @@
 import * as z from "zod";
 import { type FleetPlan } from "../../../../hosts/plan/types";
 import { suggestFrom } from "../../../../hosts/suggestions";
-import { count, flag, isEmpty, mapping, orAbsent, text } from "../kinds";
+import { count, flag, mapping, optional, orAbsent, text } from "../kinds";
 import { patternList, size } from "./copies";
 
 const HOST = "the name of a host";
+const EITHER = `${HOST}, or a mapping with host`;
+const NAME = /^\w[\w.-]*$/;
 /** With the built-in ones, they have to fit the limit of a rule. */
-const MAX_PATTERNS = 16;
+const MAX_PATTERNS = 10;
 
 const patterns = z.preprocess(
   orAbsent,
@@ -19,7 +21,7 @@ const patterns = z.preprocess(
 
 const standby = mapping(
   {
-    host: text(/^\w[\w.-]*$/, HOST).meta({ description: "A voter that does not train." }),
+    host: text(NAME, HOST).meta({ description: "A voter that does not train." }),
     interval: count(60, 86_400).meta({ description: "Seconds between two passes." }),
     maxAge: count(600, 604_800).meta({ description: "Seconds after which the copy is stale." }),
     generations: count(24, 1000).meta({
@@ -32,7 +34,7 @@ const standby = mapping(
       description: "A larger database, other than of games, makes the copy fail.",
     }),
   },
-  `${HOST}, or a mapping with host`,
+  EITHER,
 ).refine(({ interval, maxAge }) => maxAge >= 2 * interval, {
   path: ["maxAge"],
   error: "at least twice the interval",
@@ -40,13 +42,10 @@ const standby = mapping(
 
 export type StandbySettings = z.output<typeof standby>;
 
-function asMapping(value: unknown): unknown {
-  if (value === undefined || value === "" || isEmpty(value)) return null;
-  return typeof value === "string" ? { host: value } : value;
-}
+const named = text(NAME, HOST).transform((host) => standby.parse({ host }));
 
 export const standbySettings = {
-  standby: z.preprocess(asMapping, standby.nullable()).meta({
+  standby: optional(z.union([named, standby], EITHER)).meta({
     description:
       "The voter that keeps a copy of the leader's data: its name, or a mapping with `host`. With it, a move takes the data along ([docs/reference/standby.md](docs/reference/standby.md)).",
     unset: "none; a new leader starts without the data",

@@ -1,0 +1,48 @@
+"""The agent's view of the restore that a new leader's starter makes before the daemon starts."""
+
+from __future__ import annotations
+
+import time
+
+from agent.facts import copy_status
+from agent.journal import Run
+from agent.paths import BASE
+
+STATE = BASE + "/paths/state"
+# With the daemon's own start, it has to fit the time limit of a command.
+RESTORE_SECONDS = 540
+# components/copies/resources/standby.ts looks for it.
+INCOMPLETE = "the leader's data is incomplete: "
+
+
+def wait(limit: float) -> float:
+    """Returns the seconds that it has waited; they do not count as the daemon's."""
+    # Not at the top: every probe would import it.
+    from forwarder.leader import tenure
+
+    began = time.monotonic()
+    while tenure.is_restoring(STATE) and time.monotonic() < limit:
+        time.sleep(0.2)
+    return time.monotonic() - began
+
+
+def note(run: Run, since: float) -> None:
+    """Tells how a restore has ended, if there was one after `since`."""
+    try:
+        report = copy_status.read(STATE + "/copies/restore.json")
+        if report["at"] >= since and "outcome" in report:
+            run.note(describe(**report))
+    except (OSError, ValueError, KeyError, TypeError):
+        return
+
+
+def describe(source: str, outcome: str, problems: list[str], **more: object) -> str:
+    why = "; ".join(problems[:3])
+    if outcome == "none":
+        return f"{INCOMPLETE}nothing of {source} was restored: {why}"
+    kept = f"; the replaced files are in {more['replaced']}" if more["replaced"] else ""
+    if outcome == "last":
+        return f"restored the data of {source} from a last copy{kept}"
+    age = more["ageSeconds"]
+    which = f"a copy of {age:.0f} s ago" if isinstance(age, float) else "a partial copy"
+    return f"{INCOMPLETE}that of {source} was restored from {which} ({why}){kept}"

@@ -1,0 +1,150 @@
+"""The new leader's side of a move: a copy while the old one leads, the last copy, the restore."""
+
+from __future__ import annotations
+
+import time
+from typing import NamedTuple
+
+from copies.copy_host import Host
+from copies.copy_job import Trouble
+from copies.copy_rules import Busy, Problem, Standby
+from copies.copy_source import Source
+from copies.copy_staging import sweep
+from copies.standby_job import StandbyJob, StoreJob
+from copies.standby_restore import Restore
+from copies.standby_store import Store
+from forwarder.leader import tenure
+from forwarder.transfers.transfer_listing import QUIET_SECONDS
+
+# Seconds for an old leader to answer at all, and then to hear of its successor and to stop.
+ANSWER_SECONDS, STOP_SECONDS = 15, 90
+LOCK_SECONDS, GAMES_SECONDS = 20, 180
+ATTEMPTS = 3
+# Another attempt would not bring these files, so they do not hold up a move.
+HOPELESS = ("emptied", "damaged")
+
+
+class Asked(NamedTuple):
+    source: Source
+    tenure: tenure.Tenure
+
+
+def ask(host: Host, standby: Standby, name: str) -> Asked | None:
+    peers = host.peers()
+    if name not in peers:
+        return None
+    source = Source(host, name, peers[name])
+    try:
+        return Asked(source, source.list_files(standby.rule._replace(files=[])).tenure)
+    except (Problem, Busy):
+        return None
+
+
+def latest_leader(host: Host, standby: Standby, names: list[str], known: int) -> Asked | None:
+    """Of those that answer, the one with the latest data, unless that is older than `known`."""
+    deadline = time.monotonic() + ANSWER_SECONDS
+    silent = set(names) & set(host.peers())
+    answers: list[Asked] = []
+    while True:
+        answers += filter(None, [ask(host, standby, name) for name in sorted(silent)])
+        silent -= {one.source.name for one in answers}
+        if not silent or time.monotonic() > deadline:
+            current = [one for one in answers if one.tenure.led >= known]
+            return max(current, key=lambda one: one.tenure.led, default=None)
+        time.sleep(1)
+
+
+def complete_pass(job: StandbyJob, store: Store) -> list[Trouble]:
+    """What is still in the way after a few attempts."""
+    for _ in range(ATTEMPTS):
+        try:
+            job.run_locked(store)
+            if all(one.kind in HOPELESS for one in job.troubles.values()):
+                break
+        except Busy:
+            job.note("", Problem("unreachable", "it is busy with other copies"))
+        time.sleep(QUIET_SECONDS)
+    return [job.troubles[path] for path in sorted(job.troubles)]
+
+
+def copy_games(host: Host, standby: Standby, source: Source, deadline: float) -> list[str]:
+    """Returns why some have stayed behind."""
+    if standby.games is None:
+        return []
+    job = StoreJob(host, standby.games, source, is_move=True)
+    try:
+        if job.run(deadline):
+            return [one.error for one in job.troubles.values()]
+    except Busy:
+        pass
+    return ["there was no time for all games"]
+
+
+def prefetch(host: Host, standby: Standby, old: str) -> str | None:
+    """Keeps the time without a leader short. Returns why the old leader has to go on."""
+    store = Store(host.access().service)
+    found = latest_leader(host, standby, [old], 0)
+    if found is None:
+        return None if store.age(old) is not None else f"{old} does not answer {host.name}"
+    if found.tenure.led <= tenure.led(host.forwarder_state) or found.tenure.led < store.term:
+        return None
+    sweep(host.state)
+    with store.locked():
+        troubles = complete_pass(StandbyJob(host, standby, found.source, is_move=True), store)
+    obstacle = next((one.error for one in troubles if one.kind not in HOPELESS), None)
+    if obstacle is None:
+        copy_games(host, standby, found.source, float("inf"))
+    return obstacle
+
+
+def last_copy(host: Host, standby: Standby, store: Store, old: Asked) -> list[str]:
+    """Returns what makes it less than that. Raises Problem if no recent copy stands in for it."""
+    name, deadline = old.source.name, time.monotonic() + STOP_SECONDS
+    while not old.tenure.stopped and time.monotonic() < deadline:
+        time.sleep(0.5)
+        old = ask(host, standby, name) or old
+    troubles = complete_pass(StandbyJob(host, standby, old.source, is_move=True), store)
+    obstacle = next((one.error for one in troubles if one.kind not in HOPELESS), None)
+    age = store.age(name)
+    if obstacle is not None and (age is None or age > standby.max_age):
+        raise Problem("error", f"the last copy from {name} failed, and no other is fresh: {obstacle}")
+    problems = [one.error for one in troubles]
+    if not old.tenure.stopped:
+        problems.append(f"{name} had not stopped after {STOP_SECONDS} s")
+    return problems or copy_games(host, standby, old.source, time.monotonic() + GAMES_SECONDS)
+
+
+def take_over(host: Host, standby: Standby, term: int) -> None:
+    """Gives this host the data for a term. Raises Problem and OSError; it must then not lead."""
+    state, store = host.forwarder_state, Store(host.access().service)
+    led = tenure.led(state)
+    sweep(host.state)
+    with store.locked(LOCK_SECONDS):
+        is_newer = store.term > led
+        names = [*standby.former, *([store.record["source"]] if is_newer else [])]
+        old = latest_leader(host, standby, names, max(led + 1, store.term))
+        problems = last_copy(host, standby, store, old) if old else []
+        report: dict[str, object] = {}
+        if store.term > led:
+            report = restore(Restore(host, standby, store, led), store, old, problems)
+        elif silent := [name for name in names if ask(host, standby, name) is None]:
+            report = {"source": silent[-1], "outcome": "none", "problems": ["it does not answer"]}
+        elif old:
+            report = {"source": old.source.name, "outcome": "none", "problems": problems}
+        # payload/agent/release/restore_watch.py reads it.
+        host.save("restore.json", {**report, "term": term, "at": time.time()})
+        tenure.save_led(state, term)
+
+
+def restore(work: Restore, store: Store, old: Asked | None, problems: list[str]) -> dict[str, object]:
+    source, refusal = store.record["source"], work.why_not()
+    if refusal is not None:
+        return {"source": source, "outcome": "none", "problems": [refusal]}
+    work.run()
+    return {
+        "source": source,
+        "outcome": "last" if old and not problems else "earlier",
+        "ageSeconds": store.age(),
+        "problems": problems if old else [f"{source} does not answer"],
+        "replaced": work.replaced if work.has_replaced else None,
+    }

@@ -1,0 +1,180 @@
+"""
+The copy of the leader's data in `data/standby`. Files arrive in `latest/`. A folder of
+`generations/` has hard links to checked databases; `copy.json` names the current one.
+"""
+
+from __future__ import annotations
+
+import contextlib
+import fcntl
+import json
+import os
+import shutil
+import time
+from typing import Any, Iterator, NamedTuple
+from urllib.parse import quote
+
+from copies.copy_job import stamp_of
+from copies.copy_landing import is_database
+from copies.copy_rules import Problem
+
+STORE = "data/standby"
+LATEST = STORE + "/latest"
+# A file in a generation that is never removed.
+PINNED = "pinned"
+HOUR_LENGTH = len("20260101T00")
+
+
+class Database(NamedTuple):
+    """One of the current generation."""
+
+    term: int
+    rows: int
+    stamp: str | None
+
+
+def count_rows(path: str, is_snapshot: bool = True) -> int:
+    """Of all tables. Raises Problem if the database is damaged."""
+    import sqlite3
+
+    if not is_database(path):
+        raise Problem("damaged", "it is no SQLite database")
+    # `immutable` makes no log beside the file.
+    uri = f"file:{quote(os.fsencode(path))}?{'immutable=1' if is_snapshot else 'mode=ro'}"
+    tables = "SELECT name FROM sqlite_master WHERE type = 'table' AND rootpage > 0"
+    try:
+        with contextlib.closing(sqlite3.connect(uri, uri=True)) as database:
+            verdict = database.execute("PRAGMA quick_check(1)").fetchone()[0]
+            if verdict != "ok":
+                raise Problem("damaged", f"it is damaged: {verdict}")
+            names = [name.replace('"', '""') for (name,) in database.execute(tables).fetchall()]
+            queries = [f'SELECT count(*) FROM "{name}"' for name in names]
+            return sum(int(database.execute(query).fetchone()[0]) for query in queries)
+    except sqlite3.Error as error:
+        raise Problem("damaged", f"it is damaged: {error}") from error
+
+
+def is_emptied(rows: int, before: int) -> bool:
+    return 2 * rows < before
+
+
+def link_or_copy(source: str, target: str) -> None:
+    os.makedirs(os.path.dirname(target), exist_ok=True)
+    try:
+        os.link(source, target, follow_symlinks=False)
+    except OSError:
+        # Another file system, or one without links.
+        shutil.copy2(source, target, follow_symlinks=False)
+        sync(target)
+
+
+def sync(path: str) -> None:
+    descriptor = os.open(path, os.O_RDONLY)
+    try:
+        os.fsync(descriptor)
+    finally:
+        os.close(descriptor)
+
+
+def outdated(names: list[str], keep: int) -> list[str]:
+    """Of names in the order of their making: all but the last of each of the latest hours."""
+    last_of_hour = {name.split("-")[1][:HOUR_LENGTH]: name for name in names}
+    kept = sorted(last_of_hour.values())[-keep:]
+    return [name for name in names if name not in kept]
+
+
+class Store:
+    """payload/agent/facts/copy_status.py also reads `copy.json`."""
+
+    def __init__(self, service: str) -> None:
+        self.folder = os.path.join(service, STORE)
+        self.latest = os.path.join(service, LATEST)
+        self.generations = os.path.join(self.folder, "generations")
+        self.record: dict[str, Any] = {}
+        self.load()
+
+    def load(self) -> None:
+        """Without a record, as after a deletion by hand, there is no copy."""
+        try:
+            with open(self.folder + "/copy.json", encoding="utf-8") as stream:
+                self.record = dict(json.load(stream))
+        except (FileNotFoundError, ValueError, TypeError):
+            self.record = {}
+
+    def update(self, **fields: object) -> None:
+        self.record.update(fields)
+        path = self.folder + "/copy.json"
+        with open(path + ".new", "w", encoding="utf-8") as stream:
+            json.dump(self.record, stream, indent=1)
+        sync(path + ".new")
+        os.replace(path + ".new", path)
+
+    @contextlib.contextmanager
+    def locked(self, patience: float = float("inf")) -> Iterator[None]:
+        """One pass at a time. After `patience` seconds, it goes on without the lock."""
+        os.makedirs(self.generations, exist_ok=True)
+        deadline = time.monotonic() + patience
+        with open(self.folder + "/.lock", "ab") as lock:
+            while time.monotonic() < deadline:
+                try:
+                    fcntl.flock(lock, fcntl.LOCK_EX | fcntl.LOCK_NB)
+                    break
+                except BlockingIOError:
+                    time.sleep(0.1)
+            self.load()
+            yield
+
+    @property
+    def term(self) -> int:
+        """Of the leader that the current generation is from; 0 without one."""
+        return int(self.record.get("term", 0))
+
+    def age(self, source: str | None = None) -> float | None:
+        """Since the last complete pass began; None if there is none, or none from this source."""
+        confirmed = self.record.get("confirmed")
+        if not confirmed or source not in (None, confirmed["source"]):
+            return None
+        return max(0.0, time.time() - float(confirmed["at"]))
+
+    def databases(self) -> dict[str, Database]:
+        return {path: Database(*one) for path, one in self.record.get("databases", {}).items()}
+
+    def current(self, path: str) -> str:
+        return os.path.join(self.generations, self.record["generation"], path)
+
+    def publish(self, source: str, term: int, databases: dict[str, Database], keep: int) -> None:
+        """Makes these the current generation. Each is the one in `latest/`, or else unchanged."""
+        is_whole = all(os.path.exists(self.current(path)) for path in self.databases())
+        if (term, databases) == (self.term, self.databases()) and is_whole:
+            return
+        if term != self.term:
+            self.pin()
+        number = max([int(name.split("-")[0]) for name in self._names()], default=0) + 1
+        name = f"{number:09}-{time.strftime('%Y%m%dT%H%M%SZ', time.gmtime())}-{source}"
+        part = os.path.join(self.generations, ".part")
+        shutil.rmtree(part, ignore_errors=True)
+        os.mkdir(part)
+        for path, database in databases.items():
+            latest = os.path.join(self.latest, path)
+            origin = latest if stamp_of(latest) == database.stamp else self.current(path)
+            link_or_copy(origin, os.path.join(part, path))
+        for folder, _, _ in os.walk(part):
+            sync(folder)
+        os.rename(part, os.path.join(self.generations, name))
+        sync(self.generations)
+        self.update(source=source, term=term, generation=name, databases=databases)
+        loose = [one for one in self._names() if not self._is_pinned(one)]
+        for old in set(outdated(loose, keep)) - {name}:
+            shutil.rmtree(os.path.join(self.generations, old))
+
+    def pin(self) -> None:
+        if "generation" in self.record:
+            with contextlib.suppress(FileNotFoundError), open(self.current(PINNED), "ab"):
+                pass
+
+    def _is_pinned(self, name: str) -> bool:
+        return os.path.exists(os.path.join(self.generations, name, PINNED))
+
+    def _names(self) -> list[str]:
+        names = os.listdir(self.generations)
+        return sorted(name for name in names if name[:9].isdigit() and name[9:10] == "-")

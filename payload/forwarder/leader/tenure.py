@@ -1,0 +1,114 @@
+"""Which term's data a host has, and whether it still writes to it. The files are in `state`."""
+
+from __future__ import annotations
+
+import contextlib
+import fcntl
+import json
+import os
+import time
+from typing import IO, NamedTuple
+
+from forwarder.leader import leader_record
+
+# The last term in which this host's daemon has led. Its data is that of this term.
+LED_FILE = "led.json"
+# Touched whenever a peer has told the leader who leads.
+HEARD_FILE, HEARD_SECONDS = "leader-heard", 30
+# Every running service of the leader has a shared lock on it.
+SERVICES_LOCK = "leader-services.lock"
+# Bytes of leader_record.LOCK_FILE. The starter locks the second one while it restores the data.
+FLAG_BYTE, RESTORE_BYTE = 0, 2
+
+
+class Tenure(NamedTuple):
+    """What a node says about itself with a list of its files."""
+
+    # 0 if it has never led.
+    led: int = 0
+    # Its daemon leads, and it knows of no successor.
+    serves: bool = False
+    # It knows its successor, and neither its daemon nor a service acts as the leader's.
+    stopped: bool = False
+
+
+def led(state: str) -> int:
+    term = leader_record.read_json(os.path.join(state, LED_FILE))
+    return term if isinstance(term, int) else 0
+
+
+def save_led(state: str, term: int) -> None:
+    """Durably: if it were lost, the next start would restore older data. Raises OSError."""
+    path = os.path.join(state, LED_FILE)
+    with open(path + ".new", "w", encoding="ascii") as stream:
+        json.dump(term, stream)
+        stream.flush()
+        os.fsync(stream.fileno())
+    os.replace(path + ".new", path)
+
+
+def is_locked(state: str, byte: int) -> bool:
+    """Not for the starter itself, whose locks end when it closes the file."""
+    try:
+        with open(os.path.join(state, leader_record.LOCK_FILE), "rb") as stream:
+            try:
+                fcntl.lockf(stream, fcntl.LOCK_SH | fcntl.LOCK_NB, 1, byte)
+            except (BlockingIOError, PermissionError):
+                return True
+    except OSError:
+        pass
+    return False
+
+
+def is_restoring(state: str) -> bool:
+    return is_locked(state, RESTORE_BYTE)
+
+
+def has_standby(state: str) -> bool:
+    """Whether `p2p:standby` is in effect. The rules stay behind when transfers are turned off."""
+    folder = os.path.dirname(state)
+    rules = leader_record.read_json(os.path.join(folder, "copies.json"))
+    is_set = isinstance(rules, dict) and "standby" in rules
+    return is_set and os.path.exists(os.path.join(folder, "transfers.json"))
+
+
+def has_data(state: str, node: str) -> bool:
+    """False for a new leader whose restore has not ended."""
+    record = leader_record.load(state)
+    is_due = record is not None and record.leader.node == node and led(state) < record.leader.term
+    return not (is_due and has_standby(state))
+
+
+def tenure_of(state: str, node: str) -> Tenure:
+    record, has_flag = leader_record.load(state), is_locked(state, FLAG_BYTE)
+    if record is not None and record.deposes(node):
+        return Tenure(led(state), False, not has_flag and not runs_services(state))
+    return Tenure(led(state), has_flag and not is_restoring(state), False)
+
+
+def hold_services_lock(state: str) -> IO[bytes]:
+    lock = open(os.path.join(state, SERVICES_LOCK), "ab")  # noqa: SIM115
+    fcntl.flock(lock, fcntl.LOCK_SH)
+    return lock
+
+
+def runs_services(state: str) -> bool:
+    try:
+        with open(os.path.join(state, SERVICES_LOCK), "rb") as lock:
+            fcntl.flock(lock, fcntl.LOCK_EX | fcntl.LOCK_NB)
+    except OSError as error:
+        return isinstance(error, BlockingIOError)
+    return False
+
+
+def note_heard(state: str) -> None:
+    path = os.path.join(state, HEARD_FILE)
+    with contextlib.suppress(OSError), open(path, "ab"):
+        os.utime(path)
+
+
+def has_heard(state: str) -> bool:
+    try:
+        return abs(time.time() - os.path.getmtime(os.path.join(state, HEARD_FILE))) < HEARD_SECONDS
+    except OSError:
+        return False
