@@ -1,6 +1,8 @@
 /** `fleet leader NAME`: proposes, or makes, the edit with which that host leads. */
 
 import { textDiff } from "../../components/diff";
+import { NO_JOBS } from "../../components/fleet/leader/followers";
+import { sparesWorkers } from "../../components/fleet/leader/spared";
 import { loadInventory } from "../../hosts/inventory";
 import { whyCannotLead } from "../../hosts/rules/preferredLeader";
 import { planOrErrors, readInventory } from "../inventoryFile";
@@ -44,7 +46,10 @@ export async function chooseLeader(name: string, options: LeaderOptions): Promis
   // Only the diff goes to standard output, so that `git apply` can read it.
   process.stdout.write(diff);
   if (data) process.stderr.write(`${data.text}\n`);
-  process.stderr.write(`${summary(file, from, name, diff !== "", written)}\n`);
+  if (isMove) process.stderr.write(`after the move, ${from} ${NO_JOBS}\n`);
+  process.stderr.write(
+    `${summary(file, from, name, diff !== "", written, sparesWorkers(settings))}\n`,
+  );
 }
 
 function summary(
@@ -53,12 +58,16 @@ function summary(
   to: string,
   differs: boolean,
   written: boolean,
+  isSparing: boolean,
 ): string {
   if (!differs) return `${file} already chooses ${to} as the leader`;
   if (!written) return `${file} is unchanged; --write makes this edit`;
   if (from === to) return `${file} is changed; ${to} stays the leader`;
   const move = from === null ? `makes ${to} the leader` : `moves the leader from ${from} to ${to}`;
-  return `${file} is changed; the next up ${move}, and restarts every daemon once`;
+  const restarts = isSparing
+    ? "no worker to which copies bring its training files"
+    : "every daemon once";
+  return `${file} is changed; the next up ${move}, and restarts ${restarts}`;
 }
 
 function refuse(file: string, changes: readonly LeaderChange[]): void {

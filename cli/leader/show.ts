@@ -1,5 +1,6 @@
 /** `fleet leader` without a name: who leads, and who follows whom. */
 
+import { NO_JOBS } from "../../components/fleet/leader/followers";
 import { judgeLeadership } from "../../components/fleet/leader/leadership";
 import { loadStatus } from "../status/command";
 import { type HostStatus, type LeaderStatus } from "../status/fleetStatus";
@@ -31,7 +32,8 @@ export function renderLeader(
   );
   const rows = hosts.map(({ host, state, detail }) => {
     const named = follows.get(host);
-    if (named !== undefined) return [host, "follower", named ?? "nobody", remark(named, leader)];
+    if (named !== undefined)
+      return [host, "follower", named ?? "nobody", remark(host, named, leader)];
     const problem = state === "HEALTHY" ? "" : [state, detail].filter(Boolean).join(": ");
     return [host, leader.leaders.includes(host) ? "leader" : "unknown", "-", problem];
   });
@@ -39,6 +41,13 @@ export function renderLeader(
   return [...leaderLines(leader), "", renderTable([header, ...rows], width), ""].join("\n");
 }
 
-function remark(named: string | null, { leaders }: LeaderStatus): string {
-  return named === null || leaders.includes(named) ? "" : `${named} is not seen to lead`;
+function remark(
+  host: string,
+  named: string | null,
+  { leaders, withoutJobs }: LeaderStatus,
+): string {
+  return [
+    ...(named === null || leaders.includes(named) ? [] : [`${named} is not seen to lead`]),
+    ...(withoutJobs?.includes(host) ? [NO_JOBS] : []),
+  ].join("; ");
 }

@@ -193,6 +193,7 @@ Next:  delete old games and checkpoints, or raise RINGRIFT_P2P_DISK_WARNING_THRE
       obstacles: [{ kind: "role" }],
       leader: { withoutJobs: ["w1"] },
     });
+    expect(flat((await fleet("leader")).stdout)).toMatch(/w1 follower v1 gets no jobs/);
   });
 
   it("asks the other workers before it judges a daemon that seems to be the only one", async () => {
