@@ -20,7 +20,7 @@ from agent.network import transfers
 from agent.paths import BASE, BIN, DAEMON_LOG, LOG_DIR, PYTHON, VENV
 from agent.phases import absent, secrets_files
 from agent.python import runtime, runtime_build, runtime_switch, venv, wheels
-from agent.release import health, release, restore_watch
+from agent.release import health, leadership, release, restore_watch
 from agent.services import services, support
 from agent.services.readiness import unready
 from agent.source import doubled
@@ -198,7 +198,15 @@ def daemon_key(folder: NodeFolder) -> str:
 
 def is_restart_due(folder: NodeFolder, python: str) -> bool:
     is_same_venv = has_venv(wanted_venv(folder.prepare, python))
-    return not (is_same_venv and is_started(DAEMON, daemon_key(folder)))
+    return not (is_same_venv and any(is_started(DAEMON, key) for key in keys_alike(folder)))
+
+
+def keys_alike(folder: NodeFolder) -> list[str]:
+    """The folder's key, and those of kept releases that also have the leader's name."""
+    wanted = release.start_of(folder.activate["release"])
+    kept = [release.start_of(one) for one in map(release.load, release.kept()) if one]
+    alike = [one for one in kept if leadership.without_leader_name(one) == wanted]
+    return [daemon_key(folder), *map(files.digest_of, alike)]
 
 
 def start_daemon(run: Run, folder: NodeFolder, python: str) -> None:
@@ -227,6 +235,8 @@ def start_daemon(run: Run, folder: NodeFolder, python: str) -> None:
         began = time.time()
         start(run, DAEMON, daemon_key(folder), fault, where["deadlineSeconds"], DAEMON_LOG)
         restore_watch.note(run, began)
+    else:
+        record_start(DAEMON, daemon_key(folder))
     if run.error is None:
         run.step("old secrets", release.forget_tokens, content)
         run.step("old releases", release.prune, {digest})
@@ -250,7 +260,11 @@ def start(
             time.sleep(0.5)
 
     if run.step(name + " restart", Job(name).restart) and run.step(name + " ready", wait):
-        state.update(launchdStarted={**state.load().get("launchdStarted", {}), name: key})
+        record_start(name, key)
+
+
+def record_start(name: str, key: str) -> None:
+    state.update(launchdStarted={**state.load().get("launchdStarted", {}), name: key})
 
 
 def tail(path: str) -> str:

@@ -28,6 +28,8 @@ def leads(release: dict[str, Any]) -> bool:
 def without_leader_name(release: dict[str, Any]) -> dict[str, Any]:
     """The variable only serves to restart a daemon, so its removal needs no restart."""
     launch = release["launch"]
+    if LEADER not in launch.get("environment", {}):
+        return release
     environment = {name: value for name, value in launch["environment"].items() if name != LEADER}
     return dict(release, launch=dict(launch, environment=environment))
 

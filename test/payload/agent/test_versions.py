@@ -1,0 +1,54 @@
+import unittest
+
+import private  # noqa: F401
+
+# isort: split
+from agent import state
+from agent.journal import Failed
+from agent.release import history, leadership, release, versions
+from agent.system import files
+
+
+def stored(leader, setting="old"):
+    environment = {leadership.FLAG: str(leader == "a").lower(), "SETTING": setting}
+    if leader:
+        environment[leadership.LEADER] = leader
+    content = {"launch": {"argv": ["daemon"], "environment": environment}, "files": []}
+    release.store(files.digest_of(content), content)
+    return files.digest_of(content)
+
+
+class RecordsOfAnEarlierAgent(unittest.TestCase):
+    """It took a move for a release."""
+
+    def record(self, before, now):
+        previous = {"digest": before, "commit": None, "venv": None, "at": "", "replacedBy": now}
+        state.update(good=now, previous=previous)
+        release.switch(now)
+
+    def test_a_move_alone_leaves_nothing_to_roll_back(self):
+        self.record(stored("a"), stored("b"))
+        self.assertIsNone(versions.fact()["previous"])
+        with self.assertRaisesRegex(Failed, "differs only in who leads"):
+            versions.must_have_previous()
+
+    def test_a_move_with_a_release_rolls_back_the_release_alone(self):
+        self.record(stored("a"), stored("b", "new"))
+        self.assertEqual(versions.fact()["previous"]["digest"], stored("b"))
+
+
+class Moves(unittest.TestCase):
+    def test_losing_the_leaders_name_needs_no_restart_but_getting_it_does(self):
+        self.assertTrue(release.starts_alike(stored(None), stored("b")))
+        self.assertFalse(release.starts_alike(stored("b"), stored(None)))
+        self.assertFalse(release.starts_alike(stored("c"), stored("b")))
+
+    def test_many_do_not_push_the_release_out_of_the_history(self):
+        state.update()
+        files.remove_tree(history.FILE)
+        for number in range(20):
+            target = {"digest": f"d{number}", "commit": None}
+            switch = {"target": target, "action": "up", "operator": None, "run": None}
+            history.add(dict(switch, leadershipOnly=number > 0), "ok")
+        digests = [entry["digest"] for entry in history.fact()]
+        self.assertEqual(digests, ["d19", "d18", "d17", "d16", "d0"])
