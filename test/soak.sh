@@ -39,6 +39,7 @@ long=(
   test/e2e/twoScreens
   test/e2e/support
   test/e2e/services
+  test/e2e/standby
   test/e2e/token
   test/e2e/tailnet
   test/e2e/stalls

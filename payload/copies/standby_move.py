@@ -85,7 +85,8 @@ def prefetch(host: Host, standby: Standby, old: str) -> str | None:
     store = Store(host.access().service)
     found = latest_leader(host, standby, [old], 0)
     if found is None:
-        return None if store.age(old) is not None else f"{old} does not answer {host.name}"
+        silent = f"{old} does not answer {host.name}, or its forwarder is too old for copies"
+        return None if store.age(old) is not None else silent
     if found.tenure.led <= tenure.led(host.forwarder_state) or found.tenure.led < store.term:
         return None
     sweep(host.state)

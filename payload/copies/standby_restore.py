@@ -65,6 +65,8 @@ class Restore:
             os.path.relpath(os.path.join(folder, name), latest)
             for folder, _, names in os.walk(latest)
             for name in names
+            # Left by somebody who has looked at a database here.
+            if not name.endswith(COMPANIONS)
         ]
         return sorted(path for path in paths if "/." not in path and not small.matches(path))
 

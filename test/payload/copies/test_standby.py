@@ -194,6 +194,12 @@ class Restoring(OnStandby):
             return False
         return True
 
+    def test_restores_no_log_that_a_reader_of_the_copy_has_left(self):
+        self.publish(5)
+        pathlib.Path(self.store.latest, ELO + "-shm").touch()
+        self.take_over()
+        self.assertEqual(sorted(os.listdir(self.service / "data")), ["elo.db", "queue.db", "standby"])
+
     def test_leaves_a_database_that_is_open(self):
         self.publish(5)
         patches = {"is_open": lambda path: path.endswith(QUEUE), "CLOSE_SECONDS": 0}

@@ -58,6 +58,18 @@ class Copies(unittest.TestCase):
         self.assertEqual(self.lines({"running": False, "rules": rules}), ["p2p_copier_running 0"])
         self.assertEqual(self.lines(None), [])
 
+    def test_a_standby_reports_its_copy_also_without_a_copier(self):
+        def lines(age, error=None):
+            copy = {"ageSeconds": age, "maxAgeSeconds": 600, "error": error}
+            return sorted(self.lines({"running": False, "rules": [], "standby": copy}))[1:]
+
+        self.assertEqual(lines(600), ["p2p_standby_copy_age_seconds 600", "p2p_standby_copy_stale 0"])
+        self.assertIn("p2p_standby_copy_stale 1", lines(601))
+        self.assertEqual(
+            lines(None, "full"),
+            ['p2p_standby_copy_error_info{error="full"} 1', "p2p_standby_copy_stale 1"],
+        )
+
 
 if __name__ == "__main__":
     unittest.main()

@@ -182,6 +182,22 @@ tests:
               runbook_url: https://example.com/r#copyfails
       - { eval_time: 6m, alertname: CopyFails, exp_alerts: [] }
 
+  - name: a stale copy on the standby is reported with its reason
+    input_series:
+      - { series: 'p2p_standby_copy_stale{node="v1"}', values: 1x10 0x10 }
+      - { series: 'p2p_standby_copy_error_info{node="v1",error="it is damaged"}', values: 1x10 }
+    alert_rule_test:
+      - { eval_time: 4m, alertname: StandbyCopyStale, exp_alerts: [] }
+      - eval_time: 5m
+        alertname: StandbyCopyStale
+        exp_alerts:
+          - exp_labels: { node: v1, severity: warning, scope: node }
+            exp_annotations:
+              summary: the standby has no fresh copy of the leader's data
+              description: it is damaged
+              runbook_url: https://example.com/r#standbycopystale
+      - { eval_time: 12m, alertname: StandbyCopyStale, exp_alerts: [] }
+
   - name: a result that waits through a restart of the leader is not reported; a refused one is
     input_series:
       - { series: 'p2p_results_kept{node="v1",state="waiting"}', values: 1x10 0x10 }

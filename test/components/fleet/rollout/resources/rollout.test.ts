@@ -506,6 +506,17 @@ describe("a move of the leader", () => {
     expect(activations()).toEqual(["b", "z-old", "a-new", "c"]);
   });
 
+  it("holds both if the leader's data cannot be copied to the new one", async () => {
+    await startMocks(answers([]));
+    const fetchData = () => Promise.resolve("the disk is full");
+    const tasks = move().map((task) => (task.handover === "to" ? { ...task, fetchData } : task));
+    const results = await rollOut(tasks, options());
+    expect(activations()).toEqual(["b", "c"]);
+    expect(results.get("a-new")?.activateWork).toMatchObject({
+      why: "held: the leader's data could not be copied to it: the disk is full",
+    });
+  });
+
   it("holds the new leader if the old one fails to stop", async () => {
     await startMocks(answers(["z-old-activate"]));
     const results = await rollOut(move(), options());
