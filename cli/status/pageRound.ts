@@ -91,7 +91,9 @@ export function copyTable(hosts: readonly RoundHost[]): string {
     { title: "State", kind: "text", isObvious: true, cell: stateCell },
   ];
   const standby = standbyLine(hosts);
-  const line = standby ? `<p class="${standby.isStale ? "ill" : ""}">Standby ${escape(standby.text)}</p>\n` : "";
+  const line = standby
+    ? `<p class="${standby.isStale ? "ill" : ""}">Standby ${escape(standby.text)}</p>\n`
+    : "";
   return `<h2>Copies</h2>\n<p>${summary}</p>\n${line}${shortTable(columns, behind)}\n`;
 }
 

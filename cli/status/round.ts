@@ -137,7 +137,9 @@ export function copyRows(hosts: readonly RoundHost[]): { summary: string; behind
 }
 
 /** undefined unless a standby has answered. */
-export function standbyLine(hosts: readonly RoundHost[]): { text: string; isStale: boolean } | undefined {
+export function standbyLine(
+  hosts: readonly RoundHost[],
+): { text: string; isStale: boolean } | undefined {
   const { host, standby } = hosts.find((one) => one.standby) ?? {};
   return standby && { text: `${host}: ${describeCopy(standby)}`, isStale: standby.isStale };
 }

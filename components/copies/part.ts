@@ -28,7 +28,11 @@ export function receives(host: Receiver, { from, to }: CopyRule): boolean {
 }
 
 /** Text of a host's file of rules; null if it receives nothing. The leader has the standby's too, for a move. */
-export function renderRules(host: Receiver, rules: CopyRules, standby?: StandbyRules): string | null {
+export function renderRules(
+  host: Receiver,
+  rules: CopyRules,
+  standby?: StandbyRules,
+): string | null {
   const own = Object.entries(rules)
     .filter(([, rule]) => receives(host, rule))
     .sort(([a], [b]) => (a < b ? -1 : 1))
@@ -42,7 +46,11 @@ export function renderRules(host: Receiver, rules: CopyRules, standby?: StandbyR
 }
 
 /** Every host has the program, because any may be a source. The service reloads its rules by itself. */
-export function copiesPart(host: DeployHostPlan, rules: CopyRules, standby?: StandbyRules): HostPart {
+export function copiesPart(
+  host: DeployHostPlan,
+  rules: CopyRules,
+  standby?: StandbyRules,
+): HostPart {
   const text = renderRules(host, rules, standby);
   const copier = staged(COPIER, copierProgram());
   // A run removes no file, so a former receiver gets an empty one.

@@ -97,7 +97,9 @@ def main(argv: list[str]) -> None:
     commands.add_parser("accept", help="let the standby copy databases that have shrunk on purpose")
     ahead = commands.add_parser("prefetch", help="copy the leader's data; a run does this")
     ahead.add_argument("node")
-    restore = commands.add_parser("restore", help="take the data over; the leader's start does this")
+    restore = commands.add_parser(
+        "restore", help="take the data over; the leader's start does this"
+    )
     restore.add_argument("term", type=int)
     sender = commands.add_parser("send", help="send one file; the forwarder does this")
     sender.add_argument("words", nargs="+")

@@ -143,7 +143,11 @@ class Schedule:
         self._assign(peers)
 
     def _standby_rules(self) -> list[Rule]:
-        return [one for one in (self._standby.rule, self._standby.games) if one] if self._standby else []
+        return (
+            [one for one in (self._standby.rule, self._standby.games) if one]
+            if self._standby
+            else []
+        )
 
     def _last_source(self) -> str | None:
         with contextlib.suppress(Denied, OSError):
@@ -175,7 +179,11 @@ class Schedule:
             for name in sources:
                 job = old.get((rule.name, name))
                 is_outdated = isinstance(job, StandbyJob) and job.standby != self._standby
-                if job and (job.rule, job.source.address) == (rule, peers[name]) and not is_outdated:
+                if (
+                    job
+                    and (job.rule, job.source.address) == (rule, peers[name])
+                    and not is_outdated
+                ):
                     del old[rule.name, name]
                 else:
                     job = self._job(rule, Source(self._host, name, peers[name]))

@@ -50,7 +50,7 @@ def latest_leader(host: Host, standby: Standby, names: list[str], known: int) ->
         silent -= {one.source.name for one in answers}
         if not silent or time.monotonic() > deadline:
             current = [one for one in answers if one.tenure.led >= known]
-            return max(current, key=lambda one: one.tenure.led, default=None)
+            return max(current, key=lambda one: one.tenure.led) if current else None
         time.sleep(1)
 
 
@@ -108,7 +108,9 @@ def last_copy(host: Host, standby: Standby, store: Store, old: Asked) -> list[st
     obstacle = next((one.error for one in troubles if one.kind not in HOPELESS), None)
     age = store.age(name)
     if obstacle is not None and (age is None or age > standby.max_age):
-        raise Problem("error", f"the last copy from {name} failed, and no other is fresh: {obstacle}")
+        raise Problem(
+            "error", f"the last copy from {name} failed, and no other is fresh: {obstacle}"
+        )
     problems = [one.error for one in troubles]
     if not old.tenure.stopped:
         problems.append(f"{name} had not stopped after {STOP_SECONDS} s")
@@ -137,7 +139,9 @@ def take_over(host: Host, standby: Standby, term: int) -> None:
         tenure.save_led(state, term)
 
 
-def restore(work: Restore, store: Store, old: Asked | None, problems: list[str]) -> dict[str, object]:
+def restore(
+    work: Restore, store: Store, old: Asked | None, problems: list[str]
+) -> dict[str, object]:
     source, refusal = store.record["source"], work.why_not()
     if refusal is not None:
         return {"source": source, "outcome": "none", "problems": [refusal]}

@@ -14,7 +14,13 @@ export interface StrayNames {
 
 /** Host names in the settings that do not exist, probably because of typing errors, and doubtful services. */
 export function strayNames(
-  { limit, firewall, services, standby }: Pick<FleetSettings, "limit" | "firewall" | "services"> & Partial<Pick<FleetSettings, "standby">>,
+  {
+    limit,
+    firewall,
+    services,
+    standby,
+  }: Pick<FleetSettings, "limit" | "firewall" | "services"> &
+    Partial<Pick<FleetSettings, "standby">>,
   plan: FleetPlan,
 ): StrayNames {
   const useless = uselessPatterns(limit, [...plan.hosts.keys()]);

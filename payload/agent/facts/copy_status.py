@@ -45,7 +45,13 @@ def _standby(folder: str, now: float) -> dict[str, Any] | None:
         store = os.path.dirname(read(folder + "/transfers.json")["folders"][0]) + "/data/standby"
     except (OSError, ValueError, LookupError, TypeError):
         return None
-    copy: dict[str, Any] = {"source": None, "term": None, "ageSeconds": None, "error": None, "generations": 0}
+    copy: dict[str, Any] = {
+        "source": None,
+        "term": None,
+        "ageSeconds": None,
+        "error": None,
+        "generations": 0,
+    }
     try:
         record = read(store + "/copy.json")
         copy["error"] = record.get("error")

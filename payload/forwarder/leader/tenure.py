@@ -87,7 +87,7 @@ def tenure_of(state: str, node: str) -> Tenure:
 
 
 def hold_services_lock(state: str) -> IO[bytes]:
-    lock = open(os.path.join(state, SERVICES_LOCK), "ab")  # noqa: SIM115
+    lock = open(os.path.join(state, SERVICES_LOCK), "ab")
     fcntl.flock(lock, fcntl.LOCK_SH)
     return lock
 

@@ -71,7 +71,9 @@ const refuses = (node: Node, reason: string) =>
   }, PAUSE);
 
 const hasLed = (node: Node, term: number) =>
-  eventually(async () => json(join(node.folder, "state/led.json")) === (term as never) || undefined);
+  eventually(
+    async () => json(join(node.folder, "state/led.json")) === (term as never) || undefined,
+  );
 
 it("keeps the good copy of a leader that is damaged and then emptied, and restores it once", async () => {
   const nodes = await startNodes("l", "s");

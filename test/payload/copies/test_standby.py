@@ -198,7 +198,9 @@ class Restoring(OnStandby):
         self.publish(5)
         pathlib.Path(self.store.latest, ELO + "-shm").touch()
         self.take_over()
-        self.assertEqual(sorted(os.listdir(self.service / "data")), ["elo.db", "queue.db", "standby"])
+        self.assertEqual(
+            sorted(os.listdir(self.service / "data")), ["elo.db", "queue.db", "standby"]
+        )
 
     def test_leaves_a_database_that_is_open(self):
         self.publish(5)

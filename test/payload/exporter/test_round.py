@@ -63,7 +63,9 @@ class Copies(unittest.TestCase):
             copy = {"ageSeconds": age, "maxAgeSeconds": 600, "error": error}
             return sorted(self.lines({"running": False, "rules": [], "standby": copy}))[1:]
 
-        self.assertEqual(lines(600), ["p2p_standby_copy_age_seconds 600", "p2p_standby_copy_stale 0"])
+        self.assertEqual(
+            lines(600), ["p2p_standby_copy_age_seconds 600", "p2p_standby_copy_stale 0"]
+        )
         self.assertIn("p2p_standby_copy_stale 1", lines(601))
         self.assertEqual(
             lines(None, "full"),
