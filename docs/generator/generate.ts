@@ -24,6 +24,7 @@ const FILES: Readonly<Record<string, (current: string) => string>> = {
   "Pulumi.yaml": withConfigSection,
   "bin/settings.d.ts": settingTypes,
   "docs/reference/settings.md": withTables,
+  "docs/reference/standby.md": withTables,
   "docs/reference/inventory.md": inventoryPage,
   "docs/reference/public.md": () => publicPage(),
   "docs/reference/findings.md": findingsPage,
