@@ -1,8 +1,12 @@
 /** Whether the stack carries models and training data between nodes, and what a run says if not. */
 
-import { type FleetSettings } from "./fleetSettings";
+import type * as z from "zod";
+import { type PathsSettings } from "./features/paths";
+import { type SETTINGS } from "./schema";
 
-type Settings = Pick<FleetSettings, "transfers" | "paths" | "inventoryCopy">;
+interface Settings extends Pick<z.output<typeof SETTINGS>, "transfers" | "inventoryCopy"> {
+  readonly paths: PathsSettings | null;
+}
 
 export function carriesTransfers({ transfers, paths, inventoryCopy }: Settings): boolean {
   return transfers && paths !== null && inventoryCopy === "without-ssh";
