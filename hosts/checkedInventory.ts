@@ -95,6 +95,8 @@ export interface CheckedInventory {
   readonly eloCoordinator: string | undefined;
   /** The top-level `preferred_leader`. */
   readonly preferredLeader: string | undefined;
+  /** The top-level `undo_failover`. */
+  readonly undoFailover?: string | undefined;
   /** Suggestion for a misspelt host name. */
   readonly suggestName: Suggest;
   /** Host name to its error messages, sorted. */

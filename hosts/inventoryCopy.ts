@@ -36,7 +36,7 @@ export interface CopyOptions {
   readonly hasTransfers: boolean;
 }
 
-type Plan = Pick<FleetPlan, "hosts" | "coordinator">;
+type Plan = Pick<FleetPlan, "hosts" | "coordinator" | "failover">;
 
 /**
  * Comments and order stay.
@@ -46,7 +46,8 @@ type Plan = Pick<FleetPlan, "hosts" | "coordinator">;
 export function inventoryCopy(text: string, plan: Plan, options: CopyOptions): string | null {
   if (options.copy === "none") return null;
   const document = parseDocument(text, { merge: true });
-  const isEdited = nameLeader(document, plan.coordinator);
+  const isEdited = nameLeader(document, plan.coordinator) || plan.failover !== undefined;
+  if (plan.failover) promote(document, plan.failover.to);
   const hadSyncKeys = SYNC_KEYS.some((key) => text.includes(key)) && removeSyncKeys(document);
   if (options.copy === "whole" && !isEdited && !hadSyncKeys) return text;
   if (options.copy === "without-ssh")
@@ -64,6 +65,15 @@ function nameLeader(document: Document, leader: string | null): boolean {
   if (document.get(LEADER_KEY) === leader) return false;
   document.set(LEADER_KEY, quoted(leader));
   return true;
+}
+
+/** The rest of the edit with which a person would have moved the leader. */
+function promote(document: Document, leader: string): void {
+  const body = hostBodies(document).find(([name]) => name === leader)?.[1];
+  // Other hosts would inherit the role through an anchor.
+  if (body && !body.anchor) body.set("role", new Scalar("coordinator"));
+  const elo = document.get("elo_sync");
+  if (isMap(elo) && elo.has("coordinator")) elo.set("coordinator", quoted(leader));
 }
 
 /** From every mapping, because a host may inherit the keys through an anchor or a merge. */

@@ -286,6 +286,12 @@ export const FLEET_SCHEMA = {
     default: "none",
     description: "The coordinator that leads ([leader](../operate/leader.md)).",
   },
+  undo_failover: {
+    type: "text",
+    default: "none",
+    description:
+      "The time of a [failover](failover.md#afterwards) that no longer overrules this file. **New key.**",
+  },
   elo_sync: {
     type: "mapping",
     default: "none",

@@ -104,6 +104,7 @@ export function readUnvalidated(root: unknown, hasIdentities = false): Read {
     ...discovery,
     eloCoordinator: textAt(root, "elo_sync", "coordinator"),
     preferredLeader: textAt(root, "preferred_leader"),
+    undoFailover: textAt(root, "undo_failover"),
     references: readReferences(root),
   };
   return { fleet, reports };

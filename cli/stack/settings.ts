@@ -23,6 +23,7 @@ import { readPartSettings } from "../../components/fleet/shard/sharedSettings";
 import { planTunnels } from "../../components/tunnels/plan";
 import { DEFAULT_INVENTORY } from "../inventoryFile";
 import { stackForInventory } from "./choice";
+import { rememberedFailover } from "./failover";
 import { readStackFiles, type StackFiles, type Unopened } from "./files";
 import { goOnWithout, type Mistake, mistakeOf, type Needs, refuseOrWarn } from "./mistakes";
 import { siblingOf } from "./name";
@@ -139,7 +140,11 @@ export function loadStackContext(
     stack,
     findings,
     file: given ?? pathFrom(folder, settings.inventory),
-    planOptions: planOptionsOf({ ...settings, controller: controller ?? settings.controller }),
+    planOptions: planOptionsOf({
+      ...settings,
+      controller: controller ?? settings.controller,
+      failedOver: rememberedFailover(stack, settings),
+    }),
     settings,
     policy: settings.policy,
     probeSeconds: settings.probeSeconds,

@@ -2,11 +2,37 @@
 
 import { type CheckedInventory, type Host } from "../checkedInventory";
 import { isRelayed } from "./addresses";
+import { type Failover } from "./types";
 
 export interface Leader {
   readonly node: string;
   /** Why this node was chosen; null if there is no other. */
   readonly reason: string | null;
+}
+
+export interface EffectiveLeader {
+  readonly node: string | null;
+  /** The failover that overrules the inventory. */
+  readonly failover?: Failover;
+}
+
+/**
+ * A failover lasts until a person chooses a leader in the inventory. Removing the old leader is no such choice.
+ * @param voters effective ones
+ */
+export function effectiveLeader(
+  fleet: Pick<CheckedInventory, "preferredLeader" | "eloCoordinator" | "undoFailover">,
+  deployed: readonly Host[],
+  voters: readonly string[],
+  failover: Failover | undefined,
+): EffectiveLeader {
+  const node = planLeader(fleet, deployed, voters)?.node ?? null;
+  if (!failover || node === failover.to || fleet.undoFailover === failover.at) return { node };
+  const { from, to } = failover;
+  if (node !== null && node !== from && fleet.preferredLeader !== from) return { node };
+  // A mistake in the new leader's entry must not bring the old one back, with its old data.
+  const canLead = deployed.some((host) => host.name === to && !isRelayed(host));
+  return { node: canLead ? to : null, failover };
 }
 
 /**

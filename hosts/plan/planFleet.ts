@@ -17,11 +17,11 @@ import { FIREWALL_ON, type FirewallSettings, planExposure } from "./firewall";
 import { environmentOf, nodeConfOf } from "./environment";
 import { planConnection } from "./connection";
 import { ENTRY_PEER, loopbackAddress, loopbackOf, numberOf } from "./number";
-import { planLeader } from "./leader";
+import { effectiveLeader } from "./leader";
 import { type Broker, chooseMailboxes, withBroker } from "./mailboxes";
 import { aiServicePathOf, homeOf, interpreterOf } from "./paths";
 import { jobSwitchesOf, trainsOnGpu } from "./training";
-import { type DeployHostPlan, type FleetPlan, type HostPlan } from "./types";
+import { type DeployHostPlan, type Failover, type FleetPlan, type HostPlan } from "./types";
 import { planVoters } from "./voters";
 import { PathsByNode } from "./nodePaths";
 
@@ -44,6 +44,8 @@ export interface PlanOptions {
   readonly hasIdentities?: boolean;
   /** `p2p:env`. @default none */
   readonly env?: Readonly<Record<string, string>>;
+  /** The failover that the stack remembers. @default none */
+  readonly failover?: Failover;
 }
 
 /**
@@ -65,7 +67,12 @@ export function planFleet(fleet: CheckedInventory, options: PlanOptions = {}): F
   const voters = planVoters(fleet, decisions, ways.isReachable);
   const isRelayOn = options.relay === true && options.paths !== undefined;
   const relays = planRelays(deployed, voters.effective, ways.isReachable, isRelayOn);
-  const leader = planLeader(fleet, deployed, voters.effective);
+  const { node: leader, failover } = effectiveLeader(
+    fleet,
+    deployed,
+    voters.effective,
+    options.failover,
+  );
   const context: Context = {
     fleet,
     voters,
@@ -76,7 +83,7 @@ export function planFleet(fleet: CheckedInventory, options: PlanOptions = {}): F
     broker: options.broker ?? null,
     effective: new Set(voters.effective),
     entryPoints: [...new Set([...voters.effective, ...relays])].sort(),
-    leader: leader?.node ?? null,
+    leader,
     inboundPort: options.paths?.inboundPort ?? null,
     firewall: options.firewall === undefined ? FIREWALL_ON : options.firewall,
     env: options.env ?? {},
@@ -90,7 +97,8 @@ export function planFleet(fleet: CheckedInventory, options: PlanOptions = {}): F
     ),
     voters,
     relays,
-    coordinator: leader?.node ?? null,
+    coordinator: leader,
+    ...(failover ? { failover } : {}),
     entry: voters.effective.slice(0, MAX_REPLICAS),
     methods: fleet.methods,
   };

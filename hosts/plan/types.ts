@@ -190,6 +190,14 @@ export interface VoterPlan {
   readonly margin: number;
 }
 
+/** A move of the leader that `fleet repair` has decided, and that the inventory does not know of. */
+export interface Failover {
+  readonly from: string;
+  readonly to: string;
+  /** ISO 8601. The inventory's `undo_failover` names a failover by it. */
+  readonly at: string;
+}
+
 export interface FleetPlan {
   /** Every host of the file, sorted by name. */
   readonly hosts: ReadonlyMap<string, HostPlan>;
@@ -198,6 +206,8 @@ export interface FleetPlan {
   readonly relays: readonly string[];
   /** The node that leads; null when no deployed host has the role. */
   readonly coordinator: string | null;
+  /** Set while a failover, and not the inventory, chooses `coordinator`. */
+  readonly failover?: Failover;
   /** Nodes that serve the fleet's shared entry (the effective voters), sorted. */
   readonly entry: readonly string[];
   /** Order in which paths are tried. */

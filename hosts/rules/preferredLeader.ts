@@ -41,7 +41,7 @@ export function whyCannotLead(
 
 export function preferredLeaderRules(fleet: CheckedInventory, plan: FleetPlan): Report[] {
   const { preferredLeader: preferred, eloCoordinator: elo } = fleet;
-  if (preferred === undefined) return [];
+  if (preferred === undefined || plan.failover) return [];
   if (preferred !== plan.coordinator) return [overruled(preferred, fleet, plan)];
   if (elo === undefined || elo === preferred) return [];
   return [

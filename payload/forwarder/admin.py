@@ -132,6 +132,7 @@ def summary(fleet):
         "eventsProblem": fleet.events.problem,
         "tailnetProblem": fleet.tailnet_problem,
         "daemon": fleet.daemon,
+        "absence": fleet.absence.report(),
         "results": fleet.results.report(),
         "drained": fleet.drain.is_on(),
         "connections": {

@@ -17,6 +17,7 @@ from forwarder.http.http1 import read_response, write_head
 from forwarder.http.wire import Gone, Wire
 from forwarder.jobs.drain import Drain
 from forwarder.jobs.results import Results
+from forwarder.leader.absence import Absence
 from forwarder.leader.leadership import Leadership
 from forwarder.listeners import Listeners
 from forwarder.relay.relay_hub import Hub
@@ -62,6 +63,7 @@ class Fleet:
         self.hub, self.relay_pages, self.relays = Hub(self), RelayPages(self), Relays(self)
         self.admin = Admin(self)
         self.leadership = Leadership(state, self.events)
+        self.absence = Absence(state, lambda: self.clock.now() / 1000)
         self.peers = {}
         self.probes = {}
         self.listeners = Listeners(self)
@@ -168,6 +170,8 @@ class Fleet:
 
     def _look_at_leader(self) -> None:
         self.leadership.check(self.settings.node, self.settings.leader)
+        leader = self.settings.leader
+        self.absence.look(leader.node if leader and leader.node != self.settings.node else None)
         others = [name for name, peer in self.peers.items() if not peer.node.watched and name != ENTRY]
         for name in self.leadership.peers_to_ask(others):
             self.peers[name].wanted.set()

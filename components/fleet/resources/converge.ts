@@ -29,7 +29,7 @@ import { rollOut, type RolloutOptions, type Task } from "../rollout/resources/ro
 import { keepRunningWork } from "../rollout/resources/runningWork";
 import { endOfRun, report } from "./runReport";
 import { makeGoals, type HostGoal, type GoalOptions, withTokens } from "./goals";
-import { InventoryRunError, planInventory, type Planned } from "./inventory";
+import { InventoryRunError, planInventory, type Planned, withFailover } from "./inventory";
 import { keepHeapSmaller } from "./smallerHeap";
 import { onOwnMachines } from "../membership/resources/tasks";
 import { makeTask } from "./tasks";
@@ -82,9 +82,10 @@ async function converge(
 }
 
 /** Reports the inventory's findings, and reads the last run's outputs. */
-function beginRun(config: FleetConfig, { text, inventory, plan }: Planned): Start {
-  reportFindings(inventory, config, plan);
+function beginRun(config: FleetConfig, planned: Planned): Start {
   const previous = { ...previousRun(config.scope.lastOutputs), ...config.fromVoters?.numbers };
+  const { text, inventory, plan } = withFailover(planned, config, previous.leader?.failover);
+  reportFindings(inventory, config, plan);
   const part = partOf(plan, config, pulumi.getStack());
   return { text, config, plan, part, inventory, previous, now: new Date().toISOString() };
 }

@@ -6,7 +6,7 @@ import * as pulumi from "@pulumi/pulumi";
 import { decodeInventory } from "../../../hosts/encoding";
 import { formatFinding } from "../../../hosts/finding";
 import { type Inventory, loadInventory } from "../../../hosts/inventory";
-import { type FleetPlan } from "../../../hosts/plan/types";
+import { type Failover, type FleetPlan } from "../../../hosts/plan/types";
 import { planOptionsOf } from "../settings/planOptions";
 import { type FleetConfig } from "./config";
 
@@ -28,6 +28,18 @@ export function planInventory(config: FleetConfig): Planned {
   if (inventory.plan) return { text, inventory, plan: inventory.plan };
   const errors = inventory.findings.filter(({ severity }) => severity === "error");
   throw new InventoryRunError(errors.map(formatFinding).join("\n"));
+}
+
+/** The same inventory, planned with the failover that the stack remembers. */
+export function withFailover(
+  planned: Planned,
+  config: FleetConfig,
+  failedOver: Failover | undefined,
+): Planned {
+  if (!failedOver) return planned;
+  const { text } = planned;
+  const inventory = loadInventory(text, config.inventory, planOptionsOf({ ...config, failedOver }));
+  return { text, inventory, plan: inventory.plan ?? planned.plan };
 }
 
 function readInventoryFile(directory: string, path: string): string {

@@ -1,6 +1,7 @@
 /** The stack's settings that the plan depends on. */
 
 import { type FirewallSettings } from "../../../hosts/plan/firewall";
+import { type Failover } from "../../../hosts/plan/types";
 import { type PlanOptions } from "../../../hosts/plan/planFleet";
 import { type CloudflareSettings } from "./features/tunnels";
 import { type PathsSettings } from "./features/paths";
@@ -11,6 +12,7 @@ export function planOptionsOf(config: {
   readonly controller?: string | undefined;
   readonly cloudflare: CloudflareSettings | null;
   readonly env?: Readonly<Record<string, string>>;
+  readonly failedOver?: Failover | undefined;
   readonly firewall: FirewallSettings | null;
   readonly hasIdentities?: true;
   readonly paths: PathsSettings | null;
@@ -28,6 +30,7 @@ export function planOptionsOf(config: {
     ...(broker === null ? {} : { broker }),
     firewall,
     ...(config.hasIdentities ? { hasIdentities: true } : {}),
+    ...(config.failedOver ? { failover: config.failedOver } : {}),
     ...(Object.keys(env).length === 0 ? {} : { env }),
   };
 }

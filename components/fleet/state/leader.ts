@@ -1,5 +1,7 @@
 /** What a stack remembers about leadership from one run to the next. Pure. */
 
+import { type Failover } from "../../../hosts/plan/types";
+
 export interface FormerLeader {
   readonly host: string;
   /** Its release and its forwarder can give up the flag without a run. */
@@ -14,7 +16,7 @@ export type UnknownHosts = Readonly<Record<string, number | null>>;
 
 /** The stack's output `leader`. */
 export interface LeaderState {
-  /** The host that the inventory chooses; null without a coordinator. */
+  /** The host that the inventory, or a failover, chooses; null without a coordinator. */
   readonly node: string | null;
   /** Rises with each move. */
   readonly term: number;
@@ -26,6 +28,8 @@ export interface LeaderState {
   readonly movedFrom: readonly FormerLeader[];
   /** Hosts that the leader's queue refuses until it restarts; only with `p2p:onboarding: automatic`. @default none */
   readonly unknownHosts?: UnknownHosts;
+  /** Stays until a person chooses a leader in the inventory. @default none */
+  readonly failover?: Failover;
 }
 
 const NO_LEADER = { node: null, term: 0, stepsDown: false, pending: [], movedFrom: [] };

@@ -94,6 +94,16 @@ export const pathsFact = z.object({
       ),
     })
     .optional(),
+  /** When it last heard of a living daemon on the leader; absent on the leader itself. */
+  absence: z
+    .object({
+      leader: text(128),
+      /** Only the time in which the forwarder was listening. */
+      missedSeconds: count,
+      /** null: never. */
+      heardSecondsAgo: count.nullable(),
+    })
+    .optional(),
   /** Absent with `p2p:identity: off`. */
   identity: identityFact.optional(),
   error: text(300).nullable(),

@@ -148,6 +148,8 @@ class Prober:
             _, body, milliseconds = await ask(peer, key)
             peer.good(key, milliseconds)
             peer.say_daemon(_daemon(body))
+            if peer.daemon == "up":
+                peer.fleet.absence.hear(peer.node.name)
             peer.folder = installed_folder.in_ping(body)
             peer.fleet.leadership.hear(body, peer.node.watched and peer.is_voter())
             peer.fleet.list_updates.hear(peer, body)

@@ -86,7 +86,10 @@ export function planWith(
   const { fleet } = inventory;
   if (!fleet) return plan;
   const listed = voters.map((node, index) => ({ node, index }));
-  return planFleet({ ...fleet, voters: listed }, planOptionsOf(config));
+  return planFleet(
+    { ...fleet, voters: listed },
+    planOptionsOf({ ...config, failedOver: plan.failover }),
+  );
 }
 
 /** Leaves a former voter in the leader's config/cluster.yaml; the next run removes it. */

@@ -1,6 +1,7 @@
 /** The settings of all features as one shape. */
 
 import { copiesSettings } from "./copies";
+import { failoverSettings } from "./failover";
 import { identitySettings } from "./identity";
 import { jobsSettings } from "./jobs";
 import { limitsSettings } from "./limits";
@@ -9,6 +10,7 @@ import { pathsSettings } from "./paths";
 import { proxySettings } from "./proxy";
 import { relaySettings } from "./relay";
 import { rentalsSettings } from "./rentals";
+import { repairSettings } from "./repair";
 import { servicesSettings } from "./services";
 import { shardSettings } from "./shard";
 import { tailnetSettings } from "./tailnet";
@@ -30,6 +32,8 @@ export const FEATURE_SETTINGS = {
   ...proxySettings,
   ...limitsSettings,
   ...servicesSettings,
+  ...repairSettings,
+  ...failoverSettings,
   ...rentalsSettings,
   ...monitoringSettings,
   ...shardSettings,

@@ -1,0 +1,38 @@
+/** The failover that a stack remembers, so that commands see the same leader as `up`. */
+
+import { type FleetSettings } from "../../components/fleet/settings/fleetSettings";
+import { type LeaderState } from "../../components/fleet/state/leader";
+import { type Failover } from "../../hosts/plan/types";
+import { UsageError } from "../usageError";
+import { chooseFleet, recordedOutputs } from "./fleetOutputs";
+import { siblingOf } from "./name";
+import { parsePulumi, runPulumi } from "./pulumi";
+
+const DEADLINE_MILLISECONDS = 60_000;
+
+/**
+ * From the state, which unlike the outputs can be read without the passphrase.
+ * @throws UsageError
+ */
+export function readLeaderState(stack: string | undefined): LeaderState | undefined {
+  const state = runPulumi(["stack", "export"], stack, "no state", DEADLINE_MILLISECONDS);
+  const outputs = chooseFleet(recordedOutputs(parsePulumi(state)), process.env["P2P_FLEET"]);
+  return outputs?.["leader"] as LeaderState | undefined;
+}
+
+/** Only stacks with `p2p:failover` are asked. If one does not answer, the command goes on with a warning. */
+export function rememberedFailover(
+  stack: string,
+  { failover, shard }: Pick<FleetSettings, "failover" | "shard">,
+): Failover | undefined {
+  if (failover === null) return undefined;
+  try {
+    return readLeaderState(shard?.voters ? siblingOf(stack, shard.voters) : stack)?.failover;
+  } catch (error) {
+    if (!(error instanceof UsageError)) throw error;
+    process.stderr.write(
+      `fleet: assuming the inventory's leader, because the stack cannot tell of a failover (${error.message})\n`,
+    );
+    return undefined;
+  }
+}

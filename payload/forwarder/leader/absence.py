@@ -1,0 +1,83 @@
+"""How long this host has not heard of a living daemon on the leader. Failover asks the voters."""
+
+from __future__ import annotations
+
+import contextlib
+import json
+import os
+from typing import Callable
+
+from forwarder.events import write_whole
+from forwarder.leader.leader_record import read_json
+
+FILE = "leader-absence.json"
+# A longer pause between two looks was this host's own: it slept, or the process was stopped.
+LONGEST_STEP = 10.0
+# After a longer pause the count begins again, because the leader may have been there meanwhile.
+LONGEST_PAUSE = 300.0
+SAVE_SECONDS = 30.0
+# The count is saved at once when it differs by so much from the saved one.
+SAVE_DIFFERENCE = 10.0
+
+
+class Absence:
+    """Counts only time in which this forwarder was listening, and keeps the count over a restart.
+
+    `now` gives seconds that go on evenly within a process. Between two processes they follow the
+    machine's clock, so a wrong clock can restart the count, but never adds to it.
+    """
+
+    def __init__(self, state: str | None, now: Callable[[], float]) -> None:
+        self._path = os.path.join(state, FILE) if state else None
+        self._now = now
+        self._leader: str | None = None
+        self._missed = 0.0
+        self._heard_at: float | None = None
+        self._looked_at = self._saved_at = now()
+        self._saved_missed = 0.0
+        if self._path:
+            self._load(read_json(self._path))
+
+    def look(self, leader: str | None) -> None:
+        """Called every few seconds, with the leader in the list of nodes; None on the leader."""
+        now = self._now()
+        pause, self._looked_at = now - self._looked_at, now
+        is_new = leader != self._leader
+        if is_new:
+            self._leader, self._heard_at = leader, None
+        if is_new or leader is None or pause > LONGEST_PAUSE:
+            self._missed = 0.0
+        else:
+            self._missed += min(pause, LONGEST_STEP)
+        differs = abs(self._missed - self._saved_missed) >= SAVE_DIFFERENCE
+        if is_new or differs or now - self._saved_at >= SAVE_SECONDS:
+            self._save(now)
+
+    def hear(self, peer: str) -> None:
+        """The peer's forwarder has just said that its daemon is up."""
+        if peer == self._leader:
+            self._missed, self._heard_at = 0.0, self._now()
+
+    def report(self) -> dict[str, object] | None:
+        if self._leader is None:
+            return None
+        ago = None if self._heard_at is None else max(0, int(self._now() - self._heard_at))
+        return {"leader": self._leader, "missedSeconds": int(self._missed), "heardSecondsAgo": ago}
+
+    def _load(self, stored: object) -> None:
+        if not isinstance(stored, dict) or not isinstance(stored.get("leader"), str):
+            return
+        with contextlib.suppress(KeyError, TypeError, ValueError):
+            missed, pause = float(stored["missed"]), self._now() - float(stored["at"])
+            self._heard_at = None if stored["heardAt"] is None else float(stored["heardAt"])
+            self._leader, self._saved_missed = stored["leader"], missed
+            self._missed = missed if 0 <= pause <= LONGEST_PAUSE else 0.0
+
+    def _save(self, now: float) -> None:
+        self._saved_at, self._saved_missed = now, self._missed
+        if self._path is None:
+            return
+        stored = {"leader": self._leader, "missed": self._missed, "heardAt": self._heard_at}
+        # On a full disk the count goes on in memory.
+        with contextlib.suppress(OSError):
+            write_whole(self._path, json.dumps({**stored, "at": now}).encode() + b"\n")
