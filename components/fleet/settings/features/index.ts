@@ -13,6 +13,7 @@ import { rentalsSettings } from "./rentals";
 import { repairSettings } from "./repair";
 import { servicesSettings } from "./services";
 import { shardSettings } from "./shard";
+import { standbySettings } from "./standby";
 import { tailnetSettings } from "./tailnet";
 import { transfersSettings } from "./transfers";
 import { tunnelsSettings } from "./tunnels";
@@ -28,6 +29,7 @@ export const FEATURE_SETTINGS = {
   ...relaySettings,
   ...transfersSettings,
   ...copiesSettings,
+  ...standbySettings,
   ...jobsSettings,
   ...proxySettings,
   ...limitsSettings,
