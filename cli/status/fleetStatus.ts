@@ -1,7 +1,8 @@
 /** Probes every deployed host and evaluates the result. */
 
+import { describeFailover } from "../../components/failover/text";
 import { type Inventory } from "../../hosts/inventory";
-import { type DeployHostPlan, type FleetPlan } from "../../hosts/plan/types";
+import { type DeployHostPlan, type Failover, type FleetPlan } from "../../hosts/plan/types";
 import { type Bound, boundOf } from "../../components/fleet/report/exposure";
 import { identityStatus, type IdentityStatus } from "../../components/identity/status";
 import { pathsOf, type PathsStatus } from "../../components/paths/health";
@@ -65,8 +66,10 @@ export interface HostStatus extends NodeStatus, HostRound {
 }
 
 export interface LeaderStatus extends Leadership {
-  /** About former leaders that would lead again. */
+  /** About former leaders that would lead again, and about a failover. */
   readonly warnings: readonly string[];
+  /** Set while a failover overrules the inventory. */
+  readonly failover?: Failover;
 }
 
 export interface FleetStatus extends FleetRound {
@@ -148,7 +151,7 @@ function withCost(status: HostsStatus, { plan, fleet }: Omit<Inventory, "finding
 export function judgeFleet(
   deployed: readonly DeployHostPlan[],
   probes: ReadonlyMap<string, ProbeResult>,
-  plan: Pick<FleetPlan, "voters" | "coordinator" | "hosts">,
+  plan: Pick<FleetPlan, "voters" | "coordinator" | "hosts" | "failover">,
   options: JudgeOptions = {},
 ): HostsStatus {
   const { voters } = plan;
@@ -230,12 +233,13 @@ function selfManagedStatus(
 
 function leaderStatus(
   facts: ReadonlyMap<string, Facts | undefined>,
-  { coordinator: planned, hosts }: Pick<FleetPlan, "coordinator" | "hosts">,
+  { coordinator: planned, hosts, failover }: Pick<FleetPlan, "coordinator" | "hosts" | "failover">,
 ): LeaderStatus {
   const former = planned === null ? [] : formerLeadersOn(facts.get(planned));
   const unchecked = former.filter((host) => hosts.has(host) && !facts.get(host));
   const warnings = unchecked.map((host) => formerLeaderWarning(host, false));
-  return { ...judgeLeadership({ planned, facts }), warnings };
+  if (failover) warnings.push(describeFailover(failover));
+  return { ...judgeLeadership({ planned, facts }), warnings, ...(failover && { failover }) };
 }
 
 const ALONE: NodeStatus = { state: "ISOLATED", detail: ISOLATED };

@@ -2,6 +2,7 @@
 
 import { copiesFeature } from "../copies/resources/feature";
 import { drainFeature } from "../drain/resources/feature";
+import { failoverFeature } from "../failover/resources/feature";
 import { leaderFeature } from "../fleet/leader/resources/feature";
 import { membershipFeature } from "../fleet/membership/resources/feature";
 import { type Feature } from "../fleet/resources/feature";
@@ -35,6 +36,7 @@ export const FEATURES: readonly Feature[] = [
   relayFeature,
   transfersFeature,
   copiesFeature,
+  failoverFeature,
   jobsFeature,
   urlCredentialsFeature,
   proxyFeature,
