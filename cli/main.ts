@@ -19,6 +19,7 @@ import { orphansCommand } from "./orphans/command";
 import { outputsCommand } from "./outputs";
 import { pinCommand } from "./pin/command";
 import { planCommand } from "./plan";
+import { repairCommand } from "./repair/command";
 import { secretsCommand } from "./secrets/command";
 import { silenceCommand } from "./silence/command";
 import { sshCommand } from "./ssh";
@@ -49,6 +50,7 @@ export function fleetCommand(): Command {
     .addCommand(restartCommand())
     .addCommand(drainCommand())
     .addCommand(leaderCommand())
+    .addCommand(repairCommand())
     .addCommand(silenceCommand())
     .addCommand(sshCommand())
     .addCommand(logsCommand())

@@ -41,6 +41,8 @@ export class HostSelection {
     readonly settings: FleetSettings,
     /** The hosts that the command is about. */
     readonly chosen: readonly DeployHostPlan[],
+    /** The plan with this stack's hosts only. */
+    readonly part: FleetPlan,
   ) {}
 
   /**
@@ -78,7 +80,7 @@ export class HostSelection {
       if (action === "refused" && matchesLimit(name, wanted))
         tell(name, `left out, because its entry has errors: fleet check ${file}`);
     const chosen = own.filter(({ name }) => matchesLimit(name, wanted));
-    return new HostSelection(plan, settings, chosen);
+    return new HostSelection(plan, settings, chosen, part);
   }
 
   /** The first probe, with progress on standard error. */

@@ -10,6 +10,7 @@ import { makeDialContext } from "../../components/ssh/dialContext";
 import { reachableFromItself } from "../../components/host/render";
 import { type RestartRequest } from "../../components/host/spec";
 import { leads } from "../../components/fleet/leader/leadership";
+import { pauseForRollback } from "../repair/pause";
 import { NETWORK } from "../stack/mistakes";
 import { approve, interruptibly } from "./approval";
 import { HostSelection, partition, type Probes, type Reached, runAgent } from "./hostSelection";
@@ -79,6 +80,7 @@ export async function applyChange(
     return { confirmed: false, interrupted: false, hosts: plan, advice: [] };
   // The question may have been open for long, and a voter that was down may be up again.
   const probes = options.yes ? surveyed : await surveyWithVoters(fleet);
+  if (change.phase === "rollback" && fleet.settings.repair) await pauseForRollback(fleet);
   return interruptibly(INTERRUPT_NOTICE, async (signal) => {
     const results = await restartAll(fleet, probes, change, options, signal);
     const isDeferred = results.some(({ outcome }) => outcome === "deferred");

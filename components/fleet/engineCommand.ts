@@ -9,6 +9,8 @@ export interface EngineCommand {
   readonly skipsUpdates: boolean;
   /** A preview that makes an update plan, or an update that has to follow one. */
   readonly usesPlan: boolean;
+  /** It leaves resources out, by `--target` or one of its relatives. */
+  readonly hasTargets?: true;
 }
 
 export const PLAIN_UPDATE: EngineCommand = { skipsUpdates: false, usesPlan: false };
@@ -18,6 +20,7 @@ const NOT_UPDATING = ["refresh", "destroy", "down", "dn"];
 /** Options before the command whose value may look like one. */
 const WITH_VALUE = /^(-[a-zA-Z]*[Csm]|--(cwd|stack|message|config-file))$/;
 const PLAN_OPTION = /^(--(save-)?plan(=.+)?|--strict(=true)?)$/;
+const TARGET_OPTION = /^(--(target|target-replace|exclude)(=|$)|-[yfdrj]*[tx])/;
 /** The program's parent, or further up if there is a wrapper. */
 const GENERATIONS = 3;
 
@@ -35,7 +38,10 @@ export function readEngineCommand(line: string, environment: NodeJS.ProcessEnv):
     words.some((word) => PLAN_OPTION.test(word)) ||
     Boolean(environment[variable]) ||
     /^(true|1)$/.test(environment["PULUMI_OPTION_STRICT"] ?? "");
-  return { skipsUpdates: false, usesPlan };
+  const hasTargets =
+    words.some((word) => TARGET_OPTION.test(word)) ||
+    ["TARGET", "TARGET_REPLACE", "EXCLUDE"].some((name) => environment[`PULUMI_OPTION_${name}`]);
+  return { skipsUpdates: false, usesPlan, ...(hasTargets && { hasTargets }) };
 }
 
 /** The command line of the engine whose language host has started a program; none for the embedded engine. */

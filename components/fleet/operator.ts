@@ -3,12 +3,14 @@
 import { spawnSync } from "node:child_process";
 import { userInfo } from "node:os";
 import { clean } from "../untrusted";
+import { isUnattended } from "./unattended";
 
 const CI_ACTORS = ["GITHUB_TRIGGERING_ACTOR", "GITHUB_ACTOR", "GITLAB_USER_LOGIN"];
 const MAX_NAME_LENGTH = 64;
 
 /** CI's actor, else git's user, else the login name. */
 export function operatorName(environment: NodeJS.ProcessEnv = process.env): string {
+  if (isUnattended(environment)) return "fleet repair";
   const actor = CI_ACTORS.map((name) => environment[name]).find(Boolean);
   const name = actor ?? (gitUser(environment) || loginName());
   return clean(name).replace(/\s+/g, " ").slice(0, MAX_NAME_LENGTH);

@@ -1,9 +1,17 @@
 /** How `fleet repair` tells the program that nobody watches the run. */
 
+import { type FleetSettings } from "./settings/fleetSettings";
+
 /** Environment variable with the path of a file for the pass's result. */
 export const REPAIR_VARIABLE = "P2P_REPAIR_RESULT";
 
 /** True in a run of `fleet repair`, also with `--dry-run`. Such a run ends early unless its inputs are the confirmed ones. */
 export function isUnattended(environment: NodeJS.ProcessEnv = process.env): boolean {
   return Boolean(environment[REPAIR_VARIABLE]);
+}
+
+/** What a person may allow for a run does not hold for a pass. Nor does a pass keep the lock to wait for training. */
+export function withoutRisks(settings: FleetSettings): FleetSettings {
+  const rollout = { ...settings.rollout, endJobs: false, drainSeconds: 0 };
+  return { ...settings, allowQuorumLoss: false, rollout };
 }

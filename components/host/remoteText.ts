@@ -39,7 +39,7 @@ const FROM_FILE = `import sys;${ALIVE};p=open(sys.argv[2]).read();p.endswith(sys
 /** For a look, which needs nothing but Python's own library: no start-up files of packages on the host are run. */
 const PYTHON_ALONE = `${PYTHON} -S`;
 
-function throughSh(lines: readonly string[]): string {
+export function throughSh(lines: readonly string[]): string {
   const script = lines.reduce((text, line) => `${text}${/ then$/.test(text) ? " " : "; "}${line}`);
   if (script.includes("'")) throw new Error("the script must not contain a single quote");
   return `exec sh -c '${script}'`;

@@ -14,6 +14,7 @@ import { pathsFeature } from "../paths/resources/feature";
 import { proxyFeature } from "../proxy/resources/feature";
 import { relayFeature } from "../relay/resources/feature";
 import { rentalsFeature } from "../rentals/resources/feature";
+import { repairEndFeature, repairFeature } from "../repair/resources/feature";
 import { selfManagedFeature } from "../selfManaged/resources/feature";
 import { servicesFeature } from "../services/resources/feature";
 import { shardFeature } from "../shard/resources/feature";
@@ -25,6 +26,7 @@ import { watchdogFeature } from "../watchdog/resources/feature";
 
 /** In the order of their calls, and of their files and services on a host. */
 export const FEATURES: readonly Feature[] = [
+  repairFeature,
   membershipFeature,
   tailnetFeature,
   tunnelsFeature,
@@ -45,6 +47,7 @@ export const FEATURES: readonly Feature[] = [
   shardFeature,
   drainFeature,
   gpuFeature,
+  repairEndFeature,
   // Last, because its folders contain what all others add to a host.
   selfManagedFeature,
 ];

@@ -6,6 +6,7 @@ import { type FromVoters } from "../shard/resources/types";
 import { readPartSettings } from "../shard/sharedSettings";
 import { type FleetSettings, readSettings } from "../settings/fleetSettings";
 import { type SecretName, secretsInClear } from "../settings/secrets";
+import { isUnattended, withoutRisks } from "../unattended";
 import { type Scope, TOP_LEVEL } from "./scope";
 import { type ConfigSource, stackSource } from "./source";
 
@@ -68,7 +69,7 @@ export function readConfig(own = stackSource(), fromVoters?: FromVoters): FleetC
   if (!fromVoters)
     for (const line of loginsInClear(read.settings.logins, isEncrypted)) void pulumi.log.warn(line);
   return {
-    ...read.settings,
+    ...(isUnattended() ? withoutRisks(read.settings) : read.settings),
     clusterToken: secret("clusterToken"),
     tailnetAuthKey: secret("tailnetAuthKey"),
     cloudflareSecret: secret("cloudflareSecret"),

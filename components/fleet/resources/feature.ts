@@ -20,6 +20,8 @@ export interface RunStart {
   /** The plan with this stack's hosts only; the same one without `p2p:shard`. */
   readonly part: FleetPlan;
   readonly inventory: Inventory;
+  /** The inventory's text. */
+  readonly text: string;
   readonly previous: PreviousRun;
   /** ISO 8601. */
   readonly now: string;

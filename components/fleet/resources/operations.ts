@@ -10,7 +10,7 @@ import { unknownValue } from "./sdk";
 import { engineCommand } from "./stackRun";
 
 /** `planned` ones follow from the inventory and the probe; the others depend on how the run goes. */
-const OUTPUTS: Record<keyof FleetOutputs | "shared", "planned" | "result" | "secret"> = {
+const OUTPUTS: Record<keyof FleetOutputs | "shared" | "repair", "planned" | "result" | "secret"> = {
   peers: "planned",
   seeds: "planned",
   voters: "planned",
@@ -34,6 +34,7 @@ const OUTPUTS: Record<keyof FleetOutputs | "shared", "planned" | "result" | "sec
   tunnels: "result",
   tailnet: "result",
   guests: "result",
+  repair: "result",
   startKeys: "secret",
   nodeKeys: "secret",
   nodeFolders: "secret",

@@ -1,6 +1,7 @@
 import { type FeatureRun, type RunEnd, type RunStart } from "../../fleet/resources/feature";
 import { openAuthorities } from "./authorities";
 import { type Revocation, revocationOf } from "../../fleet/membership/revoked";
+import { isUnattended } from "../../fleet/unattended";
 import { isChangeHeld } from "../../fleet/membership/resources/feature";
 
 /**
@@ -16,7 +17,7 @@ export async function revocationsIn(
   const rules = {
     limit: config.limit,
     hasIdentity: (await openAuthorities(start)).mode !== "off",
-    isHeld: isChangeHeld(before) || !config.probe,
+    isHeld: isChangeHeld(before) || !config.probe || isUnattended(),
     votersElsewhere: config.fromVoters?.numbers.voters ?? [],
   };
   return (name) => {

@@ -1,6 +1,7 @@
 /** A Cloudflare tunnel and a DNS name for every node. */
 
 import { type Feature, type FeatureRun } from "../../fleet/resources/feature";
+import { isUnattended } from "../../fleet/unattended";
 import { isChangeHeld } from "../../fleet/membership/resources/feature";
 import { revocationsIn } from "../../identity/resources/revoked";
 import { openFleetTunnels } from "./fleetTunnels";
@@ -29,7 +30,8 @@ export const tunnelsFeature: Feature = async (start, before = []): Promise<Tunne
     async finish(end) {
       const revocationOf = await revocationsIn(start, before, end);
       const isRevoked = (node: string): boolean => revocationOf(node) === "now";
-      await tunnels.close((node) => end.mayStillRun(node) && !isRevoked(node), isRevoked);
+      const isKept = (node: string): boolean => isUnattended() || end.mayStillRun(node);
+      await tunnels.close((node) => isKept(node) && !isRevoked(node), isRevoked);
     },
     accessToken: () => tunnels.access?.secret()?.content ?? null,
     notices: () => [tunnels.exposure()].filter((notice) => notice !== null),

@@ -1,0 +1,42 @@
+/** `fleet repair`: one unattended pass. */
+
+import { Command, Option } from "commander";
+import { notes } from "../helpText";
+import { stackOption } from "../stack/settings";
+
+export interface RepairOptions {
+  readonly stack?: string;
+  readonly json?: boolean;
+  readonly dryRun?: boolean;
+  readonly pause?: boolean;
+  readonly resume?: boolean;
+}
+
+export function repairCommand(): Command {
+  return new Command("repair")
+    .description("Restore what the last confirmed `up` left, without asking. Meant for a timer.")
+    .option("--dry-run", "show what a pass would do; change nothing and send no message")
+    .addOption(
+      new Option("--pause", "stop all passes, on any machine").conflicts(["resume", "dryRun"]),
+    )
+    .addOption(new Option("--resume", "end a pause").conflicts("dryRun"))
+    .option("--json", "print JSON (docs/reference/repair.md#json)")
+    .addOption(stackOption())
+    .addHelpText(
+      "after",
+      notes(
+        "Needs p2p:repair, and an `up` after setting it. Starts stopped daemons, reverts drift, and updates hosts that missed that `up`. It refuses a program, settings or an inventory that have changed since.",
+        "It never undoes a rollback or a drain, retries a failed release, trusts a key, removes a host, changes voters, ends training or breaks a lock. See docs/reference/repair.md.",
+        "Exit codes: 0 done, or nothing to do, 1 refused, failed, or something needs a person, 2 wrong usage, or p2p:repair is off, 3 paused, or another run has the lock, 130 interrupted.",
+        "Example: fleet repair --stack prod",
+      ),
+    )
+    .action(async (options: RepairOptions) => {
+      const { withConnectionPool } = await import("../../components/ssh/connectionPool");
+      const run =
+        options.pause || options.resume
+          ? (await import("./pause")).setPause
+          : (await import("./pass")).runPass;
+      await withConnectionPool(() => run(options));
+    });
+}

@@ -1,0 +1,157 @@
+/** One pass: the checks that need no run, the run, and the messages. The program makes every check again under the lock. */
+
+import { dirname } from "node:path";
+import { type RepairSettings } from "../../components/fleet/settings/features/repair";
+import { type Notes, readNotes, timeAfter, writeNote } from "../../components/repair/notes";
+import { PROGRAM, programDigest } from "../../components/repair/programDigest";
+import { NOT_CONFIRMED, unconfirmed, whyPaused } from "../../components/repair/refusal";
+import { type Refusal, type RepairState, repairStateIn } from "../../components/repair/state";
+import { tellMonitors } from "../monitors/tell";
+import { interruptibly } from "../operate/approval";
+import { HostSelection } from "../operate/hostSelection";
+import { readStackConfig } from "../stack/config";
+import { recordedOutputs } from "../stack/fleetOutputs";
+import { isStale } from "../stack/locks";
+import { parsePulumi, runPulumi } from "../stack/pulumi";
+import { findProjectFile } from "../stack/projectFile";
+import { loadStackContext } from "../stack/settings";
+import { UsageError } from "../usageError";
+import { pingWatchdog, tellChat } from "./chat";
+import { type RepairOptions } from "./command";
+import { runUnattended } from "./engine";
+import { lockedSince, lockIn } from "./lock";
+import { keepersIn } from "./pause";
+import { exitCodeOf, newsOf, type PassReport, renderReport, reportOf, withoutRun } from "./report";
+
+interface Ended {
+  readonly report: PassReport;
+  readonly lockedSince?: string;
+}
+
+export async function runPass(options: RepairOptions): Promise<void> {
+  const { json = false, dryRun = false } = options;
+  const { stack, settings } = loadStackContext(undefined, options, ["repair"]);
+  if (stack === undefined) throw new UsageError("no stack is selected", "name it with --stack");
+  const { repair } = settings;
+  if (!repair)
+    throw new UsageError(
+      "p2p:repair is off",
+      `to allow it: pulumi config set --path p2p:repair.enabled true --stack ${stack}, then fleet up`,
+    );
+  const fleet = HostSelection.open([], { stack });
+  if (!fleet) return;
+  const outputs = lastOutputs(stack);
+  // An address that nobody has confirmed is not dialled.
+  const known = Object(outputs["sshHosts"]) as Record<string, string>;
+  const keepers = keepersIn(fleet).filter(
+    ({ name, connection }) => known[name] === connection.host,
+  );
+  const notes = await readNotes(keepers);
+  const refusal = whyNoRun(repairStateIn(outputs), notes);
+  const ended: Ended = refusal
+    ? { report: withoutRun(refusal.outcome, refusal.why) }
+    : await run(stack, dryRun, repair, notes);
+  const { report } = ended;
+  process.stdout.write(
+    json ? `${JSON.stringify({ stack, dryRun, ...report }, null, 2)}\n` : renderReport(report),
+  );
+  process.exitCode = exitCodeOf(report);
+  if (dryRun || report.outcome === "interrupted") return;
+
+  const told = await announce(stack, report, notes, fleet);
+  const at = timeAfter(notes?.pass);
+  await writeNote(keepers, { kind: "pass", at, told, lockedSince: ended.lockedSince ?? null });
+}
+
+function lastOutputs(stack: string): Readonly<Record<string, unknown>> {
+  const fleets = recordedOutputs(parsePulumi(runPulumi(["stack", "export"], stack, "no state")));
+  if (fleets.size > 1)
+    throw new UsageError("the stack has several fleets", "give each fleet to repair its own stack");
+  return [...fleets.values()][0] ?? {};
+}
+
+/** A program that nobody has confirmed is not even started. */
+function whyNoRun(
+  { confirmed }: RepairState,
+  notes: Notes | undefined,
+): Refusal | undefined {
+  if (!confirmed) return NOT_CONFIRMED;
+  const root = dirname(findProjectFile(process.cwd()) ?? "Pulumi.yaml");
+  if (programDigest(root) !== confirmed.inputs[PROGRAM]) return unconfirmed([PROGRAM]);
+  // If none answers, the run says why: it may be an edit of their entries.
+  return notes ? whyPaused(notes, confirmed) : undefined;
+}
+
+async function run(
+  stack: string,
+  isDryRun: boolean,
+  { lockMinutes }: RepairSettings,
+  notes: Notes | undefined,
+): Promise<Ended> {
+  const { code, output, recap, result, isInterrupted } = await interruptibly(
+    "hosts that have begun finish, and no other begins",
+    async (signal) => ({ ...(await runUnattended(stack, isDryRun)), isInterrupted: signal.aborted }),
+  );
+  if (result && result.outcome !== "finished")
+    return { report: withoutRun(result.outcome, result.why) };
+  if (result && recap && (code === 0 || result.hasFailed))
+    return { report: reportOf(recap, result) };
+  const lock = recap ? undefined : lockIn(output);
+  if (lock) {
+    const { owner } = lock;
+    const now = new Date();
+    const since = lockedSince(owner, notes?.pass?.lockedSince ?? null, now);
+    const isOld = now.getTime() - Date.parse(since) >= lockMinutes * 60_000;
+    const stays = isOld || (owner !== undefined && isStale(owner));
+    const who = owner ? `${owner.username}@${owner.hostname} (pid ${owner.pid})` : "another run";
+    const advice = stays ? "; if that run is gone, release the lock with pulumi cancel" : "";
+    const why = `${who} has had the stack's lock since ${since}${advice}`;
+    return { report: withoutRun("locked", why, stays), lockedSince: since };
+  }
+  process.stderr.write(output);
+  if (isInterrupted) return { report: withoutRun("interrupted", "the next pass goes on") };
+  const failed = withoutRun("failed", `Pulumi ended with exit code ${code}: see the pass's log`);
+  // Hosts may have been changed before Pulumi failed.
+  return { report: { ...failed, repaired: result && recap ? reportOf(recap, result).repaired : [] } };
+}
+
+/** @returns digests of the problems that the chat now knows of */
+async function announce(
+  stack: string,
+  report: PassReport,
+  notes: Notes | undefined,
+  { settings }: HostSelection,
+): Promise<string[]> {
+  const before = notes?.pass?.told ?? [];
+  const { lines, told } = newsOf(report, before);
+  const isLocked = report.outcome === "locked" && report.needsPerson;
+  const failures: string[] = [];
+  let isTold = false;
+  try {
+    // With monitors, the dead man's switch is theirs, and they notice a missing pass.
+    const pings = settings.monitoring === null;
+    if (lines.length > 0 || pings) {
+      const config = readStackConfig(stack, true);
+      const text = [`fleet repair (${stack})`, ...lines].join("\n");
+      if (lines.length > 0) failures.push(...(await tellChat(config, text)));
+      isTold = failures.length === 0;
+      if (pings) failures.push(...(await pingWatchdog(config)));
+    } else isTold = true;
+  } catch (error) {
+    if (!(error instanceof UsageError)) throw error;
+    failures.push(error.message);
+  }
+  if (isLocked || notes?.pass?.lockedSince)
+    failures.push(...(await tellOfLock(stack, isLocked ? report.reasons.join("; ") : null)));
+  for (const failure of failures) process.stderr.write(`warning: not reported: ${failure}\n`);
+  return told.filter((key) => isTold || before.includes(key));
+}
+
+/** Every pass renews the alert, and the first one that meets no lock ends it. */
+const ALERT_MS = 24 * 3_600_000;
+
+function tellOfLock(stack: string, description: string | null): Promise<string[]> {
+  const summary = "a lock of the stack keeps fleet repair from running";
+  const alert = { name: "RepairLocked", severity: "warning", summary, milliseconds: ALERT_MS };
+  return tellMonitors(stack, alert, description);
+}

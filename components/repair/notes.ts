@@ -1,0 +1,108 @@
+/**
+ * What `fleet repair` keeps on a few hosts instead of in the stack, which can only be written by a run with the lock.
+ * Of each kind, the newest note counts.
+ */
+
+import * as z from "zod";
+import { type DeployHostPlan, type FleetPlan } from "../../hosts/plan/types";
+import { BASE } from "../host/names";
+import { throughSh } from "../host/remoteText";
+import { elevated } from "../host/shell";
+import { makeDialContext } from "../ssh/dialContext";
+import { runOnHost } from "../ssh/runOnHost";
+import { list, text } from "../untrusted";
+
+/** payload/exporter/repair_watch.py has the same path. */
+export const NOTES_FOLDER = `${BASE}/repair`;
+const KEEPERS = 5;
+const SECONDS = 20;
+/** Printed last, so that a failed command does not look like a host without notes. */
+const DONE = "notes-done";
+
+const at = z.iso.datetime();
+const note = z.discriminatedUnion("kind", [
+  z.object({ kind: z.literal("pause"), at, operator: text(128), isPaused: z.boolean() }),
+  z.object({ kind: z.literal("rollback"), at, operator: text(128) }),
+  z.object({
+    kind: z.literal("pass"),
+    at,
+    /** Digests of the problems that the chat knows of. */
+    told: list(text(16), 1000),
+    /** The first of the last passes, if they all met a lock. */
+    lockedSince: at.nullable(),
+  }),
+]);
+
+export type Note = z.infer<typeof note>;
+export type Notes = { readonly [Kind in Note["kind"]]?: Extract<Note, { kind: Kind }> };
+
+/**
+ * The hosts that keep the notes: voters first, and whichever may be a monitor.
+ * @param part the stack's hosts
+ * @param monitors `p2p:monitoring.hosts`
+ */
+export function keepersOf(part: FleetPlan, monitors: readonly string[] = []): DeployHostPlan[] {
+  const hosts = [...part.hosts.values()]
+    .filter((host): host is DeployHostPlan => host.action === "deploy" && !host.selfManaged)
+    .sort((a, b) => Number(b.voter) - Number(a.voter) || (a.name < b.name ? -1 : 1));
+  return hosts.filter(
+    ({ name, voter }, index) =>
+      index < KEEPERS || voter || name === part.coordinator || monitors.includes(name),
+  );
+}
+
+/** @param outputs of the hosts, with a note in each line; other lines are ignored */
+export function newestNotes(outputs: readonly string[]): Notes {
+  const found = outputs.flatMap((output) => output.split("\n").flatMap(parseNote));
+  found.sort((a, b) => Date.parse(a.at) - Date.parse(b.at));
+  return Object.fromEntries(found.map((one) => [one.kind, one]));
+}
+
+function parseNote(line: string): Note[] {
+  try {
+    return [note.parse(JSON.parse(line))];
+  } catch {
+    return [];
+  }
+}
+
+/** The time for a note that replaces another, even if that one's clock was ahead. */
+export function timeAfter(former: Note | undefined, now = Date.now()): string {
+  return new Date(Math.max(now, former ? Date.parse(former.at) + 1 : 0)).toISOString();
+}
+
+/** @returns undefined if no host answers */
+export async function readNotes(keepers: readonly DeployHostPlan[]): Promise<Notes | undefined> {
+  const outputs = await onKeepers(keepers, `cat ${NOTES_FOLDER}/*.json 2>/dev/null; true`);
+  return outputs.size === 0 ? undefined : newestNotes([...outputs.values()]);
+}
+
+/** @returns the hosts that have it now; a host without our software gets none */
+export async function writeNote(keepers: readonly DeployHostPlan[], one: Note): Promise<string[]> {
+  const file = `${NOTES_FOLDER}/${one.kind}.json`;
+  // sh expands $$ to the login's process, so that two writers do not share a temporary file.
+  const script = `umask 022 && [ -d ${BASE} ] && mkdir -p ${NOTES_FOLDER} && cat > ${file}.$$ && [ -s ${file}.$$ ] && mv ${file}.$$ ${file}`;
+  return [...(await onKeepers(keepers, script, `${JSON.stringify(one)}\n`)).keys()];
+}
+
+/** @returns the output of each host on which the script has succeeded */
+async function onKeepers(
+  keepers: readonly DeployHostPlan[],
+  script: string,
+  stdin = "",
+): Promise<Map<string, string>> {
+  const command = throughSh([
+    ...elevated("notes", SECONDS),
+    `"$@" sh -c "${script}" && echo ${DONE}`,
+  ]);
+  const context = makeDialContext();
+  const outputs = await Promise.all(
+    keepers.map(async ({ name, connection }) => {
+      const request = { command, stdin, deadline: SECONDS * 1000 };
+      const result = await runOnHost(connection, request, context);
+      return result.ok && result.stdout.includes(DONE) ? [[name, result.stdout] as const] : [];
+    }),
+  );
+  await context.credentials.close();
+  return new Map(outputs.flat());
+}

@@ -1,0 +1,61 @@
+/** A digest of a project's program: its manifests, its main file, and the files that this imports by relative paths. */
+
+import { readFileSync, statSync } from "node:fs";
+import { dirname, join, relative, resolve } from "node:path";
+import { parse } from "yaml";
+import { sha256, shortDigest } from "../host/digest";
+
+/** Its name among the inputs. */
+export const PROGRAM = "the program";
+
+const PROJECT_FILES = ["Pulumi.yaml", "Pulumi.yml"];
+const MANIFESTS = [
+  "package.json",
+  "package-lock.json",
+  "pnpm-lock.yaml",
+  "yarn.lock",
+  "tsconfig.json",
+];
+const EXTENSIONS = [".ts", ".js", ".cjs", ".mjs", ".cts", ".mts", ".json"];
+const IMPORT = /\b(?:require|import|from)\s*\(?\s*["'`](\.\.?(?:\/[^"'`]*)?)["'`]/g;
+
+const isFile = (path: string): boolean => {
+  try {
+    return statSync(path).isFile();
+  } catch {
+    return false;
+  }
+};
+
+/** Every file that an import may mean, because Node and TypeScript prefer different ones. */
+function filesFor(path: string): string[] {
+  const stems = [path, path.replace(/\.[cm]?js$/, ""), join(path, "index")];
+  return [path, ...stems.flatMap((stem) => EXTENSIONS.map((end) => stem + end))].filter(isFile);
+}
+
+/** `main` of a project file or a package.json, as a path. */
+function mainOf(file: string): string[] {
+  const { main } = Object(isFile(file) && parse(readFileSync(file, "utf8"))) as { main?: unknown };
+  return typeof main === "string" ? [resolve(dirname(file), main)] : [];
+}
+
+/** @param root folder of Pulumi.yaml */
+export function programDigest(root: string): string {
+  const projectFiles = PROJECT_FILES.map((name) => join(root, name));
+  const [main = root] = projectFiles.flatMap(mainOf);
+  const files = new Set([main, ...mainOf(join(main, "package.json"))].flatMap(filesFor));
+  // The loop also visits what it adds.
+  for (const file of files)
+    for (const [, path = ""] of readFileSync(file, "utf8").matchAll(IMPORT))
+      for (const found of filesFor(resolve(dirname(file), path))) files.add(found);
+  const manifests = [root, main].flatMap((folder) => MANIFESTS.map((name) => join(folder, name)));
+  const all = [...files, ...projectFiles, ...manifests].filter(isFile);
+  return shortDigest(
+    Object.fromEntries(all.map((file) => [relative(root, file), textDigest(file)])),
+  );
+}
+
+/** Git may change the line ends of a checkout. */
+function textDigest(file: string): string {
+  return sha256(readFileSync(file, "utf8").replaceAll("\r\n", "\n"));
+}

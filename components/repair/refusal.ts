@@ -1,0 +1,45 @@
+/** Whether a pass may run at all. Pure. */
+
+import { type Notes } from "./notes";
+import { type Confirmation, type Inputs, type Refusal } from "./state";
+
+export const refused = (why: string): Refusal => ({ outcome: "refused", why });
+
+export const NOT_CONFIRMED = refused(
+  "no complete up has been confirmed since p2p:repair was turned on, or since an up changed only some hosts: run fleet up",
+);
+
+export function changedInputs(confirmed: Inputs, now: Inputs): string[] {
+  const names = new Set([...Object.keys(confirmed), ...Object.keys(now)]);
+  return [...names].filter((name) => confirmed[name] !== now[name]);
+}
+
+export function unconfirmed(changed: readonly string[]): Refusal {
+  return refused(
+    `changed since the last confirmed up: ${changed.join(", ")}; confirm that with fleet up, or revert it`,
+  );
+}
+
+/** Whether a rollback is newer than the last confirmed `up`. @param at of the rollback */
+export function isStanding(at: string, confirmed: Confirmation): boolean {
+  return Date.parse(at) > Date.parse(confirmed.at) && !confirmed.rollbacks.includes(at);
+}
+
+/** @param detail such as `on h1` */
+export function rolledBack(detail: string): Refusal {
+  return { outcome: "paused", why: `fleet rollback ran ${detail}; the next confirmed up resumes it` };
+}
+
+/** @param notes undefined if no host has answered */
+export function whyPaused(notes: Notes | undefined, confirmed: Confirmation): Refusal | undefined {
+  if (!notes) return refused("none of the hosts that record a pause answers");
+  const { pause, rollback } = notes;
+  if (pause?.isPaused)
+    return {
+      outcome: "paused",
+      why: `${pause.operator} paused it at ${pause.at}; to go on: fleet repair --resume`,
+    };
+  return rollback && isStanding(rollback.at, confirmed)
+    ? rolledBack(`at ${rollback.at} (${rollback.operator})`)
+    : undefined;
+}

@@ -1,0 +1,105 @@
+/** Which hosts a pass leaves alone. Pure. */
+
+import { type CommandDecision, defer, hold } from "../../fleet/commandDecision";
+import { isFlagged } from "../../fleet/leader/handover";
+import { hasWork } from "../../fleet/resources/stage";
+import { type Task } from "../../fleet/resources/task";
+import { type Facts } from "../../host/facts";
+import { isLeaving } from "../../host/join";
+import { NODE_CONF } from "../../host/names";
+import { bringsNewCode, commitOf, hasFailedBefore, undoesRollback } from "../../host/restart";
+import { type RepairState } from "../state";
+
+const DAY_MS = 86_400_000;
+
+export interface GuardRules {
+  readonly state: RepairState;
+  readonly maxPerDay: number;
+  /** ISO 8601. */
+  readonly now: string;
+  /** The planned leader. */
+  readonly leader: string | null;
+}
+
+export function withinDay(times: readonly string[] | undefined, now: string): string[] {
+  return (times ?? []).filter((at) => Date.parse(now) - Date.parse(at) < DAY_MS);
+}
+
+/** Whether the host was last healthy on another release than the wanted one, or on none. */
+export function lacksRelease({ activate: { spec }, facts }: Task): boolean {
+  if (spec.state === "absent") return false;
+  return !facts || facts.release.good !== spec.digest || bringsNewCode(spec, facts);
+}
+
+export function guardTasks(tasks: readonly Task[], rules: GuardRules): Task[] {
+  const failedCommits = new Map(
+    tasks.flatMap(({ name, facts }) =>
+      (facts?.release.failed ?? []).flatMap(({ commit }) => (commit ? [[commit, name]] : [])),
+    ),
+  );
+  return tasks.map((task) => {
+    const { facts } = task;
+    if (!facts || !hasWork(task)) return task;
+    const work = notOurs(task, facts) ?? needsPerson(task, facts, rules, failedCommits);
+    if (!work) return task;
+    const wait = <T extends { readonly work: CommandDecision }>(step: T): T =>
+      step.work.kind === "needed" ? { ...step, work } : step;
+    return {
+      ...task,
+      prepare: wait(task.prepare),
+      secrets: task.secrets && wait(task.secrets),
+      ...(task.join ? { join: wait(task.join) } : {}),
+      activate: wait(task.activate),
+    };
+  });
+}
+
+/** An operator is taking the host out of service, so leaving it alone is no failure. */
+function notOurs({ prepare, activate }: Task, facts: Facts): CommandDecision | undefined {
+  if (activate.spec.state === "absent" || isLeaving(prepare.spec, facts))
+    return defer("repair removes nothing from a host; fleet up does");
+  return facts.drain ? defer("repair leaves a drained host alone") : undefined;
+}
+
+function needsPerson(
+  task: Task,
+  facts: Facts,
+  rules: GuardRules,
+  failedCommits: ReadonlyMap<string, string>,
+): CommandDecision | undefined {
+  const { name, activate } = task;
+  const { state, maxPerDay, now } = rules;
+  if (undoesRollback(activate.spec, facts)) return hold("repair undoes no rollback");
+  const failedOn = whereFailed(task, facts, state, failedCommits);
+  if (failedOn !== undefined)
+    return hold(`its release has failed on ${failedOn}, and repair does not try it again`);
+  if (task.voterStep) return hold("repair changes no voters");
+  if (task.together) return hold("repair does not restart all daemons at once");
+  const confirmed = state.confirmed?.checkouts[name];
+  if (confirmed !== undefined && confirmed !== (facts.source?.commit ?? confirmed))
+    return hold("its checkout has another commit than at the last confirmed up");
+  const isSpent = withinDay(state.passes[name], now).length >= maxPerDay;
+  return isSpent && !changesRole(task, facts, rules.leader)
+    ? hold(`it has had its ${maxPerDay} repairs in 24 hours (p2p:repair.maxPerDay)`)
+    : undefined;
+}
+
+function whereFailed(
+  task: Task,
+  facts: Facts,
+  { withheld }: RepairState,
+  failedCommits: ReadonlyMap<string, string>,
+): string | undefined {
+  const { spec } = task.activate;
+  if (spec.state === "absent" || !lacksRelease(task)) return undefined;
+  if (hasFailedBefore(spec, facts)) return task.name;
+  const commit = commitOf(spec.release);
+  const isNew = commit !== null && commit !== facts.release.goodCommit;
+  return withheld[task.name] ?? (isNew ? failedCommits.get(commit) : undefined);
+}
+
+/** It becomes the leader, or stops being one. The limit must not leave the fleet with two leaders or none. */
+function changesRole({ name }: Task, facts: Facts, leader: string | null): boolean {
+  const leads = name === leader;
+  return facts.files[NODE_CONF] !== undefined && isFlagged(facts, leads) !== leads;
+}

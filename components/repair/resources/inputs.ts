@@ -1,0 +1,79 @@
+/** The inputs of a run that a person confirms with `up`. */
+
+import { scryptSync } from "node:crypto";
+import { existsSync, readFileSync } from "node:fs";
+import { resolve } from "node:path";
+import * as pulumi from "@pulumi/pulumi";
+import { type RunStart } from "../../fleet/resources/feature";
+import { isConfigSecret } from "../../fleet/resources/sdk";
+import { textOf } from "../../fleet/resources/secretText";
+import { stackSource } from "../../fleet/resources/source";
+import { SECRETS } from "../../fleet/settings/secrets";
+import { packAgent } from "../../host/agent";
+import { canonicalJson, shortDigest } from "../../host/digest";
+import { VERSION } from "../../version";
+import { PROGRAM, programDigest } from "../programDigest";
+import { type Inputs } from "../state";
+
+export async function inputsOf({ config, text }: RunStart): Promise<Inputs> {
+  const { origin, fromVoters, tailnet } = config;
+  const settings = [
+    ...origin.names.map((name) => ({
+      key: `p2p:${name}`,
+      value: valueOf(origin.get(name)),
+      isSecret: origin.isEncrypted(name) || (SECRETS as string[]).includes(name),
+    })),
+    ...otherSettings(),
+  ];
+  const secrets = Object.fromEntries(
+    settings.flatMap(({ key, value, isSecret }) => (isSecret ? [[key, value]] : [])),
+  );
+  const policy = tailnet?.policy.base && resolve(origin.directory, tailnet.policy.base);
+  return {
+    [PROGRAM]: programDigest(stackSource().directory),
+    "the version of p2p-fleet": shortDigest([VERSION, packAgent().digest]),
+    "the inventory": shortDigest(text.replaceAll("\r\n", "\n")),
+    ...Object.fromEntries(
+      settings.flatMap(({ key, value, isSecret }) => (isSecret ? [] : [[key, shortDigest(value)]])),
+    ),
+    "the secrets": slowDigest(secrets),
+    ...(policy &&
+      existsSync(policy) && { "the tailnet's policy": shortDigest(readFileSync(policy, "utf8")) }),
+    ...(fromVoters && {
+      [`the settings of ${fromVoters.stack}`]: slowDigest([
+        Object.fromEntries(
+          fromVoters.settings.names.map((name) => [name, valueOf(fromVoters.settings.get(name))]),
+        ),
+        await Promise.all(SECRETS.map(async (name) => textIn(fromVoters.secrets[name]))),
+      ]),
+    }),
+  };
+}
+
+const textIn = (secret: pulumi.Output<string> | undefined) => secret && textOf(secret);
+
+/** The project's own, and those of the fleet's providers without their credentials, which ESC may issue for each run. */
+function otherSettings() {
+  return Object.entries(pulumi.runtime.allConfig()).flatMap(([key, text]) => {
+    const [namespace = ""] = key.split(":");
+    const isSecret = isConfigSecret(key);
+    const isOwn = namespace === pulumi.getProject() && namespace !== "p2p";
+    const isProviders = ["cloudflare", "tailscale"].includes(namespace) && !isSecret;
+    return isOwn || isProviders ? [{ key, value: valueOf(text), isSecret }] : [];
+  });
+}
+
+/** The order of a mapping's keys depends on where Pulumi has read it. */
+function valueOf(text = ""): unknown {
+  try {
+    return /^\s*[[{]/.test(text) ? JSON.parse(text) : text;
+  } catch {
+    return text;
+  }
+}
+
+/** Whoever reads the state sees the digest, and must not be able to try passwords quickly. */
+function slowDigest(secrets: unknown): string {
+  const salt = `p2p repair ${pulumi.getProject()} ${pulumi.getStack()}`;
+  return scryptSync(canonicalJson(secrets), salt, 16).toString("hex");
+}

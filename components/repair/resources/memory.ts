@@ -1,0 +1,80 @@
+/** What a run leaves in the stack for the next pass. Pure. */
+
+import { failureOf } from "../../fleet/resources/commandResult";
+import { type RunEnd } from "../../fleet/resources/feature";
+import { isActivated, type Task, type TaskResult } from "../../fleet/resources/task";
+import { changedInputs, isStanding } from "../refusal";
+import { type Confirmation, type Inputs, type RepairState } from "../state";
+import { lacksRelease, withinDay } from "./guard";
+
+type End = Pick<RunEnd, "tasks" | "results">;
+
+const endingsOf = (result: TaskResult | undefined) =>
+  result ? [result.prepare, result.secrets, result.join, result.activate] : [];
+
+export function afterPass(last: RepairState, end: End, now: string): RepairState {
+  const passes = [...end.tasks.keys()].flatMap((name) => {
+    const isChanged = endingsOf(end.results.get(name)).some(
+      (one) => one.kind === "lost" || (one.kind === "verdict" && one.verdict.outcome !== "deferred"),
+    );
+    const times = [...withinDay(last.passes[name], now), ...(isChanged ? [now] : [])];
+    return times.length > 0 ? [[name, times] as const] : [];
+  });
+  const withheld = { ...withheldAfter(end), ...last.withheld };
+  return { confirmed: last.confirmed, withheld, passes: Object.fromEntries(passes) };
+}
+
+export interface AttendedRun {
+  readonly inputs: Inputs;
+  readonly now: string;
+  /** `--target`, `--exclude` or `P2P_LIMIT` has left something out. */
+  readonly isPartial: boolean;
+  readonly hasSource: boolean;
+  /** Times of the rollbacks that the run has seen. */
+  readonly rollbacks: readonly string[];
+}
+
+export function afterUp(last: RepairState, end: End, run: AttendedRun): RepairState {
+  const same =
+    last.confirmed && changedInputs(last.confirmed.inputs, run.inputs).length === 0
+      ? last.confirmed
+      : null;
+  // Neither the old nor the new inputs are meant for all hosts then.
+  if (run.isPartial)
+    return { ...last, confirmed: same, withheld: { ...withheldAfter(end), ...last.withheld } };
+  // So that an `up` without changes has the same outputs.
+  const isAsBefore = same && !run.rollbacks.some((at) => isStanding(at, same));
+  const { at, rollbacks } = isAsBefore ? same : { at: run.now, rollbacks: run.rollbacks };
+  const checkouts = run.hasSource ? {} : checkoutsOf(end, last.confirmed);
+  const confirmed = { at, inputs: run.inputs, rollbacks, checkouts };
+  // An `up` that has not reached the host with the failure has learnt nothing about the release.
+  const unseen = Object.entries(same ? last.withheld : {}).filter(
+    ([, failedOn]) => !end.tasks.get(failedOn)?.facts,
+  );
+  const withheld = { ...Object.fromEntries(unseen), ...withheldAfter(end) };
+  return { confirmed, withheld, passes: last.passes };
+}
+
+function checkoutsOf({ tasks }: End, last: Confirmation | null): Confirmation["checkouts"] {
+  return Object.fromEntries(
+    [...tasks].flatMap(([name, { facts }]) => {
+      const commit = facts ? facts.source?.commit : last?.checkouts[name];
+      return commit ? [[name, commit]] : [];
+    }),
+  );
+}
+
+/** A release that has failed is tried nowhere. A first installation may fail for reasons of its own host. */
+function withheldAfter({ tasks, results }: End): Record<string, string> {
+  const hasFailed = ({ name }: Task): boolean =>
+    endingsOf(results.get(name)).some((one) => one.kind === "verdict" && failureOf(one));
+  const lacking = [...tasks.values()].filter(
+    (task) => lacksRelease(task) && !isActivated(results.get(task.name)),
+  );
+  const failed = [...tasks.values()].filter((task) => lacksRelease(task) && hasFailed(task));
+  const canary = failed.find(({ facts }) => facts?.release.good);
+  return Object.fromEntries([
+    ...(canary ? lacking.map(({ name }) => [name, canary.name] as const) : []),
+    ...failed.map(({ name }) => [name, name] as const),
+  ]);
+}
