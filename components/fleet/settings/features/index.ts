@@ -1,6 +1,7 @@
 /** The settings of all features as one shape. */
 
 import { copiesSettings } from "./copies";
+import { failoverSettings } from "./failover";
 import { identitySettings } from "./identity";
 import { jobsSettings } from "./jobs";
 import { limitsSettings } from "./limits";
@@ -9,8 +10,10 @@ import { pathsSettings } from "./paths";
 import { proxySettings } from "./proxy";
 import { relaySettings } from "./relay";
 import { rentalsSettings } from "./rentals";
+import { repairSettings } from "./repair";
 import { servicesSettings } from "./services";
 import { shardSettings } from "./shard";
+import { standbySettings } from "./standby";
 import { tailnetSettings } from "./tailnet";
 import { transfersSettings } from "./transfers";
 import { tunnelsSettings } from "./tunnels";
@@ -26,10 +29,13 @@ export const FEATURE_SETTINGS = {
   ...relaySettings,
   ...transfersSettings,
   ...copiesSettings,
+  ...standbySettings,
   ...jobsSettings,
   ...proxySettings,
   ...limitsSettings,
   ...servicesSettings,
+  ...repairSettings,
+  ...failoverSettings,
   ...rentalsSettings,
   ...monitoringSettings,
   ...shardSettings,
