@@ -28,8 +28,8 @@ export function chooseLeader(name: string, options: LeaderOptions): void {
     throw new UsageError(`${name} cannot lead: ${obstacle.reason}`, hint);
   }
 
-  const changes = changesFor(name, fleet);
-  const edited = withLeader(text, name, fleet);
+  const changes = changesFor(name, fleet, plan.failover);
+  const edited = withLeader(text, name, fleet, plan.failover);
   if (edited === undefined || loadInventory(edited, file, planOptions).plan?.coordinator !== name)
     return refuse(file, changes);
   const written = options.write === true && edited !== text;

@@ -3,6 +3,7 @@
 import { isDeepStrictEqual } from "node:util";
 import { isAlias, isMap, isScalar } from "yaml";
 import { type CheckedInventory } from "../../hosts/checkedInventory";
+import { type Failover } from "../../hosts/plan/types";
 import { editHosts } from "../hostField";
 import { type Change, type HostField, insertion, replacement, written } from "../hostLine";
 import { type Mapping, pairOf, readInventoryText, startOf } from "../inventoryText";
@@ -14,12 +15,20 @@ export interface LeaderChange {
   readonly after: string;
 }
 
-type LeaderKeys = Pick<CheckedInventory, "hosts" | "preferredLeader" | "eloCoordinator">;
+type LeaderKeys = Pick<
+  CheckedInventory,
+  "hosts" | "preferredLeader" | "eloCoordinator" | "undoFailover"
+>;
 
 const ROLE: HostField = { name: "role", neighbours: ["status", "p2p_enabled"], shields: true };
 
-/** The values that have to change. The old leader keeps its role, and so stays a standby. */
-export function changesFor(name: string, fleet: LeaderKeys): LeaderChange[] {
+const UNDO = "undo_failover";
+
+/**
+ * The values that have to change. The old leader keeps its role, and so stays a standby.
+ * @param failover that overrules the file; the file still chooses the leader that it replaced, so that is not enough
+ */
+export function changesFor(name: string, fleet: LeaderKeys, failover?: Failover): LeaderChange[] {
   const { preferredLeader, eloCoordinator } = fleet;
   const changes = [
     { key: "preferred_leader", before: preferredLeader ?? null, after: name },
@@ -31,12 +40,20 @@ export function changesFor(name: string, fleet: LeaderKeys): LeaderChange[] {
     ...(eloCoordinator === undefined
       ? []
       : [{ key: "elo_sync.coordinator", before: eloCoordinator, after: name }]),
+    ...(failover?.from === name
+      ? [{ key: UNDO, before: fleet.undoFailover ?? null, after: failover.at }]
+      : []),
   ];
   return changes.filter(({ before, after }) => before !== after);
 }
 
 /** @returns undefined if an edit would change anything else too, for example through an anchor */
-export function withLeader(text: string, name: string, fleet: LeaderKeys): string | undefined {
+export function withLeader(
+  text: string,
+  name: string,
+  fleet: LeaderKeys,
+  failover?: Failover,
+): string | undefined {
   let edited: string | undefined = text;
   if (fleet.hosts.get(name)?.role !== "coordinator") {
     const wanted = new Map([[name, { value: "coordinator", replace: true }]]);
@@ -47,6 +64,8 @@ export function withLeader(text: string, name: string, fleet: LeaderKeys): strin
     edited = setValue(edited, undefined, "preferred_leader", name);
   if (edited !== undefined && (fleet.eloCoordinator ?? name) !== name)
     edited = setValue(edited, "elo_sync", "coordinator", name);
+  if (edited !== undefined && failover?.from === name)
+    edited = setValue(edited, undefined, UNDO, failover.at);
   return edited;
 }
 

@@ -1,4 +1,5 @@
 import { parse } from "yaml";
+import { withLeader } from "../../../cli/leader/edit";
 import { inventoryCopy } from "../../../hosts/inventoryCopy";
 import { FAILOVER, inventoryText, planned } from "./fleet";
 
@@ -24,6 +25,14 @@ describe("the leader after a failover from a to b", () => {
   ])("if the inventory %s", (_, top, hosts, leader, isInForce) => {
     const { plan } = planned(inventoryText(top, hosts), FAILOVER);
     expect([plan.coordinator, plan.failover]).toEqual([leader, isInForce ? FAILOVER : undefined]);
+  });
+
+  it.each(["a", "b", "c"])("is %s once fleet leader has chosen it", (name) => {
+    const text = inventoryText({ preferred_leader: "a", undo_failover: "2025-01-01T00:00:00Z" });
+    const edited = withLeader(text, name, planned(text).fleet, FAILOVER);
+    const { plan, findings } = planned(edited, FAILOVER);
+    expect([plan.coordinator, plan.failover]).toEqual([name, undefined]);
+    expect(findings.filter(({ path }) => path === "undo_failover")).toEqual([]);
   });
 
   it("gets the plan and the daemons' inventory of a move by hand", () => {

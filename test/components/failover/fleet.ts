@@ -28,7 +28,10 @@ export function inventoryText(top: Keys = {}, hosts: Record<string, Keys | null>
 }
 
 export function planned(text = inventoryText(), failover?: Failover) {
-  const { plan, findings } = loadInventory(text, "", { paths: { inboundPort: 8779 }, failover });
-  if (!plan) throw new Error(JSON.stringify(findings));
-  return { plan, findings };
+  const { fleet, plan, findings } = loadInventory(text, "", {
+    paths: { inboundPort: 8779 },
+    failover,
+  });
+  if (!fleet || !plan) throw new Error(JSON.stringify(findings));
+  return { fleet, plan, findings };
 }
