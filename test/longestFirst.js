@@ -27,6 +27,7 @@ const LONG = [
   "e2e/services",
   "e2e/jobs",
   "e2e/leader",
+  "e2e/failover",
   "e2e/tailnetLife",
   "components/host/supervisors",
   "e2e/tunnelResources",

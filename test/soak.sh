@@ -3,6 +3,7 @@
 #   KILLS=N        random kills of the engines (default 100)
 #   FAULT_KILLS=N  random kills during a run on a lab (default 20)
 #   RELEASE_KILLS=N  kills while hosts switch releases (default 20)
+#   FAILOVER_SEEDS=N  seeds of the faults around a failover, from SEED on (default 10)
 #   SEED=N STEPS=N   the faults and changes after which previews are compared with runs (default 1 and 40)
 set -uo pipefail
 cd "$(dirname "$0")/.." || exit 1
@@ -29,6 +30,7 @@ long=(
   test/e2e/tunnelResources
   test/e2e/tunnels
   test/e2e/faults
+  test/e2e/failover
   test/e2e/releases
   test/e2e/converge
   test/e2e/quorum

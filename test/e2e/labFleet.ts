@@ -199,13 +199,18 @@ export class LabFleet {
     let result = await this.up();
     const says = (message: RegExp) => message.test(result.stdout + result.stderr);
     if (says(/failed to load checkpoint: EOF/)) {
-      const stacks = this.lab.directory.file("state/.pulumi/stacks");
-      await run(["find", stacks, "-name", "*.json.attrs", "-empty", "-delete"], {});
+      await this.recoverState();
       result = await this.up();
     }
     if (result.code === 0 || !says(/is (currently )?locked by/)) return result;
     await this.pulumi("cancel", "--yes");
     return this.up();
+  }
+
+  /** Removes the empty file that a kill can leave beside the state. */
+  async recoverState(): Promise<void> {
+    const stacks = this.lab.directory.file("state/.pulumi/stacks");
+    await run(["find", stacks, "-name", "*.json.attrs", "-empty", "-delete"], {});
   }
 
   async outputs(): Promise<Record<string, unknown>> {

@@ -1,0 +1,113 @@
+import { mkdtempSync, rmSync } from "node:fs";
+import { tmpdir } from "node:os";
+import { join } from "node:path";
+import { setTimeout as sleep } from "node:timers/promises";
+import { machineFacts, whyNoLab } from "../../lab/fleet/machineCheck";
+import { until } from "../../lab/fleet/until";
+import { eventually } from "../eventually";
+import { AFTER_SECONDS, FailoverLab } from "./failoverLab";
+import { QUEUE_TRAINING, TRAINER } from "./hostCommands";
+import { soakIt } from "./soak";
+
+const why = whyNoLab(machineFacts());
+const title = why === null ? "failover" : `failover (skipped here: ${why})`;
+jest.setTimeout(900_000);
+
+const MODEL = "models/candidate_square8_2p.pth";
+const MINUTES = 60_000;
+
+(why === null ? describe : describe.skip)(title, () => {
+  const folder = mkdtempSync(join(tmpdir(), "failover-"));
+  let lab: FailoverLab;
+
+  const leader = async () => (await lab.fleet.outputs())["leader"];
+  const longEnough = () => sleep((AFTER_SECONDS + 3) * 1000);
+
+  async function rate(host: string, rating: string): Promise<void> {
+    await lab.ratings(host, rating);
+    const now = Date.now();
+    expect(await until(async () => (await lab.confirmedAt()) > now, 5 * MINUTES, 1000)).toBe(true);
+  }
+
+  beforeAll(async () => {
+    lab = await FailoverLab.up(folder, ["c2"]);
+    await lab.inside("c2", "echo RINGRIFT_STANDIN_TRAINING_SECONDS=8 >> .env.local");
+    await lab.inside(
+      "h1",
+      "mkdir -p data/training; head -c 9K /dev/zero > data/training/square8_2p.npz",
+    );
+    await lab.fleet.mustUp();
+    await rate("h1", "first");
+  });
+  afterAll(async () => {
+    await (lab as FailoverLab | undefined)?.fleet.lab.down();
+    rmSync(folder, { recursive: true });
+  });
+
+  soakIt("keeps a leader that only the controller cannot reach", async () => {
+    await lab.fleet.lab.break("h1", "stalled-sshd");
+    await longEnough();
+    expect(await lab.pass()).toMatchObject({ outcome: "done", movedLeader: null });
+    await lab.fleet.lab.heal("h1");
+  });
+
+  soakIt("starts a leader that is only stopped", async () => {
+    await lab.inside("h1", "systemctl stop ringrift-p2p-node");
+    await longEnough();
+    expect(await lab.pass()).toMatchObject({ repaired: [{ hosts: ["h1"] }], movedLeader: null });
+    await rate("h1", "second");
+  });
+
+  soakIt("does nothing in a pass that is paused, refused or a dry run", async () => {
+    await lab.command("repair", "--pause");
+    await lab.fleet.lab.break("h1", "cut");
+    await longEnough();
+    expect(await lab.pass()).toMatchObject({ outcome: "paused" });
+    await lab.command("repair", "--resume");
+    lab.fleet.edit(["hosts", "c2", "p2p_env"], { EDITED: "1" });
+    expect(await lab.pass()).toMatchObject({ outcome: "refused" });
+    lab.fleet.edit(["hosts", "c2", "p2p_env"], undefined);
+    expect((await lab.pass("--dry-run"))?.reasons.join()).toContain("h2 would take over");
+    expect(await leader()).toMatchObject({ node: "h1", term: 1 });
+    await lab.fleet.lab.heal("h1");
+    await rate("h1", "third");
+  });
+
+  it("replaces a leader that is destroyed during training, with its ratings and the model", async () => {
+    await lab.inside("h1", QUEUE_TRAINING);
+    const pid = await eventually(async () => (await lab.inside("c2", TRAINER)) || undefined, 500);
+    await lab.inside("c2", `kill -STOP ${pid}`);
+    const ratings = await lab.ratings("h1");
+    await lab.destroy("h1");
+    await longEnough();
+
+    const timer = async () => (await lab.pass())?.movedLeader ?? null;
+    expect(await until(timer, 5 * MINUTES, 10_000)).toEqual({ from: "h1", to: "h2" });
+    expect(await lab.leadership()).toMatchObject({ planned: "h2", leaders: ["h2"] });
+    expect(await lab.ratings("h2")).toEqual(ratings);
+    await until(async () => (await lab.loops()).length > 0, 2 * MINUTES, 1000);
+    expect(await lab.loops()).toEqual(["h2"]);
+
+    await lab.inside("c2", `kill -CONT ${pid}`);
+    const trained = await eventually(() => lab.inside("c2", `cksum < ${MODEL}`), 1000);
+    const arrived = `cksum < ${MODEL} || cksum < data/candidates/c2/${MODEL}`;
+    expect(await eventually(() => lab.inside("h2", arrived), 1000)).toBe(trained);
+  });
+
+  it("is not undone by an ordinary up, which names the edit", async () => {
+    const started = await lab.fleet.startedAt("h2");
+    const { stdout, stderr } = await lab.fleet.up();
+    expect((stdout + stderr).replace(/[\s│]+/g, " ")).toContain("fleet leader h2 --write");
+    expect(await leader()).toMatchObject({ node: "h2", term: 2, failover: { from: "h1" } });
+    expect(await lab.fleet.startedAt("h2")).toBe(started);
+  });
+
+  soakIt("is forgotten once the inventory agrees, without a restart", async () => {
+    const started = await lab.fleet.startTimes(["h2", "h5", "c2"]);
+    expect(await lab.command("leader", "h2", "--write")).toMatchObject({ code: 0 });
+    await lab.fleet.up();
+    expect(await leader()).toMatchObject({ node: "h2", term: 2 });
+    expect(await leader()).not.toHaveProperty("failover");
+    expect(await lab.fleet.startTimes(["h2", "h5", "c2"])).toEqual(started);
+  });
+});
