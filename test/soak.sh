@@ -34,6 +34,7 @@ long=(
   test/e2e/quorum
   test/e2e/prediction
   test/e2e/runners
+  test/e2e/repair
   test/e2e/pulumiOptions
   test/components/fleet/rollout/prediction.test.ts
   test/e2e/twoScreens

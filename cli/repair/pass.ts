@@ -36,7 +36,7 @@ export async function runPass(options: RepairOptions): Promise<void> {
   if (!repair)
     throw new UsageError(
       "p2p:repair is off",
-      `to allow it: pulumi config set --path p2p:repair.enabled true --stack ${stack}, then fleet up`,
+      `to allow it: pulumi config set p2p:repair true --stack ${stack}, then fleet up`,
     );
   const fleet = HostSelection.open([], { stack });
   if (!fleet) return;
@@ -44,13 +44,16 @@ export async function runPass(options: RepairOptions): Promise<void> {
   // An address that nobody has confirmed is not dialled.
   const known = Object(outputs["sshHosts"]) as Record<string, string>;
   const keepers = keepersIn(fleet).filter(
-    ({ name, connection }) => known[name] === connection.host,
+    ({ name, connection }) => known[name] === connection.host.toLowerCase(),
   );
   const notes = await readNotes(keepers);
   const refusal = whyNoRun(repairStateIn(outputs), notes);
-  const ended: Ended = refusal
+  const runOnce = () => run(stack, dryRun, repair, notes);
+  const first: Ended = refusal
     ? { report: withoutRun(refusal.outcome, refusal.why) }
-    : await run(stack, dryRun, repair, notes);
+    : await runOnce();
+  // The run that decides on a failover only records it, so that the stack knows before any host does.
+  const ended = first.report.movedLeader && !dryRun ? after(first, await runOnce()) : first;
   const { report } = ended;
   process.stdout.write(
     json ? `${JSON.stringify({ stack, dryRun, ...report }, null, 2)}\n` : renderReport(report),
@@ -61,6 +64,11 @@ export async function runPass(options: RepairOptions): Promise<void> {
   const told = await announce(stack, report, notes, fleet);
   const at = timeAfter(notes?.pass);
   await writeNote(keepers, { kind: "pass", at, told, lockedSince: ended.lockedSince ?? null });
+}
+
+function after({ report: first }: Ended, second: Ended): Ended {
+  const repaired = [...first.repaired, ...second.report.repaired];
+  return { ...second, report: { ...second.report, repaired, movedLeader: first.movedLeader } };
 }
 
 function lastOutputs(stack: string): Readonly<Record<string, unknown>> {
@@ -112,7 +120,8 @@ async function run(
   if (isInterrupted) return { report: withoutRun("interrupted", "the next pass goes on") };
   const failed = withoutRun("failed", `Pulumi ended with exit code ${code}: see the pass's log`);
   // Hosts may have been changed before Pulumi failed.
-  return { report: { ...failed, repaired: result && recap ? reportOf(recap, result).repaired : [] } };
+  const { repaired } = result && recap ? reportOf(recap, result) : failed;
+  return { report: { ...failed, repaired } };
 }
 
 /** @returns digests of the problems that the chat now knows of */

@@ -64,6 +64,7 @@ export const MONITOR_METRICS: typeof NODE_METRICS = {
   p2p_monitor_sees: ["seen"],
   p2p_monitor_voter_answers: ["seen"],
   p2p_monitor_well: [],
+  p2p_repair_age_seconds: [],
   p2p_queue_error_info: ["error"],
   p2p_queue_jobs: ["state", "type"],
   p2p_queue_worker_jobs: ["state", "type", "worker"],

@@ -28,6 +28,8 @@ export interface RulesOptions {
   readonly members?: readonly AlertedMember[];
   /** @default those of `p2p:monitoring.alerts` */
   readonly alerts?: WorkAlerts;
+  /** `p2p:repair.silentMinutes`. @default repair is off */
+  readonly repairMinutes?: number;
 }
 
 interface Rule {
@@ -89,6 +91,7 @@ function fillIn(text: string, options: RulesOptions): string {
     PROMOTED_MODEL_SECONDS: String(alerts.promotedModelMinutes * 60),
     COMPLETION_SECONDS: String(alerts.completionMinutes * 60),
     CLAIM_SECONDS: String(alerts.claimMinutes * 60),
+    REPAIR_SECONDS: String((options.repairMinutes ?? 0) * 60),
     FAILURES: String(FAILURES_IN_A_ROW),
     START_MARGIN: String(START_MARGIN_SECONDS),
     ...Object.fromEntries(
@@ -110,6 +113,7 @@ export function renderRules(options: RulesOptions): string {
   });
   const isWanted: Readonly<Record<string, boolean>> = {
     quorum: voters.declared.length > 0,
+    repair: options.repairMinutes !== undefined,
     pair: other !== null,
     standby: standsBy,
   };

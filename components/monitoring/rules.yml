@@ -206,6 +206,21 @@ groups:
         annotations:
           summary: '{{ range query "(p2p_daemon_is_leader or p2p:member_leads) == 1" | sortByLabel "node" }}{{ .Labels.node }} {{ end }}lead at the same time'
 
+  # Only with p2p:repair.
+  - name: repair
+    rules:
+      - alert: RepairStopped
+        expr: min(p2p_repair_age_seconds) > @REPAIR_SECONDS@
+        labels: { severity: warning }
+        annotations:
+          summary: fleet repair last ran {{ $value | humanizeDuration }} ago
+      - alert: RepairStopped
+        expr: absent(p2p_repair_age_seconds)
+        for: "@REPAIR_SECONDS@s"
+        labels: { severity: warning }
+        annotations:
+          summary: p2p:repair is on, but no pass of fleet repair has reached a monitor
+
   # Only if there are two monitors.
   - name: pair
     rules:

@@ -59,6 +59,18 @@ describe("the workflow for GitHub", () => {
     }
   });
 
+  it("repairs only on a schedule that the team turns on, outside of the protected environment", () => {
+    const { repair, drift } = workflow.jobs;
+    const [, cron] = /^ +# - cron: "(.*)"$/m.exec(read("fleet.yml")) ?? [];
+    expect(workflow.on).toMatchObject({ schedule: [{ cron: "17 5 * * *" }] });
+    expect(repair?.if).toContain(`github.event.schedule == '${cron}'`);
+    expect(drift?.if).toContain(`github.event.schedule != '${cron}'`);
+    expect(repair?.environment).toBe("fleet-repair");
+    expect(repair?.steps.flatMap(({ run }) => run ?? [])).toEqual([
+      "npx fleet repair --stack STACK_NAME || [ $? = 3 ]",
+    ]);
+  });
+
   it("never cancels a running `up`", () => {
     expect(workflow.jobs["up"]?.concurrency).toEqual({
       group: "fleet-STACK_NAME",

@@ -26,6 +26,9 @@ interface Line {
   readonly from: string;
   readonly status: number;
   readonly body: {
+    /** Plain messages to Slack and to Discord. */
+    readonly text?: string;
+    readonly content?: string;
     readonly attachments?: readonly { readonly title?: string; readonly text?: string }[];
     readonly embeds?: readonly { readonly title?: string; readonly description?: string }[];
   };
@@ -86,7 +89,7 @@ export class Receiver {
     else {
       const [slack, discord] = [body.attachments?.[0], body.embeds?.[0]];
       const title = slack?.title ?? discord?.title ?? "";
-      const text = slack?.text ?? discord?.description ?? "";
+      const text = slack?.text ?? discord?.description ?? body.text ?? body.content ?? "";
       this.messages.push({ path, from, status, title, text });
     }
   }

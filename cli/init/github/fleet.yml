@@ -12,6 +12,8 @@ on:
         type: string
   schedule:
     - cron: "17 5 * * *"
+    # For the job "repair":
+    # - cron: "*/15 * * * *"
 
 permissions: {}
 
@@ -124,7 +126,7 @@ jobs:
 
   # One issue is open while something differs from what the inventory says.
   drift:
-    if: vars.FLEET_CI == 'on' && github.event_name == 'schedule'
+    if: vars.FLEET_CI == 'on' && github.event_name == 'schedule' && github.event.schedule != '*/15 * * * *'
     runs-on: ubuntu-latest
     timeout-minutes: 30
     environment: fleet-preview
@@ -144,6 +146,36 @@ jobs:
       - run: npx fleet ci drift --stack STACK_NAME
         env:
           GITHUB_TOKEN: ${{ github.token }}
+          PULUMI_ACCESS_TOKEN: ${{ secrets.PULUMI_ACCESS_TOKEN }}
+          PULUMI_BACKEND_URL: ${{ vars.PULUMI_BACKEND_URL }}
+          PULUMI_CONFIG_PASSPHRASE: ${{ secrets.PULUMI_CONFIG_PASSPHRASE }}
+
+  # Restores the last confirmed up, and refuses anything newer: node_modules/p2p-fleet/docs/reference/repair.md. It needs
+  # the schedule above, and the environment "fleet-repair": the secrets of "fleet", no reviewers, only the branch main.
+  repair:
+    if: vars.FLEET_CI == 'on' && github.event_name == 'schedule' && github.event.schedule == '*/15 * * * *'
+    runs-on: ubuntu-latest
+    timeout-minutes: 120
+    environment: fleet-repair
+    # Not the group of "up": a waiting pass would cancel a waiting deployment. The stack's lock keeps the two apart.
+    concurrency:
+      group: fleet-repair-STACK_NAME
+      cancel-in-progress: false
+    permissions:
+      contents: read
+      id-token: write # short-lived credentials for the tailnet
+    steps:
+      - uses: actions/checkout@3d3c42e5aac5ba805825da76410c181273ba90b1 # v7.0.1
+        with:
+          persist-credentials: false
+      - uses: ./.github/actions/fleet # zizmor: ignore[self-repository] GitHub Enterprise Server knows no other syntax
+        with:
+          ssh-key: ${{ secrets.FLEET_SSH_KEY }}
+          tailscale-client-id: ${{ vars.TAILSCALE_CLIENT_ID }}
+          tailscale-audience: ${{ vars.TAILSCALE_AUDIENCE }}
+      # 3: paused, or another run has the lock.
+      - run: npx fleet repair --stack STACK_NAME || [ $? = 3 ]
+        env:
           PULUMI_ACCESS_TOKEN: ${{ secrets.PULUMI_ACCESS_TOKEN }}
           PULUMI_BACKEND_URL: ${{ vars.PULUMI_BACKEND_URL }}
           PULUMI_CONFIG_PASSPHRASE: ${{ secrets.PULUMI_CONFIG_PASSPHRASE }}

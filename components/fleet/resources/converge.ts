@@ -14,6 +14,7 @@ import { withConnectionPool } from "../../ssh/connectionPool";
 import { reportWaitsTo } from "../../ssh/rateLimit";
 import { runPhase } from "../../host/runPhase";
 import { operatorName } from "../operator";
+import { isUnattended } from "../unattended";
 import { factsOf } from "../commandDecision";
 import { type ProbeResult } from "../../host/probe/types";
 import { partOf } from "../shard/parts";
@@ -34,11 +35,6 @@ import { keepHeapSmaller } from "./smallerHeap";
 import { onOwnMachines } from "../membership/resources/tasks";
 import { makeTask } from "./tasks";
 import { selfManagedVoters } from "../../../hosts/plan/selfManaged";
-
-interface Start extends RunStart {
-  /** The inventory's text. */
-  readonly text: string;
-}
 
 /** Every host's goal, and what the probe found there. */
 interface Found {
@@ -82,7 +78,7 @@ async function converge(
 }
 
 /** Reports the inventory's findings, and reads the last run's outputs. */
-function beginRun(config: FleetConfig, planned: Planned): Start {
+function beginRun(config: FleetConfig, planned: Planned): RunStart {
   const previous = { ...previousRun(config.scope.lastOutputs), ...config.fromVoters?.numbers };
   const { text, inventory, plan } = withFailover(planned, config, previous.leader?.failover);
   reportFindings(inventory, config, plan);
@@ -91,7 +87,7 @@ function beginRun(config: FleetConfig, planned: Planned): Start {
 }
 
 /** The options for all hosts' goals. */
-async function goalOptions(start: Start, features: Features): Promise<GoalOptions> {
+async function goalOptions(start: RunStart, features: Features): Promise<GoalOptions> {
   const { config, plan, text, previous } = start;
   const token = await tokenOf(config);
   const copy = withRelayModes(text, plan);
@@ -111,7 +107,7 @@ async function goalOptions(start: Start, features: Features): Promise<GoalOption
 }
 
 /** Every host's goal, and what the probe found there. */
-async function probeFleetForGoals(start: Start, features: Features): Promise<Found> {
+async function probeFleetForGoals(start: RunStart, features: Features): Promise<Found> {
   const { config, plan, part, previous } = start;
   const options = features.extend(await goalOptions(start, features));
   const guesses = makeGoals(part, options);
@@ -181,6 +177,7 @@ function rolloutOptions(
     run: (connection, phase, stdin) => runPhase(connection, phase, stdin, dials),
     commandRunner: config.commandRunner,
     allowQuorumLoss: config.allowQuorumLoss,
+    keepsQuorum: isUnattended() && !plan.failover,
     stateFormat: previous.stateFormat,
     quorum: plan.voters.quorum,
     declared: plan.voters.declared,

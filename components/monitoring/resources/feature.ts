@@ -66,6 +66,7 @@ export const monitoringFeature: Feature = async ({ config, plan }, before = []) 
       expiries,
       members,
       alerts: settings.alerts,
+      repairMinutes: config.repair?.silentMinutes,
     });
   const optionsOf = (name: string): MonitorOptions => ({
     ...{ settings, mirror: config.mirror, reach, targets, secrets },

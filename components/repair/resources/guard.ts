@@ -37,10 +37,13 @@ export function guardTasks(tasks: readonly Task[], rules: GuardRules): Task[] {
       (facts?.release.failed ?? []).flatMap(({ commit }) => (commit ? [[commit, name]] : [])),
     ),
   );
+  // The limit must not leave the fleet with two leaders or none.
+  const isMoving = tasks.some((task) => changesRole(task, rules.leader));
+  const within = isMoving ? { ...rules, maxPerDay: Infinity } : rules;
   return tasks.map((task) => {
     const { facts } = task;
     if (!facts || !hasWork(task)) return task;
-    const work = notOurs(task, facts) ?? needsPerson(task, facts, rules, failedCommits);
+    const work = notOurs(task, facts) ?? needsPerson(task, facts, task.isVoter ? within : rules, failedCommits);
     if (!work) return task;
     const wait = <T extends { readonly work: CommandDecision }>(step: T): T =>
       step.work.kind === "needed" ? { ...step, work } : step;
@@ -79,7 +82,7 @@ function needsPerson(
   if (confirmed !== undefined && confirmed !== (facts.source?.commit ?? confirmed))
     return hold("its checkout has another commit than at the last confirmed up");
   const isSpent = withinDay(state.passes[name], now).length >= maxPerDay;
-  return isSpent && !changesRole(task, facts, rules.leader)
+  return isSpent
     ? hold(`it has had its ${maxPerDay} repairs in 24 hours (p2p:repair.maxPerDay)`)
     : undefined;
 }
@@ -98,8 +101,8 @@ function whereFailed(
   return withheld[task.name] ?? (isNew ? failedCommits.get(commit) : undefined);
 }
 
-/** It becomes the leader, or stops being one. The limit must not leave the fleet with two leaders or none. */
-function changesRole({ name }: Task, facts: Facts, leader: string | null): boolean {
+/** It becomes the leader, or stops being one. */
+function changesRole({ name, facts }: Task, leader: string | null): boolean {
   const leads = name === leader;
-  return facts.files[NODE_CONF] !== undefined && isFlagged(facts, leads) !== leads;
+  return facts?.files[NODE_CONF] !== undefined && isFlagged(facts, leads) !== leads;
 }

@@ -15,12 +15,14 @@ interface Tests {
 }
 
 describe("every alert", () => {
-  const { groups } = parse(renderRules(PAIR)) as Rules;
-  const alerts = groups.flatMap(({ rules }) => rules.flatMap(({ alert }) => alert ?? [])).sort();
+  const { groups } = parse(renderRules({ ...PAIR, repairMinutes: 60 })) as Rules;
+  const named = groups.flatMap(({ rules }) => rules.flatMap(({ alert }) => alert ?? []));
+  const alerts = [...new Set(named)].sort();
 
   it("has a test that fires it", () => {
     const fired = [
       "rules.test.yml",
+      "../repair/alerts.test.yml",
       "../fleet/work/alerts.test.yml",
       "../fleet/work/problemAlerts.test.yml",
     ]
@@ -34,7 +36,7 @@ describe("every alert", () => {
   it("has a section in the runbook", () => {
     const page = readFileSync("docs/runbook.md", "utf8");
     const sections = [...page.matchAll(/^### (\w+)$/gm)].map(([, name]) => name).sort();
-    // Alerts that do not come from Prometheus: the exporter sends the first, `fleet ci drift` the second.
-    expect(sections).toEqual([...alerts, "PrometheusSilent", "PreviewDrift"].sort());
+    // Alerts that do not come from Prometheus: the exporter sends the first, commands the others.
+    expect(sections).toEqual([...alerts, "PrometheusSilent", "PreviewDrift", "RepairLocked"].sort());
   });
 });

@@ -106,6 +106,12 @@ const ALL: AlertmanagerOptions = {
       expectWell("promtool", "test", "rules", "alerts.test.yml");
     });
 
+    it("tell when fleet repair stops, or never starts", () => {
+      write("repair.yml", renderRules({ ...PAIR, repairMinutes: 10 }));
+      cpSync("test/components/repair/alerts.test.yml", join(folder, "repair.test.yml"));
+      expectWell("promtool", "test", "rules", "repair.test.yml");
+    });
+
     it("accept Prometheus' configuration and its list of nodes", () => {
       const host = planOf();
       const plan = { hosts: new Map([[host.name, host]]) } as unknown as FleetPlan;

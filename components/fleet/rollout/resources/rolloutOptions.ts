@@ -18,6 +18,8 @@ export interface RolloutOptions extends VoterWatchOptions, Runner {
   readonly leader?: string | null;
   /** Other stacks of the fleet have workers. @default false */
   readonly hasOtherWorkers?: boolean;
+  /** Not even the replacement of a dead leader may interrupt the quorum. @default false */
+  readonly keepsQuorum?: boolean;
   /** Who started the run. @default unknown */
   readonly operator?: string;
   /** @default the newest */

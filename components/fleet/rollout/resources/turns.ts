@@ -59,6 +59,7 @@ export class Turns {
     private readonly options: RolloutOptions,
   ) {
     this.isFailover =
+      !options.keepsQuorum &&
       tasks.some(
         ({ handover, activate }) => handover === "to" && activate.work.kind === "needed",
       ) && !tasks.some(({ handover }) => handover === "from");

@@ -26,9 +26,11 @@ function asMapping(value: unknown): unknown {
 export type RepairSettings = NonNullable<z.output<typeof limits>>;
 
 export const repairSettings = {
-  repair: z.preprocess(asMapping, limits).meta({
+  repair: z.preprocess(asMapping, limits).prefault({}).meta({
+    inputType:
+      "boolean | { readonly enabled?: boolean; readonly maxPerDay?: number; readonly lockMinutes?: number; readonly silentMinutes?: number }",
     description:
-      "`{enabled: true}` allows `fleet repair` to restore the last confirmed `up` unattended: [docs/reference/repair.md](docs/reference/repair.md).",
+      "`true` allows `fleet repair` to restore the last confirmed `up` unattended: [docs/reference/repair.md](docs/reference/repair.md).",
     unset: "off",
   }),
 };

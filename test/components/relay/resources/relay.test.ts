@@ -27,7 +27,7 @@ async function parts(relay: unknown, secrets: Record<string, string>, text = HOS
   const { plan } = inventory;
   if (!plan) throw new Error(JSON.stringify(inventory.findings));
   const previous = {} as Parameters<typeof relayFeature>[0]["previous"];
-  const run = await relayFeature({ config, plan, part: plan, inventory, previous, now: "" });
+  const run = await relayFeature({ config, plan, part: plan, inventory, text, previous, now: "" });
   return (name: string): HostPart | undefined => {
     const host = plan.hosts.get(name);
     return host?.action === "deploy" ? run.part?.(host, undefined) : undefined;
