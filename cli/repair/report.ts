@@ -25,6 +25,7 @@ export interface PassReport {
 }
 
 const SHOWN = 8;
+const KEY_CHANGED = "the host key has changed";
 const FAULTS: readonly OutcomeKind[] = ["failed", "held", "blocked", "untrusted"];
 const WAITING: readonly OutcomeKind[] = ["deferred", "unreachable", "isolated"];
 
@@ -39,12 +40,12 @@ export function withoutRun(
 export function reportOf(recap: Recap, { kept, movedLeader }: FinishedPass): PassReport {
   const groups = (kinds: readonly OutcomeKind[]): HostGroup[] =>
     recap.groups
-      .filter(({ kind }) => kinds.includes(kind))
-      .map(({ hosts, kind, summary, detail }) => ({
-        hosts,
-        state: kind,
-        detail: summary ?? detail,
-      }));
+      .map(({ hosts, kind, summary, detail }): HostGroup => {
+        // A host that is switched off may come back by itself; one with another key does not.
+        const state = kind === "unreachable" && detail.includes(KEY_CHANGED) ? "untrusted" : kind;
+        return { hosts, state, detail: summary ?? detail };
+      })
+      .filter(({ state }) => kinds.includes(state));
   const isRed = recap.light === "red";
   const reasons = [
     ...recap.reasons.filter((reason) => isRed || /failover/.test(reason)),
