@@ -19,7 +19,11 @@ export interface CommandAlert {
  * @param found its description; null ends the alert
  * @returns why a monitor could not be told, a line each; none where the stack has no monitors
  */
-export async function tellMonitors(stack: string, { name, severity, summary, milliseconds }: CommandAlert, found: string | null): Promise<string[]> {
+export async function tellMonitors(
+  stack: string,
+  { name, severity, summary, milliseconds }: CommandAlert,
+  found: string | null,
+): Promise<string[]> {
   const { values, unopened } = readStackFiles(stack);
   if (unopened) return [unopened.error.message];
   const { settings } = readSettings({

@@ -79,10 +79,7 @@ function lastOutputs(stack: string): Readonly<Record<string, unknown>> {
 }
 
 /** A program that nobody has confirmed is not even started. */
-function whyNoRun(
-  { confirmed }: RepairState,
-  notes: Notes | undefined,
-): Refusal | undefined {
+function whyNoRun({ confirmed }: RepairState, notes: Notes | undefined): Refusal | undefined {
   if (!confirmed) return NOT_CONFIRMED;
   const root = dirname(findProjectFile(process.cwd()) ?? "Pulumi.yaml");
   if (programDigest(root) !== confirmed.inputs[PROGRAM]) return unconfirmed([PROGRAM]);
@@ -98,7 +95,10 @@ async function run(
 ): Promise<Ended> {
   const { code, output, recap, result, isInterrupted } = await interruptibly(
     "hosts that have begun finish, and no other begins",
-    async (signal) => ({ ...(await runUnattended(stack, isDryRun)), isInterrupted: signal.aborted }),
+    async (signal) => ({
+      ...(await runUnattended(stack, isDryRun)),
+      isInterrupted: signal.aborted,
+    }),
   );
   if (result && result.outcome !== "finished")
     return { report: withoutRun(result.outcome, result.why) };

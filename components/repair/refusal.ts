@@ -27,7 +27,10 @@ export function isStanding(at: string, confirmed: Confirmation): boolean {
 
 /** @param detail such as `on h1` */
 export function rolledBack(detail: string): Refusal {
-  return { outcome: "paused", why: `fleet rollback ran ${detail}; the next confirmed up resumes it` };
+  return {
+    outcome: "paused",
+    why: `fleet rollback ran ${detail}; the next confirmed up resumes it`,
+  };
 }
 
 /** @param notes undefined if no host has answered */

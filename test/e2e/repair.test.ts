@@ -6,8 +6,10 @@ import { join } from "node:path";
 import { type PassReport } from "../../cli/repair/report";
 import { NODE_CONF } from "../../components/host/names";
 import { machineFacts, whyNoLab } from "../../lab/fleet/machineCheck";
+import { until } from "../../lab/fleet/until";
 import { LabFleet } from "./labFleet";
 import { Receiver } from "./receiver";
+import { processesOf } from "./runProcesses";
 import { smallLab } from "./smallLab";
 import { soakIt } from "./soak";
 
@@ -109,7 +111,10 @@ onLab(why === null ? "fleet repair" : `fleet repair (skipped here: ${why})`, () 
     await fleet.pulumi("preview");
     expect(await repair()).toMatchObject({ outcome: "refused", reasons: [text("p2p:repair;")] });
     await fleet.mustUp("--target", `**${VOTER}-*`);
-    expect(await repair()).toMatchObject({ outcome: "refused", reasons: [text("only some hosts")] });
+    expect(await repair()).toMatchObject({
+      outcome: "refused",
+      reasons: [text("only some hosts")],
+    });
     await fleet.mustUp();
     expect(await repair()).toMatchObject({ code: 0, repaired: [], told: [] });
     expect((await fleet.pulumi("preview", "--expect-no-changes")).code).toBe(0);
@@ -144,6 +149,34 @@ onLab(why === null ? "fleet repair" : `fleet repair (skipped here: ${why})`, () 
     expect(await repair()).toMatchObject({ code: 3, reasons: [text(`ran on ${WORKER}`)] });
     await fleet.mustUp();
     expect(await repair()).toMatchObject({ code: 0, outcome: "done" });
+  });
+
+  soakIt("does not go on with an up that was interrupted", async () => {
+    const started = await fleet.startedAt(WORKER);
+    fleet.configure("p2p:env", { EXAMPLE: "2" });
+    const run = fleet.up();
+    await until(async () => (await fleet.startedAt(WORKER)) !== started, 600_000);
+    for (const pid of processesOf(fleet.lab.record.id, "engine")) process.kill(pid, "SIGINT");
+    expect((await run).code).not.toBe(0);
+    expect(await repair()).toMatchObject({ outcome: "refused", reasons: [text("p2p:env")] });
+  });
+
+  soakIt("deletes nothing that a failed up has left", async () => {
+    // Without a host key it is never dialled.
+    const entry = { ssh_host: "10.77.0.13", ringrift_path: "/srv/r", status: "ready" };
+    fleet.edit(["hosts", "h3"], { ...entry, p2p_enabled: true });
+    await fleet.mustUp();
+    fleet.edit(["hosts", "h3"], undefined);
+    fleet.edit(["hosts", "h4"], { ...entry, p2p_enabled: true });
+    fleet.configure("p2p:policy", { maxUnreachable: "50%" });
+    await fleet.lab.inside(WORKER, ["systemctl", "stop", "ssh"]);
+    expect((await fleet.up()).code).not.toBe(0);
+    await fleet.lab.inside(WORKER, ["systemctl", "start", "ssh"]);
+    expect((await repair()).reasons).toEqual([text("only fleet up deletes h3-")]);
+    expect((await fleet.resources()).map(({ urn }) => urn)).toContainEqual(text("h3-activate"));
+    fleet.edit(["hosts", "h4"], undefined);
+    fleet.configure("p2p:policy", { maxUnreachable: 1 });
+    await fleet.mustUp();
   });
 
   it("does not trust a changed host key", async () => {

@@ -43,7 +43,9 @@ export function guardTasks(tasks: readonly Task[], rules: GuardRules): Task[] {
   return tasks.map((task) => {
     const { facts } = task;
     if (!facts || !hasWork(task)) return task;
-    const work = notOurs(task, facts) ?? needsPerson(task, facts, task.isVoter ? within : rules, failedCommits);
+    const work =
+      notOurs(task, facts) ??
+      needsPerson(task, facts, task.isVoter ? within : rules, failedCommits);
     if (!work) return task;
     const wait = <T extends { readonly work: CommandDecision }>(step: T): T =>
       step.work.kind === "needed" ? { ...step, work } : step;

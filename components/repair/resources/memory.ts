@@ -15,7 +15,8 @@ const endingsOf = (result: TaskResult | undefined) =>
 export function afterPass(last: RepairState, end: End, now: string): RepairState {
   const passes = [...end.tasks.keys()].flatMap((name) => {
     const isChanged = endingsOf(end.results.get(name)).some(
-      (one) => one.kind === "lost" || (one.kind === "verdict" && one.verdict.outcome !== "deferred"),
+      (one) =>
+        one.kind === "lost" || (one.kind === "verdict" && one.verdict.outcome !== "deferred"),
     );
     const times = [...withinDay(last.passes[name], now), ...(isChanged ? [now] : [])];
     return times.length > 0 ? [[name, times] as const] : [];

@@ -62,7 +62,15 @@ async function fleet(text: string, changes: Partial<FleetConfig> = {}) {
   const { plan } = inventory;
   if (!plan) throw new Error("no plan");
   const previous = { numbers: {}, leftNumbers: [], hosts: {} } as unknown as RunStart["previous"];
-  const start = { config, inventory, text, plan, part: plan, previous, now: "2026-12-19T00:00:00Z" };
+  const start = {
+    config,
+    inventory,
+    text,
+    plan,
+    part: plan,
+    previous,
+    now: "2026-12-19T00:00:00Z",
+  };
   const features = await Features.begin([identityFeature, pathsFeature], start);
   const options: GoalOptions = {
     ...{ ...features.forHosts(), config, token: { text: "a planted token", digest: "0123456789" } },
