@@ -13,6 +13,11 @@ import {
   judgeLeadership,
   type Leadership,
 } from "../../components/fleet/leader/leadership";
+import {
+  describeStragglers,
+  idleCoordinators,
+  stragglers,
+} from "../../components/fleet/leader/followers";
 import { formerLeaderWarning } from "../../components/fleet/leader/leadershipText";
 import { isAlive, isWitnessed } from "../../components/fleet/quorum";
 import { type NodeStatus, stateOf, withRemarks } from "../../components/fleet/report/state";
@@ -66,8 +71,10 @@ export interface HostStatus extends NodeStatus, HostRound {
 }
 
 export interface LeaderStatus extends Leadership {
-  /** About former leaders that would lead again, and about a failover. */
+  /** About former leaders that would lead again, nodes that still follow one, and a failover. */
   readonly warnings: readonly string[];
+  /** Hosts with `role: coordinator` that do not lead; left out if there are none. */
+  readonly withoutJobs?: readonly string[];
   /** Set while a failover overrules the inventory. */
   readonly failover?: Failover;
 }
@@ -139,7 +146,18 @@ export async function probeFleetStatus(
   const { probes } = await probeHosts(managed, withWork, { ...options, onResult });
   progress.end();
   const status = judgeFleet(deployed, probes, plan as FleetPlan, options);
-  return { ...withCost(status, { plan, fleet }), ...unmanagedIn(probes, fleet) };
+  const whole = withIdleCoordinators(withCost(status, { plan, fleet }), { plan, fleet });
+  return { ...whole, ...unmanagedIn(probes, fleet) };
+}
+
+function withIdleCoordinators(
+  status: HostsStatus,
+  { plan, fleet }: Omit<Inventory, "findings">,
+): HostsStatus {
+  const { leader } = status;
+  if (!plan || !fleet || !leader) return status;
+  const withoutJobs = idleCoordinators(fleet, plan, leader);
+  return withoutJobs.length === 0 ? status : { ...status, leader: { ...leader, withoutJobs } };
 }
 
 function withCost(status: HostsStatus, { plan, fleet }: Omit<Inventory, "findings">): HostsStatus {
@@ -239,7 +257,12 @@ function leaderStatus(
   const unchecked = former.filter((host) => hosts.has(host) && !facts.get(host));
   const warnings = unchecked.map((host) => formerLeaderWarning(host, false));
   if (failover) warnings.push(describeFailover(failover));
-  return { ...judgeLeadership({ planned, facts }), warnings, ...(failover && { failover }) };
+  const leadership = judgeLeadership({ planned, facts });
+  return {
+    ...leadership,
+    warnings: [...warnings, ...stragglers(leadership).map(describeStragglers)],
+    ...(failover && { failover }),
+  };
 }
 
 const ALONE: NodeStatus = { state: "ISOLATED", detail: ISOLATED };
