@@ -14,25 +14,26 @@ const DEADLINE_MILLISECONDS = 60_000;
  * From the state, which unlike the outputs can be read without the passphrase.
  * @throws UsageError
  */
-export function readLeaderState(stack: string | undefined): LeaderState | undefined {
+function readLeaderState(stack: string): LeaderState | undefined {
   const state = runPulumi(["stack", "export"], stack, "no state", DEADLINE_MILLISECONDS);
   const outputs = chooseFleet(recordedOutputs(parsePulumi(state)), process.env["P2P_FLEET"]);
   return outputs?.["leader"] as LeaderState | undefined;
 }
 
-/** Only stacks with `p2p:failover` are asked. If one does not answer, the command goes on with a warning. */
+/** Only a stack with a standby is asked: `p2p:failover` may have been turned off since. Without an answer the command goes on. */
 export function rememberedFailover(
   stack: string,
-  { failover, shard }: Pick<FleetSettings, "failover" | "shard">,
+  { failover, shard, standby }: Pick<FleetSettings, "failover" | "shard" | "standby">,
 ): Failover | undefined {
-  if (failover === null) return undefined;
+  if (failover === null && standby === null) return undefined;
   try {
     return readLeaderState(shard?.voters ? siblingOf(stack, shard.voters) : stack)?.failover;
   } catch (error) {
     if (!(error instanceof UsageError)) throw error;
-    process.stderr.write(
-      `fleet: assuming the inventory's leader, because the stack cannot tell of a failover (${error.message})\n`,
-    );
+    if (failover)
+      process.stderr.write(
+        `fleet: assuming the inventory's leader, because the stack cannot tell of a failover (${error.message})\n`,
+      );
     return undefined;
   }
 }
