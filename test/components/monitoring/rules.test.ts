@@ -37,6 +37,8 @@ describe("every alert", () => {
     const page = readFileSync("docs/runbook.md", "utf8");
     const sections = [...page.matchAll(/^### (\w+)$/gm)].map(([, name]) => name).sort();
     // Alerts that do not come from Prometheus: the exporter sends the first, commands the others.
-    expect(sections).toEqual([...alerts, "PrometheusSilent", "PreviewDrift", "RepairLocked"].sort());
+    expect(sections).toEqual(
+      [...alerts, "PrometheusSilent", "PreviewDrift", "RepairLocked"].sort(),
+    );
   });
 });

@@ -57,6 +57,11 @@ jest.mock("../../../components/repair/notes", () => ({
   ...jest.requireActual<object>("../../../components/repair/notes"),
   readNotes: () => Promise.resolve(mockNotes),
 }));
+// Here it would read this whole package in every run.
+jest.mock("../../../components/repair/programDigest", () => ({
+  ...jest.requireActual<object>("../../../components/repair/programDigest"),
+  programDigest: () => "the same",
+}));
 jest.mock("../../../components/drain/uniqueData", () => ({
   findUniqueData: () => Promise.resolve(new Map()),
 }));
@@ -199,7 +204,9 @@ describe("a pass", () => {
 
   it("removes no host, and leaves a drained one alone", async () => {
     mockFleet.faults.set("h5", "no SSH");
-    edit("h5", { status: "retired" });
+    // A retired host without a key counts as never deployed.
+    const key = "ssh-ed25519 AAAAC3NzaC1lZDI1NTE5AAAAIAEBAQEBAQEBAQEBAQEBAQEBAQEBAQEBAQEBAQEBAQEB";
+    edit("h5", { status: "retired", ssh_host_key: key });
     await up();
     mockFleet.faults.clear();
     mockFleet.faults.set("h4", "stopped");
