@@ -21,8 +21,9 @@ const IMPORT = /\b(?:require|import|from)\s*\(?\s*["'`](\.\.?(?:\/[^"'`]*)?)["'`
 
 const isFile = (path: string): boolean => {
   try {
-    return statSync(path).isFile();
+    return statSync(path, { throwIfNoEntry: false })?.isFile() === true;
   } catch {
+    // A part of the path is a file.
     return false;
   }
 };

@@ -6,6 +6,7 @@ import { tellChat } from "../../cli/repair/chat";
 import { lockedSince, lockIn } from "../../cli/repair/lock";
 import { exitCodeOf, newsOf, type PassReport, withoutRun } from "../../cli/repair/report";
 import { readEngineCommand } from "../../components/fleet/engineCommand";
+import { readSettings } from "../../components/fleet/settings/fleetSettings";
 import { newestNotes, timeAfter } from "../../components/repair/notes";
 
 const QUIET: PassReport = { ...withoutRun("done", ""), reasons: [] };
@@ -111,4 +112,16 @@ it.each([
   ["pulumi up --yes --stack test -stest --target-dependents", false],
 ])("%s leaves resources out: %s", (line, isPartial) => {
   expect(readEngineCommand(line, {}).hasTargets === true).toBe(isPartial);
+});
+
+it.each([
+  [undefined, undefined],
+  ["{}", undefined],
+  ['{"enabled": false, "maxPerDay": 1}', undefined],
+  ["true", 3],
+  ['{"maxPerDay": 1}', 1],
+])("p2p:repair %s allows %s repairs a day", (text, maxPerDay) => {
+  const get = (name: string) => (name === "repair" ? text : undefined);
+  const { settings, mistakes } = readSettings({ names: ["repair"], get });
+  expect([settings.repair?.maxPerDay, mistakes]).toEqual([maxPerDay, []]);
 });

@@ -1,11 +1,12 @@
 /** `p2p:repair`: whether `fleet repair` may run, and within which limits. */
 
 import * as z from "zod";
-import { count, feature } from "../kinds";
+import { count, flag, isEmpty, isTurnedOff, mapping } from "../kinds";
 
 const DAY_MINUTES = 1440;
 
-const limits = feature({
+const limits = mapping({
+  enabled: flag(true).meta({ description: "`false` turns it off without deleting the settings." }),
   maxPerDay: count(3, 1000).meta({
     description: "Passes that may change one host within 24 hours.",
   }),
@@ -17,20 +18,25 @@ const limits = feature({
   }),
 });
 
-/** Pulumi passes `on` and `true` as text. */
-function asMapping(value: unknown): unknown {
-  if ([true, "true", "on"].includes(value as string)) return { enabled: true };
-  return [false, "false", "off"].includes(value as string) ? {} : value;
-}
+export type RepairSettings = z.output<typeof limits>;
 
-export type RepairSettings = NonNullable<z.output<typeof limits>>;
+const repair = z
+  .preprocess(
+    (value) => (isEmpty(value) || isTurnedOff(value) ? "off" : value),
+    z.union(
+      [
+        z.literal(["on", "true", true]).transform(() => limits.parse({})),
+        z.literal(["off", "false", false]).transform(() => null),
+        limits,
+      ],
+      "on, off or a mapping",
+    ),
+  )
+  .prefault("off");
 
 export const repairSettings = {
-  repair: z.preprocess(asMapping, limits).prefault({}).meta({
-    inputType:
-      "boolean | { readonly enabled?: boolean; readonly maxPerDay?: number; readonly lockMinutes?: number; readonly silentMinutes?: number }",
+  repair: repair.meta({
     description:
-      "`true` allows `fleet repair` to restore the last confirmed `up` unattended: [docs/reference/repair.md](docs/reference/repair.md).",
-    unset: "off",
+      "`on` allows `fleet repair` to restore the last confirmed `up` unattended: [docs/reference/repair.md](docs/reference/repair.md).",
   }),
 };
