@@ -6,13 +6,14 @@
 import * as pulumi from "@pulumi/pulumi";
 import { type Failover } from "../../../hosts/plan/types";
 import { factsOf } from "../../fleet/commandDecision";
+import { isWitnessed } from "../../fleet/quorum";
 import {
   type Feature,
   type Notice,
   type RunEnd,
   type RunStart,
 } from "../../fleet/resources/feature";
-import { isActivated } from "../../fleet/resources/task";
+import { isActivated, type Task } from "../../fleet/resources/task";
 import { failureOf } from "../../fleet/rollout/resources/rollout";
 import { assignLeader } from "../../fleet/state/leader";
 import { isUnattended } from "../../fleet/unattended";
@@ -28,6 +29,7 @@ export const failoverFeature: Feature = (start) => {
   let failover = plan.failover;
   let decision: Decision = { kind: "none" };
   return Promise.resolve({
+    register: (tasks) => Promise.resolve(plan.failover ? withCutOff(tasks) : tasks),
     finish: async (end) => {
       if (!config.failover || !isUnattended()) return;
       decision = await decide(start, end, config.failover.afterSeconds);
@@ -46,6 +48,14 @@ export const failoverFeature: Feature = (start) => {
       ),
   });
 };
+
+/** Otherwise nobody would lead while the run waits in vain for the old leader's vote. */
+function withCutOff(tasks: readonly Task[]): readonly Task[] {
+  const seen = new Map(tasks.map(({ name, facts }) => [name, facts]));
+  return tasks.map((task) =>
+    task.handover === "from" && !isWitnessed(task.name, seen) ? { ...task, isCutOff: true } : task,
+  );
+}
 
 /** The run may have taken minutes, so a promotion needs the voters' word once more. */
 async function decide(start: RunStart, end: RunEnd, afterSeconds: number): Promise<Decision> {

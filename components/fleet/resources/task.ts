@@ -29,6 +29,8 @@ export interface Task {
   readonly together?: "token" | "paths";
   /** Its part in a move of the leader: `from` has to stop leading before `to` starts. @default none */
   readonly handover?: "from" | "to";
+  /** A failover replaces it, and no other node hears it: its daemon has no vote to lose or to get back. @default false */
+  readonly isCutOff?: boolean;
   /** Copies the data of a leader that still runs to this new one; resolves with the reason if it cannot. @default none */
   readonly fetchData?: () => Promise<string | undefined>;
   /** It leads, and restarts only so that its queue knows these hosts: after all others. @default none */

@@ -62,7 +62,8 @@ export class Turns {
       !options.keepsQuorum &&
       tasks.some(
         ({ handover, activate }) => handover === "to" && activate.work.kind === "needed",
-      ) && !tasks.some(({ handover }) => handover === "from");
+      ) &&
+      !tasks.some(({ handover, isCutOff }) => handover === "from" && !isCutOff);
     this.voters = new VoterWatch(
       tasks.filter((task) => task.isVoter),
       { ...options, allowQuorumLoss: options.allowQuorumLoss || this.isFailover },
@@ -151,6 +152,7 @@ export class Turns {
   }
 
   private takesVote({ task }: HostRun, turn: Wave): boolean {
+    if (task.isCutOff) return false;
     if (turn !== "canary" || task.together !== undefined) return turn === "voter";
     const { isVoter, isAlive } = restartOf(task, this.options);
     return isVoter && isAlive;
