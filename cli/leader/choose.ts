@@ -31,8 +31,8 @@ export async function chooseLeader(name: string, options: LeaderOptions): Promis
     throw new UsageError(`${name} cannot lead: ${obstacle.reason}`, hint);
   }
 
-  const changes = changesFor(name, fleet);
-  const edited = withLeader(text, name, fleet);
+  const changes = changesFor(name, fleet, plan.failover);
+  const edited = withLeader(text, name, fleet, plan.failover);
   if (edited === undefined || loadInventory(edited, file, planOptions).plan?.coordinator !== name)
     return refuse(file, changes);
   const written = options.write === true && edited !== text;

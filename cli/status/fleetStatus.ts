@@ -1,7 +1,8 @@
 /** Probes every deployed host and evaluates the result. */
 
+import { describeFailover } from "../../components/failover/text";
 import { type Inventory } from "../../hosts/inventory";
-import { type DeployHostPlan, type FleetPlan } from "../../hosts/plan/types";
+import { type DeployHostPlan, type Failover, type FleetPlan } from "../../hosts/plan/types";
 import { type Bound, boundOf } from "../../components/fleet/report/exposure";
 import { identityStatus, type IdentityStatus } from "../../components/identity/status";
 import { pathsOf, type PathsStatus } from "../../components/paths/health";
@@ -70,10 +71,12 @@ export interface HostStatus extends NodeStatus, HostRound {
 }
 
 export interface LeaderStatus extends Leadership {
-  /** About former leaders that would lead again, and nodes that still follow one. */
+  /** About former leaders that would lead again, nodes that still follow one, and a failover. */
   readonly warnings: readonly string[];
   /** Hosts with `role: coordinator` that do not lead; left out if there are none. */
   readonly withoutJobs?: readonly string[];
+  /** Set while a failover overrules the inventory. */
+  readonly failover?: Failover;
 }
 
 export interface FleetStatus extends FleetRound {
@@ -166,7 +169,7 @@ function withCost(status: HostsStatus, { plan, fleet }: Omit<Inventory, "finding
 export function judgeFleet(
   deployed: readonly DeployHostPlan[],
   probes: ReadonlyMap<string, ProbeResult>,
-  plan: Pick<FleetPlan, "voters" | "coordinator" | "hosts">,
+  plan: Pick<FleetPlan, "voters" | "coordinator" | "hosts" | "failover">,
   options: JudgeOptions = {},
 ): HostsStatus {
   const { voters } = plan;
@@ -248,15 +251,17 @@ function selfManagedStatus(
 
 function leaderStatus(
   facts: ReadonlyMap<string, Facts | undefined>,
-  { coordinator: planned, hosts }: Pick<FleetPlan, "coordinator" | "hosts">,
+  { coordinator: planned, hosts, failover }: Pick<FleetPlan, "coordinator" | "hosts" | "failover">,
 ): LeaderStatus {
   const former = planned === null ? [] : formerLeadersOn(facts.get(planned));
   const unchecked = former.filter((host) => hosts.has(host) && !facts.get(host));
   const warnings = unchecked.map((host) => formerLeaderWarning(host, false));
+  if (failover) warnings.push(describeFailover(failover));
   const leadership = judgeLeadership({ planned, facts });
   return {
     ...leadership,
     warnings: [...warnings, ...stragglers(leadership).map(describeStragglers)],
+    ...(failover && { failover }),
   };
 }
 

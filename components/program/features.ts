@@ -2,6 +2,7 @@
 
 import { copiesFeature } from "../copies/resources/feature";
 import { drainFeature } from "../drain/resources/feature";
+import { failoverFeature } from "../failover/resources/feature";
 import { leaderFeature } from "../fleet/leader/resources/feature";
 import { membershipFeature } from "../fleet/membership/resources/feature";
 import { type Feature } from "../fleet/resources/feature";
@@ -14,6 +15,7 @@ import { pathsFeature } from "../paths/resources/feature";
 import { proxyFeature } from "../proxy/resources/feature";
 import { relayFeature } from "../relay/resources/feature";
 import { rentalsFeature } from "../rentals/resources/feature";
+import { repairEndFeature, repairFeature } from "../repair/resources/feature";
 import { selfManagedFeature } from "../selfManaged/resources/feature";
 import { servicesFeature } from "../services/resources/feature";
 import { shardFeature } from "../shard/resources/feature";
@@ -25,6 +27,7 @@ import { watchdogFeature } from "../watchdog/resources/feature";
 
 /** In the order of their calls, and of their files and services on a host. */
 export const FEATURES: readonly Feature[] = [
+  repairFeature,
   membershipFeature,
   tailnetFeature,
   tunnelsFeature,
@@ -35,6 +38,7 @@ export const FEATURES: readonly Feature[] = [
   relayFeature,
   transfersFeature,
   copiesFeature,
+  failoverFeature,
   jobsFeature,
   urlCredentialsFeature,
   proxyFeature,
@@ -45,6 +49,7 @@ export const FEATURES: readonly Feature[] = [
   shardFeature,
   drainFeature,
   gpuFeature,
+  repairEndFeature,
   // Last, because its folders contain what all others add to a host.
   selfManagedFeature,
 ];

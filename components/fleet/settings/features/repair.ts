@@ -1,0 +1,42 @@
+/** `p2p:repair`: whether `fleet repair` may run, and within which limits. */
+
+import * as z from "zod";
+import { count, flag, isEmpty, isTurnedOff, mapping } from "../kinds";
+
+const DAY_MINUTES = 1440;
+
+const limits = mapping({
+  enabled: flag(true).meta({ description: "`false` turns it off without deleting the settings." }),
+  maxPerDay: count(3, 1000).meta({
+    description: "Passes that may change one host within 24 hours.",
+  }),
+  lockMinutes: count(60, DAY_MINUTES).meta({
+    description: "A lock of the stack that stays for this long raises an alert.",
+  }),
+  silentMinutes: count(60, 7 * DAY_MINUTES).meta({
+    description: "Time without a pass after which `RepairStopped` fires.",
+  }),
+});
+
+export type RepairSettings = z.output<typeof limits>;
+
+const repair = z
+  .preprocess(
+    (value) => (isEmpty(value) || isTurnedOff(value) ? "off" : value),
+    z.union(
+      [
+        z.literal(["on", "true", true]).transform(() => limits.parse({})),
+        z.literal(["off", "false", false]).transform(() => null),
+        limits,
+      ],
+      "on, off or a mapping",
+    ),
+  )
+  .prefault("off");
+
+export const repairSettings = {
+  repair: repair.meta({
+    description:
+      "`on` allows `fleet repair` to restore the last confirmed `up` unattended: [docs/reference/repair.md](docs/reference/repair.md).",
+  }),
+};
