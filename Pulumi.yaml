@@ -163,6 +163,12 @@ config:
     description: >-
       Rules, by name, for files that nodes keep current: models to the workers, games to the leader
       (docs/operate/transfers.md).
+  standby:
+    default: ""
+    description: >-
+      The voter that keeps a copy of the leader's data: its name, or a mapping with host. With it, a move
+      takes the data along (docs/reference/standby.md). Keys: host (required), interval (60), maxAge (600),
+      generations (24), games (false), databases ([]), files ([]), maxDatabase (1G).
   env:
     type: object
     default: {}
@@ -192,6 +198,17 @@ config:
     type: object
     default: {}
     description: The team's own programs beside the daemon, by name (docs/operate/services.md).
+  repair:
+    default: "off"
+    description: >-
+      on allows fleet repair to restore the last confirmed up unattended: docs/reference/repair.md. Keys:
+      enabled (true), maxPerDay (3), lockMinutes (60), silentMinutes (60).
+  failover:
+    type: object
+    default: {}
+    description: >-
+      true lets fleet repair replace a lost leader with the standby (docs/reference/failover.md). Keys:
+      enabled (true), afterSeconds (900).
   onboarding:
     type: string
     default: manual

@@ -303,6 +303,28 @@ export interface Settings {
       >
     >
   >;
+  /** The voter that keeps a copy of the leader's data: its name, or a mapping with `host`. With it, a move takes the data along ([docs/reference/standby.md](docs/reference/standby.md)). */
+  readonly standby?: Input<
+    | string
+    | {
+        /** A voter that does not train. */
+        readonly host: Input<string>;
+        /** Seconds between two passes. */
+        readonly interval?: Input<number>;
+        /** Seconds after which the copy is stale. */
+        readonly maxAge?: Input<number>;
+        /** Generations of the databases that are kept, one for each hour with a change. */
+        readonly generations?: Input<number>;
+        /** Also copy `data/games/canonical_*.db`. */
+        readonly games?: Input<boolean>;
+        /** Patterns for further SQLite databases. */
+        readonly databases?: Input<readonly Input<string>[]>;
+        /** Patterns for further files, without generations. */
+        readonly files?: Input<readonly Input<string>[]>;
+        /** A larger database, other than of games, makes the copy fail. */
+        readonly maxDatabase?: Input<string>;
+      }
+  >;
   /** Environment variables of every daemon and its jobs: [docs/operate/jobs.md](docs/operate/jobs.md). */
   readonly env?: Input<Readonly<Record<string, unknown>>>;
   /** Python packages for jobs: a requirements file in the checkout, or a list ([docs/operate/jobs.md](docs/operate/jobs.md)). */
@@ -339,6 +361,29 @@ export interface Settings {
         }>
       >
     >
+  >;
+  /** `on` allows `fleet repair` to restore the last confirmed `up` unattended: [docs/reference/repair.md](docs/reference/repair.md). */
+  readonly repair?: Input<
+    | "on"
+    | "true"
+    | true
+    | "off"
+    | "false"
+    | false
+    | {
+        /** `false` turns it off without deleting the settings. */
+        readonly enabled?: Input<boolean>;
+        /** Passes that may change one host within 24 hours. */
+        readonly maxPerDay?: Input<number>;
+        /** A lock of the stack that stays for this long raises an alert. */
+        readonly lockMinutes?: Input<number>;
+        /** Time without a pass after which `RepairStopped` fires. */
+        readonly silentMinutes?: Input<number>;
+      }
+  >;
+  /** `true` lets `fleet repair` replace a lost leader with the standby ([docs/reference/failover.md](docs/reference/failover.md)). */
+  readonly failover?: Input<
+    boolean | { readonly enabled?: boolean; readonly afterSeconds?: number }
   >;
   /** `automatic`: `fleet sync vast --write --enable` offers to pin new hosts' keys, and `up` restarts the leader so that they get work. */
   readonly onboarding?: Input<"manual" | "automatic">;
