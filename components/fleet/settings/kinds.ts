@@ -120,6 +120,27 @@ export function feature<T extends z.core.$ZodLooseShape>(own: T) {
     .prefault({});
 }
 
+/** Like `feature`, and `on` stands for the defaults. As a union it gets no type in Pulumi.yaml, which would refuse that word. */
+export function onOrMapping<T extends z.core.$ZodLooseShape>(own: T) {
+  const settings = mapping({
+    enabled: flag(true).meta({
+      description: "`false` turns it off without deleting the settings.",
+    }),
+    ...own,
+  });
+  const forms = z.union(
+    [
+      z.literal(["on", "true", true]).transform(() => settings.parse({})),
+      z.literal(["off", "false", false]).transform(() => null),
+      settings,
+    ],
+    "on, off or a mapping",
+  );
+  return z
+    .preprocess((value) => (isEmpty(value) || isTurnedOff(value) ? "off" : value), forms)
+    .prefault("off");
+}
+
 export function isEmpty(value: unknown): boolean {
   return isMapping(value) && Object.keys(value).length === 0;
 }

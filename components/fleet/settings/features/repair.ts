@@ -1,12 +1,11 @@
 /** `p2p:repair`: whether `fleet repair` may run, and within which limits. */
 
-import * as z from "zod";
-import { count, flag, isEmpty, isTurnedOff, mapping } from "../kinds";
+import type * as z from "zod";
+import { count, onOrMapping } from "../kinds";
 
 const DAY_MINUTES = 1440;
 
-const limits = mapping({
-  enabled: flag(true).meta({ description: "`false` turns it off without deleting the settings." }),
+const repair = onOrMapping({
   maxPerDay: count(3, 1000).meta({
     description: "Passes that may change one host within 24 hours.",
   }),
@@ -18,21 +17,7 @@ const limits = mapping({
   }),
 });
 
-export type RepairSettings = z.output<typeof limits>;
-
-const repair = z
-  .preprocess(
-    (value) => (isEmpty(value) || isTurnedOff(value) ? "off" : value),
-    z.union(
-      [
-        z.literal(["on", "true", true]).transform(() => limits.parse({})),
-        z.literal(["off", "false", false]).transform(() => null),
-        limits,
-      ],
-      "on, off or a mapping",
-    ),
-  )
-  .prefault("off");
+export type RepairSettings = NonNullable<z.output<typeof repair>>;
 
 export const repairSettings = {
   repair: repair.meta({
