@@ -204,11 +204,10 @@ config:
       on allows fleet repair to restore the last confirmed up unattended: docs/reference/repair.md. Keys:
       enabled (true), maxPerDay (3), lockMinutes (60), silentMinutes (60).
   failover:
-    type: object
-    default: {}
+    default: "off"
     description: >-
-      true lets fleet repair replace a lost leader with the standby (docs/reference/failover.md). Keys:
-      enabled (true), afterSeconds (900).
+      on lets fleet repair replace a lost leader with the standby: docs/reference/failover.md. Keys: enabled
+      (true), afterSeconds (900).
   onboarding:
     type: string
     default: manual

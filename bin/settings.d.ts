@@ -381,9 +381,20 @@ export interface Settings {
         readonly silentMinutes?: Input<number>;
       }
   >;
-  /** `true` lets `fleet repair` replace a lost leader with the standby ([docs/reference/failover.md](docs/reference/failover.md)). */
+  /** `on` lets `fleet repair` replace a lost leader with the standby: [docs/reference/failover.md](docs/reference/failover.md). */
   readonly failover?: Input<
-    boolean | { readonly enabled?: boolean; readonly afterSeconds?: number }
+    | "on"
+    | "true"
+    | true
+    | "off"
+    | "false"
+    | false
+    | {
+        /** `false` turns it off without deleting the settings. */
+        readonly enabled?: Input<boolean>;
+        /** How long most voters must have missed the leader. */
+        readonly afterSeconds?: Input<number>;
+      }
   >;
   /** `automatic`: `fleet sync vast --write --enable` offers to pin new hosts' keys, and `up` restarts the leader so that they get work. */
   readonly onboarding?: Input<"manual" | "automatic">;
