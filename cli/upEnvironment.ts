@@ -10,6 +10,7 @@ export function upEnvironment(stack: string | undefined, folder = "."): Record<s
 }
 
 function usesPlugin(stack: string | undefined, folder: string): boolean {
+  if (stack === undefined) return false;
   const here = process.cwd();
   try {
     process.chdir(folder);
