@@ -3,14 +3,7 @@
 import { Command, Option } from "commander";
 import { notes } from "../helpText";
 import { stackOption } from "../stack/settings";
-
-export interface RepairOptions {
-  readonly stack?: string;
-  readonly json?: boolean;
-  readonly dryRun?: boolean;
-  readonly pause?: boolean;
-  readonly resume?: boolean;
-}
+import { type RepairOptions } from "./options";
 
 export function repairCommand(): Command {
   return new Command("repair")

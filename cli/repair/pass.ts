@@ -17,7 +17,7 @@ import { findProjectFile } from "../stack/projectFile";
 import { loadStackContext } from "../stack/settings";
 import { UsageError } from "../usageError";
 import { pingWatchdog, tellChat } from "./chat";
-import { type RepairOptions } from "./command";
+import { type RepairOptions } from "./options";
 import { runUnattended } from "./engine";
 import { lockedSince, lockIn } from "./lock";
 import { keepersIn } from "./pause";

@@ -4,7 +4,7 @@ import { operatorName } from "../../components/fleet/operator";
 import { keepersOf, readNotes, timeAfter, writeNote } from "../../components/repair/notes";
 import { HostSelection } from "../operate/hostSelection";
 import { NETWORK } from "../stack/mistakes";
-import { type RepairOptions } from "./command";
+import { type RepairOptions } from "./options";
 
 export const keepersIn = ({ part, settings }: HostSelection) =>
   keepersOf(part, settings.monitoring?.hosts);
