@@ -44,7 +44,7 @@ export class TeamProject {
     for (const [key, value] of Object.entries(config))
       if (key !== "p2p:inventory") project.edit(`Pulumi.${STACK}.yaml`, ["config", key], value);
     // The released version knows none of these. The tutorial's test runs with them.
-    for (const name of Object.keys(RINGRIFT_SETTINGS))
+    for (const name of [...Object.keys(RINGRIFT_SETTINGS), "onboarding"])
       project.edit(`Pulumi.${STACK}.yaml`, ["config", `p2p:${name}`], undefined);
     mkdirSync(join(folder, "state"));
     await project.must("pulumi", "stack", "init", STACK);
