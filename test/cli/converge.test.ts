@@ -54,16 +54,31 @@ describe("fleet preview and fleet up", () => {
     ["program", {}, "1024 "],
     ["program", { PULUMI_PARALLEL: "2" }, "2 "],
     ["plugin", {}, "1024 true"],
-  ])("set Pulumi's parallelism and error handling for the %s, given %j", async (runner, env, set) => {
-    const project = mkdtempSync(join(folder, "project-"));
-    writeFileSync(join(project, "Pulumi.yaml"), "name: p2p\nruntime: nodejs\n");
-    writeFileSync(join(project, "Pulumi.prod.yaml"), `config:\n  p2p:commandRunner: ${runner}\n`);
-    const script = '#!/bin/sh\necho "$PULUMI_PARALLEL $PULUMI_CONTINUE_ON_ERROR"\n';
-    writeFileSync(pulumi, script, { mode: 0o755 });
-    const argv = [process.execPath, join(root, "bin", "fleet.js"), "up", "-C", project, "-ys", "prod"];
-    const given = { PATH: process.env["PATH"], FLEET_PULUMI: pulumi, ...env };
-    expect(await run(argv, { cwd: folder, env: given })).toEqual({ code: 0, stdout: `${set}\n`, stderr: "" });
-  });
+  ])(
+    "set Pulumi's parallelism and error handling for the %s, given %j",
+    async (runner, env, set) => {
+      const project = mkdtempSync(join(folder, "project-"));
+      writeFileSync(join(project, "Pulumi.yaml"), "name: p2p\nruntime: nodejs\n");
+      writeFileSync(join(project, "Pulumi.prod.yaml"), `config:\n  p2p:commandRunner: ${runner}\n`);
+      const script = '#!/bin/sh\necho "$PULUMI_PARALLEL $PULUMI_CONTINUE_ON_ERROR"\n';
+      writeFileSync(pulumi, script, { mode: 0o755 });
+      const argv = [
+        process.execPath,
+        join(root, "bin", "fleet.js"),
+        "up",
+        "-C",
+        project,
+        "-ys",
+        "prod",
+      ];
+      const given = { PATH: process.env["PATH"], FLEET_PULUMI: pulumi, ...env };
+      expect(await run(argv, { cwd: folder, env: given })).toEqual({
+        code: 0,
+        stdout: `${set}\n`,
+        stderr: "",
+      });
+    },
+  );
 
   it("print only JSON on standard output with --json", async () => {
     expect(await fleet("P2P_PREVIEW_RECAP", "preview", "--json")).toEqual({
