@@ -79,7 +79,7 @@ case " $* " in *" ${failing} "*) echo refused >&2; exit ${client.failure};; ${ca
     writeFileSync(join(folder, "bin", name), `#!/bin/sh\n${text}\n`, { mode: 0o755 });
   const before = inventory(provider, [1, 2, 3], (n) => client.scopes?.[n - 1]);
   writeFileSync(join(folder, "f.yaml"), before);
-  const recipes = blocks.filter((text) => text.includes(`fleet sync ${provider} `));
+  const recipes = blocks.filter((text) => text.includes(`fleet sync ${provider} --from`));
   expect(recipes).toHaveLength(1);
   const { status } = spawnSync("bash", ["-c", recipes.join("")], {
     cwd: folder,
