@@ -62,6 +62,7 @@ print(json.dumps([list(names(path)) for path in sys.argv[1:]]))`;
       "forwarder/leader/__init__.py",
       "forwarder/leader/leader_record.py",
       "forwarder/leader/leader_start.py",
+      "forwarder/leader/tenure.py",
       "import_hook.py",
     ]);
   });

@@ -27,7 +27,9 @@ describe("the agent's modules", () => {
   it("are all packed", () => {
     const packed = packPython("agent.boot").map(([path]) => path);
     const all = listPythonFiles("payload/agent").map((path) => `agent/${path}`);
-    expect(packed).toEqual([...all, IMPORT_HOOK]);
+    // The agent waits for a new leader to restore its data.
+    const leader = ["__init__", "leader/__init__", "leader/leader_record", "leader/tenure"];
+    expect(packed).toEqual([...all, ...leader.map((name) => `forwarder/${name}.py`), IMPORT_HOOK]);
   });
 
   it("use the same paths as the renderer", () => {
