@@ -2,6 +2,7 @@
 
 import { type CommandDecision, defer, hold } from "../../fleet/commandDecision";
 import { isFlagged } from "../../fleet/leader/handover";
+import { postponeTask } from "../../fleet/membership/resources/tasks";
 import { hasWork } from "../../fleet/resources/stage";
 import { type Task } from "../../fleet/resources/task";
 import { type Facts } from "../../host/facts";
@@ -46,16 +47,7 @@ export function guardTasks(tasks: readonly Task[], rules: GuardRules): Task[] {
     const work =
       notOurs(task, facts) ??
       needsPerson(task, facts, task.isVoter ? within : rules, failedCommits);
-    if (!work) return task;
-    const wait = <T extends { readonly work: CommandDecision }>(step: T): T =>
-      step.work.kind === "needed" ? { ...step, work } : step;
-    return {
-      ...task,
-      prepare: wait(task.prepare),
-      secrets: task.secrets && wait(task.secrets),
-      ...(task.join ? { join: wait(task.join) } : {}),
-      activate: wait(task.activate),
-    };
+    return work ? postponeTask(task, work) : task;
   });
 }
 

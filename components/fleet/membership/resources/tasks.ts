@@ -15,8 +15,13 @@ import { type SafeChange } from "../voterChange";
 
 /** Nothing is changed on the host. */
 export function holdTask(task: Task, why: string): Task {
+  return postponeTask(task, hold(why));
+}
+
+/** @param work replaces that of every command that would run */
+export function postponeTask(task: Task, work: CommandDecision): Task {
   const held = <T extends { readonly work: CommandDecision }>(step: T): T =>
-    step.work.kind === "needed" ? { ...step, work: hold(why) } : step;
+    step.work.kind === "needed" ? { ...step, work } : step;
   return {
     ...task,
     prepare: held(task.prepare),
