@@ -24,6 +24,7 @@ interface StackRun {
   hasFailed: boolean;
   state?: Promise<StackState>;
   command?: EngineCommand;
+  lines?: readonly string[];
 }
 
 /** By the stack's resource, so that an entry ends with its run. Mocks have none, but a monitor for each run. */
@@ -87,10 +88,16 @@ export function engineCommand(): EngineCommand {
   return (stackRun().command ??= findEngineCommand());
 }
 
+/** The command lines of the engines that may be running this program. */
+export function engineLines(): readonly string[] {
+  return (stackRun().lines ??= isInline()
+    ? enginesBelow(process.pid, pulumi.getStack(), runningProcesses())
+    : engineAbove(process.pid, runningProcesses()));
+}
+
 function findEngineCommand(): EngineCommand {
-  const [stack, all] = [pulumi.getStack(), runningProcesses()];
-  const lines = isInline() ? enginesBelow(process.pid, stack, all) : engineAbove(process.pid, all);
-  const commands = lines.map((line) => readEngineCommand(line, process.env));
+  const stack = pulumi.getStack();
+  const commands = engineLines().map((line) => readEngineCommand(line, process.env));
   if (new Set(commands.map(({ skipsUpdates }) => skipsUpdates)).size > 1)
     throw new pulumi.RunError(
       `this process updates a stack named ${stack} while it refreshes or destroys another of that name with runProgram. Nothing was changed. Run one after the other`,

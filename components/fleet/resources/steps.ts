@@ -7,13 +7,11 @@
  */
 
 import * as pulumi from "@pulumi/pulumi";
-import { runningProcesses } from "../../processes";
-import { engineAbove, enginesBelow } from "../engineCommand";
 import { interruptedText, type RunningCommand, slowedText } from "../report/stepNotes";
 import { isLeftOutBy } from "../targets";
 import { progress } from "./progress";
 import { isInline } from "./sdk";
-import { stackRun } from "./stackRun";
+import { engineLines, stackRun } from "./stackRun";
 
 /** The state has this name for every command, and the engine rewrites the state for each one whose hooks change. */
 const HOOK = "p2p";
@@ -37,7 +35,6 @@ export class Steps {
   private queued = 0;
   private occupied = 0;
   private hasWarned = false;
-  private engines: readonly string[] | undefined;
 
   constructor() {
     if (pulumi.runtime.getEngine() === undefined) return;
@@ -90,10 +87,8 @@ export class Steps {
   /** Whether the engine's command line excludes a resource. */
   isLeftOut(urn: string): boolean {
     if (this.hooks === undefined) return false;
-    this.engines ??= isInline()
-      ? enginesBelow(process.pid, pulumi.getStack(), runningProcesses())
-      : engineAbove(process.pid, runningProcesses());
-    return this.engines.length > 0 && this.engines.every((line) => isLeftOutBy(line, urn));
+    const lines = engineLines();
+    return lines.length > 0 && lines.every((line) => isLeftOutBy(line, urn));
   }
 
   private begin(resourceName: string): Promise<void> {
