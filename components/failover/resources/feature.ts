@@ -14,7 +14,7 @@ import {
   type RunStart,
 } from "../../fleet/resources/feature";
 import { isActivated, type Task } from "../../fleet/resources/task";
-import { failureOf } from "../../fleet/rollout/resources/rollout";
+import { failureOf } from "../../fleet/resources/commandResult";
 import { assignLeader } from "../../fleet/state/leader";
 import { isUnattended } from "../../fleet/unattended";
 import { type Facts } from "../../host/facts";

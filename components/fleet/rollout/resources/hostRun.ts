@@ -10,8 +10,6 @@ import { progress } from "../../resources/progress";
 import { type Task, type TaskResult } from "../../resources/task";
 import { logError } from "../../resources/stackRun";
 
-export { failureOf };
-
 /** The operator has asked for other hosts, so this is no failure. */
 export const LEFT_OUT = {
   kind: "waiting",
@@ -120,3 +118,5 @@ export class HostRun {
 }
 
 type LateRefusal = () => Promise<CommandDecision | undefined>;
+
+export const isActing = ({ task }: HostRun): boolean => task.activate.work.kind === "needed";

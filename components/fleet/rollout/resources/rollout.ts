@@ -2,16 +2,15 @@
 
 import * as pulumi from "@pulumi/pulumi";
 import pLimit from "p-limit";
-import { trainingOf } from "../../../host/facts/jobs";
 import { HostParent } from "../../resources/p2pHost";
 import { hasWork } from "../../resources/stage";
-import { dataNotCopied, newLeaderNotReady, oldLeaderStays } from "../../leader/handover";
 import { changesServices } from "../../../host/compareServices";
 import { type CanaryChoice, type CanaryHost, chooseCanary } from "../canary";
 import { orderRestarts, type Wave } from "../waves";
-import { defer, hold } from "../../commandDecision";
+import { defer } from "../../commandDecision";
 import { Forecast } from "./forecast";
-import { HostRun } from "./hostRun";
+import { handOver } from "./handOver";
+import { HostRun, isActing } from "./hostRun";
 import { previewOptions, PreviewRun } from "./previewRun";
 import { progress } from "../../resources/progress";
 import { canaryHosts, restartOf } from "./soak";
@@ -20,7 +19,6 @@ import { isActivated, type Task, type TaskResult } from "../../resources/task";
 import { type ActivationResult, Turns } from "./turns";
 import { behind, obstacleOf, waiting } from "./waiting";
 
-export { failureOf } from "./hostRun";
 export { type RolloutOptions } from "./rolloutOptions";
 export { type Task, type TaskResult } from "../../resources/task";
 
@@ -58,8 +56,6 @@ export async function rollOut(
   );
 }
 
-const isActing = ({ task }: HostRun): boolean => task.activate.work.kind === "needed";
-
 class Waves {
   private readonly turns: Turns;
   private readonly acting: ReadonlyMap<string, HostRun>;
@@ -92,7 +88,7 @@ class Waves {
       if (this.hasRestarted || this.turns.stopped !== undefined) break;
       this.hasRestarted = (await this.turns.take(host, "canary")) === "done";
     }
-    await this.handOver();
+    await handOver(this.hosts, this.turns, this.options);
     const late = this.ordinary();
     await this.wave("starting", late.starting, Infinity);
     await this.changeVoters();
@@ -123,12 +119,6 @@ class Waves {
     );
   }
 
-  private turnOf({ task }: HostRun): Wave {
-    const { isAlive, isVoter } = restartOf(task, this.options);
-    if (!isAlive) return "starting";
-    return isVoter ? "voter" : "worker";
-  }
-
   private wave(
     turn: Wave,
     names: readonly string[],
@@ -157,11 +147,11 @@ class Waves {
   /** A host that waits for its training takes no place in the wave. */
   private async workerWave(names: readonly string[]): Promise<void> {
     const limit = pLimit(this.options.maxParallel);
-    const draining = this.draining().filter((host) => this.turnOf(host) !== "voter");
+    const draining = this.draining().filter((host) => this.turns.turnOf(host) !== "voter");
     await Promise.all(
       [...draining, ...this.named(names)].map(async (host) => {
         if (!host.result) await limit(() => this.turns.take(host, "worker"));
-        while (this.turns.isDraining(host)) await this.turns.take(host, this.turnOf(host));
+        while (this.turns.isDraining(host)) await this.turns.take(host, this.turns.turnOf(host));
       }),
     );
   }
@@ -176,7 +166,7 @@ class Waves {
 
   /** They take turns, because each may restart at any moment of its wait. */
   private async drainVoters(): Promise<void> {
-    const voters = () => this.draining().filter((host) => this.turnOf(host) === "voter");
+    const voters = () => this.draining().filter((host) => this.turns.turnOf(host) === "voter");
     while (voters().length > 0) for (const host of voters()) await this.turns.take(host, "voter");
   }
 
@@ -231,44 +221,6 @@ class Waves {
       await Promise.all(members(change).map((host) => turns.take(host, change)));
   }
 
-  /** Moves the leader. The old one stops only if the new one is ready; the new one starts only after that. */
-  private async handOver(): Promise<void> {
-    const next = this.pending().find(({ task }) => task.handover === "to");
-    const old = this.pending().filter(({ task }) => task.handover === "from");
-    const isUntried = next && this.turns.withoutCanary && this.turns.unsoaked.has(next.name);
-    const isPrepared = !next || (!isUntried && (await next.whyUnprepared()) === undefined);
-    if (next && isPrepared && !(await this.fetchData(next, old))) return;
-    const isReady = isPrepared && !(next && old.length > 0 && (await this.isTraining(next)));
-    for (const host of old) {
-      if (isReady || !next) await this.turns.take(host, this.turnOf(host));
-      else await host.postpone((isPrepared ? defer : hold)(newLeaderNotReady(next.name)));
-    }
-    if (!next) return;
-    const stuck = this.hosts.find(
-      ({ task, result }) => task.handover === "from" && !isActivated(result),
-    );
-    if (!isPrepared || !stuck) await this.turns.take(next, next.task.together ?? this.turnOf(next));
-    else await next.postpone(behind(stuck, oldLeaderStays(stuck.name)));
-  }
-
-  /** While the old leader still leads. If that fails, both are held. */
-  private async fetchData(next: HostRun, old: readonly HostRun[]): Promise<boolean> {
-    if (!next.task.fetchData || this.turns.stopped !== undefined) return true;
-    await Promise.all(old.map((host) => host.whyUnprepared()));
-    const wait = { host: next.name, what: "the leader's data" };
-    const why = await progress.during(wait, next.task.fetchData());
-    if (why === undefined) return true;
-    for (const host of old) await host.postpone(hold(newLeaderNotReady(next.name)));
-    await next.postpone(hold(dataNotCopied(why)));
-    return false;
-  }
-
-  /** Training may have begun since the probe. A new leader that is deferred too late would leave the fleet without one. */
-  private async isTraining({ name }: HostRun): Promise<boolean> {
-    if (this.options.settings.endJobs) return false;
-    return trainingOf((await this.options.probe([name])).get(name)).length > 0;
-  }
-
   /** The restarts of a change of voters, in their order. After one that is not done, all other voters wait. */
   private async changeVoters(): Promise<void> {
     const position = ({ task }: HostRun): number => task.voterStep?.position ?? 0;
@@ -293,11 +245,11 @@ class Waves {
     if (!leader) return;
     const names = leader.task.restartsFor ?? [];
     const failed = this.named(names).filter(
-      (host) => this.turnOf(host) === "starting" && !isActivated(host.result),
+      (host) => this.turns.turnOf(host) === "starting" && !isActivated(host.result),
     );
     if (failed.length === names.length)
       return leader.postpone(defer("it restarts once a new host runs"));
-    do await this.turns.take(leader, this.turnOf(leader));
+    do await this.turns.take(leader, this.turns.turnOf(leader));
     while (this.turns.isDraining(leader));
   }
 }

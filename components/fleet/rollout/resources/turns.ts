@@ -1,12 +1,12 @@
 /** One host's turn in a rollout: whether it may restart now, and what its ending means for the others. */
 
-import { type CommandResult } from "../../resources/commandResult";
+import { type CommandResult, failureOf } from "../../resources/commandResult";
 import { whyNotStep } from "../../membership/voterStep";
 import { allowed } from "../../report/policy";
 import { VoterWatch } from "../voterWatch";
 import { type Wave } from "../waves";
 import { hold, type CommandDecision } from "../../commandDecision";
-import { failureOf, type HostRun, LEFT_OUT } from "./hostRun";
+import { type HostRun, LEFT_OUT } from "./hostRun";
 import { progress } from "../../resources/progress";
 import { restartOf } from "./soak";
 import { type RolloutOptions } from "./rolloutOptions";
@@ -65,7 +65,7 @@ export class Turns {
       ) &&
       !tasks.some(({ handover, isCutOff }) => handover === "from" && !isCutOff);
     this.voters = new VoterWatch(
-      tasks.filter((task) => task.isVoter),
+      tasks.filter((task) => task.isVoter && !task.isCutOff),
       { ...options, allowQuorumLoss: options.allowQuorumLoss || this.isFailover },
     );
   }
@@ -100,6 +100,13 @@ export class Turns {
     if (turned === "deferred" && !this.drainEnds.has(host.name)) this.beginDrain(host);
     if (!this.isDraining(host)) progress.finish(host.name);
     return turned;
+  }
+
+  /** The wave of a host that has no special turn. */
+  turnOf({ task }: HostRun): Wave {
+    const { isAlive, isVoter } = restartOf(task, this.options);
+    if (!isAlive) return "starting";
+    return isVoter ? "voter" : "worker";
   }
 
   /** True while a deferred host is worth another turn. */

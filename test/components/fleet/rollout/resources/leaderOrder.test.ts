@@ -77,3 +77,26 @@ describe("a leader that restarts only for a new host", () => {
     expect(dialled()).toEqual(others);
   });
 });
+
+it("replaces a cut-off leader without waiting for it to count the new one", async () => {
+  const verdict = { phase: "activate", node: "n", steps: [], notes: [], ok: true, outcome: "ok" };
+  await startMocks(() => ({ stdout: JSON.stringify(verdict) }));
+  const seeing = (node: string) =>
+    ({ ...alive(node), status: { alive: node === "a" ? [] : ["b", "c"], heard: {} } }) as Facts;
+  const tasks = [
+    host("a", NEEDED, { handover: "from", isCutOff: true }),
+    host("b", NEEDED, { handover: "to" }),
+    host("c", IN_ORDER),
+    host("w1", NEEDED),
+    host("w2", NEEDED),
+  ];
+  await rollOut(tasks, {
+    ...ON_MOCKS,
+    maxParallel: 1,
+    allowQuorumLoss: false,
+    quorum: 2,
+    voterReturnMilliseconds: 1,
+    probe: (names) => Promise.resolve(new Map(names.map((one) => [one, seeing(one)]))),
+  });
+  expect(dialled()).toEqual(["w1", "a", "b", "w2"].map((name) => `${name}-activate`));
+});

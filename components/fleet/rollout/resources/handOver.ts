@@ -1,0 +1,55 @@
+/** The step of a rollout that moves the leader. */
+
+import { trainingOf } from "../../../host/facts/jobs";
+import { defer, hold } from "../../commandDecision";
+import { dataNotCopied, newLeaderNotReady, oldLeaderStays } from "../../leader/handover";
+import { progress } from "../../resources/progress";
+import { isActivated } from "../../resources/task";
+import { type HostRun, isActing } from "./hostRun";
+import { type RolloutOptions } from "./rolloutOptions";
+import { type Turns } from "./turns";
+import { behind } from "./waiting";
+
+/** The old leader stops only if the new one is ready; the new one starts only after that. */
+export async function handOver(
+  hosts: readonly HostRun[],
+  turns: Turns,
+  options: RolloutOptions,
+): Promise<void> {
+  const pending = hosts.filter((host) => isActing(host) && host.result === undefined);
+  const next = pending.find(({ task }) => task.handover === "to");
+  const old = pending.filter(({ task }) => task.handover === "from");
+  const isUntried = next && turns.withoutCanary && turns.unsoaked.has(next.name);
+  const isPrepared = !next || (!isUntried && (await next.whyUnprepared()) === undefined);
+  if (next && isPrepared && turns.stopped === undefined && !(await fetchData(next, old))) return;
+  const isReady = isPrepared && !(next && old.length > 0 && (await isTraining(next, options)));
+  for (const host of old) {
+    if (isReady || !next) await turns.take(host, turns.turnOf(host));
+    else await host.postpone((isPrepared ? defer : hold)(newLeaderNotReady(next.name)));
+  }
+  if (!next) return;
+  const stuck = hosts.find(({ task, result }) => task.handover === "from" && !isActivated(result));
+  if (!isPrepared || !stuck) await turns.take(next, next.task.together ?? turns.turnOf(next));
+  else await next.postpone(behind(stuck, oldLeaderStays(stuck.name)));
+}
+
+/** While the old leader still leads. If that fails, both are held. */
+async function fetchData(next: HostRun, old: readonly HostRun[]): Promise<boolean> {
+  if (!next.task.fetchData) return true;
+  await Promise.all(old.map((host) => host.whyUnprepared()));
+  const wait = { host: next.name, what: "the leader's data" };
+  const why = await progress.during(wait, next.task.fetchData());
+  if (why === undefined) return true;
+  for (const host of old) await host.postpone(hold(newLeaderNotReady(next.name)));
+  await next.postpone(hold(dataNotCopied(why)));
+  return false;
+}
+
+/** Training may have begun since the probe. A new leader that is deferred too late would leave the fleet without one. */
+async function isTraining(
+  { name }: HostRun,
+  { settings, probe }: RolloutOptions,
+): Promise<boolean> {
+  if (settings.endJobs) return false;
+  return trainingOf((await probe([name])).get(name)).length > 0;
+}
