@@ -3,6 +3,7 @@
  */
 
 import { type RunningProcess } from "../processes";
+import { isTargetOption } from "./targets";
 
 export interface EngineCommand {
   /** `refresh` or `destroy`, which run the program with `--run-program`, but create and update nothing. */
@@ -20,7 +21,6 @@ const NOT_UPDATING = ["refresh", "destroy", "down", "dn"];
 /** Options before the command whose value may look like one. */
 const WITH_VALUE = /^(-[a-zA-Z]*[Csm]|--(cwd|stack|message|config-file))$/;
 const PLAN_OPTION = /^(--(save-)?plan(=.+)?|--strict(=true)?)$/;
-const TARGET_OPTION = /^(--(target|target-replace|exclude)(=|$)|-[yfdrj]*[tx])/;
 /** The program's parent, or further up if there is a wrapper. */
 const GENERATIONS = 3;
 
@@ -39,7 +39,7 @@ export function readEngineCommand(line: string, environment: NodeJS.ProcessEnv):
     Boolean(environment[variable]) ||
     /^(true|1)$/.test(environment["PULUMI_OPTION_STRICT"] ?? "");
   const hasTargets =
-    words.some((word) => TARGET_OPTION.test(word)) ||
+    words.some(isTargetOption) ||
     ["TARGET", "TARGET_REPLACE", "EXCLUDE"].some((name) => environment[`PULUMI_OPTION_${name}`]);
   return { skipsUpdates: false, usesPlan, ...(hasTargets && { hasTargets }) };
 }

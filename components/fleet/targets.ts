@@ -1,7 +1,10 @@
 /** Which resources the engine's `--target` and `--exclude` leave out. Pure. */
 
-const TARGET = /^(?:--target(?:-replace)?|-[a-zA-Z]*t)(?:=(.+))?$/;
-const EXCLUDE = /^(?:--exclude|-[a-zA-Z]*x)(?:=(.+))?$/;
+// A short option may follow others that take no value, and its own value may follow without a space.
+const TARGET = /^(?:--target(?:-replace)?(?:=|$)|-[yfdrje]*t=?)(.+)?$/;
+const EXCLUDE = /^(?:--exclude(?:=|$)|-[yfdrje]*x=?)(.+)?$/;
+
+export const isTargetOption = (word: string): boolean => TARGET.test(word) || EXCLUDE.test(word);
 
 /**
  * @param line the engine's command line

@@ -14,6 +14,9 @@ it.each([
   ["up --target *h1-*", true],
   ["up --target-replace=**w1-*", true],
   ["up -x **h1-*", true],
+  ["up -t**w1-*", true],
+  ["up -stest", false],
+  ["up -sdevt **w1-*", false],
 ])("pulumi %s leaves h1 out: %s", (words, expected) => {
   expect(isLeftOutBy(`/usr/bin/pulumi ${words}`, URN)).toBe(expected);
 });
