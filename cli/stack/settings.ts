@@ -45,6 +45,7 @@ export interface StackContext {
   readonly stack: string | undefined;
   /** Path of the inventory; `-` is standard input. */
   readonly file: string;
+  /** With a standby, the first use reads the stack's state. */
   readonly planOptions: PlanOptions;
   /** Without a stack, the defaults. */
   readonly settings: FleetSettings;
@@ -136,15 +137,18 @@ export function loadStackContext(
     ...loginsInClear(settings.logins, isEncrypted),
   ];
   const findings = outsideConfigOf(folder, name);
+  let planOptions: PlanOptions | undefined;
   return {
     stack,
     findings,
     file: given ?? pathFrom(folder, settings.inventory),
-    planOptions: planOptionsOf({
-      ...settings,
-      controller: controller ?? settings.controller,
-      failedOver: rememberedFailover(stack, settings),
-    }),
+    get planOptions() {
+      return (planOptions ??= planOptionsOf({
+        ...settings,
+        controller: controller ?? settings.controller,
+        failedOver: rememberedFailover(stack, settings),
+      }));
+    },
     settings,
     policy: settings.policy,
     probeSeconds: settings.probeSeconds,
