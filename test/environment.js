@@ -10,7 +10,8 @@ module.exports = class PlainEnvironment extends TestEnvironment {
     for (const name of ["FORCE_COLOR", "LANG", "LANGUAGE"]) delete process.env[name];
     // If there is no Pulumi CLI, tests build it, and access only package registries.
     const plain = { NO_COLOR: "1", LC_ALL: "C.UTF-8", FLEET_PULUMI_DOWNLOAD: "off" };
-    Object.assign(process.env, plain);
+    // Pulumi's CLI collects garbage less often, which saves a tenth of a small run's processor time.
+    Object.assign(process.env, plain, { GOGC: "400" });
     super(...given);
   }
 };

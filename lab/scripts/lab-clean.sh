@@ -7,11 +7,9 @@ run=$1 id=$2
 
 # Whoever is still in the lab's network (a command of `fleet lab exec`) keeps it alive; only such processes are in it.
 if net=$(cat "$run/netns" 2> /dev/null) && [ -n "$net" ]; then
-  for link in /proc/[0-9]*/ns/net; do
-    if [ "$(readlink "$link" 2> /dev/null)" = "$net" ]; then
-      pid=${link#/proc/}
-      kill -KILL "${pid%%/*}" 2> /dev/null
-    fi
+  find /proc/[0-9]*/ns/net -maxdepth 0 -printf '%l %h\n' 2> /dev/null | while read -r namespace folder; do
+    pid=${folder#/proc/}
+    [ "$namespace" != "$net" ] || kill -KILL "${pid%%/*}" 2> /dev/null
   done
 fi
 
