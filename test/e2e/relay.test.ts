@@ -13,6 +13,7 @@ import { lastRecap, recapWith } from "./failedChecks";
 import { LabFleet } from "./labFleet";
 import { addContainer, MeshLab } from "./meshLab";
 import { installServers, serversOf } from "./ownServers";
+import { preferLab } from "./preferLab";
 import { RelayLab } from "./relayLab";
 import { smallLab } from "./smallLab";
 
@@ -94,6 +95,7 @@ onLab(title, () => {
     addContainer(files, "c3", "10.77.0.23");
     addContainer(files, "c4", "10.77.0.24");
     fleet = await LabFleet.up(files);
+    preferLab(fleet.lab.id);
     mesh = new MeshLab(fleet, HOSTS, VOTERS);
     lab = new RelayLab(mesh, new Cuts(fleet.lab, "h3"), HIDDEN);
     fleet.edit(["p2p_discovery", "methods"], ["direct", "relay"]);
