@@ -11,11 +11,11 @@ import { LabFleet } from "./labFleet";
 import { Receiver } from "./receiver";
 import { processesOf } from "./runProcesses";
 import { smallLab } from "./smallLab";
-import { soakIt } from "./soak";
+import { isSoak } from "./soak";
 
 // Not covered: Pulumi Cloud's lock, and the real Slack and Discord.
 
-const why = whyNoLab(machineFacts());
+const why = isSoak ? whyNoLab(machineFacts()) : "npm run test:soak";
 const onLab = why === null ? describe : describe.skip;
 
 const [VOTER, WORKER] = ["h1", "h2"];
@@ -106,7 +106,7 @@ onLab(why === null ? "fleet repair" : `fleet repair (skipped here: ${why})`, () 
     expect(await isRunning()).toBe(false);
   });
 
-  soakIt("takes neither a preview nor an up of some hosts for a confirmation", async () => {
+  it("takes neither a preview nor an up of some hosts for a confirmation", async () => {
     fleet.configure("p2p:repair", { maxPerDay: 9 });
     await fleet.pulumi("preview");
     expect(await repair()).toMatchObject({ outcome: "refused", reasons: [text("p2p:repair;")] });
@@ -120,7 +120,7 @@ onLab(why === null ? "fleet repair" : `fleet repair (skipped here: ${why})`, () 
     expect((await fleet.pulumi("preview", "--expect-no-changes")).code).toBe(0);
   });
 
-  soakIt("only shows the repair in a dry run, and runs on the embedded engine", async () => {
+  it("only shows the repair in a dry run, and runs on the embedded engine", async () => {
     await stop();
     const planned = [{ hosts: [WORKER], state: "planned" }];
     expect(await repair("--dry-run")).toMatchObject({ code: 0, repaired: planned, told: [] });
@@ -130,14 +130,14 @@ onLab(why === null ? "fleet repair" : `fleet repair (skipped here: ${why})`, () 
     fleet.environment = {};
   });
 
-  soakIt("leaves a drained host alone", async () => {
+  it("leaves a drained host alone", async () => {
     await must("drain", WORKER, "--yes", "--timeout", "0");
     await stop();
     expect(await repair()).toMatchObject({ code: 0, repaired: [], left: left("drained") });
     await must("drain", WORKER, "--yes", "--end");
   });
 
-  soakIt("is paused by a rollback until the next up", async () => {
+  it("is paused by a rollback until the next up", async () => {
     fleet.configure("p2p:env", { EXAMPLE: "1" });
     fleet.configure("p2p:allowQuorumLoss", true);
     await fleet.mustUp();
@@ -151,7 +151,7 @@ onLab(why === null ? "fleet repair" : `fleet repair (skipped here: ${why})`, () 
     expect(await repair()).toMatchObject({ code: 0, outcome: "done" });
   });
 
-  soakIt("does not go on with an up that was interrupted", async () => {
+  it("does not go on with an up that was interrupted", async () => {
     const started = await fleet.startedAt(WORKER);
     fleet.configure("p2p:env", { EXAMPLE: "2" });
     const run = fleet.up();
@@ -161,7 +161,7 @@ onLab(why === null ? "fleet repair" : `fleet repair (skipped here: ${why})`, () 
     expect(await repair()).toMatchObject({ outcome: "refused", reasons: [text("p2p:env")] });
   });
 
-  soakIt("deletes nothing that a failed up has left", async () => {
+  it("deletes nothing that a failed up has left", async () => {
     // Without a host key it is never dialled.
     const entry = { ssh_host: "10.77.0.13", ringrift_path: "/srv/r", status: "ready" };
     fleet.edit(["hosts", "h3"], { ...entry, p2p_enabled: true });

@@ -147,7 +147,7 @@ onLab(title, () => {
   describe.each(RUNNERS)("with the %s", (runner) => {
     beforeAll(() => fleet.configure("p2p:commandRunner", runner));
 
-    it("rolls a bad commit back, and shows the failure in the canary's row", async () => {
+    soakIt("rolls a bad commit back, and shows the failure in the canary's row", async () => {
       const before = await Promise.all(HOSTS.map(running));
       select("broken");
       const result = await up();
@@ -159,26 +159,29 @@ onLab(title, () => {
       expect(await Promise.all(HOSTS.map(running))).toEqual(before);
     });
 
-    it("ships a new commit, where a lost session fails one host and drops nothing from the state", async () => {
-      const urns = async () => (await commands()).map(({ urn }) => urn).sort();
-      const before = await urns();
-      fleet.configure("p2p:policy", { workers: { maxFailed: 1 } });
-      select(runner);
-      await slowDown(CANARY);
-      const [result] = await Promise.all([up(), sh(CANARY, CUT)]);
-      fleet.configure("p2p:policy", undefined);
-      expect(result).toEqual(
-        ended(runner === "plugin" ? 1 : 0, /Command \(c1-activate\):\n\s+error: /),
-      );
-      expect(result.said).toMatch(/failed +1 c1\n.*did not finish.*changed +2 c2, h1\n/s);
-      expect(await urns()).toEqual(before);
-      // The host finishes by itself.
-      await eventually(async () => (await running(CANARY)) === runner || undefined, 600);
-      expect(await Promise.all(HOSTS.map(running))).toEqual(HOSTS.map(() => runner));
-    });
+    soakIt(
+      "ships a new commit, where a lost session fails one host and drops nothing from the state",
+      async () => {
+        const urns = async () => (await commands()).map(({ urn }) => urn).sort();
+        const before = await urns();
+        fleet.configure("p2p:policy", { workers: { maxFailed: 1 } });
+        select(runner);
+        await slowDown(CANARY);
+        const [result] = await Promise.all([up(), sh(CANARY, CUT)]);
+        fleet.configure("p2p:policy", undefined);
+        expect(result).toEqual(
+          ended(runner === "plugin" ? 1 : 0, /Command \(c1-activate\):\n\s+error: /),
+        );
+        expect(result.said).toMatch(/failed +1 c1\n.*did not finish.*changed +2 c2, h1\n/s);
+        expect(await urns()).toEqual(before);
+        // The host finishes by itself.
+        await eventually(async () => (await running(CANARY)) === runner || undefined, 600);
+        expect(await Promise.all(HOSTS.map(running))).toEqual(HOSTS.map(() => runner));
+      },
+    );
   });
 
-  it("skips hosts outside --target, also a voter that the quorum would hold", async () => {
+  soakIt("skips hosts outside --target, also a voter that the quorum would hold", async () => {
     const started = await fleet.startTimes([VOTER, CANARY]);
     fleet.configure("p2p:commandRunner", undefined);
     fleet.configure("p2p:allowQuorumLoss", undefined);
