@@ -5,7 +5,7 @@ import { defer, hold } from "../../commandDecision";
 import { dataNotCopied, newLeaderNotReady, oldLeaderStays } from "../../leader/handover";
 import { progress } from "../../resources/progress";
 import { isActivated } from "../../resources/task";
-import { type HostRun, isActing } from "./hostRun";
+import { type HostRun, pendingOf } from "./hostRun";
 import { type RolloutOptions } from "./rolloutOptions";
 import { type Turns } from "./turns";
 import { behind } from "./waiting";
@@ -16,7 +16,7 @@ export async function handOver(
   turns: Turns,
   options: RolloutOptions,
 ): Promise<void> {
-  const pending = hosts.filter((host) => isActing(host) && host.result === undefined);
+  const pending = pendingOf(hosts);
   const next = pending.find(({ task }) => task.handover === "to");
   const old = pending.filter(({ task }) => task.handover === "from");
   const isUntried = next && turns.withoutCanary && turns.unsoaked.has(next.name);

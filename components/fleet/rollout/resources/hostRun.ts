@@ -120,3 +120,7 @@ export class HostRun {
 type LateRefusal = () => Promise<CommandDecision | undefined>;
 
 export const isActing = ({ task }: HostRun): boolean => task.activate.work.kind === "needed";
+
+/** The acting hosts whose turn has not come. */
+export const pendingOf = (hosts: readonly HostRun[]): HostRun[] =>
+  hosts.filter((host) => isActing(host) && host.result === undefined);

@@ -10,7 +10,7 @@ import { orderRestarts, type Wave } from "../waves";
 import { defer } from "../../commandDecision";
 import { Forecast } from "./forecast";
 import { handOver } from "./handOver";
-import { HostRun, isActing } from "./hostRun";
+import { HostRun, isActing, pendingOf } from "./hostRun";
 import { previewOptions, PreviewRun } from "./previewRun";
 import { progress } from "../../resources/progress";
 import { canaryHosts, restartOf } from "./soak";
@@ -100,18 +100,13 @@ class Waves {
     await this.restartLeader();
   }
 
-  /** Hosts whose turn has not come. */
-  private pending(): HostRun[] {
-    return [...this.acting.values()].filter(({ result }) => result === undefined);
-  }
-
   private named(names: readonly string[]): HostRun[] {
     return names.flatMap((name) => this.acting.get(name) ?? []);
   }
 
   /** The order of pending hosts that have no place of their own in the run. */
   private ordinary(fits: (name: string) => boolean = () => true) {
-    const tasks = this.pending().map(({ task }) => task);
+    const tasks = pendingOf(this.hosts).map(({ task }) => task);
     return orderRestarts(
       tasks
         .filter((task) => !task.handover && !task.voterStep && !task.restartsFor && fits(task.name))
@@ -206,7 +201,9 @@ class Waves {
   private async changeTogether(): Promise<void> {
     const { turns } = this;
     const members = (change: Task["together"]): HostRun[] =>
-      this.pending().filter(({ task }) => task.together === change && task.handover !== "to");
+      pendingOf(this.hosts).filter(
+        ({ task }) => task.together === change && task.handover !== "to",
+      );
     for (const host of members("token")) {
       const unprepared = await host.whyUnprepared();
       if (unprepared)
@@ -232,7 +229,7 @@ class Waves {
       if (isDue ? (await this.turns.take(step, "voter")) === "done" : isActivated(step.result))
         continue;
       const work = behind(step, `the change of voters waits for ${step.name}`);
-      const later = this.pending().filter(({ task }) => task.voterStep);
+      const later = pendingOf(this.hosts).filter(({ task }) => task.voterStep);
       const others = this.named(this.ordinary().voter);
       await Promise.all([...later, ...others].map((host) => host.postpone(work)));
       return;
@@ -241,7 +238,7 @@ class Waves {
 
   /** A leader that restarts only for new hosts does so last, and not if none of them has started. */
   private async restartLeader(): Promise<void> {
-    const leader = this.pending().find(({ task }) => task.restartsFor);
+    const leader = pendingOf(this.hosts).find(({ task }) => task.restartsFor);
     if (!leader) return;
     const names = leader.task.restartsFor ?? [];
     const failed = this.named(names).filter(
