@@ -3,6 +3,7 @@
 import { groupBy } from "../../components/fleet/report/groupBy";
 import { hostList } from "../../components/fleet/report/hostList";
 import { type Facts } from "../../components/host/facts";
+import { type HistoryEntry } from "../../components/host/facts/history";
 
 type HostFacts = Pick<Facts, "release" | "source" | "history">;
 
@@ -55,14 +56,12 @@ export function onNewestRelease(hosts: ReadonlyMap<string, HostFacts>): string[]
         : [],
     ),
   );
-  // A run is named by its start on the controller's clock, which unlike the hosts' clocks is one.
-  const runOf = (entry: (typeof attempts)[number]["entry"]) => entry.run ?? entry.at;
   const newest = attempts
-    .map(({ entry }) => runOf(entry))
-    .sort()
+    .map(({ entry }) => entry)
+    .sort((one, other) => timeOf(one) - timeOf(other))
     .at(-1);
   if (newest === undefined) return undefined;
-  const ofNewest = attempts.filter(({ entry }) => runOf(entry) === newest);
+  const ofNewest = attempts.filter(({ entry }) => runOf(entry) === runOf(newest));
   const shipped = ofNewest.flatMap(({ entry, facts }) => {
     const isInUse = entry.digest === releaseInUse(facts);
     const before = isInUse ? facts.release.previous?.commit : facts.source?.commit;
@@ -80,6 +79,15 @@ export function onNewestRelease(hosts: ReadonlyMap<string, HostFacts>): string[]
     );
   };
   return [...hosts].flatMap(([name, facts]) => (runsNewest(facts) ? [name] : []));
+}
+
+function runOf({ run, at }: HistoryEntry): string {
+  return run ?? at;
+}
+
+/** The run's start on the controller's clock, which unlike the hosts' clocks is one. A nonce tells no time. */
+function timeOf({ run, at }: HistoryEntry): number {
+  return Date.parse(run?.includes("T") ? run : at) || 0;
 }
 
 /** The digest with which the host's release was installed. Each move of the leader since has given it another. */

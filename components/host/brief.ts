@@ -40,9 +40,9 @@ export function briefOf(spec: PrepareSpec | SecretsSpec | ActivateSpec): Brief {
 
 /** The options of one run are not staged, so that they can be decided when the host's turn comes. */
 function briefActivate(spec: ActivatePresent): Brief {
-  const { soakSeconds, drainSeconds, endJobs, operator, ...lasting } = spec;
+  const { soakSeconds, drainSeconds, endJobs, operator, runStart, ...lasting } = spec;
   const details = detailsOf(lasting);
-  const options = Object.entries({ soakSeconds, drainSeconds, endJobs, operator });
+  const options = Object.entries({ soakSeconds, drainSeconds, endJobs, operator, runStart });
   const given = Object.fromEntries(options.filter(([, value]) => value !== undefined));
   return { spec: { ...shortActivate(lasting), ...given, details: details.digest }, details };
 }

@@ -310,6 +310,8 @@ export interface ActivatePresent {
   readonly endJobs?: boolean;
   /** Who started the run, for the host's record of releases. @default unknown */
   readonly operator?: string;
+  /** The start of the run on the controller's clock, by which `fleet rollback` finds the newest release. @default unknown */
+  readonly runStart?: string;
 }
 
 /** Input of the phases `rollback` and `restart`. */

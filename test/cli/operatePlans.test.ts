@@ -50,6 +50,9 @@ describe("a rollback without hosts", () => {
     action: "rollback",
   };
 
+  const byNonce = (run: number, commit: string) => ({ ...up(run, commit), run: `${9 - run}00` });
+  const clockAhead = { ...up(3, OLD), at: "2027-01-01T00:00:00Z" };
+
   it.each<[string, HistoryEntry[], HistoryEntry[], string[]]>([
     ["leaves a held host alone", [up(3, BAD)], [], ["a"]],
     ["leaves a deferred host alone", [up(3, BAD)], [up(3, BAD, "deferred")], ["a"]],
@@ -62,6 +65,10 @@ describe("a rollback without hosts", () => {
     ["looks past moves of the leader", [move(5), move(4), up(3, BAD)], [move(5)], ["a"]],
     ["does nothing the second time, also after a move", [move(5), back, up(3, BAD)], [move(5)], []],
     ["takes back the last run alone", [up(4, BAD), up(3, BAD)], [up(3, BAD)], ["a"]],
+    ["is not misled by a host's clock", [up(4, OLD)], [clockAhead], ["a"]],
+    ["orders no runs by their nonces", [byNonce(4, OLD)], [byNonce(3, OLD)], ["a"]],
+    ["finds the hosts of a run by its nonce", [byNonce(3, OLD)], [byNonce(3, OLD)], ["a", "b"]],
+    ["prefers a later run to one with a nonce", [up(4, OLD)], [byNonce(3, OLD)], ["a"]],
   ])("%s", (_, a, b, expected) => {
     const hosts = new Map([
       ["a", after(...a, ...BEFORE)],

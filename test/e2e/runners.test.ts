@@ -144,6 +144,16 @@ onLab(title, () => {
     });
   });
 
+  it("records on the hosts when each run started, by which a rollback finds the newest", async () => {
+    const runOn = async (host: string): Promise<number> => {
+      const history = await sh(host, "cat /opt/ringrift-p2p/state/history.json");
+      return Date.parse((JSON.parse(history) as { run: string }[])[0]?.run ?? "");
+    };
+    const [voter = NaN, canary, worker] = await Promise.all(HOSTS.map(runOn));
+    expect(canary).toBe(voter);
+    expect(worker).toBeGreaterThan(voter);
+  });
+
   describe.each(RUNNERS)("with the %s", (runner) => {
     beforeAll(() => fleet.configure("p2p:commandRunner", runner));
 

@@ -156,7 +156,7 @@ function prepareForMany(changing: number): void {
 }
 
 function rolloutOptions(
-  { config, plan, part, previous }: RunStart,
+  { config, plan, part, previous, now }: RunStart,
   goals: readonly HostGoal[],
   tasks: readonly Task[],
   dials: DialContext,
@@ -174,6 +174,7 @@ function rolloutOptions(
         host.action === "deploy" && !host.selfManaged && !host.voter && !part.hosts.has(host.name),
     ),
     operator: isWriting ? operatorName() : undefined,
+    runStart: isWriting ? now : undefined,
     run: (connection, phase, stdin) => runPhase(connection, phase, stdin, dials),
     commandRunner: config.commandRunner,
     allowQuorumLoss: config.allowQuorumLoss,

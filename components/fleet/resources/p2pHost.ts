@@ -45,7 +45,7 @@ export interface Step<Spec> {
 /** What belongs to one run. The program sends it beside the spec, so it is neither in the state nor in a diff. */
 export type ActivateOptions = Pick<
   ActivatePresent,
-  "soakSeconds" | "drainSeconds" | "endJobs" | "operator"
+  "soakSeconds" | "drainSeconds" | "endJobs" | "operator" | "runStart"
 >;
 
 /**
@@ -123,9 +123,9 @@ export class P2pHost {
     options: ActivateOptions = {},
     whyNot?: Call["whyNot"],
   ): Promise<CommandResult> {
-    // The plugin sends nothing but the resource's input. A saved plan binds that, whoever applies it.
-    const operator = engineCommand().usesPlan ? undefined : options.operator;
-    const recorded = this.runner.commandRunner === "plugin" ? { ...options, operator } : {};
+    // The plugin sends nothing but the resource's input. A saved plan binds that, whoever applies it and when.
+    const unplanned = engineCommand().usesPlan ? { operator: undefined, runStart: undefined } : {};
+    const recorded = this.runner.commandRunner === "plugin" ? { ...options, ...unplanned } : {};
     this.activation = this.call("activate", stdinOf({ ...briefOf(spec).spec, ...recorded }, work));
     return this.run({ ...this.activation, extra: options, whyNot }, work);
   }

@@ -7,7 +7,7 @@ const entry = z.object({
   /** null: `p2p:source` was not set. */
   commit: text(64).nullable(),
   operator: text(128).nullable(),
-  /** Names the run of `up`, and is the same on all of its hosts. */
+  /** Names the run of `up`, the same on all of its hosts: its start, or else its nonce. */
   run: text(64).nullish(),
   /** Of p2p-fleet; left out before 0.4.0. */
   version: text(40).optional(),

@@ -55,8 +55,10 @@ def plan(run: Run, spec: dict, target: dict, venv: "str | None") -> dict:
     commit = versions.commit_of(intact)
     if target["commit"] and not commit:
         commit = switching.repository_of(release.load(digest)).head()
+    # A saved plan that the plugin applies has no time, only the nonce.
+    run_name = spec.get("runStart") or next(iter(spec.get("drift") or {}), None)
     return {
-        "id": run.id, "action": "up", "operator": spec.get("operator"), "run": next(iter(spec.get("drift") or {}), None), "target": target,
+        "id": run.id, "action": "up", "operator": spec.get("operator"), "run": run_name, "target": target,
         "fallback": {"digest": digest, "commit": commit, "venv": venv}, "head": None if head == target["commit"] else head,
     }
 

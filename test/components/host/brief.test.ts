@@ -27,7 +27,13 @@ function read(whole: Parameters<typeof briefOf>[0]) {
 describe("the input of a host's command", () => {
   it("has the options of one run, which are not staged", () => {
     const lasting = renderActivate(planOf(), options);
-    const ofRun = { soakSeconds: 60, drainSeconds: 0, endJobs: false, operator: "ada" };
+    const ofRun = {
+      soakSeconds: 60,
+      drainSeconds: 0,
+      endJobs: false,
+      operator: "ada",
+      runStart: "2026-01-02T03:04:05.000Z",
+    };
     const { spec, staged } = read({ ...lasting, ...ofRun });
     expect(spec).toEqual({ ...briefOf(lasting).spec, ...ofRun });
     expect(staged).toEqual(lasting);

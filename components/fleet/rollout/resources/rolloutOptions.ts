@@ -22,6 +22,8 @@ export interface RolloutOptions extends VoterWatchOptions, Runner {
   readonly keepsQuorum?: boolean;
   /** Who started the run. @default unknown */
   readonly operator?: string;
+  /** When the run started, in ISO 8601. @default unknown */
+  readonly runStart?: string;
   /** @default the newest */
   readonly stateFormat?: StateFormat;
   /**

@@ -77,7 +77,7 @@ export class Turns {
       await host.postpone(refusal);
       return refusal.kind === "waiting" && refusal.cause === "deferred" ? "deferred" : "held";
     }
-    const { settings, operator } = this.options;
+    const { settings, operator, runStart } = this.options;
     const isTrial = this.unsoaked.has(host.name);
     const soakSeconds = isTrial ? settings.soakSeconds : 0;
     if (soakSeconds > 0 && !host.result)
@@ -92,7 +92,7 @@ export class Turns {
       (performance.now() - checked > QUORUM_CHECK_MS ? this.quorumRefusal(host, turn) : undefined);
     const ending = await progress.during(
       { host: host.name, wave: WAVES[turn], what: drainSeconds > 0 ? "training to end" : soak },
-      host.activate({ soakSeconds, drainSeconds, endJobs, operator }, lateRefusal),
+      host.activate({ soakSeconds, drainSeconds, endJobs, operator, runStart }, lateRefusal),
     );
     const turned = await this.judge(host, turn, ending);
     if (isTrial && turned === "done") this.recordTrial(host, ending);
