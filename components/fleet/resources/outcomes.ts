@@ -7,7 +7,7 @@ import { compareVenv } from "../../host/compareJobs";
 import { type HostChange, summarizeChange } from "../report/changes";
 import { type Outcome, type OutcomeKind } from "../report/outcome";
 import { failureOf } from "./commandResult";
-import { type Task, type TaskResult } from "./task";
+import { restarts, type Task, type TaskResult } from "./task";
 import { TRAINING } from "../rollout/resources/runningWork";
 import { notesOf } from "./warnings";
 import { type Member } from "../member";
@@ -99,11 +99,10 @@ function endOf(
   }
   const planned = driftOf([...works, task.activate.work], task);
   if (planned === "") return { kind: expected, detail: "", notes };
-  const restarts = task.activate.work.kind === "needed" && task.keepsRunning !== true;
   return {
     kind: "planned",
     detail: planned,
-    summary: summarizeChange(changeOf(task, restarts), "planned"),
+    summary: summarizeChange(changeOf(task, restarts(task)), "planned"),
     notes: [...notes, ...(task.facts?.obstacles ?? []), ...(task.plannedNotes ?? [])],
   };
 }

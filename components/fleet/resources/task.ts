@@ -76,3 +76,8 @@ export function isActivated(result: TaskResult | undefined): boolean {
   const { ok, outcome, switched = false } = result.activate.verdict;
   return switched || (ok && outcome !== "deferred");
 }
+
+/** Whether the run starts or restarts the host's daemon. */
+export function restarts({ activate, keepsRunning }: Task): boolean {
+  return activate.work.kind === "needed" && keepsRunning !== true;
+}

@@ -5,7 +5,7 @@ import { matchesLimit } from "../../limit";
 import { isAlive } from "../../quorum";
 import { hostList } from "../../report/hostList";
 import { type RunEnd, type RunStart } from "../../resources/feature";
-import { isActivated, type Task } from "../../resources/task";
+import { isActivated, restarts, type Task } from "../../resources/task";
 import { type UnknownHosts } from "../../state/leader";
 import { inCopySince, unknownHosts } from "../newHosts";
 
@@ -57,7 +57,7 @@ function withRestart(task: Task, hosts: readonly string[], nonce: string): Task 
   const refusedWork = task.facts.refusedWork.filter((name) => !hosts.includes(name));
   const facts = { ...task.facts, refusedWork };
   // A restart for another reason keeps its place in the run.
-  if (work.kind === "needed" && task.keepsRunning !== true) return { ...task, facts };
+  if (restarts(task)) return { ...task, facts };
   const drift = [
     ...(work.kind === "needed" ? work.drift : []),
     { what: SERVICE_RESTART, want: "none", is: `needed for ${hostList(hosts, SHOWN_HOSTS)}` },

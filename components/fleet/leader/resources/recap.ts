@@ -8,7 +8,7 @@ import { type RecapLeader } from "../../report/report";
 import { type Facts } from "../../../host/facts";
 import { probeFleet, withoutGpuCheck } from "../../../host/probe/probe";
 import { type RunEnd, type RunStart } from "../../resources/feature";
-import { isActivated, type Task } from "../../resources/task";
+import { isActivated, restarts, type Task } from "../../resources/task";
 
 /** Restarted followers that are asked again. Asking all of a large fleet would repeat the whole probe. */
 const SAMPLE = 8;
@@ -60,10 +60,6 @@ function awaitedLeader(
 
 function activateOf({ name }: Task, { results }: RunEnd): string {
   return results.get(name)?.activate.kind ?? "not run";
-}
-
-function restarts({ activate, keepsRunning }: Task): boolean {
-  return activate.work.kind === "needed" && keepsRunning !== true;
 }
 
 /** Asks the restarted hosts that led or should lead, and a sample of the others. */

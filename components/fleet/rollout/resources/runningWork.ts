@@ -5,7 +5,7 @@ import { undoesRollback } from "../../../host/restart";
 import { hostList } from "../../report/hostList";
 import { type RolloutSettings } from "../../settings/rollout";
 import { defer, type CommandDecision } from "../../commandDecision";
-import { type Task } from "../../resources/task";
+import { restarts, type Task } from "../../resources/task";
 
 /** Without the job's age, so that the next run has the same outputs. */
 export const TRAINING =
@@ -47,10 +47,6 @@ export function keepRunningWork(tasks: readonly Task[], settings: RolloutSetting
     const warnings = [...task.warnings, `deferred: ${why}`, ...jobs, ...rollbackNotes(task)];
     return { ...deferred(task, why), warnings };
   });
-}
-
-function restarts({ activate, keepsRunning }: Task): boolean {
-  return activate.work.kind === "needed" && keepsRunning !== true;
 }
 
 function deferred(task: Task, why: string): Task {
