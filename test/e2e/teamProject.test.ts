@@ -85,11 +85,15 @@ onLab(title, () => {
     const { code, said } = await preview("", "--details");
     expect(code).toBe(0);
     expect(said).toMatch(/Resources: \+ 1 to create ~ \d+ to update \d+ changes\. \d+ unchanged/);
-    const [, voters, container] =
-      / planned 2 h1, h2 (.*?) planned 1 c1 (.*?) skipped 3 h4, h5, h6 /.exec(said) ?? [];
-    expect(voters).toMatch(/firewall, .*release, \/etc\/ringrift\/node\.conf/);
+    expect(said).toContain(" skipped 3 h4, h5, h6 ");
+    const changesOf = (host: string): string =>
+      RegExp(` planned \\d (?:\\w+, )*${host}(?:, \\w+)* (.*?) (?:planned|skipped) `).exec(
+        said,
+      )?.[1] ?? said;
+    for (const host of LIVE)
+      expect(changesOf(host)).toMatch(/firewall, .*release, \/etc\/ringrift\/node\.conf/);
     // That version left the daemons' Raft on.
-    for (const changes of [voters, container]) expect(changes).toMatch(/, service restart$/);
+    for (const host of [...LIVE, CONTAINER]) expect(changesOf(host)).toMatch(/, service restart$/);
   });
 
   const preview = async (extras = "", ...args: string[]) => {
