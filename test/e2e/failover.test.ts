@@ -23,12 +23,6 @@ const MINUTES = 60_000;
   const leader = async () => (await lab.fleet.outputs())["leader"];
   const longEnough = () => sleep((AFTER_SECONDS + 3) * 1000);
 
-  async function rate(host: string, rating: string): Promise<void> {
-    await lab.ratings(host, rating);
-    const now = Date.now();
-    expect(await until(async () => (await lab.confirmedAt()) > now, 5 * MINUTES, 1000)).toBe(true);
-  }
-
   beforeAll(async () => {
     lab = await FailoverLab.up(folder, ["c2"]);
     await lab.inside("c2", "echo RINGRIFT_STANDIN_TRAINING_SECONDS=8 >> .env.local");
@@ -37,7 +31,7 @@ const MINUTES = 60_000;
       "mkdir -p data/training; head -c 9K /dev/zero > data/training/square8_2p.npz",
     );
     await lab.fleet.mustUp();
-    await rate("h1", "first");
+    await lab.rate("h1", "first");
   });
   afterAll(async () => {
     await (lab as FailoverLab | undefined)?.fleet.lab.down();
@@ -55,7 +49,7 @@ const MINUTES = 60_000;
     await lab.inside("h1", "systemctl stop ringrift-p2p-node");
     await longEnough();
     expect(await lab.pass()).toMatchObject({ repaired: [{ hosts: ["h1"] }], movedLeader: null });
-    await rate("h1", "second");
+    await lab.rate("h1", "second");
   });
 
   soakIt("does nothing in a pass that is paused, refused or a dry run", async () => {
@@ -70,7 +64,7 @@ const MINUTES = 60_000;
     expect((await lab.pass("--dry-run"))?.reasons.join()).toContain("h2 would take over");
     expect(await leader()).toMatchObject({ node: "h1", term: 1 });
     await lab.fleet.lab.heal("h1");
-    await rate("h1", "third");
+    await lab.rate("h1", "third");
   });
 
   it("replaces a leader that is destroyed during training, with its ratings and the model", async () => {

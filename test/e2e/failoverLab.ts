@@ -4,6 +4,7 @@ import { randomBytes } from "node:crypto";
 import { type PassReport } from "../../cli/repair/report";
 import { type LeaderStatus } from "../../cli/status/fleetStatus";
 import { roundSettings } from "../../lab/fleet/roundSettings";
+import { until } from "../../lab/fleet/until";
 import { SERVICE } from "./hostCommands";
 import { LabFleet } from "./labFleet";
 import { smallLab } from "./smallLab";
@@ -75,6 +76,13 @@ export class FailoverLab {
   async confirmedAt(): Promise<number> {
     const record = await this.inside("h2", "cat data/standby/copy.json 2> /dev/null || echo {}");
     return ((JSON.parse(record) as { confirmed?: { at: number } }).confirmed?.at ?? 0) * 1000;
+  }
+
+  /** Adds a rating, and waits until the standby has it. */
+  async rate(host: string, rating: string): Promise<void> {
+    await this.ratings(host, rating);
+    const now = Date.now();
+    expect(await until(async () => (await this.confirmedAt()) > now, 300_000, 1000)).toBe(true);
   }
 
   /** The host of each training loop that runs. */

@@ -1,6 +1,5 @@
 /** A fleet whose leader is installed by its team, from its folder. */
 
-import { execFileSync } from "node:child_process";
 import { randomBytes } from "node:crypto";
 import { mkdtempSync, readFileSync, rmSync } from "node:fs";
 import { tmpdir } from "node:os";
@@ -10,6 +9,7 @@ import { machineFacts, whyNoLab } from "../../lab/fleet/machineCheck";
 import { trainOnce } from "../../lab/fleet/training";
 import { until } from "../../lab/fleet/until";
 import { LabFleet } from "./labFleet";
+import { copyNodeFolder } from "./nodeFolder";
 import { smallLab } from "./smallLab";
 
 const why = whyNoLab(machineFacts());
@@ -39,22 +39,7 @@ onLab(title, () => {
 
   const services = async () => (await atConsole("pgrep -cxf 'sleep 86399'")).split("\n")[0];
 
-  async function copyFolder(): Promise<void> {
-    const out = join(folder, "h4-node");
-    const written = await fleet.command(
-      "outputs",
-      "--host",
-      "h4",
-      "--format",
-      "node",
-      "--out",
-      out,
-    );
-    expect(written).toMatchObject({ code: 0, stdout: `${out}\n` });
-    const archive = execFileSync("tar", ["-cz", "-C", folder, "h4-node"]).toString("base64");
-    const unpack = "rm -rf /root/h4-node; base64 -d | tar -xz -C /root";
-    expect(await atConsole(unpack, archive)).toBe("exit 0");
-  }
+  const copyFolder = () => copyNodeFolder(fleet, "h4", folder);
 
   async function preview(): Promise<string> {
     const { stdout, stderr } = await fleet.pulumi("preview");
