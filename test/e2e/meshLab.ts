@@ -174,6 +174,13 @@ export class MeshLab {
       throw new Error(`not whole: ${(await Promise.all(hosts.map(this.explain))).join("\n")}`);
   }
 
+  /** Waits until no daemon's last heartbeat to a peer has failed. */
+  async withoutFailures(): Promise<void> {
+    const isClean = async () => (await this.look()).mostFailures === 0;
+    if (!(await until(isClean, 120_000, 1000)))
+      throw new Error(`heartbeats still fail: ${JSON.stringify(await this.look())}`);
+  }
+
   /** Waits until all traffic from these hosts to the voters uses this path. */
   async allOn(path: string, hosts = this.hosts): Promise<boolean> {
     const isOn = async (host: string) =>

@@ -152,6 +152,8 @@ onLab(title, () => {
     for (const seconds of isLong ? [0, 120] : [0]) {
       const after = seconds > 0 ? ` after ${seconds} s` : "";
       const cutBoth = async () => {
+        // Otherwise two long cuts are one for a pair that has had no heartbeat between them.
+        if (seconds > 0) await mesh.withoutFailures();
         await cuts.set(...tailnet(), ...EDGE);
         await mesh.everybodyIsCutOff();
         await sleep(seconds);
