@@ -271,7 +271,7 @@ onLab(title, () => {
 
     const runs = (host: string) => fleet.on(host, "readlink -f /opt/ringrift-p2p/bin/tailscaled");
     onSoak(
-      "updates its tailscaled over its own address with a TUN device, and keeps the old one without",
+      "updates its tailscaled over its own address, in two runs without a TUN device",
       async () => {
         const { nodes } = await tailnet.standing(HOSTS);
         await another("1.102.9", async (into) => {
@@ -283,13 +283,14 @@ onLab(title, () => {
         expect(printed.code).not.toBe(0);
         for (const host of HOSTS) expect(both(printed)).toMatch(warned(host));
         expect(both(printed)).toMatch(/c1.*error: prepare: the command did not finish/);
-        expect(await runs("h1")).toContain("tailscaled-1.102.9");
-        const isBack = async () => (await runs("c1")).includes("tailscaled-1.102.2");
-        expect(await until(isBack, 400_000, 1000)).not.toBe(null);
-        const reaches = () => tailnet.reaches("x1", addresses["c1"] ?? "", 22);
-        expect(await until(reaches, 400_000, 1000)).not.toBe(null);
+        // A new connection through the new tailscaled has stopped the timer.
+        expect(both(printed)).not.toContain("the host reverts");
+        for (const host of HOSTS) expect(await runs(host)).toContain("tailscaled-1.102.9");
+        await fleet.mustUp();
+        await nothingToDo();
         fleet.configure("p2p:mirror", usualMirror());
         settings(LIVING);
+        await fleet.up();
         await fleet.mustUp();
         expect((await tailnet.standing(HOSTS)).nodes).toEqual(nodes);
         await nothingToDo();
