@@ -4,7 +4,8 @@ import * as pulumi from "@pulumi/pulumi";
 import * as z from "zod";
 import { leadsUnseen } from "../../fleet/leader/leadership";
 import { type Notice, type RunEnd } from "../../fleet/resources/feature";
-import { type Task } from "../../fleet/resources/task";
+import { type ProbeAgain, type Task } from "../../fleet/resources/task";
+import { type Facts } from "../../host/facts";
 import { VENV_PYTHON } from "../../host/names";
 import { makeDialContext } from "../../ssh/dialContext";
 import { runOnHost } from "../../ssh/runOnHost";
@@ -27,9 +28,29 @@ export function withPrefetch(tasks: readonly Task[], former: readonly string[]):
       : leadsUnseen(name, seen),
   );
   if (living.length === 0 || pulumi.runtime.isDryRun()) return tasks;
-  return tasks.map((task) =>
-    task.handover === "to" ? { ...task, fetchData: () => prefetch(task, living) } : task,
+  const voters = tasks.flatMap(({ name, isVoter, facts }) =>
+    isVoter && facts?.status ? [name] : [],
   );
+  const isSeen = tasks.some(({ handover }) => handover === "from");
+  const fetchData = (task: Task) => async (probe: ProbeAgain) => {
+    const obstacle = await prefetch(task, living);
+    if (obstacle === undefined || isSeen) return obstacle;
+    // A leader that was switched off just before the run had still been heard.
+    return areGone(living, voters, await probe(voters)) ? undefined : obstacle;
+  };
+  return tasks.map((task) =>
+    task.handover === "to" ? { ...task, fetchData: fetchData(task) } : task,
+  );
+}
+
+/** Whether all of these voters answer, and none of them hears one of the leaders. */
+export function areGone(
+  leaders: readonly string[],
+  voters: readonly string[],
+  found: ReadonlyMap<string, Facts>,
+): boolean {
+  const haveAnswered = voters.length > 0 && voters.every((name) => found.get(name)?.status);
+  return haveAnswered && !leaders.some((name) => leadsUnseen(name, found));
 }
 
 async function prefetch(task: Task, leaders: readonly string[]): Promise<string | undefined> {

@@ -12,6 +12,9 @@ import { type ProbeTarget } from "../../host/probe/types";
 import { type CommandResult } from "./commandResult";
 import { type Step } from "./p2pHost";
 
+/** Probes hosts during the run. Those that do not answer are left out. */
+export type ProbeAgain = (names: readonly string[]) => Promise<ReadonlyMap<string, Facts>>;
+
 /** One host with all decisions about it. */
 export interface Task {
   readonly name: string;
@@ -32,7 +35,7 @@ export interface Task {
   /** A failover replaces it, and no other node hears it: its daemon has no vote to lose or to get back. @default false */
   readonly isCutOff?: boolean;
   /** Copies the data of a leader that still runs to this new one; resolves with the reason if it cannot. @default none */
-  readonly fetchData?: () => Promise<string | undefined>;
+  readonly fetchData?: (probe: ProbeAgain) => Promise<string | undefined>;
   /** It leads, and restarts only so that its queue knows these hosts: after all others. @default none */
   readonly restartsFor?: readonly string[];
   /** Its place in a change of voters. @default none */

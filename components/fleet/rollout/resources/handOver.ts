@@ -21,7 +21,8 @@ export async function handOver(
   const old = pending.filter(({ task }) => task.handover === "from");
   const isUntried = next && turns.withoutCanary && turns.unsoaked.has(next.name);
   const isPrepared = !next || (!isUntried && (await next.whyUnprepared()) === undefined);
-  if (next && isPrepared && turns.stopped === undefined && !(await fetchData(next, old))) return;
+  if (next && isPrepared && turns.stopped === undefined && !(await fetchData(next, old, options)))
+    return;
   const isReady = isPrepared && !(next && old.length > 0 && (await isTraining(next, options)));
   for (const host of old) {
     if (isReady || !next) await turns.take(host, turns.turnOf(host));
@@ -34,11 +35,15 @@ export async function handOver(
 }
 
 /** While the old leader still leads. If that fails, both are held. */
-async function fetchData(next: HostRun, old: readonly HostRun[]): Promise<boolean> {
+async function fetchData(
+  next: HostRun,
+  old: readonly HostRun[],
+  { probe }: RolloutOptions,
+): Promise<boolean> {
   if (!next.task.fetchData) return true;
   await Promise.all(old.map((host) => host.whyUnprepared()));
   const wait = { host: next.name, what: "the leader's data" };
-  const why = await progress.during(wait, next.task.fetchData());
+  const why = await progress.during(wait, next.task.fetchData(probe));
   if (why === undefined) return true;
   for (const host of old) await host.postpone(hold(newLeaderNotReady(next.name)));
   await next.postpone(hold(dataNotCopied(why)));
