@@ -2,11 +2,11 @@
 
 import * as pulumi from "@pulumi/pulumi";
 import * as z from "zod";
-import { leadsUnseen } from "../../fleet/leader/leadership";
+import { areGone, leadsUnseen } from "../../fleet/leader/leadership";
 import { type Notice, type RunEnd } from "../../fleet/resources/feature";
-import { type ProbeAgain, type Task } from "../../fleet/resources/task";
-import { type Facts } from "../../host/facts";
+import { type Task } from "../../fleet/resources/task";
 import { VENV_PYTHON } from "../../host/names";
+import { type ProbeAgain } from "../../host/probe/types";
 import { makeDialContext } from "../../ssh/dialContext";
 import { runOnHost } from "../../ssh/runOnHost";
 import { parseOutput, singleLine, text } from "../../untrusted";
@@ -32,25 +32,15 @@ export function withPrefetch(tasks: readonly Task[], former: readonly string[]):
     isVoter && facts?.status ? [name] : [],
   );
   const isSeen = tasks.some(({ handover }) => handover === "from");
-  const fetchData = (task: Task) => async (probe: ProbeAgain) => {
+  const fetchData = async (task: Task, probe: ProbeAgain) => {
     const obstacle = await prefetch(task, living);
     if (obstacle === undefined || isSeen) return obstacle;
     // A leader that was switched off just before the run had still been heard.
     return areGone(living, voters, await probe(voters)) ? undefined : obstacle;
   };
   return tasks.map((task) =>
-    task.handover === "to" ? { ...task, fetchData: fetchData(task) } : task,
+    task.handover === "to" ? { ...task, fetchData: (probe) => fetchData(task, probe) } : task,
   );
-}
-
-/** Whether all of these voters answer, and none of them hears one of the leaders. */
-export function areGone(
-  leaders: readonly string[],
-  voters: readonly string[],
-  found: ReadonlyMap<string, Facts>,
-): boolean {
-  const haveAnswered = voters.length > 0 && voters.every((name) => found.get(name)?.status);
-  return haveAnswered && !leaders.some((name) => leadsUnseen(name, found));
 }
 
 async function prefetch(task: Task, leaders: readonly string[]): Promise<string | undefined> {

@@ -85,6 +85,16 @@ export function leadsUnseen(node: string, facts: Observation["facts"]): boolean 
   );
 }
 
+/** Whether all of these voters answer, and none of them hears one of the leaders. */
+export function areGone(
+  leaders: readonly string[],
+  voters: readonly string[],
+  found: ReadonlyMap<string, Facts>,
+): boolean {
+  const haveAnswered = voters.length > 0 && voters.every((name) => found.get(name)?.status);
+  return haveAnswered && !leaders.some((name) => leadsUnseen(name, found));
+}
+
 function reportOf(node: string, facts: Facts | undefined): Report | undefined {
   if (!facts || !isAlive(node, facts)) return undefined;
   const { health, status } = facts;

@@ -1,6 +1,7 @@
 /** A restart that belongs to a change of voters, and the check just before it. */
 
 import { type Facts } from "../../host/facts";
+import { type ProbeAgain } from "../../host/probe/types";
 import { isAlive } from "../quorum";
 
 export interface VoterStep {
@@ -18,7 +19,7 @@ export interface VoterStep {
  */
 export async function whyNotStep(
   { granting, needed }: VoterStep,
-  probe: (names: readonly string[]) => Promise<ReadonlyMap<string, Facts>>,
+  probe: ProbeAgain,
 ): Promise<string | undefined> {
   if (needed === 0) return undefined;
   const downOf = async (names: readonly string[]): Promise<string[]> => {

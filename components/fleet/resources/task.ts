@@ -8,12 +8,9 @@ import { type ActivateSpec, type PrepareSpec, type SecretsSpec } from "../../hos
 import { type SettingLogin } from "../../host/urlCredentials";
 import { type VoterStep } from "../membership/voterStep";
 import { type JoinSpec } from "../../host/join";
-import { type ProbeTarget } from "../../host/probe/types";
+import { type ProbeAgain, type ProbeTarget } from "../../host/probe/types";
 import { type CommandResult } from "./commandResult";
 import { type Step } from "./p2pHost";
-
-/** Probes hosts during the run. Those that do not answer are left out. */
-export type ProbeAgain = (names: readonly string[]) => Promise<ReadonlyMap<string, Facts>>;
 
 /** One host with all decisions about it. */
 export interface Task {

@@ -2,6 +2,7 @@
 
 import { counts, hasMet, isAlive, isWitnessed, votesOf, whyNotDown } from "../quorum";
 import { type Facts } from "../../host/facts";
+import { type ProbeAgain } from "../../host/probe/types";
 import { type VoterStep } from "../membership/voterStep";
 
 export interface VoterWatchOptions {
@@ -12,7 +13,7 @@ export interface VoterWatchOptions {
   /** Voters that cannot be probed, and are judged by what the others see. @default none */
   readonly selfManaged?: readonly string[];
   /** Probes voters again, just before and after a restart. */
-  readonly probe: (names: readonly string[]) => Promise<ReadonlyMap<string, Facts>>;
+  readonly probe: ProbeAgain;
 }
 
 const POLL_MS = 1000;

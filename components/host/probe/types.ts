@@ -39,3 +39,6 @@ export interface ProbeOptions extends TimeLimits {
   /** Called after each host, for progress. */
   readonly onResult?: (name: string, result: ProbeResult) => void;
 }
+
+/** Probes hosts during the run. Those that do not answer are left out. */
+export type ProbeAgain = (names: readonly string[]) => Promise<ReadonlyMap<string, Facts>>;

@@ -1,6 +1,6 @@
-import { areGone } from "../../../components/copies/resources/standby";
-import { type Facts } from "../../../components/host/facts";
-import { daemon } from "../fleet/leader/daemons";
+import { areGone } from "../../../../components/fleet/leader/leadership";
+import { type Facts } from "../../../../components/host/facts";
+import { daemon } from "./daemons";
 
 describe("a move whose copy of an unreachable leader has failed", () => {
   const follower = (name: string, heardAgo: number) =>
