@@ -56,6 +56,7 @@ const noLabImports = {
 const FEATURES = { name: "the features" };
 const LAYERS = [
   { name: "the files directly in components/", path: /^components\/[^/]+$/ },
+  { name: "components/ringrift/", path: /^components\/ringrift\// },
   { name: "components/ssh/", path: /^components\/ssh\// },
   { name: "components/host/", path: /^components\/host\// },
   { name: "components/fleet/", path: /^components\/fleet\// },

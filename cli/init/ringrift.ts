@@ -1,9 +1,9 @@
 /** The settings with which a new fleet trains RingRift, as they are written into its stack's file. */
 
 import { Document, isMap, isScalar, visit } from "yaml";
-import { RINGRIFT_COPIES } from "../../components/copies/ringrift";
-import { RINGRIFT_SERVICES } from "../../components/services/ringrift";
-import { LOOP_GUARDS } from "../../components/host/notes/loopGuards";
+import { RINGRIFT_COPIES } from "../../components/ringrift/copies";
+import { RINGRIFT_SERVICES } from "../../components/ringrift/loop";
+import { LOOP_GUARDS } from "../../components/ringrift/loopGuards";
 
 /** The leader counts a claim's age from the job's creation: up to 1.5 hours in the queue, and four of training. */
 const CLAIM_HOURS = "RINGRIFT_QUEUE_MAX_CLAIMED_AGE_HOURS";

@@ -1,7 +1,7 @@
 /** What the standby copies, in the form that the copier reads. Pure. */
 
 import { type StandbySettings } from "../fleet/settings/features/standby";
-import { RINGRIFT_COPIES } from "./ringrift";
+import { RINGRIFT_COPIES } from "../ringrift/copies";
 
 /** Ratings and history. They do not shrink in use, so a leader that has lost them can be told. */
 const LASTING = ["unified_elo", "elo_progress", "generation_tracking", "model_registry"].map(

@@ -1,6 +1,6 @@
 /** The whole round on a new lab. The lab asks for one game; the daemons, the loop and the copies do the rest. */
 
-import { RINGRIFT_COPIES } from "../../components/copies/ringrift";
+import { RINGRIFT_COPIES } from "../../components/ringrift/copies";
 import { type Machine } from "../hosts/machine";
 import { type Lab } from "./lab";
 import { checksum, inCheckout } from "./onHosts";

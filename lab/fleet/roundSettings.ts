@@ -1,7 +1,7 @@
 /** The stack settings with which a lab's work goes round: RingRift's own entries, at a faster pace. */
 
-import { RINGRIFT_COPIES } from "../../components/copies/ringrift";
-import { RINGRIFT_SERVICES } from "../../components/services/ringrift";
+import { RINGRIFT_COPIES } from "../../components/ringrift/copies";
+import { RINGRIFT_SERVICES } from "../../components/ringrift/loop";
 import { loadInventory } from "../../hosts/inventory";
 import { isAlive, type Machine } from "../hosts/machine";
 

@@ -11,7 +11,7 @@ import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { setTimeout as sleep } from "node:timers/promises";
 import { stringify } from "yaml";
-import { RINGRIFT_COPIES } from "../../components/copies/ringrift";
+import { RINGRIFT_COPIES } from "../../components/ringrift/copies";
 import { LabFleet } from "../e2e/labFleet";
 import { type LabFiles } from "../e2e/smallLab";
 import { median } from "./median";

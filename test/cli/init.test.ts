@@ -15,8 +15,8 @@ import { dependencyFor, projectAround, whyNotInCi } from "../../cli/init/depende
 import { firstInventory } from "../../cli/init/inventory";
 import { nextCommands } from "../../cli/init/next";
 import { findSource } from "../../cli/init/source";
-import { RINGRIFT_COPIES } from "../../components/copies/ringrift";
-import { RINGRIFT_SERVICES } from "../../components/services/ringrift";
+import { RINGRIFT_COPIES } from "../../components/ringrift/copies";
+import { RINGRIFT_SERVICES } from "../../components/ringrift/loop";
 import { loadInventory } from "../../hosts/inventory";
 import { dependencies } from "../../package.json";
 import { fleet } from "./run";

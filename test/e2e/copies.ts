@@ -1,6 +1,6 @@
 /** RingRift's rules for copies, and `fleet drain --collect`, between a machine and a container. */
 
-import { RINGRIFT_COPIES } from "../../components/copies/ringrift";
+import { RINGRIFT_COPIES } from "../../components/ringrift/copies";
 import { TRANSFER_SSH } from "../../components/transfers/part";
 import { hashNumber, loopbackAddress } from "../../hosts/plan/number";
 import { eventually } from "../eventually";

@@ -3,7 +3,7 @@ import { mkdtempSync, rmSync } from "node:fs";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { type LeaderStatus } from "../../cli/status/fleetStatus";
-import { RINGRIFT_COPIES } from "../../components/copies/ringrift";
+import { RINGRIFT_COPIES } from "../../components/ringrift/copies";
 import { machineFacts, whyNoLab } from "../../lab/fleet/machineCheck";
 import { until } from "../../lab/fleet/until";
 import { eventually } from "../eventually";

@@ -3,7 +3,7 @@
 import { type Facts } from "../facts";
 import { type ReleasedService } from "../spec";
 import { teamName } from "../serviceNames";
-import { LOOP_GUARDS } from "./loopGuards";
+import { LOOP_GUARDS } from "../../ringrift/loopGuards";
 
 /** host/old_loops.py has the same. */
 const LOOP = /(?<![\w.-])(master_loop\.py|scripts\.master_loop)(?![\w.-])/;

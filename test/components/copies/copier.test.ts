@@ -6,7 +6,7 @@ import * as fs from "node:fs";
 import { join } from "node:path";
 import { lagOf } from "../../../components/copies/lag";
 import { copiesPart } from "../../../components/copies/part";
-import { RINGRIFT_COPIES } from "../../../components/copies/ringrift";
+import { RINGRIFT_COPIES } from "../../../components/ringrift/copies";
 import { type DeployHostPlan } from "../../../hosts/plan/types";
 import { eventually } from "../../eventually";
 import { ask, cleanUp, temporaryFolder } from "../paths/forwarders";

@@ -4,7 +4,7 @@ import { parse } from "yaml";
 import { lagOf } from "../../../components/copies/lag";
 import { copiesNotices } from "../../../components/copies/notices";
 import { renderRules } from "../../../components/copies/part";
-import { RINGRIFT_COPIES } from "../../../components/copies/ringrift";
+import { RINGRIFT_COPIES } from "../../../components/ringrift/copies";
 import { readSettings } from "../../../components/fleet/settings/fleetSettings";
 import { type FleetPlan } from "../../../hosts/plan/types";
 

@@ -8,7 +8,7 @@ import { restartsDaemon } from "../../../components/host/restart";
 import { type ActivatePresent } from "../../../components/host/spec";
 import { type TeamServiceFact } from "../../../components/host/facts/teamServices";
 import { loopDanger, loopNotes } from "../../../components/host/notes/loop";
-import { RINGRIFT_SERVICES } from "../../../components/services/ringrift";
+import { RINGRIFT_SERVICES } from "../../../components/ringrift/loop";
 import { judgeServices } from "../../../components/services/status";
 import { unenforcedNotes } from "../../../components/services/warnings";
 import { serviceWarnings } from "../../../components/fleet/settings/features/serviceWarnings";

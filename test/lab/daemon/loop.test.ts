@@ -3,7 +3,7 @@
 import { execFileSync } from "node:child_process";
 import * as fs from "node:fs";
 import { join } from "node:path";
-import { RINGRIFT_SERVICES } from "../../../components/services/ringrift";
+import { RINGRIFT_SERVICES } from "../../../components/ringrift/loop";
 import { eventually } from "../../eventually";
 import { LEADS, type Node, node } from "./nodes";
 import { checkout, cleanUp, freePort, getJson, prepareStandIns, start } from "./standIn";

@@ -2,7 +2,7 @@
 
 import { spawnSync } from "node:child_process";
 import { join } from "node:path";
-import { RINGRIFT_COPIES } from "../../../../components/copies/ringrift";
+import { RINGRIFT_COPIES } from "../../../../components/ringrift/copies";
 import { leaderPart } from "../../../../components/fleet/leader/part";
 import { isSpared } from "../../../../components/fleet/leader/spared";
 import { copiesSettings } from "../../../../components/fleet/settings/features/copies";

@@ -1,6 +1,6 @@
 /** RingRift's training loop as an entry of `p2p:services`, for `fleet init` and the lab. */
 
-import { LOOP_GUARDS } from "../host/notes/loopGuards";
+import { LOOP_GUARDS } from "./loopGuards";
 
 export const RINGRIFT_SERVICES = {
   "training-loop": {
