@@ -198,6 +198,12 @@ config:
     type: object
     default: {}
     description: The team's own programs beside the daemon, by name (docs/operate/services.md).
+  providerAccess:
+    type: boolean
+    default: false
+    description: >-
+      Gives the daemon and the training loop the providers' commands and keys. They then rent and destroy
+      machines by themselves (docs/reference/daemon.md).
   repair:
     default: "off"
     description: >-

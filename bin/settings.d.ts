@@ -362,6 +362,8 @@ export interface Settings {
       >
     >
   >;
+  /** Gives the daemon and the training loop the providers' commands and keys. They then rent and destroy machines by themselves ([docs/reference/daemon.md](docs/reference/daemon.md#providers-commands-and-keys)). */
+  readonly providerAccess?: Input<boolean>;
   /** `on` allows `fleet repair` to restore the last confirmed `up` unattended: [docs/reference/repair.md](docs/reference/repair.md). */
   readonly repair?: Input<
     | "on"

@@ -4,7 +4,7 @@ import { type Facts, type TailnetFact } from "./facts";
  * What decides a host's wanted state beside the inventory. Facts of this run are one; what the last run found is taken
  * until a host has answered, so that it need not be looked at twice.
  */
-export type Machine = Pick<Facts, "init" | "tun" | "tailnetFolder"> & {
+export type Machine = Pick<Facts, "init" | "tun" | "tailnetFolder" | "hasRentingKey"> & {
   readonly tailnet: Pick<TailnetFact, "ours" | "backend"> | null;
 };
 
@@ -20,5 +20,7 @@ export function isForeign(machine: Machine | undefined): boolean {
 /** Only what a later run needs, and nothing that an `up` changes, so that a second run makes no difference. */
 export function machineOf(facts: Facts): Machine {
   const { init, tun, tailnetFolder } = facts;
-  return { init, tun, tailnetFolder, tailnet: isForeign(facts) ? FOREIGN_TAILSCALED : null };
+  const tailnet = isForeign(facts) ? FOREIGN_TAILSCALED : null;
+  const key = facts.hasRentingKey ? { hasRentingKey: true } : {};
+  return { init, tun, tailnetFolder, tailnet, ...key };
 }

@@ -40,6 +40,7 @@ const SOURCES = "sources and their imports";
 const PARTS: readonly (readonly [RegExp, string])[] = [
   [/^p2p:services|service-runner/, "services"],
   [/^p2p-fleet version/, "version record"],
+  [/\/no-providers\//, "providers' commands"],
   [/^firewall/, "firewall"],
   [/distributed_hosts\.yaml|\/paths\/nodes\.json|\/monitoring\/nodes\.json/, "node list"],
   [/^(python3|interpreter|import |venv|root's venv)/, PACKAGES],

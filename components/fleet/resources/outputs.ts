@@ -106,6 +106,8 @@ export interface FleetOutputs {
   readonly privateAddresses?: readonly string[];
   /** Names of the rules of `p2p:copies`; left out without transfers. */
   readonly copies?: readonly string[];
+  /** Hosts whose daemons get no provider's command or key; left out with `p2p:providerAccess`. */
+  readonly withoutProviders?: readonly string[];
   /** Hosts that could not be probed, and since when. */
   readonly debt: Readonly<Record<string, Debt>>;
   /** What happened, and what to do about it. */

@@ -50,6 +50,8 @@ export interface PreviousRun extends FleetState {
   readonly hidesLogins?: boolean;
   /** It had rules for copies, or has said what is missing without them. */
   readonly knowsCopies?: boolean;
+  /** Hosts whose daemons had no access to providers; undefined if the run withheld nothing. */
+  readonly withoutProviders?: readonly string[];
 }
 
 /**
@@ -78,6 +80,7 @@ export function previousRun(outputs: Outputs): PreviousRun {
     sshHosts: (outputs["sshHosts"] ?? undefined) as PreviousRun["sshHosts"],
     hidesLogins: privateAddresses !== undefined || Object.keys(states).length === 0,
     knowsCopies: outputs["copies"] !== undefined,
+    withoutProviders: (outputs["withoutProviders"] ?? undefined) as string[] | undefined,
     // Format 1 has no such output.
     stateFormat: stateFormat === 2 || Object.keys(states).length === 0 ? 2 : 1,
   };

@@ -187,6 +187,8 @@ export const factsSchema = z.object({
   installation: installation.optional(),
   /** Folder on a container's volume for its tailscaled's state. */
   tailnetFolder: text(300).nullable().default(null),
+  /** `.env.local` has a key with which the daemon rents machines. */
+  hasRentingKey: z.boolean().optional(),
   /** Nodes that get no work from its daemon, which is the leader. */
   refusedWork: list(text(64), 64).default([]),
   /** Nodes that its daemon knows and the inventory does not, with their tailnet addresses. */

@@ -50,6 +50,8 @@ export function loopNotes(
     return [
       `${kind} ${id} runs a training loop outside p2p:services: ${advice}`,
       ...(danger === undefined ? [] : [`the training loop of ${kind} ${id} ${danger}`]),
+      `the training loop of ${kind} ${id} rents and destroys machines with any provider's command or key that it finds: ` +
+        "only a loop in p2p:services runs without them (docs/reference/daemon.md)",
     ];
   });
 }

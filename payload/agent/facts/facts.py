@@ -10,7 +10,7 @@ from agent.network import firewall, ports, proxy_services, tailnet, transfers
 from agent.paths import BASE, LOG_DIR, MARK, PYTHON, SERVICE, START_SCRIPTS, UNIT
 from agent.phases import drain, stage
 from agent.python import root_python, runtime, venv
-from agent.release import built_on, health, history, release, running_jobs, upkeep, versions
+from agent.release import built_on, health, history, provider_access, release, running_jobs, upkeep, versions
 from agent.services import handover, linger, program_text, service_systemd, services, support, team_services
 from agent.services.service_own import OPEN
 from agent.source import doubled
@@ -198,6 +198,7 @@ def collect(request, modules, packed):
     guarded(facts, "proxy", lambda: proxy_services.fact(request))
     guarded(facts, "limitsConnections", lambda: os.path.isdir(RECENT_TABLES) and bool(os.listdir(RECENT_TABLES)))
     guarded(facts, "installation", lambda: installation.fact(request["aiServicePath"]))
+    guarded(facts, "hasRentingKey", lambda: provider_access.has_renting_key(request["aiServicePath"]))
     guarded(facts, "isCopy", lambda: machine.is_copy(request["node"]))
     guarded(facts, "tailnetFolder", lambda: tailnet.folder(request["node"]))
     guarded(facts, "hostKeys", lambda: host_keys.fact(request["node"]))

@@ -8,6 +8,7 @@ from __future__ import annotations
 import re
 
 from agent.paths import BASE, PYTHON
+from agent.release import provider_access
 from agent.system import files
 
 TYPE_CHECKING = False
@@ -36,6 +37,7 @@ def without_leader_name(release: dict[str, Any]) -> dict[str, Any]:
 
 def carry(release: dict[str, Any], source: dict[str, Any]) -> dict[str, Any]:
     """Returns `release` as the controller would have written it with the leader of `source`."""
+    release = provider_access.carry(release, source)
     result = dict(release, launch=carry_launch(release["launch"], source["launch"]))
     result["files"] = [carry_node_conf(one, source) for one in release["files"]]
     services = {one["name"]: one for one in release.get("services", [])}

@@ -155,6 +155,7 @@ describe("warnings", () => {
     expect(loopNotes(facts)).toEqual([
       expect.stringMatching(/^unit old.service runs a training loop .* left alone/),
       expect.stringContaining("VAST_IDLE_ENABLED=false"),
+      expect.stringMatching(/rents and destroys machines .* only a loop in p2p:services/),
     ]);
     const { services } = specsWith(LEADER, RINGRIFT_SERVICES).activate.release;
     expect(loopNotes(facts, services)[0]).toContain("training-loop does not start until");

@@ -7,6 +7,7 @@ import { jobsSettings } from "./jobs";
 import { limitsSettings } from "./limits";
 import { monitoringSettings } from "./monitoring";
 import { pathsSettings } from "./paths";
+import { providerAccessSettings } from "./providerAccess";
 import { proxySettings } from "./proxy";
 import { relaySettings } from "./relay";
 import { rentalsSettings } from "./rentals";
@@ -34,6 +35,7 @@ export const FEATURE_SETTINGS = {
   ...proxySettings,
   ...limitsSettings,
   ...servicesSettings,
+  ...providerAccessSettings,
   ...repairSettings,
   ...failoverSettings,
   ...rentalsSettings,

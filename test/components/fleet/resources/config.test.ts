@@ -31,6 +31,7 @@ describe("readConfig", () => {
       probe: true,
       probeParallel: 64,
       probeSeconds: 120,
+      providerAccess: false,
       limit: [],
       maxParallel: 8,
       allowQuorumLoss: false,
