@@ -87,6 +87,17 @@ def on_macos(folder: NodeFolder, action: str, *arguments: object) -> dict[str, A
             return dict(run.verdict())
 
 
+def tell_of_providers(folder: NodeFolder) -> None:
+    """Runs provider_notes.py with the agent's modules. Its failure does not undo an installation."""
+    script = os.path.join(folder.path, "installer", "provider_notes.py")
+    release = json.dumps(folder.activate["release"]).encode()
+    with tempfile.TemporaryDirectory() as modules:
+        folder.unpack_agent(modules)
+        environment = dict(os.environ, PYTHONPATH=modules)
+        sys.stdout.flush()
+        subprocess.run([sys.executable, "-Bs", script], input=release, env=environment, check=False)
+
+
 def install(folder: NodeFolder, end_jobs: bool) -> None:
     preflight.check_identity(folder)
     preflight.check_machine(folder)
@@ -102,6 +113,7 @@ def install(folder: NodeFolder, end_jobs: bool) -> None:
     if os.path.isdir(os.path.dirname(INSTALLED_FOLDER)):
         with open(INSTALLED_FOLDER, "w", encoding="ascii") as stream:
             stream.write(folder.manifest["digest"] + "\n")
+    tell_of_providers(folder)
     print(f"{folder.node} is installed, and its daemon is healthy")
 
 

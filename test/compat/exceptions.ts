@@ -1,6 +1,6 @@
 /** Where today's code differs from a release on purpose. The changelog names each difference, with its remedy. */
 
-import { type Project, type Script } from "./releases";
+import { type Project, type Script, versions } from "./releases";
 
 interface Exception {
   readonly reason: string;
@@ -49,6 +49,16 @@ export const EXCEPTIONS: readonly Exception[] = [
     scripts: ["0.1.0/checkout up", "0.2.0/wrapper up"],
     faults: [/^restarts the daemon of /],
     // Their only voter has no vote to spare.
+    remedy: { P2P_ALLOW_QUORUM_LOSS: "true" },
+  },
+  {
+    reason:
+      "Up to 0.4.0 the leader's daemon had the providers' commands and keys, and rented machines. Taking them away takes one restart, of the leader only.",
+    scripts: versions()
+      .filter((version) => ["0.3.0", "0.4.0"].includes(version))
+      .map((version) => `${version}/init up`),
+    faults: [/^restarts the daemon of h1$/],
+    // The leader is their only voter.
     remedy: { P2P_ALLOW_QUORUM_LOSS: "true" },
   },
 ];

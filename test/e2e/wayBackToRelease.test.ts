@@ -114,7 +114,7 @@ jest.setTimeout(1_800_000);
   });
 
   it("begins with a short summary, and an up after which nothing is left to change", async () => {
-    const daemons = await fleet.startTimes(HOSTS);
+    const [leader, worker] = await Promise.all(HOSTS.map((host) => fleet.startedAt(host)));
     // The release's own command saves nothing.
     const whole = await sh(`npx fleet upgrade ${packageIn("new")}`);
     upgraded = await sh(`npx fleet upgrade ${packageIn("new")}`);
@@ -126,7 +126,9 @@ jest.setTimeout(1_800_000);
     expect(upgraded).not.toContain("to delete");
     expect(upgraded.replace(/\s+/g, " ")).toMatch(/update [^;]*version record/);
     expect(await up()).toContain(`Version: p2p-fleet ${VERSION}`);
-    expect(await fleet.startTimes(HOSTS)).toEqual(daemons);
+    // Only the leader restarts, to lose the providers' commands and keys.
+    expect(await fleet.startedAt("h1")).not.toBe(leader);
+    expect(await fleet.startedAt("c1")).toBe(worker);
     for (const host of HOSTS) {
       const record = await fleet.on(host, "cat /opt/ringrift-p2p/state/state.json");
       expect(JSON.parse(record)).toMatchObject({ writtenBy: THIS_VERSION });

@@ -71,6 +71,7 @@ async function runOf(stack: Stack) {
 function inAgent(expression: string, a: unknown): unknown {
   const program = `import json, sys
 from agent.release import leadership, provider_access
+from install import provider_notes
 a = json.load(sys.stdin)
 print(json.dumps(${expression}))`;
   const { stdout, stderr } = spawnSync("python3", ["-Bc", program], {
@@ -175,6 +176,22 @@ describe("the agent", () => {
     for (const folder of folders) rmSync(folder, { recursive: true });
     expect(found).toEqual([...Object.values(texts), false]);
   });
+});
+
+it("the installer of a self-managed node names what can still rent there", async () => {
+  const folder = mkdtempSync(join(tmpdir(), "env-local-"));
+  writeFileSync(join(folder, ".env.local"), "LAMBDA_API_KEY=k\n");
+  const releases = await Promise.all(
+    ["h4", "h1"].map(async (leader) => {
+      const { release } = await runOf({ leader });
+      return { ...release, launch: { ...release.launch, workingDirectory: folder } };
+    }),
+  );
+  const loops = '[{"kind": "unit", "id": "own.service"}]';
+  const notes = inAgent(`[provider_notes.notes(one, ${loops}) for one in a]`, releases);
+  rmSync(folder, { recursive: true });
+  const ofLoop = expect.stringContaining("unit own.service rents") as string;
+  expect(notes).toEqual([[ofLoop], [ofLoop, expect.stringContaining("LAMBDA_API_KEY")]]);
 });
 
 describe("a run", () => {
