@@ -31,7 +31,7 @@ export function standInProgram(): string {
     key === null ? [] : [`${name}) key=$${key} ;;`],
   );
   return readSource("components/providerAccess/standIn.sh")
-    .replace("{{keys}}", () => keys.join("\n"))
+    .replace("# {{keys}}", () => keys.join("\n"))
     .replace("{{withheld}}", NO_KEY_FOR_LOOP);
 }
 

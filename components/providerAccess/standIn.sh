@@ -30,7 +30,7 @@ aws_service() {
 
 key=
 case $name in
-{{keys}}
+# {{keys}}
 esac
 # The stack sets each key, so any other value is one that the team's settings pass.
 case $key in

@@ -88,7 +88,7 @@ def on_macos(folder: NodeFolder, action: str, *arguments: object) -> dict[str, A
 
 
 def tell_of_providers(folder: NodeFolder) -> None:
-    """Runs provider_notes.py with the agent's modules. Its failure does not undo an installation."""
+    """Runs provider_notes.py with the agent's modules. Its failure fails no installation."""
     script = os.path.join(folder.path, "installer", "provider_notes.py")
     release = json.dumps(folder.activate["release"]).encode()
     with tempfile.TemporaryDirectory() as modules:
