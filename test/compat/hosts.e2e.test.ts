@@ -2,9 +2,8 @@
 
 import { projectRoot } from "../../cli/projectRoot";
 import { machineFacts, whyNoLab } from "../../lab/fleet/machineCheck";
-import { until } from "../../lab/fleet/until";
 import { remediesFor, titleOf } from "./exceptions";
-import { bootLab, restoreHosts, watchingDaemons } from "./hosts";
+import { bootLab, restoreHosts, waitForStatus, watchingDaemons } from "./hosts";
 import { projectsOf, versions } from "./releases";
 import { expectAsReleased } from "./today";
 import { type OnLab, Workspace } from "./workspace";
@@ -29,10 +28,7 @@ withLab(title, () => {
     beforeAll(async () => {
       workspace = new Workspace(project, projectRoot(), onLab);
       await Promise.all([workspace.restore(), restoreHosts(onLab.lab, project)]);
-      // The hosts have just booted, and a forwarder learns of a peer's daemon only with its next probe.
-      const [first] = project.lab;
-      if (first?.run.startsWith("fleet status"))
-        await until(async () => (await workspace.run(first)).code === 0, 120_000, 1_000);
+      await waitForStatus(workspace, project);
     });
     afterAll(() => workspace.remove());
 

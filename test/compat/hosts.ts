@@ -13,7 +13,7 @@ import { smallLab } from "../e2e/smallLab";
 import { testKey } from "./keys";
 import { type Project } from "./releases";
 import { find, type Part, restore } from "./stored";
-import { type OnLab } from "./workspace";
+import { type OnLab, type Workspace } from "./workspace";
 
 /** With systemd as root and as ubuntu, with the image's supervisord, and with neither. */
 const HOSTS = ["h1", "h4", "c1", "c2"];
@@ -57,6 +57,13 @@ export async function restoreHosts(lab: Lab, project: Project): Promise<void> {
   const areUp = async () => !Object.values(await daemonStarts(lab, project)).includes(null);
   if (!(await until(areUp, 180_000, 500)))
     throw new Error(`${project.id}: the daemons do not start from the stored files`);
+}
+
+/** The hosts have just booted, and a forwarder learns of a peer's daemon only with its next probe. */
+export async function waitForStatus(workspace: Workspace, project: Project): Promise<void> {
+  const [first] = project.lab;
+  if (first?.run.startsWith("fleet status"))
+    await until(async () => (await workspace.run(first)).code === 0, 120_000, 1_000);
 }
 
 async function resetHosts(

@@ -6,7 +6,14 @@ import { Command } from "commander";
 import { projectRoot } from "../../cli/projectRoot";
 import { runChecked, type RunResult } from "../../lab/fleet/run";
 import { faultsOf } from "./faults";
-import { bootLab, emptyHosts, hostToStore, restoreHosts, watchingDaemons } from "./hosts";
+import {
+  bootLab,
+  emptyHosts,
+  hostToStore,
+  restoreHosts,
+  waitForStatus,
+  watchingDaemons,
+} from "./hosts";
 import {
   digestOf,
   filesIn,
@@ -74,6 +81,7 @@ class Recording {
     await restoreHosts(onLab.lab, this.project);
     await this.inWorkspace(onLab, async (workspace) => {
       await workspace.restore();
+      await waitForStatus(workspace, this.project);
       for (const script of this.project.lab)
         this.judge(
           script,
