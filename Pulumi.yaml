@@ -157,6 +157,11 @@ config:
     default: "on"
     description: >-
       Nodes fetch models and training data from each other, through the forwarders (docs/operate/transfers.md).
+  ringrift:
+    default: ""
+    description: >-
+      true stands for RingRift's training loop, the daemon's variables and the rules for copies. Your own
+      entries override them (docs/operate/services.md). Keys: loop (true), evaluations (true).
   copies:
     type: object
     default: {}

@@ -277,6 +277,21 @@ export interface Settings {
   >;
   /** Nodes fetch models and training data from each other, through the forwarders ([docs/operate/transfers.md](docs/operate/transfers.md)). */
   readonly transfers?: Input<boolean | "true" | "on" | "false" | "off">;
+  /** `true` stands for RingRift's training loop, the daemon's variables and the rules for copies. Your own entries override them ([docs/operate/services.md](docs/operate/services.md#ringrifts-defaults)). */
+  readonly ringrift?: Input<
+    | "on"
+    | "true"
+    | true
+    | "off"
+    | "false"
+    | false
+    | {
+        /** Run the training loop on the leader. `false` is for a loop that you run yourself. */
+        readonly loop?: Input<boolean>;
+        /** Send the loop's evaluations to the running daemon, unless the deployed code would evaluate the wrong file. */
+        readonly evaluations?: Input<boolean>;
+      }
+  >;
   /** Rules, by name, for files that nodes keep current: models to the workers, games to the leader ([docs/operate/transfers.md](docs/operate/transfers.md#copies)). */
   readonly copies?: Input<
     Readonly<

@@ -1,9 +1,11 @@
-/** RingRift's training loop as an entry of `p2p:services`, for `fleet init` and the lab. */
+/** RingRift's training loop as an entry of `p2p:services`. `p2p:ringrift` stands for it. */
 
 import { LOOP_GUARDS } from "./loopGuards";
 
+export const LOOP_NAME = "training-loop";
+
 export const RINGRIFT_SERVICES = {
-  "training-loop": {
+  [LOOP_NAME]: {
     command: "python scripts/master_loop.py",
     hosts: "leader",
     env: Object.fromEntries(

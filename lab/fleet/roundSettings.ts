@@ -1,7 +1,7 @@
-/** The stack settings with which a lab's work goes round: RingRift's own entries, at a faster pace. */
+/** The stack settings with which a lab's work goes round: RingRift's defaults, at a faster pace. */
 
 import { RINGRIFT_COPIES } from "../../components/ringrift/copies";
-import { RINGRIFT_SERVICES } from "../../components/ringrift/loop";
+import { LOOP_NAME } from "../../components/ringrift/loop";
 import { loadInventory } from "../../hosts/inventory";
 import { isAlive, type Machine } from "../hosts/machine";
 
@@ -25,16 +25,11 @@ export function trainingContainer(
 
 /** @param trainer the node that gets the loop's training jobs */
 export function roundSettings(trainer: string): Record<string, unknown> {
-  const loop = RINGRIFT_SERVICES["training-loop"];
   const knobs = { RINGRIFT_STANDIN_LOOP_SECONDS: "1", RINGRIFT_STANDIN_LOOP_TARGET_NODE: trainer };
-  const copies = Object.entries(RINGRIFT_COPIES).map(([name, rule]) => [
-    name,
-    { ...rule, interval: COPY_SECONDS },
-  ]);
+  const copies = Object.keys(RINGRIFT_COPIES).map((name) => [name, { interval: COPY_SECONDS }]);
   return {
-    "p2p:services": {
-      "training-loop": { ...loop, env: { ...loop.env, ...knobs }, startSeconds: 2 },
-    },
+    "p2p:ringrift": true,
+    "p2p:services": { [LOOP_NAME]: { env: knobs, startSeconds: 2 } },
     "p2p:copies": Object.fromEntries(copies),
     // Other games begin only after the first round, so that its model is not replaced while it is on its way.
     "p2p:env": { RINGRIFT_STANDIN_CLAIM_SECONDS: "3", RINGRIFT_STANDIN_JOBS_SECONDS: "900" },

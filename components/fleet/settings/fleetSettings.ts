@@ -7,6 +7,7 @@ import { programPinnedBy } from "../../host/pinnedPrograms";
 import { ADDRESS_SETTINGS, separateLogins, type SettingLogin } from "../../host/urlCredentials";
 import { missingForIdentity } from "./features/identity";
 import { activePaths, type PathsSettings } from "./features/paths";
+import { expandPreset, isPresetSetting } from "./preset";
 import { type Fail, readSetting, unknownSettings } from "./readSetting";
 import { brokerOf } from "./features/relay";
 import { checkSoak, withEndJobs } from "./rollout";
@@ -31,6 +32,8 @@ export interface FleetSettings extends Omit<Values, "paths"> {
   readonly logins?: readonly SettingLogin[];
   /** `p2p:identitySecret` is set, and `p2p:identity` is not off. */
   readonly hasIdentities?: true;
+  /** With `p2p:ringrift`: the values that it has supplied, by full key, such as `copies.games.into`. */
+  readonly fromPreset?: Readonly<Record<string, unknown>>;
 }
 
 export interface ReadSettings {
@@ -61,9 +64,14 @@ export function readSettings(source: SettingsSource): ReadSettings {
     return text === UNREADABLE && ADDRESS_SETTINGS.includes(key) ? undefined : valueOf(text);
   };
 
+  const own = { env: given("env"), services: given("services"), copies: given("copies") };
+  // A mistake in it is reported below, in the order of the settings.
+  const preset = SETTINGS.shape.ringrift.safeParse(given("ringrift")).data ?? null;
+  const { entries, supplied } = expandPreset(preset, own);
   const values = Object.fromEntries(
     Object.entries(SETTINGS.shape).map(([key, one]) => {
-      const found = readSetting<z.ZodType>(one, key, given(key), fail);
+      const value = isPresetSetting(key) ? entries[key] : given(key);
+      const found = readSetting<z.ZodType>(one, key, value, fail);
       return [key, found === undefined ? one.parse(undefined) : found];
     }),
   ) as Values;
@@ -83,6 +91,7 @@ export function readSettings(source: SettingsSource): ReadSettings {
       paths,
       rollout,
       ...(hasIdentities ? { hasIdentities } : {}),
+      ...(preset ? { fromPreset: supplied } : {}),
     },
     mistakes,
     missing: missingSecrets({ ...values, paths }, has),

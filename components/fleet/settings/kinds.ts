@@ -109,9 +109,9 @@ export function feature<T extends z.core.$ZodLooseShape>(own: T) {
     }),
     ...own,
   };
-  const isOff = (value: unknown): boolean => isEmpty(value) || isTurnedOff(value);
+  const isUnused = (value: unknown): boolean => isEmpty(value) || isTurnedOff(value);
   return z
-    .preprocess((value) => (isOff(value) ? null : value), mapping(keys).nullable())
+    .preprocess((value) => (isUnused(value) ? null : value), mapping(keys).nullable())
     .transform((settings) => {
       if (settings === null) return null;
       const { enabled, ...rest } = settings as typeof settings & { readonly enabled: boolean };
@@ -141,10 +141,13 @@ export function onOrMapping<T extends z.core.$ZodLooseShape>(own: T) {
     .prefault("off");
 }
 
+/** An entry of a mapping is removed by one of these words. */
+export const isOff = (value: unknown): boolean => truth(value) === false;
+
 export function isEmpty(value: unknown): boolean {
   return isMapping(value) && Object.keys(value).length === 0;
 }
 
-function isMapping(value: unknown): value is Record<string, unknown> {
+export function isMapping(value: unknown): value is Record<string, unknown> {
   return value !== null && typeof value === "object" && !Array.isArray(value);
 }

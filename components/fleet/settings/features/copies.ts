@@ -2,7 +2,7 @@
 
 import * as z from "zod";
 import { splitPatterns } from "../../limit";
-import { count, mapping, optional, orAbsent, text } from "../kinds";
+import { count, isOff, mapping, optional, orAbsent, text } from "../kinds";
 
 /** payload/forwarder/transfers/transfer_listing.py has the same limits. */
 const MAX_PATTERNS = 32;
@@ -108,7 +108,8 @@ const rule = mapping({
 export type CopyRule = z.output<typeof rule>;
 export type CopyRules = Readonly<Record<string, CopyRule>>;
 
-const isOff = (value: unknown): boolean => [false, "false", "off"].includes(value as string);
+/** `p2p:ringrift` stands for this rule too, so that single keys of it can be overridden. */
+export const IMPLIED_RULES = { [DEFAULT_RULE]: CANDIDATES };
 
 const name = text(/^[a-z][a-z0-9-]{0,39}$/, "a name of up to 40 lower case letters, digits and -");
 

@@ -11,6 +11,7 @@ import { proxySettings } from "./proxy";
 import { relaySettings } from "./relay";
 import { rentalsSettings } from "./rentals";
 import { repairSettings } from "./repair";
+import { ringriftSettings } from "./ringrift";
 import { servicesSettings } from "./services";
 import { shardSettings } from "./shard";
 import { standbySettings } from "./standby";
@@ -28,6 +29,7 @@ export const FEATURE_SETTINGS = {
   ...watchdogSettings,
   ...relaySettings,
   ...transfersSettings,
+  ...ringriftSettings,
   ...copiesSettings,
   ...standbySettings,
   ...jobsSettings,

@@ -36,6 +36,7 @@ describe("readConfig", () => {
       allowQuorumLoss: false,
       commandRunner: "program",
       onboarding: "manual",
+      ringrift: null,
       standby: null,
       repair: null,
       failover: null,

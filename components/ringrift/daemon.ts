@@ -1,0 +1,7 @@
+/** The variables that RingRift's daemon needs for real trainings, as entries of `p2p:env`. */
+
+export const RINGRIFT_ENV = {
+  // The leader takes no result of an expired claim, and counts a claim's age from the job's creation:
+  // up to 1.5 hours in the queue, and four of training.
+  RINGRIFT_QUEUE_MAX_CLAIMED_AGE_HOURS: "6",
+};
