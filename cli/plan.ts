@@ -16,6 +16,7 @@ import { INVENTORY_ARGUMENT, readInventory, printErrors } from "./inventoryFile"
 import { NETWORK } from "./stack/mistakes";
 import { stackOption, loadStackContext } from "./stack/settings";
 import { planJson, shardJson } from "./planJson";
+import { presetJson, renderPreset } from "./planPreset";
 import { foldColumns, renderList, renderTable } from "./table";
 import { colour, printJson, tableWidth } from "./terminal";
 import { shownAction } from "../hosts/plan/selfManaged";
@@ -40,7 +41,7 @@ export function planCommand(): Command {
       notes("Exit codes: 0 there is a plan, 1 the file as a whole cannot be used, 2 wrong usage."),
     )
     .action((given: string | undefined, options: PlanCommandOptions) => {
-      const { file, planOptions, reportFaults, divide } = loadStackContext(
+      const { file, planOptions, settings, reportFaults, divide } = loadStackContext(
         given,
         { ...options, onlyReports: true },
         PLANNED,
@@ -56,8 +57,17 @@ export function planCommand(): Command {
       const division = divide?.(plan);
       const part = division?.part ?? plan;
       if (options.json)
-        printJson({ ...planJson(part), ...(division ? { shard: shardJson(division) } : {}) });
-      else process.stdout.write(renderPlan(part, tableWidth()) + renderDivision(division));
+        printJson({
+          ...planJson(part),
+          ...(division ? { shard: shardJson(division) } : {}),
+          ...presetJson(settings),
+        });
+      else
+        process.stdout.write(
+          renderPlan(part, tableWidth()) +
+            renderDivision(division) +
+            renderPreset(settings, tableWidth()),
+        );
       printErrors(findings, file);
       reportFaults(plan);
     });

@@ -15,6 +15,8 @@ export interface NewProject {
   /** Text of the inventory. */
   readonly inventory: string;
   readonly source: Source | undefined;
+  /** The value of `p2p:ringrift`. */
+  readonly ringrift: unknown;
   /** Package specifier for npm. */
   readonly dependency: string;
   /** Whether an existing package.json says `"type": "module"`. */
@@ -32,7 +34,7 @@ export interface NewProject {
 
 /** Path → text. */
 export function projectFiles(project: NewProject): ReadonlyMap<string, string> {
-  const { stack, inventory, source, dependency, isModule, own } = project;
+  const { stack, inventory, source, ringrift, dependency, isModule, own } = project;
   const main = mainFile(isModule);
   const stackFile = `Pulumi.${basename(stack)}.yaml`;
   const [, oldestCli = ""] = /^requiredPulumiVersion: (.*)$/m.exec(own.projectFile) ?? [];
@@ -59,7 +61,7 @@ runtime:
 `,
     ],
     [main, `${PROGRAM}\n`],
-    [stackFile, renderStackFile(own.projectFile, stack, source)],
+    [stackFile, renderStackFile(own.projectFile, stack, { source, ringrift })],
     [DEFAULT_INVENTORY, inventory],
     [".gitignore", "node_modules/\n"],
     [".github/workflows/fleet.yml", own.workflow.replaceAll("STACK_NAME", stack)],

@@ -11,6 +11,8 @@ export interface InitResult {
   readonly kept: readonly string[];
   readonly next: readonly string[];
   readonly identity: readonly string[];
+  /** What `p2p:ringrift` was set to; null if the stack's file was kept. */
+  readonly ringrift: { readonly loop: boolean } | null;
   readonly warnings: readonly string[];
 }
 

@@ -1,37 +1,20 @@
-/** The settings with which a new fleet trains RingRift, as they are written into its stack's file. */
+/** What `fleet init` turns on for RingRift, and how it says so. */
 
-import { Document, isMap, isScalar, visit } from "yaml";
-import { RINGRIFT_COPIES } from "../../components/ringrift/copies";
-import { RINGRIFT_SERVICES } from "../../components/ringrift/loop";
-import { LOOP_GUARDS } from "../../components/ringrift/loopGuards";
+/**
+ * `init` contacts no host. An inventory that is there already is the sign of a running fleet, which may have a loop.
+ * @returns the value of `p2p:ringrift`
+ */
+export function presetFor(hasInventory: boolean): true | { readonly loop: false } {
+  return hasInventory ? { loop: false } : true;
+}
 
-/** The leader counts a claim's age from the job's creation: up to 1.5 hours in the queue, and four of training. */
-const CLAIM_HOURS = "RINGRIFT_QUEUE_MAX_CLAIMED_AGE_HOURS";
-
-export const RINGRIFT_SETTINGS: Readonly<Record<string, unknown>> = {
-  env: { [CLAIM_HOURS]: "6" },
-  services: RINGRIFT_SERVICES,
-  copies: RINGRIFT_COPIES,
-};
-
-/** By the key above which they stand. */
-const COMMENTS = new Map([
-  [CLAIM_HOURS, "Longer than a training. The leader takes no result of a claim that has expired."],
-  ["training-loop", "Exports training files and promotes models. Delete it if it runs elsewhere."],
-  ...Object.entries(LOOP_GUARDS).map(
-    ([harm, variables]) => [Object.keys(variables)[0], `Or the loop would ${harm}.`] as const,
-  ),
-]);
-
-/** One setting as YAML, with the comments that belong to its keys. */
-export function renderSetting(name: string, value: unknown): string {
-  const document = new Document({ [`p2p:${name}`]: value }, { compat: "yaml-1.1" });
-  visit(document, {
-    Seq: (_, list) => void (list.flow = !list.items.some(isMap)),
-    Pair: (_, { key }) => {
-      const comment = isScalar(key) && COMMENTS.get(String(key.value));
-      if (comment) key.commentBefore = ` ${comment}`;
-    },
-  });
-  return document.toString({ lineWidth: 0, flowCollectionPadding: false }).trim();
+export function describePreset(preset: ReturnType<typeof presetFor>): string[] {
+  const copies = "copies of games, models and training files, which need the path forwarders";
+  const shown = "`npx fleet plan` shows what that stands for.";
+  if (preset === true)
+    return [`p2p:ringrift has turned on the training loop on the leader, and ${copies}. ${shown}`];
+  return [
+    `p2p:ringrift has turned on ${copies}. ${shown}`,
+    "The training loop is off (loop: false), because the inventory was there already, and its fleet may run one. If it runs none, set p2p:ringrift to true.",
+  ];
 }

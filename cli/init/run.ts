@@ -26,6 +26,7 @@ import {
 } from "./packages";
 import { mainFile, projectFiles } from "./project";
 import { describeHosts, type InitResult, renderResult } from "./report";
+import { describePreset, presetFor } from "./ringrift";
 import { findSource } from "./source";
 
 export interface InitOptions extends HostChoice {
@@ -58,10 +59,12 @@ export async function runInit(given: string, options: InitOptions): Promise<void
   const source = findSource(options.repository, options.commit);
   const sdk = specOf(readManifest(ROOT), SDK) ?? "";
   const dependency = specOf(before, PACKAGE) ?? dependencyFor(installation(), folder);
+  const ringrift = presetFor(existsSync(join(folder, DEFAULT_INVENTORY)));
   const files = projectFiles({
     stack,
     inventory: inventory.text,
     source,
+    ringrift,
     dependency,
     isModule: before?.type === "module",
     own: {
@@ -76,6 +79,7 @@ export async function runInit(given: string, options: InitOptions): Promise<void
     .map(([path]) => path);
   const missing = completePackages(folder, dependency, sdk, options);
   const notInCi = whyNotInCi(dependency, folder);
+  const hasNewStack = written.includes(`Pulumi.${basename(stack)}.yaml`);
   const result: InitResult = {
     folder,
     written,
@@ -86,6 +90,7 @@ export async function runInit(given: string, options: InitOptions): Promise<void
       install: missing?.map(shellWord).join(" "),
     }),
     identity: [secretsCommandLine(stack)],
+    ringrift: hasNewStack ? { loop: ringrift === true } : null,
     warnings: [
       ...inventory.warnings,
       ...foreignProgram(folder, mainFile(before?.type === "module"), written),
@@ -99,11 +104,12 @@ export async function runInit(given: string, options: InitOptions): Promise<void
     source
       ? `Hosts get the daemon's code at commit ${source.commit}.`
       : "Each host needs the daemon's code at its ringrift_path; p2p:source can put it there.",
-    ...(written.includes(`Pulumi.${basename(stack)}.yaml`)
-      ? ["The leader also runs the training loop: see p2p:services."]
-      : []),
   ];
-  process.stdout.write(renderResult(result, written.includes(DEFAULT_INVENTORY) ? about : []));
+  const notes = [
+    ...(written.includes(DEFAULT_INVENTORY) ? about : []),
+    ...(hasNewStack ? describePreset(ringrift) : []),
+  ];
+  process.stdout.write(renderResult(result, notes));
 }
 
 /** Warns if a file that was kept makes Pulumi run something other than the fleet. */

@@ -1,10 +1,8 @@
 /** Creates a stack's settings file that lists every setting with its meaning, and with its default where it is not set. */
 
-import { parse } from "yaml";
+import { Document, isMap, parse, visit } from "yaml";
 import { SECRETS } from "../../components/fleet/settings/secrets";
 import { DEFAULT_INVENTORY } from "../inventoryFile";
-import { renderSetting, RINGRIFT_SETTINGS } from "./ringrift";
-import { type Source } from "./source";
 
 interface ConfigKey {
   readonly default: unknown;
@@ -20,15 +18,16 @@ const NEW_STACK_SETTINGS = { onboarding: "automatic" };
  * The file ends with a setting. When Pulumi rewrites it, comments after the last setting lose their indentation, and
  * would be outside `config:` once they are uncommented.
  * @param project text of this package's Pulumi.yaml, which describes every setting
+ * @param given values by the setting's name
  */
-export function renderStackFile(project: string, stack: string, source?: Source): string {
+export function renderStackFile(
+  project: string,
+  stack: string,
+  given: Readonly<Record<string, unknown>> = {},
+): string {
   const { config } = parse(project) as { config: Readonly<Record<string, ConfigKey>> };
   const keys = Object.entries(config).filter(([name]) => name !== "inventory");
-  const chosen: Readonly<Record<string, unknown>> = {
-    ...RINGRIFT_SETTINGS,
-    ...NEW_STACK_SETTINGS,
-    source,
-  };
+  const chosen: Readonly<Record<string, unknown>> = { ...NEW_STACK_SETTINGS, ...given };
   return [
     `# Settings of the stack ${stack}. Uncomment a key to set it; the value shown is its default.`,
     "# Keys that commands have set are at the end of the file: change those there.",
@@ -48,6 +47,12 @@ export function renderStackFile(project: string, stack: string, source?: Source)
     `  p2p:inventory: ${DEFAULT_INVENTORY}`,
     "",
   ].join("\n");
+}
+
+function renderSetting(name: string, value: unknown): string {
+  const document = new Document({ [`p2p:${name}`]: value }, { compat: "yaml-1.1" });
+  visit(document, { Seq: (_, list) => void (list.flow = !list.items.some(isMap)) });
+  return document.toString({ lineWidth: 0, flowCollectionPadding: false }).trim();
 }
 
 /** Comment lines of a text; none begins like a setting that could be uncommented. */

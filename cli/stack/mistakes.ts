@@ -1,5 +1,6 @@
 /** A mistake in the stack's settings stops only the commands that need that setting. */
 
+import { isPresetSetting } from "../../components/fleet/settings/preset";
 import { SETTINGS } from "../../components/fleet/settings/schema";
 import { findNearIn } from "../../hosts/suggestions";
 import { UsageError } from "../usageError";
@@ -56,7 +57,9 @@ export function refuseOrWarn(
   more: readonly string[] = [],
 ): void {
   const texts = mistakes.map(({ text }) => text);
-  const isNeeded = ({ setting }: Mistake) => needs === "all" || needs.some((n) => n === setting);
+  const isNeeded = ({ setting }: Mistake) =>
+    needs === "all" ||
+    needs.some((n) => n === setting || (setting === "ringrift" && isPresetSetting(n)));
   if (mistakes.some(isNeeded)) throw new UsageError([...texts, ...more].join("\n"));
   const fresh = texts.filter((text) => !warned.has(text));
   if (fresh.length === 0) return;

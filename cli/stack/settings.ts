@@ -14,6 +14,7 @@ import {
 } from "../../components/fleet/settings/fleetSettings";
 import { outsideConfigOf } from "../../components/fleet/settings/outsideConfig";
 import { planOptionsOf } from "../../components/fleet/settings/planOptions";
+import { presetVariables } from "../../components/fleet/settings/preset";
 import { SECRETS, secretsInClear } from "../../components/fleet/settings/secrets";
 import { strayNames } from "../../components/fleet/settings/strayNames";
 import { checkSecretEnv } from "../../components/jobs/secretEnv";
@@ -160,7 +161,9 @@ export function loadStackContext(
       const faults = plan ? shardFaults(plan, settings, name) : [];
       // Names and patterns are readable, unless the whole mapping was encrypted as one value.
       const secrets = values.get("secretEnv");
-      const env = plan && secrets?.startsWith("{") ? checkSecretEnv(secrets, plan) : undefined;
+      const defaults = presetVariables(settings.presetOrigins);
+      const env =
+        plan && secrets?.startsWith("{") ? checkSecretEnv(secrets, plan, defaults) : undefined;
       const refused = [...missing, ...(env?.mistakes ?? [])];
       const notes = [...inClear, ...(stray?.mistakes ?? []), ...faults, ...(env?.warnings ?? [])];
       for (const text of [...refused, ...notes]) process.stderr.write(`${inFile(text)}\n`);

@@ -77,10 +77,14 @@ export function secretsOf(
   return Object.fromEntries(ordered.map(({ name, value }) => [name, value]));
 }
 
-/** Variables that would have two values on a host; one sentence for each name. */
+/**
+ * Variables that would have two values on a host; one sentence for each name.
+ * @param defaults variables of `p2p:ringrift`, which a secret one overrides when the daemon starts
+ */
 export function conflictsIn(
   variables: readonly SecretVariable[],
   hosts: readonly Pick<DeployHostPlan, "name" | "environment">[],
+  defaults: Readonly<Record<string, string>> = {},
 ): string[] {
   const conflicts = new Map<string, string>();
   for (const host of hosts) {
@@ -91,7 +95,7 @@ export function conflictsIn(
       const values = new Set(limited.filter((one) => one.name === name).map((one) => one.value));
       if (values.size > 1)
         conflicts.set(name, `several patterns match ${host.name}, with different values`);
-      else if (Object.hasOwn(host.environment, name))
+      else if (Object.hasOwn(host.environment, name) && host.environment[name] !== defaults[name])
         conflicts.set(name, `${host.name} also gets it from p2p:env or p2p_env; keep one`);
     }
   }
@@ -114,12 +118,16 @@ export interface CheckedSecretEnv extends SecretEnv {
 }
 
 /** Reads the setting, and compares it with the plan. */
-export function checkSecretEnv(text: string, plan: FleetPlan): CheckedSecretEnv {
+export function checkSecretEnv(
+  text: string,
+  plan: FleetPlan,
+  defaults?: Readonly<Record<string, string>>,
+): CheckedSecretEnv {
   const { variables, mistakes } = readSecretEnv(text);
   const deployed = [...plan.hosts.values()].filter((host) => host.action === "deploy");
   return {
     variables,
-    mistakes: [...mistakes, ...conflictsIn(variables, deployed)],
+    mistakes: [...mistakes, ...conflictsIn(variables, deployed, defaults)],
     warnings: strayPatterns(variables, [...plan.hosts.keys()]),
   };
 }

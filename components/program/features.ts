@@ -12,6 +12,7 @@ import { jobsFeature } from "../jobs/resources/feature";
 import { limitsFeature } from "../limits/resources/feature";
 import { monitoringFeature } from "../monitoring/resources/feature";
 import { pathsFeature } from "../paths/resources/feature";
+import { presetFeature } from "../preset/resources/feature";
 import { proxyFeature } from "../proxy/resources/feature";
 import { relayFeature } from "../relay/resources/feature";
 import { rentalsFeature } from "../rentals/resources/feature";
@@ -44,6 +45,7 @@ export const FEATURES: readonly Feature[] = [
   proxyFeature,
   limitsFeature,
   servicesFeature,
+  presetFeature,
   rentalsFeature,
   monitoringFeature,
   shardFeature,

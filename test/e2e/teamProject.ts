@@ -6,7 +6,6 @@ import { join } from "node:path";
 import { parse, parseDocument } from "yaml";
 import { labEngine } from "../../lab/fleet/labEngine";
 import { pulumiEnv } from "../../lab/fleet/program";
-import { RINGRIFT_SETTINGS } from "../../cli/init/ringrift";
 import { projectRoot } from "../../cli/projectRoot";
 import { runChecked, type RunOptions, type RunResult } from "../../lab/fleet/run";
 import { installPackage } from "../package/installed";
@@ -44,7 +43,7 @@ export class TeamProject {
     for (const [key, value] of Object.entries(config))
       if (key !== "p2p:inventory") project.edit(`Pulumi.${STACK}.yaml`, ["config", key], value);
     // The released version knows none of these. The tutorial's test runs with them.
-    for (const name of [...Object.keys(RINGRIFT_SETTINGS), "onboarding"])
+    for (const name of ["ringrift", "onboarding"])
       project.edit(`Pulumi.${STACK}.yaml`, ["config", `p2p:${name}`], undefined);
     mkdirSync(join(folder, "state"));
     await project.must("pulumi", "stack", "init", STACK);

@@ -7,7 +7,9 @@ import { programPinnedBy } from "../../host/pinnedPrograms";
 import { ADDRESS_SETTINGS, separateLogins, type SettingLogin } from "../../host/urlCredentials";
 import { missingForIdentity } from "./features/identity";
 import { activePaths, type PathsSettings } from "./features/paths";
-import { expandPreset, isPresetSetting } from "./preset";
+import { isOff } from "./kinds";
+import { expandPreset, isPresetSetting, type PresetValue } from "./preset";
+import { presetLacks } from "./presetLacks";
 import { type Fail, readSetting, unknownSettings } from "./readSetting";
 import { brokerOf } from "./features/relay";
 import { checkSoak, withEndJobs } from "./rollout";
@@ -32,8 +34,10 @@ export interface FleetSettings extends Omit<Values, "paths"> {
   readonly logins?: readonly SettingLogin[];
   /** `p2p:identitySecret` is set, and `p2p:identity` is not off. */
   readonly hasIdentities?: true;
-  /** With `p2p:ringrift`: the values that it has supplied, by full key, such as `copies.games.into`. */
-  readonly fromPreset?: Readonly<Record<string, unknown>>;
+  /** With `p2p:ringrift`: every value of `env`, `services` and `copies`, and where it comes from. */
+  readonly presetOrigins?: readonly PresetValue[];
+  /** A sentence about what the stack's written entries lack, compared with RingRift's defaults. */
+  readonly presetLacks?: string;
 }
 
 export interface ReadSettings {
@@ -67,11 +71,14 @@ export function readSettings(source: SettingsSource): ReadSettings {
   const own = { env: given("env"), services: given("services"), copies: given("copies") };
   // A mistake in it is reported below, in the order of the settings.
   const preset = SETTINGS.shape.ringrift.safeParse(given("ringrift")).data ?? null;
-  const { entries, supplied } = expandPreset(preset, own);
+  const { entries, origins } = expandPreset(preset, own);
+  const lacks = isOff(given("ringrift")) ? undefined : presetLacks(preset, own);
+  const mistaken = new Set<string | undefined>();
   const values = Object.fromEntries(
     Object.entries(SETTINGS.shape).map(([key, one]) => {
       const value = isPresetSetting(key) ? entries[key] : given(key);
       const found = readSetting<z.ZodType>(one, key, value, fail);
+      if (found === undefined) mistaken.add(key);
       return [key, found === undefined ? one.parse(undefined) : found];
     }),
   ) as Values;
@@ -91,7 +98,8 @@ export function readSettings(source: SettingsSource): ReadSettings {
       paths,
       rollout,
       ...(hasIdentities ? { hasIdentities } : {}),
-      ...(preset ? { fromPreset: supplied } : {}),
+      ...(preset ? { presetOrigins: origins.filter(({ path }) => !mistaken.has(path[0])) } : {}),
+      ...(lacks === undefined ? {} : { presetLacks: lacks }),
     },
     mistakes,
     missing: missingSecrets({ ...values, paths }, has),

@@ -1,5 +1,6 @@
 /** Expands `p2p:ringrift` into entries of three other settings, before their schemas read them. Pure. */
 
+import { suggestFrom } from "../../../hosts/suggestions";
 import { isLoop } from "../../host/notes/loop";
 import { RINGRIFT_COPIES } from "../../ringrift/copies";
 import { RINGRIFT_ENV } from "../../ringrift/daemon";
@@ -8,74 +9,111 @@ import { IMPLIED_RULES } from "./features/copies";
 import { type RingRiftSettings } from "./features/ringrift";
 import { isMapping, isOff } from "./kinds";
 
-export const PRESET_SETTINGS = ["env", "services", "copies"] as const;
+const PRESET_SETTINGS = ["env", "services", "copies"] as const;
 export type PresetSetting = (typeof PRESET_SETTINGS)[number];
 
 type Mapping = Readonly<Record<string, unknown>>;
 /** The three settings as they are written, possibly with mistakes. */
 export type Entries = Readonly<Record<PresetSetting, unknown>>;
 
+/** One value of the three settings, as it would be written. */
+export interface PresetValue {
+  /** It starts with the setting, such as `["copies", "games", "into"]`. */
+  readonly path: readonly string[];
+  readonly value: unknown;
+  readonly from: "ringrift" | "own";
+}
+
 export interface Expansion {
   readonly entries: Entries;
-  /** The values that the preset has supplied, by full key, such as `copies.games.into`. */
-  readonly supplied: Mapping;
+  /** It is empty without the preset. */
+  readonly origins: readonly PresetValue[];
 }
+
+const LOOP = RINGRIFT_SERVICES[LOOP_NAME];
+export const PRESET_RULES: Mapping = { ...RINGRIFT_COPIES, ...IMPLIED_RULES };
 
 export function isPresetSetting(name: string | undefined): name is PresetSetting {
   return PRESET_SETTINGS.some((one) => one === name);
 }
 
-/** Returns the name of a written service that runs the training loop. */
-export function writtenLoop(services: unknown): string | undefined {
-  const names = Object.entries(isMapping(services) ? services : {})
-    .filter(([, entry]) => isMapping(entry) && isLoop([entry["command"]].flat().map(String)))
-    .map(([name]) => name);
-  return names.includes(LOOP_NAME) ? LOOP_NAME : names[0];
+export const asMapping = (value: unknown): Mapping => (isMapping(value) ? value : {});
+export const asTexts = (value: unknown): string[] => [value ?? []].flat().map(String);
+
+/** A script may hide the loop's command, so its port and its variables identify it too. */
+function runsLoop({ command, ports, env }: Mapping): boolean {
+  const words = asTexts(command);
+  // With this option, the script only prints the state of a running loop.
+  if (words.length === 0 || words.some((word) => word.includes("--status"))) return false;
+  return (
+    isLoop(words) ||
+    LOOP.ports.some((port) => asTexts(ports).includes(String(port))) ||
+    Object.keys(LOOP.env).every((name) => name in asMapping(env))
+  );
 }
 
-/** A loop that is written under another name takes the place of ours, so that there is never a second one. */
-export function defaultsFor(own: Entries, hasLoop: boolean): Record<PresetSetting, Mapping> {
-  const name = writtenLoop(own.services) ?? LOOP_NAME;
-  return {
-    env: RINGRIFT_ENV,
-    services: hasLoop ? { [name]: RINGRIFT_SERVICES[LOOP_NAME] } : {},
-    copies: { ...RINGRIFT_COPIES, ...IMPLIED_RULES },
-  };
+/** Returns the name of a written service that runs the training loop. */
+export function writtenLoop(services: unknown): string | undefined {
+  const all = asMapping(services);
+  return [LOOP_NAME, ...Object.keys(all)].find((name) => runsLoop(asMapping(all[name])));
 }
 
 export function expandPreset(preset: RingRiftSettings | null, own: Entries): Expansion {
-  if (preset === null) return { entries: own, supplied: {} };
-  const supplied: Record<string, unknown> = {};
+  if (preset === null) return { entries: own, origins: [] };
+  const origins: PresetValue[] = [];
 
   /** Mappings are merged key by key. Any other own value replaces the default, also a list. */
-  const merge = (key: string, base: unknown, given: unknown): unknown => {
-    if (!isMapping(base)) return given ?? (supplied[key] = base);
-    const over = given ?? {};
-    // The schema reports it.
-    if (!isMapping(over)) return over;
-    const merged = Object.entries(base).map(([name, value]) => [
-      name,
-      merge(`${key}.${name}`, value, over[name]),
-    ]);
-    return { ...over, ...Object.fromEntries(merged) };
+  const merge = (path: readonly string[], base: unknown, given: unknown): unknown => {
+    const value = given ?? base;
+    if (!isMapping(value)) {
+      const from = given === undefined || given === null ? "ringrift" : "own";
+      if (value !== undefined) origins.push({ path, value, from });
+      // The schema judges a key without a value, unless it has a default.
+      return value ?? given;
+    }
+    const [below, above] = [new Map(entriesOf(base)), new Map(entriesOf(given))];
+    const keys = new Set([...below.keys(), ...above.keys()]);
+    return Object.fromEntries(
+      [...keys].map((key) => [key, merge([...path, key], below.get(key), above.get(key))]),
+    );
   };
 
-  const defaults = defaultsFor(own, preset.loop);
-  const expand = (setting: PresetSetting, removable: Mapping): unknown => {
-    const given = own[setting] ?? {};
-    if (!isMapping(given)) return given;
-    const removed = Object.keys(removable).filter((name) => isOff(given[name]));
-    return merge(setting, without(defaults[setting], removed), without(given, removed));
+  /** @param removable entries that `off` removes, although the setting's schema does not know that word */
+  const expand = (setting: PresetSetting, defaults: Mapping, removable: Mapping = {}): unknown => {
+    const merged = merge([setting], defaults, own[setting]);
+    if (!isMapping(merged)) return merged;
+    const isRemoved = (name: string) => Object.hasOwn(removable, name) && isOff(merged[name]);
+    return Object.fromEntries(Object.entries(merged).filter(([name]) => !isRemoved(name)));
   };
+
+  // A loop that is written under another name takes the place of ours, so that there is no second one.
+  const services = preset.loop ? { [writtenLoop(own.services) ?? LOOP_NAME]: LOOP } : {};
   const entries = {
-    env: expand("env", RINGRIFT_ENV),
-    services: expand("services", RINGRIFT_SERVICES),
-    // Their schema knows `off`, and has to see it for the rule that it would add by itself.
-    copies: expand("copies", {}),
+    env: expand("env", RINGRIFT_ENV, RINGRIFT_ENV),
+    services: expand("services", services, RINGRIFT_SERVICES),
+    copies: expand("copies", PRESET_RULES),
   };
-  return { entries, supplied };
+  return { entries, origins };
 }
 
-function without(entries: Mapping, names: readonly string[]): Mapping {
-  return Object.fromEntries(Object.entries(entries).filter(([name]) => !names.includes(name)));
+const entriesOf = (value: unknown) => Object.entries(asMapping(value));
+
+/** Returns the daemon's variables that the preset has supplied. */
+export function presetVariables(origins: readonly PresetValue[] = []): Record<string, string> {
+  return Object.fromEntries(
+    origins.flatMap(({ path: [setting, name = ""], value, from }) =>
+      setting === "env" && from === "ringrift" ? [[name, String(value)]] : [],
+    ),
+  );
+}
+
+/** Returns a sentence for each `off` that removes no rule, probably because of a typing error. */
+export function uselessRemovals(origins: readonly PresetValue[] = []): string[] {
+  const known = Object.keys(PRESET_RULES);
+  return origins.flatMap(({ path: [setting, name = "", key], value }) => {
+    if (setting !== "copies" || key !== undefined || !isOff(value) || known.includes(name))
+      return [];
+    const { hint = `It has ${known.join(", ")}.` } = suggestFrom(known)(name);
+    return [`p2p:copies.${name}: p2p:ringrift has no such rule to turn off. ${hint}`];
+  });
 }

@@ -4,6 +4,7 @@ import { type FleetPlan } from "../../../hosts/plan/types";
 import { serviceWarnings } from "./features/serviceWarnings";
 import { whyNoStandby } from "./features/standby";
 import { type FleetSettings } from "./fleetSettings";
+import { uselessRemovals } from "./preset";
 
 export interface StrayNames {
   /** One sentence for each name. */
@@ -19,8 +20,9 @@ export function strayNames(
     firewall,
     services,
     standby,
+    presetOrigins,
   }: Pick<FleetSettings, "limit" | "firewall" | "services"> &
-    Partial<Pick<FleetSettings, "standby">>,
+    Partial<Pick<FleetSettings, "standby" | "presetOrigins">>,
   plan: FleetPlan,
 ): StrayNames {
   const useless = uselessPatterns(limit, [...plan.hosts.keys()]);
@@ -32,6 +34,7 @@ export function strayNames(
         (name) => `p2p:firewall.hosts.${name}: the inventory has no such host`,
       ),
       ...serviceWarnings(services, plan),
+      ...uselessRemovals(presetOrigins),
       ...(unfit === undefined ? [] : [`p2p:standby: ${unfit}`]),
     ],
     matchesNone: useless.length > 0 && useless.length === limit.length,

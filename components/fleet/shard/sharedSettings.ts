@@ -56,7 +56,7 @@ export function readPartSettings(
       ? []
       : [`p2p:shard.voters: the stack ${voters} has no p2p:shard.stacks`];
   const differing = own.names
-    .filter((name) => isShared(name) && isOther(name, own.get(name), shared.get(name)))
+    .filter((name) => isShared(name) && isOther(name, own.get(name), shared))
     .map((name) => `p2p:${name}: is that of the stack ${voters}, and another one here: remove it`);
   return {
     settings: withoutCommon({ ...settings, shard: { voters, stacks } }),
@@ -81,13 +81,16 @@ function withoutCommon(settings: FleetSettings): FleetSettings {
 }
 
 /** Neither the default nor what the other stack has. */
-function isOther(name: string, own: string | undefined, shared: string | undefined): boolean {
-  const found = meaningOf(name, own);
-  return ![shared, undefined].some((text) => isDeepStrictEqual(found, meaningOf(name, text)));
+function isOther(name: string, own: string | undefined, shared: SettingsSource): boolean {
+  const read = (text: string | undefined) => meaningOf(name, text, shared.get("ringrift"));
+  return ![shared.get(name), undefined].some((text) => isDeepStrictEqual(read(own), read(text)));
 }
 
-/** One setting as it is read, among defaults. */
-function meaningOf(name: string, text: string | undefined): FleetSettings {
-  const source = { names: [], get: (key: string) => (key === name ? text : undefined) };
-  return readSettings(source).settings;
+/**
+ * One setting as it is read, among defaults.
+ * @param ringrift text of `p2p:ringrift`, without which an entry that overrides single keys is incomplete
+ */
+function meaningOf(name: string, text: string | undefined, ringrift?: string): FleetSettings {
+  const texts: Record<string, string | undefined> = { ringrift, [name]: text };
+  return readSettings({ names: [], get: (key) => texts[key] }).settings;
 }

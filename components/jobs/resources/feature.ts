@@ -7,10 +7,12 @@ import { secretEnvPart } from "../part";
 import { checkSecretEnv, secretsOf } from "../secretEnv";
 import { type Feature } from "../../fleet/resources/feature";
 import { textOf } from "../../fleet/resources/secretText";
+import { presetVariables } from "../../fleet/settings/preset";
 
 export const jobsFeature: Feature = async ({ config, plan }) => {
   const text = config.secretEnv === undefined ? "{}" : await textOf(config.secretEnv);
-  const { variables, mistakes, warnings } = checkSecretEnv(text, plan);
+  const defaults = presetVariables(config.presetOrigins);
+  const { variables, mistakes, warnings } = checkSecretEnv(text, plan, defaults);
   if (mistakes.length > 0) throw new ConfigError(mistakes.join("\n"));
   for (const line of warnings) void pulumi.log.warn(line);
   return {

@@ -1,0 +1,34 @@
+/** Decides whether the loop of `p2p:ringrift` may start in a fleet that has a loop of the team's own. Pure. */
+
+import { hostList } from "../fleet/report/hostList";
+import { type PresetValue } from "../fleet/settings/preset";
+import { type Facts } from "../host/facts";
+import { installedName } from "../host/serviceNames";
+import { LOOP_NAME } from "../ringrift/loop";
+
+type Seen = ReadonlyMap<string, Pick<Facts, "ownLoops" | "teamServices"> | undefined>;
+
+export interface SecondLoop {
+  /** False if our loop runs already: a run does not stop it for a loop that somebody has added. */
+  readonly isHeld: boolean;
+  readonly reason: string;
+}
+
+/** A team that has written the loop's command has asked for that loop, so only the preset's is held back. */
+export function suppliesLoop(origins: readonly PresetValue[] = []): boolean {
+  const command = ["services", LOOP_NAME, "command"].join();
+  return origins.some(({ path, from }) => from === "ringrift" && path.join() === command);
+}
+
+/** Returns undefined if no probed host has a loop of the team's own. */
+export function secondLoop(seen: Seen): SecondLoop | undefined {
+  const hosts = [...seen].flatMap(([name, facts]) => (facts?.ownLoops?.length ? [name] : []));
+  if (hosts.length === 0) return undefined;
+  const ours = installedName(LOOP_NAME);
+  const isHeld = ![...seen.values()].some((facts) => facts?.teamServices?.[ours]?.wanted);
+  const state = isHeld ? "is not started, because there is" : "runs beside";
+  return {
+    isHeld,
+    reason: `the training loop of p2p:ringrift ${state} a loop of your own on ${hostList(hosts.sort(), 5)}: stop and disable yours, or set p2p:ringrift to {loop: false}`,
+  };
+}
