@@ -15,8 +15,6 @@ import { dependencyFor, projectAround, whyNotInCi } from "../../cli/init/depende
 import { firstInventory } from "../../cli/init/inventory";
 import { nextCommands } from "../../cli/init/next";
 import { findSource } from "../../cli/init/source";
-import { RINGRIFT_COPIES } from "../../components/ringrift/copies";
-import { RINGRIFT_SERVICES } from "../../components/ringrift/loop";
 import { loadInventory } from "../../hosts/inventory";
 import { dependencies } from "../../package.json";
 import { fleet } from "./run";
@@ -50,6 +48,7 @@ describe("fleet init", () => {
       kept: [],
       next: ["cd team && npm install", SECRETS, "npx fleet trust --all", "npx fleet up"],
       identity: [SECRETS],
+      ringrift: { loop: true },
       warnings: [expect.stringContaining("CI cannot install p2p-fleet: git+file://")],
     });
     const settings = read("team/Pulumi.prod.yaml");
@@ -63,17 +62,25 @@ describe("fleet init", () => {
     }
   });
 
-  it("sets the training loop with its guards, the copies and a long claim", () => {
-    init();
+  it("turns on RingRift's defaults with one setting, and says so", () => {
+    expect(init().stdout).toContain("p2p:ringrift has turned on the training loop on the leader");
     const { config } = parse(read("Pulumi.prod.yaml"), { version: "1.1" }) as { config: object };
     expect(config).toEqual({
       "p2p:inventory": "distributed_hosts.yaml",
-      "p2p:env": { RINGRIFT_QUEUE_MAX_CLAIMED_AGE_HOURS: "6" },
-      "p2p:services": RINGRIFT_SERVICES,
-      "p2p:copies": RINGRIFT_COPIES,
+      "p2p:ringrift": true,
       "p2p:onboarding": "automatic",
     });
-    expect(read("Pulumi.prod.yaml")).toMatch(/# .* destroy Vast.*\n +VAST_IDLE_ENABLED: "false"/);
+    const plan = fleet(["plan", "--json"], "", folder);
+    expect(JSON.parse(plan.stdout)).toMatchObject({ ringrift: { loop: true, evaluations: true } });
+    expect(init().stdout).not.toContain("p2p:ringrift");
+  });
+
+  it("starts no loop beside a fleet whose inventory is there already", () => {
+    writeFileSync(join(folder, "distributed_hosts.yaml"), "hosts: {}\n");
+    expect(init().stdout).toContain("The training loop is off (loop: false)");
+    expect(parse(read("Pulumi.prod.yaml"))).toMatchObject({
+      config: { "p2p:ringrift": { loop: false } },
+    });
   });
 
   it("never changes an existing file, and names it", () => {

@@ -121,11 +121,13 @@ describe("warnings", () => {
   const warningsOf = (entry: object) =>
     serviceWarnings(readServices({ a: entry }), PLAN).join("\n");
 
-  it("have nothing to say about RingRift's entry, which the manual shows", () => {
+  it("have nothing to say about RingRift's entry, or the manual's example", () => {
     expect(warningsOf(LOOP)).toBe("");
     const page = readFileSync(join(__dirname, "../../../docs/operate/services.md"), "utf8");
-    const example = parse(/```yaml\n([^`]*)```/.exec(page)![1]!) as { config: object };
-    expect(example.config).toEqual({ "p2p:services": RINGRIFT_SERVICES });
+    const example = parse(/```yaml\n([^`]*)```/.exec(page)![1]!) as {
+      config: Record<string, object>;
+    };
+    expect(serviceWarnings(readServices(example.config["p2p:services"]), PLAN)).toEqual([]);
   });
 
   it.each([
