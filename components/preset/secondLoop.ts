@@ -3,7 +3,6 @@
 import { hostList } from "../fleet/report/hostList";
 import { type PresetValue } from "../fleet/settings/preset";
 import { type Facts } from "../host/facts";
-import { installedName } from "../host/serviceNames";
 import { LOOP_NAME } from "../ringrift/loop";
 
 type Seen = ReadonlyMap<string, Pick<Facts, "ownLoops" | "teamServices"> | undefined>;
@@ -24,8 +23,7 @@ export function suppliesLoop(origins: readonly PresetValue[] = []): boolean {
 export function secondLoop(seen: Seen): SecondLoop | undefined {
   const hosts = [...seen].flatMap(([name, facts]) => (facts?.ownLoops?.length ? [name] : []));
   if (hosts.length === 0) return undefined;
-  const ours = installedName(LOOP_NAME);
-  const isHeld = ![...seen.values()].some((facts) => facts?.teamServices?.[ours]?.wanted);
+  const isHeld = ![...seen.values()].some((facts) => facts?.teamServices?.[LOOP_NAME]?.wanted);
   const state = isHeld ? "is not started, because there is" : "runs beside";
   return {
     isHeld,

@@ -9,7 +9,7 @@ import { settingsOf } from "./read";
 
 const LEADER = planOf({ name: "h1", coordinator: true });
 const THEIRS = { ownLoops: [{ kind: "unit", id: "loop.service", variables: {} }] };
-const OURS = { teamServices: { "team-training-loop": { wanted: true } } };
+const OURS = { teamServices: { "training-loop": { wanted: true } } };
 const OTHER = { other: { command: "a", hosts: "all" } };
 
 /** Returns the leader's services and the notices of a run that finds these facts. */
