@@ -13,6 +13,7 @@ import { limitsFeature } from "../limits/resources/feature";
 import { monitoringFeature } from "../monitoring/resources/feature";
 import { pathsFeature } from "../paths/resources/feature";
 import { providerAccessFeature } from "../providerAccess/resources/feature";
+import { presetFeature } from "../preset/resources/feature";
 import { proxyFeature } from "../proxy/resources/feature";
 import { relayFeature } from "../relay/resources/feature";
 import { rentalsFeature } from "../rentals/resources/feature";
@@ -46,6 +47,7 @@ export const FEATURES: readonly Feature[] = [
   limitsFeature,
   servicesFeature,
   providerAccessFeature,
+  presetFeature,
   rentalsFeature,
   monitoringFeature,
   shardFeature,
