@@ -146,6 +146,13 @@ export interface TeamProgram {
   readonly environment: Readonly<Record<string, string>>;
   /** Only for a service of the leader: the arguments of `leader_start.successor`; empty without a forwarder. */
   readonly leader?: readonly string[];
+  /** Variables that the runner sets only if the checkout lacks this fault. All other variables override them. */
+  readonly unlessFault?: {
+    readonly id: string;
+    readonly file: string;
+    readonly sign: string;
+    readonly environment: Readonly<Record<string, string>>;
+  };
 }
 
 /** A team's service as it is installed: a support service that runs the runner. */
@@ -366,6 +373,8 @@ export interface FactsRequest {
   readonly source: string | null;
   /** Where the host has another commit, report what stands in the way of this one. @default no report */
   readonly commit?: string;
+  /** Report which of these faults the checkout has. The probe adds them to every request. */
+  readonly faults?: readonly Readonly<Record<"id" | "file" | "sign", string>>[];
   /** Ask nvidia-smi, which has to find this many GPUs. @default no check */
   readonly gpus?: number;
   /** Report the daemon's work; the values are the plan's. @default no report */

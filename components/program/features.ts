@@ -3,6 +3,7 @@
 import { copiesFeature } from "../copies/resources/feature";
 import { drainFeature } from "../drain/resources/feature";
 import { failoverFeature } from "../failover/resources/feature";
+import { faultsFeature } from "../faults/resources/feature";
 import { leaderFeature } from "../fleet/leader/resources/feature";
 import { membershipFeature } from "../fleet/membership/resources/feature";
 import { type Feature } from "../fleet/resources/feature";
@@ -44,6 +45,7 @@ export const FEATURES: readonly Feature[] = [
   proxyFeature,
   limitsFeature,
   servicesFeature,
+  faultsFeature,
   rentalsFeature,
   monitoringFeature,
   shardFeature,

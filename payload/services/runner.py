@@ -18,6 +18,7 @@ import threading
 import time
 from typing import IO, Any
 
+from agent.facts import code_faults
 from agent.paths import CURRENT, SWITCH_JOURNAL, SWITCH_TRIAL
 from agent.release import daemon_env
 from agent.services import service_record
@@ -147,6 +148,21 @@ def watch(child: subprocess.Popen[bytes], program: dict[str, Any]) -> str | None
         family.end(FAMILY_STOP_SECONDS)
 
 
+def unless_fault(program: dict[str, Any], folder: str) -> dict[str, str]:
+    """Returns the variables that the program only gets while the checkout lacks a fault."""
+    fault = program.get("unlessFault")
+    if not fault:
+        return {}
+    try:
+        if not code_faults.is_present(folder, fault):
+            return dict(fault["environment"])
+        why = f"has the fault {fault['id']}"
+    except OSError as error:
+        why = f"cannot be read: {error.strerror}"
+    say(f"not setting {', '.join(fault['environment'])}, because {fault['file']} {why}")
+    return {}
+
+
 def run_once(name: str, release: dict[str, Any], program: dict[str, Any]) -> tuple[str | None, str]:
     """Returns what `watch` does, and the end of the output without secret values."""
     kept = bytearray()
@@ -154,10 +170,11 @@ def run_once(name: str, release: dict[str, Any], program: dict[str, Any]) -> tup
         secrets = daemon_env.secrets_of(release)
         plain = daemon_env.plain_variables(release, os.environ)
         own = {**program["environment"], family.VARIABLE: UNIT_PREFIX + name}
+        folder = release["launch"]["workingDirectory"]
         child = subprocess.Popen(
             program["argv"],
-            cwd=release["launch"]["workingDirectory"],
-            env={**plain, **secrets, **own},
+            cwd=folder,
+            env={**unless_fault(program, folder), **plain, **secrets, **own},
             stdin=subprocess.DEVNULL,
             stdout=subprocess.PIPE,
             stderr=subprocess.STDOUT,

@@ -106,6 +106,12 @@ export interface FleetOutputs {
   readonly privateAddresses?: readonly string[];
   /** Names of the rules of `p2p:copies`; left out without transfers. */
   readonly copies?: readonly string[];
+  /** The known faults of the team's code, for `fleet doctor` and the next run; left out where there are none. */
+  readonly codeFaults?: readonly {
+    readonly commit: string | null;
+    readonly faults: readonly string[];
+    readonly hosts: readonly string[];
+  }[];
   /** Hosts that could not be probed, and since when. */
   readonly debt: Readonly<Record<string, Debt>>;
   /** What happened, and what to do about it. */

@@ -1,5 +1,6 @@
 import * as z from "zod";
 import { checksFact } from "./checks";
+import { codeFaultsFact } from "./codeFaults";
 import { writtenBySchema } from "../../version";
 import { gpuFact, torchFact } from "./gpu";
 import { proxyFact } from "./proxy";
@@ -138,6 +139,8 @@ export const factsSchema = z.object({
   /** Last error of the service from the journal or its log. */
   lastError: text(600).nullable(),
   source: z.object({ commit: text(64), dirty: z.boolean() }).nullable(),
+  /** IDs of the known faults of the team's code that the checkout has; left out where none was looked for. */
+  codeFaults: codeFaultsFact.optional(),
   /** What would keep the wanted commit from the checkout, each with its remedy. */
   obstacles: list(text(600), 8).optional(),
   competitors: list(competitor, 64),

@@ -1,6 +1,7 @@
 /** Probes hosts over SSH before anything is changed there. A host's failure is a result, never an exception. */
 
 import { type Client } from "ssh2";
+import { FAULT_SIGNS } from "../facts/codeFaults";
 import { briefProbeScript, probeScript } from "../remoteText";
 import { clean } from "../../untrusted";
 import { parseFacts } from "../verdict";
@@ -84,10 +85,11 @@ async function collectFacts(
   budget: Budget,
 ): Promise<ProbeResult> {
   const limit = Math.ceil(budget.longest / 1000);
-  let result = await execute(client, briefProbeScript(target.request, limit), budget);
+  const request = { ...target.request, faults: FAULT_SIGNS };
+  let result = await execute(client, briefProbeScript(request, limit), budget);
   let parsed = parseFacts(result.stdout);
   if (!parsed.ok) {
-    result = await execute(client, probeScript(target.request, limit), budget);
+    result = await execute(client, probeScript(request, limit), budget);
     parsed = parseFacts(result.stdout);
   }
   const milliseconds = budget.spent;

@@ -4,7 +4,7 @@ probe, so modules of the standard library that only changes need are imported wh
 """
 import os, sys
 from agent import state, written_by
-from agent.facts import checks, forwarder_status, gpu, hangs, installation, unmanaged, work, workload
+from agent.facts import checks, code_faults, forwarder_status, gpu, hangs, installation, unmanaged, work, workload
 from agent.journal import now
 from agent.network import firewall, ports, proxy_services, tailnet, transfers
 from agent.paths import BASE, LOG_DIR, MARK, PYTHON, SERVICE, START_SCRIPTS, UNIT
@@ -181,6 +181,8 @@ def collect(request, modules, packed):
     if facts["source"] and "commit" in request and {facts["source"]["commit"], facts["release"].get("goodCommit")} - {None, request["commit"]}:
         from agent.source import obstacles
         guarded(facts, "obstacles", lambda: obstacles.fact(request["source"], request["user"], facts["source"]["commit"], request["commit"]))
+    if request["aiServicePath"] and "faults" in request:
+        guarded(facts, "codeFaults", lambda: code_faults.fact(request["aiServicePath"], request["faults"]))
     # Also on a host that is to leave.
     if request.get("tailnet") or state.load()["tailnet"]:
         guarded(facts, "tailnet", lambda: tailnet.fact(request["node"]))

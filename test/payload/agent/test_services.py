@@ -14,6 +14,7 @@ import private
 
 # isort: split
 from agent import paths
+from agent.facts import code_faults
 from agent.journal import Failed
 from agent.release import daemon_env, launcher, running_jobs
 from agent.services import service_record, team_control
@@ -112,6 +113,34 @@ class Runner(unittest.TestCase):
         ).wait()
         with open(WORK + "/seen") as stream:
             self.assertEqual(stream.read(), "own planted-value 1 \n")
+
+    def seen_unless_fault(self):
+        offered = {"URL": "offered", "A": "offered", "KEY": "offered"}
+        fault = {"id": "x", "file": "job.py", "sign": r"use\(other\)", "environment": offered}
+        self.start(["sh", "-c", 'echo "$URL $A $KEY" > seen'], unlessFault=fault).wait()
+        with open(WORK + "/seen") as stream:
+            return stream.read()
+
+    def test_variables_that_a_fault_withholds(self):
+        write(WORK + "/job.py", "use(other)")
+        self.assertEqual(self.seen_unless_fault(), " own planted-value\n")
+        write(WORK + "/job.py", "use(named)")
+        self.assertEqual(self.seen_unless_fault(), "offered own planted-value\n")
+
+    def test_a_file_that_cannot_be_read_withholds_them_too(self):
+        os.symlink("job.py", WORK + "/job.py")
+        self.assertEqual(self.seen_unless_fault(), " own planted-value\n")
+
+    def test_faults_in_a_checkout(self):
+        write(WORK + "/faulty.py", "a\r\nb")
+        write(WORK + "/mended.py", "a\nc")
+        os.mkfifo(WORK + "/pipe.py")
+        os.mkdir(WORK + "/folder.py")
+        os.symlink("loop.py", WORK + "/loop.py")
+        os.symlink("/dev/zero", WORK + "/device.py")
+        names = ("mended", "missing", "pipe", "folder", "loop", "device", "faulty")
+        faults = [{"id": name, "file": name + ".py", "sign": r"a\nb|\x00"} for name in names]
+        self.assertEqual(code_faults.fact(WORK, faults), ["faulty"])
 
     def test_same_variables_as_the_launcher(self):
         image = {"PATH": "/image/bin:/bin", "LD_LIBRARY_PATH": "/image/lib", "CUDA_HOME": "/old"}

@@ -5,6 +5,7 @@ import { join } from "node:path";
 import { type ServerChannel, utils } from "ssh2";
 import { type Connection } from "../../../../hosts/plan/types";
 import { fingerprint, parseHostKey } from "../../../../components/ssh/hostKey";
+import { FAULT_SIGNS } from "../../../../components/host/facts/codeFaults";
 import { probeFleet, probeHost } from "../../../../components/host/probe/probe";
 import { type ProbeResult, type ProbeTarget } from "../../../../components/host/probe/types";
 import { FACTS, REQUEST } from "./facts";
@@ -93,7 +94,7 @@ describe("D probeHost, after the login", () => {
     // The first request asks whether the key is acceptable, the second one signs: sshd counts them as one attempt.
     expect(server.attempts).toEqual(["publickey root", "publickey signed root"]);
     expect(server.commands).toHaveLength(1);
-    expect(JSON.parse(stdin)).toEqual(REQUEST);
+    expect(JSON.parse(stdin)).toEqual({ ...REQUEST, faults: FAULT_SIGNS });
   });
 
   it("sends the script to a host that does not have it, over the same login", async () => {
@@ -108,7 +109,9 @@ describe("D probeHost, after the login", () => {
     expect(timeless(result)).toEqual({ class: "ready", facts: FACTS });
     expect(server.attempts).toEqual(["publickey root", "publickey signed root"]);
     expect(server.commands).toHaveLength(2);
-    expect(told.map((text) => JSON.parse(text.split("\n")[1] ?? "") as unknown)).toEqual([REQUEST]);
+    expect(told.map((text) => JSON.parse(text.split("\n")[1] ?? "") as unknown)).toEqual([
+      { ...REQUEST, faults: FAULT_SIGNS },
+    ]);
   });
 
   it.each([

@@ -1,0 +1,54 @@
+/** Which hosts' checkouts have known faults of the team's code, and how a stack remembers them. Pure. */
+
+import * as z from "zod";
+import { type Outputs } from "../fleet/record";
+import { type Facts } from "../host/facts";
+import { codeFaultsFact } from "../host/facts/codeFaults";
+import { text } from "../untrusted";
+
+export interface Checkout {
+  /** null where the folder is not in a git repository. */
+  readonly commit: string | null;
+  /** IDs of `FAULTS`. */
+  readonly faults: readonly string[];
+}
+
+/** By host. A host whose code is unknown is left out. */
+export type Checkouts = ReadonlyMap<string, Checkout>;
+
+/** An entry of the output `codeFaults`. */
+export interface FaultyCode extends Checkout {
+  readonly hosts: readonly string[];
+}
+
+export function checkoutOf(facts: Facts | undefined): Checkout | undefined {
+  return facts?.codeFaults && { commit: facts.source?.commit ?? null, faults: facts.codeFaults };
+}
+
+/** Groups the hosts that have the same commit and the same faults. Hosts without a fault are left out. */
+export function faultyCode(checkouts: Checkouts): FaultyCode[] {
+  const groups = new Map<string, Checkout & { hosts: string[] }>();
+  for (const [host, { commit, faults }] of [...checkouts].sort(([a], [b]) => (a < b ? -1 : 1))) {
+    if (faults.length === 0) continue;
+    const key = JSON.stringify([commit, faults]);
+    const group = groups.get(key) ?? { commit, faults, hosts: [] };
+    group.hosts.push(host);
+    groups.set(key, group);
+  }
+  return [...groups.values()];
+}
+
+const stored = z
+  .array(
+    z.object({ commit: text(64).nullable(), faults: codeFaultsFact, hosts: z.array(text(128)) }),
+  )
+  .catch([]);
+
+/** Reads what the last run has found. Faults that this version does not know are left out. */
+export function rememberedCheckouts(outputs: Outputs): Map<string, Checkout> {
+  return new Map(
+    stored
+      .parse(outputs["codeFaults"])
+      .flatMap(({ hosts, ...checkout }) => hosts.map((host) => [host, checkout] as const)),
+  );
+}

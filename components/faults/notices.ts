@@ -1,0 +1,108 @@
+/** What the recap says about the faults of the team's code, and about the loop's evaluations. Pure. */
+
+import { type DeployHostPlan, type FleetPlan } from "../../hosts/plan/types";
+import { hostList } from "../fleet/report/hostList";
+import { hostsOf } from "../fleet/settings/features/serviceWarnings";
+import { type FleetSettings } from "../fleet/settings/fleetSettings";
+import { isLoop } from "../host/notes/loop";
+import { LEADER_URL, QUEUE_FILE } from "../ringrift/evaluations";
+import { WRONG_FILE } from "../ringrift/faults";
+import { type Checkouts, faultyCode, type FaultyCode } from "./checkouts";
+import { daemonUrl, withWrongFile } from "./evaluations";
+
+export const FAULTS_PAGE = "docs/troubleshoot/ringrift.md";
+
+const SETTING = "p2p:ringrift.evaluations";
+const names = (hosts: readonly string[]): string => hostList([...hosts].sort(), 3);
+
+/** Such as `commit 2aa9f89b0c1d on h1, h2`. */
+export function describeCode(groups: readonly FaultyCode[]): string {
+  const commits = new Set(groups.map(({ commit }) => commit));
+  const [commit] = commits;
+  const code = commits.size === 1 && commit ? `commit ${commit.slice(0, 12)}` : "the code";
+  return `${code} on ${names(groups.flatMap(({ hosts }) => hosts))}`;
+}
+
+/** Returns one line, or none if no host has a known fault. */
+export function faultNotices(checkouts: Checkouts): string[] {
+  const groups = faultyCode(checkouts);
+  const ids = [...new Set(groups.flatMap(({ faults }) => faults))];
+  if (ids.length === 0) return [];
+  const count = ids.length === 1 ? "a known fault" : `${ids.length} known faults`;
+  return [`${describeCode(groups)} has ${count}: ${ids.join(", ")}; see ${FAULTS_PAGE}`];
+}
+
+export interface EvaluationState {
+  readonly config: Pick<FleetSettings, "ringrift" | "services" | "requireAuth">;
+  readonly plan: FleetPlan;
+  /** undefined if the leader is not a host of this stack. */
+  readonly leader: DeployHostPlan | undefined;
+  /** As they are after the run. */
+  readonly checkouts: Checkouts;
+  /** The hosts for whose sake the controller has withheld the variables. */
+  readonly withheldFor: readonly string[];
+  /** Hosts that get work, and whose code this stack has not seen. */
+  readonly unknown: readonly string[];
+}
+
+export function evaluationNotices(state: EvaluationState): string[] {
+  const { config, plan, leader, checkouts } = state;
+  if (!leader) return [];
+  const loops = Object.values(config.services).filter(
+    (service) => isLoop(service.command) && hostsOf(service, plan).includes(leader),
+  );
+  const faulty = withWrongFile(checkouts);
+  if (loops.some(({ env }) => ({ ...leader.environment, ...env })[LEADER_URL]) && faulty.length > 0)
+    return [
+      `your ${LEADER_URL} sends the loop's evaluations to code that evaluates the wrong file (${WRONG_FILE} on ${names(faulty)}), so a model that nobody has played can be promoted; remove the variable, or make the edit in ${FAULTS_PAGE}`,
+    ];
+  if (!config.ringrift?.evaluations) return [];
+  if (loops.length === 0)
+    return [`${SETTING} has no effect: no entry of p2p:services runs the loop on the leader`];
+  const reason = whyWithheld(state, leader, faulty);
+  if (reason !== undefined) return [`${SETTING} is withheld: ${reason}`];
+  const isShared = QUEUE_FILE in leader.environment && loops.some(({ env }) => !env[QUEUE_FILE]);
+  return [
+    ...(isShared
+      ? [
+          `your ${QUEUE_FILE} gives the loop and the daemon one file, so evaluations run again after the daemon's next start; give the loop another one in its env`,
+        ]
+      : []),
+    ...gapNotices(state, leader, faulty),
+  ];
+}
+
+function whyWithheld(
+  { config, withheldFor }: EvaluationState,
+  leader: DeployHostPlan,
+  faulty: readonly string[],
+): string | undefined {
+  if (daemonUrl(leader, config.requireAuth) === undefined)
+    return "the loop sends no cluster token, so with p2p:requireAuth it needs p2p:paths";
+  if (withheldFor.length === 0 && !faulty.includes(leader.name)) return undefined;
+  return faulty.length > 0
+    ? `${names(faulty)} would evaluate the wrong file (${WRONG_FILE} in ${FAULTS_PAGE})`
+    : `${names(withheldFor)} had the fault ${WRONG_FILE} when this run began; the next up turns it on`;
+}
+
+/** Names the hosts that may evaluate the wrong file although the loop has the variables. */
+function gapNotices(
+  { unknown }: EvaluationState,
+  leader: DeployHostPlan,
+  faulty: readonly string[],
+): string[] {
+  if (unknown.includes(leader.name))
+    return [
+      `${SETTING}: this run cannot see the code of ${leader.name}, which withholds the evaluations by itself while it has the fault ${WRONG_FILE}`,
+    ];
+  return [
+    ...(faulty.length > 0
+      ? [
+          `${SETTING} is on, but this run has left ${names(faulty)} with the fault ${WRONG_FILE}; run up again, which updates that code or withholds the evaluations`,
+        ]
+      : []),
+    ...(unknown.length > 0
+      ? [`${SETTING} is on, and assumes that the leader's code also runs on ${names(unknown)}`]
+      : []),
+  ];
+}
