@@ -13,7 +13,7 @@ export function doctorCommand(): Command {
     .addHelpText(
       "after",
       notes(
-        "Checks Node, the Pulumi CLI, plugins, login, stack and lock, settings, pins, secrets, SSH keys and API credentials. It changes nothing, contacts no host, and prints no secret. See docs/troubleshoot/messages.md#your-own-machine.",
+        "Checks Node, the Pulumi CLI, plugins, login, stack and lock, settings, pins, secrets, SSH keys and API credentials, and names the known faults that the last up has found in your code. It changes nothing, contacts no host, and prints no secret. See docs/troubleshoot/messages.md#your-own-machine.",
         "Exit codes: 0 nothing failed (there may be warnings), 1 a check failed, 2 wrong usage.",
       ),
     )

@@ -12,6 +12,7 @@ import { printJson } from "../terminal";
 import { checkCloudflare, checkProvider, checkTailscale } from "./apis";
 import { type BackendChecks, checkBackend, type OpenConfig } from "./backend";
 import { type Check, failed, reasonOf, renderCheck, skipped, withoutSecrets } from "./check";
+import { checkCode } from "./code";
 import { checkNode, checkPackages, checkPlugins, checkPulumi } from "./programs";
 import {
   checkInventory,
@@ -73,6 +74,9 @@ export async function runDoctor(options: DoctorOptions): Promise<void> {
     ? { check: skipped("inventory", "needs the stack's ESC environment") }
     : checkInventory(own.inventory ?? DEFAULT_INVENTORY, own.settings);
   report(check, ...(await checkSsh(plan)));
+  const hasStack = backend.some(({ name, status }) => name === "stack" && status === "ok");
+  if (pulumi && stack !== undefined && hasStack)
+    report(...(await checkCode(pulumiCall(pulumi), stack, env)));
   report(...(own.unusable ?? []).map((name) => skipped(name, "needs valid settings and pins")));
   if (options.offline) report(skipped("APIs", "--offline"));
   else for (const found of checkApis(own.settings, config, fleet)) report(...[await found].flat());

@@ -9,6 +9,7 @@
 
 import { readFileSync, writeFileSync } from "node:fs";
 import { format } from "prettier";
+import { faultsPage } from "./pages/faults";
 import { findingsPage } from "./pages/findings";
 import { inventoryPage } from "./pages/inventory";
 import { publicPage } from "./pages/public";
@@ -28,6 +29,7 @@ const FILES: Readonly<Record<string, (current: string) => string>> = {
   "docs/reference/inventory.md": inventoryPage,
   "docs/reference/public.md": () => publicPage(),
   "docs/reference/findings.md": findingsPage,
+  "docs/troubleshoot/ringrift.md": faultsPage,
 };
 
 function withTables(page: string): string {
