@@ -28,6 +28,7 @@ const OUTPUTS: Record<keyof FleetOutputs | "shared" | "repair", "planned" | "res
   sshHosts: "result",
   privateAddresses: "result",
   copies: "result",
+  codeFaults: "result",
   debt: "result",
   recap: "result",
   report: "result",

@@ -1,8 +1,9 @@
+import { execFileSync } from "node:child_process";
 import { checkCode } from "../../../cli/doctor/code";
 import { daemonUrl } from "../../../components/faults/evaluations";
 import { evaluationNotices } from "../../../components/faults/notices";
 import { FLEET_TYPE, packRecord } from "../../../components/fleet/record";
-import { codeFaultsFact } from "../../../components/host/facts/codeFaults";
+import { codeFaultsFact, FAULT_SIGNS } from "../../../components/host/facts/codeFaults";
 import { FAULTS, WRONG_FILE } from "../../../components/ringrift/faults";
 import { type DeployHostPlan, type FleetPlan } from "../../../hosts/plan/types";
 import { planOf } from "../host/plans";
@@ -10,6 +11,14 @@ import { readServices } from "../services/read";
 
 it("keeps only the table's IDs of what a host reports", () => {
   expect(codeFaultsFact.parse(["::error::x", WRONG_FILE, 7, WRONG_FILE])).toEqual([WRONG_FILE]);
+});
+
+it("has only signs that Python compiles, because a probe would fail on another", () => {
+  const script = `import json, re, sys
+print(len([re.compile(one["sign"]) for one in json.load(sys.stdin)]))`;
+  const input = JSON.stringify(FAULT_SIGNS);
+  const count = execFileSync("python3", ["-W", "error", "-c", script], { input, encoding: "utf8" });
+  expect(Number(count)).toBe(FAULTS.length);
 });
 
 describe("the loop's evaluations", () => {

@@ -28,7 +28,7 @@ let lastOutputs: Record<string, unknown>;
 
 function mockProbe(targets: readonly { name: string }[]): Map<string, ProbeResult> {
   return new Map(
-    targets.map(({ name }) => {
+    targets.map(({ name }): [string, ProbeResult] => {
       const probe = mockFleet.probe(name);
       if (probe.class !== "ready") return [name, probe];
       const { source } = probe.facts;
