@@ -49,10 +49,8 @@ export const faultsFeature: Feature = (start): Promise<FeatureRun> => {
       const reasons = [...faultNotices(checkouts), ...evaluationNotices(state)];
       return reasons.map((reason) => ({ light: "green", reason }));
     },
-    outputs() {
-      const codeFaults = faultyCode(checkouts);
-      return Promise.resolve(codeFaults.length > 0 ? { codeFaults } : {});
-    },
+    // Also an empty list: an output that only the update has would violate a saved plan.
+    outputs: () => Promise.resolve({ codeFaults: faultyCode(checkouts) }),
   });
 };
 

@@ -106,7 +106,7 @@ export interface FleetOutputs {
   readonly privateAddresses?: readonly string[];
   /** Names of the rules of `p2p:copies`; left out without transfers. */
   readonly copies?: readonly string[];
-  /** The known faults of the team's code, for `fleet doctor` and the next run; left out where there are none. */
+  /** The known faults of the team's code, for `fleet doctor` and the next run. */
   readonly codeFaults?: readonly {
     readonly commit: string | null;
     readonly faults: readonly string[];

@@ -145,7 +145,7 @@ it("gives only the leader's loop its variables, on request, and restarts no daem
   const off = { ringrift: { loop: false, evaluations: false } };
   expect((await run(SOUND, off)).offers).toEqual([]);
   const { offers, notices, codeFaults } = await run(SOUND);
-  expect([mockFleet.started, notices, codeFaults]).toEqual([[], [], undefined]);
+  expect([mockFleet.started, notices, codeFaults]).toEqual([[], [], []]);
   expect(offers).toEqual([
     {
       at: "h1 team-own",
@@ -174,7 +174,7 @@ it("is silent in the preview and the run that mend the fault", async () => {
   expect(await settle(SOUND)).toMatchObject({
     offered: ["h1 team-own"],
     notices: [],
-    codeFaults: undefined,
+    codeFaults: [],
   });
 });
 
