@@ -29,6 +29,7 @@ const OUTPUTS: Record<keyof FleetOutputs | "shared" | "repair", "planned" | "res
   privateAddresses: "result",
   copies: "result",
   withoutProviders: "result",
+  codeFaults: "result",
   debt: "result",
   recap: "result",
   report: "result",

@@ -108,6 +108,12 @@ export interface FleetOutputs {
   readonly copies?: readonly string[];
   /** Hosts whose daemons get no provider's command or key; left out with `p2p:providerAccess`. */
   readonly withoutProviders?: readonly string[];
+  /** The known faults of the team's code, for `fleet doctor` and the next run. */
+  readonly codeFaults?: readonly {
+    readonly commit: string | null;
+    readonly faults: readonly string[];
+    readonly hosts: readonly string[];
+  }[];
   /** Hosts that could not be probed, and since when. */
   readonly debt: Readonly<Record<string, Debt>>;
   /** What happened, and what to do about it. */
