@@ -48,6 +48,8 @@ export interface Host {
   /** `p2p_proxy`; undefined: the fleet's. */
   readonly proxy: string | undefined;
   readonly hasGpu: boolean;
+  /** The entry has the key `gpu`, even if that says `none`. */
+  readonly hasGpuKey: boolean;
   /** Number of GPUs that nvidia-smi has to find. */
   readonly gpus: number;
   /** undefined if the file does not set it. */
@@ -196,6 +198,7 @@ export function toHost(name: string, values: HostValues): Host {
     environment: values.p2p_env ?? {},
     proxy: values.p2p_proxy,
     hasGpu: !NO_GPU.test(values.gpu ?? ""),
+    hasGpuKey: values.gpu !== undefined,
     gpus: isMac ? 0 : nvidiaGpus(values.gpu),
     trainingEnabled: values.training_enabled,
     selfplayEnabled: values.selfplay_enabled,

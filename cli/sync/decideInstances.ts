@@ -5,6 +5,7 @@ import { type CheckedInventory, type Host } from "../../hosts/checkedInventory";
 import { PRICE_KEY } from "../../hosts/price";
 import { type ProviderName, PROVIDERS } from "../../hosts/providers";
 import { type HostEntry } from "../newHosts";
+import { gpuValues } from "./gpus";
 import { type Instance } from "./instance";
 import { LIST_FORMATS } from "./lists";
 import { matchInstances } from "./matchInstances";
@@ -47,13 +48,18 @@ export interface DecisionOptions {
   readonly enable: boolean;
   /** Of a list that does not name the currency of its prices. */
   readonly currency?: string | undefined;
+  /** The host that `p2p:standby` names. */
+  readonly standby?: string | undefined;
 }
+
+const STANDBY_HAS_GPU =
+  "has a GPU, which is not written because the standby must not train; set training_enabled: false for it";
 
 export function decideInstances(
   provider: ProviderName,
   fleet: CheckedInventory,
   list: InstanceList,
-  { today, unlisted, enable, currency: given }: DecisionOptions,
+  { today, unlisted, enable, currency: given, standby }: DecisionOptions,
 ): InstanceDecision {
   const { title, idKey } = PROVIDERS[provider];
   const { matched, missing, unknown, unclaimed } = matchInstances(provider, fleet, list.instances);
@@ -73,14 +79,20 @@ export function decideInstances(
     const { reason, values } = judge(host, instance, mark);
     const price = priceValues(provider, instance, currency, host.price);
     const scope = scopeValues(instance, host.providerScope);
+    const listed = host.hasGpuKey ? {} : gpuValues(instance);
+    // With the key it would count as a trainer, which cannot be the standby.
+    const isSpared = "gpu" in listed && host.name === standby && host.trainingEnabled !== false;
+    if (isSpared) remarks.push(`${host.name}: ${STANDBY_HAS_GPU}`);
+    const gpu = isSpared ? {} : listed;
     const hasValues = Object.keys(values).length > 0;
     const reasons = [
       ...(hasValues ? [reason] : []),
       ...(hasValues || isNamed ? [] : [`it is ${title}'s ${instance.id}`]),
       ...Object.values(scope).map((value) => `it is in ${value}`),
       ...(PRICE_KEY in price ? [`its hourly price is ${price[PRICE_KEY]}`] : []),
+      ...Object.values(gpu).map((value) => `its GPU is ${value}`),
     ];
-    change(host, reasons.join(", "), { ...values, ...id, ...scope, ...price });
+    change(host, reasons.join(", "), { ...values, ...id, ...scope, ...price, ...gpu });
     remarks.push(...remarksOn(host, instance, title));
   }
   const isCovered = (host: Host): boolean =>
@@ -97,6 +109,7 @@ export function decideInstances(
     ...newEntry(provider, fleet, one, enable),
     ...scopeValues(one),
     ...priceValues(provider, one, currency),
+    ...gpuValues(one),
   });
   const added = running.filter(hasAddress).map((one) => [nameOf(one), entryOf(one)] as const);
   const notAdded = running.filter((one) => !hasAddress(one)).map(nameOf);

@@ -22,6 +22,7 @@ const FIELDS: readonly HostField[] = [
   ...INSTANCE_ID_KEYS.map((key) => field(key, SSH)),
   field(SCOPE_KEY, [...SSH, ...INSTANCE_ID_KEYS]),
   field(PRICE_KEY, [...SSH, ...INSTANCE_ID_KEYS]),
+  field("gpu", [...SSH, ...INSTANCE_ID_KEYS]),
   field("status", [...SSH, ...INSTANCE_ID_KEYS]),
   field("note", ["status"]),
 ];

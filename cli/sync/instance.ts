@@ -30,6 +30,8 @@ export interface Instance {
   readonly scope?: string;
   /** Its hourly price, in the provider's currency; left out if the list has none. */
   readonly perHour?: number;
+  /** Its GPUs as the inventory writes them, such as `2x RTX 4090`; left out if the list names none. */
+  readonly gpu?: string;
 }
 
 /** The value below the keys, or undefined. */

@@ -65,6 +65,7 @@ export async function runSyncProvider(
     unlisted,
     enable: enable && !onboards,
     currency,
+    standby: settings.standby?.host,
   });
   const { text: edited, refused } = editEntries(text, decided.changes);
   const moved = decided.changes

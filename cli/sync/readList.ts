@@ -7,6 +7,7 @@ import { at, type Instance, isId } from "./instance";
 import { parseJsonTexts } from "./jsonTexts";
 import { LIST_FORMATS } from "./lists";
 import { findGaps, type Gap, type Page, pagingOf } from "./paging";
+import { listedGpu } from "./gpus";
 import { listedPrice } from "./prices";
 
 export interface InstanceList {
@@ -33,14 +34,19 @@ export function fromPages(
   place: string,
 ): InstanceList {
   const { read, kinds } = LIST_FORMATS[provider];
-  const readWithPrice = (item: unknown): Instance => {
+  const readWhole = (item: unknown): Instance => {
     const perHour = listedPrice(provider, item);
-    return perHour === undefined ? read(item) : { ...read(item), perHour };
+    const gpu = listedGpu(provider, item);
+    return {
+      ...read(item),
+      ...(perHour === undefined ? {} : { perHour }),
+      ...(gpu === undefined ? {} : { gpu }),
+    };
   };
   const all: Instance[] = [];
   const pages = texts.map((text): Page => {
     const items = itemsOfPage(provider, text) ?? refuse(provider, text, place);
-    const instances = items.map(readWithPrice);
+    const instances = items.map(readWhole);
     all.push(...instances);
     return {
       ...pagingOf(text),
