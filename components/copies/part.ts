@@ -1,12 +1,14 @@
 /** What a host gets for copies: the copier, and on a receiver its rules and its service. Pure. */
 
+import { acceptsTraining } from "../../hosts/plan/training";
 import { type DeployHostPlan } from "../../hosts/plan/types";
 import { matchesLimit, uselessPatterns } from "../fleet/limit";
 import { EMPTY_PART, plain, staged } from "../host/hostPart";
 import { BASE, VENV_PYTHON } from "../host/names";
 import { onePythonFile } from "../host/onePythonFile";
 import { type HostPart } from "../host/spec";
-import { type CopyRule, type CopyRules } from "../fleet/settings/features/copies";
+import { type CopyRule, type CopyRules, MAX_PATTERNS } from "../fleet/settings/features/copies";
+import { withoutConversions } from "../ringrift/copies";
 import { type StandbyRules } from "./standbyRules";
 
 /** In the forwarder's folder, where it finds the list of nodes, and where the forwarder finds it. */
@@ -16,15 +18,34 @@ const RULES = `${BASE}/paths/copies.json`;
 const NO_RULES = '{"rules": []}\n';
 const GROUPS = ["leader", "workers", "trainers"];
 
-type Receiver = Pick<DeployHostPlan, "name" | "coordinator" | "trains">;
+type Receiver = Pick<DeployHostPlan, "name" | "coordinator" | "trains" | "jobSwitches"> &
+  Partial<Pick<DeployHostPlan, "environment">>;
 
 export const copierProgram = onePythonFile("The copier", "copies.copier");
 
-export function receives(host: Receiver, { from, to }: CopyRule): boolean {
+function receives(host: Receiver, { from, to }: CopyRule): boolean {
   if (from === "workers" || host.coordinator) return from === "workers" && host.coordinator;
   return to.some((word) =>
     word === "trainers" ? host.trains : word === "workers" || matchesLimit(host.name, [word]),
   );
+}
+
+/** The daemon asks nvidia-smi and not the inventory, so the copier of a host without `gpu` has to ask too. */
+function receivesWithGpu(host: Receiver, { to }: CopyRule): boolean {
+  const { coordinator, jobSwitches, environment } = host;
+  if (coordinator || environment === undefined || !to.includes("trainers")) return false;
+  return acceptsTraining(jobSwitches?.training, coordinator, environment);
+}
+
+/** payload/copies/copy_rules.py reads it. */
+function renderRule(host: Receiver, name: string, rule: CopyRule) {
+  const { files, into, interval, maxDatabase, quota } = rule;
+  const exclude = withoutConversions(files, rule.exclude).slice(0, MAX_PATTERNS);
+  return {
+    ...{ name, files, exclude, interval, maxDatabase },
+    ...(into === null ? {} : { into, quota }),
+    ...(receives(host, rule) ? {} : { needsGpu: true }),
+  };
 }
 
 /** Text of a host's file of rules; null if it receives nothing. The leader has the standby's too, for a move. */
@@ -34,12 +55,9 @@ export function renderRules(
   standby?: StandbyRules,
 ): string | null {
   const own = Object.entries(rules)
-    .filter(([, rule]) => receives(host, rule))
+    .filter(([, rule]) => receives(host, rule) || receivesWithGpu(host, rule))
     .sort(([a], [b]) => (a < b ? -1 : 1))
-    .map(([name, { files, exclude, into, interval, maxDatabase, quota }]) => ({
-      ...{ name, files, exclude, interval, maxDatabase },
-      ...(into === null ? {} : { into, quota }),
-    }));
+    .map(([name, rule]) => renderRule(host, name, rule));
   const hasPart = standby !== undefined && (host.coordinator || host.name === standby.host);
   if (own.length === 0 && !hasPart) return null;
   return `${JSON.stringify({ rules: own, ...(hasPart ? { standby } : {}) }, null, 2)}\n`;

@@ -1,16 +1,9 @@
 /** What the standby copies, in the form that the copier reads. Pure. */
 
 import { type StandbySettings } from "../fleet/settings/features/standby";
-import { RINGRIFT_COPIES } from "../ringrift/copies";
+import { STANDBY_FILES } from "../ringrift/copies";
 
-/** Ratings and history. They do not shrink in use, so a leader that has lost them can be told. */
-const LASTING = ["unified_elo", "elo_progress", "generation_tracking", "model_registry"].map(
-  (name) => `data/${name}.db`,
-);
-/** The queue, and the state of the training loop. */
-const WORKING = ["data/work_queue.db", "data/coordination/*.db"];
-const { "promoted-models": MODELS, "training-files": TRAINING } = RINGRIFT_COPIES;
-const EXCLUDE = ["*backup*", "*.tmp.*", "tmp*", "data/training/auto_*", "data/standby/**"];
+const EXCLUDE = [...STANDBY_FILES.exclude, "data/standby/**"];
 
 /**
  * payload/copies/copy_rules.py reads it. No rule of `p2p:copies` can have a name with `_`.
@@ -18,12 +11,12 @@ const EXCLUDE = ["*backup*", "*.tmp.*", "tmp*", "data/training/auto_*", "data/st
  */
 export function standbyRules(settings: StandbySettings, former: readonly string[]) {
   const { host, interval, maxDatabase, generations, maxAge } = settings;
-  const lasting = [...LASTING, ...settings.databases];
-  const databases = [...lasting, ...WORKING];
-  const files = [...databases, ...MODELS.files, ...TRAINING.files, ...settings.files];
+  const lasting = [...STANDBY_FILES.lasting, ...settings.databases];
+  const databases = [...lasting, ...STANDBY_FILES.working];
+  const files = [...databases, ...STANDBY_FILES.files, ...settings.files];
   const games = {
     name: "standby_games",
-    files: ["data/games/canonical_*.db"],
+    files: STANDBY_FILES.games,
     exclude: EXCLUDE,
     // Each change costs the leader a snapshot of many gigabytes.
     interval: Math.min(86_400, 60 * interval),

@@ -1,5 +1,10 @@
-/** RingRift's rules for `p2p:copies`, as `fleet init` writes them. docs/operate/transfers.md has the reasons. */
+/** Which of RingRift's files are copied, and which are not. docs/operate/transfers.md has the reasons. */
 
+/** The daemon's own exports and conversions. Each has a new name, and queued training reads none of them. */
+const EXPORTS = "auto_*";
+const CONVERSIONS = "jsonl_auto_*";
+
+/** The rules for `p2p:copies`. */
 export const RINGRIFT_COPIES = {
   "promoted-models": {
     from: "leader",
@@ -12,8 +17,7 @@ export const RINGRIFT_COPIES = {
     from: "leader",
     to: "trainers",
     files: ["data/training/*.npz"],
-    // Queued training does not read the daemon's own exports, auto_*.npz.
-    exclude: ["tmp*", "*.tmp.*", "*backup*", "auto_*"],
+    exclude: ["tmp*", "*.tmp.*", "*backup*", EXPORTS, CONVERSIONS],
   },
   games: {
     from: "workers",
@@ -23,3 +27,53 @@ export const RINGRIFT_COPIES = {
     into: "data/games/synced",
   },
 } as const;
+
+/** The rule for models/candidate_CONFIG.pth and candidate_CONFIG_ARCHITECTURE.pth. */
+export const CANDIDATES = {
+  from: "workers",
+  to: "leader",
+  files: ["models/candidate_*.pth"],
+  exclude: [
+    "*backup*",
+    "*.tmp.*",
+    // The trainer adds the date and time for each epoch that improves. Without the 20, `_square19_` would pass for a date.
+    "*_20??????_??????.pth",
+    // The trainer writes the same weights to the candidate itself.
+    "*_averaged.pth",
+  ],
+  into: "data/candidates",
+} as const;
+
+const { "promoted-models": MODELS, "training-files": TRAINING } = RINGRIFT_COPIES;
+
+/** What the standby copies from the leader. */
+export const STANDBY_FILES = {
+  /** Ratings, history and promotions. They do not shrink in use, so a leader that has lost them can be told. */
+  lasting: [
+    "data/unified_elo.db",
+    "data/elo_progress.db",
+    "data/generation_tracking.db",
+    "data/model_registry.db",
+    "data/model_registry/registry.db",
+  ],
+  /** The queue, and the state of the training loop. */
+  working: ["data/work_queue.db", "data/coordination/*.db"],
+  files: [...MODELS.files, ...TRAINING.files],
+  games: ["data/games/canonical_*.db"],
+  exclude: [
+    ...["*backup*", "*.tmp.*", "tmp*"],
+    ...[EXPORTS, CONVERSIONS].map((name) => `data/training/${name}`),
+  ],
+} as const;
+
+/**
+ * A rule that leaves out the daemon's exports also leaves out its conversions, unless it names them.
+ * Up to 0.4.0, `fleet init` wrote only the first pattern into a stack's file.
+ */
+export function withoutConversions(
+  files: readonly string[],
+  exclude: readonly string[],
+): readonly string[] {
+  const namesThem = [...files, ...exclude].some((pattern) => pattern.includes("jsonl"));
+  return exclude.includes(EXPORTS) && !namesThem ? [...exclude, CONVERSIONS] : exclude;
+}

@@ -1,20 +1,28 @@
 import { type Host } from "../checkedInventory";
 import { type DeployHostPlan } from "./types";
 
-/**
- * Whether the host has a GPU and its daemon accepts training jobs. As in the daemon, the variable overrides the
- * inventory's key, and without either every node but the coordinator trains.
- */
+/** Whether the host's entry names a GPU, and its daemon accepts training jobs. */
 export function trainsOnGpu(
   host: Pick<Host, "hasGpu" | "trainingEnabled">,
   isCoordinator: boolean,
   environment: Readonly<Record<string, string>>,
 ): boolean {
-  if (!host.hasGpu) return false;
+  return host.hasGpu && acceptsTraining(host.trainingEnabled, isCoordinator, environment);
+}
+
+/**
+ * Whether the daemon accepts training jobs if it finds a GPU. As in the daemon, the variable overrides the inventory's
+ * key, and without either every node but the coordinator does.
+ */
+export function acceptsTraining(
+  trainingEnabled: boolean | undefined,
+  isCoordinator: boolean,
+  environment: Readonly<Record<string, string>>,
+): boolean {
   const explicit = (environment["RINGRIFT_TRAINING_ENABLED"] ?? "").toLowerCase();
   if (["0", "false", "no"].includes(explicit)) return false;
   if (["1", "true", "yes"].includes(explicit)) return true;
-  return host.trainingEnabled ?? !isCoordinator;
+  return trainingEnabled ?? !isCoordinator;
 }
 
 /** Empty if the entry has neither key. */

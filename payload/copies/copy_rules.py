@@ -16,6 +16,8 @@ class Rule(NamedTuple):
     # For files from workers, which land in INTO/NODE/; None for files from the leader.
     into: str | None = None
     quota: int = 0
+    # A rule for trainers, on a host whose entry names no GPU.
+    needs_gpu: bool = False
 
 
 class Standby(NamedTuple):
@@ -37,6 +39,7 @@ def parse_rule(one: Any) -> Rule:
     return Rule(
         *(one[key] for key in ("name", "files", "exclude", "interval", "maxDatabase")),
         **{key: one[key] for key in ("into", "quota") if key in one},
+        needs_gpu=one.get("needsGpu", False),
     )
 
 

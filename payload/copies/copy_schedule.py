@@ -11,6 +11,7 @@ import time
 import traceback
 from typing import Any
 
+from copies.copy_gpu import GpuWatch
 from copies.copy_host import Host
 from copies.copy_job import Job, Trouble
 from copies.copy_rules import Busy, Rule, Standby, parse_rules, parse_standby
@@ -88,6 +89,9 @@ class Schedule:
         # Why rules have no source.
         self._idle: dict[str, Trouble] = {}
         self._stamps: list[int] = []
+        self._gpu = GpuWatch()
+        # Some rules are left out until this host has a GPU.
+        self._awaits_gpu = False
 
     def run(self) -> None:
         written: tuple[object, float] = (None, 0.0)
@@ -128,9 +132,9 @@ class Schedule:
     def _reload(self) -> None:
         paths = [os.path.join(self._host.folder, name) for name in WATCHED]
         stamps = [os.stat(path).st_mtime_ns if os.path.exists(path) else 0 for path in paths]
-        if stamps == self._stamps:
+        if stamps == self._stamps and not (self._awaits_gpu and self._gpu.is_found()):
             return
-        self._stamps = stamps
+        self._stamps, self._awaits_gpu = stamps, False
         try:
             document = self._host.read("copies.json") if stamps[0] else {"rules": []}
             rules, standby = parse_rules(document), parse_standby(document)
@@ -139,7 +143,9 @@ class Schedule:
             print(f"the rules or the list of nodes cannot be read, and stay as they were: {error}")
             return
         self._standby = standby if standby and standby.host == self._host.name else None
-        self._rules = rules + self._standby_rules()
+        usable = [rule for rule in rules if not rule.needs_gpu or self._gpu.is_found()]
+        self._awaits_gpu = usable != rules
+        self._rules = usable + self._standby_rules()
         self._assign(peers)
 
     def _standby_rules(self) -> list[Rule]:

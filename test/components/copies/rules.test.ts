@@ -8,7 +8,7 @@ import { RINGRIFT_COPIES } from "../../../components/ringrift/copies";
 import { readSettings } from "../../../components/fleet/settings/fleetSettings";
 import { type FleetPlan } from "../../../hosts/plan/types";
 
-const { games: GAMES, "promoted-models": MODELS } = RINGRIFT_COPIES;
+const { games: GAMES, "promoted-models": MODELS, "training-files": TRAINING } = RINGRIFT_COPIES;
 const PATHS = { fleetSecret: "", paths: '{"enabled":true}' };
 const HOSTS = [
   { name: "l", action: "deploy", coordinator: true, trains: true },
@@ -28,6 +28,14 @@ function rulesByHost(copies: unknown): string[] {
     const text = renderRules(host, settings.copies) ?? '{"rules":[]}';
     return (JSON.parse(text) as { rules: { name: string }[] }).rules.map(({ name }) => name).join();
   });
+}
+
+/** The rule as a worker's copier gets it. */
+function rendered(rule: object, keys: object = {}) {
+  const host = { name: "w", coordinator: false, environment: {}, ...keys };
+  const text = renderRules(host, read({ rule, candidates: "off" }).settings.copies);
+  type Rule = { exclude: string[]; needsGpu?: boolean };
+  return text === null ? undefined : (JSON.parse(text) as { rules: Rule[] }).rules[0];
 }
 
 describe("p2p:copies", () => {
@@ -74,6 +82,26 @@ describe("p2p:copies", () => {
     const page = readFileSync(join(__dirname, "../../../docs/operate/transfers.md"), "utf8");
     const [example = ""] = /^p2p:copies:\n[^`]*/m.exec(page) ?? [];
     expect(parse(example)).toEqual({ "p2p:copies": RINGRIFT_COPIES });
+  });
+
+  it.each<[string, object, boolean | undefined | "no rule"]>([
+    ["names a GPU", { trains: true }, undefined],
+    ["names no GPU", {}, true],
+    ["has training off", { jobSwitches: { training: false } }, "no rule"],
+    ["has it off by the variable", { environment: { RINGRIFT_TRAINING_ENABLED: "0" } }, "no rule"],
+    ["leads", { coordinator: true, jobSwitches: { training: true } }, "no rule"],
+  ])("lets the copier look for a GPU, or not, if a host %s", (_, keys, expected) => {
+    const rule = rendered(TRAINING, keys);
+    expect(rule ? rule.needsGpu : "no rule").toBe(expected);
+  });
+
+  it.each([
+    [TRAINING.files, ["tmp*", "auto_*"], ["tmp*", "auto_*", "jsonl_auto_*"]],
+    [TRAINING.files, TRAINING.exclude, TRAINING.exclude],
+    [TRAINING.files, ["tmp*"], ["tmp*"]],
+    [["data/training/jsonl_*.npz"], ["auto_*"], ["auto_*"]],
+  ])("gives a rule for %j without %j the exclusions %j", (files, exclude, expected) => {
+    expect(rendered({ ...TRAINING, files, exclude })?.exclude).toEqual(expected);
   });
 
   it("suggests a key", () => {

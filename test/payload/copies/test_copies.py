@@ -14,10 +14,12 @@ sys.dont_write_bytecode = True
 PAYLOAD = pathlib.Path(__file__).resolve().parents[3] / "payload"
 sys.path.insert(0, str(PAYLOAD))
 
-from copies import copy_landing, copy_send
+from agent.facts import gpu
+from copies import copy_gpu, copy_landing, copy_send
+from copies.copy_host import Host
 from copies.copy_job import Trouble
 from copies.copy_rules import Problem, Rule
-from copies.copy_schedule import rule_status
+from copies.copy_schedule import Schedule, rule_status
 from copies.copy_source import parse_listing
 from forwarder.transfers import transfer_listing
 from forwarder.transfers.rsync_command import Access, Denied, copy_sender_for
@@ -169,6 +171,30 @@ class Status(unittest.TestCase):
         for interval, now, failing in ((60, 599, 0), (60, 600, 7), (900, 2699, 0), (900, 2700, 7)):
             status = rule_status(Rule("r", [], [], interval, 1), [job] * 7, None, now)
             self.assertEqual((status["failingSources"], len(status["problems"])), (failing, 5))
+
+
+class Trainers(Checkout):
+    def test_a_rule_for_trainers_begins_once_nvidia_smi_finds_a_gpu(self):
+        rule = {"files": ["data/*"], "exclude": [], "interval": 1, "maxDatabase": 1}
+        rules = [{"name": "all", **rule}, {"name": "training", "needsGpu": True, **rule}]
+        files = {"settings": {"node": "w"}, "nodes": {"nodes": {}}, "copies": {"rules": rules}}
+        for name, content in files.items():
+            (self.root / f"{name}.json").write_text(json.dumps(content))
+        schedule, program = Schedule(Host(str(self.root))), self.root / "nvidia-smi"
+
+        def rules_with(script):
+            if script:
+                program.write_text(f"#!/bin/sh\n{script}\n")
+                program.chmod(0o755)
+            schedule._reload()
+            return [one["name"] for one in schedule._status()]
+
+        with mock.patch.multiple(gpu, FOLDERS=str(self.root), LOCK=str(self.root)):
+            with mock.patch.object(copy_gpu, "RETRY_SECONDS", 0):
+                self.assertEqual(rules_with(None), ["all"])
+                self.assertEqual(rules_with("exit 9"), ["all"])
+                self.assertEqual(rules_with("echo A100, 1, GPU-1, 550"), ["all", "training"])
+                self.assertEqual(rules_with("exit 9"), ["all", "training"])
 
 
 class Admission(unittest.IsolatedAsyncioTestCase):

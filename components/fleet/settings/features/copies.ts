@@ -1,11 +1,12 @@
 /** `p2p:copies`: rules for files that keep themselves current. */
 
 import * as z from "zod";
+import { CANDIDATES } from "../../../ringrift/copies";
 import { splitPatterns } from "../../limit";
 import { count, mapping, optional, orAbsent, text } from "../kinds";
 
 /** payload/forwarder/transfers/transfer_listing.py has the same limits. */
-const MAX_PATTERNS = 32;
+export const MAX_PATTERNS = 32;
 const MAX_STARS = 4;
 const MAX_RULES = 32;
 
@@ -21,13 +22,6 @@ const RESERVED = ["data/training", "data/models", "data/checkpoints", "data/coll
 
 /** The rule that every stack with rules has, unless it has one of this name or turns it off. */
 export const DEFAULT_RULE = "candidates";
-const CANDIDATES = {
-  from: "workers",
-  to: "leader",
-  files: ["models/candidate_*.pth"],
-  exclude: ["*backup*", "*.tmp.*"],
-  into: "data/candidates",
-};
 
 function isPlainName(name: string): boolean {
   if (name === "**") return true;

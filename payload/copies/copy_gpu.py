@@ -1,0 +1,27 @@
+"""Whether this host has a GPU. The daemon decides that by itself, whatever the inventory says."""
+
+from __future__ import annotations
+
+import os
+import time
+
+from agent.facts import gpu
+
+# A driver may be installed or repaired later.
+RETRY_SECONDS = 300
+
+
+class GpuWatch:
+    """A GPU that was found once counts for good, because the daemon also asks only at its start."""
+
+    def __init__(self) -> None:
+        system = os.uname()
+        # The daemon also trains on Apple's GPUs, which have no nvidia-smi.
+        self._is_found = (system.sysname, system.machine) == ("Darwin", "arm64")
+        self._due = 0.0
+
+    def is_found(self) -> bool:
+        if not self._is_found and time.monotonic() >= self._due:
+            self._is_found = bool(gpu.Check(1).result()["found"])
+            self._due = time.monotonic() + RETRY_SECONDS
+        return self._is_found
