@@ -6,7 +6,12 @@ import { describeSum, hasPrices, PRICE_REMEDY, unusedSums } from "../../componen
 import { hostList } from "../../components/fleet/report/hostList";
 import { isBroken } from "../../components/fleet/leader/leadership";
 import { describeLeadership } from "../../components/fleet/leader/leadershipText";
-import { describeEndedJobs, describeOpenJobs } from "../../components/fleet/work/queueText";
+import { describeLink, linkNotes } from "../../components/fleet/work/links";
+import {
+  describeEndedJobs,
+  describeOpenJobs,
+  describeUnread,
+} from "../../components/fleet/work/queueText";
 import { summarizeWork } from "../../components/fleet/work/text";
 import { type Column, escape, table, time } from "./html";
 import { type FleetStatus } from "./fleetStatus";
@@ -47,7 +52,7 @@ ${workCard(status)}
 ${queueCard(status)}
 ${costCard(cost)}${checksCard(status)}
 </div>
-${problemList(problems)}<h2>By provider</h2>
+${problemList(problems)}${roundSection(status)}<h2>By provider</h2>
 ${providerTable(status)}
 ${queueTables(status.queue)}${serviceTable(hosts)}${copyTable(hosts)}<h2>Hosts</h2>
 ${hostTable(hosts)}
@@ -92,7 +97,14 @@ function queueCard({ queue }: FleetStatus): string {
   const tone = queue.failed > 0 ? "warn" : undefined;
   return card("Queue", { text: describeOpenJobs(queue) }, [
     { text: describeEndedJobs(queue), tone },
+    ...[describeUnread(queue)].filter(Boolean).map((text): Line => ({ text, tone: "warn" })),
   ]);
+}
+
+function roundSection({ round }: FleetStatus): string {
+  if (round === undefined) return "";
+  const notes = linkNotes(round).map((note) => `<p class="warn">${escape(note)}</p>\n`);
+  return `<h2>Round</h2>\n<p>${round.map(describeLink).join(" → ")}</p>\n${notes.join("")}`;
 }
 
 function checksCard({ failedChecks = [] }: FleetStatus): string {

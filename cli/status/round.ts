@@ -2,15 +2,17 @@
 
 import { type Lag, lagOf } from "../../components/copies/lag";
 import { describeCopy, isFresh } from "../../components/copies/standbyCopy";
+import { plural } from "../../components/fleet/report/amounts";
 import { type Facts } from "../../components/host/facts";
 import { type Leadership } from "../../components/fleet/leader/leadership";
 import { workAlerts, type WorkAlerts } from "../../components/fleet/settings/features/monitoring";
 import { judgeServices, type ServiceStatus } from "../../components/services/status";
 import { type CopiesFact, type StandbyCopy } from "../../components/host/facts/transfers";
+import { roundLinks } from "../../components/fleet/work/links";
 import { queueOf, workProblems } from "../../components/fleet/work/problems";
 import { type QueueFact } from "../../components/host/facts/queue";
 import { describeAge } from "../../components/fleet/work/text";
-import { type Problem } from "../../components/fleet/work/types";
+import { type Link, type Problem } from "../../components/fleet/work/types";
 
 type Results = NonNullable<NonNullable<Facts["paths"]>["results"]>;
 
@@ -28,6 +30,8 @@ export interface HostRound {
 export interface FleetRound {
   /** Left out unless one node leads, and a host that was probed has asked it. */
   readonly queue?: QueueFact;
+  /** Left out unless one node leads, and something is known about a link. */
+  readonly round?: readonly Link[];
   /** Left out where there are none. */
   readonly problems?: readonly Problem[];
 }
@@ -64,11 +68,14 @@ export function judgeRound(
   const selfManaged = hosts.some((one) => one.host === name && one.selfManaged);
   const leader = name === undefined ? undefined : { name, selfManaged };
   const queue = queueOf(facts, name);
-  const problems = [
-    ...workProblems({ facts, queue, leader, isPartial }, alerts),
-    ...hosts.flatMap(problemsOf),
-  ];
-  return { ...(queue ? { queue } : {}), ...(problems.length > 0 ? { problems } : {}) };
+  const view = { facts, queue, leader, isPartial };
+  const round = roundLinks(view);
+  const problems = [...workProblems(view, alerts), ...hosts.flatMap(problemsOf)];
+  return {
+    ...(queue ? { queue } : {}),
+    ...(round.length > 0 ? { round } : {}),
+    ...(problems.length > 0 ? { problems } : {}),
+  };
 }
 
 function problemsOf({ host, services = [], copies, standby, results }: RoundHost): Problem[] {
@@ -133,7 +140,11 @@ export function copyRows(hosts: readonly RoundHost[]): { summary: string; behind
     .sort((a, b) => b.failing.length - a.failing.length || b.seconds - a.seconds);
   const receivers = `${all.length} receiver${all.length === 1 ? "" : "s"}`;
   const summary = all.length === 0 ? "" : `${all.length - behind.length} of ${receivers} current`;
-  return { summary, behind };
+  const rules = all.flatMap((row) => row.rules);
+  const deferred = rules.reduce((sum, { deferredFiles = 0 }) => sum + deferredFiles, 0);
+  const wait =
+    deferred === 0 ? "" : `; the daemon has time to fetch ${plural(deferred, "file")} itself`;
+  return { summary: summary + wait, behind };
 }
 
 /** undefined unless a standby has answered. */

@@ -17,7 +17,7 @@ import { colour } from "../terminal";
 import { type FleetStatus, type HostStatus, type LeaderStatus } from "./fleetStatus";
 import { problemLines } from "./problems";
 import { byProvider, type Trouble } from "./providers";
-import { copyLines, queueLines, serviceLines } from "./roundText";
+import { copyLines, queueLines, roundLines, serviceLines } from "./roundText";
 import { workLines } from "./work";
 
 /** Number of names in one line; the table has all of them. */
@@ -57,6 +57,7 @@ export function renderStatus(status: FleetStatus, width: number): string {
     renderProviders(hosts, width),
     "",
     ...workLines(hosts, width),
+    ...roundLines(status.round ?? [], width),
     ...queueLines(status.queue, width),
     ...serviceLines(hosts, width),
     ...copyLines(hosts, width),

@@ -54,6 +54,7 @@ export const NODE_METRICS: Readonly<Record<string, readonly string[]>> = {
   p2p_copy_behind_files: ["rule"],
   p2p_copy_behind_bytes: ["rule"],
   p2p_copy_behind_seconds: ["rule"],
+  p2p_copy_deferred_files: ["rule"],
   p2p_copy_failing_sources: ["rule"],
   p2p_copy_error_info: ["error", "rule"],
   p2p_standby_copy_age_seconds: [],
@@ -76,6 +77,9 @@ export const MONITOR_METRICS: typeof NODE_METRICS = {
   p2p_queue_last_error_info: ["error", "type", "worker"],
   p2p_queue_completed_age_seconds: [],
   p2p_queue_pending_age_seconds: [],
+  p2p_queue_training_queued_age_seconds: [],
+  p2p_queue_evaluation_age_seconds: [],
+  p2p_queue_unread_jobs: ["type"],
   p2p_queue_claim_age_seconds: ["id", "needs", "type", "worker"],
 };
 

@@ -61,6 +61,8 @@ class Job:
         self.checked_at: float | None = None
         self.copied_files = self.copied_bytes = 0
         self.is_cancelled = False
+        # The daemon brings this source's games, so new ones are left to it for a while.
+        self._defers = False
         self._receipts: dict[str, Receipt] = {}
         self._used: int | None = None
 
@@ -105,15 +107,19 @@ class Job:
         """Where the daemon has brought games of this source, it gets time to bring the new ones."""
         if self.rule.into is None or not entries:
             return entries
-        service, due = self.host.access().service, time.time() - DAEMON_SYNC_SECONDS
+        service, now = self.host.access().service, time.time()
         games = [path for path in self.listed if path.startswith(DAEMON_SYNCS)]
-        if not any(os.path.exists(os.path.join(service, path)) for path in games):
-            return entries
-        return [
-            one
-            for one in entries
-            if not one.path.startswith(DAEMON_SYNCS) or self.behind[one.path][1] < due
-        ]
+        self._defers = any(os.path.exists(os.path.join(service, path)) for path in games)
+        deferred = {path for path, (_, due) in self.missing().items() if self._defers and due > now}
+        return [one for one in entries if one.path not in deferred]
+
+    def missing(self) -> dict[str, tuple[int, float]]:
+        """By path: its size, and from when its copy is due. It is not behind before that."""
+        wait = DAEMON_SYNC_SECONDS if self._defers else 0
+        return {
+            path: (size, since + wait if path.startswith(DAEMON_SYNCS) else since)
+            for path, (size, since) in dict(self.behind).items()
+        }
 
     def copy_all(self, entries: list[Entry], deadline: float = float("inf")) -> bool:
         """False if the time was over before the last file. Raises Busy."""

@@ -53,7 +53,8 @@ def standby_source(standby: Standby, record: Record | None, last: str | None) ->
 def rule_status(rule: Rule, jobs: list[Job], idle: Trouble | None, now: float) -> dict[str, Any]:
     """payload/agent/facts/copy_status.py reads it."""
     patience = max(PERSISTS_SECONDS, PERSISTS_INTERVALS * rule.interval)
-    behind = [one for job in jobs for one in list(job.behind.values())]
+    missing = [one for job in jobs for one in job.missing().values()]
+    behind = [(size, due) for size, due in missing if due <= now]
     oldest = [("", idle)] if idle else []
     for job in jobs:
         if troubles := list(job.troubles.values()):
@@ -68,6 +69,7 @@ def rule_status(rule: Rule, jobs: list[Job], idle: Trouble | None, now: float) -
         # The sizes are the sources' claims.
         "behindBytes": min(sum(size for size, _ in behind), 1 << 50),
         "behindSince": min((since for _, since in behind), default=None),
+        "deferredFiles": len(missing) - len(behind),
         "checkedAt": max((job.checked_at for job in jobs if job.checked_at), default=None),
         "copiedFiles": sum(job.copied_files for job in jobs),
         "copiedBytes": sum(job.copied_bytes for job in jobs),

@@ -26,7 +26,11 @@ def samples_of(queue: dict[str, Any]) -> list[tuple[str, dict[str, str], Any]]:
         ("p2p_queue_failures_in_a_row", {}, queue["failedInARow"]),
         ("p2p_queue_completed_age_seconds", {}, queue["completedAgeSeconds"]),
         ("p2p_queue_pending_age_seconds", {}, queue["pendingAgeSeconds"]),
+        ("p2p_queue_training_queued_age_seconds", {}, queue["trainingQueuedAgeSeconds"]),
+        ("p2p_queue_evaluation_age_seconds", {}, queue["evaluationAgeSeconds"]),
     ]
+    for row in queue["unread"]:
+        samples.append(("p2p_queue_unread_jobs", {"type": row["type"]}, row["pending"]))
     for row in queue["types"]:
         for state in STATES:
             samples.append(("p2p_queue_jobs", {"state": state, "type": row["type"]}, row[state]))

@@ -46,6 +46,7 @@ def copies() -> list[tuple[str, dict[str, str], Any]]:
             ("p2p_copy_behind_files", {"rule": name}, rule["behindFiles"]),
             ("p2p_copy_behind_bytes", {"rule": name}, rule["behindBytes"]),
             ("p2p_copy_behind_seconds", {"rule": name}, rule["behindSeconds"]),
+            ("p2p_copy_deferred_files", {"rule": name}, rule["deferredFiles"]),
             ("p2p_copy_failing_sources", {"rule": name}, rule["failingSources"]),
         ]
         for problem in rule["problems"][:1]:

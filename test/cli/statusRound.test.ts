@@ -79,6 +79,35 @@ it("names old files in why only if some node trains, also one that why would not
   expect(flat).toContain("the leader has got no new promoted model for 4 days");
 });
 
+it("says the same about the round in text, JSON and page", async () => {
+  const ages = { gameAgeSeconds: 40, trainingFileAgeSeconds: 600, promotedModelAgeSeconds: 900 };
+  const candidates = { candidateAgeSeconds: null, copiedCandidateAgeSeconds: 300 };
+  lead("old jobs that only the queue's file has", { ...ages, ...candidates });
+  hosts.change("w1", { work: { ...WORKING, promotedModelAgeSeconds: 903 } });
+  hosts.change("w2", { work: { ...WORKING, promotedModelAgeSeconds: 9000 } });
+  const [text, json] = await Promise.all([
+    fleet("status", "--strict", "--html", "page.html"),
+    fleet("status", "--json"),
+  ]);
+  const { round = [] } = JSON.parse(json.stdout) as FleetStatus;
+  expect(Object.fromEntries(round.map(({ link, ageSeconds }) => [link, ageSeconds]))).toEqual({
+    ...{ games: 40, export: 600, training: null, candidate: null, evaluation: null },
+    ...{ promotion: 900, workers: 903 },
+  });
+  const notes = round.flatMap(({ note }) => note ?? []);
+  expect(notes).toEqual([
+    expect.stringContaining("5 min old, is only in data/candidates"),
+    "the queue's file has 1 gauntlet job that the daemon does not hand out",
+    "the newest promoted model is missing on 1 of 2 workers",
+  ]);
+  const page = readFileSync(join(hosts.folder, "page.html"), "utf8").replaceAll("&#39;", "'");
+  const links = ["export 10 min ago", "no recent evaluation", "model on the workers 15 min ago"];
+  for (const shown of [text.flat, page])
+    for (const part of [...links, ...notes, "1 pending", "at its start: 1 gauntlet"])
+      expect(shown).toContain(part);
+  expect(text.code).toBe(0);
+});
+
 const crashed = { condition: "crashed", why: "exit code 1: KeyError", exits: 3, since: null };
 const loop = { ...crashed, leaderOnly: false, wanted: true, installed: null };
 const rule = {
@@ -100,6 +129,15 @@ const result = {
   reason: "no claim",
 };
 const paths = { watched: {}, cutOff: [], waiting: [], mistake: null, error: "busy" };
+
+it("calls a receiver current while it leaves games to the daemon", async () => {
+  const rules = [{ ...rule, behindFiles: 0, failingSources: 0, problems: [], deferredFiles: 2 }];
+  hosts.change("v1", {
+    transfers: { ...healthy("v1").transfers, copies: { running: true, rules } },
+  });
+  const { flat } = await fleet("status");
+  expect(flat).toContain("1 of 1 receiver current; the daemon has time to fetch 2 files itself");
+});
 
 it.each<[string, object, string[], string]>([
   [

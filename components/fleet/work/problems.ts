@@ -122,18 +122,26 @@ function unseenGpus(facts: FleetFacts): Problem[] {
     .map(([host]) => ({ kind: "gpu-unseen", host, text }));
 }
 
+/**
+ * The age of the leader's newest such file. The files of a self-managed leader are judged by their copies.
+ * @returns null if there is none; undefined if no host has looked
+ */
+export function loopFileAge(
+  { facts, leader }: WorkView,
+  key: "trainingFileAgeSeconds" | "promotedModelAgeSeconds",
+): number | null | undefined {
+  const hosts = leader?.selfManaged ? [...facts.values()] : [leader && facts.get(leader.name)];
+  const found = hosts.map((one) => one?.work?.[key]);
+  const ages = found.filter((age) => typeof age === "number");
+  if (ages.length > 0) return Math.min(...ages);
+  return found.includes(null) ? null : undefined;
+}
+
 function staleFiles(view: WorkView, limits: WorkAlerts): Problem[] {
   const { facts, leader } = view;
   if (!leader || !isAnyExpected(view, "training")) return [];
   const own = facts.get(leader.name);
   if (own?.drain) return [];
-  // The files of a self-managed leader are judged by their copies.
-  const newest = (key: "trainingFileAgeSeconds" | "promotedModelAgeSeconds") => {
-    const ages = (leader.selfManaged ? [...facts.values()] : [own]).flatMap(
-      (found) => found?.work?.[key] ?? [],
-    );
-    return ages.length === 0 ? null : Math.min(...ages);
-  };
   // Without any such file a fleet is new, unless it has models and promotes none.
   const hasModels = (own?.work?.modelAgeSeconds ?? null) !== null;
   const waited = hasModels ? (own?.health?.uptimeSeconds ?? null) : null;
@@ -142,8 +150,8 @@ function staleFiles(view: WorkView, limits: WorkAlerts): Problem[] {
     const text = `the leader has got no new ${what} for ${describeAge(Math.floor(age))}`;
     return [{ kind, host: null, text }];
   };
-  const training = newest("trainingFileAgeSeconds");
-  const promoted = newest("promotedModelAgeSeconds") ?? waited;
+  const training = loopFileAge(view, "trainingFileAgeSeconds") ?? null;
+  const promoted = loopFileAge(view, "promotedModelAgeSeconds") ?? waited;
   return [
     ...stale("training-files-stale", "training file", training, limits.trainingFileMinutes),
     ...stale("promoted-models-stale", "promoted model", promoted, limits.promotedModelMinutes),

@@ -17,6 +17,13 @@ export function describeQueue(queue: Queue): string {
   return `${describeOpenJobs(queue)}; ${describeEndedJobs(queue)}`;
 }
 
+/** Empty if the daemon knows every job in the queue's file. */
+export function describeUnread({ unread = [] }: Queue): string {
+  if (unread.length === 0) return "";
+  const jobs = unread.map(({ type, pending }) => `${pending} ${type}`).join(", ");
+  return `only in the queue's file, which the daemon reads at its start: ${jobs}`;
+}
+
 /** `training: 1 running, 3 failed; last error: out of memory` */
 export function describeNodeJobs(row: QueueNodeRow): string {
   const counts = (["running", "completed", "failed"] as const).flatMap((state) =>

@@ -36,6 +36,9 @@ export interface WorkStatus {
   /** Age of the newest training file, and of the newest promoted model; null if there is none. */
   readonly trainingFileAgeSeconds?: number | null | undefined;
   readonly promotedModelAgeSeconds?: number | null | undefined;
+  /** Age of the newest candidate in `models`, and of the newest one that a copy has brought to `data/candidates`. */
+  readonly candidateAgeSeconds?: number | null | undefined;
+  readonly copiedCandidateAgeSeconds?: number | null | undefined;
   /** Whether the daemon found the host's GPU at its start; null without one. */
   readonly seesGpu?: boolean | null | undefined;
   /** Processes of the daemon that train, or transfer files for a job. */
@@ -47,6 +50,16 @@ export interface WorkStatus {
   readonly idle: boolean;
   /** Why it is meant to be idle; null if it is meant to work. */
   readonly excused: "drained" | "coordinator" | "disabled" | null;
+}
+
+/** One link of the training round. */
+export interface Link {
+  readonly link:
+    "games" | "export" | "training" | "candidate" | "evaluation" | "promotion" | "workers";
+  /** Since it last moved; null if there is no sign that it has. */
+  readonly ageSeconds: number | null;
+  /** What is held up at this link. */
+  readonly note: string | null;
 }
 
 /** Something that keeps the work from going round, and that a host's state does not show. `fleet status --strict` fails for each. */

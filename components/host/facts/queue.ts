@@ -40,6 +40,11 @@ const summary = z.object({
   /** Of the last completed job, and of the oldest pending one. */
   completedAgeSeconds: count.nullable(),
   pendingAgeSeconds: count.nullable(),
+  /** Since the daemon last got a training job, and since an evaluation was last completed. */
+  trainingQueuedAgeSeconds: count.nullable().optional(),
+  evaluationAgeSeconds: count.nullable().optional(),
+  /** Pending jobs in the queue's file that the running daemon has not read. They count nowhere else. */
+  unread: list(z.object({ type: text(32), pending: count }), 16).optional(),
   lastError,
   types: list(typeRow, 16),
   /** The worst first. */

@@ -23,8 +23,10 @@ const copyRule = z.object({
   /** What the sources had at the last look, and this host lacks. */
   behindFiles: count,
   behindBytes: count,
-  /** Since the oldest of these was first seen; 0 if there is none. */
+  /** Since the oldest of these became due; 0 if there is none. */
   behindSeconds: count,
+  /** Games that the copier leaves to the daemon's own sync for now. They are not behind. */
+  deferredFiles: count.optional(),
   /** Since a source last answered; null if none has yet. */
   checkedSeconds: count.nullable(),
   /** Since the copier's start. */

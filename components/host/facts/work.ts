@@ -21,6 +21,8 @@ export const workFact = z
     agesEstimated: z.boolean(),
     trainingFileAgeSeconds: count.nullable().optional(),
     promotedModelAgeSeconds: count.nullable().optional(),
+    candidateAgeSeconds: count.nullable().optional(),
+    copiedCandidateAgeSeconds: count.nullable().optional(),
     seesGpu: z.boolean().nullable().optional(),
     claimProcesses: count.optional(),
     /** From the leader, and from the hosts that were asked to read a self-managed leader's. */

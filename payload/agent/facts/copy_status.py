@@ -102,6 +102,8 @@ def _rule(rule: dict[str, Any], now: float) -> dict[str, Any]:
     return {
         "name": rule["name"],
         **{key: int(rule[key]) for key in counts},
+        # The copier of an older version does not write it.
+        "deferredFiles": int(rule.get("deferredFiles", 0)),
         "behindSeconds": 0 if rule["behindSince"] is None else age(rule["behindSince"]),
         "checkedSeconds": None if rule["checkedAt"] is None else age(rule["checkedAt"]),
         "problems": [

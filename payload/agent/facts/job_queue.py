@@ -1,6 +1,10 @@
 """
 A summary of the leader's queue of jobs, of a bounded size. `fleet status` and the exporter both
 take it from here. Any worker can put names and error texts into the queue, so none is trusted.
+
+The daemon hands out what it has in memory, which /work/status and /work/metrics describe.
+/work/history lists the queue's file. The training loop writes jobs into that file too, and the
+daemon reads them only at its next start.
 """
 
 from __future__ import annotations
@@ -8,6 +12,7 @@ from __future__ import annotations
 import json
 import re
 import time
+from collections import Counter
 
 from agent.network import http_get
 from agent.release import health
@@ -33,6 +38,8 @@ FAILED = ("failed", "timeout")
 BATCH_SECONDS = 10
 # These run in a thread of the daemon.
 TYPES_WITHOUT_PROCESS = ("gauntlet",)
+# A younger job in the file may have reached the daemon between two requests.
+SETTLED_SECONDS = 10
 UNKNOWN = "unknown"
 
 
@@ -91,27 +98,75 @@ def number_of(value: object) -> float:
 
 def read(leader: str, address: str, port: int) -> Item:
     """The summary; or only `leader` and `error`."""
+    began = time.time()
     try:
         status = ask(address, port, "/work/status")
         # Every daemon has a queue, but only the leader's is used.
         if status.get("is_leader") is False:
             raise QueueError("the daemon says that it does not lead")
+        # It lists only the first ten pending jobs, which are the oldest.
         running, pending = items_in(status, "running"), items_in(status, "pending")
-        counts = status.get("by_status")
-        waiting = int(number_of(counts.get("pending") if isinstance(counts, dict) else 0))
+        total = max(len(pending), int(number_of(mapping_in(status, "by_status").get("pending"))))
         history = f"/work/history?limit={HISTORY_LIMIT}"
-        # /work/status may list only the first few.
-        if len(pending) < waiting:
-            pending = items_in(ask(address, port, history + "&status=pending"), "history")
         latest = items_in(ask(address, port, history), "history")
+        filed = [job for job in latest if job["status"] == "pending"]
+        if len(latest) >= HISTORY_LIMIT > total:
+            filed = items_in(ask(address, port, history + "&status=pending"), "history")
     except QueueError as error:
         return {"leader": leader, "error": str(error)[:MAX_ERROR_LENGTH]}
-    summary = summarize(pending, running, latest, time.time())
-    return {**summary, "leader": leader, "error": None, "pending": max(waiting, len(pending))}
+    if len(pending) == total:
+        waiting = by_type(pending)
+    elif len(filed) == total < HISTORY_LIMIT:
+        waiting = by_type(filed)
+    else:
+        waiting = ask_waiting(address, port) or estimate_waiting(status, running, filed)
+    unread = by_type([job for job in filed if job["created"] < began - SETTLED_SECONDS]) - waiting
+    if len(pending) < total:
+        # Only where the file has no more jobs of a type than the daemon are they all the daemon's.
+        foreign = by_type(filed) - waiting
+        pending += [job for job in filed if job["type"] not in foreign]
+    return {
+        **summarize(waiting, pending, running, latest, time.time()),
+        "leader": leader,
+        "error": None,
+        "pending": total,
+        "unread": [{"type": kind, "pending": jobs} for kind, jobs in unread.most_common(MAX_TYPES)],
+    }
 
 
-def summarize(pending: list[Item], running: list[Item], latest: list[Item], now: float) -> Item:
-    """`latest`: the history, which has the most recently ended jobs, then those that are open."""
+def mapping_in(body: Item, key: str) -> Item:
+    found = body.get(key)
+    return found if isinstance(found, dict) else {}
+
+
+def by_type(jobs: list[Item]) -> Counter[str]:
+    return Counter(job["type"] for job in jobs)
+
+
+def ask_waiting(address: str, port: int) -> Counter[str]:
+    """The daemon's pending jobs by type; empty if it does not say."""
+    try:
+        types = mapping_in(ask(address, port, "/work/metrics"), "by_work_type")
+    except QueueError:
+        return Counter()
+    counts = {name_of(kind, 32): mapping_in(types, kind).get("pending") for kind in types}
+    return +Counter({kind: int(number_of(jobs)) for kind, jobs in counts.items()})
+
+
+def estimate_waiting(status: Item, running: list[Item], filed: list[Item]) -> Counter[str]:
+    """The file's pending jobs, but no more of a type than the daemon knows and is not running."""
+    types = mapping_in(status, "by_type")
+    known = Counter({kind: int(number_of(jobs)) for kind, jobs in types.items()})
+    return by_type(filed) & (known - by_type(running)) if known else by_type(filed)
+
+
+def summarize(
+    waiting: Counter[str], pending: list[Item], running: list[Item], latest: list[Item], now: float
+) -> Item:
+    """
+    `waiting`: the number of pending jobs by type. `pending`: those of them that are known.
+    `latest`: the history, which has the most recently ended jobs, then those that are open.
+    """
 
     def age(at: float) -> int:
         return max(0, int(now - at))
@@ -124,19 +179,23 @@ def summarize(pending: list[Item], running: list[Item], latest: list[Item], now:
     recent = [job for job in ended if age(job["completed"]) <= window]
     last_completed = max((j["completed"] for j in ended if j["status"] == "completed"), default=0)
     oldest_pending = min((job["created"] for job in pending if job["created"]), default=0)
+    trainings = [job for job in (*pending, *running, *ended) if job["type"] == "training"]
+    last_queued = max((job["created"] for job in trainings), default=0)
+    last_evaluated = last_end([job for job in ended if job["type"] == "gauntlet"], "completed")
     rows = node_rows(running, recent)
     nodes = within(rows, MAX_NODES_BYTES)
     return {
         "windowSeconds": window,
-        "pending": len(pending),
         "running": len(running),
         "completed": sum(job["status"] == "completed" for job in recent),
         "failed": sum(job["status"] in FAILED for job in recent),
         "failedInARow": sum(job["completed"] > last_completed for job in recent),
         "completedAgeSeconds": age(last_completed) if last_completed else None,
         "pendingAgeSeconds": age(oldest_pending) if oldest_pending else None,
+        "trainingQueuedAgeSeconds": age(last_queued) if last_queued else None,
+        "evaluationAgeSeconds": age(last_evaluated) if last_evaluated else None,
         "lastError": last_error(recent),
-        "types": type_rows(pending, running, recent),
+        "types": type_rows(waiting, pending, running, recent),
         "nodes": nodes,
         "nodesOmitted": len(rows) - len(nodes),
         "claims": within(claim_rows(running, now), MAX_CLAIMS_BYTES),
@@ -160,16 +219,16 @@ def counts_of(running: list[Item], ended: list[Item]) -> Item:
     return {"running": len(running), "completed": len(ended) - failed, "failed": failed}
 
 
-def type_rows(pending: list[Item], running: list[Item], ended: list[Item]) -> list[Item]:
+def type_rows(waiting: Counter[str], pending: list[Item], running: list[Item], ended: list[Item]) -> list[Item]:
     waits, runs, ends = (grouped(jobs, "type") for jobs in (pending, running, ended))
     rows = []
-    for key in sorted({*waits, *runs, *ends})[:MAX_TYPES]:
+    for key in sorted({*((kind,) for kind in waiting), *runs, *ends})[:MAX_TYPES]:
         # A job that will be tried again keeps its error, but not its node.
         retried = next((job["error"] for job in waits.get(key, []) if job["error"]), None)
         rows.append(
             {
                 "type": key[0],
-                "pending": len(waits.get(key, [])),
+                "pending": waiting[key[0]],
                 **counts_of(runs.get(key, []), ends.get(key, [])),
                 "lastError": last_error(ends.get(key, [])) or retried,
             }

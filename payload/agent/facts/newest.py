@@ -3,19 +3,30 @@
 from __future__ import annotations
 
 import os
+import re
 import stat
 import time
+from itertools import islice
+
+# Importing `typing` would slow every probe down.
+TYPE_CHECKING = False
+if TYPE_CHECKING:
+    from typing import Iterator
 
 # Folders below the daemon's, and the endings of the files that count.
 KINDS = {
     "game": (("data/selfplay", "data/games"), (".jsonl", ".jsonl.gz", ".db", ".db-wal")),
     "model": (("models", "data/models"), (".pth", ".pt")),
 }
-# What the training loop writes: the folder, how names start and end, and what does not count.
-# Queued training does not read the daemon's own exports, `auto_*`.
+# What training and the loop write: the folder, and the names that count. Checkpoints and the
+# daemon's own exports do not; components/ringrift/copies.ts has the reasons.
+CANDIDATE = r"candidate_(?!.*_(\d{8}_\d{6}|averaged)\.pth$).*\.pth"
 LOOP_KINDS = {
-    "training-file": ("data/training", "", ".npz", ("tmp", "auto_", ".")),
-    "promoted-model": ("models", "canonical_", ".pth", ()),
+    "training-file": ("data/training", r"(?!tmp|auto_|jsonl_auto_|\.).*\.npz"),
+    "promoted-model": ("models", r"canonical_.*\.pth"),
+    "candidate": ("models", CANDIDATE),
+    # The rule `candidates` makes a folder for each worker.
+    "copied-candidate": ("data/candidates/*/models", CANDIDATE),
 }
 # The team keeps thousands of checkpoints in these folders, but only names are read.
 MAX_LOOP_ENTRIES = 100_000
@@ -27,24 +38,27 @@ MAX_SECONDS_AHEAD = 3600
 FOLDER_COST = 4
 
 
+def names_in(root: str, folder: str) -> Iterator[tuple[str, str]]:
+    """Each entry's folder and name. A `*` in the folder stands for every name."""
+    outer, star, inner = folder.partition("*")
+    try:
+        with os.scandir(root + outer) as listing:
+            for entry in listing:
+                yield from names_in(entry.path, inner) if star else [(root + outer, entry.name)]
+    except OSError:
+        return
+
+
 def loop_output(service: str, kind: str) -> float | None:
     """The last change of a file of `LOOP_KINDS`; None if there is none."""
-    folder, start, ending, ignored = LOOP_KINDS[kind]
+    folder, pattern = LOOP_KINDS[kind]
     latest, times = time.time() + MAX_SECONDS_AHEAD, []
-    try:
-        with os.scandir(f"{service}/{folder}") as listing:
-            names = [entry.name for entry, _ in zip(listing, range(MAX_LOOP_ENTRIES))]
-    except OSError:
-        return None
-    for name in names:
-        stem = name[: -len(ending)]
-        if not (name.startswith(start) and name.endswith(ending)) or name.startswith(ignored):
-            continue
+    for parent, name in islice(names_in(f"{service}/", folder), MAX_LOOP_ENTRIES):
         # A second ending marks a backup or a file that is being written.
-        if stem.endswith((".backup", ".tmp")):
+        if not re.fullmatch(pattern, name) or name.rpartition(".")[0].endswith((".backup", ".tmp")):
             continue
         try:
-            info = os.stat(f"{service}/{folder}/{name}")
+            info = os.stat(f"{parent}/{name}")
         except OSError:
             continue
         if stat.S_ISREG(info.st_mode) and info.st_size > 0 and info.st_mtime <= latest:

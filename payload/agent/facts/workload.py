@@ -160,6 +160,8 @@ def fact(
         found["agesEstimated"] |= search.is_estimate
     found["trainingFileAgeSeconds"] = age_of(newest.loop_output(folder, "training-file"))
     found["promotedModelAgeSeconds"] = age_of(newest.loop_output(folder, "promoted-model"))
+    found["candidateAgeSeconds"] = age_of(newest.loop_output(folder, "candidate"))
+    found["copiedCandidateAgeSeconds"] = age_of(newest.loop_output(folder, "copied-candidate"))
     found["claimProcesses"] = claim_processes()
     said = answers.get("health", {})
     if said.get("role") == "leader":

@@ -53,6 +53,7 @@ WORK_ROUTES = """
     POST /work/fail
     GET /work/status
     GET /work/history
+    GET /work/metrics
     POST /training/update
     POST /tournament/result
     POST /cmaes/result

@@ -16,6 +16,8 @@ from forwarder.leader.leader_record import read_json
 MAX_AGE_SECONDS = 7 * 86400
 MAX_RESULTS = 256
 MAX_TEXT = 200
+# A worker makes up these selfplay jobs when it gets none. The leader's queue never has them.
+OWN_JOBS = ("autonomous-", "direct-")
 UNSENT = "the leader has not answered yet"
 
 
@@ -34,7 +36,7 @@ class Result(NamedTuple):
 
 
 def read_report(body: bytes, node: str, credentials: list[str]) -> Result | None:
-    """Returns None unless the body of a /work/complete is about a job of this node."""
+    """Returns None unless the body of a /work/complete is about a job that this node has claimed."""
     try:
         text = body.decode()
         report = json.loads(text)
@@ -45,6 +47,8 @@ def read_report(body: bytes, node: str, credentials: list[str]) -> Result | None
     if not isinstance(work_id, str) or not work_id or reporter != node:
         return None
     model = model[:MAX_TEXT] if model and isinstance(model, str) else None
+    if model is None and work_id.startswith(OWN_JOBS):
+        return None
     return Result(work_id, model, text, credentials, time.time())
 
 

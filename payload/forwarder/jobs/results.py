@@ -102,7 +102,8 @@ class Results:
 
     def report(self) -> dict[str, object]:
         """For status: the counts, and the newest results, those with a model first."""
-        results = self._store.all()
+        # A report that is on its first way to the leader has not had to wait yet.
+        results = [one for one in self._store.all() if one.work_id not in self._under_way]
         refused = sum(result.is_refused for result in results)
         shown = sorted(results, key=lambda result: (result.model is None, -result.kept_at))[:SHOWN]
         return {

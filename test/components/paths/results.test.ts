@@ -101,6 +101,7 @@ it("loses nothing when it is killed while the leader has not answered", async ()
   leader.state = "hangs";
   const lost = report("job").catch(() => "no answer");
   await until(() => files().some((name) => name.endsWith(".json")));
+  expect(await kept()).toEqual({ waiting: 0, refused: 0, newest: [] });
   await nodes.a.kill("SIGKILL");
   expect(await lost).toBe("no answer");
   leader.state = "leads";
@@ -152,6 +153,15 @@ it("keeps no other request, and no report of another node", async () => {
   expect((await post("/work/complete", ["no report"])).status).toBe(403);
   expect(files()).toEqual([]);
 });
+
+it.each(["autonomous-1f2e3d4c", "direct-a-1800000000"])(
+  "does not keep a worker's own job %s",
+  async (id) => {
+    leader.state = "follows";
+    expect((await report(id, {})).status).toBe(403);
+    expect(files()).toEqual([]);
+  },
+);
 
 it("starts beside files that it cannot read", async () => {
   fs.mkdirSync(folder());

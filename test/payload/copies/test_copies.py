@@ -17,13 +17,13 @@ sys.path.insert(0, str(PAYLOAD))
 from agent.facts import gpu
 from copies import copy_gpu, copy_landing, copy_send
 from copies.copy_host import Host
-from copies.copy_job import Trouble
+from copies.copy_job import Job, Trouble
 from copies.copy_rules import Problem, Rule
 from copies.copy_schedule import Schedule, rule_status
 from copies.copy_source import parse_listing
 from forwarder.transfers import transfer_listing
 from forwarder.transfers.rsync_command import Access, Denied, copy_sender_for
-from forwarder.transfers.transfer_listing import Patterns, entry_of, listing
+from forwarder.transfers.transfer_listing import Entry, Patterns, entry_of, listing
 from forwarder.transfers.transfer_turns import Turns
 
 
@@ -164,13 +164,31 @@ class Status(unittest.TestCase):
     def test_a_problem_persists_after_three_intervals_and_ten_minutes(self):
         job = types.SimpleNamespace(
             source=types.SimpleNamespace(name="w"),
-            behind={"a": (5, 0.0)},
+            missing=lambda: {"a": (5, 0.0)},
             troubles={"a": Trouble("open", "it is open", 0.0)},
             **{"checked_at": 1.0, "copied_files": 0, "copied_bytes": 0},
         )
         for interval, now, failing in ((60, 599, 0), (60, 600, 7), (900, 2699, 0), (900, 2700, 7)):
             status = rule_status(Rule("r", [], [], interval, 1), [job] * 7, None, now)
             self.assertEqual((status["failingSources"], len(status["problems"])), (failing, 5))
+
+
+class Deferring(Checkout):
+    def test_games_that_are_left_to_the_daemon_are_behind_only_after_its_time(self):
+        rule = Rule("games", [], [], 60, 1, "data/games/synced")
+        job = Job(mock.Mock(access=lambda: self.access), rule, mock.Mock())
+        paths = ["data/selfplay/new.db", "data/other.db"]
+        entries = [Entry(path, 5, 0, "1", False, True) for path in paths]
+        self.write("data/selfplay/brought.db")
+        job.listed = {"data/selfplay/brought.db", *paths}
+        job.behind = dict.fromkeys(paths, (5, 1000.0))
+        for now, due, deferred in ((1899, 1, 1), (1901, 2, 0)):
+            with mock.patch("time.time", return_value=now):
+                self.assertEqual(len(job.without_the_daemons(entries)), due)
+            status = rule_status(rule, [job], None, now)
+            self.assertEqual((status["behindFiles"], status["deferredFiles"]), (due, deferred))
+        del job.behind["data/other.db"]
+        self.assertEqual(rule_status(rule, [job], None, 1901)["behindSince"], 1900)
 
 
 class Trainers(Checkout):

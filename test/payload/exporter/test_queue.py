@@ -7,6 +7,7 @@ import tempfile
 import threading
 import time
 import unittest
+from collections import Counter
 from pathlib import Path
 from unittest import mock
 
@@ -24,6 +25,10 @@ def job(status, node="", kind="training", age=10, **more):
     field = {"pending": "created_at", "claimed": "claimed_at"}.get(status, "completed_at")
     item = {"work_id": "j1", "work_type": kind, "status": status, "claimed_by": node}
     return {**item, field: time.time() - age, **more}
+
+
+def pending_of(rows):
+    return {row["type"]: row["pending"] for row in rows}
 
 
 class Leader(http.server.BaseHTTPRequestHandler):
@@ -49,12 +54,19 @@ class WithLeader(unittest.TestCase):
         self.addCleanup(self.server.server_close)
         self.addCleanup(self.server.shutdown)
 
-    def serve(self, pending=(), running=(), ended=(), listed=10):
-        counts = {"pending": len(pending)}
+    def serve(self, pending=(), running=(), ended=(), listed=10, unread=()):
+        """`unread`: pending jobs that only the queue's file has."""
+        waiting = Counter(one["work_type"] for one in pending)
         self.server.pages = {
-            "/work/status": {"by_status": counts, "pending": pending[:listed], "running": running},
-            LATEST + "&status=pending": {"history": pending[:1000]},
-            LATEST: {"history": [*ended, *running, *pending][:1000]},
+            "/work/status": {
+                "by_status": {"pending": len(pending)},
+                "by_type": waiting,
+                "pending": pending[:listed],
+                "running": running,
+            },
+            "/work/metrics": {"by_work_type": {kind: {"pending": n} for kind, n in waiting.items()}},
+            LATEST + "&status=pending": {"history": [*unread, *pending][:1000]},
+            LATEST: {"history": [*ended, *running, *unread, *pending][:1000]},
             "/status?no_cache=true": {"peers": {"h1": {"host": "127.0.0.1", "port": self.port}}},
         }
 
@@ -87,6 +99,37 @@ class Summary(WithLeader):
         self.serve([job("pending", config="x" * 1000)] * 3000, listed=3000)
         self.assertEqual(self.read()["types"][0]["pending"], 3000)
         self.assertEqual(self.server.asked, ["/work/status", LATEST])
+
+    def test_jobs_that_only_the_file_has_are_counted_apart(self):
+        own = [job("pending", kind="selfplay", age=60)] * 240 + [job("pending", age=300)] * 10
+        loops = [job("pending", kind=kind, age=5000) for kind in ["selfplay"] * 700 + ["gauntlet"]]
+        loops += [job("pending", age=20)]
+        for ended, has_metrics in (([], True), ([job("failed")] * 1000, True), ([], False)):
+            self.serve(own, [], ended, unread=loops)
+            if not has_metrics:
+                del self.server.pages["/work/metrics"]
+            queue = self.read()
+            self.assertEqual(queue["pending"], 250)
+            self.assertEqual(pending_of(queue["types"]), {"selfplay": 240, "training": 10})
+            unread = {"selfplay": 700, "gauntlet": 1, "training": 1}
+            self.assertEqual(pending_of(queue["unread"]), unread)
+            self.assertLess(queue["pendingAgeSeconds"], 5000)
+            self.assertNotIn(queue["trainingQueuedAgeSeconds"], range(300))
+
+    def test_a_job_that_arrives_between_two_requests_is_not_unread(self):
+        self.serve(unread=[job("pending", age=0)])
+        self.assertEqual(self.read()["unread"], [])
+
+    def test_the_last_queued_training_and_the_last_completed_evaluation(self):
+        ended = [
+            job("failed", "v1", "gauntlet"),
+            job("completed", "v1", "tournament"),
+            job("completed", "v1", "gauntlet", 9000),
+            job("completed", "v1", created_at=time.time() - 5000),
+        ]
+        self.serve([], [job("claimed", "v2", created_at=time.time() - 3000)], ended)
+        ages = [self.read()[key] for key in ("trainingQueuedAgeSeconds", "evaluationAgeSeconds")]
+        self.assertEqual([age // 1000 for age in ages], [3, 9])
 
     def test_the_window_is_what_a_full_history_covers(self):
         self.serve(ended=[job("completed", "v1", age=age) for age in range(1500)])

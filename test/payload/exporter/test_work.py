@@ -70,14 +70,25 @@ class Newest(InFolder):
 
 
 class LoopOutput(InFolder):
-    def ages(self):
-        times = [newest.loop_output(self.folder, kind) for kind in newest.LOOP_KINDS]
+    def ages(self, kinds=("training-file", "promoted-model")):
+        times = [newest.loop_output(self.folder, kind) for kind in kinds]
         return [at and self.now - at for at in times]
+
+    def test_a_checkpoint_is_no_candidate_and_a_copied_one_counts_apart(self):
+        kinds = ("candidate", "copied-candidate")
+        for folder in ("models", "data/candidates/w1/models"):
+            for ending in ("_20260101_010101.pth", "_averaged.pth", ".pth.tmp"):
+                self.write(f"{folder}/candidate_hex8_2p{ending}")
+        self.write("data/candidates/notes.txt")
+        self.assertEqual(self.ages(kinds), [None, None])
+        self.write("models/candidate_square19_2p_v5-heavy.pth", 900)
+        self.write("data/candidates/w2/models/candidate_hex8_2p.pth", 500)
+        self.assertEqual(self.ages(kinds), [900, 500])
 
     def test_candidates_backups_and_temporary_files_do_not_count(self):
         for name in ("candidate_a.pth", "canonical_a.backup.pth", "canonical_a.pth.tmp"):
             self.write("models/" + name)
-        for name in ("tmpx1.npz", "auto_a.npz", ".a.npz", "a.tmp.npz"):
+        for name in ("tmpx1.npz", "auto_a.npz", "jsonl_auto_a.npz", ".a.npz", "a.tmp.npz"):
             self.write("data/training/" + name)
         self.write("data/training/empty.npz", 0, "")
         self.write("data/training/ahead.npz", -86400)

@@ -37,7 +37,7 @@ class Roles(unittest.TestCase):
             ["voter", "worker"],
             *("GET /work/claim?node_id=a", "POST /work/complete", "GET /sync/file?path=a"),
             *("GET /files/models/a/b%20c.pth", "PUT /.p2p/transfers/0", "GET /.p2p/metrics"),
-            "GET /work/history?status=completed",
+            *("GET /work/history?status=completed", "GET /work/metrics"),
         )
 
     def test_leave_orders_to_voters(self):

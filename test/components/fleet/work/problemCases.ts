@@ -24,6 +24,10 @@ const claimed = (node: string, type: string, age: number): Job[] => [
 const pending = (age: number): Job[] => [
   { status: "pending", work_type: "selfplay", created_at: age },
 ];
+/** The training loop has written it into the queue's file. */
+const unread = (type: string, age: number): Job[] => [
+  { status: "pending", work_type: type, created_at: age, is_unread: 1 },
+];
 
 type Host = Partial<WorkFact> & {
   readonly uptime?: number;
@@ -101,6 +105,10 @@ export const PROBLEM_CASES: Readonly<Record<string, Case>> = {
     problems: NOTHING,
   },
   "jobs that nobody takes": { jobs: [pending(HOUR + 60)], problems: NOTHING },
+  "old jobs that only the queue's file has": {
+    jobs: [unread("gauntlet", 2 * HOUR), pending(60)],
+    problems: [],
+  },
   "jobs that have just arrived": { jobs: [pending(HOUR - 60)], problems: [] },
   "jobs that wait behind a long training": {
     jobs: [pending(HOUR + 60), claimed("v1", "training", 3 * HOUR)],
@@ -190,7 +198,7 @@ def read(jobs):
         if jobs is None:
             raise job_queue.QueueError("/work/status: timed out")
         items = [{k: time.time() - v if k.endswith("_at") else v for k, v in job.items()} for job in jobs]
-        having = lambda status: [item for item in items if item["status"] == status]
+        having = lambda status: [item for item in items if item["status"] == status and "is_unread" not in item]
         return {"pending": having("pending"), "running": having("claimed"), "history": items}
     job_queue.ask = ask
     queue = job_queue.read("h1", "", 0)
