@@ -36,11 +36,11 @@ class Standby(NamedTuple):
 
 
 def parse_rule(one: Any) -> Rule:
-    return Rule(
+    rule = Rule(
         *(one[key] for key in ("name", "files", "exclude", "interval", "maxDatabase")),
         **{key: one[key] for key in ("into", "quota") if key in one},
-        needs_gpu=one.get("needsGpu", False),
     )
+    return rule._replace(needs_gpu=one.get("needsGpu", False))
 
 
 def parse_rules(document: Any) -> list[Rule]:

@@ -219,7 +219,9 @@ def counts_of(running: list[Item], ended: list[Item]) -> Item:
     return {"running": len(running), "completed": len(ended) - failed, "failed": failed}
 
 
-def type_rows(waiting: Counter[str], pending: list[Item], running: list[Item], ended: list[Item]) -> list[Item]:
+def type_rows(
+    waiting: Counter[str], pending: list[Item], running: list[Item], ended: list[Item]
+) -> list[Item]:
     waits, runs, ends = (grouped(jobs, "type") for jobs in (pending, running, ended))
     rows = []
     for key in sorted({*((kind,) for kind in waiting), *runs, *ends})[:MAX_TYPES]:

@@ -36,7 +36,7 @@ class Result(NamedTuple):
 
 
 def read_report(body: bytes, node: str, credentials: list[str]) -> Result | None:
-    """Returns None unless the body of a /work/complete is about a job that this node has claimed."""
+    """Returns None unless the body of a /work/complete is about a claim of this node."""
     try:
         text = body.decode()
         report = json.loads(text)

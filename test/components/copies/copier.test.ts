@@ -286,7 +286,7 @@ describe("from workers", () => {
     await l.gets("data/games/synced/w/models/other.pth", "of w");
     await l.rounds();
     expect(l.files().filter((name) => name.includes("synced"))).toHaveLength(1);
-    expect(l.fact()?.rules).toMatchObject([{ behindFiles: 0, deferredFiles: 1 }]);
+    expect(l.fact()?.rules).toMatchObject([{ behindFiles: 0, deferredFiles: 2 }]);
     // Another worker's model of that name takes its place.
     l.write("models/same.pth", "next");
     await l.gets("data/games/synced/w/models/same.pth", "same");

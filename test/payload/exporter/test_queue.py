@@ -64,7 +64,9 @@ class WithLeader(unittest.TestCase):
                 "pending": pending[:listed],
                 "running": running,
             },
-            "/work/metrics": {"by_work_type": {kind: {"pending": n} for kind, n in waiting.items()}},
+            "/work/metrics": {
+                "by_work_type": {kind: {"pending": n} for kind, n in waiting.items()}
+            },
             LATEST + "&status=pending": {"history": [*unread, *pending][:1000]},
             LATEST: {"history": [*ended, *running, *unread, *pending][:1000]},
             "/status?no_cache=true": {"peers": {"h1": {"host": "127.0.0.1", "port": self.port}}},

@@ -42,6 +42,7 @@ class Copies(unittest.TestCase):
 
     def test_a_rule_has_five_samples_however_many_sources_fail(self):
         rule = {"name": "games", "behindFiles": 2, "behindBytes": 9, "behindSeconds": 70}
+        rule["deferredFiles"] = 3
         problems = [{"source": f"v{index}", "error": "timed out"} for index in range(5)]
         rules = [{**rule, "failingSources": 400, "problems": problems}]
         self.assertEqual(
@@ -51,6 +52,7 @@ class Copies(unittest.TestCase):
                 'p2p_copy_behind_files{rule="games"} 2',
                 'p2p_copy_behind_bytes{rule="games"} 9',
                 'p2p_copy_behind_seconds{rule="games"} 70',
+                'p2p_copy_deferred_files{rule="games"} 3',
                 'p2p_copy_failing_sources{rule="games"} 400',
                 'p2p_copy_error_info{error="v0: timed out",rule="games"} 1',
             ],
