@@ -16,6 +16,8 @@ class Rule(NamedTuple):
     # For files from workers, which land in INTO/NODE/; None for files from the leader.
     into: str | None = None
     quota: int = 0
+    # A rule for trainers, on a host whose entry names no GPU.
+    needs_gpu: bool = False
 
 
 class Standby(NamedTuple):
@@ -34,10 +36,11 @@ class Standby(NamedTuple):
 
 
 def parse_rule(one: Any) -> Rule:
-    return Rule(
+    rule = Rule(
         *(one[key] for key in ("name", "files", "exclude", "interval", "maxDatabase")),
         **{key: one[key] for key in ("into", "quota") if key in one},
     )
+    return rule._replace(needs_gpu=one.get("needsGpu", False))
 
 
 def parse_rules(document: Any) -> list[Rule]:
