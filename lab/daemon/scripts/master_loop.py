@@ -1,7 +1,7 @@
 """STAND-IN for the training loop, which runs on the leader beside the daemon.
 
-It exports games, queues training and promotes every candidate. It has the real loop's ports
-and its habit of replacing the daemon. See README.md.
+It exports games, has each candidate evaluated, and promotes it. It has the real loop's ports, and
+its habits of replacing the daemon and of renting machines. See README.md.
 """
 
 from __future__ import annotations
@@ -9,15 +9,19 @@ from __future__ import annotations
 import argparse
 import json
 import logging
+import sqlite3
 import sys
 import threading
 import time
 from http.server import BaseHTTPRequestHandler, ThreadingHTTPServer
 
+from scripts.loop.distributor import Distributor
 from scripts.loop.files import MODELS, export_games, promote
 from scripts.loop.own_node import OwnNode
+from scripts.loop.providers import use_providers
 from scripts.loop.recovery import watch_daemon
 from scripts.p2p import environment, knobs
+from scripts.p2p.renting import provider_mock
 from scripts.p2p.settings import AI_SERVICE
 
 LOG = logging.getLogger("loop")
@@ -34,16 +38,13 @@ class OpenPage(BaseHTTPRequestHandler):
         self.wfile.write(json.dumps({"stand_in": True, "models": models}).encode())
 
 
-def queue_training(node: OwnNode, config: str) -> bool:
-    """Returns whether the daemon has accepted the job."""
-    board, _, players = config.rpartition("_")
-    job: dict[str, object] = {"board_type": board, "num_players": int(players.rstrip("p"))}
-    if knobs.text("LOOP_TARGET_NODE"):
-        job["target_node"] = knobs.text("LOOP_TARGET_NODE")
-    answer = node.ask("/work/add", {"work_type": "training", "config": job})
-    if answer is not None:
-        LOG.info("queued training for %s: %s", config, answer["work_id"])
-    return answer is not None
+def go_round(distributor: Distributor, config: str) -> None:
+    """Does what is due for one configuration."""
+    distributor.add_other_work(config)
+    if export_games(config):
+        distributor.trigger_training(config)
+    distributor.evaluate(config)
+    promote(config)
 
 
 def main() -> None:
@@ -58,14 +59,15 @@ def main() -> None:
         threading.Thread(target=server.serve_forever, daemon=True).start()
     node = OwnNode()
     threading.Thread(target=watch_daemon, args=[node], daemon=True).start()
-    untrained: set[str] = set()
+    if provider_mock():
+        threading.Thread(target=use_providers, daemon=True).start()
+    distributor = Distributor(node)
     while True:
         for config in configs:
-            if export_games(config):
-                untrained.add(config)
-            if config in untrained and queue_training(node, config):
-                untrained.remove(config)
-            promote(config)
+            try:
+                go_round(distributor, config)
+            except sqlite3.Error as error:
+                LOG.warning("the round for %s failed: %s", config, error)
         time.sleep(knobs.seconds("LOOP_SECONDS"))
 
 

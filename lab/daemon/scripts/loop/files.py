@@ -13,13 +13,22 @@ import time
 import zipfile
 from collections import Counter
 from contextlib import closing
+from datetime import datetime
 from pathlib import Path
 
+from scripts.p2p.evaluation import is_rated
 from scripts.p2p.settings import AI_SERVICE
 
 LOG = logging.getLogger("loop")
 MODELS = AI_SERVICE / "models"
 TRAINING = AI_SERVICE / "data" / "training"
+REGISTRY = AI_SERVICE / "data" / "model_registry" / "registry.db"
+REGISTRY_SCHEMA = """
+CREATE TABLE IF NOT EXISTS versions (
+    id INTEGER PRIMARY KEY, model_id TEXT, stage TEXT, file_path TEXT, file_hash TEXT,
+    created_at TEXT
+)
+"""
 DATABASES = ("data/selfplay/**/games.db", "data/games/synced/**/*.db")
 INDEX = "games.json"
 FEATURE_BYTES = 64 * 1024
@@ -66,12 +75,23 @@ def export_games(config: str) -> bool:
     return True
 
 
+def _register(config: str, model: Path, checksum: str) -> None:
+    REGISTRY.parent.mkdir(parents=True, exist_ok=True)
+    with closing(sqlite3.connect(REGISTRY)) as database, database:
+        database.execute(REGISTRY_SCHEMA)
+        row = (config, str(model), checksum, datetime.now().isoformat())
+        database.execute("INSERT INTO versions VALUES (NULL, ?, 'production', ?, ?, ?)", row)
+
+
 def promote(config: str) -> None:
-    """Makes a new candidate the canonical model, without evaluating it."""
+    """Makes a new candidate the canonical model, once these very bytes have a rating."""
     candidate, canonical = (MODELS / f"{kind}_{config}.pth" for kind in ("candidate", "canonical"))
     if not candidate.exists():
         return
     model = candidate.read_bytes()
+    checksum = hashlib.sha256(model).hexdigest()
+    if not is_rated(checksum):
+        return
     if canonical.exists():
         if canonical.read_bytes() == model:
             return
@@ -79,6 +99,6 @@ def promote(config: str) -> None:
     partial = canonical.with_suffix(".tmp")
     partial.write_bytes(model)
     partial.replace(canonical)
-    checksum = hashlib.sha256(model).hexdigest()
     canonical.with_suffix(".pth.sha256").write_text(f"{checksum}  {canonical.name}\n")
+    _register(config, canonical, checksum)
     LOG.info("promoted %s", canonical.name)

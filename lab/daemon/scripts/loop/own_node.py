@@ -16,6 +16,18 @@ from scripts.p2p.settings import AI_SERVICE
 LOG = logging.getLogger("loop")
 
 
+def ask_url(url: str, body: object, headers: dict[str, str]) -> dict[str, Any] | None:
+    """Sends a GET, or a POST with a body. Returns None unless it succeeds."""
+    data = None if body is None else json.dumps(body).encode()
+    direct = urllib.request.build_opener(urllib.request.ProxyHandler({}))
+    try:
+        with direct.open(urllib.request.Request(url, data, headers), timeout=10) as reply:
+            return dict(json.load(reply))
+    except (OSError, ValueError, http.client.HTTPException) as error:
+        LOG.warning("%s failed: %s", url, error)
+        return None
+
+
 class OwnNode:
     """Dialled at its address in the hosts file, which behind forwarders is its loopback address."""
 
@@ -27,13 +39,6 @@ class OwnNode:
         self._headers = {"Authorization": f"Bearer {token}"} if token else {}
 
     def ask(self, path: str, body: object = None, address: str = "") -> dict[str, Any] | None:
-        """Sends a GET, or a POST with a body. Returns None unless it succeeds."""
+        """Calls `ask_url` for a path of this daemon, with the cluster token."""
         url = f"http://{address or self._address}:{environment.check_port()}{path}"
-        data = None if body is None else json.dumps(body).encode()
-        direct = urllib.request.build_opener(urllib.request.ProxyHandler({}))
-        try:
-            with direct.open(urllib.request.Request(url, data, self._headers), timeout=10) as reply:
-                return dict(json.load(reply))
-        except (OSError, ValueError, http.client.HTTPException) as error:
-            LOG.warning("%s failed: %s", url, error)
-            return None
+        return ask_url(url, body, self._headers)

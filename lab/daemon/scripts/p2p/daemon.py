@@ -19,14 +19,18 @@ from scripts.p2p.jobs import Jobs
 from scripts.p2p.leadership import Leadership
 from scripts.p2p.members import Members
 from scripts.p2p.orphans import reap_orphans
+from scripts.p2p.populator import run_populator
 from scripts.p2p.registry import Registry
 from scripts.p2p.relay_queue import RelayQueue
+from scripts.p2p.renting import run_scaler
 from scripts.p2p.restarters import run_healing, run_recovery, run_unit_restarts
 from scripts.p2p.settings import Settings, state_file
 from scripts.p2p.side_port import start_side_port
 from scripts.p2p.state_file import save_state
 from scripts.p2p.watchdog import notify, start_watchdog
 from scripts.p2p.work import give_selfplay
+from scripts.p2p.work_items import WorkItems, queue_file
+from scripts.p2p.work_queue import WorkQueue
 from scripts.p2p.worker import run_worker
 
 LOG = logging.getLogger("p2p")
@@ -124,8 +128,10 @@ async def run(settings: Settings, guard: Guard) -> None:
     relay = RelayQueue(knobs.seconds("RELAY_TTL_SECONDS"))
     leadership = Leadership(settings, members, client)
     jobs = Jobs(settings, members)
+    queue = WorkItems(queue_file())
+    work = WorkQueue(settings, members, queue)
     api = HttpApi(
-        settings, members, relay, jobs, lambda: client.is_proxied, lambda: leadership.lease
+        settings, members, relay, jobs, work, lambda: client.is_proxied, lambda: leadership.lease
     )
 
     def on_cycle() -> None:
@@ -164,6 +170,8 @@ async def run(settings: Settings, guard: Guard) -> None:
         keep_registry(settings.registry),
         run_worker(settings, members, client, jobs),
         give_selfplay(settings, members, client),
+        run_populator(members, queue),
+        run_scaler(members),
     ]
     if knobs.is_on("GOSSIP"):
         background.append(heartbeat.run_gossip())

@@ -13,6 +13,7 @@ from scripts.p2p.jobs import Jobs
 from scripts.p2p.leadership import Grant
 from scripts.p2p.manifest import data_manifest
 from scripts.p2p.members import Members
+from scripts.p2p.raft import grant_lock
 from scripts.p2p.relay_queue import QueueFull, RelayQueue
 from scripts.p2p.settings import Settings
 from scripts.p2p.work_queue import WorkQueue
@@ -30,6 +31,7 @@ class HttpApi:
         members: Members,
         relay: RelayQueue,
         jobs: Jobs,
+        work: WorkQueue,
         is_proxied: Callable[[], bool],
         lease: Callable[[], dict[str, Any] | None],
     ) -> None:
@@ -39,12 +41,12 @@ class HttpApi:
         self._members = members
         self._relay = relay
         self._jobs = jobs
+        self._work = work
         self._is_proxied = is_proxied
         self._cache: dict[str, tuple[float, dict[str, Any]]] = {}
 
     def application(self) -> web.Application:
         """Returns the application with all routes."""
-        work = WorkQueue(self._settings, self._members)
         app = web.Application(middlewares=[self._guard])
         app.add_routes(
             [
@@ -55,7 +57,8 @@ class HttpApi:
                 web.post("/gossip/anti-entropy", self._gossip),
                 web.post("/election/lease", self._lease),
                 web.post("/coordinator", self._coordinator),
-                *work.routes(),
+                *self._work.routes(),
+                web.post("/raft/lock/{name}", grant_lock),
                 web.post("/start_job", self._jobs.start_job),
                 web.get("/data_manifest", self._data_manifest),
                 web.get("/relay/peers", self._relay_peers),

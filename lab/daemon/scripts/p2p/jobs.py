@@ -1,32 +1,29 @@
-"""The jobs of this node: games and training, each a child process of the daemon."""
+"""The jobs of this node: games and training in child processes, and evaluations in a thread."""
 
 from __future__ import annotations
 
 import asyncio
 import logging
 import sys
+import tempfile
 import uuid
 from pathlib import Path
 from typing import Any
 
 from aiohttp import web
 
-from scripts.p2p import knobs
+from scripts.p2p import evaluation, knobs
+from scripts.p2p.evaluation import config_key
 from scripts.p2p.members import Members
 from scripts.p2p.processes import run_command
 from scripts.p2p.settings import AI_SERVICE, Settings
-from scripts.p2p.transfers import fetch_training_data, is_usable
+from scripts.p2p.transfers import fetch_from_leader, is_usable
 
 LOG = logging.getLogger("p2p")
 
 
 class JobError(Exception):
     """A job could not start, or its process failed."""
-
-
-def config_key(config: dict[str, Any]) -> str:
-    """Returns the name of a board and player count, such as `square8_2p`."""
-    return f"{config.get('board_type', 'square8')}_{config.get('num_players', 2)}p"
 
 
 def fail_if_asked(work_type: str) -> None:
@@ -66,15 +63,46 @@ class Jobs:
     async def train(self, config: dict[str, Any]) -> dict[str, Any]:
         """Trains a model, after fetching the training file if it is missing. Raises JobError."""
         key, root = config_key(config), self._settings.ringrift_path
-        data = root / "data" / "training" / f"{key}.npz"
+        path = f"data/training/{key}.npz"
+        data = root / path
         if not is_usable(data):
-            error = await fetch_training_data(self._settings.hosts_at_start, data)
+            error = await fetch_from_leader(self._settings.hosts_at_start, path, data)
             if error:
                 raise JobError(f"no_training_data:{key}: {error}")
         model = f"models/candidate_{key}.pth"
         seconds = knobs.text("TRAINING_SECONDS") or "0"
         await self._run("training", sys.executable, "train_model.py", data, root / model, seconds)
         return {"model_path": model}
+
+    async def evaluate(self, work_id: str, config: dict[str, Any]) -> dict[str, Any]:
+        """Evaluates the model that the job names. Raises JobError."""
+        fail_if_asked("gauntlet")
+        named = config.get("candidate_model")
+        if not named:
+            raise JobError(f"no_model_path:{work_id}")
+        play = self._play_own_file if knobs.is_on("PLAY_OWN_MODEL") else self._play_leaders_file
+        try:
+            return {**await play(named, config), "work_id": work_id}
+        except OSError as error:
+            raise JobError(f"gauntlet_exception:{config_key(config)}: {error}") from error
+
+    async def _play_leaders_file(self, named: str, config: dict[str, Any]) -> dict[str, Any]:
+        """The mended worker fetches into a folder of this job: a trainer has a file of that name."""
+        with tempfile.TemporaryDirectory(prefix="gauntlet_", dir="data") as folder:
+            model = Path(folder) / Path(named).name
+            error = await fetch_from_leader(self._settings.hosts_at_start, named, model)
+            if error:
+                raise JobError(f"model_not_found:{named}: {error}")
+            result = await asyncio.to_thread(evaluation.play, model, config)
+            return {**result, "model_sha256": evaluation.checksum(model)}
+
+    async def _play_own_file(self, named: str, config: dict[str, Any]) -> dict[str, Any]:
+        """The unmended worker takes whatever it has for this configuration, even the champion."""
+        own = (f"models/{kind}_{config_key(config)}.pth" for kind in ("candidate", "canonical"))
+        model = next((path for path in map(Path, (named, *own)) if path.exists()), None)
+        if model is None:
+            raise JobError(f"model_not_found:{named}")
+        return await asyncio.to_thread(evaluation.play, model, config)
 
     def hold_tournament(self) -> dict[str, Any]:
         """Names a winner among this node's promoted models. Raises JobError without any."""

@@ -1,4 +1,4 @@
-"""The rsync calls that training depends on, with the real daemon's arguments."""
+"""The rsync calls that training and evaluation depend on, with the real daemon's arguments."""
 
 from __future__ import annotations
 
@@ -45,8 +45,8 @@ async def fetch_model(hosts: HostsFile, node_id: str, model_path: str) -> None:
         LOG.info("[ModelFetch] fetched %s from %s", model_path, node_id)
 
 
-async def fetch_training_data(hosts: HostsFile, target: Path) -> str | None:
-    """Copies a training file from `preferred_leader`. Returns why it failed, or None.
+async def fetch_from_leader(hosts: HostsFile, path: str, target: Path) -> str | None:
+    """Copies a file of the checkout of `preferred_leader`. Returns why it failed, or None.
 
     Like the real daemon, it passes neither port nor key, and does not create the target's folder.
     """
@@ -55,5 +55,5 @@ async def fetch_training_data(hosts: HostsFile, target: Path) -> str | None:
         return "the hosts file has no preferred_leader with an address"
     host = hosts.hosts[hosts.preferred_leader]
     folder = host.get("ringrift_path", DEFAULT_PATH)
-    source = f"{host.get('ssh_user', 'ubuntu')}@{address}:{folder}/data/training/{target.name}"
+    source = f"{host.get('ssh_user', 'ubuntu')}@{address}:{folder}/{path}"
     return await _fetch(["rsync", "-az", "--timeout=60", source], target, 120)

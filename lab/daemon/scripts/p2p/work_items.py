@@ -3,15 +3,17 @@
 from __future__ import annotations
 
 import json
+import os
 import sqlite3
 import time
 import uuid
-from contextlib import closing
+from contextlib import closing, suppress
 from dataclasses import asdict, dataclass, field
 from pathlib import Path
 from typing import Any
 
 from scripts.p2p import environment
+from scripts.p2p.settings import AI_SERVICE
 
 WORK_TYPES = (
     *("selfplay", "training", "tournament", "gauntlet", "validation", "hyperparam_sweep"),
@@ -20,10 +22,15 @@ WORK_TYPES = (
 TOTALS = ("total_added", "total_completed", "total_failed", "total_timeout")
 NOT_IN_HISTORY = ("max_attempts", "timeout_seconds", "depends_on")
 SCHEMA = """
-PRAGMA journal_mode = WAL;
 CREATE TABLE IF NOT EXISTS items (work_id TEXT PRIMARY KEY, item TEXT);
 CREATE TABLE IF NOT EXISTS totals (name TEXT PRIMARY KEY, count INTEGER);
 """
+COUNT = "INSERT INTO totals VALUES (?, 1) ON CONFLICT (name) DO UPDATE SET count = count + 1"
+
+
+def queue_file() -> Path:
+    """Returns this process's file for the queue. By default the daemon and the loop share one."""
+    return Path(os.environ.get("RINGRIFT_WORK_QUEUE_DB") or AI_SERVICE / "data" / "work_queue.db")
 
 
 @dataclass
@@ -72,10 +79,15 @@ class WorkItems:
         """Returns the items with this status, oldest first."""
         return [item for item in self.items.values() if item.status == status]
 
-    def add(self, item: WorkItem) -> None:
-        """Queues a job."""
-        self.items[item.work_id] = item
-        self._save(item, "total_added")
+    def add(self, *items: WorkItem) -> None:
+        """Queues jobs."""
+        if items:
+            self._save(*items, total="total_added")
+            self.items.update({item.work_id: item for item in items})
+
+    def has_stored(self, work_id: str) -> bool:
+        """Returns whether the file has a job with this ID, in any state."""
+        return bool(self._read("SELECT 1 FROM items WHERE work_id = ?", work_id))
 
     def claim(self, node_id: str, work_types: list[str]) -> WorkItem | None:
         """Hands out the most urgent job that suits a node, unless it holds one like it."""
@@ -146,28 +158,31 @@ class WorkItems:
 
     def _end(self, item: WorkItem, status: str, total: str | None = None) -> None:
         item.status, item.completed_at = status, time.time()
-        self._save(item, total)
+        self._save(item, total=total)
 
-    def _save(self, item: WorkItem, total: str | None = None) -> None:
-        if total:
-            self.totals[total] += 1
+    def _save(self, *items: WorkItem, total: str | None = None) -> None:
         self._file.parent.mkdir(parents=True, exist_ok=True)
         with closing(self._open()) as database, database:
-            row = (item.work_id, json.dumps(asdict(item)))
-            database.execute("INSERT OR REPLACE INTO items VALUES (?, ?)", row)
-            database.executemany("INSERT OR REPLACE INTO totals VALUES (?, ?)", self.totals.items())
+            rows = [(item.work_id, json.dumps(asdict(item))) for item in items]
+            database.executemany("INSERT OR REPLACE INTO items VALUES (?, ?)", rows)
+            if total:
+                database.executemany(COUNT, [[total]] * len(items))
+                self.totals[total] += len(items)
 
     def _stored(self) -> list[WorkItem]:
         items = [WorkItem(**json.loads(text)) for (text,) in self._read("SELECT item FROM items")]
         return sorted(items, key=lambda item: item.created_at)
 
-    def _read(self, query: str) -> list[Any]:
+    def _read(self, query: str, *values: str) -> list[Any]:
         if not self._file.exists():
             return []
         with closing(self._open()) as database:
-            return database.execute(query).fetchall()
+            return database.execute(query, values).fetchall()
 
     def _open(self) -> sqlite3.Connection:
-        database = sqlite3.connect(self._file)
+        database = sqlite3.connect(self._file, timeout=30)
+        # This fails without waiting if another process is doing the same to a new file.
+        with suppress(sqlite3.OperationalError):
+            database.execute("PRAGMA journal_mode = WAL")
         database.executescript(SCHEMA)
         return database

@@ -1,4 +1,4 @@
-"""The routes of the leader's work queue, which is empty until somebody adds work."""
+"""The routes of the leader's work queue."""
 
 from __future__ import annotations
 
@@ -10,10 +10,10 @@ from typing import Any, Awaitable, Callable
 
 from aiohttp import web
 
+from scripts.p2p.evaluation import config_key, record_rating
 from scripts.p2p.hosts_file import read_hosts_file
-from scripts.p2p.jobs import config_key
 from scripts.p2p.members import Members
-from scripts.p2p.settings import AI_SERVICE, Settings
+from scripts.p2p.settings import Settings
 from scripts.p2p.transfers import fetch_model
 from scripts.p2p.work_items import WORK_TYPES, WorkItem, WorkItems
 
@@ -33,11 +33,11 @@ def _work_id(body: dict[str, Any]) -> str:
 class WorkQueue:
     """The routes below /work."""
 
-    def __init__(self, settings: Settings, members: Members) -> None:
+    def __init__(self, settings: Settings, members: Members, queue: WorkItems) -> None:
         self._settings = settings
         self._members = members
         self._known: set[str] | None = None
-        self._queue = WorkItems(AI_SERVICE / "data" / "work_queue.db")
+        self._queue = queue
         self._fetches: set[asyncio.Task[None]] = set()
 
     def routes(self) -> list[web.RouteDef]:
@@ -108,6 +108,8 @@ class WorkQueue:
     def _complete(self, report: dict[str, Any]) -> dict[str, Any]:
         work_id = _work_id(report)
         item = self._queue.complete(work_id, report.get("result") or {})
+        if item and item.work_type == "gauntlet":
+            record_rating(item.config, item.result)
         if item and item.work_type == "training":
             # The work counts as completed whether or not the model arrives.
             default = f"models/candidate_{config_key(item.config)}.pth"

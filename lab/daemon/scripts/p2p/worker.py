@@ -14,7 +14,7 @@ from scripts.p2p.members import Members
 from scripts.p2p.settings import Settings
 
 LOG = logging.getLogger("p2p")
-CAPABILITIES = ("selfplay", "training", "tournament")
+CAPABILITIES = ("selfplay", "training", "tournament", "gauntlet")
 
 
 def _leader_address(members: Members) -> Address | None:
@@ -32,6 +32,8 @@ async def _execute(node_id: str, jobs: Jobs, work: dict[str, Any]) -> tuple[str,
             result = await jobs.train(config)
         elif work["work_type"] == "selfplay":
             result = await jobs.play(work_id, config)
+        elif work["work_type"] == "gauntlet":
+            result = await jobs.evaluate(work_id, config)
         else:
             result = jobs.hold_tournament()
     except JobError as error:
