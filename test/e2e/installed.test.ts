@@ -65,7 +65,7 @@ onLab(title, () => {
     expect(stdout).toContain('"host": "c1"');
 
     expect(game).toMatch(/^data\/games\/synced\/c1\/.*\/games\.db$/);
-    const read = `cd ringrift/ai-service; test -s ${game} && grep -ao '{"c1": 1}' data/training/*.npz && sha256sum data/training/*.npz`;
+    const read = `cd ringrift/ai-service; test -s ${game} && grep -ao '{"c1": 1}' data/training/square8_2p.npz && sha256sum data/training/square8_2p.npz`;
     const [games, data] = (await lab("ssh", "h1", read)).stdout.split(/\n| {2}/);
     expect(games).toBe('{"c1": 1}');
     expect(stdout).toContain(`"data_sha256": "${data}"`);
