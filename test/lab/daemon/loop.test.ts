@@ -18,7 +18,7 @@ const leader = (entry = "") =>
   node(
     "a",
     A,
-    { ...LEADS, RINGRIFT_STANDIN_STOP_SECONDS: "0" },
+    { ...LEADS, RINGRIFT_STANDIN_STOP_SECONDS: "0", RINGRIFT_STANDIN_CLAIM_SECONDS: "0.1" },
     "",
     checkout(`hosts:\n  a: { tailscale_ip: ${A}, ${entry} }\n  b: {}\n`),
   );
@@ -42,7 +42,7 @@ async function loopBeside({ dir, at }: Node, env: object) {
   return { ...loop, port, logged };
 }
 
-it("exports a worker's games, queues training at its own address, and promotes with a backup", async () => {
+it("exports a worker's games and, while its queue is full, evaluates and promotes by itself", async () => {
   const a = await leader();
   const loop = await loopBeside(a, RINGRIFT_SERVICES["training-loop"].env);
   const [training, models] = [join(a.dir, "data/training"), join(a.dir, "models")];
@@ -51,9 +51,13 @@ it("exports a worker's games, queues training at its own address, and promotes w
   const watcher = fs.watch(training, (_, name) => written.push(String(name)));
   const game = "data/games/synced/b/p2p/square8_2p/first";
   execFileSync("python3", ["scripts/play_game.py", game, "0"], { cwd: a.dir });
-  await loop.logged("queued training").finally(() => watcher.close());
+  await loop.logged("exported square8_2p.npz").finally(() => watcher.close());
   expect(written[0]).toMatch(/^tmp.*\.npz$/);
-  expect(fs.readdirSync(training)).toEqual(["square8_2p.npz"]);
+  await eventually(() => a.stdout().includes("queued training") || undefined);
+  expect(fs.readdirSync(training).sort()).toEqual([
+    expect.stringMatching(/^jsonl_auto_square8_2p_\d+\.npz$/),
+    "square8_2p.npz",
+  ]);
 
   for (const model of ["first", "second"]) {
     fs.writeFileSync(join(a.dir, "fetched"), model);
@@ -66,6 +70,7 @@ it("exports a worker's games, queues training at its own address, and promotes w
   expect((await getJson(`http://${a.at}/work/status`)).pending).toMatchObject([
     { work_type: "training", config: { board_type: "square8", num_players: 2 } },
   ]);
+  expect(loop.stdout()).toContain("Queue at hard limit (1000/1000)");
   expect(loop.stderr()).not.toContain("Traceback");
 });
 

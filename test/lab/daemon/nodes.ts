@@ -1,6 +1,6 @@
 /** Stand-ins that form a mesh on loopback addresses. */
 
-import { chmodSync, writeFileSync } from "node:fs";
+import { chmodSync, readFileSync, writeFileSync } from "node:fs";
 import { join } from "node:path";
 import { gpuFiles } from "../../../lab/hosts/gpu";
 import {
@@ -49,4 +49,19 @@ export function program(name: string, text: string): string {
 /** A `PATH` that begins with the lab's `nvidia-smi`. Without a GPU a node gets no selfplay or training from the queue. */
 export function withGpu(path = "/usr/bin:/bin"): string {
   return `${program("nvidia-smi", gpuFiles({ gpus: 1 })[0]?.content ?? "")}:${path}`;
+}
+
+/** Puts an `ssh` on PATH that records its arguments, and runs only rsync's server, locally. */
+export function fakeSsh() {
+  const log = join(temporaryFolder(), "calls");
+  writeFileSync(log, "");
+  const script = `#!/bin/sh
+echo "$*" >> ${log}
+while [ $# -gt 0 ] && [ "$1" != rsync ]; do shift; done
+[ $# -gt 0 ] && exec sh -c "$*"
+`;
+  return {
+    PATH: `${program("ssh", script)}:/usr/bin:/bin`,
+    calls: () => readFileSync(log, "utf8"),
+  };
 }

@@ -5,8 +5,8 @@ import * as fs from "node:fs";
 import { join } from "node:path";
 import { stringify } from "yaml";
 import { eventually } from "../../eventually";
-import { LEADS, type Node, node, program, withGpu } from "./nodes";
-import { checkout, cleanUp, getJson, prepareStandIns, start, temporaryFolder } from "./standIn";
+import { fakeSsh, LEADS, type Node, node, withGpu } from "./nodes";
+import { checkout, cleanUp, getJson, prepareStandIns, start } from "./standIn";
 import { ensureCommand } from "./venv";
 
 prepareStandIns();
@@ -21,21 +21,6 @@ const post = ({ at }: Node, path: string, body: object) =>
 const logged = (one: Node, pattern: RegExp) => eventually(() => pattern.exec(one.stdout())?.[0]);
 const writeHosts = (dir: string, inventory: object) =>
   fs.writeFileSync(join(dir, "config", "distributed_hosts.yaml"), stringify(inventory));
-
-/** Puts an `ssh` on PATH that records its arguments, and runs only rsync's server, locally. */
-function fakeSsh() {
-  const log = join(temporaryFolder(), "calls");
-  fs.writeFileSync(log, "");
-  const script = `#!/bin/sh
-echo "$*" >> ${log}
-while [ $# -gt 0 ] && [ "$1" != rsync ]; do shift; done
-[ $# -gt 0 ] && exec sh -c "$*"
-`;
-  return {
-    PATH: `${program("ssh", script)}:/usr/bin:/bin`,
-    calls: () => fs.readFileSync(log, "utf8"),
-  };
-}
 
 it("does not start on pydantic 1", async () => {
   const dir = checkout();
