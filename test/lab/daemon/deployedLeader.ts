@@ -38,14 +38,14 @@ export interface LeaderOptions {
 }
 
 /** Plans a fleet of the one host `a`, with the features that concern the loop. */
-async function goalOf({ settings, dir }: LeaderOptions, port: number): Promise<HostGoal> {
+async function goalOf({ settings }: LeaderOptions, port: number): Promise<HostGoal> {
   const config = readConfig({
     ...NO_SETTINGS,
     names: Object.keys(settings),
     get: (name) => (name in settings ? JSON.stringify(settings[name]) : undefined),
   });
   const a = { ssh_host: "192.0.2.7", status: "ready", p2p_enabled: true, role: "coordinator" };
-  const hosts = { a: { ...a, ringrift_path: dir, p2p_port: port } };
+  const hosts = { a: { ...a, ringrift_path: "/srv/ringrift", p2p_port: port } };
   const text = stringify({ p2p_voters: ["a"], hosts });
   const inventory = loadInventory(text, "hosts.yaml", planOptionsOf(config));
   const { plan } = inventory;
@@ -78,6 +78,7 @@ export async function deployLeader(options: LeaderOptions): Promise<DeployedLead
     ...Object.fromEntries(Object.entries(variables).map(([key, value]) => [key, moved(value)])),
     PATH: moved(variables["PATH"] ?? "").replace(/\/usr\/local\/sbin:.*/, systemPath),
     HOME: home,
+    PYTHONPATH: dir,
     RINGRIFT_P2P_ADVERTISE_HOST: LEADER,
     RINGRIFT_P2P_BOOTSTRAP_SEEDS: "",
     RINGRIFT_P2P_HEARTBEAT_INTERVAL: "0.3",
