@@ -15,7 +15,7 @@ from aiohttp import web
 from scripts.p2p import evaluation, knobs
 from scripts.p2p.evaluation import config_key
 from scripts.p2p.members import Members
-from scripts.p2p.processes import run_command
+from scripts.p2p.processes import in_thread, run_command
 from scripts.p2p.settings import AI_SERVICE, Settings
 from scripts.p2p.transfers import fetch_from_leader, is_usable
 
@@ -87,13 +87,13 @@ class Jobs:
             raise JobError(f"gauntlet_exception:{config_key(config)}: {error}") from error
 
     async def _play_leaders_file(self, named: str, config: dict[str, Any]) -> dict[str, Any]:
-        """The mended worker fetches into a folder of this job: a trainer has a file of that name."""
+        """The mended worker fetches into a new folder, because a trainer has its own candidate."""
         with tempfile.TemporaryDirectory(prefix="gauntlet_", dir="data") as folder:
             model = Path(folder) / Path(named).name
             error = await fetch_from_leader(self._settings.hosts_at_start, named, model)
             if error:
                 raise JobError(f"model_not_found:{named}: {error}")
-            result = await asyncio.to_thread(evaluation.play, model, config)
+            result = await in_thread(evaluation.play, model, config)
             return {**result, "model_sha256": evaluation.checksum(model)}
 
     async def _play_own_file(self, named: str, config: dict[str, Any]) -> dict[str, Any]:
@@ -102,7 +102,7 @@ class Jobs:
         model = next((path for path in map(Path, (named, *own)) if path.exists()), None)
         if model is None:
             raise JobError(f"model_not_found:{named}")
-        return await asyncio.to_thread(evaluation.play, model, config)
+        return await in_thread(evaluation.play, model, config)
 
     def hold_tournament(self) -> dict[str, Any]:
         """Names a winner among this node's promoted models. Raises JobError without any."""

@@ -1,9 +1,17 @@
-"""Child processes of the daemon."""
+"""Child processes and threads of the daemon."""
 
 from __future__ import annotations
 
 import asyncio
 from pathlib import Path
+from typing import Callable, TypeVar
+
+Result = TypeVar("Result")
+
+
+async def in_thread(function: Callable[..., Result], *arguments: object) -> Result:
+    """Calls a function without blocking the event loop. Types are checked for Python 3.8."""
+    return await asyncio.get_running_loop().run_in_executor(None, function, *arguments)
 
 
 async def run_command(

@@ -13,6 +13,7 @@ from urllib.parse import urlsplit
 
 from scripts.p2p import knobs
 from scripts.p2p.members import Members
+from scripts.p2p.processes import in_thread
 
 LOG = logging.getLogger("p2p")
 
@@ -69,4 +70,4 @@ async def run_scaler(members: Members) -> None:
         LOG.info("[Renting] Scaling up by 1 node")
         key = os.environ.get("LAMBDA_API_KEY")
         if key:
-            await asyncio.to_thread(launch_at_lambda, key)
+            await in_thread(launch_at_lambda, key)
