@@ -1,7 +1,7 @@
 /** A stand-in leader and its loop on loopback, with the variables, PATH and commands that a run would give them. */
 
 import * as fs from "node:fs";
-import { dirname, join } from "node:path";
+import { dirname } from "node:path";
 import { stringify } from "yaml";
 import { faultsFeature } from "../../../components/faults/resources/feature";
 import { readConfig } from "../../../components/fleet/resources/config";
