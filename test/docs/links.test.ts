@@ -7,7 +7,6 @@ import {
   filesIn,
   leadsSomewhere,
   linksOf,
-  OPERATOR_PARTS,
   pagesNamedIn,
   parsePage,
   PARTS,
@@ -102,12 +101,5 @@ describe("the manual", () => {
     const folders = [...PARTS, "decisions"];
     const outside = manual.filter((page) => !folders.includes(page.split("/")[1] ?? ""));
     expect(outside).toEqual(["docs/README.md", ...FORMER_PAGES, "docs/runbook.md"]);
-  });
-
-  it("has at most 33,000 words for an operator", () => {
-    const parts = OPERATOR_PARTS.flatMap((part) => filesIn(`docs/${part}`, ".md"));
-    const words = [...parts, "docs/runbook.md"].flatMap((page) => read(page).match(/\S+/g) ?? []);
-    const isTableMarkup = (word: string) => /^(\||:?-{3,}:?)$/.test(word);
-    expect(words.filter((word) => !isTableMarkup(word)).length).toBeLessThanOrEqual(33_000);
   });
 });

@@ -5,10 +5,11 @@ import { dirname, join } from "node:path";
 
 export const ROOT = join(__dirname, "..", "..");
 
-/** The folders of docs/ that an operator reads. */
-export const OPERATOR_PARTS = ["start", "operate", "network", "security", "troubleshoot"];
-/** All folders, in a reader's order. */
-export const PARTS = [...OPERATOR_PARTS, "reference", "internals"];
+/** The folders of docs/, in a reader's order. */
+export const PARTS = [
+  ...["start", "operate", "network", "security", "troubleshoot"],
+  ...["reference", "internals"],
+];
 
 export const read = (file: string): string => readFileSync(join(ROOT, file), "utf8");
 
