@@ -167,7 +167,7 @@ config:
     default: ""
     description: >-
       The voter that keeps a copy of the leader's data: its name, or a mapping with host. With it, a move
-      takes the data along (docs/reference/standby.md). Keys: host (required), interval (60), maxAge (600),
+      takes the data along (docs/operate/standby.md). Keys: host (required), interval (60), maxAge (600),
       generations (24), games (false), databases ([]), files ([]), maxDatabase (1G).
   env:
     type: object
@@ -201,12 +201,12 @@ config:
   repair:
     default: "off"
     description: >-
-      on allows fleet repair to restore the last confirmed up unattended: docs/reference/repair.md. Keys:
+      on allows fleet repair to restore the last confirmed up unattended: docs/operate/repair.md. Keys:
       enabled (true), maxPerDay (3), lockMinutes (60), silentMinutes (60).
   failover:
     default: "off"
     description: >-
-      on lets fleet repair replace a lost leader with the standby: docs/reference/failover.md. Keys: enabled
+      on lets fleet repair replace a lost leader with the standby: docs/operate/failover.md. Keys: enabled
       (true), afterSeconds (900).
   onboarding:
     type: string

@@ -303,7 +303,7 @@ export interface Settings {
       >
     >
   >;
-  /** The voter that keeps a copy of the leader's data: its name, or a mapping with `host`. With it, a move takes the data along ([docs/reference/standby.md](docs/reference/standby.md)). */
+  /** The voter that keeps a copy of the leader's data: its name, or a mapping with `host`. With it, a move takes the data along ([docs/operate/standby.md](docs/operate/standby.md)). */
   readonly standby?: Input<
     | string
     | {
@@ -362,7 +362,7 @@ export interface Settings {
       >
     >
   >;
-  /** `on` allows `fleet repair` to restore the last confirmed `up` unattended: [docs/reference/repair.md](docs/reference/repair.md). */
+  /** `on` allows `fleet repair` to restore the last confirmed `up` unattended: [docs/operate/repair.md](docs/operate/repair.md). */
   readonly repair?: Input<
     | "on"
     | "true"
@@ -381,7 +381,7 @@ export interface Settings {
         readonly silentMinutes?: Input<number>;
       }
   >;
-  /** `on` lets `fleet repair` replace a lost leader with the standby: [docs/reference/failover.md](docs/reference/failover.md). */
+  /** `on` lets `fleet repair` replace a lost leader with the standby: [docs/operate/failover.md](docs/operate/failover.md). */
   readonly failover?: Input<
     | "on"
     | "true"

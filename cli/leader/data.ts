@@ -47,7 +47,7 @@ export function describeMove(
   copy: StandbyCopy | null,
 ): string {
   if (standby === null)
-    return `${DATA} and games stay behind on ${from}; with p2p:standby a move takes them along (docs/reference/standby.md)`;
+    return `${DATA} and games stay behind on ${from}; with p2p:standby a move takes them along (docs/operate/standby.md)`;
   const games = standby.games ? "" : "; games stay behind";
   if (standby.host !== to)
     return `${to} keeps no copy: the run fetches the data from ${from}${games}. If ${from} is down, ${DATA} stay behind, and only the standby ${standby.host} has them`;

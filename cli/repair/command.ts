@@ -19,7 +19,7 @@ export function repairCommand(): Command {
       "after",
       notes(
         "Needs p2p:repair, and an `up` after setting it. Starts stopped daemons, reverts drift, and updates hosts that missed that `up`. It refuses a program, settings or an inventory that have changed since.",
-        "It never undoes a rollback or a drain, retries a failed release, trusts a key, removes a host, changes voters, ends training or breaks a lock. See docs/reference/repair.md.",
+        "It never undoes a rollback or a drain, retries a failed release, trusts a key, removes a host, changes voters, ends training or breaks a lock. See docs/operate/repair.md.",
         "Exit codes: 0 done, or nothing to do, 1 refused, failed, or something needs a person, 2 wrong usage, or p2p:repair is off, 3 paused, or another run has the lock, 130 interrupted.",
         "Example: fleet repair --stack prod",
       ),

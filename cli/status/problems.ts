@@ -24,7 +24,7 @@ export const REMEDIES: Readonly<Record<Problem["kind"], string>> = {
   "service-down":
     "fleet logs HOST --service NAME has its output, and fleet up starts one that is stopped",
   "copy-fails": "docs/troubleshoot/messages.md#when-a-copy-fails has the remedy for each error",
-  "standby-stale": "docs/reference/standby.md#when-the-copy-is-stale has the remedy for each cause",
+  "standby-stale": "docs/operate/standby.md#when-the-copy-is-stale has the remedy for each cause",
   "result-waiting": "it is kept on the host, and delivered when the leader takes it",
   "result-refused":
     "the model is still on the host: a copy of candidates or fleet drain --collect brings it to the leader",

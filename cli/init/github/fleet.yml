@@ -150,7 +150,7 @@ jobs:
           PULUMI_BACKEND_URL: ${{ vars.PULUMI_BACKEND_URL }}
           PULUMI_CONFIG_PASSPHRASE: ${{ secrets.PULUMI_CONFIG_PASSPHRASE }}
 
-  # Restores the last confirmed up, and refuses anything newer: node_modules/p2p-fleet/docs/reference/repair.md. It needs
+  # Restores the last confirmed up, and refuses anything newer: node_modules/p2p-fleet/docs/operate/repair.md. It needs
   # the schedule above, and the environment "fleet-repair": the secrets of "fleet", no reviewers, only the branch main.
   repair:
     if: vars.FLEET_CI == 'on' && github.event_name == 'schedule' && github.event.schedule == '*/15 * * * *'

@@ -11,6 +11,6 @@ const failover = onOrMapping({
 export const failoverSettings = {
   failover: failover.meta({
     description:
-      "`on` lets `fleet repair` replace a lost leader with the standby: [docs/reference/failover.md](docs/reference/failover.md).",
+      "`on` lets `fleet repair` replace a lost leader with the standby: [docs/operate/failover.md](docs/operate/failover.md).",
   }),
 };

@@ -22,6 +22,6 @@ export type RepairSettings = NonNullable<z.output<typeof repair>>;
 export const repairSettings = {
   repair: repair.meta({
     description:
-      "`on` allows `fleet repair` to restore the last confirmed `up` unattended: [docs/reference/repair.md](docs/reference/repair.md).",
+      "`on` allows `fleet repair` to restore the last confirmed `up` unattended: [docs/operate/repair.md](docs/operate/repair.md).",
   }),
 };

@@ -47,7 +47,7 @@ const named = text(NAME, HOST).transform((host) => standby.parse({ host }));
 export const standbySettings = {
   standby: optional(z.union([named, standby], EITHER)).meta({
     description:
-      "The voter that keeps a copy of the leader's data: its name, or a mapping with `host`. With it, a move takes the data along ([docs/reference/standby.md](docs/reference/standby.md)).",
+      "The voter that keeps a copy of the leader's data: its name, or a mapping with `host`. With it, a move takes the data along ([docs/operate/standby.md](docs/operate/standby.md)).",
     unset: "none; a new leader starts without the data",
   }),
 };
