@@ -23,6 +23,12 @@ describe("the page of the fleet benchmark", () => {
     ]);
   });
 
+  it("drops the figures of another version", () => {
+    const { page } = reportOf("", [result("Ansible", [400])]);
+    const older = page.replace(/p2p-fleet [\d.]+ on/, "p2p-fleet 0.1.0 on");
+    expect(rowsOf(reportOf(older, [result("plain ssh", [2])]).page)).toHaveLength(1);
+  });
+
   it("divides a preview into its parts, and keeps those of other fleets", () => {
     const preview = (page: string, hosts: number, ended: number) =>
       reportOf(page, [result("p2p-fleet", [10], { probe: { began: 1, ended } }, hosts)]).page;

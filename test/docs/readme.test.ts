@@ -4,18 +4,20 @@ import { mkdtempSync, rmSync, writeFileSync } from "node:fs";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { fleet } from "../cli/run";
-import { PARTS, read } from "./pages";
+import { PARTS, pathsOf, read } from "./pages";
 
 describe("the README", () => {
   const readme = read("README.md");
 
-  it("has an inventory of ten lines that passes fleet check", () => {
+  it("has an inventory that passes fleet check", () => {
     const [, inventory = ""] = /^```yaml\n([\s\S]*?)^```$/m.exec(readme) ?? [];
-    expect(inventory.trimEnd().split("\n")).toHaveLength(10);
+
     const folder = mkdtempSync(join(tmpdir(), "readme-"));
     try {
       writeFileSync(join(folder, "distributed_hosts.yaml"), inventory);
-      expect(fleet(["check"], "", folder)).toMatchObject({ code: 0 });
+      const { code, stdout } = fleet(["check"], "", folder);
+      expect(code).toBe(0);
+      expect(stdout).toContain("3 deploy");
     } finally {
       rmSync(folder, { recursive: true });
     }
@@ -26,11 +28,20 @@ describe("the README", () => {
     expect(parts.map(([, name]) => name)).toEqual(PARTS);
   });
 
-  it("has the figures of the benchmark", () => {
+  it("names the same files of the stack as index.ts and the architecture", () => {
+    const diagramIn = (page: string) => /^```text\n[\s\S]*?^```$/m.exec(page)?.[0] ?? "";
+    const files = pathsOf(diagramIn(readme));
+    expect(files).toContain("components/tunnels/resources/tunnel.ts");
+    expect(pathsOf(read("index.ts"))).toEqual(files);
+    expect(diagramIn(read("docs/internals/architecture.md"))).toBe(diagramIn(readme));
+  });
+
+  it("has the figures of the benchmark, with the version that was measured", () => {
     const speed = readme.split("\n## Speed\n")[1]?.split("\n## ")[0] ?? "";
     const figures = speed.match(/\d+\.\d s/g) ?? [];
     const measured = read("docs/internals/performance.md");
-    expect(figures.length).toBeGreaterThan(10);
+    expect(figures).toHaveLength(9);
+    expect(speed).toContain(`Version ${/p2p-fleet ([\d.]+) on/.exec(measured)?.[1]} `);
     expect(figures.filter((figure) => !measured.includes(` ${figure} |`))).toEqual([]);
   });
 });

@@ -1,6 +1,7 @@
 /** docs/internals/performance.md and its picture. Results of other scenarios, fleet sizes and tools are kept. */
 
 import { availableParallelism } from "node:os";
+import { VERSION } from "../../../components/version";
 import { median } from "../median";
 import { type Measured } from "./measure";
 import { PROFILE, profileOf } from "./profile";
@@ -21,7 +22,8 @@ const FAILED = ", which failed";
 const ORDER = ["plain ssh", "pyinfra", "Ansible", OURS];
 const HEADER =
   "| scenario | tool | median | range | ratio | controller CPU | CPU per host | controller memory |";
-const ON = `on ${availableParallelism()} cores`;
+/** Figures of another version, or from another number of cores, do not compare with new ones. */
+const LABEL = `p2p-fleet ${VERSION} on ${availableParallelism()} cores`;
 
 const secondsOf = ({ runs }: Result): number => median(runs.map((run) => run.seconds));
 
@@ -107,14 +109,14 @@ function merge(known: readonly Row[], measured: readonly Row[]): Row[] {
 }
 
 /**
- * @param before the page so far; one that was measured on another number of cores is dropped
+ * @param before the page so far; one with another version or number of cores is dropped
  * @param results of one scenario in one lab
  */
 export function reportOf(
   before: string,
   results: readonly Result[],
 ): { readonly page: string; readonly picture: string } {
-  const [tables = "", profile = ""] = before.includes(ON) ? before.split(PROFILE) : [];
+  const [tables = "", profile = ""] = before.includes(LABEL) ? before.split(PROFILE) : [];
   const floor = Math.min(...results.map(secondsOf));
   const all = merge(
     rowsOf(tables),
@@ -131,13 +133,13 @@ export function reportOf(
       : `\n\n**Other programs used ${Math.round(others * 100)} % of the cores, so all times are too long.** Compare the ratios instead.`;
   const head = `# Performance
 
-Run times of p2p-fleet on the Pulumi CLI, beside plain ssh, pyinfra and Ansible. \`npm run bench -- fleet\` measures them and writes this page.
+Run times of ${LABEL}, with the Pulumi CLI, beside plain ssh, pyinfra and Ansible. \`npm run bench -- fleet\` measures them and writes this page.
 
 ![Seconds to check all hosts when there is nothing to change](performance.svg)
 
 ## Method
 
-- The controller and all lab hosts run on one machine, ${ON}. Hosts run systemd; the "containers" scenarios use lighter containers without it.
+- The controller and all lab hosts share one machine. Hosts run systemd; the "containers" scenarios use lighter containers without it.
 - All tools apply the same configuration, take turns on the same hosts, and check at least 50 at a time. Plain ssh only logs in and runs \`true\`.
 - Real daemons do not use the controller's cores. So the lab's daemons call each other less often and stop at once, and a run starts when they are idle.
 - p2p-fleet runs with the parallelism that \`fleet up\` sets. "Plain pulumi up" has [Pulumi's own](../reference/runners.md#parallelism): 8 steps at a time on 2 cores. A row with a commit ID is that version's program (\`--against\`).
