@@ -290,7 +290,7 @@ export const FLEET_SCHEMA = {
     type: "text",
     default: "none",
     description:
-      "The time of a [failover](failover.md#afterwards) that no longer overrules this file. **New key.**",
+      "The time of a [failover](../operate/failover.md#after-a-failover) that no longer overrules this file. **New key.**",
   },
   elo_sync: {
     type: "mapping",
