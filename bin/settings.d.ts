@@ -318,7 +318,7 @@ export interface Settings {
       >
     >
   >;
-  /** The voter that keeps a copy of the leader's data: its name, or a mapping with `host`. With it, a move takes the data along ([docs/reference/standby.md](docs/reference/standby.md)). */
+  /** The voter that keeps a copy of the leader's data: its name, or a mapping with `host`. With it, a move takes the data along ([docs/operate/standby.md](docs/operate/standby.md)). */
   readonly standby?: Input<
     | string
     | {
@@ -379,7 +379,7 @@ export interface Settings {
   >;
   /** Gives the daemon and the training loop the providers' commands and keys. They then rent and destroy machines by themselves ([docs/reference/daemon.md](docs/reference/daemon.md#providers-commands-and-keys)). */
   readonly providerAccess?: Input<boolean>;
-  /** `on` allows `fleet repair` to restore the last confirmed `up` unattended: [docs/reference/repair.md](docs/reference/repair.md). */
+  /** `on` allows `fleet repair` to restore the last confirmed `up` unattended: [docs/operate/repair.md](docs/operate/repair.md). */
   readonly repair?: Input<
     | "on"
     | "true"
@@ -398,7 +398,7 @@ export interface Settings {
         readonly silentMinutes?: Input<number>;
       }
   >;
-  /** `on` lets `fleet repair` replace a lost leader with the standby: [docs/reference/failover.md](docs/reference/failover.md). */
+  /** `on` lets `fleet repair` replace a lost leader with the standby: [docs/operate/failover.md](docs/operate/failover.md). */
   readonly failover?: Input<
     | "on"
     | "true"

@@ -4,6 +4,7 @@ import { execCommand } from "./exec";
 import { breakCommand, healCommand, restartCommand } from "./faults";
 import { logsCommand, sshCommand } from "./hosts";
 import { previewCommand } from "./preview";
+import { rehearseCommand } from "./rehearse";
 import { setupCommand } from "./setup";
 import { statusCommand } from "./status";
 import { upCommand } from "./up";
@@ -27,6 +28,7 @@ export function labCommand(): Command {
     .enablePositionalOptions();
   [
     upCommand(),
+    rehearseCommand(),
     previewCommand(),
     statusCommand(),
     sshCommand(),

@@ -44,6 +44,8 @@ export interface LabRecord {
   readonly paths?: boolean;
   /** The container that plays and trains in a lab with the training loop and copies. */
   readonly trainer?: string;
+  /** Further settings of the stack, by their keys. */
+  readonly settings?: Readonly<Record<string, unknown>>;
   readonly python?: SharedPython;
   /** MiB. */
   readonly diskSize?: number;

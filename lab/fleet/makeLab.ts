@@ -81,7 +81,10 @@ export async function makeLab(options: LabOptions): Promise<MadeLab> {
     // Dead hosts have a key too, so that they are unreachable rather than unknown.
     const hosts = new Map(machines.map(({ name }) => [name, makeKeyPair()]));
     writeLabFiles(directory, inventory, machines, { operator, hosts }, python !== undefined);
-    if (checkout) stageCheckout(checkout, directory.checkout());
+    if (checkout) {
+      stageCheckout(checkout, directory.checkout());
+      options.adjustCheckout?.(directory.checkout());
+    }
     if (paths)
       writeFileSync(directory.identitySecret(), randomBytes(32).toString("hex"), { mode: 0o600 });
     const diskSize = options.diskSize ?? defaultDiskSize(checkout, wheels);
@@ -99,6 +102,7 @@ export async function makeLab(options: LabOptions): Promise<MadeLab> {
       requirements,
       paths,
       trainer: options.round ? trainingContainer(inventory, machines) : undefined,
+      settings: options.settings,
       diskSize,
     };
     await startPackageIndex(directory, guard.init.pid, cache, wheels?.folder);

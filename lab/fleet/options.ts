@@ -11,6 +11,8 @@ export interface LabOptions {
   readonly machines?: string;
   /** An ai-service folder to copy to every host, without its data and secrets. @default the stand-in */
   readonly checkout?: string;
+  /** Changes the lab's copy of `checkout` before the hosts get it. */
+  readonly adjustCheckout?: (copy: string) => void;
   /** An environment of this machine that is every host's interpreter. @default the hosts' own */
   readonly python?: SharedPython;
   /** Further Python packages, which the lab's index serves and the program installs. @default none */
@@ -19,6 +21,8 @@ export interface LabOptions {
   readonly paths?: boolean;
   /** Whether the stack gets the training loop and copies, if a container can train. Needs `paths`. @default false */
   readonly round?: boolean;
+  /** Further settings of the stack, by their keys. @default none */
+  readonly settings?: Readonly<Record<string, unknown>>;
   /** Size of each host's disk in MiB; the used part takes memory. @default 768, more with a checkout or requirements */
   readonly diskSize?: number;
   /** Services besides the hosts. @default none */

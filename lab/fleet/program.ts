@@ -43,12 +43,14 @@ export function stackConfig(
 }
 
 /** The stack settings that follow from the options a lab was booted with. */
-function optionSettings({ paths, requirements = [], trainer }: LabRecord): Record<string, unknown> {
+function optionSettings(record: LabRecord): Record<string, unknown> {
+  const { paths, requirements = [], trainer, settings } = record;
   return {
     // Containers accept no connections, so they need the relay.
     ...(paths === true && { "p2p:paths": { enabled: true }, "p2p:relay": "on" }),
     ...(requirements.length > 0 && { "p2p:requirements": requirements }),
     ...(trainer !== undefined && roundSettings(trainer)),
+    ...settings,
   };
 }
 
