@@ -23,15 +23,18 @@ export function trainingContainer(
   return found?.name;
 }
 
-/** @param trainer the node that gets the loop's training jobs */
+/** @param trainer the node that gets the daemon's training jobs */
 export function roundSettings(trainer: string): Record<string, unknown> {
-  const knobs = { RINGRIFT_STANDIN_LOOP_SECONDS: "1", RINGRIFT_STANDIN_LOOP_TARGET_NODE: trainer };
   const copies = Object.keys(RINGRIFT_COPIES).map((name) => [name, { interval: COPY_SECONDS }]);
   return {
     "p2p:ringrift": true,
-    "p2p:services": { [LOOP_NAME]: { env: knobs, startSeconds: 2 } },
+    "p2p:services": { [LOOP_NAME]: { env: { RINGRIFT_STANDIN_LOOP_SECONDS: "1" }, startSeconds: 2 } },
     "p2p:copies": Object.fromEntries(copies),
-    // Other games begin only after the first round, so that its model is not replaced while it is on its way.
-    "p2p:env": { RINGRIFT_STANDIN_CLAIM_SECONDS: "3", RINGRIFT_STANDIN_JOBS_SECONDS: "900" },
+    "p2p:env": {
+      RINGRIFT_STANDIN_LOOP_TARGET_NODE: trainer,
+      RINGRIFT_STANDIN_CLAIM_SECONDS: "3",
+      // Other games begin only after the first round, so that its model is not replaced while it is on its way.
+      RINGRIFT_STANDIN_JOBS_SECONDS: "900",
+    },
   };
 }

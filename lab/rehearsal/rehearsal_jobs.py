@@ -129,5 +129,4 @@ def adjust_program() -> None:
         time.sleep(60)
         os._exit(1)
     elif CHECKOUT / "scripts" in Path(sys.argv[0]).resolve().parents:
-        note("other", text=" ".join(words))
         os.nice(19)

@@ -58,8 +58,6 @@ export const EXCEPTIONS: readonly Exception[] = [
       .filter((version) => ["0.3.0", "0.4.0"].includes(version))
       .map((version) => `${version}/init up`),
     faults: [/^restarts the daemon of h1$/],
-    // The leader is their only voter.
-    remedy: { P2P_ALLOW_QUORUM_LOSS: "true" },
   },
 ];
 

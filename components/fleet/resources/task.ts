@@ -35,6 +35,8 @@ export interface Task {
   readonly fetchData?: (probe: ProbeAgain) => Promise<string | undefined>;
   /** It leads, and restarts only so that its queue knows these hosts: after all others. @default none */
   readonly restartsFor?: readonly string[];
+  /** Why it restarts even though the voters have no quorum meanwhile. @default it waits for a spare vote */
+  readonly interruptsQuorum?: string;
   /** Its place in a change of voters. @default none */
   readonly voterStep?: VoterStep;
   /** How the host is probed again after the run. @default it is not */

@@ -7,6 +7,7 @@ import { join } from "node:path";
 import { type RunEnd, type RunStart } from "../../../components/fleet/resources/feature";
 import { type GoalOptions } from "../../../components/fleet/resources/goals";
 import { previousRun } from "../../../components/fleet/resources/previousRun";
+import { type Task } from "../../../components/fleet/resources/task";
 import { type Machine } from "../../../components/host/machine";
 import { renderActivate, renderPrepare } from "../../../components/host/render";
 import { type Release } from "../../../components/host/spec";
@@ -28,6 +29,8 @@ interface Stack {
   readonly secretEnv?: Variables;
   readonly services?: object;
   readonly hasRentingKey?: boolean;
+  /** The voters' spare votes. @default 1 */
+  readonly margin?: number;
   readonly lastOutputs?: Record<string, unknown>;
 }
 
@@ -43,7 +46,7 @@ async function runOf(stack: Stack) {
   const environment = { ...stack.env, RINGRIFT_IS_COORDINATOR: String(coordinator) };
   const host = planOf({ coordinator, environment });
   const services = readServices(stack.services ?? {});
-  const plan = { coordinator: leader, hosts: new Map([["h4", host]]) };
+  const plan = { coordinator: leader, hosts: new Map([["h4", host]]), voters: { margin: stack.margin ?? 1 } };
   const config = { state: "present", providerAccess, services };
   const previous = previousRun(stack.lastOutputs ?? {});
   const run = await providerAccessFeature({
@@ -63,6 +66,7 @@ async function runOf(stack: Stack) {
     service: release.services?.[0]?.program,
     files: renderPrepare(host, options).files.filter(({ path }) => path.startsWith(STAND_INS)),
     notices: (run.notices?.() ?? []).map(({ reason }) => reason),
+    task: (await run.register?.([{ name: "h4" } as Task]))?.[0],
     outputs: await run.outputs?.({} as RunEnd, {} as never),
   };
 }
@@ -201,6 +205,14 @@ describe("a run", () => {
       expect.stringMatching(/leader, h4,.* restart once .*p2p:providerAccess.* back the renting/),
     ]);
     expect((await runOf({ lastOutputs: { ...DEPLOYED, ...outputs } })).notices).toEqual([]);
+  });
+
+  it("restarts a leader without a spare vote once, and only where there never is one", async () => {
+    const first = await runOf({ lastOutputs: DEPLOYED, margin: 0 });
+    expect(first.task?.interruptsQuorum).toMatch(/providers' commands/);
+    const later = await runOf({ lastOutputs: { ...DEPLOYED, ...first.outputs }, margin: 0 });
+    expect(later.task).toEqual({ name: "h4" });
+    expect((await runOf({ lastOutputs: DEPLOYED })).task).toEqual({ name: "h4" });
   });
 
   it("of a new stack says so only if there is a loop", async () => {

@@ -170,13 +170,20 @@ export class Turns {
     const refusal = voterStep
       ? await whyNotStep(await this.voters.withoutSelfManaged(voterStep), this.options.probe)
       : await this.voters.whyRefused(host.name);
-    // A dead leader usually takes the last spare vote with it, and the quorum is of no use without a leader.
-    if (refusal === undefined || !(this.options.allowQuorumLoss || this.isFailover)) return refusal;
-    const text = this.options.allowQuorumLoss
+    if (refusal === undefined) return undefined;
+    const exception = this.options.allowQuorumLoss
       ? `allowed by p2p:allowQuorumLoss: ${refusal}`
-      : "restarted to replace a leader that is down, although the voters have no quorum meanwhile";
-    host.log("warn", text);
+      : this.whyInterrupted(host.task);
+    if (exception === undefined) return refusal;
+    host.log("warn", exception);
     return undefined;
+  }
+
+  /** Returns the warning for a restart that may cost the quorum, or undefined if this one may not. */
+  private whyInterrupted({ interruptsQuorum }: Task): string | undefined {
+    // A dead leader usually takes the last spare vote with it, and the quorum is of no use without a leader.
+    const reason = this.isFailover ? "to replace a leader that is down" : interruptsQuorum;
+    return reason && `restarted ${reason}, although the voters have no quorum meanwhile`;
   }
 
   private async judge(host: HostRun, turn: Wave, ending: CommandResult): Promise<ActivationResult> {

@@ -67,7 +67,7 @@ def export_games(config: str) -> bool:
     TRAINING.mkdir(parents=True, exist_ok=True)
     descriptor, partial = tempfile.mkstemp(suffix=".npz", dir=TRAINING)
     with os.fdopen(descriptor, "wb") as stream, zipfile.ZipFile(stream, "w") as archive:
-        archive.writestr("features", os.urandom(FEATURE_BYTES))
+        archive.writestr("features", os.urandom(FEATURE_BYTES * sum(games.values())))
         time.sleep(EXPORT_SECONDS)
         archive.writestr(INDEX, json.dumps(games))
     os.replace(partial, target)

@@ -49,6 +49,7 @@ class WorkQueue:
             web.post("/work/cancel", self._as_leader(self._cancel)),
             web.get("/work/claim", self._claim),
             web.get("/work/status", self._status),
+            web.get("/work/metrics", self._metrics),
             web.get("/work/history", self._history),
         ]
 
@@ -149,6 +150,11 @@ class WorkQueue:
                 "timed_out_this_check": timed_out,
             }
         )
+
+    async def _metrics(self, _request: web.Request) -> web.Response:
+        pending = Counter(item.work_type for item in self._queue.having("pending"))
+        by_type = {kind: {"pending": count} for kind, count in pending.items()}
+        return web.json_response({"by_work_type": by_type})
 
     async def _history(self, request: web.Request) -> web.Response:
         limit, status = int(request.query.get("limit", "50")), request.query.get("status")
