@@ -8,11 +8,11 @@ import {
   recapVariable,
   wantsDetails,
 } from "../components/fleet/report/recapFile";
+import { engineEnvironment } from "../components/fleet/engineCommand";
+import { hasSwitch, parseArguments } from "../components/fleet/pulumiArguments";
 import { failsPreview, type Recap } from "../components/fleet/report/report";
 import { renderText, type RetryWith } from "../components/fleet/report/text";
 import { tableWidth } from "./terminal";
-
-const DEBUG = /^(--debug(=true)?|-[a-z]*d[a-z]*)$/;
 
 type RunKind = "preview" | "up";
 type Recaps = Partial<Record<RunKind, Recap>>;
@@ -36,14 +36,18 @@ export async function recapLast(
   retry: RetryWith,
   run: (args: readonly string[], environment: Record<string, string>) => Promise<number>,
 ): Promise<ProgramRun> {
-  const [kind = "up", ...others] = args.filter((arg) => arg !== "--details");
-  const details = args.includes("--details") || wantsDetails();
+  const given = parseArguments(args);
+  const [kind = "up", ...others] = given.flatMap((one) =>
+    hasSwitch([one], "details") ? [] : one.words,
+  );
+  const details = hasSwitch(given, "details") || wantsDetails();
   const recapOptions: Record<string, string> = details ? { [DETAILS_VARIABLE]: "1" } : {};
   // The SDK sends four debug messages for each resource, which Pulumi drops without --debug.
-  const skipDebug = { FLEET_SKIP_SDK_DEBUG: others.some((word) => DEBUG.test(word)) ? "" : "1" };
+  const skipDebug = { FLEET_SKIP_SDK_DEBUG: hasSwitch(given, "debug") ? "" : "1" };
   // If Pulumi asks for confirmation, the preview's recap is printed above the question.
+  const words = [kind, "--suppress-outputs", ...others];
   const start = (environment: Record<string, string>) =>
-    run([kind, "--suppress-outputs", ...others], { ...environment, ...skipDebug, ...recapOptions });
+    run(words, { ...environment, ...skipDebug, ...recapOptions, ...engineEnvironment(words) });
   const { code, recaps } = await recapsOf(isAsked(args) ? ["up"] : ["preview", "up"], start);
   const recap = kind === "up" ? recapOfUp(code, recaps) : recaps.preview;
   // Pulumi exits with 0 after a preview, so that a red one does not keep `up` from repairing the fleet.
@@ -97,8 +101,6 @@ async function recapsOf(
 }
 
 function isAsked([kind, ...args]: readonly string[]): boolean {
-  const isAnswered = args.some((arg) =>
-    /^(-y|-f|--yes|--skip-preview|--non-interactive)$/.test(arg),
-  );
+  const isAnswered = hasSwitch(parseArguments(args), "yes", "skip-preview", "non-interactive");
   return kind === "up" && process.stdin.isTTY && process.stdout.isTTY && !isAnswered;
 }

@@ -8,12 +8,13 @@ import {
   progressLine,
   PROGRESS_VARIABLE,
 } from "../components/fleet/report/progress";
+import { hasSwitch, parseArguments } from "../components/fleet/pulumiArguments";
 import { type RunningCommand } from "../components/fleet/report/stepNotes";
 
 /** Pulumi erases the row when its table grows into it, so the line is drawn again and again. */
 const DRAW_MILLISECONDS = 50;
 /** With these Pulumi prints lines instead of its table, and they would mix with ours. */
-const NO_TABLE = /^(-[a-zA-Z]*j[a-zA-Z]*|--(json|diff|non-interactive|logtostderr)(=true)?)$/;
+const NO_TABLE = ["json", "diff", "non-interactive", "logtostderr"];
 
 type Terminal = Pick<NodeJS.WriteStream, "rows" | "columns"> & { write(text: string): unknown };
 
@@ -24,7 +25,7 @@ export function showsProgress(
   isTerminal = process.stdin.isTTY && process.stdout.isTTY,
 ): boolean {
   const isPlain = environment["TERM"] === "dumb" || Boolean(environment["CI"]);
-  return isTerminal && !isPlain && !args.some((arg) => NO_TABLE.test(arg));
+  return isTerminal && !isPlain && !hasSwitch(parseArguments(args), ...NO_TABLE);
 }
 
 /**

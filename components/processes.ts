@@ -7,6 +7,8 @@ export interface RunningProcess {
   readonly pid: number;
   readonly parent: number;
   readonly command: string;
+  /** The command's arguments with their boundaries. Only Linux tells them. */
+  readonly words?: readonly string[];
 }
 
 export function runningProcesses(): RunningProcess[] {
@@ -23,8 +25,9 @@ export function runningProcesses(): RunningProcess[] {
       try {
         // The program's name, in parentheses, may contain any character.
         const parent = /^.*\) \S+ (\d+)/s.exec(readFileSync(`/proc/${name}/stat`, "utf8"))?.[1];
-        const command = readFileSync(`/proc/${name}/cmdline`, "utf8").replaceAll("\0", " ");
-        return [{ pid: Number(name), parent: Number(parent), command }];
+        const line = readFileSync(`/proc/${name}/cmdline`, "utf8");
+        const [command, words] = [line.replaceAll("\0", " "), line.replace(/\0$/, "").split("\0")];
+        return [{ pid: Number(name), parent: Number(parent), command, words }];
       } catch {
         return [];
       }

@@ -1,5 +1,6 @@
 /** Runs a preview in CI, and posts the result in the pull request or the issue. */
 
+import { engineEnvironment } from "../../components/fleet/engineCommand";
 import { appendFileSync, mkdtempSync, rmSync, writeFileSync } from "node:fs";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
@@ -176,7 +177,12 @@ async function preview(args: readonly string[], stack: string): Promise<PreviewR
     );
     const { code, recap } = await recapOf("preview", (environment) =>
       foreground([pulumi.command, ...words, ...given], {
-        env: { ...pulumi.env, ...recording.environment, ...environment },
+        env: {
+          ...pulumi.env,
+          ...recording.environment,
+          ...environment,
+          ...engineEnvironment([...words, ...given]),
+        },
         onOutput,
       }),
     );

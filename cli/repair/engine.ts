@@ -1,5 +1,6 @@
 /** The run of a pass: an ordinary `up` or preview, whose program knows that it is unattended. */
 
+import { engineEnvironment } from "../../components/fleet/engineCommand";
 import { existsSync, mkdtempSync, readFileSync, rmSync } from "node:fs";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
@@ -42,6 +43,7 @@ export async function runUnattended(stack: string, isDryRun: boolean): Promise<E
       foreground(argv, {
         env: {
           ...upEnvironment(stack),
+          ...engineEnvironment(argv.slice(1)),
           ...(savesOnce(stack) && { [SAVE_ONCE]: "true" }),
           ...env,
           ...forRecap,

@@ -3,6 +3,7 @@
  * `--target` and its relatives, so these get the URNs that the engine compares. Pure.
  */
 
+import { urnPattern } from "../../components/fleet/engineCommand";
 import { pathInFleet, resourcesOf } from "../../components/fleet/placement";
 import { FLEET_TYPE } from "../../components/fleet/record";
 
@@ -65,19 +66,9 @@ function movedPatterns(pattern: string): string[] {
   });
 }
 
-/** As in Pulumi: `*` stops at a colon, and `**` does not. */
-function matcher(pattern: string): RegExp {
-  const parts = pattern
-    .split(/(\*\*?)/)
-    .map((part) =>
-      part === "**" ? ".*" : part === "*" ? "[^:]*" : part.replace(/[^\w]/g, "\\$&"),
-    );
-  return new RegExp(`^${parts.join("")}$`);
-}
-
 /** What `--target-dependents` adds to the targets. A state lists each resource after those that it depends on. */
 export function dependentsOf(targets: readonly string[], state: readonly Stored[]): string[] {
-  const matchers = targets.map(matcher);
+  const matchers = targets.map(urnPattern);
   const isTarget = (urn: string): boolean => matchers.some((one) => one.test(urn));
   const reached = new Set<string | undefined>();
   for (const { urn, parent, provider, deletedWith, dependencies = [] } of state) {

@@ -3,73 +3,124 @@
  */
 
 import { type RunningProcess } from "../processes";
-import { isTargetOption } from "./targets";
+import { hasSwitch, parseArguments, valuesOf } from "./pulumiArguments";
+
+/** `fleet` passes the engine's arguments in this variable as JSON, so the program needs no list of processes. */
+export const ARGUMENTS_VARIABLE = "FLEET_ENGINE_ARGUMENTS";
+
+export const engineEnvironment = (words: readonly string[]): Record<string, string> => ({
+  [ARGUMENTS_VARIABLE]: JSON.stringify(words),
+});
+
+/** The patterns of `--target`, `--exclude` and their relatives. */
+export interface Selection {
+  readonly targets: readonly string[];
+  readonly excluded: readonly string[];
+  /** False if the engine also follows dependencies, or takes patterns from the environment. */
+  readonly isExact: boolean;
+}
 
 export interface EngineCommand {
   /** `refresh` or `destroy`, which run the program with `--run-program`, but create and update nothing. */
   readonly skipsUpdates: boolean;
   /** A preview that makes an update plan, or an update that has to follow one. */
   readonly usesPlan: boolean;
-  /** It leaves resources out, by `--target` or one of its relatives. */
-  readonly hasTargets?: true;
+  /** The engine reads its resources first, and drops deleted ones from the state. */
+  readonly refreshes?: true;
+  /** Set if the engine leaves resources out. */
+  readonly selection?: Selection;
 }
 
 export const PLAIN_UPDATE: EngineCommand = { skipsUpdates: false, usesPlan: false };
 
 const UPDATING = ["up", "update", "preview", "pre", "watch"];
 const NOT_UPDATING = ["refresh", "destroy", "down", "dn"];
-/** Options before the command whose value may look like one. */
-const WITH_VALUE = /^(-[a-zA-Z]*[Csm]|--(cwd|stack|message|config-file))$/;
-const PLAN_OPTION = /^(--(save-)?plan(=.+)?|--strict(=true)?)$/;
 /** The program's parent, or further up if there is a wrapper. */
 const GENERATIONS = 3;
 
 /** @param environment the engine's, where `PULUMI_OPTION_*` stands for an option */
-export function readEngineCommand(line: string, environment: NodeJS.ProcessEnv): EngineCommand {
-  const words = line.split(" ");
-  const verb = words.find(
-    (word, index) =>
-      [...UPDATING, ...NOT_UPDATING].includes(word) && !WITH_VALUE.test(words[index - 1] ?? ""),
-  );
+export function readEngineCommand(
+  words: readonly string[],
+  environment: NodeJS.ProcessEnv,
+): EngineCommand {
+  const given = parseArguments(words);
+  const verb = given
+    .flatMap((argument) => (argument.names.length === 0 ? argument.words : []))
+    .find((word) => [...UPDATING, ...NOT_UPDATING].includes(word));
   if (verb !== undefined && NOT_UPDATING.includes(verb))
     return { skipsUpdates: true, usesPlan: false };
-  const variable = verb?.startsWith("pre") ? "PULUMI_OPTION_SAVE_PLAN" : "PULUMI_OPTION_PLAN";
+  const variable = (name: string): string => environment[`PULUMI_OPTION_${name}`] ?? "";
+  const isOn = (name: string): boolean =>
+    hasSwitch(given, name) || /^(true|1)$/.test(variable(name.toUpperCase()));
   const usesPlan =
-    words.some((word) => PLAN_OPTION.test(word)) ||
-    Boolean(environment[variable]) ||
-    /^(true|1)$/.test(environment["PULUMI_OPTION_STRICT"] ?? "");
-  const hasTargets =
-    words.some(isTargetOption) ||
-    ["TARGET", "TARGET_REPLACE", "EXCLUDE"].some((name) => environment[`PULUMI_OPTION_${name}`]);
-  return { skipsUpdates: false, usesPlan, ...(hasTargets && { hasTargets }) };
+    valuesOf(given, "plan", "save-plan").length > 0 ||
+    variable(verb?.startsWith("pre") ? "SAVE_PLAN" : "PLAN") !== "" ||
+    isOn("strict");
+  const targets = valuesOf(given, "target", "target-replace");
+  const excluded = valuesOf(given, "exclude");
+  const hasVariable = ["TARGET", "TARGET_REPLACE", "EXCLUDE"].some(variable);
+  const isExact = !hasVariable && !hasSwitch(given, "target-dependents", "exclude-dependents");
+  const selects = hasVariable || targets.length + excluded.length > 0;
+  return {
+    ...{ skipsUpdates: false, usesPlan },
+    ...(isOn("refresh") && { refreshes: true }),
+    ...(selects && { selection: { targets, excluded, isExact } }),
+  };
 }
 
-/** The command line of the engine whose language host has started a program; none for the embedded engine. */
-export function engineAbove(program: number, all: readonly RunningProcess[]): string[] {
+/** Returns whether the engine leaves a resource out, or undefined if the patterns do not tell. */
+export function isLeftOutBy(selection: Selection | undefined, urn: string): boolean | undefined {
+  if (selection === undefined) return false;
+  const { targets, excluded, isExact } = selection;
+  const matches = (glob: string): boolean => urnPattern(glob).test(urn);
+  if (excluded.some(matches)) return true;
+  if (targets.some(matches) && excluded.length === 0) return false;
+  return isExact ? targets.length > 0 && !targets.some(matches) : undefined;
+}
+
+/** As in Pulumi, `**` matches anything, and `*` anything but a colon. */
+export function urnPattern(glob: string): RegExp {
+  const source = glob
+    .replace(/[.+?^${}()|[\]\\]/g, "\\$&")
+    .replace(/\*\*?/g, (stars) => (stars === "*" ? "[^:]*" : ".*"));
+  return new RegExp(`^${source}$`);
+}
+
+type Words = readonly string[];
+
+/** Returns the command line of the engine whose language host has started a program. The embedded engine has none. */
+export function engineAbove(program: number, all: readonly RunningProcess[]): Words[] {
   const parentOf = (child?: RunningProcess) => all.find(({ pid }) => pid === child?.parent);
   let process = all.find(({ pid }) => pid === program);
   for (let generation = 0; generation < GENERATIONS; generation++) {
     process = parentOf(process);
     if (!/(^|\/)pulumi-language-\w+( |$)/.test(process?.command ?? "")) continue;
     const engine = parentOf(process);
-    return engine ? [engine.command] : [];
+    return engine ? [wordsOf(engine)] : [];
   }
   return [];
 }
 
-/** The command lines of the engines that an inline program's process has started for stacks of this name. */
+/** Returns the command lines of the engines that an inline program's process has started for stacks of this name. */
 export function enginesBelow(
   program: number,
   stack: string,
   all: readonly RunningProcess[],
-): string[] {
-  const lines = all.flatMap(({ parent, command }) => {
-    const named = / --stack[ =](\S+)/.exec(command)?.[1]?.split("/").at(-1);
-    return parent === program && command.includes(" --client=") && named === stack ? [command] : [];
-  });
+): Words[] {
+  const lines = all
+    .filter(({ parent }) => parent === program)
+    .map(wordsOf)
+    .filter((words) => {
+      const given = parseArguments(words);
+      const named = valuesOf(given, "stack")[0]?.split("/").at(-1);
+      return named === stack && valuesOf(given, "client").length > 0;
+    });
   // A plain `refresh` or `destroy` asks for no program, unless the environment says so.
   const asking = lines.filter(
-    (line) => !readEngineCommand(line, {}).skipsUpdates || / --run-program(=true)?( |$)/.test(line),
+    (words) =>
+      !readEngineCommand(words, {}).skipsUpdates || hasSwitch(parseArguments(words), "run-program"),
   );
   return asking.length > 0 ? asking : lines;
 }
+
+const wordsOf = ({ words, command }: RunningProcess): Words => words ?? command.split(" ");

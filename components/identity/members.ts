@@ -21,6 +21,8 @@ export interface MemberOptions {
   /** The last run's entries. */
   readonly last: Entries;
   readonly seen: Seen;
+  /** The hosts that the run leaves out. They keep their certificates and routes. @default none */
+  readonly leftOut?: readonly string[];
 }
 
 /**
@@ -28,16 +30,32 @@ export interface MemberOptions {
  * @returns all entries, sorted by name
  */
 export function withIdentities(routes: Entries, options: MemberOptions): Entries {
-  const kept = keptEntries(options.plan, options.last);
+  const { plan, last, leftOut = [] } = options;
+  const kept = keptEntries(plan, last, leftOut);
   const isTlsOnly = tlsOnlyRule(options);
-  const entries = [...options.plan.hosts.values()].flatMap((host): [string, NodeEntry][] => {
-    const entry = host.action === "deploy" ? routes[host.name] : kept.get(host.name);
+  const names = [...new Set([...plan.hosts.keys(), ...kept.keys()])];
+  const entries = names.flatMap((name): [string, NodeEntry][] => {
+    const host = plan.hosts.get(name);
+    const entry = host?.action === "deploy" ? routes[name] : kept.get(name);
     if (entry === undefined) return [];
-    const identity = host.action === "deploy" ? identityOf(host, options) : {};
-    const tlsOnly = isTlsOnly(host.name) ? true : undefined;
-    return [[host.name, { ...entry, ...identity, tlsOnly }]];
+    const identity = host?.action === "deploy" ? identityOf(host, options) : {};
+    const wanted = {
+      ...entry,
+      ...identity,
+      tlsOnly: isTlsOnly(name) ? (true as const) : undefined,
+    };
+    return [[name, leftOut.includes(name) ? asInstalled(wanted, last[name]) : wanted]];
   });
   return Object.fromEntries(entries);
+}
+
+/** Returns the entry with the certificate, port and tunnel that the host has, because this run gives it no others. */
+function asInstalled(wanted: NodeEntry, last: NodeEntry | undefined): NodeEntry {
+  if (last === undefined) return wanted;
+  const { fingerprint, fingerprints, keyGeneration, port, cloudflare = wanted.cloudflare } = last;
+  const isAccepted = [wanted.fingerprint, ...(wanted.fingerprints ?? [])].includes(fingerprint);
+  const certificate = isAccepted ? {} : { fingerprint, fingerprints, keyGeneration };
+  return { ...wanted, port, cloudflare, ...certificate };
 }
 
 function identityOf(host: DeployHostPlan, options: MemberOptions): Partial<NodeEntry> {
@@ -53,15 +71,23 @@ function identityOf(host: DeployHostPlan, options: MemberOptions): Partial<NodeE
   };
 }
 
-/** The last entries of hosts that are skipped or refused, but have not left: their daemons may still run. */
-export function keptEntries(plan: FleetPlan, last: Entries): Map<string, NodeEntry> {
+/**
+ * Returns the last entries of hosts that are skipped or refused, but have not left: their daemons may still run.
+ * @param leftOut hosts that leave only in a later run
+ */
+export function keptEntries(
+  plan: FleetPlan,
+  last: Entries,
+  leftOut: readonly string[] = [],
+): Map<string, NodeEntry> {
   const deployed = [...plan.hosts.values()].filter((host) => host.action === "deploy");
   const numbers = new Set(deployed.map(({ number }) => number));
   const relays = new Set(deployed.flatMap(({ mailboxes }) => mailboxes));
   const kept = Object.entries(last).flatMap(([name, entry]): [string, NodeEntry][] => {
     const host = plan.hosts.get(name);
+    const isRevoked = losesCertificate(host) && !leftOut.includes(name);
     // Forwarders refuse a list with the same number twice.
-    if (host?.action === "deploy" || losesCertificate(host) || numbers.has(entry.number)) return [];
+    if (host?.action === "deploy" || isRevoked || numbers.has(entry.number)) return [];
     const mayLead = plan.coordinator === null && host?.action === "refused";
     const staysVoter = entry.role === "voter" && (mayLead || plan.voters.declared.includes(name));
     const relay = entry.relay?.filter((one) => relays.has(one)) ?? [];
@@ -76,9 +102,18 @@ export function keptEntries(plan: FleetPlan, last: Entries): Map<string, NodeEnt
 }
 
 /** `p2p_key_generation` of every member, by name. */
-export function keyGenerations(plan: FleetPlan, last: Entries = {}): Map<string, number> {
+export function keyGenerations(
+  plan: FleetPlan,
+  last: Entries = {},
+  leftOut: readonly string[] = [],
+): Map<string, number> {
   const deployed = [...plan.hosts.values()].filter((host) => host.action === "deploy");
-  const members = [...keptEntries(plan, last), ...deployed.map((one) => [one.name, one] as const)];
+  const members = [
+    ...keptEntries(plan, last, leftOut),
+    ...deployed.map(
+      (one) => [one.name, (leftOut.includes(one.name) && last[one.name]) || one] as const,
+    ),
+  ];
   return new Map(members.map(([name, { keyGeneration = 1 }]) => [name, keyGeneration]));
 }
 

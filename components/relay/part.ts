@@ -13,6 +13,9 @@ import { type Program, type ProgramOptions, type RelayUser } from "./program";
 /** Read by the path forwarder: `payload/forwarder/relay/brokers.py`. */
 export const RELAY_LOGINS = "/etc/ringrift/relay-logins.json";
 
+export const certificateFileOf = (kind: Broker["kind"]): string =>
+  `/etc/ringrift/relay-${kind}.pem`;
+
 export interface KeyedText {
   readonly text: string;
   /** Keyed digest. */
@@ -48,7 +51,7 @@ export function serverPart({ connection }: DeployHostPlan, options: ServerPartOp
   const { kind, settings, keyed, sources, certificate } = options;
   const { port } = settings;
   const { user } = connection;
-  const certificateFile = `/etc/ringrift/relay-${kind}.pem`;
+  const certificateFile = certificateFileOf(kind);
   const program = programOf(options, {
     ...{ port, certificateFile, users: options.users, owner: user },
     configFile: `/etc/ringrift/relay-${kind}.conf`,

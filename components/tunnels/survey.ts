@@ -143,11 +143,18 @@ export function foreignApplication(
   );
 }
 
-/** Names that the fleet's own Access applications guard. @param mark ends the names of these */
-export function guardedNames({ access }: Survey, mark: string): ReadonlySet<string> {
-  const own = (access?.apps ?? []).filter(({ name }) => name.endsWith(` ${mark}`));
+/** Returns the names at which these applications let in nothing but service tokens. */
+export function guardedNames({ apps, policies }: Omit<FoundAccess, "service_tokens">): Set<string> {
+  const strict = policies.filter(
+    ({ decision, include }) =>
+      decision === "non_identity" && (include ?? []).every((rule) => "service_token" in rule),
+  );
+  // Without any policy, Access refuses every request.
+  const guarding = apps.filter((app) =>
+    (app.policies ?? []).every(({ id }) => strict.some((policy) => policy.id === id)),
+  );
   return new Set(
-    own.flatMap(({ destinations }) =>
+    guarding.flatMap(({ destinations }) =>
       (destinations ?? []).map(({ uri = "" }) => uri.toLowerCase()),
     ),
   );

@@ -10,6 +10,8 @@ export interface FirewallSettings {
   readonly allow: readonly string[];
   /** By host: a list that replaces `allow`, or no rules of ours. */
   readonly hosts: Readonly<Record<string, { readonly allow: readonly string[] } | "off">>;
+  /** The former addresses of hosts that a run leaves out, by host. They stay allowed. @default none */
+  readonly kept?: Iterable<readonly [string, readonly (string | null)[]]>;
 }
 
 export const FIREWALL_ON: FirewallSettings = { allow: [], hosts: {} };
@@ -41,7 +43,11 @@ export function planFirewall(
   return {
     ports: daemonPorts(host),
     interfaces: [...INTERFACES],
-    ...allowedSources(host, settings, hasDirectPath(host, plan) ? fleetSources(host, plan) : []),
+    ...allowedSources(
+      host,
+      settings,
+      hasDirectPath(host, plan) ? fleetSources(host, plan, settings) : [],
+    ),
     daemon: host.aiServicePath,
   };
 }
@@ -61,7 +67,7 @@ export function brokerSources(
   settings: FirewallSettings | null,
 ): Sources | null {
   if (!hasFirewall(relay, settings) || settings === null) return null;
-  return allowedSources(relay, settings, fleetSources(relay, plan));
+  return allowedSources(relay, settings, fleetSources(relay, plan, settings));
 }
 
 /** The addresses that the settings allow on this host, and those of `fleet`. */
@@ -96,8 +102,15 @@ function hasDirectPath(
 }
 
 /** Source addresses of the other hosts. */
-function fleetSources(host: DeployHostPlan, plan: FleetPlan): string[] {
-  return [...sourcesIn(plan)].flatMap(([name, sources]) => (name === host.name ? [] : sources));
+function fleetSources(
+  host: DeployHostPlan,
+  plan: FleetPlan,
+  { kept = [] }: FirewallSettings,
+): string[] {
+  const former = [...kept].map(([name, addresses]) => [name, asSources(addresses)] as const);
+  return [...sourcesIn(plan), ...former].flatMap(([name, sources]) =>
+    name === host.name ? [] : sources,
+  );
 }
 
 const known = new WeakMap<FleetPlan, ReadonlyMap<string, readonly string[]>>();
@@ -130,7 +143,11 @@ function sourcesOf(
   gateways: ReadonlySet<string>,
 ): string[] {
   const login = gateways.has(connection.host) ? null : connection.host;
-  const plain = [addresses.direct, login].map(
+  return asSources([addresses.direct, login]);
+}
+
+function asSources(addresses: readonly (string | null)[]): string[] {
+  const plain = addresses.map(
     // Packets never have an IPv4 address in IPv6 notation.
     (address) => address && (mappedIPv4(address) ?? address),
   );

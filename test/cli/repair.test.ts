@@ -111,7 +111,7 @@ it.each([
   ["pulumi up --exclude=urn", true],
   ["pulumi up --yes --stack test -stest --target-dependents", false],
 ])("%s leaves resources out: %s", (line, isPartial) => {
-  expect(readEngineCommand(line, {}).hasTargets === true).toBe(isPartial);
+  expect(readEngineCommand(line.split(" "), {}).selection !== undefined).toBe(isPartial);
 });
 
 it.each([

@@ -197,7 +197,7 @@ onLab(title, () => {
     fleet.configure("p2p:allowQuorumLoss", undefined);
     fleet.configure("p2p:env", { TRIAL: "target" });
     const target = ["--target", "**c2-*"];
-    const skipped = /limited +2 c1, h1\n\s+skipped: outside --target/;
+    const skipped = /limited +2 c1, h1\n\s+skipped: left out by --target or --exclude/;
     const { stdout } = await fleet.command("preview", "--stack", "lab", ...target);
     expect(stdout).toMatch(skipped);
     expect(stdout).toMatch(/planned +1 c2\n/);

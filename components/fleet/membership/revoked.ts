@@ -34,7 +34,7 @@ export function revocationOf(departure: Departure, rules: RevocationRules): Revo
   if (rules.isHeld || !matchesLimit(name, rules.limit) || rules.votersElsewhere.includes(name))
     return "later";
   if (removal?.kind !== "waiting") return "now";
-  if (removal.why.endsWith("outside --target")) return "later";
+  if (removal.cause === "limited") return "later";
   // With an identity it is out of the fleet anyway, and a compromised host must not be able to delay the rest.
   return !rules.hasIdentity && ["held", "deferred"].includes(removal.cause) ? "later" : "now";
 }

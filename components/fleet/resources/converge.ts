@@ -25,7 +25,8 @@ import { settleToken, tokenOf } from "./fleetToken";
 import { probeAgain, probeHosts } from "./probe";
 import { hasWork, stageAll } from "./stage";
 import { resultsWithoutProbe } from "./withoutProbe";
-import { previousRun } from "./previousRun";
+import { findPartialRun, type PartialRun } from "./partialRun";
+import { type PreviousRun, previousRun } from "./previousRun";
 import { rollOut, type RolloutOptions, type Task } from "../rollout/resources/rollout";
 import { keepRunningWork } from "../rollout/resources/runningWork";
 import { endOfRun, report } from "./runReport";
@@ -64,7 +65,7 @@ async function converge(
   all: readonly Feature[],
   planned: Planned,
 ): Promise<CommonOutputs> {
-  const start = beginRun(config, planned);
+  const start = await beginRun(config, planned);
   const features = await Features.begin(all, start);
   const found = await probeFleetForGoals(start, features);
   const tasks = await makeTasks(start, features, found);
@@ -77,13 +78,29 @@ async function converge(
   return report(start, features, end);
 }
 
-/** Reports the inventory's findings, and reads the last run's outputs. */
-function beginRun(config: FleetConfig, planned: Planned): RunStart {
-  const previous = { ...previousRun(config.scope.lastOutputs), ...config.fromVoters?.numbers };
-  const { text, inventory, plan } = withFailover(planned, config, previous.leader?.failover);
-  reportFindings(inventory, config, plan);
-  const part = partOf(plan, config, pulumi.getStack());
-  return { text, config, plan, part, inventory, previous, now: new Date().toISOString() };
+/** Reports the inventory's findings, reads the last run's outputs, and finds the hosts that the run leaves out. */
+async function beginRun(given: FleetConfig, planned: Planned): Promise<RunStart> {
+  const previous = { ...previousRun(given.scope.lastOutputs), ...given.fromVoters?.numbers };
+  const { text, inventory, plan } = withFailover(planned, given, previous.leader?.failover);
+  reportFindings(inventory, given, plan);
+  const part = partOf(plan, given, pulumi.getStack());
+  const hosts = { planned: [...part.hosts.keys()], last: previous.hosts };
+  const { partial, limit } = await findPartialRun(given, hosts);
+  const firewall = given.firewall && { ...given.firewall, kept: lastSources(partial, previous) };
+  const config = { ...given, limit, firewall };
+  return { text, config, plan, part, inventory, previous, partial, now: new Date().toISOString() };
+}
+
+/** Returns the addresses that the hosts outside the run had in the last one. Shared SSH gateways are none of them. */
+function lastSources({ leftOut }: PartialRun, { sshHosts = {}, identity }: PreviousRun) {
+  const logins = Object.values(sshHosts);
+  const isOwn = (address = ""): boolean => logins.indexOf(address) === logins.lastIndexOf(address);
+  return new Map(
+    leftOut.map((name) => {
+      const direct = identity?.nodes[name]?.direct?.replace(/^\[(.*)\].*$|^([^:]*):\d+$/, "$1$2");
+      return [name, [direct ?? null, isOwn(sshHosts[name]) ? (sshHosts[name] ?? null) : null]];
+    }),
+  );
 }
 
 /** The options for all hosts' goals. */
@@ -134,16 +151,25 @@ async function probeFleetForGoals(start: RunStart, features: Features): Promise<
 
 /** The tasks of all hosts, with the agent staged where there is work. */
 async function makeTasks(
-  { config, plan }: RunStart,
+  { config, plan, partial }: RunStart,
   features: Features,
   { goals, probes, atOnce }: Found,
 ): Promise<readonly Task[]> {
   const decided = goals.map((goal) =>
     makeTask(goal, probes.get(goal.name) ?? NOT_PROBED, config, config.scope.nonce, atOnce),
   );
-  const own = onOwnMachines(decided, plan);
+  const own = withoutSplit(onOwnMachines(decided, plan), partial);
   const registered = keepRunningWork(await features.register(own), config.rollout);
   return pulumi.runtime.isDryRun() ? registered : stageAll(registered);
+}
+
+/** Daemons that have to change together could not reach those that the run leaves out. */
+function withoutSplit(tasks: readonly Task[], partial: PartialRun): readonly Task[] {
+  if (partial.splits(tasks, ({ together }) => together === "token"))
+    return partial.holdAll("the daemons switch their cluster token together", tasks);
+  if (partial.splits(tasks, ({ together }) => together === "paths"))
+    return partial.holdAll("p2p:paths is turned off", tasks);
+  return tasks;
 }
 
 /** @param changing hosts that the run will change */

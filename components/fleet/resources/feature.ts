@@ -8,6 +8,7 @@ import { type Facts } from "../../host/facts";
 import { type Machine } from "../../host/machine";
 import { type HostPart } from "../../host/spec";
 import { type FleetOutputs } from "./outputs";
+import { type PartialRun } from "./partialRun";
 import { type PreviousRun } from "./previousRun";
 import { type Task, type TaskResult } from "../rollout/resources/rollout";
 import { type GoalOptions } from "./goals";
@@ -23,6 +24,8 @@ export interface RunStart {
   /** The inventory's text. */
   readonly text: string;
   readonly previous: PreviousRun;
+  /** The hosts that this run leaves out, and the changes that wait for them. */
+  readonly partial: PartialRun;
   /** ISO 8601. */
   readonly now: string;
 }

@@ -1,6 +1,7 @@
 import * as command from "@pulumi/command";
 import * as pulumi from "@pulumi/pulumi";
 import { describeDrift, nonceOf, type CommandDecision } from "../commandDecision";
+import { isLeftOutBy } from "../engineCommand";
 import { type Connection } from "../../../hosts/plan/types";
 import { briefOf, joinDetails } from "../../host/brief";
 import { type Phase, phaseText } from "../../host/remoteText";
@@ -142,7 +143,8 @@ export class P2pHost {
    */
   async isUntargeted(): Promise<boolean> {
     const urns = this.calls.map(({ row }) => valueOf(row().urn));
-    return (await Promise.all(urns)).every((urn) => urn !== undefined && steps().isLeftOut(urn));
+    const { selection } = engineCommand();
+    return (await Promise.all(urns)).every((urn) => isLeftOutBy(selection, urn ?? "") === true);
   }
 
   private call(phase: Phase, stdin: pulumi.Input<string>): Call {

@@ -93,7 +93,10 @@ export async function report(
     end,
   );
   progress.end();
-  const notices = features.notices();
+  const waiting = start.partial
+    .reasons()
+    .map((text): Notice => ({ light: "yellow", reason: text }));
+  const notices = [...features.notices(), ...waiting];
   const problems: Notice[] = reason === undefined ? [] : [{ light: "red", reason }];
   const notWorking = summarizeChecks(failedChecks);
   if (notWorking !== undefined) problems.unshift({ light: "yellow", reason: notWorking });

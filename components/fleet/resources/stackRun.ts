@@ -1,9 +1,12 @@
 /** What all fleets of one preview or update share. One process may run several, one after the other or at once. */
 
 import { createHash } from "node:crypto";
+import { existsSync, readFileSync } from "node:fs";
+import { join } from "node:path";
 import * as pulumi from "@pulumi/pulumi";
 import { runningProcesses } from "../../processes";
 import {
+  ARGUMENTS_VARIABLE,
   engineAbove,
   type EngineCommand,
   enginesBelow,
@@ -24,7 +27,6 @@ interface StackRun {
   hasFailed: boolean;
   state?: Promise<StackState>;
   command?: EngineCommand;
-  lines?: readonly string[];
 }
 
 /** By the stack's resource, so that an entry ends with its run. Mocks have none, but a monitor for each run. */
@@ -88,11 +90,11 @@ export function engineCommand(): EngineCommand {
   return (stackRun().command ??= findEngineCommand());
 }
 
-/** The command lines of the engines that may be running this program. */
-export function engineLines(): readonly string[] {
-  return (stackRun().lines ??= isInline()
-    ? enginesBelow(process.pid, pulumi.getStack(), runningProcesses())
-    : engineAbove(process.pid, runningProcesses()));
+/** Returns the command lines of the engines that may be running this program. */
+function engineLines(): (readonly string[])[] {
+  if (isInline()) return enginesBelow(process.pid, pulumi.getStack(), runningProcesses());
+  const given = process.env[ARGUMENTS_VARIABLE];
+  return given ? [JSON.parse(given) as string[]] : engineAbove(process.pid, runningProcesses());
 }
 
 function findEngineCommand(): EngineCommand {
@@ -102,7 +104,18 @@ function findEngineCommand(): EngineCommand {
     throw new pulumi.RunError(
       `this process updates a stack named ${stack} while it refreshes or destroys another of that name with runProgram. Nothing was changed. Run one after the other`,
     );
-  return commands.find(({ usesPlan }) => usesPlan) ?? commands[0] ?? PLAIN_UPDATE;
+  const command = commands.find(({ usesPlan }) => usesPlan) ?? commands[0] ?? PLAIN_UPDATE;
+  // The patterns may be those of another engine.
+  return commands.length > 1 && commands.some(({ selection }) => selection)
+    ? { ...command, selection: { targets: [], excluded: [], isExact: false } }
+    : command;
+}
+
+/** Returns whether the engine refreshes the state before this run, by an option or by `options.refresh` of the project. */
+export function isRefreshing(): boolean {
+  if (engineCommand().refreshes) return true;
+  const file = join(process.env["PULUMI_NODEJS_ROOT_DIRECTORY"] ?? ".", "Pulumi.yaml");
+  return existsSync(file) && /\brefresh: *["']?always\b/.test(readFileSync(file, "utf8"));
 }
 
 /** Logs an error that does not fail the run by itself. In an inline program every error would, so it is a warning there. */

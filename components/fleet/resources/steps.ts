@@ -8,10 +8,9 @@
 
 import * as pulumi from "@pulumi/pulumi";
 import { interruptedText, type RunningCommand, slowedText } from "../report/stepNotes";
-import { isLeftOutBy } from "../targets";
 import { progress } from "./progress";
 import { isInline } from "./sdk";
-import { engineLines, stackRun } from "./stackRun";
+import { stackRun } from "./stackRun";
 
 /** The state has this name for every command, and the engine rewrites the state for each one whose hooks change. */
 const HOOK = "p2p";
@@ -82,13 +81,6 @@ export class Steps {
   /** Whether other resources may be waiting for a slot that a command has. */
   get isBusy(): boolean {
     return this.occupied > 0;
-  }
-
-  /** Whether the engine's command line excludes a resource. */
-  isLeftOut(urn: string): boolean {
-    if (this.hooks === undefined) return false;
-    const lines = engineLines();
-    return lines.length > 0 && lines.every((line) => isLeftOutBy(line, urn));
   }
 
   private begin(resourceName: string): Promise<void> {

@@ -1,7 +1,8 @@
 /** A certificate and a role for every node. The paths feature brings them to the hosts. */
 
 import * as pulumi from "@pulumi/pulumi";
-import { type Feature, type FeatureRun } from "../../fleet/resources/feature";
+import { isGone } from "../../../hosts/plan/action";
+import { type Feature, type FeatureRun, type RunStart } from "../../fleet/resources/feature";
 import { isChangeHeld } from "../../fleet/membership/resources/feature";
 import { splitWarning } from "../cutOff";
 import { rentedVotersWarning, workerRelaysWarning } from "../warnings";
@@ -24,5 +25,21 @@ export const identityFeature: Feature = async (start, before = []) => {
       : [rentedVotersWarning(start.part), workerRelaysWarning(start.plan)];
   for (const warning of start.config.state === "present" ? warnings : [])
     if (warning !== undefined) void pulumi.log.warn(warning);
-  return trust.mode === "off" ? {} : FleetIdentity.open(start, trust, () => isChangeHeld(before));
+  if (trust.mode === "off") return withoutIdentity(start);
+  return FleetIdentity.open(start, trust, () => isChangeHeld(before));
 };
+
+/** Without identities the list of nodes has only deployed hosts, so a run on some hosts cannot keep another one in it. */
+function withoutIdentity({ config, plan, previous, partial }: RunStart): FeatureRun {
+  if (!partial.isPartial || config.state === "absent") return {};
+  const { identity } = previous;
+  if (identity && !config.fromVoters)
+    return {
+      register: (tasks) => Promise.resolve(partial.holdAll("p2p:identity is turned off", tasks)),
+      outputs: () => Promise.resolve({ identity }),
+    };
+  const leaving = partial.leftOut.filter((name) => isGone(plan.hosts.get(name)));
+  if (!config.paths || leaving.length === 0) return {};
+  const change = `the forwarders drop ${leaving.join(", ")}`;
+  return { register: (tasks) => Promise.resolve(partial.holdAll(change, tasks)) };
+}

@@ -74,7 +74,7 @@ export class FleetIdentity implements FeatureRun {
 
   /** The list with identities and a serial. It is a guess until the hosts have been probed. */
   complete(list: NodeList): NodeList {
-    const { config, plan, previous } = this.start;
+    const { config, plan, previous, partial } = this.start;
     const last = previous.identity;
     const { mode, authorities } = this.trust;
     const { pending } = assignLeader(plan.coordinator, previous.leader);
@@ -88,6 +88,7 @@ export class FleetIdentity implements FeatureRun {
       last: last?.nodes ?? {},
       // The stack with the voters decides on `tlsOnly`, so that all stacks write the same list.
       seen: config.fromVoters ? new Map() : this.seen,
+      leftOut: partial.leftOut,
     });
     const guests = config.fromVoters ? last?.guests : list.head.guests;
     const head = { ...list.head, guests, tlsOnly: mode === "required" || undefined };
@@ -114,10 +115,31 @@ export class FleetIdentity implements FeatureRun {
     return false;
   }
 
+  /** Keeps a run on some hosts from cutting off the others, and says whose certificate stays valid for that. */
+  register(tasks: readonly Task[]): Promise<readonly Task[]> {
+    const { next, seen } = this;
+    const { plan, previous, partial, config } = this.start;
+    const { leftOut } = partial;
+    if (!next || !partial.isPartial || config.state === "absent") return Promise.resolve(tasks);
+    const last = previous.identity;
+    const cutOff = cutOffNodes({ last, next, running: leftOut, supplied: new Set(), seen });
+    if (splitWarning(last, next, seen) !== undefined || cutOff.some((one) => leftOut.includes(one)))
+      return Promise.resolve(partial.holdAll("p2p:identity or its secret changes", tasks));
+    const revoked = leftOut.filter((name) => {
+      const listed = next.nodes[name]?.fingerprint;
+      const wanted = this.certificates.get(name)?.map(({ fingerprint }) => fingerprint);
+      return listed && (wanted ? !wanted.includes(listed) : losesCertificate(plan.hosts.get(name)));
+    });
+    if (revoked.length > 0)
+      partial.postpone(`the certificates of ${revoked.join(", ")} are not revoked yet`);
+    return Promise.resolve(tasks);
+  }
+
   finish(end: RunEnd): Promise<void> {
     const { next, seen, start } = this;
     if (next === undefined || start.config.state === "absent") return Promise.resolve();
     const last = start.previous.identity;
+    if (start.partial.isHeld) return Promise.resolve();
     const warning = splitWarning(last, next, seen);
     if (warning !== undefined) void pulumi.log.warn(warning);
     this.found = [

@@ -1,3 +1,4 @@
+import { isGone } from "../../../hosts/plan/action";
 import { type FeatureRun, type RunEnd, type RunStart } from "../../fleet/resources/feature";
 import { openAuthorities } from "./authorities";
 import { type Revocation, revocationOf } from "../../fleet/membership/revoked";
@@ -21,6 +22,7 @@ export async function revocationsIn(
     votersElsewhere: config.fromVoters?.numbers.voters ?? [],
   };
   return (name) => {
+    if (start.partial.leavesOut(name)) return isGone(plan.hosts.get(name)) ? "later" : "no";
     const removal = end.results.get(name)?.activateWork;
     const mayStillRun = end.mayStillRun(name);
     return revocationOf({ name, host: plan.hosts.get(name), removal, mayStillRun }, rules);

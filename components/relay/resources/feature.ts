@@ -7,20 +7,22 @@ import { brokerSources } from "../../../hosts/plan/firewall";
 import { brokerName } from "../../../hosts/plan/mailboxes";
 import { type DeployHostPlan, type FleetPlan } from "../../../hosts/plan/types";
 import { certificateOf, loginAt, passwordAt } from "../logins";
-import { type KeyedText, loginsPart, serverPart } from "../part";
+import { certificateFileOf, type KeyedText, loginsPart, RELAY_LOGINS, serverPart } from "../part";
 import { whyUnusableUrl } from "../url";
 import { keyGenerations } from "../../identity/members";
 import { identityOf } from "../../identity/resources/feature";
 import { joinParts } from "../../host/hostPart";
 import { brokerOf } from "../../fleet/settings/features/relay";
 import { type Feature, type FeatureRun } from "../../fleet/resources/feature";
+import { replacesSecret } from "../../fleet/resources/partialRun";
+import { type Task } from "../../fleet/resources/task";
 import { textOf } from "../../fleet/resources/secretText";
 
 /** Ends the program without a stack trace. */
 export class RelayError extends pulumi.RunError {}
 
 export const relayFeature: Feature = async (start, before = []): Promise<FeatureRun> => {
-  const { config, plan, previous } = start;
+  const { config, plan, previous, partial } = start;
   const { relay: settings, paths, relayUrl, relaySecret } = config;
   const broker = brokerOf(settings);
   if (settings === null || broker === null || paths === null) return {};
@@ -29,7 +31,16 @@ export const relayFeature: Feature = async (start, before = []): Promise<Feature
     const why = whyUnusableUrl(broker.kind, url);
     if (why !== undefined) throw new RelayError(why);
     const logins = keyed(url, JSON.stringify({ [brokerName(broker)]: { url } }));
-    return { part: (host) => loginsPart(host, logins) };
+    const isReplaced = (task: Task): boolean => replacesSecret(task, RELAY_LOGINS);
+    return {
+      part: (host) => loginsPart(host, logins),
+      register: (tasks) =>
+        Promise.resolve(
+          partial.splits(tasks, isReplaced)
+            ? partial.holdAll("p2p:relayUrl changes", tasks)
+            : tasks,
+        ),
+    };
   }
   const secret = relaySecret ? (await textOf(relaySecret)).trim() : "";
   const deployed = [...plan.hosts.values()].filter((host) => host.action === "deploy");
@@ -39,7 +50,9 @@ export const relayFeature: Feature = async (start, before = []): Promise<Feature
       tls: await certificateOf(secret, host.name),
     })),
   );
-  const generations = identityOf(before) ? keyGenerations(plan, previous.identity?.nodes) : null;
+  const generations = identityOf(before)
+    ? keyGenerations(plan, previous.identity?.nodes, partial.leftOut)
+    : null;
   const nodes = generations ? [...generations.keys()].sort() : deployed.map(({ name }) => name);
   const userAt = (relay: string, node: string) => ({
     node,
@@ -56,6 +69,14 @@ export const relayFeature: Feature = async (start, before = []): Promise<Feature
       sources: brokerSources(host, plan, config.firewall),
     });
   return {
+    register: (tasks) => {
+      const hasNewSecret = tasks.some((task) =>
+        replacesSecret(task, certificateFileOf(broker.kind)),
+      );
+      const isSplit =
+        hasNewSecret && partial.splits(tasks, (task) => replacesSecret(task, RELAY_LOGINS));
+      return Promise.resolve(isSplit ? partial.holdAll("p2p:relaySecret changes", tasks) : tasks);
+    },
     part: (host) => {
       const logins = relays.map(({ host: relay, tls }) => {
         const address = relay.name === host.name ? "127.0.0.1" : (relay.addresses.direct ?? "");

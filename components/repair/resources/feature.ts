@@ -123,7 +123,7 @@ function confirming(start: RunStart, inputs: Inputs): FeatureRun {
       ].filter((at) => at !== undefined);
       const isPartial =
         process.env["P2P_LIMIT"] !== undefined ||
-        engineCommand().hasTargets === true ||
+        engineCommand().selection !== undefined ||
         [...end.results.values()].some(({ activateWork }) => activateWork === LEFT_OUT);
       const run = { inputs, now, isPartial, hasSource: config.source !== null, rollbacks };
       return { repair: afterUp(repairStateIn(config.scope.lastOutputs), end, run) };

@@ -12,6 +12,8 @@ import {
   withDevices,
 } from "../../fleet/resources/outputs";
 import { type PreviousRun } from "../../fleet/resources/previousRun";
+import { type Task } from "../../fleet/resources/task";
+import { isLeaving } from "../../host/join";
 import { hostsDialledOverTailnet } from "../leftDevices";
 import { type KnownDevices } from "../../fleet/state/tailnet";
 import { withNetworking } from "../part";
@@ -20,11 +22,19 @@ import { deleteLeftDevices } from "./devices";
 import { TailnetRun } from "./run";
 
 export const tailnetFeature: Feature = async (start, before = []) => {
-  const { config, plan, part, previous, now } = start;
+  const { config, plan, part, previous, partial, now } = start;
   // Hosts may leave a tailnet because it was turned off.
   const finish = ({ tasks, results }: RunEnd) => deleteLeftDevices(tasks, results, config);
   const { tailnet: settings } = config;
-  if (!settings) return { finish };
+  if (!settings) {
+    const leaves = ({ facts, prepare }: Task): boolean =>
+      config.state === "present" && facts !== undefined && isLeaving(prepare.spec, facts);
+    const register = (tasks: readonly Task[]) =>
+      Promise.resolve(
+        partial.splits(tasks, leaves) ? partial.holdAll("p2p:tailnet is turned off", tasks) : tasks,
+      );
+    return { register, finish };
+  }
   const deviceTags = Object.fromEntries(
     Object.entries(previous.devices).map(([host, device]) => [host, device?.tags ?? []]),
   );
@@ -37,6 +47,7 @@ export const tailnetFeature: Feature = async (start, before = []) => {
     now,
     previous: previous.tailnet,
     deviceTags,
+    leftOut: partial.leftOut,
   };
   const tailnet = await TailnetRun.begin(context);
   let leftDevices: KnownDevices = {};
@@ -57,7 +68,11 @@ export const tailnetFeature: Feature = async (start, before = []) => {
       join: (host) => tailnet.join(host),
     }),
     register(tasks) {
-      if (isChangeHeld(before)) tailnet.holdPolicy();
+      if (isChangeHeld(before)) tailnet.holdPolicy("while the hosts' changes are held");
+      else if (tasks.some((task) => partial.leavesOut(task.name) && movesPort(task))) {
+        partial.postpone("the tailnet's policy gets the new ports");
+        tailnet.holdPolicy("until a complete run");
+      }
       return tailnet.register(tasks);
     },
     addresses: (end) => ({ devices: deviceAddresses(devicesOf(end, previous.devices)) }),
@@ -65,7 +80,8 @@ export const tailnetFeature: Feature = async (start, before = []) => {
       const devices = devicesOf(end, previous.devices);
       // A host that the run leaves alone keeps its device, unless it has left for good.
       const kept = (name: string) =>
-        end.tasks.has(name) || (plan.hosts.has(name) && isGone(plan.hosts.get(name)))
+        !(partial.leavesOut(name) && isGone(plan.hosts.get(name))) &&
+        (end.tasks.has(name) || (plan.hosts.has(name) && isGone(plan.hosts.get(name))))
           ? undefined
           : previous.devices[name];
       const withDevice = Object.entries(hosts).map(([name, host]) => [
@@ -93,6 +109,12 @@ export const tailnetFeature: Feature = async (start, before = []) => {
     },
   };
 };
+
+/** Returns whether the host's daemon runs, and nothing listens on the port that it is to have. */
+function movesPort({ activate: { spec }, facts }: Task): boolean {
+  if (spec.state !== "present" || facts?.service?.state !== "running") return false;
+  return !facts.listening.some(({ port }) => port === spec.health.port);
+}
 
 /** A join's result is newer than the probe's facts. */
 function devicesOf(

@@ -25,6 +25,8 @@ export interface PolicyContext {
   readonly previous: TailnetState;
   /** Tags that hosts' devices had in the last run, by host. */
   readonly deviceTags: Readonly<Record<string, readonly string[]>>;
+  /** The hosts that the run leaves out. Their devices keep their place in the policy. @default none */
+  readonly leftOut?: readonly string[];
 }
 
 export interface TailnetContext extends PolicyContext {
@@ -101,7 +103,7 @@ function isFileError(error: unknown): error is Error {
   return error instanceof Error && "code" in error;
 }
 
-function partOf({ settings, plan, deviceTags }: PolicyContext): PolicyPart {
+function partOf({ settings, plan, deviceTags, leftOut = [] }: PolicyContext): PolicyPart {
   const skipped = [...plan.hosts.values()].filter(
     (host) => host.action === "skip" && !isGone(host),
   );
@@ -109,6 +111,8 @@ function partOf({ settings, plan, deviceTags }: PolicyContext): PolicyPart {
   const keptTags = skipped.flatMap(({ name, provider }) =>
     [`tag:${provider}-nodes`, VOTER_TAG].filter((tag) => deviceTags[name]?.includes(tag)),
   );
+  const ofLeftOut = leftOut.flatMap((name) => deviceTags[name] ?? []);
+  keptTags.push(...ofLeftOut.filter((tag) => tag === VOTER_TAG || /^tag:[\w-]+-nodes$/.test(tag)));
   return policyPart(plan, {
     ...settings.policy,
     morePorts: [],

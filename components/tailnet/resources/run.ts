@@ -99,10 +99,10 @@ export class TailnetRun {
     };
   }
 
-  /** Leaves the policy unchanged in this run, because the new one may lack tags of voters that are still needed. */
-  holdPolicy(): void {
+  /** Leaves the policy unchanged in this run, because the new one may lack tags or ports that are still needed. */
+  holdPolicy(howLong: string): void {
     if (this.decision?.kind !== "write") return;
-    const why = "the tailnet's policy is left unchanged while the change of voters is held";
+    const why = `the tailnet's policy is left unchanged ${howLong}`;
     this.decision = { kind: "held", why };
   }
 

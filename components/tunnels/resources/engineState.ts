@@ -10,7 +10,7 @@ import {
 } from "../stateEntries";
 import { type Scope, TOP_LEVEL } from "../../fleet/resources/scope";
 import { resourcesOf } from "../../fleet/placement";
-import { stackState } from "../../fleet/resources/stackRun";
+import { isRefreshing, stackState } from "../../fleet/resources/stackRun";
 
 /**
  * Read from the state itself. The stack's outputs are only those of finished runs, and importing an object that is
@@ -34,7 +34,12 @@ export async function forget(
   forgotten: readonly StateEntry[],
   passedOn: readonly StateEntry[] = [],
 ): Promise<void> {
-  const gone = [...new Set([...objects.gone(), ...passedOn])];
+  // A refresh has dropped these entries before the program starts, so the engine would take a registration for a new object.
+  const isDropped = isRefreshing();
+  const deleted = objects.gone();
+  const gone = isDropped
+    ? passedOn.filter((one) => !deleted.includes(one))
+    : [...new Set([...deleted, ...passedOn])];
   const taken = new Set(forgotten.map(({ name }) => name));
   for (const entry of gone) {
     // A host that comes back from another stack and leaves again has the same tunnel.
@@ -42,7 +47,8 @@ export async function forget(
     while (taken.has(name)) name += " again";
     await register(scope, entry.type, name, [entry.urn]);
   }
-  if (gone.length === 0) for (const { type, name } of forgotten) await register(scope, type, name);
+  if (gone.length === 0 && !isDropped)
+    for (const { type, name } of forgotten) await register(scope, type, name);
 }
 
 async function register(

@@ -17,8 +17,8 @@ export function accessTokenOf(runs: readonly FeatureRun[]): string | null {
 }
 
 export const tunnelsFeature: Feature = async (start, before = []): Promise<TunnelsRun> => {
-  const { config, plan, part, previous } = start;
-  const tunnels = await openFleetTunnels(config, { plan, part }, previous.tunnels);
+  const { config, plan, part, previous, partial } = start;
+  const tunnels = await openFleetTunnels(config, { plan, part, partial }, previous.tunnels);
   const end = tunnels.access?.expiresAt;
   const expiries: Readonly<Record<string, string>> =
     end === undefined ? {} : { "the fleet's service token at Cloudflare": end };

@@ -8,12 +8,14 @@ import { type Facts } from "../../host/facts";
 import { type Secret } from "../part";
 import { type CloudflareApi } from "../api";
 import { type TunnelState } from "../../fleet/state/tunnels";
-import { recordComment, type Survey } from "../survey";
+import { hostList } from "../../fleet/report/hostList";
+import { guardedNames, recordComment, type Survey } from "../survey";
 import { contentDigest } from "../token";
 import { type Guards } from "./access";
 import { AccessGuard } from "./accessGuard";
 import { type Notice } from "../../fleet/resources/feature";
 import { messageOf, report, type TunnelOwnership } from "./ownership";
+import { accessForRun, maySkipAccess } from "./partialRun";
 import { type TunnelsArgs } from "./types";
 import { logError } from "../../fleet/resources/stackRun";
 
@@ -37,9 +39,12 @@ export interface TunnelAccessControl {
 /** Stands for the hosts of other stacks, which this one does not see. */
 const ELSEWHERE = "hosts of other stacks (docs/reference/scale.md)";
 
+export const openText = (names: readonly string[]): string =>
+  `open to everybody who knows the name: ${names.join(", ")}`;
+
 export class FleetAccess implements TunnelAccessControl {
-  /** Whether Access is in the wanted state. */
-  private isGuarded = true;
+  /** The names that Cloudflare's API has shown to be guarded in this run; undefined before it was asked. */
+  private guarded: ReadonlySet<string> | undefined;
   private guard: AccessGuard | undefined;
 
   constructor(
@@ -47,8 +52,13 @@ export class FleetAccess implements TunnelAccessControl {
     private readonly ownership: TunnelOwnership,
   ) {}
 
-  guards(): boolean {
-    return this.isGuarded;
+  /** A preview expects Access to guard every name, unless the engine will skip its resources. */
+  guards(hostname: string): boolean {
+    if (!this.args.settings.access) return true;
+    if (!pulumi.runtime.isDryRun()) return this.guarded?.has(hostname) === true;
+    const found = this.ownership.survey?.access;
+    if (!found || (this.isOn && !maySkipAccess(this.args))) return true;
+    return guardedNames(found).has(hostname);
   }
 
   get isOn(): boolean {
@@ -66,16 +76,17 @@ export class FleetAccess implements TunnelAccessControl {
     const { survey, objects, outage, accessMark: mark } = this.ownership;
     const memory = previous?.access ?? null;
     if (!settings.access || (outage !== undefined && memory === null)) return;
+    const access = accessForRun(this.args, settings.access);
+    if (!access) return;
     const { accountId, zone } = settings;
     this.guard = new AccessGuard({
       scope: this.args.scope,
       ...{ accountId, zone, objects, mark },
-      ...{ settings: settings.access, previous: memory, found: survey?.access ?? null },
+      ...{ settings: access, previous: memory, found: survey?.access ?? null },
     });
     for (const line of this.guard.drift.lines) void pulumi.log.warn(`p2p:cloudflare: ${line}`);
     const { exposed } = this;
-    if (exposed.length > 0)
-      logError(`p2p:cloudflare: open to everybody who knows the name: ${exposed.join(", ")}`);
+    if (exposed.length > 0 && memory !== null) logError(`p2p:cloudflare: ${openText(exposed)}`);
     await this.guard.createToken();
   }
 
@@ -99,6 +110,7 @@ export class FleetAccess implements TunnelAccessControl {
     const apply = () => guard.applyPolicy(own, this.secret()?.digest, given);
     const { api } = this.args;
     const { survey } = this.ownership;
+    if (pulumi.runtime.isDryRun() && maySkipAccess(this.args)) this.tellUnguarded(names);
     if (pulumi.runtime.isDryRun() || !api || !survey) return apply();
     own.push(...(await this.takeDown(api, survey, all)));
     try {
@@ -108,15 +120,47 @@ export class FleetAccess implements TunnelAccessControl {
     }
     const guards = apply();
     try {
-      this.isGuarded = await guard.restore(api);
-      if (!this.isGuarded)
-        report("Access is not set up yet: new names are not published in this run");
+      const isRestored = await guard.restore(api);
+      const guarded = await this.readGuarded(api, survey, names);
+      this.guarded = new Set(
+        [...guarded].filter((name) => isRestored || !guard.drift.open.includes(name)),
+      );
+      this.tellUnguarded(names.filter((name) => own.includes(name)));
     } catch (error) {
-      this.isGuarded = false;
       report(messageOf(error));
     }
     await guard.sweep(api);
     return guards;
+  }
+
+  /** Asks the API which names are guarded now, unless the survey has shown all of them and nothing had to be restored. */
+  private async readGuarded(
+    api: CloudflareApi,
+    { access }: Survey,
+    names: readonly string[],
+  ): Promise<ReadonlySet<string>> {
+    const before = access ? guardedNames(access) : new Set<string>();
+    if (names.every((name) => before.has(name)) && this.guard?.drift.lines.length === 0)
+      return before;
+    const { accountId } = this.args.settings;
+    const [apps, policies] = await Promise.all([
+      api.access(accountId, "apps"),
+      api.access(accountId, "policies"),
+    ]);
+    return guardedNames({ apps, policies });
+  }
+
+  private tellUnguarded(names: readonly string[]): void {
+    const unguarded = hostList(
+      names.filter((name) => !this.guards(name)),
+      5,
+    );
+    if (unguarded === "") return;
+    if (maySkipAccess(this.args))
+      this.args.partial.postpone(
+        `Access is no target, so it does not guard ${unguarded} yet, and no such name is published`,
+      );
+    else report(`Access does not guard ${unguarded} yet: new names are not published in this run`);
   }
 
   /**
@@ -150,9 +194,10 @@ export class FleetAccess implements TunnelAccessControl {
   /** Names that others than the fleet reach now. */
   private get exposed(): string[] {
     const records = this.ownership.survey?.records ?? [];
-    const isDown = (hostname: string): boolean =>
-      records.some(({ name, proxied }) => name.toLowerCase() === hostname && proxied === false);
-    return (this.guard?.drift.open ?? []).filter((name) => !isDown(name));
+    const isServed = (hostname: string): boolean =>
+      records.some(({ name, proxied }) => name.toLowerCase() === hostname && proxied !== false);
+    const drifted = (this.guard?.drift.open ?? []).filter(isServed);
+    return [...new Set([...drifted, ...this.ownership.unguardedNames()])].sort();
   }
 
   /** Names of other stacks' tunnels: those that are planned, and those that are still published. */
@@ -182,10 +227,12 @@ export class FleetAccess implements TunnelAccessControl {
   exposure(): Notice | null {
     const { exposed } = this;
     if (exposed.length === 0) return null;
-    const list = exposed.join(", ");
-    return this.isGuarded && !pulumi.runtime.isDryRun()
-      ? { light: "yellow", reason: `open to everybody until this run: ${list}` }
-      : { light: "red", reason: `open to everybody who knows the name: ${list}` };
+    const isClosed = exposed.every((name) => this.guarded?.has(name));
+    if (isClosed)
+      return { light: "yellow", reason: `open to everybody until this run: ${exposed.join(", ")}` };
+    // The team has had these names open on purpose, and is turning Access on.
+    const isExpected = !this.args.previous?.access && (pulumi.runtime.isDryRun() || !this.isOn);
+    return { light: isExpected ? "yellow" : "red", reason: openText(exposed) };
   }
 
   /** State for the next run. */

@@ -1,8 +1,8 @@
 /** The tunnels of a run; also used when there are none. */
 
-import { type FleetConfig } from "../../fleet/resources/config";
-import { type FleetPlan } from "../../../hosts/plan/types";
-import { type TunnelState } from "../../fleet/state/tunnels";
+import { ConfigError, type FleetConfig } from "../../fleet/resources/config";
+import { type RunStart } from "../../fleet/resources/feature";
+import { nodeKey, type TunnelState } from "../../fleet/state/tunnels";
 import { NO_TUNNELS, planTunnels } from "../plan";
 import { textOf } from "../../fleet/resources/secretText";
 import { otherStacks } from "./otherStacks";
@@ -14,11 +14,17 @@ import { type Scope } from "../../fleet/resources/scope";
 /** Resolves once every tunnel's ID is known, or has failed. */
 export async function openFleetTunnels(
   config: FleetConfig,
-  { plan, part }: { readonly plan: FleetPlan; readonly part: FleetPlan },
+  { plan, part, partial }: Pick<RunStart, "plan" | "part" | "partial">,
   previous: TunnelState | null,
 ): Promise<FleetTunnels> {
   const { cloudflare: settings, cloudflareSecret, mirror, state, scope } = config;
-  if (!settings || !cloudflareSecret) return withoutTunnels(previous, scope);
+  if (!settings || !cloudflareSecret) {
+    const losing = partial.leftOut.filter((node) => previous?.tunnels[nodeKey(node)]);
+    if (losing.length === 0) return withoutTunnels(previous, scope);
+    throw new ConfigError(
+      `p2p:cloudflare is turned off, so this run would delete the tunnels of hosts that it leaves out: ${losing.join(", ")}. Nothing was changed. Run up on all hosts`,
+    );
+  }
   const secret = await textOf(cloudflareSecret);
   // The package takes a second to load, so it is loaded only if there are tunnels.
   const { openTunnels } = await import("./tunnels");
@@ -30,6 +36,7 @@ export async function openFleetTunnels(
     isRemoval: state === "absent",
     others: otherStacks(config, settings, plan, part),
     previous,
+    partial,
     secret,
     mirror,
     scope,

@@ -14,7 +14,9 @@ import {
 import {
   existing,
   foreignApplication,
+  guardedNames,
   provesOwnership,
+  recordComment,
   type Survey,
   surveyAccount,
   type Wanted,
@@ -111,6 +113,28 @@ export class TunnelOwnership {
       hostname,
       ({ id, name }) => name.endsWith(` ${accessMark}`) || objects.has("application", id),
     )?.name;
+  }
+
+  /** Returns the names of this stack's tunnels that lead to a node now. */
+  publishedNames(): string[] {
+    const { secret, previous, others } = this.args;
+    const known = Object.values(previous?.tunnels ?? {}).map(({ record }) => record);
+    const elsewhere = [...(others?.tunnels.nodes.values() ?? [])].map(({ hostname }) => hostname);
+    return (this.survey?.records ?? [])
+      .map((record) => ({ ...record, name: record.name.toLowerCase() }))
+      .filter(
+        ({ id, name, comment }) => known.includes(id) || comment === recordComment(secret, name),
+      )
+      .filter(({ name, proxied }) => proxied !== false && !elsewhere.includes(name))
+      .map(({ name }) => name);
+  }
+
+  /** Returns the published names that no Access application guarded when the run began. */
+  unguardedNames(): string[] {
+    const access = this.survey?.access;
+    if (!this.args.settings.access || !access) return [];
+    const guarded = guardedNames(access);
+    return this.publishedNames().filter((name) => !guarded.has(name) && !this.foreignGuard(name));
   }
 
   private async surveyOrOutage(): Promise<string | undefined> {

@@ -5,7 +5,8 @@ import { type Secret } from "../part";
 import { guardedNames } from "../survey";
 import { contentDigest } from "../token";
 import { type Guards } from "./access";
-import { FleetAccess, type TunnelAccessControl } from "./fleetAccess";
+import { type Notice } from "../../fleet/resources/feature";
+import { FleetAccess, openText, type TunnelAccessControl } from "./fleetAccess";
 import { type TunnelOwnership } from "./ownership";
 import { type TunnelsArgs } from "./types";
 
@@ -45,7 +46,11 @@ class SharedAccess implements TunnelAccessControl {
 
   guards(hostname: string): boolean {
     const { survey, accessMark } = this.ownership;
-    return !this.isOn || (survey !== undefined && guardedNames(survey, accessMark).has(hostname));
+    if (!this.isOn) return true;
+    // Without the API, a preview shows the names that the last run had.
+    if (!survey?.access) return pulumi.runtime.isDryRun();
+    const apps = survey.access.apps.filter(({ name }) => name.endsWith(` ${accessMark}`));
+    return guardedNames({ ...survey.access, apps }).has(hostname);
   }
 
   secret(): Secret | null {
@@ -53,8 +58,9 @@ class SharedAccess implements TunnelAccessControl {
     return content === null ? null : { content, digest: contentDigest(this.args.secret, content) };
   }
 
-  exposure(): null {
-    return null;
+  exposure(): Notice | null {
+    const open = this.ownership.unguardedNames();
+    return open.length === 0 ? null : { light: "red", reason: openText(open) };
   }
 
   memory(): null {

@@ -63,10 +63,10 @@ export abstract class Tunnel extends pulumi.ComponentResource {
 
   /**
    * Registers its rules and its DNS name.
-   * @param guard what has to exist before the name
+   * @param guard what has to exist before the name; null: Access does not guard the name, so the record stays as it is
    * @param registration the record's; null: the name cannot be published now
    */
-  publish(guard: pulumi.Resource | undefined, registration: Registration | null): void {
+  publish(guard: pulumi.Resource | undefined | null, registration: Registration | null): void {
     const { accountId, zoneId, hostname, rules, comment, isKept } = this.args;
     const config = new cloudflare.ZeroTrustTunnelCloudflaredConfig(
       `${this.prefix}${this.resourceName}-config`,
@@ -94,9 +94,10 @@ export abstract class Tunnel extends pulumi.ComponentResource {
         parent: this,
         dependsOn: guard ? [config, guard] : [config],
         ...imported(zoneId, registration),
-        ignoreChanges: isKept
-          ? ["*"]
-          : unprepared(registration, ["content", "comment", "proxied", "ttl"]),
+        ignoreChanges:
+          isKept || guard === null
+            ? ["*"]
+            : unprepared(registration, ["content", "comment", "proxied", "ttl"]),
       },
     );
   }

@@ -10,11 +10,14 @@ import { ingressRules } from "../ingress";
 import { type MadeTunnel, makeRecord, makeTunnel, wantedRecord } from "../make";
 import { type Registration } from "../stateEntries";
 import { recordComment, type Survey, type Wanted } from "../survey";
-import { contentDigest, tunnelSecret } from "../token";
+import { contentDigest, secretInToken, tunnelSecret } from "../token";
 import { messageOf, report, type TunnelOwnership } from "./ownership";
 import { type TunnelsArgs } from "./types";
 
 export class TunnelMaker {
+  /** The secrets of tunnels whose rotation waits for a complete run, by key. */
+  private readonly keptSecrets = new Map<string, string>();
+
   constructor(
     private readonly args: TunnelsArgs,
     private readonly ownership: TunnelOwnership,
@@ -43,6 +46,7 @@ export class TunnelMaker {
     if (!maker) return undefined;
     const { accountId, paths } = this.args.settings;
     const { key, hostname } = wanted;
+    await this.keepSecret(key, wanted.known.tunnel);
     const made = await makeTunnel(maker.api, maker.survey, {
       ...{ accountId, wanted, secret: this.secretOf(key), hasSecret: this.hasSecret(key) },
     });
@@ -51,10 +55,34 @@ export class TunnelMaker {
     return made;
   }
 
+  /** Leaves all these tunnels their secrets in a run on some hosts, because the others could not get new ones. */
+  async postponeRotation(tunnels: ReadonlyMap<string, { id: string | undefined }>): Promise<void> {
+    const keep = (key: string, id: string | undefined): Promise<void> =>
+      this.keepSecret(key, id ?? null).catch((error: unknown) => report(messageOf(error)));
+    await Promise.all([...tunnels].map(([key, { id }]) => keep(key, id)));
+  }
+
+  private async keepSecret(key: string, id: string | null): Promise<void> {
+    const { api, settings, partial, previous } = this.args;
+    if (!partial.isPartial || this.keepsSecret(key) || this.hasSecret(key)) return;
+    if (!api || id === null || id !== previous?.tunnels[key]?.id) return;
+    // The token of a preview may not read secrets.
+    const found = await api.tunnelToken(settings.accountId, id).then(secretInToken, (error) => {
+      if (!pulumi.runtime.isDryRun()) throw error;
+    });
+    if (found !== this.secretOf(key))
+      partial.postpone("the tunnels get new secrets, so their former tokens are not revoked yet");
+    if (found) this.keptSecrets.set(key, found);
+  }
+
+  keepsSecret(key: string): boolean {
+    return this.keptSecrets.has(key);
+  }
+
   /**
    * How the tunnel's record is registered; `up` creates or updates it first. null: the name is not published.
    * @param tunnel `wanted` is null if everything stays unchanged
-   * @param isGuarded whether a new name may be published
+   * @param isGuarded whether Access guards the name, which is not published or changed otherwise
    */
   async record(
     key: string,
@@ -64,14 +92,14 @@ export class TunnelMaker {
     const { id, hostname, wanted } = tunnel;
     const registration = this.ownership.recordRegistration(key, wanted?.adoption.record);
     const { maker } = this;
-    if (wanted && maker && id !== undefined && (isGuarded || registration.isInState)) {
+    if (wanted && maker && id !== undefined && isGuarded) {
       const goal = wantedRecord(hostname, id, recordComment(this.args.secret, hostname));
       try {
         return { ...registration, id: await makeRecord(maker.api, maker.survey, wanted, goal) };
       } catch (error) {
         report(messageOf(error));
       }
-    } else if (wanted && !maker && pulumi.runtime.isDryRun()) return registration;
+    } else if (wanted && isGuarded && pulumi.runtime.isDryRun()) return registration;
     const known = this.args.previous?.tunnels[key]?.record ?? null;
     return registration.isInState ? { ...registration, id: registration.id ?? known } : null;
   }
@@ -88,8 +116,10 @@ export class TunnelMaker {
     return contentDigest(this.args.secret, this.secretOf(key));
   }
 
-  private secretOf(key: string): string {
-    return tunnelSecret(this.args.secret, key, this.args.settings.tokenGeneration);
+  /** Returns the secret that the tunnel has after this run. */
+  secretOf(key: string): string {
+    const { secret, settings } = this.args;
+    return this.keptSecrets.get(key) ?? tunnelSecret(secret, key, settings.tokenGeneration);
   }
 
   /** What requests to the API need; undefined in a preview, and while Cloudflare cannot be used. */

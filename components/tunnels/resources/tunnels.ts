@@ -2,6 +2,7 @@
 
 import * as pulumi from "@pulumi/pulumi";
 import { type DeployHostPlan } from "../../../hosts/plan/types";
+import { hostList } from "../../fleet/report/hostList";
 import { type Facts } from "../../host/facts";
 import { type HostPart } from "../../host/spec";
 import { type Secret, TUNNEL_TOKEN, tunnelPart } from "../part";
@@ -24,6 +25,7 @@ import { NodeTunnel } from "./nodeTunnel";
 import { type Tunnel } from "./tunnel";
 import { deleteConnected, deleteWithNames, dropConnections } from "./connections";
 import { idleTunnels, stillConnected } from "./kept";
+import { maySkipTunnel, postponedTunnels } from "./partialRun";
 import { refusePlan, warnOfLimits } from "./limits";
 import { TunnelMaker } from "./tunnelMaker";
 import { urlsOf } from "./otherStacks";
@@ -78,16 +80,42 @@ class Tunnels implements FleetTunnels {
   async open(): Promise<void> {
     const { ownership } = this;
     await ownership.inspect();
-    const wanted = ownership.wanted();
+    this.keepPostponed();
+    const wanted = ownership
+      .wanted()
+      .filter(({ key }) => !this.registered.has(key) && !this.isUntargeted(key));
     if (wanted.some(({ known }) => known.tunnel === null)) refusePlan();
     warnOfLimits(this.args, wanted, ownership.survey);
     for (const line of this.maker.drift()) void pulumi.log.warn(`p2p:cloudflare: ${line}`);
     // Creates one new tunnel first, so that an error that affects all of them is reported once.
     const firstNew = wanted.find(({ known }) => known.tunnel === null);
     if (firstNew) await this.register(firstNew, true);
-    for (const [key, { hostname, port }] of idleTunnels(this.args)) this.keep(key, hostname, port);
+    for (const [key, { hostname, port }] of idleTunnels(this.args))
+      if (!this.registered.has(key)) this.keep(key, hostname, port);
     await Promise.all(wanted.filter((one) => one !== firstNew).map((one) => this.register(one)));
+    await this.maker.postponeRotation(this.registered);
     if (this.registered.size > 0) await this.access.open();
+  }
+
+  private keepPostponed(): void {
+    const idle = new Map(idleTunnels(this.args));
+    const postponed = postponedTunnels(this.args).filter(
+      ([key]) => !idle.has(key) && this.ownership.tunnelRegistration(key).isInState,
+    );
+    for (const [key, { hostname, port }] of postponed) this.keep(key, hostname, port);
+    const names = postponed.map(([, { hostname }]) => hostname);
+    if (names.length > 0)
+      this.args.partial.postpone(`the tunnels of ${hostList(names, 5)} are changed or deleted`);
+  }
+
+  /** Returns whether a new tunnel has to wait, because `--target` or `--exclude` leaves its resources out. */
+  private isUntargeted(key: string): boolean {
+    if (this.ownership.tunnelRegistration(key).isInState || !maySkipTunnel(this.args, key))
+      return false;
+    this.args.partial.postpone(
+      "new tunnels whose resources are no targets are created (docs/reference/runners.md#only-some-hosts)",
+    );
+    return true;
   }
 
   /** The host's connectors and their secrets; undefined for a host without a tunnel. */
@@ -141,7 +169,8 @@ class Tunnels implements FleetTunnels {
         if (entry.mayBeTakenOver && digest && digest === this.tokenOf(key, entry)?.digest)
           entry.mayHaveOld = false;
         entry.record = registration?.id ?? null;
-        entry.tunnel.publish(guards.get(hostname), registration);
+        const guard = this.access.guards(hostname) ? guards.get(hostname) : null;
+        entry.tunnel.publish(guard, registration);
       }),
     );
   }
@@ -183,7 +212,9 @@ class Tunnels implements FleetTunnels {
     const { objects, forgotten } = this.ownership;
     await forget(this.args.scope, objects, forgotten, others ? objects.passedOn(isPassedOn) : []);
     if (pulumi.runtime.isDryRun() || !api) return;
-    const rotated = [...this.registered.values()].filter((one) => one.mayHaveOld && one.wanted);
+    const rotated = [...this.registered]
+      .filter(([key, one]) => one.mayHaveOld && one.wanted && !this.maker.keepsSecret(key))
+      .map(([, one]) => one);
     const connected = stillConnected(closing, this.args, this.ownership.survey, isRevoked);
     await deleteConnected(api, settings.accountId, connected);
     const stopped = closing.filter((id) => !connected.includes(id));
@@ -219,7 +250,8 @@ class Tunnels implements FleetTunnels {
       const { id, record, hostname, port, mayHaveOld } = entry;
       if (id === undefined) return [];
       const secret = mayHaveOld ? {} : { secret: this.maker.secretDigest(key) };
-      return [[key, { id, record, hostname, port, paths: settings.paths, ...secret }] as const];
+      const paths = (!entry.wanted && previous?.tunnels[key]?.paths) || settings.paths;
+      return [[key, { id, record, hostname, port, paths, ...secret }] as const];
     });
     return {
       accountId: settings.accountId,
@@ -299,8 +331,7 @@ class Tunnels implements FleetTunnels {
   private tokenOf(key: string, { id }: Registered): Secret | null {
     if (id === undefined) return null;
     const { settings, secret } = this.args;
-    const own = tunnelSecret(secret, key, settings.tokenGeneration);
-    const content = tunnelToken(settings.accountId, id, own);
+    const content = tunnelToken(settings.accountId, id, this.maker.secretOf(key));
     return { content, digest: contentDigest(secret, content) };
   }
 }

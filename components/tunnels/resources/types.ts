@@ -9,6 +9,7 @@ import { type TunnelState } from "../../fleet/state/tunnels";
 import { type Secret } from "../part";
 import { type TunnelPlan } from "../plan";
 import { type Notice } from "../../fleet/resources/feature";
+import { type PartialRun } from "../../fleet/resources/partialRun";
 import { type OtherStacks } from "./otherStacks";
 import { type Scope } from "../../fleet/resources/scope";
 
@@ -27,6 +28,7 @@ export interface TunnelsArgs {
   readonly mirror: string | null;
   /** null without credentials for the API. */
   readonly api: CloudflareApi | null;
+  readonly partial: PartialRun;
   /** @default this stack has the whole fleet */
   readonly others?: OtherStacks | undefined;
 }

@@ -1,13 +1,14 @@
 import {
   engineAbove,
   enginesBelow,
+  isLeftOutBy,
   readEngineCommand,
 } from "../../../components/fleet/engineCommand";
 
 describe("readEngineCommand", () => {
   it.each([
     ["pulumi up --yes", false, false],
-    ["pulumi up --refresh --run-program -m destroy the old ones", false, false],
+    ["pulumi up --run-program -m destroy the old ones", false, false],
     ["pulumi -C destroy --stack down up", false, false],
     ["/opt/my tools/pulumi --non-interactive refresh --run-program", true, false],
     ["pulumi -s up dn --run-program", true, false],
@@ -16,14 +17,53 @@ describe("readEngineCommand", () => {
     ["pulumi up --strict", false, true],
     ["pulumi up --strict=false --plan=", false, false],
   ])("%s", (line, skipsUpdates, usesPlan) => {
-    expect(readEngineCommand(line, {})).toEqual({ skipsUpdates, usesPlan });
+    expect(readEngineCommand(line.split(" "), {})).toEqual({ skipsUpdates, usesPlan });
   });
 
   it("takes a plan from the environment, for the command that has that option", () => {
     const environment = { PULUMI_OPTION_PLAN: "plan.json" };
-    expect(readEngineCommand("pulumi up", environment).usesPlan).toBe(true);
-    expect(readEngineCommand("pulumi preview", environment).usesPlan).toBe(false);
+    expect(readEngineCommand(["pulumi", "up"], environment).usesPlan).toBe(true);
+    expect(readEngineCommand(["pulumi", "preview"], environment).usesPlan).toBe(false);
   });
+});
+
+it.each(
+  [
+    [["--message", "Unpack the models with tar -xf"]],
+    [["-m", "--target"], ["**h1-*"]],
+    [["-m", "-r"]],
+    [["-C", "--exclude=x"]],
+    [["--message=--plan=x"]],
+    [["-ym", "destroy"]],
+  ].map((parts) => [parts.flat()]),
+)("reads no option in the value of %j", (words) => {
+  expect(readEngineCommand([...words, "up"], {})).toEqual({ skipsUpdates: false, usesPlan: false });
+});
+
+it.each(["--refresh", "--refresh=true", "-r", "-yrf"])("up %s refreshes", (word) => {
+  expect(readEngineCommand(["up", word], {}).refreshes).toBe(true);
+});
+
+const URN = "urn:pulumi:prod::p2p::p2p:components:P2pHost$command:remote:Command::h1-activate";
+
+it.each([
+  ["up --yes", false],
+  ["up --target **h1-*", false],
+  [`up --target=${URN}`, false],
+  ["up -t **w1-* -t **h1-*", false],
+  ["up --target **w1-* --target-dependents", undefined],
+  ["up --exclude **w1-* --exclude-dependents", undefined],
+  ["up --exclude **w1-*", false],
+  ["up --target **w1-*", true],
+  ["up -yt **w1-*", true],
+  ["up --target *h1-*", true],
+  ["up --target-replace=**w1-*", true],
+  ["up -x **h1-*", true],
+  ["up -t**w1-*", true],
+  ["up -stest", false],
+  ["up -sdevt **w1-*", false],
+])("pulumi %s leaves h1 out: %s", (line, expected) => {
+  expect(isLeftOutBy(readEngineCommand(line.split(" "), {}).selection, URN)).toBe(expected);
 });
 
 describe("the engine of a program", () => {
@@ -42,14 +82,14 @@ describe("the engine of a program", () => {
   ];
 
   it("is the parent of its language host, and no other ancestor", () => {
-    expect(engineAbove(13, running)).toEqual(["pulumi refresh --run-program"]);
+    expect(engineAbove(13, running)).toEqual([["pulumi", "refresh", "--run-program"]]);
     expect(engineAbove(21, running)).toEqual([]);
     expect(engineAbove(99, running)).toEqual([]);
   });
 
   it("is the child that asks an inline program for its stack", () => {
-    expect(enginesBelow(30, "prod", running)).toEqual([expect.stringMatching(/^pulumi up /)]);
-    expect(enginesBelow(30, "test", running)).toEqual([expect.stringMatching(/^pulumi destroy /)]);
+    expect(enginesBelow(30, "prod", running)).toEqual([expect.arrayContaining(["up"])]);
+    expect(enginesBelow(30, "test", running)).toEqual([expect.arrayContaining(["destroy"])]);
     expect(enginesBelow(2, "prod", running)).toEqual([]);
   });
 });

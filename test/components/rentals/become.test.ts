@@ -2,6 +2,7 @@ import { execFileSync } from "node:child_process";
 import { randomBytes } from "node:crypto";
 import { basename, join } from "node:path";
 import * as pulumi from "@pulumi/pulumi";
+import { PartialRun } from "../../../components/fleet/resources/partialRun";
 import { Features, type RunStart } from "../../../components/fleet/resources/feature";
 import { pathsFeature } from "../../../components/paths/resources/feature";
 import { authorityOf, issue } from "../../../components/identity/certificates";
@@ -69,6 +70,7 @@ async function fleet(text: string, changes: Partial<FleetConfig> = {}) {
     plan,
     part: plan,
     previous,
+    partial: new PartialRun(),
     now: "2026-12-19T00:00:00Z",
   };
   const features = await Features.begin([identityFeature, pathsFeature], start);

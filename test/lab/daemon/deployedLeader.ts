@@ -3,6 +3,7 @@
 import * as fs from "node:fs";
 import { dirname } from "node:path";
 import { stringify } from "yaml";
+import { PartialRun } from "../../../components/fleet/resources/partialRun";
 import { faultsFeature } from "../../../components/faults/resources/feature";
 import { readConfig } from "../../../components/fleet/resources/config";
 import { Features } from "../../../components/fleet/resources/feature";
@@ -50,7 +51,16 @@ async function goalOf({ settings }: LeaderOptions, port: number): Promise<HostGo
   const inventory = loadInventory(text, "hosts.yaml", planOptionsOf(config));
   const { plan } = inventory;
   if (!plan) throw new Error("the inventory has no plan");
-  const run = { config, inventory, text, plan, part: plan, previous: previousRun({}), now: "" };
+  const run = {
+    config,
+    inventory,
+    text,
+    plan,
+    part: plan,
+    previous: previousRun({}),
+    partial: new PartialRun(),
+    now: "",
+  };
   const features = await Features.begin(
     [servicesFeature, faultsFeature, providerAccessFeature],
     run,

@@ -28,7 +28,7 @@ import { holdTask, inSafeOrder } from "./tasks";
  * @param runs the features before the caller
  */
 export function isChangeHeld(runs: readonly FeatureRun[]): boolean {
-  return runs.some((run) => run instanceof Membership && run.isHeld);
+  return runs.some((run) => run instanceof Membership && run.holdsAll);
 }
 
 export const membershipFeature: Feature = (start) => Promise.resolve(new Membership(start));
@@ -47,6 +47,11 @@ class Membership implements FeatureRun {
 
   get isHeld(): boolean {
     return this.decision?.kind === "held" && !this.start.config.allowQuorumLoss;
+  }
+
+  /** A change of voters is held, or one that needs a complete run. */
+  get holdsAll(): boolean {
+    return this.isHeld || this.start.partial.isHeld;
   }
 
   /** Decides from the facts alone, because tunnels are published before the tasks are known. */
@@ -82,7 +87,7 @@ class Membership implements FeatureRun {
   }
 
   notices(): Notice[] {
-    const { plan, previous } = this.start;
+    const { plan, previous, partial } = this.start;
     const voters = [...(previous.voters ?? []), ...plan.voters.declared];
     const renames = [...this.seen].flatMap(([name, facts]) => {
       const former = formerName(name, facts, plan);
@@ -90,7 +95,7 @@ class Membership implements FeatureRun {
     });
     const renamed = renames.map(({ former }) => former);
     return [
-      ...droppedNotices(plan, previous.hosts, voters, renamed),
+      ...droppedNotices(plan, previous.hosts, voters, [...renamed, ...partial.leftOut]),
       ...renames.map(({ former, name }) =>
         note(
           `${former} is renamed to ${name}: the machine keeps its data, and needs no other entry`,
@@ -104,9 +109,11 @@ class Membership implements FeatureRun {
 
   outputs(end: RunEnd, common: CommonOutputs): Promise<Partial<CommonOutputs>> {
     const { start } = this;
-    const { plan, previous } = start;
-    // While nothing is changed, dropped hosts are still part of the fleet, and the next run names them again.
-    const dropped = this.isHeld ? droppedHosts(plan, previous.hosts) : [];
+    const { plan, previous, partial } = start;
+    // A dropped host that this run does not touch is still part of the fleet, and the next run names it again.
+    const dropped = droppedHosts(plan, previous.hosts).filter(
+      (name) => this.holdsAll || partial.leavesOut(name),
+    );
     const kept = Object.entries(previous.hosts).filter(([name]) => dropped.includes(name));
     const voters = this.remaining ?? this.votersElsewhere();
     return Promise.resolve({

@@ -16,11 +16,12 @@ export function hasSwitched(result: TaskResult | undefined): boolean {
 /** Adds `deployed` to every host whose state does not imply it. */
 export function withDeployed(
   hosts: CommonOutputs["hosts"],
-  { plan, previous }: RunStart,
+  { plan, previous, partial }: RunStart,
   { tasks, results }: RunEnd,
 ): CommonOutputs["hosts"] {
   const isDeployed = (name: string, { state }: HostOutput): boolean => {
-    if (state === "absent" || isGone(plan.hosts.get(name))) return false;
+    if (state === "absent") return false;
+    if (isGone(plan.hosts.get(name))) return partial.leavesOut(name);
     if (state === "member" || hasSwitched(results.get(name))) return true;
     const facts = tasks.get(name)?.facts;
     return facts ? facts.release.current !== null : wasDeployed(previous.hosts[name]);

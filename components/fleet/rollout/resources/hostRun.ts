@@ -14,7 +14,7 @@ import { logError } from "../../resources/stackRun";
 export const LEFT_OUT = {
   kind: "waiting",
   cause: "limited",
-  why: "skipped: outside --target",
+  why: "skipped: left out by --target or --exclude",
 } as const satisfies CommandDecision;
 
 const NOT_RUN: CommandResult = { kind: "not run" };
@@ -58,7 +58,8 @@ export class HostRun {
   /** Why the commands before `activate` do not allow it; undefined if they do. */
   async whyUnprepared(): Promise<{ why: string; isFailure: boolean } | undefined> {
     const { prepare, secrets, join } = await this.before;
-    if (await this.isLeftOut()) return { why: "outside --target", isFailure: false };
+    if (await this.isLeftOut())
+      return { why: "left out by --target or --exclude", isFailure: false };
     if (failureOf(prepare) !== undefined) return { why: "prepare failed", isFailure: true };
     if (failureOf(secrets) !== undefined)
       return { why: "its secret files could not be written", isFailure: true };

@@ -1,4 +1,5 @@
 import * as pulumi from "@pulumi/pulumi";
+import { PartialRun } from "../../../../components/fleet/resources/partialRun";
 import { type RunEnd, type RunStart } from "../../../../components/fleet/resources/feature";
 import { planOutputs } from "../../../../components/fleet/resources/outputs";
 import { type Task } from "../../../../components/fleet/resources/task";
@@ -54,6 +55,7 @@ async function preview(edit: Edit) {
     plan: inventory.plan,
     config: { ...off, state: "present", limit: [], ...edit.config },
     previous: { hosts: HEALTHY, voters: OLD, ...edit.previous },
+    partial: new PartialRun(),
   } as unknown as RunStart;
   const work = { kind: "needed", drift: [], nonce: "" };
   const given = [...start.plan.hosts.values()]

@@ -1,4 +1,4 @@
-import { defer, hold, type CommandDecision } from "../../../../components/fleet/commandDecision";
+import { defer, type CommandDecision } from "../../../../components/fleet/commandDecision";
 import { revocationOf } from "../../../../components/fleet/membership/revoked";
 import { planOf } from "../../identity/fleet";
 
@@ -15,7 +15,7 @@ function decide(status: string | null, removal: CommandDecision | undefined, rul
 it.each([
   ["retired", UNREACHABLE, "now", "now"],
   ["retired", defer("training"), "now", "later"],
-  ["retired", hold("outside --target"), "later", "later"],
+  ["retired", { kind: "waiting", cause: "limited", why: "left out" } as const, "later", "later"],
   ["terminated", undefined, "now", "no"],
   [null, undefined, "now", "no"],
   ["maintenance", undefined, "no", "no"],

@@ -1,4 +1,5 @@
 import * as pulumi from "@pulumi/pulumi";
+import { PartialRun } from "../../../../components/fleet/resources/partialRun";
 import { relayFeature } from "../../../../components/relay/resources/feature";
 import { readConfig } from "../../../../components/fleet/resources/config";
 import { loadInventory } from "../../../../hosts/inventory";
@@ -27,7 +28,16 @@ async function parts(relay: unknown, secrets: Record<string, string>, text = HOS
   const { plan } = inventory;
   if (!plan) throw new Error(JSON.stringify(inventory.findings));
   const previous = {} as Parameters<typeof relayFeature>[0]["previous"];
-  const run = await relayFeature({ config, plan, part: plan, inventory, text, previous, now: "" });
+  const run = await relayFeature({
+    config,
+    plan,
+    part: plan,
+    inventory,
+    text,
+    previous,
+    partial: new PartialRun(),
+    now: "",
+  });
   return (name: string): HostPart | undefined => {
     const host = plan.hosts.get(name);
     return host?.action === "deploy" ? run.part?.(host, undefined) : undefined;

@@ -3,6 +3,7 @@ import {
   type OtherStacks,
   otherStacks,
 } from "../../../../components/tunnels/resources/otherStacks";
+import { PartialRun } from "../../../../components/fleet/resources/partialRun";
 import { openTunnels } from "../../../../components/tunnels/resources/tunnels";
 import { type TunnelsArgs } from "../../../../components/tunnels/resources/types";
 import { planTunnels } from "../../../../components/tunnels/plan";
@@ -62,7 +63,7 @@ async function runStack(part: FleetPlan, accessToken?: string): Promise<void> {
   const others = otherStacks({ shard, ...fromVoters }, SETTINGS, PLAN, part) as OtherStacks;
   const args: TunnelsArgs = {
     ...{ settings: SETTINGS, plan: part, previous: null, secret: SECRET, mirror: null },
-    ...{ api: fake.api, tunnels: planTunnels(part, SETTINGS), others },
+    ...{ api: fake.api, tunnels: planTunnels(part, SETTINGS), others, partial: new PartialRun() },
   };
   const tunnels = await openTunnels(args);
   await tunnels.publish(new Map());

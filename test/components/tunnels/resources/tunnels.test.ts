@@ -22,6 +22,7 @@ import { planOf } from "../../host/plans";
 import { shortType, startCloudflareMocks } from "./cloudflareMocks";
 import { type FakeCloudflare, startFakeCloudflare } from "./fakeCloudflare";
 import { isSecret, type Registered, unwrapSecret } from "../../mocks";
+import { PartialRun } from "../../../../components/fleet/resources/partialRun";
 import { hasRunFailed } from "../../../../components/fleet/resources/stackRun";
 
 const ACCOUNT = "0123456789abcdef0123456789abcdef";
@@ -88,6 +89,7 @@ const args = (more: Partial<TunnelsArgs> = {}): TunnelsArgs => {
   return {
     ...{ settings, plan, previous: null, secret: SECRET, mirror: null, api: fake.api },
     tunnels: planTunnels(plan, settings),
+    partial: new PartialRun(),
     ...more,
   };
 };

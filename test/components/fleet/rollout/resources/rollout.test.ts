@@ -126,7 +126,11 @@ describe("rollOut", () => {
     }));
     const tasks = ["w1", "w2", "w3", "w4"].map((name) => task(name, NEEDED));
     const results = await rollOut(tasks, options());
-    const held = { kind: "waiting", cause: "limited", why: "skipped: outside --target" };
+    const held = {
+      kind: "waiting",
+      cause: "limited",
+      why: "skipped: left out by --target or --exclude",
+    };
     expect([...results].map(([name, { activateWork }]) => [name, activateWork]).sort()).toEqual([
       ["w1", NEEDED],
       ["w2", held],

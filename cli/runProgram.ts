@@ -1,0 +1,90 @@
+/** Runs `pulumi up` or `pulumi preview` on the terminal, with the settings that a fleet needs, and prints the recap last. */
+
+import { hasSwitch, parseArguments, valuesOf, wordsOf } from "../components/fleet/pulumiArguments";
+import { SAVE_ONCE } from "../components/fleet/report/stateSaves";
+import { interruptedText } from "../components/fleet/report/stepNotes";
+import { foreground } from "./foreground";
+import { clearPendingCreates } from "./pendingCreates";
+import { type ProgramRun, recapLast } from "./recapLast";
+import { savesOnce } from "./savesOnce";
+import { stackForPulumi } from "./stack/choice";
+import { choosePulumi, runPulumi } from "./stack/pulumi";
+import { withCurrentUrns } from "./targets/arguments";
+import { upEnvironment } from "./upEnvironment";
+import { showsProgress, withProgress } from "./upProgress";
+
+/** The CLI and Go plugins collect garbage earlier, which costs them next to no time. */
+const SMALLER_HEAP = { GOGC: "25" };
+
+export interface RunOptions {
+  /** Host patterns, as in `P2P_LIMIT`. @default that variable */
+  readonly limit?: string;
+}
+
+/** The stack and the folder of a run. */
+interface Place {
+  readonly stack: string | undefined;
+  readonly folder: string | undefined;
+  /** The words with which the user has named the stack. */
+  readonly given: readonly string[];
+  /** The words that name the stack if the user has not. */
+  readonly added: readonly string[];
+}
+
+/** @param args Pulumi's arguments, and `--details` */
+export async function runProgram(
+  verb: "up" | "preview",
+  args: readonly string[],
+  { limit }: RunOptions = {},
+): Promise<ProgramRun> {
+  const pulumi = choosePulumi();
+  const place = placeOf(args);
+  const retry = {
+    up: ["npx fleet up", ...place.given].join(" "),
+    outputs: ["npx fleet outputs", ...place.given].join(" "),
+  };
+  const words = await withCurrentUrns([...place.added, ...args], (...asked) =>
+    runPulumi(asked, undefined, "no state"),
+  );
+  const env = {
+    ...SMALLER_HEAP,
+    ...(verb === "up" && updateSettings(place)),
+    ...pulumi.env,
+    ...(limit !== undefined && { P2P_LIMIT: limit }),
+  };
+  const run = (ofProgress: Record<string, string>): Promise<ProgramRun> =>
+    recapLast([verb, ...words], retry, (all, ofRecap) =>
+      foreground([pulumi.command, ...all], { env: { ...env, ...ofRecap, ...ofProgress } }),
+    );
+  let lastWords = "";
+  const result = await (verb === "up"
+    ? withProgress(run, showsProgress(args) ? process.stdout : null, (running) => {
+        lastWords = `${interruptedText(running, retry.up)}\n`;
+      })
+    : run({}));
+  if (verb === "up" && result.recap !== "") await tidyState(place);
+  // With --json, standard output contains nothing else.
+  process[hasSwitch(parseArguments(args), "json") ? "stderr" : "stdout"].write(result.recap);
+  if (result.code !== 0) process.stderr.write(lastWords);
+  return result;
+}
+
+function placeOf(args: readonly string[]): Place {
+  const parsed = parseArguments(args);
+  const [named, folder] = [valuesOf(parsed, "stack").at(-1), valuesOf(parsed, "cwd").at(-1)];
+  const chosen = named === undefined ? stackForPulumi(folder) : undefined;
+  const added = chosen?.option === undefined ? [] : ["--stack", chosen.option];
+  return { stack: named ?? chosen?.name, folder, given: wordsOf(parsed, "stack"), added };
+}
+
+function updateSettings({ stack, folder }: Place): Record<string, string> {
+  const isSavedOnce = folder === undefined && savesOnce(stack);
+  return { ...(isSavedOnce && { [SAVE_ONCE]: "true" }), ...upEnvironment(stack, folder) };
+}
+
+function tidyState({ given, added, folder }: Place): Promise<void> {
+  const place = [...given, ...added, ...(folder === undefined ? [] : ["--cwd", folder])];
+  return clearPendingCreates((...words) =>
+    runPulumi([...words, ...place], undefined, `pulumi ${words[0]}`),
+  );
+}

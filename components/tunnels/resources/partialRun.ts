@@ -1,0 +1,65 @@
+/** What becomes of tunnels and Access in a run that leaves hosts or resources out. */
+
+import { type AccessSettings } from "../../fleet/settings/features/tunnels";
+import { ENTRY_KEY, nodeOfKey, type RememberedTunnel } from "../../fleet/state/tunnels";
+import { TYPES } from "../stateEntries";
+import { type TunnelsArgs } from "./types";
+
+const ACCESS = "p2p:components:TunnelAccess";
+const RULES = "cloudflare:index/zeroTrustTunnelCloudflaredConfig:ZeroTrustTunnelCloudflaredConfig";
+
+/** Returns the last run's tunnels that stay as they are, because their change would cut off a host outside the run. */
+export function postponedTunnels(args: TunnelsArgs): [string, RememberedTunnel][] {
+  const { previous, partial, tunnels, settings, others } = args;
+  return Object.entries(previous?.tunnels ?? {}).filter(([key, last]) => {
+    const node = nodeOfKey(key);
+    if (node === undefined ? !partial.isPartial : !partial.leavesOut(node)) return false;
+    if (node !== undefined && others?.has(node)) return false;
+    const wanted = node === undefined ? tunnels.entry : tunnels.nodes.get(node);
+    const { hostname, port, paths = settings.paths } = last;
+    return wanted?.hostname !== hostname || wanted.port !== port || paths !== settings.paths;
+  });
+}
+
+/** Returns whether the engine may skip a resource that a new tunnel needs, which would fail the run. */
+export function maySkipTunnel({ partial }: TunnelsArgs, key: string): boolean {
+  const name = nodeOfKey(key) ?? ENTRY_KEY;
+  const component = `p2p:components:${key === ENTRY_KEY ? "EntryTunnel" : "NodeTunnel"}`;
+  return (
+    partial.maySkip(component, name) ||
+    partial.maySkip(`${component}$${TYPES.tunnel}`, `${name}-tunnel`) ||
+    partial.maySkip(`${component}$${RULES}`, `${name}-config`)
+  );
+}
+
+/** Returns whether the engine may skip the resources of Access. */
+export function maySkipAccess({ partial, settings }: TunnelsArgs): boolean {
+  const token = `access-token-${settings.access?.generation}`;
+  return (
+    partial.maySkip(`${ACCESS}$${TYPES.serviceToken}`, token) ||
+    partial.maySkip(`${ACCESS}$${TYPES.policy}`, "access-policy") ||
+    partial.maySkip(`${ACCESS}$${TYPES.application}`, "access-app-1")
+  );
+}
+
+/**
+ * Returns the settings of Access for this run, with which the hosts outside it keep a valid service token.
+ * @returns null if Access has to wait, because these hosts have no token at all
+ */
+export function accessForRun(args: TunnelsArgs, wanted: AccessSettings): AccessSettings | null {
+  const { previous, partial } = args;
+  const isSkipped = maySkipAccess(args);
+  if (!partial.isPartial && !isSkipped) return wanted;
+  const valid = previous?.access?.tokens ?? [];
+  const last = valid.at(-1);
+  if (last === undefined) {
+    if (!isSkipped && Object.keys(previous?.tunnels ?? {}).length === 0) return wanted;
+    partial.postpone("Access is turned on");
+    return null;
+  }
+  const generation = isSkipped && !valid.includes(wanted.generation) ? last : wanted.generation;
+  if (generation !== wanted.generation) partial.postpone("Access gets a new service token");
+  if (!wanted.overlap && valid.some((one) => one !== wanted.generation))
+    partial.postpone("the former service token of Access is not revoked yet");
+  return { ...wanted, generation, overlap: true };
+}
