@@ -52,6 +52,20 @@ const noLabImports = {
     }),
 };
 
+/** The files that open connections. The rest of components/ssh/ reads keys, or has types and limits. */
+const DIALLING =
+  /^components\/(ssh\/(dial|dialContext|connectionPool|exec|jump|login|rateLimit|route|runOnHost|scan|stream|tcp)|host\/(probe\/probe|runPhase))$/;
+
+const throughConnector = {
+  meta: {
+    messages: { ssh: "Reach hosts through a Connector (components/host/connector.ts)." },
+  },
+  create: (context) =>
+    onImports(context, (node, target) => {
+      if (DIALLING.test(target)) context.report({ node, messageId: "ssh" });
+    }),
+};
+
 /** The layers of components/, lowest first. A path belongs to the first one that matches, or else to the features. */
 const FEATURES = { name: "the features" };
 const LAYERS = [
@@ -112,7 +126,11 @@ export default tseslint.config(
   { files: ["**/*.js"], rules: { "@typescript-eslint/no-require-imports": "off" } },
   {
     ignores: ["lab/**", "cli/lab/**", "test/**"],
-    plugins: { fleet: { rules: { "no-lab-imports": noLabImports, layers } } },
+    plugins: {
+      fleet: {
+        rules: { "no-lab-imports": noLabImports, "through-connector": throughConnector, layers },
+      },
+    },
     rules: {
       "fleet/no-lab-imports": "error",
       "no-restricted-globals": [
@@ -122,6 +140,15 @@ export default tseslint.config(
     },
   },
   { files: ["components/**"], rules: { "fleet/layers": "error" } },
+  {
+    files: ["components/**", "cli/**", "policy/**"],
+    ignores: [
+      "cli/lab/**",
+      "components/ssh/**",
+      "components/host/{connector,sshConnector,runPhase,probe/probe}.ts",
+    ],
+    rules: { "fleet/through-connector": "error" },
+  },
   { files: ["components/http.ts"], rules: { "no-restricted-globals": "off" } },
   only(["cli/**"], NO_PULUMI),
   {

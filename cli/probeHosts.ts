@@ -1,7 +1,8 @@
 /** Probes hosts for a command. Like `up`, it asks about the supervisor that a host really has. */
 
 import { factsOf } from "../components/fleet/commandDecision";
-import { probeFleet } from "../components/host/probe/probe";
+import { type Connector } from "../components/host/connector";
+import { sshConnector } from "../components/host/sshConnector";
 import { type ProbeOptions, type ProbeResult } from "../components/host/probe/types";
 import { managerOf } from "../components/host/render";
 import { type FactsRequest } from "../components/host/spec";
@@ -18,6 +19,7 @@ export async function probeHosts(
   hosts: readonly DeployHostPlan[],
   requestOf: (host: DeployHostPlan) => FactsRequest,
   options: ProbeOptions,
+  connector: Pick<Connector, "probe"> = sshConnector(),
 ): Promise<ProbedHosts> {
   const targetOf = (host: DeployHostPlan) => ({
     name: host.name,
@@ -31,9 +33,9 @@ export async function probeHosts(
     if (other) corrected.push(other);
     else options.onResult?.(name, result);
   };
-  const first = await probeFleet(hosts.map(targetOf), { ...options, onResult });
+  const first = await connector.probe(hosts.map(targetOf), { ...options, onResult });
   if (corrected.length === 0) return { probes: first, corrected };
-  const second = await probeFleet(corrected.map(targetOf), options);
+  const second = await connector.probe(corrected.map(targetOf), options);
   return { probes: new Map([...first, ...second]), corrected };
 }
 

@@ -1,5 +1,6 @@
 /** Sends an alert to the monitors, for what only a command can see. */
 
+import { withSsh } from "../../components/host/sshConnector";
 import { ALERTMANAGER_PORT } from "../../components/monitoring/prometheus";
 import { clean } from "../../components/untrusted";
 import { readSettings } from "../../components/fleet/settings/fleetSettings";
@@ -47,7 +48,9 @@ export async function tellMonitors(
   };
   const request = { port: ALERTMANAGER_PORT, method: "POST", path: "/api/v2/alerts" } as const;
   const told = fleet.monitors.map((monitor) =>
-    withMonitor(monitor, (ask) => ask({ ...request, body: [alert] })).then(
+    withSsh((connector) =>
+      withMonitor(connector, monitor, (ask) => ask({ ...request, body: [alert] })),
+    ).then(
       () => [],
       (error: Error) => [`${monitor.name}: ${clean(error.message)}`],
     ),

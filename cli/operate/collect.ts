@@ -6,7 +6,7 @@ import { plural, size } from "../../components/fleet/report/amounts";
 import { type DataHost, findUniquePaths } from "../../components/drain/uniqueData";
 import { whyTooNew } from "../../components/version";
 import { factsOf } from "../../components/fleet/commandDecision";
-import { makeDialContext } from "../../components/ssh/dialContext";
+import { sshConnector } from "../../components/host/sshConnector";
 import { carriesTransfers, stepsToTransfers } from "../../components/fleet/settings/transfersMode";
 import { type DeployHostPlan } from "../../hosts/plan/types";
 import { UsageError } from "../usageError";
@@ -39,16 +39,16 @@ export async function collect(
   signal: AbortSignal,
 ): Promise<Map<string, Collected>> {
   const results = new Map<string, Collected>();
-  const context = makeDialContext();
-  for (const [name, found] of await findUniquePaths(hosts, plan)) {
+  const connector = sshConnector();
+  for (const [name, found] of await findUniquePaths(hosts, plan, connector)) {
     if (signal.aborted) break;
     if (!found.ok) results.set(name, notCollected(`its files could not be listed: ${found.error}`));
     else if (found.value.length > 0) {
       tell(name, `copying ${plural(found.value.length, "file")} to ${leader.name}`);
-      results.set(name, await collectAt(leader, name, found.value, context));
+      results.set(name, await collectAt(leader, name, found.value, connector));
     }
   }
-  await context.credentials.close();
+  await connector.close();
   return results;
 }
 

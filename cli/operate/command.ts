@@ -99,7 +99,7 @@ export function drainCommand(): Command {
 
 /** These commands ask the same hosts many times. */
 async function withOpenLogins(work: () => Promise<void>): Promise<void> {
-  const { withConnectionPool } = await import("../../components/ssh/connectionPool");
+  const { withConnectionPool } = await import("../../components/host/sshConnector");
   await withConnectionPool(work);
 }
 

@@ -13,7 +13,7 @@ import { operatorName } from "../../components/fleet/operator";
 import { type DrainFact } from "../../components/host/facts/drain";
 import { type Facts } from "../../components/host/facts";
 import { describeJobs } from "../../components/host/facts/jobs";
-import { makeDialContext } from "../../components/ssh/dialContext";
+import { sshConnector, withSsh } from "../../components/host/sshConnector";
 import { type DeployHostPlan } from "../../hosts/plan/types";
 import { NETWORK } from "../stack/mistakes";
 import { approve, interruptibly } from "./approval";
@@ -125,17 +125,17 @@ function onlyWaits(state: Pick<DrainFact, "forwarder"> | null | undefined): stri
 
 /** @returns the hosts on which it failed */
 async function record(action: "begin" | "end", hosts: readonly Reached[]): Promise<HostResult[]> {
-  const context = makeDialContext();
+  const connector = sshConnector();
   const request = { action, operator: operatorName() };
   const failures = await Promise.all(
     hosts.map(async ({ host, facts }): Promise<HostResult[]> => {
-      const result = await runAgent(host, facts, "drain", request, context);
+      const result = await runAgent(host, facts, "drain", request, connector);
       if (result.kind === "verdict" && result.verdict.ok) return [];
       const detail = result.kind === "lost" ? result.why : (result.verdict.error ?? "failed");
       return [{ host: host.name, outcome: "failed", detail }];
     }),
   );
-  await context.credentials.close();
+  await connector.close();
   return failures.flat();
 }
 
@@ -188,7 +188,10 @@ async function withData(
     leader && (await Promise.race([collect(fleet, leader, hosts, signal), interrupted]));
   const found = signal.aborted
     ? undefined
-    : await Promise.race([findUniqueData(hosts, fleet.plan), interrupted]);
+    : await Promise.race([
+        withSsh((connector) => findUniqueData(hosts, fleet.plan, connector)),
+        interrupted,
+      ]);
   return results.map((one): DrainResult => {
     const [data, collected] = [found?.get(one.host) ?? null, copies?.get(one.host)];
     if (!collected?.failed) return { ...one, data, ...(collected ? { collected } : {}) };

@@ -7,12 +7,9 @@ import { whyTooNew } from "../../components/version";
 import { factsOf } from "../../components/fleet/commandDecision";
 import { packAgent } from "../../components/host/agent";
 import { type Facts } from "../../components/host/facts";
-import { runOnHost } from "../../components/ssh/runOnHost";
 import { type ProbeResult } from "../../components/host/probe/types";
 import { type Phase, stageScript } from "../../components/host/remoteText";
-import { type PhaseResult, runPhase } from "../../components/host/runPhase";
-import { parseVerdict } from "../../components/host/verdict";
-import { type DialContext } from "../../components/ssh/dialContext";
+import { type Connector, type PhaseResult } from "../../components/host/connector";
 import { type DeployHostPlan, type FleetPlan } from "../../hosts/plan/types";
 import { suggestFrom } from "../../hosts/suggestions";
 import { planOrErrors, readInventory } from "../inventoryFile";
@@ -123,22 +120,15 @@ export async function runAgent(
   facts: Facts,
   phase: Phase,
   request: object,
-  context: DialContext,
+  connector: Connector,
 ): Promise<PhaseResult> {
   if (facts.installedAgent !== packAgent().digest) {
     const script = { ...stageScript(), deadline: STAGE_MILLISECONDS };
-    const result = await runOnHost(connection, script, context);
-    const failure = result.ok ? whyNotStaged(result.stdout) : result.reason;
+    const failure = await connector.stage(connection, script);
     if (failure !== undefined)
       return { kind: "lost", why: `the agent could not be copied: ${failure}` };
   }
-  return runPhase(connection, phase, JSON.stringify({ node: name, ...request }), context);
-}
-
-function whyNotStaged(output: string): string | undefined {
-  const verdict = parseVerdict(output);
-  if (!verdict.ok) return verdict.error;
-  return verdict.value.ok ? undefined : (verdict.value.error ?? "it was not installed");
+  return connector.runPhase(connection, phase, JSON.stringify({ node: name, ...request }));
 }
 
 /** A host on which a command can work. */

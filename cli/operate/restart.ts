@@ -6,7 +6,7 @@ import { VoterWatch } from "../../components/fleet/rollout/voterWatch";
 import { factsOf } from "../../components/fleet/commandDecision";
 import { type Facts } from "../../components/host/facts";
 import { describeJobs, interruptedJobs, trainingOf } from "../../components/host/facts/jobs";
-import { makeDialContext } from "../../components/ssh/dialContext";
+import { sshConnector } from "../../components/host/sshConnector";
 import { reachableFromItself } from "../../components/host/render";
 import { type RestartRequest } from "../../components/host/spec";
 import { leads } from "../../components/fleet/leader/leadership";
@@ -149,7 +149,7 @@ async function restartAll(
     hosts.map(({ host }) => host),
     probes,
   );
-  const context = makeDialContext(settings.probeParallel);
+  const connector = sshConnector(settings.probeParallel);
   const operator = operatorName();
   const act = async (name: string): Promise<HostResult> => {
     const { host, facts } = reached.find((one) => one.host.name === name) as Reached;
@@ -163,7 +163,7 @@ async function restartAll(
       deadlineSeconds: settings.healthSeconds,
     };
     const request: RestartRequest = { node: name, health, operator, endJobs };
-    const result = await runAgent(host, facts, phase, request, context);
+    const result = await runAgent(host, facts, phase, request, connector);
     return resultOf(name, result, `${WORDS[phase].done} ${describe(facts)}`.trim());
   };
   const watch = new VoterWatch(
@@ -188,7 +188,7 @@ async function restartAll(
     signal,
     tell,
   });
-  await context.credentials.close();
+  await connector.close();
   return [...results, ...unusable];
 }
 

@@ -1,6 +1,6 @@
 /** `fleet restart --service`: restarts one of the team's services. No daemon restarts, so the quorum plays no part. */
 
-import { makeDialContext } from "../../components/ssh/dialContext";
+import { sshConnector } from "../../components/host/sshConnector";
 import { judgeServices } from "../../components/services/status";
 import { suggestFrom } from "../../hosts/suggestions";
 import { UsageError } from "../usageError";
@@ -41,11 +41,11 @@ export async function restartService(
   const plan = [...reached.map((one) => planFor(service, one)), ...unusable];
   if (!(await approve("restart", plan, options)))
     return { confirmed: false, interrupted: false, hosts: plan, advice: [] };
-  const context = makeDialContext(fleet.settings.probeParallel);
+  const connector = sshConnector(fleet.settings.probeParallel);
   const act = async (name: string): Promise<HostResult> => {
     const { host, facts } = reached.find((one) => one.host.name === name) as Reached;
     tell(name, `restarting ${service}`);
-    const ending = await runAgent(host, facts, "restart", { service }, context);
+    const ending = await runAgent(host, facts, "restart", { service }, connector);
     return resultOf(name, ending, `restarted ${service}`);
   };
   const worker = plan.filter(({ outcome }) => outcome === "planned").map(({ host }) => host);
@@ -55,7 +55,7 @@ export async function restartService(
       { starting: [], running: [], voter: [], worker },
       { act, watch: NO_VOTES, effective: [], maxParallel, allowQuorumLoss: false, signal, tell },
     );
-    await context.credentials.close();
+    await connector.close();
     const hosts = [...results, ...plan.filter(({ outcome }) => outcome !== "planned")];
     return { confirmed: true, interrupted: signal.aborted, hosts, advice: [] };
   });

@@ -1,7 +1,7 @@
 /** What a command plans and achieves on each host, as text, as JSON and as an exit code. */
 
 import { oneLine } from "../../components/drain/text";
-import { type PhaseResult } from "../../components/host/runPhase";
+import { type PhaseResult } from "../../components/host/connector";
 import { renderTable } from "../table";
 import { colour, printJson, tableWidth } from "../terminal";
 

@@ -6,11 +6,11 @@ import { groupBy } from "../../components/fleet/report/groupBy";
 import { hostList } from "../../components/fleet/report/hostList";
 import { type Outcome } from "../../components/fleet/report/outcome";
 import { judge, type Judgement } from "../../components/fleet/report/policy";
-import { makeDialContext } from "../../components/ssh/dial";
+import { sshConnector } from "../../components/host/sshConnector";
 import { probeProgress } from "../progress";
 import { colour, printJson } from "../terminal";
 import { HostOutput, isDataOutput } from "./hostOutput";
-import { type RemoteExit, runCommand, type Stream } from "./runCommand";
+import { type RemoteExit, type Stream } from "../../components/host/connector";
 import { type Target, type Targets } from "./target";
 
 export interface EverywhereOptions {
@@ -38,7 +38,7 @@ export async function runEverywhere(
   { hosts, policy }: Targets,
   { command, parallel, timeout, json, follow = false, mayBeData = false }: EverywhereOptions,
 ): Promise<number> {
-  const dialContext = makeDialContext(parallel);
+  const connector = sshConnector(parallel);
   const limit = pLimit(parallel);
   const progress = probeProgress(hosts.length, process.stderr, {
     done: "done on",
@@ -66,7 +66,7 @@ export async function runEverywhere(
       else if (isRaw && stream === "stdout") process.stdout.write(chunk);
       else output.add(stream, chunk);
     };
-    endings.set(name, await runCommand(target, { command, timeout, onData }, dialContext));
+    endings.set(name, await connector.stream(target.connection, { command, timeout, onData }));
     output.end();
     progress.one();
   };
@@ -88,7 +88,7 @@ export async function runEverywhere(
   for (const signal of SIGNALS) process.once(signal, onSignal);
   try {
     await Promise.all(hosts.map((target) => limit(() => runOn(target))));
-    await dialContext.credentials.close();
+    await connector.close();
   } finally {
     for (const signal of SIGNALS) process.off(signal, onSignal);
   }

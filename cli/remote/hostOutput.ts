@@ -3,7 +3,7 @@
 import { fstatSync } from "node:fs";
 import { StringDecoder } from "node:string_decoder";
 import { clean } from "../../components/untrusted";
-import { type Stream } from "./runCommand";
+import { type Stream } from "../../components/host/connector";
 
 /**
  * Longest output in characters that is held back until the command ends; more is printed at once, mixed with other

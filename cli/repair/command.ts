@@ -25,7 +25,7 @@ export function repairCommand(): Command {
       ),
     )
     .action(async (options: RepairOptions) => {
-      const { withConnectionPool } = await import("../../components/ssh/connectionPool");
+      const { withConnectionPool } = await import("../../components/host/sshConnector");
       const run =
         options.pause || options.resume
           ? (await import("./pause")).setPause

@@ -1,6 +1,7 @@
 /** Creates a silence on every monitor, because their Alertmanagers do not form a cluster. */
 
 import { userInfo } from "node:os";
+import { withSsh } from "../../components/host/sshConnector";
 import { type DeployHostPlan } from "../../hosts/plan/types";
 import { ALERTMANAGER_PORT } from "../../components/monitoring/prometheus";
 import { clean } from "../../components/untrusted";
@@ -63,7 +64,7 @@ async function asked(
   use: (ask: AskMonitor) => Promise<Silence[]>,
 ): Promise<Silence[]> {
   try {
-    return await withMonitor(monitor, use);
+    return await withSsh((connector) => withMonitor(connector, monitor, use));
   } catch (error) {
     process.stderr.write(`${monitor.name}: ${clean((error as Error).message)}\n`);
     process.exitCode = 1;

@@ -1,6 +1,7 @@
 /** `fleet status --history`: a host's past states, from the monitors, and its releases, from the host. */
 
 import * as z from "zod";
+import { withSsh } from "../../components/host/sshConnector";
 import { minute } from "../../components/fleet/report/text";
 import { PROMETHEUS_PORT } from "../../components/monitoring/prometheus";
 import { clean, record, text } from "../../components/untrusted";
@@ -87,7 +88,9 @@ async function askMonitors(
   const failures: string[] = [];
   for (const monitor of monitors) {
     try {
-      const series = await withMonitor(monitor, (ask) => read(ask, host, start, end, step));
+      const series = await withSsh((connector) =>
+        withMonitor(connector, monitor, (ask) => read(ask, host, start, end, step)),
+      );
       return { found: stretches(series, start, end, step), failures };
     } catch (error) {
       failures.push(`${monitor.name}: ${clean((error as Error).message)}`);

@@ -3,7 +3,8 @@
 import { oneLine } from "../../components/drain/text";
 import { minute } from "../../components/fleet/report/text";
 import { actionOf, type HistoryEntry } from "../../components/host/facts/history";
-import { probeHost } from "../../components/host/probe/probe";
+import { type ProbeResult } from "../../components/host/probe/types";
+import { withSsh } from "../../components/host/sshConnector";
 import { type Parsed } from "../../components/untrusted";
 import { factsOf } from "../../components/fleet/commandDecision";
 import { type DeployHostPlan } from "../../hosts/plan/types";
@@ -16,7 +17,9 @@ export type Releases = Parsed<readonly HistoryEntry[]>;
 
 export async function readReleases(host: DeployHostPlan, probeSeconds: number): Promise<Releases> {
   const target = { name: host.name, connection: host.connection, request: requestOf(host) };
-  const probe = await probeHost(target, { longest: probeSeconds * 1000 });
+  const limits = { longest: probeSeconds * 1000 };
+  const probes = await withSsh((connector) => connector.probe([target], limits));
+  const probe = probes.get(target.name) as ProbeResult;
   const facts = factsOf(probe);
   if (facts) return { ok: true, value: facts.history ?? [] };
   return { ok: false, error: "reason" in probe ? probe.reason : "no answer" };

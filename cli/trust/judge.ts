@@ -6,7 +6,7 @@ import {
   type HostKey,
   parseHostKey,
 } from "../../components/ssh/hostKey";
-import { type ScanResult } from "../../components/ssh/scan";
+import { type ScanResult } from "../../components/host/connector";
 
 export interface ShownKey {
   readonly type: string;

@@ -5,11 +5,11 @@
 
 import { setTimeout } from "node:timers/promises";
 import { keepHostKeysText, renewHostKeysText } from "../../components/host/operatorText";
-import { makeDialContext } from "../../components/ssh/dial";
+import { sshConnector } from "../../components/host/sshConnector";
 import { fingerprint, parseHostKey } from "../../components/ssh/hostKey";
 import { singleLine } from "../../components/untrusted";
 import { readInventory } from "../inventoryFile";
-import { runCommand, type Stream } from "../remote/runCommand";
+import { type Stream } from "../../components/host/connector";
 import { findTarget, type InventoryOptions, type Target } from "../remote/target";
 import { loadStackContext } from "../stack/settings";
 import { UsageError } from "../usageError";
@@ -63,16 +63,16 @@ export async function renewHostKeys(name: string, options: InventoryOptions): Pr
  * @throws Error if it fails
  */
 async function ask(target: Target, command: string): Promise<string> {
-  const dialContext = makeDialContext(1);
+  const connector = sshConnector(1);
   try {
     for (let triesLeft = TRIES; ; triesLeft -= 1) {
       const said = { stdout: "", stderr: "" };
       const onData = (stream: Stream, chunk: Buffer) => (said[stream] += chunk.toString());
-      const ending = await runCommand(
-        target,
-        { command, timeout: TIMEOUT_MS, onData },
-        dialContext,
-      );
+      const ending = await connector.stream(target.connection, {
+        command,
+        timeout: TIMEOUT_MS,
+        onData,
+      });
       if (ending.outcome === "ok") return said.stdout;
       // sshd restarts to read its keys.
       if (ending.outcome !== "unreachable" || triesLeft === 0)
@@ -82,7 +82,7 @@ async function ask(target: Target, command: string): Promise<string> {
       await setTimeout(1000);
     }
   } finally {
-    await dialContext.credentials.close();
+    await connector.close();
   }
 }
 

@@ -1,7 +1,8 @@
 /** Scans the hosts, compares their keys, asks for confirmation and records them. */
 
 import { parseHostKey } from "../../components/ssh/hostKey";
-import { scanHostKeys, type ScanResult } from "../../components/ssh/scan";
+import { type ScanResult } from "../../components/host/connector";
+import { withSsh } from "../../components/host/sshConnector";
 import { canAsk, confirm } from "../confirm";
 import { planOrErrors, readInventory } from "../inventoryFile";
 import { probeProgress } from "../progress";
@@ -139,7 +140,9 @@ async function scanAndJudge(
     return [{ name, connection, prefer: isLeft ? undefined : recorded?.type }];
   });
   const progress = probeProgress(targets.length);
-  const scans = await scanHostKeys(targets, { onResult: progress.one });
+  const scans = await withSsh((connector) =>
+    connector.scanKeys(targets, { onResult: progress.one }),
+  );
   progress.end();
   const noAddress: ScanResult = { ok: false, kind: "unresolved", reason: "it has no ssh_host" };
   return new Map(

@@ -4,8 +4,7 @@ import * as z from "zod";
 import { type DeployHostPlan } from "../../hosts/plan/types";
 import { COPIER } from "../copies/part";
 import { VENV_PYTHON } from "../host/names";
-import { type DialContext } from "../ssh/dialContext";
-import { runOnHost } from "../ssh/runOnHost";
+import { type Connector } from "../host/connector";
 import { count, list, parseOutput, singleLine, text } from "../untrusted";
 
 /** The copier ends a copy that stalls; this only has to outlast 100 GB on a slow line. */
@@ -34,7 +33,7 @@ export async function collectAt(
   leader: DeployHostPlan,
   node: string,
   paths: readonly string[],
-  context: DialContext,
+  connector: Connector,
 ): Promise<Collected> {
   const copier = `${VENV_PYTHON} -IB ${COPIER} collect`;
   if (leader.selfManaged)
@@ -45,7 +44,7 @@ export async function collectAt(
   // Standard error has a line for each file, and at its end the reason for a failure.
   const command = `{ ${copier} --only -- '${node}' 2>&1 || true; } | tail -n 1`;
   const script = { command, stdin: `${shared.join("\n")}\n`, deadline: DEADLINE_MILLISECONDS };
-  const result = await runOnHost(leader.connection, script, context);
+  const result = await connector.run(leader.connection, script);
   if (!result.ok) return notCollected(`${leader.name}: ${result.reason}`);
   const parsed = parseOutput("copier", answer, result.stdout);
   if (!parsed.ok) {

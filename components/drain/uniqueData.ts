@@ -2,8 +2,7 @@
 
 import * as z from "zod";
 import { type Connection, type FleetPlan } from "../../hosts/plan/types";
-import { type DialContext, makeDialContext } from "../ssh/dialContext";
-import { runOnHost } from "../ssh/runOnHost";
+import { type Connector } from "../host/connector";
 import { PYTHON } from "../host/shell";
 import { readSource } from "../host/sources";
 import { count, list, type Parsed, parseOutput, text } from "../untrusted";
@@ -61,11 +60,12 @@ export type UniqueData =
 export function findUniqueData(
   leaving: readonly DataHost[],
   plan: Plan,
+  connector: Connector,
 ): Promise<Map<string, UniqueData>> {
-  return search(leaving, plan, async (host, found, context): Promise<UniqueData> => {
+  return search(leaving, plan, connector, async (host, found): Promise<UniqueData> => {
     if (!found.ok) return { known: false, reason: found.error };
     const { copied, ...searched } = found.value;
-    const rest = await ask(host, "describe", copied, restAnswer, context);
+    const rest = await ask(host, "describe", copied, restAnswer, connector);
     if (!rest.ok) return { known: false, reason: rest.error };
     return { known: true, ...rest.value, ...searched };
   });
@@ -75,13 +75,14 @@ export function findUniqueData(
 export function findUniquePaths(
   leaving: readonly DataHost[],
   plan: Plan,
+  connector: Connector,
 ): Promise<Map<string, Parsed<string[]>>> {
-  return search(leaving, plan, async (host, found, context): Promise<Parsed<string[]>> => {
+  return search(leaving, plan, connector, async (host, found): Promise<Parsed<string[]>> => {
     if (!found.ok) return found;
     const paths: string[] = [];
     for (let page = 0; page < MAX_PAGES; page++) {
       const after = paths.at(-1) ?? "";
-      const more = await ask(host, "name", found.value.copied, namesAnswer, context, after);
+      const more = await ask(host, "name", found.value.copied, namesAnswer, connector, after);
       if (!more.ok) return more;
       paths.push(...more.value.paths);
       if (more.value.isLast) return { ok: true, value: paths };
@@ -93,7 +94,8 @@ export function findUniquePaths(
 async function search<T>(
   leaving: readonly DataHost[],
   plan: Plan,
-  conclude: (host: DataHost, found: Comparison, context: DialContext) => Promise<T>,
+  connector: Connector,
+  conclude: (host: DataHost, found: Comparison) => Promise<T>,
 ): Promise<Map<string, T>> {
   const staying = [...plan.hosts.values()].flatMap((host): DataHost[] =>
     host.action === "deploy" && !host.selfManaged && !leaving.some(({ name }) => name === host.name)
@@ -105,14 +107,12 @@ async function search<T>(
     staying.filter(({ name }) => (name === plan.coordinator) === isLeader),
   );
   const closed = selfManagedHosts(plan).map(({ name }) => name);
-  const context = makeDialContext();
   const results = await Promise.all(
     leaving.map(async (host) => {
-      const found = await compare(host, rounds, closed, context);
-      return [host.name, await conclude(host, found, context)] as const;
+      const found = await compare(host, rounds, closed, connector);
+      return [host.name, await conclude(host, found)] as const;
     }),
   );
-  await context.credentials.close();
   return new Map(results);
 }
 
@@ -121,9 +121,9 @@ async function compare(
   host: DataHost,
   rounds: readonly (readonly DataHost[])[],
   closed: readonly string[],
-  context: DialContext,
+  connector: Connector,
 ): Promise<Comparison> {
-  const own = await ask(host, "list", [], fingerprintsAnswer, context);
+  const own = await ask(host, "list", [], fingerprintsAnswer, connector);
   if (!own.ok) return own;
   const missing = new Set(own.value.fingerprints);
   const comparedWith: string[] = [];
@@ -133,7 +133,7 @@ async function compare(
     const wanted = [...missing];
     await Promise.all(
       round.map(async (other) => {
-        const found = await ask(other, "find", wanted, fingerprintsAnswer, context);
+        const found = await ask(other, "find", wanted, fingerprintsAnswer, connector);
         if (!found.ok) notAsked.push(other.name);
         else if (!found.value.drained) {
           comparedWith.push(other.name);
@@ -152,14 +152,14 @@ async function ask<T extends z.ZodType>(
   action: "list" | "find" | "describe" | "name",
   fingerprints: readonly string[],
   schema: T,
-  context: DialContext,
+  connector: Connector,
   after = "",
 ): Promise<Parsed<z.infer<T>>> {
   const request = JSON.stringify({ action, folder, fingerprints, after, seconds: SCAN_SECONDS });
   const stdin = `${readSource("payload/drain/data_files.py")}\nmain(${JSON.stringify(request)})\n`;
   const command = `exec ${PYTHON} -IB -`;
   const deadline = SCAN_SECONDS * 1000;
-  const result = await runOnHost(connection, { command, stdin, deadline }, context);
+  const result = await connector.run(connection, { command, stdin, deadline });
   if (!result.ok) return { ok: false, error: result.reason };
   const failure = parseOutput("files", z.object({ error: text(300) }), result.stdout);
   if (failure.ok) return { ok: false, error: failure.value.error };

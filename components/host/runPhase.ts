@@ -5,22 +5,9 @@ import { type Connection } from "../../hosts/plan/types";
 import { type DialContext } from "../ssh/dialContext";
 import { saying } from "../ssh/output";
 import { runOnHost, type RunResult } from "../ssh/runOnHost";
+import { MAX_COMMAND_MS, type PhaseResult } from "./connector";
 import { type Phase, phaseText } from "./remoteText";
-import { parseVerdict, type Verdict } from "./verdict";
-
-export type PhaseResult =
-  | { readonly kind: "verdict"; readonly verdict: Verdict }
-  /** The connection failed or was lost, or the answer cannot be read. The agent may still be at work. */
-  | { readonly kind: "lost"; readonly why: string };
-
-export type PhaseRunner = (
-  connection: Connection,
-  phase: Phase,
-  stdin: string,
-) => Promise<PhaseResult>;
-
-/** A little more than the host's own limit (`timeout 900`) plus the dial. */
-export const MAX_COMMAND_MS = 1_000_000;
+import { parseVerdict } from "./verdict";
 
 const DIALS = 3;
 const REDIAL_PAUSE_MS = 1000;

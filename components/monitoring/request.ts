@@ -3,12 +3,9 @@
 import { type IncomingMessage, request as httpRequest } from "node:http";
 import { type Duplex } from "node:stream";
 import { buffer } from "node:stream/consumers";
-import { type Client } from "ssh2";
 import { type DeployHostPlan } from "../../hosts/plan/types";
 import { clean } from "../untrusted";
-import { Budget } from "../ssh/budget";
-import { makeDialContext, withLogin } from "../ssh/dial";
-import { DEADLINE } from "../ssh/limits";
+import { type Connector } from "../host/connector";
 import { sendRequest } from "../http";
 import { serviceReason, whyNoAnswer } from "../httpErrors";
 
@@ -31,21 +28,13 @@ export type AskMonitor = (request: MonitorRequest) => Promise<unknown>;
  * @throws Error with the reason where it cannot be reached, or does not answer as asked
  */
 export function withMonitor<T>(
+  connector: Connector,
   { connection }: Pick<DeployHostPlan, "connection">,
   use: (ask: AskMonitor) => Promise<T>,
 ): Promise<T> {
-  return withLogin(connection, makeDialContext(), new Budget(DEADLINE), (client) =>
-    use((request) => askMonitor(() => connect(client, request.port), request)),
+  return connector.withPorts(connection, (open) =>
+    use((request) => askMonitor(() => open(request.port), request)),
   );
-}
-
-function connect(client: Client, port: number): Promise<Duplex> {
-  return new Promise((resolve, reject) => {
-    client.forwardOut("127.0.0.1", 0, "127.0.0.1", port, (error, channel) => {
-      if (error) reject(new Error(`nothing answers at its port ${port} (${clean(error.message)})`));
-      else resolve(channel);
-    });
-  });
 }
 
 /**

@@ -9,19 +9,28 @@ import { keepHeapSmall } from "../fleet/resources/smallerHeap";
 import { checkedStackSource, stackSource } from "../fleet/resources/source";
 import { isInline, childrenOf, requireSdkMembers } from "../fleet/resources/sdk";
 import { hasRunFailed, stackState } from "../fleet/resources/stackRun";
+import { type Connector } from "../host/connector";
 import { FEATURES } from "./features";
 
 /** The exit code after which the language host fails the run without adding "an unhandled error occurred". */
 const ALREADY_REPORTED = 32;
 
-/** @returns the stack's outputs */
-export async function runProgram(): Promise<CommonOutputs> {
+/**
+ * @param connector the way to the hosts; by default, SSH
+ * @returns the stack's outputs
+ */
+export async function runProgram(connector?: Connector): Promise<CommonOutputs> {
   requireSdkMembers();
   // Programs around the function rely on it, wherever their `main` is. An inline program's process is not ours.
   const { directory } = stackSource();
   if (!isInline() && directory !== process.cwd()) process.chdir(directory);
   const source = () => Promise.resolve(checkedStackSource());
-  const fleet = new FleetResource(PROGRAM_FLEET, { source, features: FEATURES, isProgram: true });
+  const fleet = new FleetResource(PROGRAM_FLEET, {
+    source,
+    features: FEATURES,
+    isProgram: true,
+    connector,
+  });
   // The stack's configuration is always known.
   const outputs = fleet.result() as Promise<CommonOutputs>;
   if (isInline()) return outputs;

@@ -8,8 +8,8 @@ import { type DeployHostPlan, type FleetPlan } from "../../hosts/plan/types";
 import { BASE } from "../host/names";
 import { throughSh } from "../host/remoteText";
 import { elevated } from "../host/shell";
-import { makeDialContext } from "../ssh/dialContext";
-import { runOnHost } from "../ssh/runOnHost";
+import { type Connector } from "../host/connector";
+import { withSsh } from "../host/sshConnector";
 import { list, text } from "../untrusted";
 
 /** payload/exporter/repair_watch.py has the same path. */
@@ -72,37 +72,48 @@ export function timeAfter(former: Note | undefined, now = Date.now()): string {
 }
 
 /** @returns undefined if no host answers */
-export async function readNotes(keepers: readonly DeployHostPlan[]): Promise<Notes | undefined> {
-  const outputs = await onKeepers(keepers, `cat ${NOTES_FOLDER}/*.json 2>/dev/null; true`);
+export async function readNotes(
+  keepers: readonly DeployHostPlan[],
+  connector?: Connector,
+): Promise<Notes | undefined> {
+  const outputs = await onKeepers(
+    connector,
+    keepers,
+    `cat ${NOTES_FOLDER}/*.json 2>/dev/null; true`,
+  );
   return outputs.size === 0 ? undefined : newestNotes([...outputs.values()]);
 }
 
 /** @returns the hosts that have it now; a host without our software gets none */
-export async function writeNote(keepers: readonly DeployHostPlan[], one: Note): Promise<string[]> {
+export async function writeNote(
+  keepers: readonly DeployHostPlan[],
+  one: Note,
+  connector?: Connector,
+): Promise<string[]> {
   const file = `${NOTES_FOLDER}/${one.kind}.json`;
   // sh expands $$ to the login's process, so that two writers do not share a temporary file.
   const script = `umask 022 && [ -d ${BASE} ] && mkdir -p ${NOTES_FOLDER} && cat > ${file}.$$ && [ -s ${file}.$$ ] && mv ${file}.$$ ${file}`;
-  return [...(await onKeepers(keepers, script, `${JSON.stringify(one)}\n`)).keys()];
+  return [...(await onKeepers(connector, keepers, script, `${JSON.stringify(one)}\n`)).keys()];
 }
 
 /** @returns the output of each host on which the script has succeeded */
 async function onKeepers(
+  connector: Connector | undefined,
   keepers: readonly DeployHostPlan[],
   script: string,
   stdin = "",
 ): Promise<Map<string, string>> {
+  if (!connector) return withSsh((ssh) => onKeepers(ssh, keepers, script, stdin));
   const command = throughSh([
     ...elevated("notes", SECONDS),
     `"$@" sh -c "${script}" && echo ${DONE}`,
   ]);
-  const context = makeDialContext();
   const outputs = await Promise.all(
     keepers.map(async ({ name, connection }) => {
       const request = { command, stdin, deadline: SECONDS * 1000 };
-      const result = await runOnHost(connection, request, context);
+      const result = await connector.run(connection, request);
       return result.ok && result.stdout.includes(DONE) ? [[name, result.stdout] as const] : [];
     }),
   );
-  await context.credentials.close();
   return new Map(outputs.flat());
 }

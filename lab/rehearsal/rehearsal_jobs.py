@@ -84,6 +84,15 @@ def watch_training(data: str, model: str) -> None:
         if Path(model).exists() and Path(model).stat().st_mtime > began:
             note("trained", sha256=checksum(model), seconds=round(time.time() - began), **source)
 
+    # The real trainer ends with os._exit, which runs no exit handlers.
+    end = os._exit
+
+    def note_and_end(code: int) -> None:
+        note_model()
+        end(code)
+
+    vars(os)["_exit"] = note_and_end
+
 
 def train_little() -> None:
     """Cuts a real training down to a few small batches."""

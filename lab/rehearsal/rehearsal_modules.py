@@ -74,14 +74,14 @@ def one_job_at_a_time(module: ModuleType) -> None:
 def skip_games(module: ModuleType) -> None:
     """Loads each model once, but decides its games without playing them."""
     load, games = module.create_neural_ai, itertools.count()
-    loaded: set[tuple[str, float]] = set()
+    loaded: dict[tuple[str, float], str] = {}
 
     def create_neural_ai(player: int, board: object, model_path: str, **rest: object) -> object:
         version = (str(model_path), Path(model_path).stat().st_mtime)
         if version not in loaded:
             load(player, board, model_path=model_path, **rest)
-            loaded.add(version)
-        return SimpleNamespace(is_model=True, is_champion="canonical_" in str(model_path))
+            loaded[version] = checksum(model_path)
+        return SimpleNamespace(model=loaded[version], is_champion="canonical_" in str(model_path))
 
     def play_single_game(
         candidate_ai: SimpleNamespace,
@@ -94,8 +94,9 @@ def skip_games(module: ModuleType) -> None:
         **__: object,
     ) -> object:
         opponent = opponent_ai or next(iter((opponent_ais or {}).values()))
-        lead = opponent.is_champion - candidate_ai.is_champion
-        share = 5 + lead * (AGAINST_CHAMPION - 5) if opponent.is_model else AGAINST_BASELINE
+        is_same = opponent.model == candidate_ai.model
+        lead = 0 if is_same else opponent.is_champion - candidate_ai.is_champion
+        share = 5 + lead * (AGAINST_CHAMPION - 5) if opponent.model else AGAINST_BASELINE
         # The outcomes repeat after ten pairs of games, so that both sides of a match get their share.
         won = next(games) // 2 % 10 < share
         return module.GauntletGameResult(
@@ -106,7 +107,7 @@ def skip_games(module: ModuleType) -> None:
             candidate_won=won,
         )
 
-    baseline = SimpleNamespace(is_model=False, is_champion=False)
+    baseline = SimpleNamespace(model=None, is_champion=False)
     vars(module).update(
         create_neural_ai=create_neural_ai,
         create_baseline_ai=lambda *_, **__: baseline,

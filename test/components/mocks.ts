@@ -1,7 +1,7 @@
 /** Strict Pulumi mocks: unknown types and duplicate names throw. */
 
 import * as pulumi from "@pulumi/pulumi";
-import { type PhaseRunner } from "../../components/host/runPhase";
+import { type PhaseRunner } from "../../components/host/connector";
 import { parseVerdict } from "../../components/host/verdict";
 
 export interface Registered {
@@ -82,7 +82,7 @@ const run: PhaseRunner = (_connection, phase, stdin) => {
 
 /** Options for a rollout on these hosts. */
 export const ON_MOCKS = {
-  run,
+  connector: { runPhase: run, disarm: () => Promise.resolve(undefined) },
   settings: { soakSeconds: 60, drainSeconds: 0, checkSeconds: 90, endJobs: false },
 };
 

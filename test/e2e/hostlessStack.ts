@@ -1,4 +1,4 @@
-/** Runs the unmodified program on the real CLI, with hosts that cannot be logged in to: only external services change. */
+/** Runs the unmodified program on the real CLI, without a lab. Its hosts cannot be logged in to, or are simulated. */
 
 import {
   existsSync,
@@ -10,6 +10,7 @@ import {
   symlinkSync,
   writeFileSync,
 } from "node:fs";
+import { type Server } from "node:http";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { stringify } from "yaml";
@@ -19,6 +20,9 @@ import { projectRoot } from "../../cli/projectRoot";
 import { ensurePulumi } from "../../lab/fleet/pulumiCli";
 import { run, type RunResult } from "../../lab/fleet/run";
 import { eventually } from "../eventually";
+import { serveConnector, SOCKET_VARIABLE } from "../simulation/bridge";
+import { SimulatedHosts } from "../simulation/hosts";
+import { entryOf } from "../simulation/inventory";
 import { processesOf } from "./runProcesses";
 
 const OWN_FOLDER = join(projectRoot(), "lab", "bin");
@@ -41,6 +45,9 @@ export abstract class HostlessStack {
   environment: Record<string, string> = {};
   /** The CLI's executable. */
   #cli = "";
+  /** They serve the program once `simulateHosts` has been called. */
+  readonly simulated = new SimulatedHosts();
+  #bridge: Server | undefined;
 
   protected constructor(readonly folder: string) {}
 
@@ -64,18 +71,30 @@ export abstract class HostlessStack {
   /** The stack's configuration for its service. */
   protected abstract base(): Record<string, unknown>;
 
+  /** Gives the program simulated hosts, with pinned keys, in place of SSH. */
+  async simulateHosts(): Promise<void> {
+    const socket = join(this.folder, "hosts.sock");
+    this.#bridge = await serveConnector(this.simulated, socket);
+    this.environment[SOCKET_VARIABLE] = socket;
+    const manifest = join(this.folder, "project", "package.json");
+    const own = JSON.parse(readFileSync(manifest, "utf8")) as object;
+    rmSync(manifest);
+    writeFileSync(manifest, JSON.stringify({ ...own, main: "test/simulation/main.js" }));
+  }
+
   close(): Promise<void> {
+    this.#bridge?.close();
     rmSync(this.folder, { recursive: true, force: true });
     return Promise.resolve();
   }
 
-  async up(): Promise<RunResult> {
-    return this.pulumi("up", "--yes", "--skip-preview", "--suppress-outputs");
+  async up(...args: string[]): Promise<RunResult> {
+    return this.pulumi("up", "--yes", "--skip-preview", "--suppress-outputs", ...args);
   }
 
   /** @returns the output @throws Error if the run fails */
-  async mustUp(): Promise<string> {
-    const { code, stdout, stderr } = await this.up();
+  async mustUp(...args: string[]): Promise<string> {
+    const { code, stdout, stderr } = await this.up(...args);
     if (code !== 0) throw new Error(`up ended with ${code}\n${stdout}\n${stderr}`);
     return stdout + stderr;
   }
@@ -98,6 +117,7 @@ export abstract class HostlessStack {
   /** Runs a Pulumi command with the current settings and inventory. */
   async pulumi(...args: string[]): Promise<RunResult> {
     this.write();
+    this.simulated.beginRun();
     return run([this.#cli, ...args, "--stack", "lab", "--non-interactive"], {
       cwd: join(this.folder, "project"),
       env: this.env(),
@@ -137,6 +157,7 @@ export abstract class HostlessStack {
         ringrift_path: "/opt/ringrift/ai-service",
         p2p_enabled: true,
         status: "ready",
+        ...(this.#bridge && entryOf(name)),
         ...(name === "h1" ? { role: "coordinator" } : {}),
         ...more,
       },

@@ -9,7 +9,12 @@ import { copierProgram, copiesPart } from "../part";
 import { standbyRules } from "../standbyRules";
 import { restoreNotices, withPrefetch } from "./standby";
 
-export const copiesFeature: Feature = ({ config, plan, previous }): Promise<FeatureRun> => {
+export const copiesFeature: Feature = ({
+  config,
+  connector,
+  plan,
+  previous,
+}): Promise<FeatureRun> => {
   const said =
     config.state === "present" ? copiesNotices(config, plan, previous.knowsCopies === true) : [];
   const notices = said.map((reason): Notice => ({ light: "green", reason }));
@@ -21,7 +26,7 @@ export const copiesFeature: Feature = ({ config, plan, previous }): Promise<Feat
     // The placeholder of self-provisioned machines is not in the plan, and a guest may use no transfers.
     part: (host) =>
       plan.hosts.has(host.name) ? copiesPart(host, config.copies, standby) : undefined,
-    register: (tasks) => Promise.resolve(standby ? withPrefetch(tasks, former) : tasks),
+    register: (tasks) => Promise.resolve(standby ? withPrefetch(tasks, former, connector) : tasks),
     finish: (end) => Promise.resolve(void notices.push(...restoreNotices(end))),
     notices: () => notices,
     outputs: () => Promise.resolve({ copies: Object.keys(config.copies).sort() }),

@@ -7,8 +7,7 @@ import { type Notice, type RunEnd } from "../../fleet/resources/feature";
 import { type Task } from "../../fleet/resources/task";
 import { VENV_PYTHON } from "../../host/names";
 import { type ProbeAgain } from "../../host/probe/types";
-import { makeDialContext } from "../../ssh/dialContext";
-import { runOnHost } from "../../ssh/runOnHost";
+import { type Connector } from "../../host/connector";
 import { parseOutput, singleLine, text } from "../../untrusted";
 import { COPIER } from "../part";
 
@@ -20,7 +19,11 @@ const INCOMPLETE = "the leader's data is incomplete";
 const answer = z.object({ obstacle: text(800).nullable() });
 
 /** @param former the leaders before this move; a self-managed one has no task */
-export function withPrefetch(tasks: readonly Task[], former: readonly string[]): readonly Task[] {
+export function withPrefetch(
+  tasks: readonly Task[],
+  former: readonly string[],
+  connector: Connector,
+): readonly Task[] {
   const seen = new Map(tasks.map(({ name, facts }) => [name, facts]));
   const living = former.filter((name) =>
     tasks.some((task) => task.name === name && task.handover === "from")
@@ -33,7 +36,7 @@ export function withPrefetch(tasks: readonly Task[], former: readonly string[]):
   );
   const isSeen = tasks.some(({ handover }) => handover === "from");
   const fetchData = async (task: Task, probe: ProbeAgain) => {
-    const obstacle = await prefetch(task, living);
+    const obstacle = await prefetch(task, living, connector);
     if (obstacle === undefined || isSeen) return obstacle;
     // A leader that was switched off just before the run had still been heard.
     return areGone(living, voters, await probe(voters)) ? undefined : obstacle;
@@ -43,23 +46,22 @@ export function withPrefetch(tasks: readonly Task[], former: readonly string[]):
   );
 }
 
-async function prefetch(task: Task, leaders: readonly string[]): Promise<string | undefined> {
-  const dials = makeDialContext();
-  try {
-    for (const old of leaders) {
-      // Standard error has a line for each file, and at its end the reason for a failure.
-      const command = `{ ${VENV_PYTHON} -IB ${COPIER} prefetch -- '${old}' 2>&1 || true; } | tail -n 1`;
-      const script = { command, stdin: "", deadline: DEADLINE_MILLISECONDS };
-      const result = await runOnHost(task.connection, script, dials);
-      if (!result.ok) return result.reason;
-      const parsed = parseOutput("copier", answer, result.stdout);
-      const obstacle = parsed.ok ? parsed.value.obstacle : singleLine(result.stdout).slice(-300);
-      if (obstacle !== null) return obstacle;
-    }
-    return undefined;
-  } finally {
-    await dials.credentials.close();
+async function prefetch(
+  task: Task,
+  leaders: readonly string[],
+  connector: Connector,
+): Promise<string | undefined> {
+  for (const old of leaders) {
+    // Standard error has a line for each file, and at its end the reason for a failure.
+    const command = `{ ${VENV_PYTHON} -IB ${COPIER} prefetch -- '${old}' 2>&1 || true; } | tail -n 1`;
+    const script = { command, stdin: "", deadline: DEADLINE_MILLISECONDS };
+    const result = await connector.run(task.connection, script);
+    if (!result.ok) return result.reason;
+    const parsed = parseOutput("copier", answer, result.stdout);
+    const obstacle = parsed.ok ? parsed.value.obstacle : singleLine(result.stdout).slice(-300);
+    if (obstacle !== null) return obstacle;
   }
+  return undefined;
 }
 
 export function restoreNotices({ results }: Pick<RunEnd, "results">): Notice[] {

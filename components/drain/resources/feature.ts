@@ -8,7 +8,7 @@ import { findUniqueData, type UniqueData } from "../uniqueData";
 
 const SHOWN_FILES = 3;
 
-export const drainFeature: Feature = ({ config, plan }): Promise<FeatureRun> => {
+export const drainFeature: Feature = ({ connector, config, plan }): Promise<FeatureRun> => {
   // When the whole fleet leaves, no host stays to compare with.
   if (config.state === "absent" || !config.probe) return Promise.resolve({});
   const notices: Notice[] = [];
@@ -18,7 +18,7 @@ export const drainFeature: Feature = ({ config, plan }): Promise<FeatureRun> => 
         .filter(isRetiring)
         .map(({ name, connection }) => ({ name, connection, folder: null }));
       if (leaving.length === 0) return tasks;
-      for (const [name, data] of await findUniqueData(leaving, plan)) {
+      for (const [name, data] of await findUniqueData(leaving, plan, connector)) {
         if (isAllCopied(data)) continue;
         const reason = retirementWarning(name, data);
         void pulumi.log.warn(reason);

@@ -18,7 +18,7 @@ import { failureOf } from "../../fleet/resources/commandResult";
 import { assignLeader } from "../../fleet/state/leader";
 import { isUnattended } from "../../fleet/unattended";
 import { type Facts } from "../../host/facts";
-import { probeFleet, withoutGpuCheck } from "../../host/probe/probe";
+import { withoutGpuCheck } from "../../host/probe/types";
 import { type Decision, decideFailover, type Treatment, whyNoFailover } from "../decision";
 import { describeFailover } from "../text";
 
@@ -73,7 +73,7 @@ async function decide(start: RunStart, end: RunEnd, afterSeconds: number): Promi
   const targets = [...end.tasks.values()]
     .filter(({ name, isVoter, facts }) => facts && (isVoter || name === first.from))
     .flatMap(({ target }) => (target ? withoutGpuCheck(target) : []));
-  const probes = await probeFleet(targets, { parallel, longest: probeSeconds * 1000 });
+  const probes = await start.connector.probe(targets, { parallel, longest: probeSeconds * 1000 });
   return by((host) => factsOf(probes.get(host)));
 }
 

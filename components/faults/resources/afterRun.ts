@@ -5,7 +5,7 @@ import { factsOf } from "../../fleet/commandDecision";
 import { type RunEnd, type RunStart } from "../../fleet/resources/feature";
 import { isActivated, type Task } from "../../fleet/resources/task";
 import { isPlanned } from "../../fleet/rollout/resources/forecast";
-import { probeFleet, withoutGpuCheck } from "../../host/probe/probe";
+import { withoutGpuCheck } from "../../host/probe/types";
 import { type Checkout, checkoutOf, type Checkouts } from "../checkouts";
 
 /** Checkouts without local changes are equal, so only this many of them are probed again. */
@@ -16,7 +16,7 @@ const SAMPLE = 2;
  * @param before what was known when the run began
  */
 export async function checkoutsAfterRun(
-  { config }: RunStart,
+  { config, connector }: RunStart,
   { tasks, results }: RunEnd,
   before: Checkouts,
 ): Promise<Checkouts> {
@@ -34,7 +34,7 @@ export async function checkoutsAfterRun(
   const asked = isPreview ? [] : [...sample, ...moved.filter(isEdited)];
   const options = { parallel: config.probeParallel, longest: config.probeSeconds * 1000 };
   const targets = asked.flatMap(({ target }) => target ?? []).map(withoutGpuCheck);
-  const probes = targets.length > 0 ? await probeFleet(targets, options) : undefined;
+  const probes = targets.length > 0 ? await connector.probe(targets, options) : undefined;
   const found = ({ name }: Task): Checkout | undefined => checkoutOf(factsOf(probes?.get(name)));
   const common = isPreview ? { commit, faults: [] } : sample.map(found).find(Boolean);
   const after = new Map(before);

@@ -1,7 +1,7 @@
 /** How a command ended, so that the program can decide what to register next. */
 
 import * as pulumi from "@pulumi/pulumi";
-import { MAX_COMMAND_MS, type PhaseResult } from "../../host/runPhase";
+import { MAX_COMMAND_MS, type PhaseResult } from "../../host/connector";
 import { internalsOf } from "./sdk";
 import { stepsIfAny } from "./steps";
 

@@ -9,10 +9,8 @@ import { inventoryCopy } from "../../../hosts/inventoryCopy";
 import { planFirewall } from "../../../hosts/plan/firewall";
 import { type FleetPlan } from "../../../hosts/plan/types";
 import { withRelayModes } from "../../../hosts/relayMode";
-import { type DialContext, makeDialContext } from "../../ssh/dialContext";
-import { withConnectionPool } from "../../ssh/connectionPool";
-import { reportWaitsTo } from "../../ssh/rateLimit";
-import { runPhase } from "../../host/runPhase";
+import { type Connector } from "../../host/connector";
+import { reportWaitsTo, withConnectionPool, withSsh } from "../../host/sshConnector";
 import { operatorName } from "../operator";
 import { isUnattended } from "../unattended";
 import { factsOf } from "../commandDecision";
@@ -48,38 +46,39 @@ interface Found {
 }
 
 /**
- * One run.
- * @returns the stack's outputs
+ * Makes one run, and returns the stack's outputs.
+ * @param connector the way to the hosts; by default, SSH
  */
 export function convergeFleet(
   config: FleetConfig,
   features: readonly Feature[],
   planned = planInventory(config),
+  connector?: Connector,
 ): Promise<CommonOutputs> {
+  const runWith = async (chosen: Connector) =>
+    converge(await beginRun(config, planned, chosen), features);
+  if (connector) return runWith(connector);
   reportWaitsTo((message) => void pulumi.log.info(message));
-  return withConnectionPool(() => converge(config, features, planned));
+  return withConnectionPool(() => withSsh(runWith));
 }
 
-async function converge(
-  config: FleetConfig,
-  all: readonly Feature[],
-  planned: Planned,
-): Promise<CommonOutputs> {
-  const start = await beginRun(config, planned);
+async function converge(start: RunStart, all: readonly Feature[]): Promise<CommonOutputs> {
   const features = await Features.begin(all, start);
   const found = await probeFleetForGoals(start, features);
   const tasks = await makeTasks(start, features, found);
   prepareForMany(tasks.filter(hasWork).length);
-  const dials = makeDialContext();
-  const results = await rollOut(tasks, rolloutOptions(start, found.goals, tasks, dials));
-  await dials.credentials.close();
+  const results = await rollOut(tasks, rolloutOptions(start, found.goals, tasks));
   const end = endOfRun(start, tasks, results, found.missing, features.members);
   await features.finish(end);
   return report(start, features, end);
 }
 
 /** Reports the inventory's findings, reads the last run's outputs, and finds the hosts that the run leaves out. */
-async function beginRun(given: FleetConfig, planned: Planned): Promise<RunStart> {
+async function beginRun(
+  given: FleetConfig,
+  planned: Planned,
+  connector: Connector,
+): Promise<RunStart> {
   const previous = { ...previousRun(given.scope.lastOutputs), ...given.fromVoters?.numbers };
   const { text, inventory, plan } = withFailover(planned, given, previous.leader?.failover);
   reportFindings(inventory, given, plan);
@@ -88,7 +87,8 @@ async function beginRun(given: FleetConfig, planned: Planned): Promise<RunStart>
   const { partial, limit } = await findPartialRun(given, hosts);
   const firewall = given.firewall && { ...given.firewall, kept: lastSources(partial, previous) };
   const config = { ...given, limit, firewall };
-  return { text, config, plan, part, inventory, previous, partial, now: new Date().toISOString() };
+  const now = new Date().toISOString();
+  return { text, config, connector, plan, part, inventory, previous, partial, now };
 }
 
 /** Returns the addresses that the hosts outside the run had in the last one. Shared SSH gateways are none of them. */
@@ -137,7 +137,7 @@ async function probeFleetForGoals(start: RunStart, features: Features): Promise<
     };
   }
   const began = Date.now();
-  const { goals, probes } = await probeHosts(guesses, plan, options);
+  const { goals, probes } = await probeHosts(guesses, start, options);
   const isRevised = features.revise(
     new Map([...probes].map(([name, one]) => [name, factsOf(one)])),
   );
@@ -151,7 +151,7 @@ async function probeFleetForGoals(start: RunStart, features: Features): Promise<
 
 /** The tasks of all hosts, with the agent staged where there is work. */
 async function makeTasks(
-  { config, plan, partial }: RunStart,
+  { config, connector, plan, partial }: RunStart,
   features: Features,
   { goals, probes, atOnce }: Found,
 ): Promise<readonly Task[]> {
@@ -160,7 +160,7 @@ async function makeTasks(
   );
   const own = withoutSplit(onOwnMachines(decided, plan), partial);
   const registered = keepRunningWork(await features.register(own), config.rollout);
-  return pulumi.runtime.isDryRun() ? registered : stageAll(registered);
+  return pulumi.runtime.isDryRun() ? registered : stageAll(registered, connector);
 }
 
 /** Daemons that have to change together could not reach those that the run leaves out. */
@@ -182,11 +182,11 @@ function prepareForMany(changing: number): void {
 }
 
 function rolloutOptions(
-  { config, plan, part, previous, now }: RunStart,
+  start: RunStart,
   goals: readonly HostGoal[],
   tasks: readonly Task[],
-  dials: DialContext,
 ): RolloutOptions {
+  const { config, connector, plan, part, previous, now } = start;
   const isWriting = !pulumi.runtime.isDryRun() && tasks.some(hasWork);
   return {
     scope: config.scope,
@@ -201,7 +201,7 @@ function rolloutOptions(
     ),
     operator: isWriting ? operatorName() : undefined,
     runStart: isWriting ? now : undefined,
-    run: (connection, phase, stdin) => runPhase(connection, phase, stdin, dials),
+    connector,
     commandRunner: config.commandRunner,
     allowQuorumLoss: config.allowQuorumLoss,
     keepsQuorum: isUnattended() && !plan.failover,
@@ -210,7 +210,7 @@ function rolloutOptions(
     declared: plan.voters.declared,
     selfManaged: selfManagedVoters(plan),
     voterReturnMilliseconds: config.voterReturnSeconds * 1000,
-    probe: probeAgain(goals, config),
+    probe: probeAgain(goals, start),
   };
 }
 

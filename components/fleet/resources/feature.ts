@@ -4,6 +4,7 @@ import { type FleetConfig } from "./config";
 import { type Inventory } from "../../../hosts/inventory";
 import { type DeployHostPlan, type FleetPlan } from "../../../hosts/plan/types";
 import { type KnownAddresses } from "../nodes/routes";
+import { type Connector } from "../../host/connector";
 import { type Facts } from "../../host/facts";
 import { type Machine } from "../../host/machine";
 import { type HostPart } from "../../host/spec";
@@ -17,6 +18,8 @@ import { type Member } from "../member";
 /** What is known before any host is probed. */
 export interface RunStart {
   readonly config: FleetConfig;
+  /** The way to the hosts. */
+  readonly connector: Connector;
   readonly plan: FleetPlan;
   /** The plan with this stack's hosts only; the same one without `p2p:shard`. */
   readonly part: FleetPlan;

@@ -5,6 +5,7 @@ import { readFleetConfig } from "../shard/resources/fromVoters";
 import { pathInFleet, placeFleet, type Placement, resourcesOf, stackOutputs } from "../placement";
 import { nextNonce } from "../nonce";
 import { FLEET_TYPE, nameInUrn, type Outputs, packRecord, whyStackTooNew } from "../record";
+import { type Connector } from "../../host/connector";
 import { STACK_ADVICE } from "../../version";
 import { type FleetConfig } from "./config";
 import { type CommonOutputs, type Feature } from "./feature";
@@ -28,6 +29,8 @@ export interface FleetRequest {
   readonly features: readonly Feature[];
   /** The package's function makes it. */
   readonly isProgram: boolean;
+  /** The way to the hosts. @default SSH */
+  readonly connector?: Connector;
 }
 
 /** What is decided before the component is registered. */
@@ -69,7 +72,7 @@ export class FleetResource extends pulumi.ComponentResource {
     );
     // An inline program would otherwise end during the probe, and the engine would delete the fleet's resources.
     const release = pulumi.runtime.rpcKeepAlive();
-    this.#result = this.#run(prepared, request.features, moved)
+    this.#result = this.#run(prepared, request, moved)
       .catch((error: unknown) => {
         preventDeletions();
         throw withoutStack(error);
@@ -88,7 +91,7 @@ export class FleetResource extends pulumi.ComponentResource {
 
   async #run(
     prepared: Promise<Prepared>,
-    features: readonly Feature[],
+    { features, connector }: FleetRequest,
     moved: Map<string, string>,
   ): Promise<CommonOutputs | undefined> {
     const { placement, work } = await prepared;
@@ -116,7 +119,12 @@ export class FleetResource extends pulumi.ComponentResource {
       lastOutputs: placement.outputs,
       nonce: nextNonce(resources),
     };
-    const outputs = await convergeFleet({ ...work.config, scope }, features, work.planned);
+    const outputs = await convergeFleet(
+      { ...work.config, scope },
+      features,
+      work.planned,
+      connector,
+    );
     super.registerOutputs(
       outputsForPlan(packRecord({ version: 1, prefix, hasSelfReference, outputs: plain(outputs) })),
     );

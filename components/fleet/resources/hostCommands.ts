@@ -3,7 +3,7 @@
 import * as pulumi from "@pulumi/pulumi";
 import { type Connection } from "../../../hosts/plan/types";
 import { type Phase } from "../../host/remoteText";
-import { type PhaseRunner } from "../../host/runPhase";
+import { type Connector } from "../../host/connector";
 import { parseVerdict } from "../../host/verdict";
 import {
   type CommandOutputs,
@@ -17,8 +17,7 @@ import { logError } from "./stackRun";
 import { type OpenStep, steps } from "./steps";
 
 export interface Runner {
-  /** Runs a phase over the program's own connection. */
-  readonly run: PhaseRunner;
+  readonly connector: Pick<Connector, "runPhase" | "disarm">;
   /** `p2p:commandRunner`. @default "program" */
   readonly commandRunner?: "program" | "plugin";
 }
@@ -50,7 +49,7 @@ export class HostCommands {
   constructor(
     private readonly host: string,
     private readonly connection: Connection,
-    private readonly runPhase: PhaseRunner,
+    private readonly connector: Runner["connector"],
   ) {}
 
   /** @param register makes the command's resource, which has to depend on that of the previous command */
@@ -117,7 +116,7 @@ export class HostCommands {
   private async send({ phase, stdin, extra }: Call): Promise<CommandResult> {
     const input = JSON.parse((await valueOf(pulumi.output(stdin))) ?? "{}") as object;
     return steps().whileRunning({ host: this.host, phase }, () =>
-      this.runPhase(this.connection, phase, JSON.stringify({ ...input, ...extra })),
+      this.connector.runPhase(this.connection, phase, JSON.stringify({ ...input, ...extra })),
     );
   }
 

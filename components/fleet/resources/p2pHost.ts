@@ -58,7 +58,7 @@ export type ActivateOptions = Pick<
  * turn. Each runs during its resource's step: see hostCommands.ts.
  *
  * @example
- * const host = new P2pHost("gpu-7", connection, new HostParent("hosts"), { run: runPhase });
+ * const host = new P2pHost("gpu-7", connection, new HostParent("hosts"), { connector });
  * host.prepare({ spec, work: { kind: "needed", drift, nonce } });
  */
 export class P2pHost {
@@ -76,7 +76,7 @@ export class P2pHost {
     /** The inputs in the state may have passwords: they are replaced, and no diff shows them. */
     private readonly replacesInputs = false,
   ) {
-    this.commands = new HostCommands(name, connection, runner.run);
+    this.commands = new HostCommands(name, connection, runner.connector);
   }
 
   /** Shows messages beside the host's name, also where no component has it. */

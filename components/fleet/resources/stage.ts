@@ -7,10 +7,8 @@ import { allowsDowngrade, FORMAT } from "../../version";
 import { nonceOf } from "../commandDecision";
 import { packAgent } from "../../host/agent";
 import { briefOf, joinDetails } from "../../host/brief";
+import { type Connector } from "../../host/connector";
 import { briefStageScript, packContent, stageScript } from "../../host/remoteText";
-import { parseVerdict } from "../../host/verdict";
-import { makeDialContext, type DialContext } from "../../ssh/dialContext";
-import { runOnHost } from "../../ssh/runOnHost";
 import { type Task } from "./task";
 
 /** Milliseconds. Generous, because a host without Python gets Python first. */
@@ -52,48 +50,36 @@ export function missingContents(task: Task): ReadonlyMap<string, string> {
 }
 
 /** @returns the tasks; if the agent could not be copied to a host, its work waits for the next run */
-export async function stageAll(tasks: readonly Task[]): Promise<Task[]> {
-  const dialContext = makeDialContext();
+export async function stageAll(tasks: readonly Task[], connector: Connector): Promise<Task[]> {
   const packed = new Map<string, string>();
   const pack = (digest: string, text: string): string => {
     const known = packed.get(digest) ?? packContent(text);
     packed.set(digest, known);
     return known;
   };
-  const staged = await Promise.all(
+  return Promise.all(
     tasks.map(async (task) => {
       const missing = missingContents(task);
       if (missing.size === 0 && !needsAgent(task)) return task;
       const contents = Object.fromEntries(
         [...missing].map(([digest, text]) => [digest, pack(digest, text)]),
       );
-      const failure = await stage(task, contents, dialContext);
+      const failure = await stage(task, contents, connector);
       return failure === undefined ? task : postpone(task, failure);
     }),
   );
-  await dialContext.credentials.close();
-  return staged;
 }
 
 async function stage(
   task: Task,
   contents: Readonly<Record<string, string>>,
-  dialContext: DialContext,
+  connector: Connector,
 ): Promise<string | undefined> {
   const deadline = task.facts?.python ? STAGE_DEADLINE : STAGE_DEADLINE_WITHOUT_PYTHON;
   const script = needsAgent(task)
     ? stageScript(contents, null, isDowngrade(task))
     : briefStageScript(contents);
-  return runStage(task.connection, { ...script, deadline }, dialContext);
-}
-
-/** @returns why it failed */
-export async function runStage(...call: Parameters<typeof runOnHost>): Promise<string | undefined> {
-  const result = await runOnHost(...call);
-  if (!result.ok) return result.reason;
-  const verdict = parseVerdict(result.stdout);
-  if (!verdict.ok) return verdict.error;
-  return verdict.value.ok ? undefined : (verdict.value.error ?? "the agent could not be installed");
+  return connector.stage(task.connection, { ...script, deadline });
 }
 
 function postpone(task: Task, failure: string): Task {

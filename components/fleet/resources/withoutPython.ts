@@ -5,15 +5,14 @@
 
 import * as pulumi from "@pulumi/pulumi";
 import { matchesLimit } from "../limit";
-import { type FleetConfig } from "./config";
+import { type RunStart } from "./feature";
 import { type HostGoal } from "./goals";
 import { factsOf } from "../commandDecision";
 import { withProxy } from "../../host/proxyShell";
-import { makeDialContext } from "../../ssh/dialContext";
 import { mirrorWithLogin } from "../../host/installPython";
 import { type ProbeResult } from "../../host/probe/types";
 import { stageScript } from "../../host/remoteText";
-import { runStage, STAGE_DEADLINE_WITHOUT_PYTHON } from "./stage";
+import { STAGE_DEADLINE_WITHOUT_PYTHON } from "./stage";
 
 type Probes = ReadonlyMap<string, ProbeResult>;
 
@@ -21,7 +20,7 @@ type Probes = ReadonlyMap<string, ProbeResult>;
 export async function withPython(
   goals: readonly HostGoal[],
   probes: Probes,
-  config: Pick<FleetConfig, "limit" | "aptMirror" | "logins">,
+  { config, connector }: Pick<RunStart, "config" | "connector">,
   probe: (goals: readonly HostGoal[]) => Promise<Probes>,
 ): Promise<Probes> {
   const aptMirror = mirrorWithLogin(config.aptMirror, config.logins);
@@ -37,18 +36,16 @@ export async function withPython(
   const deadline = STAGE_DEADLINE_WITHOUT_PYTHON;
   const fleet = goals.map(({ target }) => target.connection.host);
   const began = Date.now();
-  const dials = makeDialContext();
   const failed = new Map<string, ProbeResult>();
   await Promise.all(
     bare.map(async ({ name, target }) => {
       const proxied = withProxy(script, target.request.proxy, fleet);
-      const reason = await runStage(target.connection, { ...proxied, deadline }, dials);
+      const reason = await connector.stage(target.connection, { ...proxied, deadline });
       const milliseconds = Date.now() - began;
       if (reason !== undefined)
         failed.set(name, { class: "degraded", facts: null, reason, milliseconds });
     }),
   );
-  await dials.credentials.close();
   const again = await probe(bare.filter(({ name }) => !failed.has(name)));
   return new Map([...probes, ...failed, ...again]);
 }

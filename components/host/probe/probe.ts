@@ -37,11 +37,6 @@ export async function probeFleet(
   return new Map(results);
 }
 
-/** The same target without the GPU check, for repeated probes that only ask about the daemon. */
-export function withoutGpuCheck(target: ProbeTarget): ProbeTarget {
-  return { ...target, request: { ...target.request, gpus: undefined } };
-}
-
 /** Probes one host; never rejects. */
 export async function probeHost(
   target: ProbeTarget,

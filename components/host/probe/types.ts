@@ -1,4 +1,4 @@
-/** Result of a probe. */
+/** What a probe is asked, and what it answers. */
 
 import { type Connection } from "../../../hosts/plan/types";
 import { type Facts } from "../facts";
@@ -42,3 +42,8 @@ export interface ProbeOptions extends TimeLimits {
 
 /** Probes hosts during the run. Those that do not answer are left out. */
 export type ProbeAgain = (names: readonly string[]) => Promise<ReadonlyMap<string, Facts>>;
+
+/** Returns the same target without the GPU check, for repeated probes that only ask about the daemon. */
+export function withoutGpuCheck(target: ProbeTarget): ProbeTarget {
+  return { ...target, request: { ...target.request, gpus: undefined } };
+}

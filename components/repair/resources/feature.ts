@@ -131,8 +131,8 @@ function confirming(start: RunStart, inputs: Inputs): FeatureRun {
   };
 }
 
-function notesOf({ part, config }: RunStart): Promise<Notes | undefined> {
-  return readNotes(keepersOf(part, config.monitoring?.hosts));
+function notesOf({ part, config, connector }: RunStart): Promise<Notes | undefined> {
+  return readNotes(keepersOf(part, config.monitoring?.hosts), connector);
 }
 
 function tell(result: PassResult): void {

@@ -1,121 +1,41 @@
 /** Whole runs on simulated hosts, whose checkouts have the faults of their commits. */
 
-import { mkdtempSync, rmSync, writeFileSync } from "node:fs";
-import { tmpdir } from "node:os";
-import { join } from "node:path";
-import * as pulumi from "@pulumi/pulumi";
-import { stringify } from "yaml";
-import { readConfig } from "../../../components/fleet/resources/config";
-import { convergeFleet } from "../../../components/fleet/resources/converge";
-import { type HostGoal } from "../../../components/fleet/resources/goals";
-import { type Task } from "../../../components/fleet/resources/task";
-import { type ProbeResult } from "../../../components/host/probe/types";
 import { type ActivatePresent } from "../../../components/host/spec";
-import { type Verdict } from "../../../components/host/verdict";
-import { FEATURES } from "../../../components/program/features";
 import { WRONG_FILE } from "../../../components/ringrift/faults";
-import { SimulatedFleet } from "../fleet/rollout/simulatedFleet";
-import { quietly, startStrictMocks } from "../mocks";
+import { SimulatedStack, withoutWaiting } from "../../simulation/stack";
 
 const [SOUND, FAULTY] = ["a".repeat(40), "b".repeat(40)];
 const HOSTS = ["h1", "h2", "h3", "h4", "h5"];
 
-let mockFleet: SimulatedFleet;
-let mockTasks: readonly Task[];
+let stack: SimulatedStack;
 /** By host: whether the team's own edit of the checkout has brought or mended the fault. */
 let edits: Record<string, boolean>;
-let lastOutputs: Record<string, unknown>;
 
-function mockProbe(targets: readonly { name: string }[]): Map<string, ProbeResult> {
-  return new Map(
-    targets.map(({ name }): [string, ProbeResult] => {
-      const probe = mockFleet.probe(name);
-      if (probe.class !== "ready") return [name, probe];
-      const { source } = probe.facts;
-      const facts = {
-        ...probe.facts,
-        source: source?.commit ? { ...source, dirty: name in edits } : null,
-        codeFaults: (edits[name] ?? source?.commit === FAULTY) ? [WRONG_FILE] : [],
-      };
-      return [name, { ...probe, facts }];
-    }),
-  );
-}
-
-jest.mock("../../../components/host/probe/probe", () => ({
-  ...jest.requireActual<object>("../../../components/host/probe/probe"),
-  probeFleet: (targets: readonly { name: string }[]) => Promise.resolve(mockProbe(targets)),
-}));
-jest.mock("../../../components/fleet/resources/probe", () => ({
-  ...jest.requireActual<object>("../../../components/fleet/resources/probe"),
-  probeHosts: (goals: readonly HostGoal[]) => {
-    mockFleet.begin(goals);
-    return Promise.resolve({ goals, probes: mockProbe(goals) });
-  },
-}));
-jest.mock("../../../components/fleet/resources/stage", () => ({
-  ...jest.requireActual<object>("../../../components/fleet/resources/stage"),
-  // The goals may have been revised since the probe.
-  stageAll: (tasks: readonly Task[]) => {
-    const goals = tasks.map(({ name, prepare, activate }) => ({
-      name,
-      prepare: prepare.spec,
-      activate: activate.spec,
-    }));
-    mockFleet.begin(goals as HostGoal[]);
-    return Promise.resolve((mockTasks = tasks));
-  },
-}));
-jest.mock("../../../components/host/runPhase", () => ({
-  ...jest.requireActual<object>("../../../components/host/runPhase"),
-  runPhase: (_: unknown, phase: Verdict["phase"], input: string) =>
-    Promise.resolve({ kind: "verdict", verdict: mockFleet.run(phase, input) }),
-}));
-
-const folder = mkdtempSync(join(tmpdir(), "faults-"));
-afterAll(() => rmSync(folder, { recursive: true }));
-quietly();
-let now = 0;
+withoutWaiting();
 beforeEach(() => {
-  // A rollout waits for voters by this clock.
-  jest.spyOn(performance, "now").mockImplementation(() => (now += 600_000));
-  jest.spyOn(console, "log").mockImplementation(() => undefined);
-  [mockFleet, edits, lastOutputs] = [new SimulatedFleet(), {}, {}];
+  [stack, edits] = [new SimulatedStack(HOSTS), {}];
+  stack.hosts.moreFacts = (name, { source }) => ({
+    source: source && { ...source, dirty: name in edits },
+    codeFaults: (edits[name] ?? source?.commit === FAULTY) ? [WRONG_FILE] : [],
+  });
 });
 
 const LOOP = { command: "python scripts/master_loop.py", hosts: "leader" };
 
 /** @param commit null for a stack without `p2p:source` */
 async function run(commit: string | null, settings: object = {}, leader = "h1", isPreview = false) {
-  const entry = (name: string) => ({
-    ssh_host: `192.0.2.${name.slice(1)}`,
-    p2p_public_host: `198.51.100.${name.slice(1)}`,
-    ringrift_path: "/srv/r/ai-service",
-    p2p_enabled: true,
-    role: name === leader ? "coordinator" : "backbone",
-  });
-  const inventory = join(folder, "hosts.yaml");
-  const hosts = Object.fromEntries(HOSTS.map((name) => [name, entry(name)]));
-  writeFileSync(inventory, stringify({ p2p_voters: HOSTS.slice(0, 3), hosts }));
-  const all = {
-    ...{ inventory, ringrift: { loop: false }, policy: { maxUnreachable: 1 } },
+  stack.leader = leader;
+  stack.settings = {
+    ...{ ringrift: { loop: false }, policy: { maxUnreachable: 1 } },
     ...{ services: { own: LOOP, other: { command: "python other.py", hosts: "leader" } } },
     ...(commit ? { source: { repository: "file:///repo", commit } } : {}),
     ...settings,
   };
-  const text = (value: unknown) => (typeof value === "string" ? value : JSON.stringify(value));
-  pulumi.runtime.setAllConfig(
-    Object.fromEntries(Object.entries(all).map(([key, value]) => [`p2p:${key}`, text(value)])),
-  );
-  await startStrictMocks(
-    (_type, name, inputs) => ({ id: `${name}-id`, state: { ...inputs, stdout: "" } }),
-    isPreview,
-  );
-  const scope = { prefix: "", nonce: "run", lastOutputs };
-  const outputs = await convergeFleet({ ...readConfig(), scope }, FEATURES);
-  await pulumi.runtime.disconnect();
-  if (!isPreview) lastOutputs = { ...outputs };
-  const specs = mockTasks.map(({ activate }) => activate.spec as ActivatePresent);
+  const { outputs, registered } = await (isPreview ? stack.preview() : stack.up());
+  const specs = registered
+    .filter(({ name }) => name.endsWith("-activate"))
+    .map(({ inputs }) => JSON.parse(String(inputs["stdin"])) as ActivatePresent)
+    .sort((a, b) => a.node.localeCompare(b.node));
   const offers = specs.flatMap(({ node, release }) =>
     (release.services ?? []).flatMap(({ name, program: { unlessFault } }) =>
       unlessFault ? [{ at: `${node} ${name}`, ...unlessFault.environment }] : [],
@@ -134,7 +54,7 @@ async function run(commit: string | null, settings: object = {}, leader = "h1", 
 async function settle(...args: Parameters<typeof run>) {
   const first = await run(...args);
   expect(await run(...args)).toEqual(first);
-  expect(mockFleet.started).toEqual([]);
+  expect(stack.hosts.started).toEqual([]);
   return first;
 }
 
@@ -145,7 +65,7 @@ it("gives only the leader's loop its variables, on request, and restarts no daem
   const off = { ringrift: { loop: false, evaluations: false } };
   expect((await run(SOUND, off)).offers).toEqual([]);
   const { offers, notices, codeFaults } = await run(SOUND);
-  expect([mockFleet.started, notices, codeFaults]).toEqual([[], [], []]);
+  expect([stack.hosts.started, notices, codeFaults]).toEqual([[], [], []]);
   expect(offers).toEqual([
     {
       at: "h1 team-own",
@@ -182,11 +102,11 @@ it.each(["no SSH", "training", "lock", "limit"] as const)(
   "withholds the variables while a worker keeps the old code: %s",
   async (cause) => {
     await run(FAULTY);
-    if (cause !== "limit") mockFleet.faults.set("h5", cause);
+    if (cause !== "limit") stack.hosts.faults.set("h5", cause);
     const policy = { maxUnreachable: 1, maxFailed: 1 };
     const held = await run(SOUND, { policy, ...(cause === "limit" && { limit: "h1,h2,h3,h4" }) });
     expect([held.offered, held.notices.at(-1)]).toEqual([[], withheldFor("h5")]);
-    mockFleet.faults.clear();
+    stack.hosts.faults.clear();
     expect(await settle(SOUND)).toMatchObject({ offered: ["h1 team-own"], notices: [] });
   },
 );
@@ -218,11 +138,11 @@ it("follows the team's edits without p2p:source", async () => {
   ]);
   edits = {};
   expect(await run(null)).toMatchObject({ offered: ["h1 team-own"], notices: [] });
-  expect(mockFleet.started).toEqual([]);
+  expect(stack.hosts.started).toEqual([]);
 });
 
 it("says whose code it has not seen", async () => {
-  mockFleet.faults.set("h5", "no SSH");
+  stack.hosts.faults.set("h5", "no SSH");
   expect((await run(SOUND)).notices).toEqual([expect.stringMatching(/assumes .* on h5$/)]);
 });
 

@@ -63,7 +63,7 @@ const withEnvironment = (more: Record<string, string>, changes: Partial<RenderOp
   );
 
 if (obstacle !== null) {
-  it(`the agent is not run here: ${obstacle}`, () => undefined);
+  it.skip(`the agent is not run here: ${obstacle}`, () => undefined);
 } else {
   describe("D the agent in its own container", () => {
     let box: Box;

@@ -2,6 +2,7 @@ import { execFileSync } from "node:child_process";
 import { randomBytes } from "node:crypto";
 import { basename, join } from "node:path";
 import * as pulumi from "@pulumi/pulumi";
+import { SimulatedHosts } from "../../simulation/hosts";
 import { PartialRun } from "../../../components/fleet/resources/partialRun";
 import { Features, type RunStart } from "../../../components/fleet/resources/feature";
 import { pathsFeature } from "../../../components/paths/resources/feature";
@@ -70,6 +71,7 @@ async function fleet(text: string, changes: Partial<FleetConfig> = {}) {
     plan,
     part: plan,
     previous,
+    connector: new SimulatedHosts(),
     partial: new PartialRun(),
     now: "2026-12-19T00:00:00Z",
   };

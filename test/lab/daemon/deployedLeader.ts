@@ -3,6 +3,7 @@
 import * as fs from "node:fs";
 import { dirname } from "node:path";
 import { stringify } from "yaml";
+import { SimulatedHosts } from "../../simulation/hosts";
 import { PartialRun } from "../../../components/fleet/resources/partialRun";
 import { faultsFeature } from "../../../components/faults/resources/feature";
 import { readConfig } from "../../../components/fleet/resources/config";
@@ -58,6 +59,7 @@ async function goalOf({ settings }: LeaderOptions, port: number): Promise<HostGo
     plan,
     part: plan,
     previous: previousRun({}),
+    connector: new SimulatedHosts(),
     partial: new PartialRun(),
     now: "",
   };

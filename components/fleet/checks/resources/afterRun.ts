@@ -8,7 +8,7 @@ import { type RunEnd, type RunStart } from "../../resources/feature";
 import { progress } from "../../resources/progress";
 import { type Task } from "../../resources/task";
 import { factsOf } from "../../commandDecision";
-import { probeFleet, withoutGpuCheck } from "../../../host/probe/probe";
+import { withoutGpuCheck } from "../../../host/probe/types";
 import { chooseMonitors } from "../../monitors";
 import { isWatched } from "../../nodes/list";
 import { type CheckedFacts, failedChecks, type OpenCheck } from "../judge";
@@ -89,7 +89,7 @@ function outdatedBy(changed: readonly Task[], { config, plan }: RunStart): strin
 async function ask(
   hosts: readonly string[],
   check: { readonly run?: string },
-  { config }: RunStart,
+  { config, connector }: RunStart,
   { tasks }: RunEnd,
 ): Promise<Map<string, CheckedFacts>> {
   const targets = hosts
@@ -98,7 +98,7 @@ async function ask(
     .map((target) => ({ ...target, request: { ...target.request, check } }));
   const options = { parallel: config.probeParallel, longest: config.probeSeconds * 1000 };
   return new Map(
-    [...(await probeFleet(targets, options))].flatMap(([host, probe]) => {
+    [...(await connector.probe(targets, options))].flatMap(([host, probe]) => {
       const facts = factsOf(probe);
       return facts ? [[host, facts] as const] : [];
     }),

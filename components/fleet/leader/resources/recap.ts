@@ -6,7 +6,7 @@ import { isBroken, judgeLeadership, type Leadership, leads } from "../leadership
 import { describeLeadership } from "../leadershipText";
 import { type RecapLeader } from "../../report/report";
 import { type Facts } from "../../../host/facts";
-import { probeFleet, withoutGpuCheck } from "../../../host/probe/probe";
+import { withoutGpuCheck } from "../../../host/probe/types";
 import { type RunEnd, type RunStart } from "../../resources/feature";
 import { isActivated, restarts, type Task } from "../../resources/task";
 
@@ -65,14 +65,14 @@ function activateOf({ name }: Task, { results }: RunEnd): string {
 /** Asks the restarted hosts that led or should lead, and a sample of the others. */
 async function probeAfterRun(
   restarted: readonly Task[],
-  { config, plan }: RunStart,
+  { config, connector, plan }: RunStart,
 ): Promise<(readonly [string, Facts | undefined])[]> {
   const matters = ({ name, facts }: Task) => name === plan.coordinator || leads(name, facts);
   const others = restarted.filter((task) => !matters(task)).slice(0, SAMPLE);
   const targets = [...restarted.filter(matters), ...others].flatMap(({ target }) => target ?? []);
   if (targets.length === 0) return [];
   const options = { parallel: config.probeParallel, longest: config.probeSeconds * 1000 };
-  const probes = await probeFleet(targets.map(withoutGpuCheck), options);
+  const probes = await connector.probe(targets.map(withoutGpuCheck), options);
   return [...probes].map(([name, probe]) => [name, factsOf(probe)]);
 }
 

@@ -4,17 +4,12 @@
  */
 
 import { type Connection } from "../../../../hosts/plan/types";
-import { phaseText } from "../../../host/remoteText";
+import { type Connector } from "../../../host/connector";
 import { type PrepareSpec } from "../../../host/spec";
-import { parseVerdict } from "../../../host/verdict";
-import { runOnHost } from "../../../ssh/runOnHost";
 import { type CommandResult } from "../../resources/commandResult";
 
 /** Time limit for new connections in milliseconds, shorter than the host's timer (payload/agent/services/undo.py). */
 const TIMEOUT_MS = 75_000;
-const PAUSE_MS = 2_000;
-/** Time limit for one attempt in milliseconds. */
-const DIAL_MS = 15_000;
 
 export interface Guarded {
   readonly name: string;
@@ -35,6 +30,7 @@ export function mayCutOff(spec: PrepareSpec): boolean {
  * @returns the unchanged ending after a successful connection, else a failure that says what the host undoes
  */
 export async function confirmReachable(
+  connector: Pick<Connector, "disarm">,
   host: Guarded,
   ending: CommandResult,
   guarded: boolean,
@@ -44,7 +40,8 @@ export async function confirmReachable(
   if (ending.kind === "lost" && !guarded) return ending;
   const names = ending.kind === "verdict" ? (ending.verdict.armed ?? []) : ["*"];
   if (names.length === 0) return ending;
-  const failure = await disarm(host, names, retryTimeout);
+  const stdin = JSON.stringify({ node: host.name, names });
+  const failure = await connector.disarm(host.connection, stdin, retryTimeout);
   if (failure === undefined) return ending;
   const what = names[0] === "*" ? "what it may have changed" : names.join(" and ");
   const second = `the host reverts ${what}: ${failure}`;
@@ -52,28 +49,4 @@ export async function confirmReachable(
   const { error: first } = ending.verdict;
   const error = first === undefined ? second : `${first}; ${second}`;
   return { kind: "verdict", verdict: { ...ending.verdict, ok: false, outcome: "failed", error } };
-}
-
-/** @returns why the timers could not be stopped */
-async function disarm(
-  { name, connection }: Guarded,
-  names: readonly string[],
-  retryTimeout: number,
-): Promise<string | undefined> {
-  const end = performance.now() + retryTimeout;
-  const stdin = JSON.stringify({ node: name, names });
-  for (;;) {
-    const request = { command: phaseText("disarm"), stdin, deadline: DIAL_MS };
-    // An open connection survives changes that block new ones, so it proves nothing.
-    const login = { isNew: true, retryTimeout: end - performance.now() };
-    const answer = await runOnHost(connection, { ...request, ...login });
-    if (answer.ok) {
-      const verdict = parseVerdict(answer.stdout);
-      if (!verdict.ok) return verdict.error;
-      return verdict.value.ok ? undefined : verdict.value.error;
-    }
-    if (performance.now() + PAUSE_MS >= end)
-      return `no new connection succeeded within ${Math.round(retryTimeout / 1000)} s: ${answer.reason}`;
-    await new Promise((resolve) => setTimeout(resolve, PAUSE_MS));
-  }
 }

@@ -36,7 +36,8 @@ export class HostRun {
     this.host = host;
     for (const warning of task.warnings) this.log("warn", warning);
     const guarded = mayCutOff(task.prepare.spec);
-    const confirm = (ending: CommandResult) => confirmReachable(task, ending, guarded);
+    const confirm = (ending: CommandResult) =>
+      confirmReachable(runner.connector, task, ending, guarded);
     const before = Promise.all([
       host.prepare(task.prepare, confirm, task.logins),
       task.secrets ? host.secrets(task.secrets, confirm) : NOT_RUN,

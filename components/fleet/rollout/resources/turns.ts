@@ -232,7 +232,7 @@ export class Turns {
   /** Its agent may still be about to restart it. A command that does nothing waits for that agent's lock. */
   private async awaitLostVoter({ name, task }: HostRun): Promise<void> {
     const nothing = JSON.stringify({ node: name, names: [] });
-    const ending = await this.options.run(task.connection, "disarm", nothing);
+    const ending = await this.options.connector.runPhase(task.connection, "disarm", nothing);
     const isBack = failureOf(ending) === undefined && (await this.voters.isCounted(name));
     if (!isBack) this.voters.doubt(name);
   }

@@ -25,7 +25,10 @@ it("does not count the time in which commands occupy the engine's slots against 
 it("runs a prepare with passwords itself, also if the plugin is chosen", async () => {
   const registered = await startMocks(() => ({ stdout: "" }));
   const run = jest.fn().mockResolvedValue({ kind: "lost", why: "cut" });
-  const runner = { run, commandRunner: "plugin" } as const;
+  const runner = {
+    connector: { runPhase: run, disarm: jest.fn() },
+    commandRunner: "plugin",
+  } as const;
   const host = new P2pHost("w1", CONNECTION, new HostParent("hosts"), runner);
   const spec = { state: "present", node: "w1", files: [], services: [] } as unknown as PrepareSpec;
   const login = { setting: "proxy", password: "planted" } as never;

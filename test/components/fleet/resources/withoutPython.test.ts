@@ -1,10 +1,8 @@
 import * as pulumi from "@pulumi/pulumi";
 import { type HostGoal } from "../../../../components/fleet/resources/goals";
 import { type ProbeResult } from "../../../../components/host/probe/types";
-import { runStage } from "../../../../components/fleet/resources/stage";
+import { type RunStart } from "../../../../components/fleet/resources/feature";
 import { withPython } from "../../../../components/fleet/resources/withoutPython";
-
-jest.mock("../../../../components/fleet/resources/stage");
 
 const found = (facts: object) =>
   ({ class: "degraded", facts, reason: "", milliseconds: 1 }) as ProbeResult;
@@ -18,12 +16,10 @@ const probes = new Map(goals.map(({ name }) => [name, name === "whole" ? WHOLE :
 
 async function run(isPreview: boolean) {
   await pulumi.runtime.setMocks({ newResource: jest.fn(), call: jest.fn() }, "p", "s", isPreview);
-  const stage = jest.mocked(runStage).mockReset();
-  stage.mockImplementation((name: unknown) =>
-    Promise.resolve(name === "broken" ? "E: x" : undefined),
-  );
+  const stage = jest.fn((name: unknown) => Promise.resolve(name === "broken" ? "E: x" : undefined));
   const config = { limit: ["bare", "broken", "whole", "gone"], aptMirror: null };
-  const after = await withPython(goals, probes, config, (again) =>
+  const start = { config, connector: { stage } } as unknown as RunStart;
+  const after = await withPython(goals, probes, start, (again) =>
     Promise.resolve(new Map(again.map(({ name }) => [name, WHOLE]))),
   );
   return { after: Object.fromEntries(after), staged: stage.mock.calls.map(([name]) => name) };

@@ -1,126 +1,49 @@
 /** The whole program on simulated hosts: each preview is compared with the `up` that follows it. */
 
-import { mkdtempSync, rmSync, writeFileSync } from "node:fs";
-import { tmpdir } from "node:os";
-import { join } from "node:path";
-import * as pulumi from "@pulumi/pulumi";
-import { stringify } from "yaml";
-import { readConfig } from "../../../../components/fleet/resources/config";
-import { convergeFleet } from "../../../../components/fleet/resources/converge";
-import { type HostGoal } from "../../../../components/fleet/resources/goals";
 import { renderText } from "../../../../components/fleet/report/text";
-import { type Verdict } from "../../../../components/host/verdict";
-import { FEATURES } from "../../../../components/program/features";
 import { isSoak } from "../../../e2e/soak";
 import { courseOf, Dice, plannedStarts } from "../../../prediction";
-import { quietly, startStrictMocks } from "../../mocks";
-import { FAULTS, SimulatedFleet } from "./simulatedFleet";
+import { FAULTS } from "../../../simulation/host";
+import { commandsOf, SimulatedStack, sourceAt, withoutWaiting } from "../../../simulation/stack";
 
-let mockFleet = new SimulatedFleet();
-
-jest.mock("../../../../components/host/probe/probe", () => ({
-  ...jest.requireActual<object>("../../../../components/host/probe/probe"),
-  probeFleet: (targets: readonly { name: string }[]) =>
-    Promise.resolve(new Map(targets.map(({ name }) => [name, mockFleet.probe(name)]))),
-}));
-jest.mock("../../../../components/fleet/resources/probe", () => ({
-  ...jest.requireActual<object>("../../../../components/fleet/resources/probe"),
-  probeHosts: (goals: readonly HostGoal[]) => {
-    mockFleet.begin(goals);
-    const probes = new Map(goals.map(({ name }) => [name, mockFleet.probe(name)]));
-    return Promise.resolve({ goals, probes });
-  },
-}));
-jest.mock("../../../../components/fleet/resources/stage", () => ({
-  ...jest.requireActual<object>("../../../../components/fleet/resources/stage"),
-  stageAll: (tasks: unknown) => Promise.resolve(tasks),
-}));
-jest.mock("../../../../components/host/runPhase", () => ({
-  ...jest.requireActual<object>("../../../../components/host/runPhase"),
-  runPhase: (_: unknown, phase: Verdict["phase"], input: string) =>
-    Promise.resolve({ kind: "verdict", verdict: mockFleet.run(phase, input) }),
-}));
-// A rollout waits for voters by this clock; here every look at it takes ten minutes.
-let now = 0;
-beforeEach(() => {
-  jest.spyOn(performance, "now").mockImplementation(() => (now += 600_000));
-  jest.spyOn(console, "log").mockImplementation(() => undefined);
-});
+withoutWaiting();
 
 const FIRST_SEED = Number(process.env["SEED"] ?? 1);
 const SEEDS = Number(process.env["CASES"] ?? (isSoak ? 300 : 4));
 const STEPS = 4;
 const HOSTS = ["h1", "h2", "h3", "h4", "h5"];
 
-const folder = mkdtempSync(join(tmpdir(), "prediction-"));
-afterAll(() => rmSync(folder, { recursive: true }));
-quietly();
-
-class Stack {
-  leader = "h1";
+class Stack extends SimulatedStack {
   commit = 1;
   readonly retired = new Set<string>();
-  settings: Record<string, unknown> = {};
-  private outputs: object = {};
 
-  constructor(public voters: readonly string[]) {
-    mockFleet = new SimulatedFleet();
-  }
-
-  async run(kind: "preview" | "up") {
-    this.configure();
-    const registered = await startStrictMocks(
-      (_type, name, inputs) => ({ id: `${name}-id`, state: { ...inputs, stdout: "" } }),
-      kind === "preview",
-    );
-    const scope = { prefix: "", nonce: "run", lastOutputs: { ...this.outputs } };
-    const outputs = await convergeFleet({ ...readConfig(), scope }, FEATURES);
-    await pulumi.runtime.disconnect();
-    if (kind === "up") this.outputs = outputs;
-    const commands = registered.flatMap(({ name, inputs: { stdin } }) => {
-      if (typeof stdin !== "string") return [];
-      const { drift, waiting } = JSON.parse(stdin) as { drift?: object; waiting?: string };
-      return [`${name}: ${waiting ?? (drift ? "runs" : "in order")}`];
-    });
-    return { recap: outputs.recap, commands: commands.sort() };
+  constructor(voters: readonly string[]) {
+    super(HOSTS, voters);
   }
 
   /** @returns the recap of the preview */
   async compare() {
-    const preview = await this.run("preview");
-    const up = await this.run("up");
+    this.settings["source"] = sourceAt(this.commit);
+    for (const name of HOSTS)
+      this.edit(name, { status: this.retired.has(name) ? "retired" : "ready" });
+    const preview = await this.preview();
+    const up = await this.up();
     expect({
       ...courseOf(preview.recap),
       starts: plannedStarts(preview.recap),
-      commands: preview.commands,
-    }).toEqual({ ...courseOf(up.recap), starts: mockFleet.started.sort(), commands: up.commands });
-    return preview.recap;
-  }
-
-  private configure(): void {
-    const entry = (name: string, index: number) => ({
-      ssh_host: `192.0.2.${index + 1}`,
-      p2p_public_host: `198.51.100.${index + 1}`,
-      ringrift_path: "/srv/r/ai-service",
-      p2p_enabled: true,
-      role: name === this.leader ? "coordinator" : "backbone",
-      status: this.retired.has(name) ? "retired" : "ready",
+      commands: commandsOf(preview),
+    }).toEqual({
+      ...courseOf(up.recap),
+      starts: this.hosts.started.sort(),
+      commands: commandsOf(up),
     });
-    const hosts = Object.fromEntries(HOSTS.map((name, index) => [name, entry(name, index)]));
-    const inventory = join(folder, "hosts.yaml");
-    writeFileSync(inventory, stringify({ p2p_voters: this.voters, hosts }));
-    const commit = String(this.commit).padStart(40, "a");
-    const all = { inventory, source: { repository: "file:///repo", commit }, ...this.settings };
-    const text = (value: unknown) => (typeof value === "string" ? value : JSON.stringify(value));
-    pulumi.runtime.setAllConfig(
-      Object.fromEntries(Object.entries(all).map(([key, value]) => [`p2p:${key}`, text(value)])),
-    );
+    return preview.recap;
   }
 }
 
 function disturb(stack: Stack, dice: Dice, step: number): void {
-  mockFleet.faults.clear();
-  for (const host of HOSTS) if (dice.chance(0.25)) mockFleet.faults.set(host, dice.pick(FAULTS));
+  stack.hosts.faults.clear();
+  for (const host of HOSTS) if (dice.chance(0.25)) stack.hosts.faults.set(host, dice.pick(FAULTS));
   if (dice.chance(0.4)) stack.commit += 1;
   if (dice.chance(0.2)) stack.leader = dice.pick(stack.voters);
   if (dice.chance(0.25)) {
@@ -143,7 +66,7 @@ function disturb(stack: Stack, dice: Dice, step: number): void {
 async function installed(voters: readonly string[]): Promise<Stack> {
   const stack = new Stack(voters);
   await stack.compare();
-  expect(mockFleet.started).toEqual(HOSTS);
+  expect(stack.hosts.started).toEqual(HOSTS);
   return stack;
 }
 
@@ -167,7 +90,7 @@ describe("a preview", () => {
 
   it("counts a voter that up would start, and not one that is off", async () => {
     const stack = await installed(["h1", "h2", "h3"]);
-    mockFleet.faults.set("h2", "stopped").set("h3", "off");
+    stack.hosts.faults.set("h2", "stopped").set("h3", "off");
     expect(renderText(await stack.compare(), 100)).toContain(
       "\nVoters: 3 declared, 3 effective, 2 alive, quorum 2, margin 0\n",
     );
@@ -175,7 +98,7 @@ describe("a preview", () => {
 
   it("defers the voters behind canaries whose training outlasts the wait", async () => {
     const stack = await installed(["h1", "h2", "h3"]);
-    mockFleet.faults.set("h4", "training").set("h5", "training");
+    stack.hosts.faults.set("h4", "training").set("h5", "training");
     stack.commit += 1;
     stack.settings = { rollout: { drainSeconds: 1 } };
     expect(courseOf(await stack.compare())).toMatchObject({

@@ -1,4 +1,5 @@
 import * as pulumi from "@pulumi/pulumi";
+import { SimulatedHosts } from "../../../simulation/hosts";
 import { PartialRun } from "../../../../components/fleet/resources/partialRun";
 import { relayFeature } from "../../../../components/relay/resources/feature";
 import { readConfig } from "../../../../components/fleet/resources/config";
@@ -35,6 +36,7 @@ async function parts(relay: unknown, secrets: Record<string, string>, text = HOS
     inventory,
     text,
     previous,
+    connector: new SimulatedHosts(),
     partial: new PartialRun(),
     now: "",
   });

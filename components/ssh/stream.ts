@@ -1,13 +1,12 @@
 /** Runs one command on one host. Its output is streamed, and it ends with the connection. */
 
 import { type Client } from "ssh2";
-import { boundToLogin } from "../../components/host/operatorText";
-import { singleLine } from "../../components/untrusted";
-import { Budget } from "../../components/ssh/budget";
-import { type DialContext, withLogin } from "../../components/ssh/dial";
-import { DialFailure, seconds, Untrusted } from "../../components/ssh/failure";
-import { DEADLINE } from "../../components/ssh/limits";
-import { type Target } from "./target";
+import { type Connection } from "../../hosts/plan/types";
+import { singleLine } from "../untrusted";
+import { Budget } from "./budget";
+import { type DialContext, withLogin } from "./dial";
+import { DialFailure, seconds, Untrusted } from "./failure";
+import { DEADLINE } from "./limits";
 
 export type Stream = "stdout" | "stderr";
 
@@ -29,8 +28,8 @@ export interface RemoteRun {
 }
 
 /** Never rejects because of a host. */
-export async function runCommand(
-  { connection }: Target,
+export async function streamCommand(
+  connection: Connection,
   run: RemoteRun,
   dialContext: DialContext,
 ): Promise<RemoteExit> {
@@ -53,7 +52,7 @@ function follow(client: Client, { command, timeout, onData }: RemoteRun): Promis
     client.once("close", () => fail("the connection was lost"));
     if (timeout !== undefined)
       timer = setTimeout(() => fail(`not done after ${seconds(timeout)}, and ended`), timeout);
-    client.exec(boundToLogin(command), (error, channel) => {
+    client.exec(command, (error, channel) => {
       if (error) return fail(`no command could be started: ${error.message}`);
       let ending: RemoteExit = {
         outcome: "failed",

@@ -1,0 +1,201 @@
+/** The same runs on simulated hosts and on a lab, so that the simulation is never kinder than a real host. */
+
+import { spawn } from "node:child_process";
+import { existsSync, mkdtempSync, readFileSync, rmSync } from "node:fs";
+import { tmpdir } from "node:os";
+import { join } from "node:path";
+import { parse } from "yaml";
+import { projectRoot } from "../../cli/projectRoot";
+import { type Connector } from "../../components/host/connector";
+import { type Facts } from "../../components/host/facts";
+import { type ProbeTarget } from "../../components/host/probe/types";
+import { machineFacts, whyNoLab } from "../../lab/fleet/machineCheck";
+import { eventually } from "../eventually";
+import { remoteConnector } from "../simulation/bridge";
+import { type Entry, hostKeyOf } from "../simulation/inventory";
+import { SimulatedStack, sourceAt } from "../simulation/stack";
+import { LabFleet } from "./labFleet";
+import { smallLab } from "./smallLab";
+
+const HOSTS = ["h1", "h2"];
+
+interface World {
+  readonly stack: SimulatedStack<Connector>;
+  stop(host: string): Promise<unknown>;
+  /** Keeps a release with the variable `BAD` from starting. */
+  refuseBadRelease(host: string): Promise<unknown>;
+  close(): Promise<void>;
+}
+
+function simulation(): Promise<World> {
+  const stack = new SimulatedStack(HOSTS, ["h1"]);
+  stack.settings = { source: sourceAt(1) };
+  const { faults } = stack.hosts;
+  return Promise.resolve({
+    stack,
+    stop: (host) => Promise.resolve(faults.set(host, "stopped")),
+    refuseBadRelease: (host) => Promise.resolve(faults.set(host, "bad release")),
+    close: () => Promise.resolve(),
+  });
+}
+
+async function lab(): Promise<World> {
+  const folder = mkdtempSync(join(tmpdir(), "contract-"));
+  const fleet = await LabFleet.up(smallLab(folder, { hosts: HOSTS, voters: ["h1"] }));
+  await fleet.stopQuickly(HOSTS);
+  await fleet.pulumi("config");
+  const socket = join(folder, "hosts.sock");
+  const script = ["--require", "./bin/runtime/transpile.js", "test/simulation/serveSsh.ts", socket];
+  const [program = "", ...words] = fleet.lab.argv([process.execPath, ...script]);
+  const server = spawn(program, words, {
+    cwd: projectRoot(),
+    stdio: ["pipe", "inherit", "inherit"],
+  });
+  await eventually(() => existsSync(socket) || undefined);
+  const stack = new SimulatedStack(HOSTS, ["h1"], remoteConnector(socket));
+  stack.entries = (parse(fleet.read()) as { hosts: Record<string, Entry> }).hosts;
+  const file = join(fleet.lab.directory.file("project"), "Pulumi.lab.yaml");
+  const { config } = parse(readFileSync(file, "utf8")) as { config: Record<string, unknown> };
+  for (const [key, value] of Object.entries(config))
+    stack.settings[key.replace("p2p:", "")] = value;
+  // The drop-in applies to all services, because the agent would remove one for the daemon's own unit.
+  const dropIns = "/etc/systemd/system/service.d";
+  const check =
+    "[ %n != ringrift-p2p-node.service ] || ! grep -q BAD /opt/ringrift-p2p/current/release.json";
+  return {
+    stack,
+    stop: (host) => fleet.on(host, "systemctl stop ringrift-p2p-node"),
+    refuseBadRelease: (host) =>
+      fleet.on(
+        host,
+        `mkdir ${dropIns} && printf '[Service]\\n%s\\n' 'ExecStartPre=/bin/sh -c "${check}"' > ${dropIns}/test.conf && systemctl daemon-reload`,
+      ),
+    async close() {
+      server.stdin.end();
+      await fleet.lab.down();
+      rmSync(folder, { recursive: true });
+    },
+  };
+}
+
+const why = whyNoLab(machineFacts());
+
+for (const [title, start, obstacle] of [
+  ["simulated hosts", simulation, null],
+  ["hosts of a lab", lab, why],
+] as const)
+  (obstacle === null ? describe : describe.skip)(
+    obstacle === null ? title : `${title} (skipped here: ${obstacle})`,
+    () => {
+      let world: World;
+      let target: ProbeTarget;
+      /** What the hosts answered in the last run. */
+      let answers: string[];
+
+      /** Runs `up`, and returns each of the worker's phases with its outcome. */
+      async function up(): Promise<string[]> {
+        answers = [];
+        await world.stack.up();
+        return answers;
+      }
+
+      async function factsOfWorker(): Promise<Facts> {
+        const probe = (await world.stack.hosts.probe([target])).get("h2");
+        if (probe?.class !== "ready") throw new Error(JSON.stringify(probe));
+        return probe.facts;
+      }
+
+      beforeAll(async () => {
+        world = await start();
+        const { hosts, settings } = world.stack;
+        Object.assign(settings, {
+          ...{ clusterToken: "planted-token", requireAuth: true, firewall: { enabled: true } },
+          ...{ policy: { maxUnreachable: 1 }, rollout: { soakSeconds: 1 } },
+        });
+        const [probe, runPhase] = [hosts.probe.bind(hosts), hosts.runPhase.bind(hosts)];
+        hosts.probe = (targets, options) => {
+          target = targets.find(({ name }) => name === "h2") ?? target;
+          return probe(targets, options);
+        };
+        hosts.runPhase = async (connection, phase, stdin) => {
+          const result = await runPhase(connection, phase, stdin);
+          if (result.kind === "lost") answers.push(`${phase} lost`);
+          else if (result.verdict.node === "h2")
+            answers.push(
+              [phase, result.verdict.outcome, ...(result.verdict.armed ?? [])].join(" "),
+            );
+          return result;
+        };
+      });
+      afterAll(() => (world as World | undefined)?.close());
+
+      it("have nothing of ours at first, and run no phase before the agent is staged", async () => {
+        await world.stack.preview();
+        expect(await factsOfWorker()).toMatchObject({
+          ...{ installedAgent: null, traces: [], secrets: {}, health: null },
+          release: { current: null },
+        });
+        answers = [];
+        expect(await world.stack.hosts.runPhase(target.connection, "prepare", "{}")).toMatchObject({
+          verdict: { ok: false, error: "the agent was not staged" },
+        });
+      });
+
+      it("are installed behind a dead-man timer, and then have nothing to change", async () => {
+        expect(await up()).toEqual(["prepare ok firewall", "secrets ok", "activate ok"]);
+        const { release, secrets, health, firewall } = await factsOfWorker();
+        expect(release).toMatchObject({ good: release.current, requires: expect.any(String) });
+        expect(Object.values(secrets)).toEqual([
+          expect.objectContaining({ digest: release.requires, mode: "0600" }),
+        ]);
+        expect([health?.nodeId, firewall?.state]).toEqual(["h2", "intact"]);
+        expect(await world.stack.pending()).toEqual([]);
+      });
+
+      it("refuse a command whose details were not staged", async () => {
+        const request = JSON.stringify({ state: "present", node: "h2", details: "0".repeat(16) });
+        expect(
+          await world.stack.hosts.runPhase(target.connection, "activate", request),
+        ).toMatchObject({
+          verdict: { ok: false },
+        });
+      });
+
+      it("show a stopped daemon, and start it", async () => {
+        await world.stop("h2");
+        expect(await factsOfWorker()).toMatchObject({
+          service: { state: "stopped" },
+          health: null,
+        });
+        expect(await up()).toEqual(["activate ok"]);
+      });
+
+      it("go back to the last release if a new one does not start, and remember the failure", async () => {
+        const before = (await factsOfWorker()).release.current;
+        await world.refuseBadRelease("h2");
+        world.stack.edit("h2", { p2p_env: { BAD: "1" } });
+        expect(await up()).toEqual(["activate rolled-back"]);
+        expect(await factsOfWorker()).toMatchObject({
+          release: { current: before, failed: [{ commit: null }] },
+          health: { status: 200 },
+        });
+        world.stack.edit("h2", { p2p_env: undefined });
+      });
+
+      it.each([
+        ["no pinned key", undefined, "untrusted"],
+        ["another pinned key", hostKeyOf("another host"), "unreachable"],
+      ])("get no command with %s", async (_, key, state) => {
+        const pinned = world.stack.entries["h2"]?.["ssh_host_key"];
+        world.stack.edit("h2", { ssh_host_key: key, p2p_env: { NEW: "1" } });
+        expect([await up(), world.stack.states()["h2"]]).toEqual([[], state]);
+        world.stack.edit("h2", { ssh_host_key: pinned, p2p_env: undefined });
+      });
+
+      it("keep nothing of ours when they are retired", async () => {
+        world.stack.edit("h2", { status: "retired" });
+        expect((await up()).at(-1)).toBe("activate absent");
+        expect(await factsOfWorker()).toMatchObject({ installedAgent: null, traces: [] });
+      });
+    },
+  );

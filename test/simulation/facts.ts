@@ -1,0 +1,154 @@
+/** What a probe finds on a simulated host. The hosts have no network and no clock: daemons that run meet at once. */
+
+import { X509Certificate } from "node:crypto";
+import { sha256, shortDigest } from "../../components/host/digest";
+import { type Facts, factsSchema, NOTHING_FOUND } from "../../components/host/facts";
+import { FORWARDER_SERVICE, NODES, SETTINGS } from "../../components/host/forwarderNames";
+import { requiredToken } from "../../components/host/render";
+import { commitOf } from "../../components/host/restart";
+import { type FactsRequest, type RenderedService } from "../../components/host/spec";
+import { IDENTITY_FILE } from "../../components/identity/part";
+import { THIS_VERSION } from "../../components/version";
+import { VENV_PYTHON } from "../../components/host/names";
+import { factsInOrder } from "../components/host/facts";
+import { SOUND_HOST } from "../soundHost";
+import { LOCK, type SimulatedHost, TRAINING } from "./host";
+
+/** The rest of the fleet, as far as a daemon sees it. */
+export interface Surroundings {
+  readonly running: readonly SimulatedHost[];
+  /** The daemon was started in this run. */
+  readonly isNew: boolean;
+}
+
+export function factsOf(host: SimulatedHost, request: FactsRequest, around: Surroundings): Facts {
+  const { prepared, agent, commit } = host;
+  const isMoving = commit !== null && request.commit !== undefined && request.commit !== commit;
+  return factsSchema.parse({
+    ...{ ...SOUND_HOST, ...NOTHING_FOUND, node: request.node, error: null },
+    ...releaseFacts(host, around),
+    ...(prepared && preparedFacts(host)),
+    ...{ installedAgent: agent, traces: agent === null ? [] : ["/opt/ringrift-p2p"] },
+    files: filesOf(host, request),
+    secrets: Object.fromEntries(
+      host.secrets.map(({ path, digest, owner }) => [path, { digest, mode: "0600", owner }]),
+    ),
+    source: request.source === null || commit === null ? null : { commit, dirty: false },
+    obstacles: host.fault === "lock" && isMoving ? [LOCK] : [],
+    // A probe of a leaving host does not look at its daemon.
+    ...(request.manager === null && { service: null, port: [], health: null, status: null }),
+  });
+}
+
+/** Only the files that were asked for, with their text where they differ. */
+function filesOf(host: SimulatedHost, request: FactsRequest): object {
+  const { prepared, active } = host;
+  const installed = [...(prepared?.files ?? []), ...(active?.release.files ?? [])];
+  const files = request.files.flatMap(({ path, digest: wanted }) => {
+    const file = installed.find((one) => one.path === path);
+    if (!file) return [];
+    const { digest, mode, owner } = file;
+    const text = digest !== wanted && "text" in file ? { text: file.text } : {};
+    return [[path, { kind: "file", digest, madeFrom: digest, mode, owner, ...text }]];
+  });
+  return Object.fromEntries([...files, ...(active ? [["service", unit(active.release)]] : [])]);
+}
+
+const unit = ({ service }: { readonly service: string }) =>
+  ({ kind: "file", digest: sha256(service), mode: "0644", owner: "root" }) as const;
+
+const running = (service: Pick<RenderedService, "digest" | "service">) => ({
+  ...{ state: "running", enabled: true, pid: 8, startedAt: 1, restarts: 0, detail: "running" },
+  ...{ digest: service.digest, file: unit(service), ready: true, lastError: null },
+});
+
+function preparedFacts(host: SimulatedHost): object {
+  const { tools = [], services = [], firewall, transfers } = host.prepared ?? {};
+  const has = (name: string) => services.some((service) => service.name === name);
+  return {
+    ...{ runner: VENV_PYTHON, writtenBy: THIS_VERSION },
+    tools: Object.fromEntries(
+      tools.map(({ name, version, sources, wheel }) => [
+        name,
+        { version, digest: (wheel ?? sources.x86_64)?.sha256 ?? null, intact: true },
+      ]),
+    ),
+    services: Object.fromEntries(services.map((service) => [service.name, running(service)])),
+    firewall: firewall && {
+      ...{ able: true, backend: "nft", state: "intact", digest: shortDigest(firewall) },
+      ...{ boot: true, edits: null, managers: [] },
+    },
+    ...(transfers && { transfers: { access: "current", rsync: true, inbox: true, guard: null } }),
+    ...(has(FORWARDER_SERVICE) && { paths: forwarderFacts(host) }),
+    ...(has("tailscaled") && { tailnet: tailnetFacts(host) }),
+  };
+}
+
+/** Returns the fingerprint of the certificate that the host has; null if it has none. */
+export function fingerprintOf(host: SimulatedHost): string | null {
+  const pem = host.text(IDENTITY_FILE)?.match(/-----BEGIN CERTIFICATE[^]*/)?.[0];
+  return pem ? new X509Certificate(pem).fingerprint256.replaceAll(":", "").toLowerCase() : null;
+}
+
+function forwarderFacts(host: SimulatedHost): object {
+  const { identity } = JSON.parse(host.text(SETTINGS) ?? "{}") as { identity?: { mode: string } };
+  const { serial = null } = JSON.parse(host.text(NODES) ?? "{}") as { serial?: number };
+  const fingerprint = fingerprintOf(host);
+  return {
+    ...{ watched: {}, cutOff: [], waiting: [], mistake: null, lendsToken: true, error: null },
+    identity: identity && { mode: identity.mode, ready: fingerprint !== null, fingerprint, serial },
+  };
+}
+
+function tailnetFacts({ device }: SimulatedHost): object {
+  const { hostname = null, tags = [], loginServer = null, acceptDns = null } = device?.spec ?? {};
+  return {
+    ...{ ours: true, joined: Boolean(device), backend: device ? "Running" : "NeedsLogin" },
+    ...{ nodeId: device ? `n${hostname}` : null, name: device ? `${hostname}.lab.ts.net` : null },
+    ...{ hostname, tags, loginServer, acceptDns, addresses: device ? [device.address] : [] },
+    ...{ version: null, keyExpiry: null, tun: true, online: true, health: [], error: null },
+  };
+}
+
+function releaseFacts(host: SimulatedHost, around: Surroundings): object {
+  const { prepared, active, fault } = host;
+  if (!prepared || !active) return {};
+  const sound = factsInOrder(prepared, active);
+  const services = (active.release.services ?? []).map((service) => [
+    service.name.replace(/^team-/, ""),
+    {
+      ...{ condition: "running", why: null, exits: 0, since: 1, leaderOnly: false, wanted: true },
+      installed: running(service),
+    },
+  ]);
+  return {
+    release: {
+      ...sound.release,
+      ...{ requires: requiredToken(active.release), goodCommit: commitOf(active.release) },
+      failed: host.failed.filter(({ digest }) => digest !== active.digest),
+    },
+    teamServices: Object.fromEntries(services),
+    runningJobs: fault === "training" ? [TRAINING] : [],
+    ...daemonFacts(host, sound, around),
+  };
+}
+
+function daemonFacts(host: SimulatedHost, sound: Facts, { running, isNew }: Surroundings): object {
+  const { service, health, status, port } = sound;
+  if (host.fault === "silent") return { service, port };
+  if (!host.answers) {
+    const owners = host.fault === "port" ? [{ pid: 8, ours: false, name: "nc" }] : [];
+    return { port: owners, service: { ...service, state: "stopped" } };
+  }
+  const leads = (one: SimulatedHost) => one.setting("RINGRIFT_IS_COORDINATOR") === "true";
+  const leader = leads(host) ? host : running.find(leads);
+  const view = { role: leader === host ? "leader" : "follower", leaderId: leader?.name ?? null };
+  const alive = running.filter((one) => one !== host).map(({ name }) => name);
+  const heard = Object.fromEntries(alive.map((one) => [one, 1]));
+  const voters = host.setting("RINGRIFT_P2P_VOTERS").split(",");
+  return {
+    ...{ service, port, listening: host.active ? [host.active.health] : [] },
+    health: { ...health, ...view, uptimeSeconds: isNew ? 5 : 3600 },
+    status: { ...status, ...view, alive, voters, heard },
+  };
+}

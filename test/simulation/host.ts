@@ -1,0 +1,198 @@
+/** One host in memory: what is installed on it, and what the agent's phases do to that. contract.test.ts holds it to a real one. */
+
+import { packAgent } from "../../components/host/agent";
+import { type RunningJob } from "../../components/host/facts/jobs";
+import { type JoinSpec } from "../../components/host/join";
+import { type Phase } from "../../components/host/remoteText";
+import { commitOf, SERVICE_RESTART, startDigest } from "../../components/host/restart";
+import {
+  type ActivatePresent,
+  type ActivateSpec,
+  type PreparePresent,
+  type PrepareSpec,
+  type SecretFile,
+  type SecretsSpec,
+} from "../../components/host/spec";
+import { SOUND_HOST } from "../soundHost";
+
+/** What a seeded test picks from. The last five are faults of the daemon or its checkout. */
+export const FAULTS = ["off", "no SSH", "stopped", "silent", "training", "port", "lock"] as const;
+export type Fault =
+  | (typeof FAULTS)[number]
+  /** A new release does not start there. */
+  | "bad release"
+  /** The session ends during `activate`, which goes on. */
+  | "lost session"
+  /** New firewall rules keep the controller out. */
+  | "locked out";
+
+export const LOCK = ".git/index.lock belongs to another git";
+export const TRAINING: RunningJob = {
+  ...{ pid: 9, kind: "training", program: "app.training.train", startedAt: SOUND_HOST.at },
+  ...{ ageSeconds: 60, accounted: true, endsWithDaemon: true },
+};
+
+export interface Device {
+  readonly spec: JoinSpec;
+  readonly address: string;
+}
+
+/** The part of a verdict that a phase decides. */
+export type Answer = Readonly<Record<string, unknown>>;
+
+type Request = Readonly<Record<string, unknown>> & { readonly details?: string };
+
+const failed = (error: string): Answer => ({ ok: false, error });
+
+export class SimulatedHost {
+  agent: string | null = null;
+  /** Staged texts by digest. */
+  readonly contents = new Map<string, string>();
+  prepared: PreparePresent | undefined;
+  secrets: readonly SecretFile[] = [];
+  private wantedSecrets: readonly SecretFile[] = [];
+  device: Device | undefined;
+  active: ActivatePresent | undefined;
+  /** The commit of its checkout. */
+  commit: string | null = null;
+  /** The releases that have not started here. */
+  readonly failed: { digest: string; commit: string | null }[] = [];
+  /** What the dead-man timer puts back, while it runs. */
+  armed: { readonly before: PreparePresent | undefined } | undefined;
+
+  constructor(
+    readonly name: string,
+    readonly hostKey: string,
+    private readonly world: {
+      readonly faults: Map<string, Fault>;
+      readonly started: string[];
+      /** @returns why the tailnet refuses the key */
+      redeem(key: string): Promise<string | undefined>;
+      addressOf(name: string): string;
+    },
+  ) {}
+
+  get fault(): Fault | undefined {
+    return this.world.faults.get(this.name);
+  }
+
+  get answers(): boolean {
+    const isDown = ["off", "stopped", "silent", "port"].includes(this.fault ?? "");
+    return this.active !== undefined && !isDown;
+  }
+
+  /** Returns a variable of the daemon that runs, or would run. */
+  setting(variable: string): string {
+    return this.active?.release.launch.environment[variable] ?? "";
+  }
+
+  /** Returns the text of an installed file. */
+  text(path: string): string | undefined {
+    const files = [...(this.prepared?.files ?? []), ...(this.active?.release.files ?? [])];
+    const file = files.find((one) => one.path === path);
+    if (file) return "text" in file ? file.text : this.contents.get(file.digest);
+    return this.secrets.find((one) => one.path === path)?.content;
+  }
+
+  async run(phase: Phase, request: Request): Promise<Answer> {
+    if (this.agent !== packAgent().digest) return failed("the agent was not staged");
+    const details = this.contents.get(request.details ?? "");
+    if (request.details !== undefined && details === undefined)
+      return failed("its details were not staged");
+    const spec: unknown = { ...request, ...(JSON.parse(details ?? "{}") as object) };
+    if (phase === "prepare") return this.prepare(spec as PrepareSpec);
+    if (phase === "secrets") return this.writeSecrets(spec as SecretsSpec);
+    if (phase === "join") return this.join(spec as JoinSpec & { key: string | null });
+    if (phase === "activate") return this.activate(spec as ActivateSpec);
+    return phase === "disarm" ? { ok: true } : failed(`${phase} is not simulated`);
+  }
+
+  private prepare(spec: PrepareSpec): Answer {
+    if (spec.state === "absent") return { ok: true };
+    const wanted = spec.source?.commit ?? null;
+    if (this.fault === "lock" && this.commit !== null && wanted !== this.commit)
+      return failed(LOCK);
+    const lacking = spec.files.find((file) => "staged" in file && !this.contents.has(file.digest));
+    if (lacking) return failed(`${lacking.path} was not staged`);
+    const before = this.prepared;
+    this.prepared = spec;
+    // An existing checkout moves only when the daemon restarts.
+    this.commit ??= wanted;
+    if (spec.dropsSecrets) this.secrets = [];
+    if (!spec.services.some(({ name }) => name === "tailscaled")) this.device = undefined;
+    const isNew = JSON.stringify(spec.firewall) !== JSON.stringify(before?.firewall);
+    if (spec.firewall && isNew) this.armed = { before };
+    return { ok: true, steps: ["files"], ...(this.armed && { armed: ["firewall"] }) };
+  }
+
+  /** A file that the running release needs stays until that release goes. */
+  private writeSecrets({ files }: SecretsSpec): Answer {
+    const isReplaced = (path: string) => files.some((file) => file.path === path);
+    const inUse = this.secrets.filter(({ path }) => !isReplaced(path) && this.needs(path));
+    this.secrets = [...inUse, ...files];
+    this.wantedSecrets = files;
+    return { ok: true, steps: ["secrets"] };
+  }
+
+  private needs(path: string): boolean {
+    return path in (this.active?.release.secrets ?? {});
+  }
+
+  private async join({ key, ...spec }: JoinSpec & { key: string | null }): Promise<Answer> {
+    const refusal = key ? await this.world.redeem(key) : this.device ? undefined : "no auth key";
+    if (refusal !== undefined) return failed(`login: ${refusal}`);
+    this.device = { spec, address: this.world.addressOf(this.name) };
+    const tailnet = {
+      ...{ name: `${spec.hostname}.lab.ts.net`, addresses: [this.device.address] },
+      ...{ tags: spec.tags, keyExpiry: null },
+    };
+    return { ok: true, steps: ["login"], tailnet };
+  }
+
+  private activate(spec: ActivateSpec): Answer {
+    const { active, fault } = this;
+    const restarts =
+      spec.state === "absent" ||
+      !active ||
+      !this.answers ||
+      startDigest(active.release) !== startDigest(spec.release);
+    const endsJobs = "endJobs" in spec && spec.endJobs === true;
+    if (restarts && fault === "training" && active && !endsJobs)
+      return { ok: true, outcome: "deferred" };
+    if (spec.state === "absent") return this.remove();
+    const lacking = Object.entries(spec.release.secrets).find(
+      ([path, digest]) => !this.secrets.some((one) => one.path === path && one.digest === digest),
+    );
+    if (lacking) return failed(`${lacking[0]} is missing`);
+    if (restarts) this.world.started.push(this.name);
+    if (restarts && fault === "bad release" && spec.digest !== active?.digest)
+      return this.rollBack(spec);
+    const commit = commitOf(spec.release);
+    const soaks =
+      (spec.soakSeconds ?? 0) > 0 && active && commit !== null && commit !== this.commit;
+    [this.active, this.commit] = [spec, commit ?? this.commit];
+    this.secrets = this.secrets.filter(
+      (file) => this.wantedSecrets.includes(file) || this.needs(file.path),
+    );
+    if (!restarts) return { ok: true, steps: ["release"] };
+    if (["stopped", "silent", "training", "port"].includes(fault ?? ""))
+      this.world.faults.delete(this.name);
+    return { ok: true, steps: [SERVICE_RESTART], ...(soaks && { soaked: spec.soakSeconds }) };
+  }
+
+  private rollBack({ digest, release }: ActivatePresent): Answer {
+    const commit = commitOf(release);
+    this.failed.push({ digest, commit: commit === this.commit ? null : commit });
+    const failure = failed("service health: the daemon has exited");
+    if (!this.active) return failure;
+    return { ...failure, outcome: "rolled-back", rollback: { to: this.active.digest, ok: true } };
+  }
+
+  private remove(): Answer {
+    [this.prepared, this.active, this.device] = [undefined, undefined, undefined];
+    [this.secrets, this.agent] = [[], null];
+    this.contents.clear();
+    if (this.fault !== "lock") this.world.faults.delete(this.name);
+    return { ok: true, outcome: "absent", steps: ["remove"] };
+  }
+}

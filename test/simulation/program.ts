@@ -1,0 +1,6 @@
+/** The package's function, with the simulated hosts of the test that has started the engine. */
+
+import { runProgram } from "../../components/program/program";
+import { remoteConnector, SOCKET_VARIABLE } from "./bridge";
+
+export = () => runProgram(remoteConnector(process.env[SOCKET_VARIABLE] ?? ""));

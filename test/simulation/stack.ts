@@ -1,0 +1,129 @@
+/** The whole program in this process, with Pulumi's mocks in place of the engine. A run takes a fraction of a second. */
+
+import * as pulumi from "@pulumi/pulumi";
+import { stringify } from "yaml";
+import { type Recap } from "../../components/fleet/report/report";
+import { renderText } from "../../components/fleet/report/text";
+import { readConfig } from "../../components/fleet/resources/config";
+import { convergeFleet } from "../../components/fleet/resources/converge";
+import { type CommonOutputs } from "../../components/fleet/resources/feature";
+import { stackSource } from "../../components/fleet/resources/source";
+import { type Connector } from "../../components/host/connector";
+import { FEATURES } from "../../components/program/features";
+import { type Registered, startStrictMocks } from "../components/mocks";
+import { SimulatedHosts } from "./hosts";
+import { type Entry, entryOf } from "./inventory";
+
+export interface SimulatedRun {
+  readonly recap: Recap;
+  readonly outputs: CommonOutputs;
+  /** The program's messages and its recap, with single spaces. */
+  readonly said: string;
+  readonly registered: readonly Registered[];
+}
+
+export const sourceAt = (digit: number) => ({
+  repository: "file:///repo",
+  commit: String(digit).padStart(40, "a"),
+});
+
+/** Call it at the top of a test file. A rollout waits for voters by the clock; here every look at it takes ten minutes. */
+export function withoutWaiting(): void {
+  let now = 0;
+  beforeEach(() => void jest.spyOn(performance, "now").mockImplementation(() => (now += 600_000)));
+  afterEach(() => void jest.restoreAllMocks());
+}
+
+export class SimulatedStack<Hosts extends Connector = SimulatedHosts> {
+  /** The inventory's entries by name. */
+  entries: Record<string, Entry>;
+  leader = "h1";
+  /** Settings, without `p2p:`. Those that end with `Secret` or `Token` are encrypted. */
+  settings: Record<string, unknown> = {};
+  /** The outputs of the last `up`. */
+  outputs: Partial<CommonOutputs> & Record<string, unknown> = {};
+  /** The resources of the last run, also if it has failed. */
+  registered: readonly Registered[] = [];
+  private runs = 0;
+
+  constructor(
+    names: readonly string[],
+    public voters: readonly string[] = names.slice(0, 3),
+    readonly hosts: Hosts = new SimulatedHosts() as Connector as Hosts,
+  ) {
+    this.entries = Object.fromEntries(names.map((name) => [name, entryOf(name)]));
+  }
+
+  edit(name: string, changes: Entry): void {
+    this.entries[name] = { ...(this.entries[name] ?? entryOf(name)), ...changes };
+  }
+
+  up(variables: Record<string, string> = {}): Promise<SimulatedRun> {
+    return this.run(false, variables);
+  }
+
+  preview(variables: Record<string, string> = {}): Promise<SimulatedRun> {
+    return this.run(true, variables);
+  }
+
+  /** Returns the commands that the next `up` would run or hold back. */
+  async pending(): Promise<string[]> {
+    return commandsOf(await this.preview()).filter((line) => !line.endsWith("in order"));
+  }
+
+  /** Returns each host's state after the last `up`. */
+  states(): Record<string, string> {
+    const hosts = Object.entries(this.outputs.hosts ?? {});
+    return Object.fromEntries(hosts.map(([name, { state }]) => [name, state]));
+  }
+
+  private async run(isPreview: boolean, variables: Record<string, string>): Promise<SimulatedRun> {
+    const messages: unknown[] = [];
+    const spies = (["log", "info", "warn", "error"] as const).map((method) =>
+      jest
+        .spyOn(console, method)
+        .mockImplementation((...said: unknown[]) => void messages.push(...said)),
+    );
+    const registered = await startStrictMocks(
+      (_type, name, inputs) => ({ id: `${name}-id`, state: { ...inputs, stdout: "" } }),
+      isPreview,
+    );
+    this.registered = registered;
+    if (this.hosts instanceof SimulatedHosts) this.hosts.beginRun();
+    Object.assign(process.env, variables);
+    try {
+      const outputs = await convergeFleet(this.config(), FEATURES, undefined, this.hosts);
+      if (!isPreview) this.outputs = { ...outputs };
+      const said = [...messages, renderText(outputs.recap, 1000)].join(" ").replace(/\s+/g, " ");
+      return { recap: outputs.recap, outputs, said, registered };
+    } finally {
+      for (const name of Object.keys(variables)) delete process.env[name];
+      await pulumi.runtime.disconnect();
+      for (const spy of spies) spy.mockRestore();
+    }
+  }
+
+  private config() {
+    const text = (value: unknown) => (typeof value === "string" ? value : JSON.stringify(value));
+    const values = Object.entries(this.settings).map(([key, value]) => [`p2p:${key}`, text(value)]);
+    const secrets = values.flatMap(([key = ""]) => (/(Secret|Token)$/.test(key) ? [key] : []));
+    pulumi.runtime.setAllConfig(Object.fromEntries(values), secrets);
+    const hosts = Object.entries(this.entries).map(([name, entry]) => [
+      name,
+      { role: name === this.leader ? "coordinator" : "backbone", ...entry },
+    ]);
+    const inventoryText = stringify({ p2p_voters: this.voters, hosts: Object.fromEntries(hosts) });
+    const scope = { prefix: "", nonce: String(++this.runs), lastOutputs: this.outputs };
+    return { ...readConfig({ ...stackSource(), inventoryText }), scope };
+  }
+}
+
+/** Returns a line for each command of a run, which says whether it runs, waits or is in order. */
+export function commandsOf({ registered }: SimulatedRun): string[] {
+  const lines = registered.flatMap(({ name, inputs: { stdin } }) => {
+    if (typeof stdin !== "string") return [];
+    const { drift, waiting } = JSON.parse(stdin) as { drift?: object; waiting?: string };
+    return [`${name}: ${waiting ?? (drift ? "runs" : "in order")}`];
+  });
+  return lines.sort();
+}
