@@ -7,6 +7,7 @@
 const fs = require("node:fs");
 const path = require("node:path");
 const { stripVTControlCharacters } = require("node:util");
+const { cpuTimes } = require("./cpuTime.js");
 
 /** Of a flaky test's message: the next run may not fail, so this is all that is left of it. */
 const REASON_LINES = 8;
@@ -86,14 +87,19 @@ function tally(results) {
   };
 }
 
-/** @returns a line for each of the slowest files, with its seconds */
+/** @returns a line for each of the files that took most CPU time, with that and its duration */
 function slowest(results) {
+  const cpu = cpuTimes();
+  const column = (seconds) => `${seconds.toFixed().padStart(6)} s`;
   return results
     .flatMap((result) => result.testResults)
     .map(({ name, startTime, endTime }) => ({ name, seconds: (endTime - startTime) / 1000 }))
-    .sort((a, b) => b.seconds - a.seconds)
+    .sort((a, b) => (cpu.get(b.name) ?? 0) - (cpu.get(a.name) ?? 0) || b.seconds - a.seconds)
     .slice(0, SLOWEST_FILES)
-    .map(({ name, seconds }) => `${seconds.toFixed().padStart(6)} s  ${path.relative(".", name)}`);
+    .map(({ name, seconds }) => {
+      const spent = cpu.has(name) ? `${column(cpu.get(name))} of CPU in` : "";
+      return `${spent}${column(seconds)}  ${path.relative(".", name)}`;
+    });
 }
 
 /** @returns the files with failed tests */

@@ -3,6 +3,7 @@
  * so colours are disabled (jest enables them for its workers on a terminal or a CI runner), and no locale is set, since
  * a shell might warn that it is not installed.
  */
+const { recordCpuTime } = require("./cpuTime.js");
 const { TestEnvironment } = require("jest-environment-node");
 
 module.exports = class PlainEnvironment extends TestEnvironment {
@@ -13,5 +14,11 @@ module.exports = class PlainEnvironment extends TestEnvironment {
     // Pulumi's CLI collects garbage less often, which saves a tenth of a small run's processor time.
     Object.assign(process.env, plain, { GOGC: "400" });
     super(...given);
+    this.endRecord = recordCpuTime(given[1].testPath, this.global.process.env);
+  }
+
+  async teardown() {
+    this.endRecord();
+    await super.teardown();
   }
 };

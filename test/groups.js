@@ -16,6 +16,8 @@ const GROUPS = {
   quick: (source) => !STARTS_PROGRAMS.test(source),
   // Mostly wait for servers, and may time out beside labs.
   servers: avoidsLabs,
+  // Have a long form, which test/soak.sh runs.
+  soak: (source) => /\bisSoak\b/.test(source),
   // All others: more load only makes them slower.
   compute: (source) => !avoidsLabs(source),
 };

@@ -28,6 +28,7 @@ case $(command -v python3) in
 esac
 mkdir -p .cache
 rm -f .cache/results-*.json .cache/phases.txt
+: >.cache/cpu-times.txt
 trap 'exit 130' INT
 # A second try has to repeat the same random choices.
 seed=$((RANDOM * 30 + RANDOM % 30))

@@ -17,6 +17,10 @@ fi
 while read -r _ mount type _; do
   case $type in cgroup | cgroup2) ;; *) continue ;; esac
   group=$mount/fleet-lab-$id
+  # The tests ask for the CPU time of the lab's hosts (test/cpuTime.js).
+  if [ "$type" = cgroup2 ] && [ -n "${FLEET_LAB_CPU_RECORD:-}" ] && [ -f "$group/cpu.stat" ]; then
+    awk '/^usage_usec/ { print $2 / 1e6, ENVIRON["FLEET_LAB_CPU_LABEL"] }' "$group/cpu.stat" >> "$FLEET_LAB_CPU_RECORD"
+  fi
   for _ in $(seq 200); do
     [ -d "$group" ] || break
     find "$group" -depth -type d -exec rmdir {} + 2> /dev/null

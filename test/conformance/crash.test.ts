@@ -8,12 +8,13 @@ import { everyObject, existingObjects, readJournal } from "./provider/cloud";
 import { randomNumbers } from "./random";
 import { sample, seed } from "./sample";
 import { normaliseState } from "./state";
+import { isSoak } from "../e2e/soak";
 
 const timeout = 600_000;
 /** Timeout in milliseconds for processes to exit after their engine has died. */
 const noticed = 300_000;
 const up = ["up", "--yes", "--skip-preview", "--non-interactive", "--stack", "test"];
-const kills = Number(process.env["CONFORMANCE_KILLS"] ?? 3);
+const kills = isSoak ? 100 : 3;
 
 /** Where the engine kills itself: PULUMI_ENGINE_CRASH_AT=<boundary>:<n>[:<method>]. */
 const allBoundaries = [

@@ -1,20 +1,26 @@
 import { statSync } from "node:fs";
 import { basename, dirname, join } from "node:path";
+import { findPulumiCli } from "../../cli/stack/executables";
 import { silent } from "../../lab/fleet/progress";
 import { ensurePulumi } from "../../lab/fleet/pulumiCli";
 import { run } from "../../lab/fleet/run";
 
+/** An installed or downloaded CLI has the official language host. */
+const isInstalled = findPulumiCli(process.env["PATH"] ?? "") !== undefined;
+
 describe("the language host of a built CLI", () => {
-  it("is beside the CLI, is built once, and names its argument", async () => {
-    const cli = await ensurePulumi(silent);
-    // An installed or downloaded CLI has the official one.
-    if (!basename(dirname(cli)).startsWith("pulumi-host-")) return;
-    // A link to the built one, which was not built again for this folder.
-    expect(statSync(cli).nlink).toBeGreaterThan(1);
-    const made = statSync(dirname(cli)).ctimeMs;
-    expect(await ensurePulumi(silent)).toBe(cli);
-    expect(statSync(dirname(cli)).ctimeMs).toBe(made);
-    const host = await run([join(dirname(cli), "pulumi-language-nodejs")]);
-    expect(host).toMatchObject({ code: 2, stderr: expect.stringContaining("ENGINE_ADDRESS") });
-  });
+  (isInstalled ? it.skip : it)(
+    "is beside the CLI, is built once, and names its argument",
+    async () => {
+      const cli = await ensurePulumi(silent);
+      expect(basename(dirname(cli))).toMatch(/^pulumi-host-/);
+      // A link to the built one, which was not built again for this folder.
+      expect(statSync(cli).nlink).toBeGreaterThan(1);
+      const made = statSync(dirname(cli)).ctimeMs;
+      expect(await ensurePulumi(silent)).toBe(cli);
+      expect(statSync(dirname(cli)).ctimeMs).toBe(made);
+      const host = await run([join(dirname(cli), "pulumi-language-nodejs")]);
+      expect(host).toMatchObject({ code: 2, stderr: expect.stringContaining("ENGINE_ADDRESS") });
+    },
+  );
 });

@@ -1,13 +1,14 @@
 /** `npm run test:all` runs a seeded sample of the long lists; `npm run test:soak` runs all of them. */
 
 import { randomNumbers } from "./random";
+import { isSoak } from "../e2e/soak";
 
 export const seed = Number(process.env["CONFORMANCE_SEED"] ?? Date.now() % 1_000_000);
 
-/** @returns `count` items in their original order, or all with CONFORMANCE_ALL */
+/** @returns `count` items in their original order, or all in the soak */
 export function sample<T>(items: readonly T[], count: number): T[] {
   const chosen = [...items];
-  if (process.env["CONFORMANCE_ALL"]) return chosen;
+  if (isSoak) return chosen;
   const random = randomNumbers(seed);
   while (chosen.length > count) chosen.splice(Math.floor(random() * chosen.length), 1);
   return chosen;

@@ -113,7 +113,7 @@ for (const [title, start, obstacle] of [
           ...{ policy: { maxUnreachable: 1 }, rollout: { soakSeconds: 1 } },
         });
         const [probe, runPhase] = [hosts.probe.bind(hosts), hosts.runPhase.bind(hosts)];
-        hosts.probe = (targets, options) => {
+        hosts.probe = (targets, options = {}) => {
           target = targets.find(({ name }) => name === "h2") ?? target;
           return probe(targets, options);
         };
@@ -174,7 +174,7 @@ for (const [title, start, obstacle] of [
         const before = (await factsOfWorker()).release.current;
         await world.refuseBadRelease("h2");
         world.stack.edit("h2", { p2p_env: { BAD: "1" } });
-        expect(await up()).toEqual(["activate rolled-back"]);
+        expect(await up()).toEqual(["prepare ok", "activate rolled-back"]);
         expect(await factsOfWorker()).toMatchObject({
           release: { current: before, failed: [{ commit: null }] },
           health: { status: 200 },

@@ -12,10 +12,7 @@ import { isSoak } from "./soak";
 
 // A seed fixes the faults and their delays, but not what a pass is doing at that moment.
 const FIRST = Number(process.env["SEED"] ?? 1);
-const SEEDS = Array.from(
-  { length: Number(process.env["FAILOVER_SEEDS"] ?? 10) },
-  (_, n) => FIRST + n,
-);
+const SEEDS = Array.from({ length: 10 }, (_, n) => FIRST + n);
 const ROUNDS = 5;
 const MINUTES = 60_000;
 const RUN_PARTS = ["engine", "language", "program"] as const;

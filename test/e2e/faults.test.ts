@@ -9,22 +9,22 @@ import { Observer, summary, withoutQuorum } from "./observer";
 import { killRun, type RunPart } from "./runProcesses";
 import { smallLab } from "./smallLab";
 import { changeEveryHost, type Disturbance, tryOut, type Watched } from "./trial";
+import { isSoak } from "./soak";
 
-// `npm run test:all` tries a few, chosen by the seed; `npm run test:soak` (FAULT_KILLS=20) every fault and many kills.
+// `npm run test:all` tries a few, chosen by the seed; `npm run test:soak` every fault and many kills.
 // Not covered: several faults at once, and machines with a failing kernel or clock.
 
 const why = whyNoLab(machineFacts());
 const onLab = why === null ? describe : describe.skip;
 const title = why === null ? "faults and kills" : `faults and kills (skipped here: ${why})`;
 
-const soak = process.env["FAULT_KILLS"] !== undefined;
-const kills = Number(process.env["FAULT_KILLS"] ?? 2);
+const kills = isSoak ? 20 : 2;
 const seed = Number(process.env["FAULT_SEED"] ?? Date.now() % 1_000_000);
 
 /** Five voters in the soak test, so that the quorum holds with one of them down and no exceptions are needed. */
-const VOTERS = soak ? ["h1", "h2", "h3", "h4", "h5"] : ["h1", "h2", "h3"];
+const VOTERS = isSoak ? ["h1", "h2", "h3", "h4", "h5"] : ["h1", "h2", "h3"];
 /** The canary; in the soak test a container, whose restarts take three times as long. */
-const CANARY = soak ? "c1" : "h5";
+const CANARY = isSoak ? "c1" : "h5";
 const VISIBLE = [...VOTERS, "h6"];
 const LIVE = [...VISIBLE, CANARY];
 const WATCHED: Watched = { voters: VOTERS, quorum: Math.floor(VOTERS.length / 2) + 1, live: LIVE };
@@ -81,7 +81,7 @@ const faults = (Object.keys(FAULT_SUMMARIES) as FaultName[]).filter(
 );
 const cases: Case[] = [
   ...Array.from({ length: kills }, (_, index) => killCase(index)),
-  ...(soak
+  ...(isSoak
     ? faults.flatMap((fault) => [faultCase(fault, true), faultCase(fault, false)])
     : [faultCase(pick(faults), seed % 2 === 0)]),
 ];
@@ -132,8 +132,8 @@ onLab(`${title}, seed ${seed}`, () => {
   it.each(cases)("$name: no other host is affected, and the next up converges", async (one) => {
     const begun = Date.now();
     const trouble = await tryOut(fleet, observer, WATCHED, disturbanceOf(one));
-    if (soak) {
-      // The whole soak test may take hours.
+    if (isSoak) {
+      // The whole isSoak test may take hours.
       const said = summary(observer.between(begun, Date.now()), VOTERS, WATCHED.quorum);
       const ended = trouble.length === 0 ? "well" : `NOT WELL: ${trouble.join("\n")}`;
       const seconds = Math.round((Date.now() - begun) / 1000);
@@ -147,6 +147,6 @@ onLab(`${title}, seed ${seed}`, () => {
     process.stdout.write(`seed ${seed}: ${summary(samples, VOTERS, WATCHED.quorum)}\n`);
     expect(samples.length).toBeGreaterThan(10);
     // With five voters, a single fault must never cost the quorum.
-    if (soak) expect(withoutQuorum(samples, VOTERS, WATCHED.quorum)).toEqual([]);
+    if (isSoak) expect(withoutQuorum(samples, VOTERS, WATCHED.quorum)).toEqual([]);
   });
 });

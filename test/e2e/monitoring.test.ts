@@ -35,6 +35,7 @@ import { queueAlertTests } from "./queueAlerts";
 import { type Message, type Receiver } from "./receiver";
 import { breakHosts, expectVerdicts, faultsFor, type Round } from "./verdicts";
 import { workAlertTests } from "./workAlerts";
+import { isSoak } from "./soak";
 
 // The real Prometheus and Alertmanager on two hosts of a lab; a fake receiver stands in for Slack, Discord and the dead
 // man's switch, so their handling of messages is not covered. All faults are injected at once, each on its own host, to
@@ -44,14 +45,13 @@ import { workAlertTests } from "./workAlerts";
 const why = whyNoLab(machineFacts());
 const title = why === null ? "monitoring" : `monitoring (skipped here: ${why})`;
 /** The long tests take half an hour, mostly waiting. */
-const isLong = process.env["MONITORING_LONG"] === "1";
-const long = isLong ? it : it.skip;
+const long = isSoak ? it : it.skip;
 /** How long the healthy fleet is watched, with the real delays. */
 const QUIET_MINUTES = Number(process.env["MONITORING_QUIET_MINUTES"] ?? 0);
 jest.setTimeout(1_800_000 + QUIET_MINUTES * 60_000);
 
 /** The long tests need no bare container. */
-const HOSTS = ALL_HOSTS.filter((host) => !isLong || host !== "c2");
+const HOSTS = ALL_HOSTS.filter((host) => !isSoak || host !== "c2");
 const seed = Number(process.env["FAULT_SEED"] ?? Date.now() % 1_000_000);
 
 const [FIRST, SECOND] = MONITORS;
@@ -110,7 +110,7 @@ const asOver = (title: string): string => title.replace(/^\d+ ×/, "OK:");
   };
 
   beforeAll(async () => {
-    fleet = await monitoringLab(folder, isLong ? ["cloudflare"] : [], HOSTS);
+    fleet = await monitoringLab(folder, isSoak ? ["cloudflare"] : [], HOSTS);
     receiver = await withReceiver(fleet);
     fleet.edit(["hosts", "h6", "status"], "offline");
     await fleet.mustUp();
@@ -351,7 +351,7 @@ const asOver = (title: string): string => title.replace(/^\d+ ×/, "OK:");
   });
 
   // The faults stay, so later tests can only use the voters. The alert's delays are the real ones.
-  (isLong ? it.skip : it)(
+  (isSoak ? it.skip : it)(
     `tells of a missing module under supervisord, and agrees with preview and status on three more faults (seed ${seed})`,
     async () => {
       const random = randomNumbers(seed);
@@ -369,7 +369,7 @@ const asOver = (title: string): string => title.replace(/^\d+ ×/, "OK:");
   );
 
   // After the tests of messages, because it raises alerts.
-  (isLong ? it.skip : it)("names a host that a monitor cannot read", async () => {
+  (isSoak ? it.skip : it)("names a host that a monitor cannot read", async () => {
     const cuts = new Cuts(fleet.lab, FIRST);
     await cuts.set(`ip saddr ${cuts.address(SECOND)} ip daddr ${cuts.address("h3")}`);
     const named = new RegExp(
@@ -379,14 +379,14 @@ const asOver = (title: string): string => title.replace(/^\d+ ×/, "OK:");
   });
 });
 
-(why === null && isLong ? describe : describe.skip)("the alerts about work", workAlertTests);
+(why === null && isSoak ? describe : describe.skip)("the alerts about work", workAlertTests);
 
-(why === null && isLong ? describe : describe.skip)(
+(why === null && isSoak ? describe : describe.skip)(
   "status and alerts about the queue",
   queueAlertTests,
 );
 
-(why === null && process.env["FAULT_MATRIX"] === "1" ? describe : describe.skip)(
+(why === null && isSoak ? describe : describe.skip)(
   "preview, status and the metrics",
   faultMatrixTests,
 );

@@ -105,7 +105,8 @@ it("publishes a new host's name only with Access, which the documented patterns 
   expect(said).toMatch(/Fleet: yellow .*does not guard g2\./);
   expect((await stack.names()).records).not.toContain(`g2.${LAB_ZONE}`);
   await stack.mustUp(...documentedTargets("g2"));
-  expect([await lossesOf("g2"), await openNames()]).toEqual([[], []]);
+  // The voters get its certificate in a run that includes them.
+  expect([await lossesOf("g2"), await openNames()]).toEqual([["g2: certificate"], []]);
 });
 
 it("rotates no tunnel's secret and deletes no tunnel for some hosts, and says so", async () => {

@@ -12,23 +12,23 @@ import { joinThroughEntry } from "./newcomer";
 import { Observer, restarts, summary, withoutQuorum } from "./observer";
 import { quickest } from "./quickest";
 import { smallLab } from "./smallLab";
+import { isSoak } from "./soak";
 
 // A mesh over the tailnet and tunnels, on systemd machines with a TUN device and on containers without one: every
 // daemon knows each node by one address, and a failed path restarts no daemon. Not covered: elections of the real
-// daemon, QUIC and the real edge (docs/internals/lab.md). PATHS_LONG=1 (npm run test:soak): nine hosts, every cut, flapping
+// daemon, QUIC and the real edge (docs/internals/lab.md). The soak: nine hosts, every cut, flapping
 // paths, a running fleet that enables paths, a host that leaves, and disabling paths again.
 
-const isLong = process.env["PATHS_LONG"] === "1";
 const why = whyNoLab(machineFacts());
 const onLab = why === null ? describe : describe.skip;
 const title = why === null ? "paths" : `paths (skipped here: ${why})`;
-const long = isLong ? it : it.skip;
+const long = isSoak ? it : it.skip;
 jest.setTimeout(1_800_000);
 
-const VOTERS = isLong ? ["h1", "h2", "h3", "h4", "h5"] : ["h1", "h2", "h3"];
+const VOTERS = isSoak ? ["h1", "h2", "h3", "h4", "h5"] : ["h1", "h2", "h3"];
 /** Added later: a container without TUN, systemd and supervisord. */
 const NEWCOMER = "c2";
-const FIRST = [...VOTERS, ...(isLong ? ["h6", "c1", "c3"] : ["c1"])];
+const FIRST = [...VOTERS, ...(isSoak ? ["h6", "c1", "c3"] : ["c1"])];
 const HOSTS = [...FIRST, NEWCOMER];
 /** Belongs to no fleet until its owner lets it join. */
 const OUTSIDER = "x1";
@@ -70,14 +70,14 @@ onLab(title, () => {
   beforeAll(async () => {
     const hosts = HOSTS.filter((host) => host !== "c3");
     const files = smallLab(folder, { hosts, voters: VOTERS });
-    if (isLong) addContainer(files, "c3", "10.77.0.23");
+    if (isSoak) addContainer(files, "c3", "10.77.0.23");
     addContainer(files, OUTSIDER, "10.77.0.24", { p2p_enabled: false });
     fleet = await LabFleet.up({ ...files, with: ["tailnet", "cloudflare"] });
     cuts = new Cuts(fleet.lab, "h1");
     mesh = new MeshLab(fleet, HOSTS, VOTERS);
     fleet.edit(["hosts", NEWCOMER, "status"], "offline");
     // A restarted voter is waited for until the others have heard from it again, which would add minutes to the long test.
-    if (!isLong) await switchOn();
+    if (!isSoak) await switchOn();
     await fleet.mustUp();
     await fleet.stopQuickly(HOSTS);
   });
@@ -123,7 +123,7 @@ onLab(title, () => {
     expect(await fleet.leadership(HOSTS)).toEqual({ leaders: ["h1"], granted: true });
     watch = mesh.watch();
     expect(await mesh.allOn("tailscale")).toBe(true);
-    if (isLong) measured["nothing cut"] = await mesh.regained();
+    if (isSoak) measured["nothing cut"] = await mesh.regained();
   });
 
   it("fail over to the tunnel and back after any cut, without a restart and without a dead node", async () => {
@@ -143,13 +143,13 @@ onLab(title, () => {
     };
     const [from, to] = [{ from: cuts.address("h2") }, { to: cuts.address("h2") }];
     await cut("tailnet cut, from one host", tailnet(from));
-    if (isLong) {
+    if (isSoak) {
       await cut("tailnet cut, to one host", tailnet(to));
       await cut("tailnet cut, for one host", [...tailnet(from), ...tailnet(to)]);
       await cut("edge cut", EDGE);
     }
     await cut("tailnet cut, for all", tailnet());
-    for (const seconds of isLong ? [0, 120] : [0]) {
+    for (const seconds of isSoak ? [0, 120] : [0]) {
       const after = seconds > 0 ? ` after ${seconds} s` : "";
       const cutBoth = async () => {
         // Otherwise two long cuts are one for a pair that has had no heartbeat between them.
@@ -206,7 +206,7 @@ onLab(title, () => {
       expect((await mesh.summary(host))?.pid).not.toBe(old);
       return Math.max(...looks.map(({ mostFailures }) => mostFailures));
     };
-    for (const host of isLong ? ["h2", NEWCOMER] : ["h2"]) {
+    for (const host of isSoak ? ["h2", NEWCOMER] : ["h2"]) {
       let failures = await kill(host);
       // On a slow machine the forwarder's restart may take longer than the heartbeat interval, so this is repeated.
       for (let tries = 1; failures > 1 && tries < 3; tries += 1) failures = await kill(host);

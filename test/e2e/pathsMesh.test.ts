@@ -8,7 +8,7 @@ import { checkout, cleanUp, temporaryFolder } from "../lab/daemon/standIn";
 import { ensurePython } from "../lab/daemon/venv";
 import { FORWARDER, SECRET } from "../components/paths/forwarders";
 import { quickest } from "./quickest";
-import { soakIt } from "./soak";
+import { isSoak, soakIt } from "./soak";
 
 // Five stand-in daemons and five forwarders at their default settings, each pair in a network namespace of its own,
 // with two networks between them that are cut and restored. Times are measured and printed; only the limit is checked.
@@ -296,8 +296,7 @@ onMesh(
       },
     );
 
-    const isLong = process.env["PATHS_LONG"] === "1";
-    (isLong ? it : it.skip)(
+    (isSoak ? it : it.skip)(
       "changes a path at most once for ten flaps in a minute (npm run test:soak)",
       async () => {
         type Moves = { events: { what: string; peer: string }[] };

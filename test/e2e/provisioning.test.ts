@@ -10,6 +10,7 @@ import { LabFleet } from "./labFleet";
 import { startWithUserData } from "./cloudInit";
 import { addContainer, MeshLab } from "./meshLab";
 import { type LabFiles, smallLab } from "./smallLab";
+import { isSoak } from "./soak";
 
 // Machines without any login: they have the start script, its variables as the provider sets them, and a checkout.
 // The fleet starts with p2p:identity both, for a script from before identities, and then runs at required.
@@ -22,7 +23,7 @@ jest.setTimeout(1_800_000);
 const MOST_SECONDS = 120;
 const [FIRST, SECOND] = ["c2", "n1"] as const;
 /** Number of containers that start in the same second; 20 in `npm run test:soak`. */
-const AT_ONCE = Number(process.env["PROVISIONING_AT_ONCE"] ?? 3);
+const AT_ONCE = isSoak ? 20 : 3;
 const MANY = Array.from({ length: AT_ONCE }, (_, index) => `m${index + 1}`);
 /** Machines with systemd and cloud-init, by host. Lambda's machines are identified only by their host name. */
 const MACHINES = {

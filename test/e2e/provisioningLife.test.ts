@@ -8,11 +8,11 @@ import { LabFleet } from "./labFleet";
 import { smallLab } from "./smallLab";
 import { TailnetLab } from "./tailnetLab";
 import { type CloudflareState } from "./tunnelLab";
+import { isSoak } from "./soak";
 
 // Life cycle of a fleet of rented machines. Each step checks which daemons restarted, and which objects the tailnet and
 // Cloudflare still have.
-const isLong = process.env["PROVISIONING_LIFE"] !== undefined;
-const why = isLong ? whyNoLab(machineFacts()) : "npm run test:soak runs it";
+const why = isSoak ? whyNoLab(machineFacts()) : "npm run test:soak runs it";
 const onLab = why === null ? describe : describe.skip;
 const title =
   why === null ? "machines that come and go" : `machines that come and go (skipped: ${why})`;

@@ -16,6 +16,7 @@ import { installServers, serversOf } from "./ownServers";
 import { preferLab } from "./preferLab";
 import { RelayLab } from "./relayLab";
 import { smallLab } from "./smallLab";
+import { isSoak } from "./soak";
 
 // Two minimal containers with outgoing connections only, without tailnet and tunnels: their daemons see each other over
 // each kind of relay. A provider's real NAT and the real daemon are not covered.
@@ -37,10 +38,9 @@ const MOST_MEMORY = 160;
 /** Options of curl for a load that ends by itself. */
 const LOAD = ["--parallel", "--parallel-immediate", "--parallel-max", "100", "-m", "15"];
 const ALL_KINDS: readonly Kind[] = ["nats", "redis", "rabbitmq"];
-const isLong = Boolean(process.env["RELAY_LONG"]);
 /** Each takes one to two minutes, so `npm run test:all` has every kind once: run by the stack, or by the user. */
-const KINDS: readonly Kind[] = isLong ? ALL_KINDS : ["nats", "rabbitmq"];
-const USERS: readonly Kind[] = isLong ? ALL_KINDS : ["redis"];
+const KINDS: readonly Kind[] = isSoak ? ALL_KINDS : ["nats", "rabbitmq"];
+const USERS: readonly Kind[] = isSoak ? ALL_KINDS : ["redis"];
 onLab(title, () => {
   let fleet: LabFleet;
   let mesh: MeshLab;

@@ -6,17 +6,17 @@ import { machineFacts, whyNoLab } from "../../lab/fleet/machineCheck";
 import { type Killed, Observer, withoutQuorum } from "./observer";
 import { planKills, shipAndKill } from "./releasesKills";
 import { type Commit, type HostRelease, HOSTS, ReleasesLab, VOTERS, WORKERS } from "./releasesLab";
+import { isSoak } from "./soak";
 
-// `npm run test:all` ships one bad commit and kills twice; `npm run test:soak` (RELEASE_KILLS=20) ships all three.
+// `npm run test:all` ships one bad commit and kills twice; `npm run test:soak` ships all three.
 // Not covered: a power cut that loses unwritten disk blocks, since a killed lab host keeps its page cache.
 
 const why = whyNoLab(machineFacts());
 const onLab = why === null ? describe : describe.skip;
 const title = why === null ? "bad releases" : `bad releases (skipped here: ${why})`;
 
-const soak = process.env["RELEASE_KILLS"] !== undefined;
 const seed = Number(process.env["RELEASE_SEED"] ?? Date.now() % 1_000_000);
-const kills = planKills(seed, Number(process.env["RELEASE_KILLS"] ?? 2));
+const kills = planKills(seed, isSoak ? 20 : 2);
 
 const BAD: { commit: Commit; reason: RegExp; starts: number }[] = [
   { commit: "broken", reason: /RuntimeError: cannot start/, starts: 1 },
@@ -62,7 +62,7 @@ onLab(`${title}, seed ${seed}`, () => {
     rmSync(folder, { recursive: true });
   });
 
-  it.each(soak ? BAD : BAD.slice(0, 1))(
+  it.each(isSoak ? BAD : BAD.slice(0, 1))(
     "the $commit commit ends red with all hosts on the former release, also after a reboot",
     async ({ commit, reason, starts }) => {
       const { fleet } = lab;
@@ -106,7 +106,7 @@ onLab(`${title}, seed ${seed}`, () => {
       expect(VOTERS.filter((name) => lab.startedOn(next).includes(name))).toEqual([]);
   });
 
-  (soak ? it : it.skip)("fleet rollback returns all hosts to the previous commit", async () => {
+  (isSoak ? it : it.skip)("fleet rollback returns all hosts to the previous commit", async () => {
     const { fleet } = lab;
     const previous = good;
     const next = good === "first" ? "second" : "first";

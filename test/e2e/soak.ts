@@ -1,4 +1,4 @@
-/** Slow tests that only `npm run test:soak` runs, because CI has no time for them. List their files in test/soak.sh. */
+/** The one switch for the long forms of tests, which only `npm run test:soak` runs. It finds their files by itself. */
 
 export const isSoak = process.env["SOAK"] === "1";
 

@@ -18,6 +18,7 @@ import {
 } from "../../components/host/spec";
 import { planOf } from "../components/host/plans";
 import { AgentOnLab } from "./agentOnLab";
+import { isSoak } from "./soak";
 
 // One conformance test for the services beside the daemon, on the three kinds of Linux hosts. The services are two web
 // servers; the behaviour of the real ones with a tailnet or a tunnel is not covered.
@@ -25,7 +26,6 @@ import { AgentOnLab } from "./agentOnLab";
 const why = whyNoLab(machineFacts());
 const onLab = why === null ? describe : describe.skip;
 /** `npm run test:soak` runs every test on every kind; `npm run test:all` runs the less common ones on one kind. */
-const isSoak = process.env["FAULT_KILLS"] !== undefined;
 const title = why === null ? "support services" : `support services (skipped here: ${why})`;
 
 // The first run fills the cache: packages, base root, wheels.

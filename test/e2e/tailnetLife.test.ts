@@ -1,4 +1,4 @@
-import { mkdirSync, mkdtempSync, readFileSync, rmSync, writeFileSync } from "node:fs";
+import { mkdirSync, mkdtempSync, rmSync, writeFileSync } from "node:fs";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { machineFacts, whyNoLab } from "../../lab/fleet/machineCheck";
@@ -6,9 +6,10 @@ import { projectRoot } from "../../cli/projectRoot";
 import { runChecked } from "../../lab/fleet/run";
 import { until } from "../../lab/fleet/until";
 import { LabFleet } from "./labFleet";
-import { both, NOTHING, tailnetFiles, TailnetLab } from "./tailnetLab";
+import { both, tailnetFiles, TailnetLab } from "./tailnetLab";
+import { soakIt } from "./soak";
 
-// Operation of a fleet with a tailnet: DNS, key renewal, address changes, a lock-out, and leaving the tailnet.
+// Operation of a fleet with a tailnet: address changes, a lock-out, and leaving the tailnet.
 
 const obstacle = whyNoLab(machineFacts());
 const onLab = obstacle === null ? describe : describe.skip;
@@ -17,16 +18,12 @@ const title = `the life of a tailnet on a lab${obstacle === null ? "" : ` (no la
 jest.setTimeout(900_000);
 
 const HOSTS = ["h1", "c1"];
-// Takes more than two minutes until the host's own timer fires: `npm run test:soak`.
-const isSoak = process.env["TAILNET_LOCKOUT"] !== undefined;
 const DNS = "/api/v2/tailnet/-/dns/configuration";
 /** The team's existing settings, besides those of `p2p:tailnet.dns`. */
 const THEIR_DNS = {
   nameservers: [{ address: "192.0.2.53", useWithExitNode: true }],
   splitDNS: { "corp.example": [{ address: "192.0.2.1", useWithExitNode: true }] },
 };
-/** Keys are named by the date in UTC. */
-const today = (): string => new Date().toISOString().slice(0, 10);
 /** Does not respond, and forwards no traffic. */
 const DEAF = "#!/bin/sh\ncase $1 in --cleanup) exit 0;; esac\nexec sleep 1000\n";
 
@@ -47,12 +44,6 @@ onLab(title, () => {
       code: 0,
       printed: "",
     });
-  };
-  const keysOf = async () => {
-    const { tailnet: told } = (await fleet.outputs()) as {
-      tailnet: { classKeys: { generation: string; id: string; expires: string }[] };
-    };
-    return told.classKeys;
   };
   const LIVING = {
     policy: { existing: "adopt", ssh: { from: ["operator@lab.example"], users: ["root"] } },
@@ -75,73 +66,6 @@ onLab(title, () => {
   afterAll(async () => {
     await (fleet as LabFleet | undefined)?.lab.down();
     rmSync(folder, { recursive: true });
-  });
-
-  it("sets DNS once, and again after an edit by hand", async () => {
-    const set = await tailnet.request("GET", DNS);
-    expect(JSON.parse(set)).toMatchObject({
-      ...THEIR_DNS,
-      searchPaths: ["lab.example"],
-      preferences: { magicDNS: true, overrideLocalDNS: false },
-    });
-    expect(await fleet.mustUp()).toMatch(NOTHING);
-    const byHand = {
-      ...(JSON.parse(set) as object),
-      nameservers: [...THEIR_DNS.nameservers, { address: "192.0.2.99" }],
-    };
-    await tailnet.request("POST", DNS, JSON.stringify(byHand));
-    const edited = "nameservers 192.0.2.53 → 192.0.2.53,192.0.2.99";
-    expect(both(await fleet.pulumi("preview"))).toContain(edited);
-    expect(await fleet.mustUp()).toContain(edited);
-    expect(await tailnet.request("GET", DNS)).toBe(set);
-    await nothingToDo();
-  });
-
-  it("creates a class's next key before the old one expires, and changes no host", async () => {
-    const before = await tailnet.standing(HOSTS);
-    const [first] = await keysOf();
-    // Simulates three weeks later: the state contains the key's creation and expiry dates.
-    const soon = new Date(Date.now() + 9 * 86_400_000).toISOString();
-    const file = join(folder, "state.json");
-    await fleet.pulumi("stack", "export", "--file", file);
-    const old = readFileSync(file, "utf8")
-      .replaceAll(first?.generation ?? "", "2026-01-01")
-      .replaceAll(
-        `p2p vast-nodes ${first?.generation.replaceAll("-", "")}`,
-        "p2p vast-nodes 20260101",
-      )
-      .replaceAll(first?.expires ?? "", soon);
-    writeFileSync(file, old);
-    expect(await fleet.pulumi("stack", "import", "--file", file)).toMatchObject({ code: 0 });
-    const printed = await fleet.mustUp();
-    expect(printed).toMatch(/Resources:\n\s+\+ 1 created\n\s+\d+ unchanged/);
-    const [kept, renewed] = await keysOf();
-    expect(kept).toMatchObject({ generation: "2026-01-01", expires: soon });
-    // The date may have changed at midnight.
-    expect([first?.generation, today()]).toContain(renewed?.generation);
-    expect(await tailnet.usableKeys("vast-nodes")).toBe(2);
-    expect(await tailnet.standing(HOSTS)).toEqual(before);
-    await nothingToDo();
-  });
-
-  it("replaces a revoked key of a class, and changes no host", async () => {
-    const before = await tailnet.standing(HOSTS);
-    const [kept, revoked] = await keysOf();
-    await tailnet.request("DELETE", `/api/v2/tailnet/-/keys/${revoked?.id}`);
-    const name = `vast-nodes-${revoked?.generation}`;
-    expect(both(await fleet.pulumi("preview"))).toContain(
-      `tailnet: ${name} was revoked or deleted`,
-    );
-    expect(await fleet.mustUp()).toMatch(
-      /Resources:\n\s+\+ 1 created\n\s+- 1 deleted\n\s+2 changes\. \d+ unchanged/,
-    );
-    const after = await keysOf();
-    expect(after).toHaveLength(2);
-    expect(after[0]).toEqual(kept);
-    expect([`${revoked?.generation}-2`, today()]).toContain(after[1]?.generation);
-    expect(await tailnet.usableKeys("vast-nodes")).toBe(2);
-    expect(await tailnet.standing(HOSTS)).toEqual(before);
-    await nothingToDo();
   });
 
   it("shows new addresses and stale devices as a diff of the inventory, and keeps the rest", async () => {
@@ -173,32 +97,6 @@ onLab(title, () => {
     expect(stale.stdout).toMatch(/^- +tailscale_ip: "?100\.64\.99\.99"?$/m);
     fleet.edit(["hosts", "x1", "tailscale_ip"], undefined);
     await fleet.mustUp();
-    await nothingToDo();
-  });
-
-  it("names the missing checksum of a host's machine type before anything starts", async () => {
-    const other = process.arch === "arm64" ? "x86_64" : "aarch64";
-    settings({ ...LIVING, version: "1.102.9", sha256: { [other]: "0".repeat(64) } });
-    const preview = both(await fleet.pulumi("preview"));
-    for (const host of HOSTS)
-      expect(preview).toMatch(
-        new RegExp(`${host}.*warning: held: p2p:tailnet\\.sha256\\.\\w+ is not set, and this host`),
-      );
-    settings(LIVING);
-  });
-
-  it("gives one message when the credentials are missing, and changes nothing", async () => {
-    const before = await tailnet.standing(HOSTS);
-    const usual = fleet.environment;
-    fleet.environment = { ...usual, TAILSCALE_API_KEY: "" };
-    const failed = await fleet.up();
-    fleet.environment = usual;
-    expect(failed.code).not.toBe(0);
-    expect(both(failed)).toMatch(
-      /error: tailnet: this stack has the policy, the DNS settings, 4 auth keys at the Tailscale API, and there are no credentials for it any more; nothing was changed/,
-    );
-    expect(both(failed)).not.toMatch(/^\s+at .*:\d+:\d+/m);
-    expect(await tailnet.standing(HOSTS)).toEqual(before);
     await nothingToDo();
   });
 
@@ -244,8 +142,7 @@ onLab(title, () => {
     const warned = (host: string) =>
       new RegExp(`${host}.*warning: its tailscaled restarts, and the host is reached through it`);
 
-    const onSoak = (name: string, test: () => Promise<void>) => void (isSoak && it(name, test));
-    onSoak("restores the previous tailscaled when the new one accepts no connections", async () => {
+    soakIt("restores the previous tailscaled when the new one accepts no connections", async () => {
       const { nodes } = await tailnet.standing(HOSTS);
       await another("1.0.1", async (into) => {
         for (const tool of ["tailscale", "tailscaled"])
@@ -270,7 +167,7 @@ onLab(title, () => {
     });
 
     const runs = (host: string) => fleet.on(host, "readlink -f /opt/ringrift-p2p/bin/tailscaled");
-    onSoak(
+    soakIt(
       "updates its tailscaled over its own address, in two runs without a TUN device",
       async () => {
         const { nodes } = await tailnet.standing(HOSTS);

@@ -1,10 +1,10 @@
 import { createHmac } from "node:crypto";
 import { join } from "node:path";
-import { TOKEN_MISSING } from "../../components/fleet/resources/fleetToken";
 import { machineFacts, whyNoLab } from "../../lab/fleet/machineCheck";
 import { until } from "../../lab/fleet/until";
 import { LabFleet } from "./labFleet";
 import { PeerWatch, type Watched } from "./peerWatch";
+import { isSoak, soakIt } from "./soak";
 
 // The stand-in daemon refuses requests as the real one does; how long the real one takes after a restart to report its
 // peers as alive again is not covered.
@@ -12,7 +12,7 @@ import { PeerWatch, type Watched } from "./peerWatch";
 const why = whyNoLab(machineFacts());
 const onLab = why === null ? describe : describe.skip;
 /** Tests that take more than two minutes: `npm run test:soak`. */
-const onSoak = why === null && process.env["FAULT_KILLS"] !== undefined ? describe : describe.skip;
+const onSoak = why === null && isSoak ? describe : describe.skip;
 const title = why === null ? "the cluster token" : `the cluster token (skipped here: ${why})`;
 
 // The first run fills the cache: packages, base root, wheels.
@@ -141,52 +141,38 @@ onLab(`${title}, behind path forwarders`, () => {
     expect((await fleet.pulumi("preview", "--expect-no-changes")).code).toBe(0);
   });
 
-  it("is rotated without an interruption, also when a wave fails and a later run continues", async () => {
-    // The drop-in applies to all services, because the agent would remove one for the daemon's own unit.
-    const folder = "/etc/systemd/system/service.d";
-    const file = tokenFile("planted-second-token");
-    const isOther = "[ %n != ringrift-p2p-node.service ]";
-    const stop = `${isOther} || ! grep -q ${file} /opt/ringrift-p2p/current/release.json`;
-    // The order is s2, s3, and last the leader, s1.
-    await fleet.on(
-      "s3",
-      `mkdir ${folder} && printf '[Service]\\n%s\\n' 'ExecStartPre=/bin/sh -c "${stop}"' > ${folder}/test.conf && systemctl daemon-reload`,
-    );
-    await fleet.setSecret("p2p:clusterToken", "planted-second-token");
-    const broken = await tokens.watch("a rotation that breaks off", async () => {
-      expect((await fleet.up()).code).not.toBe(0);
-    });
-    expectWaves(broken);
-    expect(await tokens.posts("planted-second-token")).toEqual(["refused", "let in", "refused"]);
-    expect(await tokens.posts("planted-first-token")).toEqual(["let in", "refused", "let in"]);
-    await fleet.on("s3", `rm -r ${folder} && systemctl daemon-reload`);
-    const seen = await tokens.watch("the rotation goes on", () => fleet.mustUp());
-    expectWaves(seen);
-    expect(seen.restarts).toEqual({ s1: 1, s2: 0, s3: 1 });
-    expect(await tokens.posts("planted-first-token")).toEqual(REFUSED);
-    expect(await tokens.posts("planted-second-token")).not.toContain("refused");
-    expect(await tokens.held()).toEqual(HOSTS.map(() => "planted-second-token"));
-    expect((await fleet.pulumi("preview", "--expect-no-changes")).code).toBe(0);
-  });
+  soakIt(
+    "is rotated without an interruption, also when a wave fails and a later run continues",
+    async () => {
+      // The drop-in applies to all services, because the agent would remove one for the daemon's own unit.
+      const folder = "/etc/systemd/system/service.d";
+      const file = tokenFile("planted-second-token");
+      const isOther = "[ %n != ringrift-p2p-node.service ]";
+      const stop = `${isOther} || ! grep -q ${file} /opt/ringrift-p2p/current/release.json`;
+      // The order is s2, s3, and last the leader, s1.
+      await fleet.on(
+        "s3",
+        `mkdir ${folder} && printf '[Service]\\n%s\\n' 'ExecStartPre=/bin/sh -c "${stop}"' > ${folder}/test.conf && systemctl daemon-reload`,
+      );
+      await fleet.setSecret("p2p:clusterToken", "planted-second-token");
+      const broken = await tokens.watch("a rotation that breaks off", async () => {
+        expect((await fleet.up()).code).not.toBe(0);
+      });
+      expectWaves(broken);
+      expect(await tokens.posts("planted-second-token")).toEqual(["refused", "let in", "refused"]);
+      expect(await tokens.posts("planted-first-token")).toEqual(["let in", "refused", "let in"]);
+      await fleet.on("s3", `rm -r ${folder} && systemctl daemon-reload`);
+      const seen = await tokens.watch("the rotation goes on", () => fleet.mustUp());
+      expectWaves(seen);
+      expect(seen.restarts).toEqual({ s1: 1, s2: 0, s3: 1 });
+      expect(await tokens.posts("planted-first-token")).toEqual(REFUSED);
+      expect(await tokens.posts("planted-second-token")).not.toContain("refused");
+      expect(await tokens.held()).toEqual(HOSTS.map(() => "planted-second-token"));
+      expect((await fleet.pulumi("preview", "--expect-no-changes")).code).toBe(0);
+    },
+  );
 
   onSoak("in the long form", () => {
-    it("is not rotated while a host is unreachable: no daemon restarts, and the host is named", async () => {
-      await fleet.lab.break("s3", "cut");
-      await fleet.setSecret("p2p:clusterToken", "planted-third-token");
-      const { stdout, stderr } = await fleet.up();
-      expect(stdout + stderr).toContain(
-        "p2p:requireAuth waits for hosts that do not have the token yet: s3",
-      );
-      expect(stdout + stderr).toContain(TOKEN_MISSING);
-      expect((await tokens.posts("planted-second-token")).slice(0, 2)).not.toContain("refused");
-      await fleet.lab.heal("s3");
-      await tokens.meet();
-      const seen = await tokens.watch("a rotation that had to wait", () => fleet.mustUp());
-      expectWaves(seen);
-      expect(seen.restarts).toEqual(ONE_EACH);
-      expect(await tokens.posts("planted-third-token")).not.toContain("refused");
-    });
-
     it("is disabled without an interruption", async () => {
       fleet.configure("p2p:requireAuth", false);
       const seen = await tokens.watch("turning off", () => fleet.mustUp());

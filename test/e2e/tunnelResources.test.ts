@@ -5,6 +5,7 @@ import { ACCOUNT, API_TOKEN, RECORDS } from "../lab/cloudflare/loopback";
 import { tunnelSecret, tunnelToken } from "../../components/tunnels/token";
 import { CloudflareStack, STACK_SECRET } from "./cloudflareStack";
 import { killRun } from "./runProcesses";
+import { isSoak } from "./soak";
 
 // Not covered: hosts, which cannot be logged in to here (see tunnels.test.ts), and the real Cloudflare.
 
@@ -182,7 +183,24 @@ describe("tunnels at Cloudflare", () => {
     expect(await settled()).toBe("settled");
   });
 
-  it("are all deleted with p2p:state absent, and with tunnels turned off", async () => {
+  it("stay during maintenance, go with a dropped entry, return with it, and go with p2p:state absent", async () => {
+    await stack.simulateHosts();
+    await stack.mustUp();
+    stack.hosts["g1"] = { status: "maintenance" };
+    await stack.mustUp();
+    expect(await stack.names()).toEqual(STANDING);
+    delete stack.hosts["g1"];
+    expect(await stack.mustUp()).toContain("but not stopped: g1;");
+    expect((await stack.names()).tunnels).toEqual(full("h1", "h2", "p2p"));
+    stack.hosts["g1"] = {};
+    await stack.mustUp();
+    expect(await stack.names()).toEqual(STANDING);
+    stack.config["p2p:state"] = "absent";
+    await stack.mustUp();
+    expect(await stack.names()).toEqual(NONE);
+  });
+
+  it("are all deleted when tunnels are turned off", async () => {
     await stack.mustUp();
     stack.config["p2p:cloudflare"] = {};
     await stack.mustUp();
@@ -199,7 +217,7 @@ describe("tunnels at Cloudflare", () => {
     ["POST", "apps"],
   ] as const;
   // The soak test includes all of them.
-  const here = process.env["TUNNEL_CUTS"] === "all" ? cuts : cuts.slice(0, 1);
+  const here = isSoak ? cuts : cuts.slice(0, 1);
 
   it.each(here)("recover from a run that is killed at its first %s %s", async (method, path) => {
     await killedAt(method, path);

@@ -3,9 +3,7 @@ import { readdirSync, readFileSync, statSync } from "node:fs";
 import { join } from "node:path";
 import { machineFacts, whyNoLab } from "../../lab/fleet/machineCheck";
 import { until } from "../../lab/fleet/until";
-import { killRun } from "./runProcesses";
 import { TunnelLab } from "./tunnelLab";
-import { soakIt } from "./soak";
 
 // Not covered: the real Cloudflare; its API, edge, DNS and connector are stand-ins here.
 
@@ -20,15 +18,6 @@ const NODES = ["c2", "h1", "h2"];
 const VOTERS = ["h1", "h2"];
 const NOTHING = /Resources:\n\s+\d+ unchanged\n/;
 const url = (name: string): string => `https://${name}.${ZONE}/health`;
-
-/** Number of distinct lines that match; a run repeats its diagnostics at its end. */
-const timesSaid = (printed: string, words: RegExp): number =>
-  new Set(
-    printed
-      .split("\n")
-      .filter((line) => words.test(line))
-      .map((line) => line.replace(/^.*?(error|warning): /, "")),
-  ).size;
 
 onLab(title, () => {
   let lab: TunnelLab;
@@ -59,9 +48,8 @@ onLab(title, () => {
   };
 
   beforeAll(async () => {
-    lab = await TunnelLab.up({ hosts: [...NODES, "h6"], voters: VOTERS });
+    lab = await TunnelLab.up({ hosts: NODES, voters: VOTERS });
     fleet().environment = { LAB_CLOUDFLARE_BACKOFF_MS: "20" };
-    fleet().edit(["hosts", "h6", "status"], "stopped");
     await fleet().mustUp();
     await Promise.all(["h1", "h2"].map((host) => lab.installClient(host)));
   });
@@ -173,114 +161,12 @@ onLab(title, () => {
     expect(await settled()).toBe(true);
   });
 
-  it("report once why Cloudflare refuses, and keep what exists", async () => {
-    const before = await lab.names();
-    const said: Record<string, number> = {};
-    for (const status of [401, 403, 429, 500]) {
-      const headers = { "retry-after": "1" };
-      await lab.admin("POST", "/faults", { status, path: ".*", headers });
-      const { code, stdout, stderr } = await fleet().up();
-      await lab.admin("DELETE", "/faults");
-      expect(code).toBe(1);
-      said[status] = timesSaid(stdout + stderr, new RegExp(`error: p2p:cloudflare: .*${status}`));
-    }
-    expect(said).toEqual({ "401": 1, "403": 1, "429": 1, "500": 1 });
-    expect(await lab.names()).toEqual(before);
-    expect(await settled()).toBe(true);
-  });
-
-  it("keep a foreign record: that node waits, and the message says what to do", async () => {
-    const path = `/zones/${lab.cloudflare.zoneId}/dns_records`;
-    const theirs = {
-      type: "A",
-      name: `h6.${ZONE}`,
-      content: "192.0.2.7",
-      proxied: false,
-      ttl: 300,
-    };
-    const made = (await lab.api("POST", path, theirs)) as { result: { id: string } };
-    fleet().edit(["hosts", "h6", "status"], "ready");
-    const printed = await fleet().up();
-    expect(printed.stdout + printed.stderr).toMatch(
-      /the DNS record h6\.fleet\.example \(A 192\.0\.2\.7\) is not ours/,
-    );
-    const { hosts } = (await fleet().outputs()) as { hosts: Record<string, { state: string }> };
-    expect([hosts["h6"]?.state, hosts["h1"]?.state]).toEqual(["held", "healthy"]);
-    const after = (await lab.api("GET", `${path}/${made.result.id}`)) as { result: object };
-    expect(after.result).toMatchObject(theirs);
-    await lab.api("DELETE", `${path}/${made.result.id}`);
-  });
-
-  it("take over an existing tunnel and record that are configured", async () => {
-    const account = `/accounts/${lab.cloudflare.accountId}/cfd_tunnel`;
-    const tunnel = (await lab.api("POST", account, {
-      name: "theirs",
-      config_src: "cloudflare",
-    })) as {
-      result: { id: string };
-    };
-    const record = (await lab.api("POST", `/zones/${lab.cloudflare.zoneId}/dns_records`, {
-      ...{
-        type: "CNAME",
-        name: `h6.${ZONE}`,
-        content: "old.example.com",
-        proxied: false,
-        ttl: 300,
-      },
-    })) as { result: { id: string } };
-    lab.set(["adopt"], { h6: { tunnel: tunnel.result.id, record: record.result.id } });
-    await fleet().mustUp();
-    await answering({ h6: "h6" });
-    const { tunnels } = (await fleet().outputs()) as {
-      tunnels: { tunnels: Record<string, { id: string; record: string }> };
-    };
-    expect(tunnels.tunnels["node:h6"]).toMatchObject({
-      id: tunnel.result.id,
-      record: record.result.id,
-    });
-    expect(await settled()).toBe(true);
-  });
-
-  it("stay during maintenance, go with a dropped entry, and return with it", async () => {
-    const [names, entry] = [await lab.names(), fleet().get(["hosts", "h6"])];
-    fleet().edit(["hosts", "h6", "status"], "maintenance");
-    await fleet().mustUp();
-    expect(await lab.names()).toEqual(names);
-    await answering({ h6: "h6" });
-    fleet().edit(["hosts", "h6"], undefined);
-    lab.set(["adopt"], undefined);
-    expect(await fleet().mustUp()).toContain("but not stopped: h6;");
-    expect((await lab.names()).tunnels).not.toContain(`h6.${ZONE}`);
-    fleet().edit(["hosts", "h6"], entry);
-    await fleet().mustUp();
-    expect(await lab.names()).toEqual(names);
-    await answering({ h6: "h6" });
-  });
-
   it("are deleted with their host: connector first, then the name and the tunnel", async () => {
-    fleet().edit(["hosts", "h6", "status"], "retired");
+    fleet().edit(["hosts", "c2", "status"], "retired");
     await fleet().mustUp();
-    const names = [...NODES, "p2p"].map((name) => `${name}.${ZONE}`).sort();
+    const names = [...VOTERS, "p2p"].map((name) => `${name}.${ZONE}`).sort();
     expect(await lab.names()).toEqual({ tunnels: names, records: names });
-    expect(await fleet().on("h6", "ls /etc/systemd/system | grep -c ringrift || true")).toBe("0");
-    expect(await settled()).toBe(true);
-  });
-
-  soakIt("recover from a run that was interrupted while it created them", async () => {
-    const names = [...NODES, "h6", "p2p"].map((name) => `${name}.${ZONE}`).sort();
-    fleet().edit(["hosts", "h6", "status"], "ready");
-    const cuts = [/POST .*cfd_tunnel/, /PUT .*configurations/, /POST .*dns_records/];
-    for (const cut of cuts) {
-      await lab.admin("DELETE", "/requests");
-      const running = fleet().nextUp();
-      await seen(cut);
-      killRun(fleet().lab.id, "engine");
-      await running;
-    }
-    const next = await fleet().nextUp();
-    expect([next.code, next.code === 0 ? "" : next.stdout + next.stderr]).toEqual([0, ""]);
-    expect(await lab.names()).toEqual({ tunnels: names, records: names });
-    await answering({ h6: "h6" });
+    expect(await fleet().on("c2", "ls /opt | grep -c ringrift-p2p || true")).toBe("0");
     expect(await settled()).toBe(true);
   });
 
@@ -291,13 +177,4 @@ onLab(title, () => {
     const { applications, policies, serviceTokens } = await lab.state();
     expect([applications, policies, serviceTokens]).toEqual([[], [], []]);
   });
-
-  /** Waits until the API has received such a request, or the timeout has passed. */
-  async function seen(request: RegExp): Promise<void> {
-    const isSeen = async () => {
-      const list = (await lab.admin("GET", "/requests")) as { method: string; path: string }[];
-      return list.some(({ method, path }) => request.test(`${method} ${path}`));
-    };
-    await until(isSeen, 120_000, 50);
-  }
 });

@@ -15,10 +15,10 @@ import { LabFleet } from "./labFleet";
 import { giveTemplates } from "./monitoringLab";
 import { linesOf, Reader } from "./reader";
 import { Receiver } from "./receiver";
+import { isSoak } from "./soak";
 
 /** The tutorial after its first chapter, and the takeover. */
-const IS_LONG = process.env["TUTORIAL_LONG"] === "1";
-const long = IS_LONG ? it : it.skip;
+const long = isSoak ? it : it.skip;
 const MINUTES = 60_000;
 
 const HUBS = ["hub-1", "hub-2", "hub-3"];
@@ -47,7 +47,7 @@ const SERVER = { kind: "systemd", tun: true };
 /** @param installation a folder in which the package is installed by the time the tests run */
 export function tutorialTests(installation: string): void {
   const chapter = (number: number) => linesOf("docs/start/tutorial.md", `${number}.`);
-  const hosts = IS_LONG ? [...HUBS, RENTED] : HUBS;
+  const hosts = isSoak ? [...HUBS, RENTED] : HUBS;
   let folder: string;
   let fleet: LabFleet;
   let reader: Reader;
@@ -77,7 +77,7 @@ export function tutorialTests(installation: string): void {
 
   beforeAll(async () => {
     folder = mkdtempSync(join(tmpdir(), "tutorial-"));
-    fleet = await boot(folder, hosts, IS_LONG);
+    fleet = await boot(folder, hosts, isSoak);
     reader = new Reader(fleet.lab, join(folder, "home"), installation);
     const sections = HUBS.map(
       (name) => `Host ${name}\n  HostName ${fleet.lab.machine(name).address}`,

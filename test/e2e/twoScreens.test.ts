@@ -1,5 +1,6 @@
 import { presentPulumi } from "../../lab/fleet/pulumiCli";
 import { type Engine, StandInFleet } from "./standInFleet";
+import { isSoak } from "./soak";
 
 /** Two terminal screens. */
 const LINES = 100;
@@ -14,8 +15,7 @@ const linesOf = (text: string): string[] =>
 const real = presentPulumi();
 const engines: Engine[] = real === null ? [] : [{ name: "the real CLI", pulumi: real }];
 // Real stacks never run on the embedded engine, so `npm run test:all` uses it only where there is no CLI.
-if (real === null || process.env["CONFORMANCE_ALL"] !== undefined)
-  engines.push({ name: "the embedded engine", pulumi: undefined });
+if (real === null || isSoak) engines.push({ name: "the embedded engine", pulumi: undefined });
 
 describe.each(engines)("D the output for 50 hosts, on $name", (engine) => {
   let fleet: StandInFleet;

@@ -1,6 +1,6 @@
 /**
  * The generated workflow, from the packed package to a healthy host: its own steps, real npm and pnpm, the real CLI, a
- * lab and a mock GitHub. Every job installs all dependencies, so it runs only with WORKFLOW_LAB=1 (test/soak.sh).
+ * lab and a mock GitHub. Every job installs all dependencies, so it runs only in the soak.
  */
 
 import { spawn } from "node:child_process";
@@ -18,8 +18,9 @@ import { type JobResult, type Repository, runWorkflow, type Trigger } from "../c
 import { GitHubServer } from "../cli/githubServer";
 import { LabFleet } from "./labFleet";
 import { smallLab } from "./smallLab";
+import { isSoak } from "./soak";
 
-const why = process.env["WORKFLOW_LAB"] ? whyNoLab(machineFacts()) : "WORKFLOW_LAB is not set";
+const why = isSoak ? whyNoLab(machineFacts()) : "npm run test:soak";
 const title = "the workflow on a lab";
 const INVENTORY = "distributed_hosts.yaml";
 

@@ -1,10 +1,11 @@
 import * as net from "node:net";
 import { eventually } from "../../eventually";
 import { ask, type Ask, cleanUp, type Forwarder, pair, type Pair, raw } from "./forwarders";
+import { isSoak } from "../../e2e/soak";
 
 // Small values here; `npm run test:soak` uses 10,000 idle connections and a 2 GB body.
-const IDLE = Number(process.env["PATHS_IDLE"] ?? 600);
-const BODY_MEBIBYTES = Number(process.env["PATHS_BODY_MEBIBYTES"] ?? 64);
+const IDLE = isSoak ? 10_000 : 600;
+const BODY_MEBIBYTES = isSoak ? 2048 : 64;
 /** Memory limit of a forwarder, in MiB. */
 const MOST_MEMORY = 60;
 

@@ -2,6 +2,7 @@ import { type Member, relayed } from "../relay/relayed";
 import { certified } from "./certified";
 import { cleanUp, edge, link, type Link, pair } from "./forwarders";
 import { CUT_SETTINGS, Halves } from "./halves";
+import { isSoak } from "../../e2e/soak";
 
 // Half a model must not look complete. ../relay/brokers.test.ts has the brokers.
 
@@ -12,8 +13,7 @@ beforeEach(() => (halves = new Halves()));
 afterEach(cleanUp);
 
 /** The first case, and the others too in test/soak.sh. */
-const some = <T>(first: T, ...others: T[]): T[] =>
-  process.env["RELAY_LONG"] ? [first, ...others] : [first];
+const some = <T>(first: T, ...others: T[]): T[] => (isSoak ? [first, ...others] : [first]);
 
 /** A path through `wire`, and the settings with which a node trusts it. */
 function pathOf(kind: "direct" | "tunnel") {

@@ -6,6 +6,7 @@ import { cleanUp, link, temporaryFolder } from "../paths/forwarders";
 import { CUT_SETTINGS, Halves } from "../paths/halves";
 import { type Broker, type Kind, ownServer } from "./brokerServers";
 import { isAt, type Member, relayed } from "./relayed";
+import { isSoak } from "../../e2e/soak";
 
 // Two nodes whose only relay is the user's own broker, with one login for all nodes. servers.test.ts covers failing
 // servers, for which there is no difference to the stack's own.
@@ -68,7 +69,7 @@ describe.each<Kind>(["nats", "redis", "rabbitmq"])("%s as the relay", (kind) => 
   });
 
   // Only Redis resumes streams; test/soak.sh has the others too.
-  const onCuts = kind === "redis" || process.env["RELAY_LONG"] ? it : it.skip;
+  const onCuts = kind === "redis" || isSoak ? it : it.skip;
   onCuts("never lets a body that was cut look whole", async () => {
     const wire = await link(server.port);
     const url = server.url.replace(/\d+$/, String(wire.port));

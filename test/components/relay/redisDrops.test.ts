@@ -4,6 +4,7 @@ import { eventually } from "../../eventually";
 import { cleanUp, link, type Link } from "../paths/forwarders";
 import { isAt, type Member, relayed } from "./relayed";
 import { stackServer } from "./stackServers";
+import { isSoak } from "../../e2e/soak";
 
 // Redis 7.0 closes a TLS connection ("bad length") when a message arrives while a write to a slow
 // client is pending. It discards the messages that were buffered for that client.
@@ -11,7 +12,7 @@ import { stackServer } from "./stackServers";
 jest.setTimeout(600_000);
 const NODES = ["a", "b"];
 /** Rounds of parallel uploads to a stalling receiver. Redis disconnects it in some of them. */
-const ROUNDS = process.env["RELAY_LONG"] ? 40 : 2;
+const ROUNDS = isSoak ? 40 : 2;
 const large = randomBytes(8 << 20);
 const digest = (data: Buffer | string) => createHash("sha256").update(data).digest("hex");
 

@@ -1,0 +1,58 @@
+/** What depends on the engine alone: its lock, saved plans, refresh and destroy. The real CLI runs on simulated hosts. */
+
+import { join } from "node:path";
+import { eventually } from "../eventually";
+import { HostlessStack } from "./hostlessStack";
+
+class PlainStack extends HostlessStack {
+  static async start(): Promise<PlainStack> {
+    const stack = new PlainStack(HostlessStack.makeFolder("engine-options-"));
+    await stack.init();
+    await stack.simulateHosts();
+    return stack;
+  }
+
+  protected base(): Record<string, unknown> {
+    return {};
+  }
+}
+
+let stack: PlainStack;
+beforeAll(async () => void (stack = await PlainStack.start()));
+afterAll(() => (stack as PlainStack | undefined)?.close());
+
+it("rejects a second run while one is active", async () => {
+  const hosts = stack.simulated;
+  const probe = hosts.probe.bind(hosts);
+  let goOn: (() => void) | undefined;
+  hosts.probe = async (targets) => {
+    hosts.probe = probe;
+    await new Promise<void>((resolve) => (goOn = resolve));
+    return probe(targets);
+  };
+  const first = stack.up();
+  await eventually(() => goOn && true);
+  const second = await stack.up();
+  goOn?.();
+  expect([second.code === 0, /lock/.test(second.stdout + second.stderr)]).toEqual([false, true]);
+  expect((await first).code).toBe(0);
+});
+
+it("starts a daemon by a saved plan, and refuses that plan a second time", async () => {
+  const plan = join(stack.folder, "plan.json");
+  stack.simulated.faults.set("g1", "stopped");
+  expect(await stack.pulumi("preview", "--save-plan", plan)).toMatchObject({ code: 0 });
+  await stack.mustUp("--plan", plan);
+  expect(stack.simulated.started).toEqual(["g1"]);
+  stack.simulated.faults.set("g1", "stopped");
+  const { stdout, stderr } = await stack.up("--plan", plan);
+  expect([stdout + stderr, stack.simulated.started]).toEqual([
+    expect.stringContaining("violates plan"),
+    [],
+  ]);
+});
+
+it.each(["refresh", "destroy"])("changes no host in a %s that runs the program", async (verb) => {
+  const result = await stack.pulumi(verb, "--yes", "--skip-preview", "--run-program");
+  expect([result.code, stack.simulated.calls]).toEqual([0, []]);
+});
