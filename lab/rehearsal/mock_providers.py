@@ -38,7 +38,8 @@ class Api(BaseHTTPRequestHandler):
             request = f"{self.command} {self.headers['Host']}{self.path.partition('?')[0]}"
             note("provider", text=f"{request} {' '.join(body.split())[:80]}".strip())
         data = dict.fromkeys(TYPES, ON_OFFER) if self.path.endswith("-types") else {}
-        answer = {"data": data} if has_key else {"error": {"message": "The API key is invalid."}}
+        refusal = {"error": {"message": "The API key is invalid."}}
+        answer: object = {"data": data} if has_key else refusal
         self.send_response(200 if has_key else 401)
         self.send_header("Content-Type", "application/json")
         self.end_headers()

@@ -51,7 +51,8 @@ def play_few_games() -> None:
     while turn().get("link") != "games" or has_noted("games"):
         time.sleep(2)
     config = turn()["config"]
-    file = Path(re.sub(r"/[a-z]+\d*_\dp/", f"/{config}/", database))
+    # The loop reads the board and the players from any part of the path.
+    file = Path(re.sub(r"(square|hex)[a-z]*\d*_\dp", config, database))
     file.parent.mkdir(parents=True, exist_ok=True)
     board, _, players = config.rpartition("_")
     command = [sys.executable, f"scripts/{PLAYER}", "--engine-mode", "random-only"]

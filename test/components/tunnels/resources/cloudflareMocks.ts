@@ -1,6 +1,7 @@
 /** Pulumi mocks for tunnels that return only what Cloudflare would return. */
 
 import { type Registered, startStrictMocks } from "../../mocks";
+import { showAccess } from "./fakeCloudflare";
 
 const ANSWERS: Readonly<Record<string, (name: string) => Record<string, unknown>>> = {
   "cloudflare:index/zeroTrustTunnelCloudflared:ZeroTrustTunnelCloudflared": () => ({}),
@@ -37,6 +38,7 @@ export async function startCloudflareMocks(
       if (!answer) throw new Error(`unknown type ${type}`);
       if (preview) return { id: undefined, state: values };
       const id = importId ? importId.replace(/.*\//, "") : `${name}-id`;
+      showAccess(shortType(type), id, values);
       return { id, state: { ...values, ...answer(name) } };
     },
     preview,

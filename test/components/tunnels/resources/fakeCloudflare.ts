@@ -32,6 +32,26 @@ export interface FakeCloudflare {
   readonly calls: string[];
 }
 
+let newest: FakeCloudflare | undefined;
+
+/** Shows in the newest fake what the provider has created or updated of Access, as Cloudflare's API would. */
+export function showAccess(type: string, id: string, values: Record<string, unknown>): void {
+  if (!newest) return;
+  const others = <T extends { id: string }>(all: T[]): T[] => all.filter((one) => one.id !== id);
+  if (type === "ZeroTrustAccessApplication")
+    newest.apps = [...others(newest.apps), { ...values, id } as unknown as FoundApplication];
+  if (type !== "ZeroTrustAccessPolicy") return;
+  const { name, decision, includes } = values as {
+    name: string;
+    decision: string;
+    includes: { serviceToken: { tokenId: string } }[];
+  };
+  const include = includes.map((rule) => ({
+    service_token: { token_id: rule.serviceToken.tokenId },
+  }));
+  newest.policies = [...others(newest.policies), { id, name, decision, include }];
+}
+
 export async function startFakeCloudflare(): Promise<FakeCloudflare> {
   const server = createServer();
   await new Promise<void>((resolve) => server.listen(0, "127.0.0.1", resolve));
@@ -76,6 +96,7 @@ export async function startFakeCloudflare(): Promise<FakeCloudflare> {
       send(200, { success: true, errors: [], messages: [], ...result });
     });
   });
+  newest = fake;
   return fake;
 }
 

@@ -457,7 +457,7 @@ describe("rotation of the service token", () => {
   });
 
   it("drops the old token in the first run that finds the new one on every host", async () => {
-    const previous = { ...MEMORY, access: { groups: {}, tokens: [1, 2] } };
+    const previous = { ...MEMORY, access: { groups: MEMORY.access?.groups ?? {}, tokens: [1, 2] } };
     const registered = await startCloudflareMocks(false, stand(previous));
     const tunnels = await openTunnels(args({ settings, previous }));
     const digest = tunnels.part(planOf({ name: "h1" }))?.secrets.at(-1)?.digest ?? "";
@@ -507,6 +507,10 @@ describe("D tunnels of removed hosts", () => {
     tunnels: {
       ...MEMORY.tunnels,
       "node:h3": left("node:h3"),
+    },
+    access: {
+      groups: { "1": ["h1", "h2", "h3", "p2p"].map((name) => `${name}.example.com`) },
+      tokens: [1],
     },
   };
   const dropped = `DELETE accounts/${ACCOUNT}/cfd_tunnel/h3-tunnel-id/connections`;
