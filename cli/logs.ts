@@ -18,7 +18,11 @@ interface LogsOptions extends InventoryOptions {
 export function logsCommand(): Command {
   return new Command("logs")
     .description("Print the newest log lines of hosts' daemons and the services beside them.")
-    .argument("<hosts>", "a host's name, or names and patterns with * and ?, separated by commas")
+    .argument(
+      "[hosts]",
+      "a host's name, or names and patterns with * and ?, separated by commas",
+      "*",
+    )
     .option("-n, --lines <count>", "per source", "50")
     .option("-f, --follow", "keep printing new lines until Ctrl-C")
     .option("--service <name>", "only this service of p2p:services")

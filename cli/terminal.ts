@@ -1,6 +1,8 @@
-/** Colour and width of the terminal. */
+/** Colour and width of the terminal, and text that is safe to print there. */
 
 import picocolors from "picocolors";
+import { oneLine } from "../components/drain/text";
+import { escapeControls } from "../hosts/finding";
 
 /** Colours on a terminal; respects NO_COLOR, --no-color and FORCE_COLOR (picocolors). */
 export const colour = picocolors.createColors(
@@ -11,6 +13,15 @@ export const colour = picocolors.createColors(
 export function tableWidth(): number {
   const columns = process.stdout.isTTY ? process.stdout.columns : 100;
   return Math.max(60, Math.min(120, columns));
+}
+
+/** A longer text would push the rest off the screen. The JSON has all of it. */
+const MAX_LINE_LENGTH = 240;
+
+/** Text from hosts and from the inventory must not fake a row, or steer the terminal. */
+export function safeLine(text: string): string {
+  const line = escapeControls(oneLine(text));
+  return line.length > MAX_LINE_LENGTH ? `${line.slice(0, MAX_LINE_LENGTH - 1)}…` : line;
 }
 
 /** What `JSON.stringify` leaves as it is, and a terminal or a CI runner obeys. */

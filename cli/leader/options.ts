@@ -1,4 +1,4 @@
-import { type LoadStatusOptions } from "../status/command";
+import { type LoadStatusOptions } from "../status/load";
 
 export interface LeaderOptions extends LoadStatusOptions {
   readonly file?: string;

@@ -2,7 +2,7 @@
 
 import { NO_JOBS } from "../../components/fleet/leader/followers";
 import { judgeLeadership } from "../../components/fleet/leader/leadership";
-import { loadStatus } from "../status/command";
+import { loadStatus } from "../status/load";
 import { type HostStatus, type LeaderStatus } from "../status/fleetStatus";
 import { leaderLines } from "../status/text";
 import { renderTable } from "../table";

@@ -40,11 +40,13 @@ import { type OpenNames } from "../../components/tunnels/openNames";
 import { judgeWork, leaderLimits } from "../../components/fleet/work/judge";
 import { type WorkStatus } from "../../components/fleet/work/types";
 import { probeProgress } from "../progress";
+import { type RepairStatus } from "./lastPass";
+import { type HostRelease, hostRelease, type Rollout } from "./rollout";
 import { type FleetRound, type HostRound, hostRound, type JudgeOptions, judgeRound } from "./round";
 import { selfManagedVoters } from "../../hosts/plan/selfManaged";
 import { sightingOf, statusOf } from "../../components/selfManaged/sighting";
 
-export interface HostStatus extends NodeStatus, HostRound {
+export interface HostStatus extends NodeStatus, HostRound, HostRelease {
   readonly host: string;
   readonly provider: string;
   /** From the inventory; null if it is unknown. */
@@ -96,6 +98,10 @@ export interface FleetStatus extends FleetRound {
   readonly failedChecks?: readonly FailedCheck[];
   /** Nodes that joined by themselves, each with an inventory entry. */
   readonly unmanaged?: readonly UnmanagedNode[];
+  /** Left out unless a host is switching its release, or runs another commit than the stack's. */
+  readonly rollout?: Rollout;
+  /** Left out unless `p2p:repair` is on, and a host that keeps its notes has answered. */
+  readonly repair?: RepairStatus;
   /** Whether tunnels' names are open to everyone; null if no names have access control. */
   readonly tunnels: OpenNames | null;
 }
@@ -218,7 +224,7 @@ export function judgeFleet(
         ...(drain ? { drain } : {}),
         ...(gpu ? { gpu } : {}),
         ...(work ? { work } : {}),
-        ...(facts ? hostRound(facts) : {}),
+        ...(facts ? { ...hostRelease(facts), ...hostRound(facts) } : {}),
         ...(!facts && isWitnessed(name, seen) ? { inMesh: true as const } : {}),
       },
     ];

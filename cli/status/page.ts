@@ -4,6 +4,7 @@ import { describeCheck } from "../../components/fleet/checks/text";
 import { type FleetCost } from "../../components/cost/cost";
 import { describeSum, hasPrices, PRICE_REMEDY, unusedSums } from "../../components/cost/text";
 import { hostList } from "../../components/fleet/report/hostList";
+import { describeVoters } from "../../components/fleet/report/report";
 import { isBroken } from "../../components/fleet/leader/leadership";
 import { describeLeadership } from "../../components/fleet/leader/leadershipText";
 import { describeLink, linkNotes } from "../../components/fleet/work/links";
@@ -15,10 +16,12 @@ import {
 import { summarizeWork } from "../../components/fleet/work/text";
 import { type Column, escape, table, time } from "./html";
 import { type FleetStatus } from "./fleetStatus";
+import { describeRepair, isRepairing } from "./lastPass";
 import { hostTable } from "./pageHosts";
 import { STYLE } from "./pageStyle";
 import { copyTable, problemList, queueTables, serviceTable } from "./pageRound";
 import { byProvider, type ProviderStatus, type Trouble } from "./providers";
+import { describeCommits, describeRollout } from "./rollout";
 
 /** Names in one line, and problems of one provider; the table of hosts has all of them. */
 const SHOWN_HOSTS = 3;
@@ -46,17 +49,18 @@ ${refresh === undefined ? "" : `<meta http-equiv="refresh" content="${refresh}">
 <body>
 <h1 class="${tone}">${title}</h1>
 <p>As of ${time(at.toISOString())}</p>
-<div class="cards">
+${problemList(problems)}<div class="cards">
 ${leaderCard(status)}
+${commitCard(status)}
 ${workCard(status)}
 ${queueCard(status)}
 ${costCard(cost)}${checksCard(status)}
 </div>
-${problemList(problems)}${roundSection(status)}<h2>By provider</h2>
+${roundSection(status)}<h2>By provider</h2>
 ${providerTable(status)}
-${queueTables(status.queue)}${serviceTable(hosts)}${copyTable(hosts)}<h2>Hosts</h2>
+<h2>Hosts</h2>
 ${hostTable(hosts)}
-</body>
+${queueTables(status.queue)}${serviceTable(hosts)}${copyTable(hosts)}</body>
 </html>
 `;
 }
@@ -74,14 +78,25 @@ function card(title: string, headline: Line, lines: readonly Line[]): string {
 
 function leaderCard({ leader, voters }: FleetStatus): string {
   const hasQuorum = voters.alive >= voters.quorum;
-  const quorum = `${voters.alive} of ${voters.declared} voters alive, quorum ${voters.quorum}, margin ${voters.margin}`;
   const headline: Line = leader
     ? { text: describeLeadership(leader), tone: isBroken(leader) ? "ill" : undefined }
     : { text: "unknown" };
   return card("Leader", headline, [
-    hasQuorum ? { text: quorum } : { text: `${quorum}: no quorum`, tone: "ill" },
+    { text: `Voters: ${describeVoters({ voters })}`, tone: hasQuorum ? undefined : "ill" },
     ...(leader?.warnings ?? []).map((text): Line => ({ text, tone: "ill" })),
   ]);
+}
+
+function commitCard({ hosts, rollout, repair }: FleetStatus): string {
+  const text = describeCommits(hosts);
+  const lines: Line[] = rollout ? [{ text: describeRollout(rollout), tone: "warn" }] : [];
+  if (repair) {
+    const tone = isRepairing(repair) ? undefined : "warn";
+    lines.push({ text: `fleet repair: ${describeRepair(repair)}`, tone });
+  }
+  return text === "" && lines.length === 0
+    ? ""
+    : card("Commit", { text: text || "unknown" }, lines);
 }
 
 function workCard({ hosts }: FleetStatus): string {

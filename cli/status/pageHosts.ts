@@ -2,6 +2,7 @@
 
 import { unusedKindOf } from "../../components/cost/cost";
 import { describePrice } from "../../components/cost/text";
+import { shortCommit } from "../../components/fleet/report/versions";
 import { describePaths } from "../../components/paths/health";
 import {
   describeActivity,
@@ -25,8 +26,9 @@ const isHeldBy = ({ causes }: WorkStatus, kind: NoWorkCause["kind"]): boolean =>
 const COLUMNS: readonly Column<HostStatus>[] = [
   { title: "Host", isObvious: true, cell: ({ host }) => escape(host) },
   { title: "State", kind: "short", isObvious: true, cell: stateCell },
+  { title: "Commit", kind: "short", cell: commitCell },
   { title: "Provider", kind: "short", isObvious: true, cell: providerCell },
-  { title: "Jobs", kind: "half", isObvious: true, cell: ofWork(jobsCell) },
+  { title: "Jobs", kind: "text", isObvious: true, cell: ofWork(jobsCell) },
   { title: "GPU", kind: "gauge", cell: ofWork(({ gpuPercent }) => gauge(gpuPercent)) },
   {
     title: "Memory",
@@ -47,7 +49,7 @@ const COLUMNS: readonly Column<HostStatus>[] = [
     kind: "text",
     cell: ({ paths }) => (paths ? escape(describePaths(paths)) : ""),
   },
-  { title: "Detail", kind: "text", isObvious: true, cell: ({ detail }) => escape(detail) },
+  { title: "Detail", kind: "below", cell: ({ detail }) => escape(detail) },
 ];
 
 /** Hosts that are not healthy come first, then those that should work and do not. */
@@ -68,6 +70,10 @@ function isAmiss(work: WorkStatus): boolean {
 function stateCell({ state, since, inMesh }: HostStatus): string {
   const word = `<span class="state ${state === "HEALTHY" ? "well" : "ill"}">${state}</span>`;
   return word + small(since === null ? "" : time(since)) + small(inMesh ? "still in the mesh" : "");
+}
+
+function commitCell({ commit = "", switching }: HostStatus): string {
+  return escape(shortCommit(commit)) + small(switching ? "switching" : "");
 }
 
 function providerCell({ provider, voter, price }: HostStatus): string {

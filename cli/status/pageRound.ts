@@ -18,7 +18,7 @@ import {
 import { moreRows, SHOWN_ROWS } from "./section";
 
 const SHOWN_HOSTS = 3;
-/** A longer table is folded, so that the table of hosts stays near the top. */
+/** A longer table is folded, so that the sections after it stay near. */
 const OPEN_ROWS = 5;
 
 export function problemList(problems: readonly Problem[]): string {

@@ -21,7 +21,7 @@ ul { margin: 0; padding: 0; list-style: none; }
 small { display: block; color: var(--soft); font-size: .8rem; font-weight: 400; }
 time { white-space: nowrap; }
 
-.cards { display: grid; grid-template-columns: repeat(auto-fit, minmax(min(15rem, 100%), 1fr)); gap: .75rem; margin-top: 1rem; }
+.cards { display: grid; grid-template-columns: repeat(auto-fit, minmax(min(13rem, 100%), 1fr)); gap: .75rem; margin-top: 1rem; }
 .cards section { padding: .75rem 1rem; border-radius: .5rem; background: var(--card); }
 .cards h2 { margin: 0; color: var(--soft); font-size: .85rem; }
 .cards p { font-size: .9rem; }
@@ -33,6 +33,8 @@ th, td { padding: .4rem .75rem .4rem 0; text-align: left; vertical-align: top; b
 th { position: sticky; top: 0; z-index: 1; background: var(--page); color: var(--soft); font-weight: 600; font-size: .85rem; white-space: nowrap; }
 td:first-child, .state { font-weight: 600; }
 .state, td.short { white-space: nowrap; }
+tr:has(+ .below), tr:has(+ .below) td { padding-bottom: 0; border-bottom: 0; }
+.below td:first-child { font-weight: 400; }
 
 .bar { position: relative; display: block; height: .4rem; min-width: 3.5rem; border-radius: .2rem; background: var(--line); }
 .bar span { display: block; height: 100%; border-radius: inherit; background: var(--fill); }
@@ -45,15 +47,13 @@ td:first-child, .state { font-weight: 600; }
 
 @media (min-width: 64.01rem) {
   td:first-child { width: 10rem; min-width: 8rem; }
-  td.text, td.half { min-width: 8rem; }
-}
-@media (min-width: 75rem) {
-  td.half { white-space: nowrap; }
+  td.text { min-width: 8rem; }
 }
 @media (max-width: 64rem) {
   thead { display: none; }
   table, tbody { display: block; }
   tr { display: grid; grid-template-columns: repeat(6, minmax(0, 1fr)); gap: .1rem .75rem; padding: .5rem 0; border-bottom: 1px solid var(--line); }
+  tr.below { padding-top: .1rem; }
   td { grid-column: span 3; padding: 0; border: 0; }
   td.short { white-space: normal; }
   td.gauge { grid-column: span 2; padding-bottom: .25rem; }

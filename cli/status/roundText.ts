@@ -5,13 +5,11 @@ import { type Queue, type QueueFact } from "../../components/host/facts/queue";
 import { describeLink, linkNotes } from "../../components/fleet/work/links";
 import { type Link } from "../../components/fleet/work/types";
 import { describeQueue, describeUnread } from "../../components/fleet/work/queueText";
-import { renderTable } from "../table";
 import { colour } from "../terminal";
 import { copyRows, describeLag, type RoundHost, serviceRows, standbyLine } from "./round";
-import { INDENT, indentedTable, moreRows, SHOWN_ROWS } from "./section";
+import { INDENT, indentedTable, labelled, moreRows, SHOWN_ROWS } from "./section";
 
 const SHOWN_HOSTS = 2;
-const LABEL_WIDTH = 9;
 
 export function roundLines(links: readonly Link[], width: number): string[] {
   if (links.length === 0) return [];
@@ -19,12 +17,6 @@ export function roundLines(links: readonly Link[], width: number): string[] {
     ...labelled("round", [links.map(describeLink).join(", "), ...linkNotes(links)], width),
     "",
   ];
-}
-
-/** Wraps the texts, beside a label that is as wide as those of the other sections. */
-function labelled(label: string, texts: readonly string[], width: number): string[] {
-  const lines = texts.flatMap((text) => renderTable([[text]], width - LABEL_WIDTH).split("\n"));
-  return lines.map((line, index) => (index === 0 ? label : "").padEnd(LABEL_WIDTH) + line);
 }
 
 /** A queue that cannot be read is among the problems. */

@@ -1,10 +1,18 @@
-/** Tables below the table of hosts in `fleet status`. */
+/** Lines and tables below the table of hosts in `fleet status`. */
 
 import { renderTable } from "../table";
 import { colour } from "../terminal";
 
 /** Scripts find a host's state by the name at the start of a line, so all other rows are indented. */
 export const INDENT = "  ";
+
+const LABEL_WIDTH = 9;
+
+/** Wraps the texts, beside a label that is as wide as those of the other sections. */
+export function labelled(label: string, texts: readonly string[], width: number): string[] {
+  const lines = texts.flatMap((text) => renderTable([[text]], width - LABEL_WIDTH).split("\n"));
+  return lines.map((line, index) => (index === 0 ? label : "").padEnd(LABEL_WIDTH) + line);
+}
 
 /** Nothing without rows. */
 export function indentedTable(

@@ -1,4 +1,4 @@
-/** `fleet status` as text for a terminal. */
+/** The full form of `fleet status`, with every section. */
 
 import { describeCheck } from "../../components/fleet/checks/text";
 import { describeCost } from "../../components/cost/text";
@@ -13,11 +13,14 @@ import { minute } from "../../components/fleet/report/text";
 import { describeUnmanaged } from "../../components/rentals/unmanaged";
 import { type OpenNames } from "../../components/tunnels/openNames";
 import { foldColumns, renderTable } from "../table";
-import { colour } from "../terminal";
+import { colour, safeLine } from "../terminal";
 import { type FleetStatus, type HostStatus, type LeaderStatus } from "./fleetStatus";
+import { describeRepair } from "./lastPass";
 import { problemLines } from "./problems";
 import { byProvider, type Trouble } from "./providers";
+import { describeCommits, describeRollout } from "./rollout";
 import { copyLines, queueLines, roundLines, serviceLines } from "./roundText";
+import { labelled } from "./section";
 import { workLines } from "./work";
 
 /** Number of names in one line; the table has all of them. */
@@ -64,6 +67,9 @@ export function renderStatus(status: FleetStatus, width: number): string {
     ...problemLines(status.problems ?? [], width),
     `voters   ${alive} of ${declared} alive, quorum ${quorum}, margin ${margin}`,
     ...(leader ? leaderLines(leader) : []),
+    ...labelled("commit", [describeCommits(hosts)].filter(Boolean).map(safeLine), width),
+    ...labelled("rollout", status.rollout ? [describeRollout(status.rollout)] : [], width),
+    ...labelled("repair", status.repair ? [safeLine(describeRepair(status.repair))] : [], width),
     ...(withPaths ? [`paths    ${thinPaths(hosts)}`] : []),
     ...(status.failedChecks ?? []).map(
       (check, index) =>

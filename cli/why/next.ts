@@ -20,6 +20,8 @@ export interface Invocation extends InventoryOptions {
   readonly owner?: string | undefined;
   /** In such a fleet, the one with the voters and the leader. */
   readonly votersStack?: string | undefined;
+  /** The hosts that `up` is to change. @default the explained one */
+  readonly limit?: string;
 }
 
 /** Builds commands for the same inventory and stack. */
@@ -52,7 +54,7 @@ class Commands {
   }
 
   up(): string {
-    return `P2P_LIMIT=${shellWord(this.host)} ${this.withStack("up")}`;
+    return `P2P_LIMIT=${shellWord(this.invocation.limit ?? this.host)} ${this.withStack("up")}`;
   }
 
   private join(...words: string[]): string {
@@ -63,8 +65,17 @@ class Commands {
 
 const step = (advice: string, command: string): NextStep => ({ advice, command });
 
-export function nextStep(why: Explanation, invocation: Invocation): NextStep {
+/** Returns a command for the same inventory and stack. */
+export function fleetLine(invocation: Invocation, command: string, ...words: string[]): string {
+  const run = new Commands("", invocation);
+  const takesFile = !["preview", "up", "repair"].includes(command);
+  return takesFile ? run.fleet(command, ...words) : run.withStack(command, ...words);
+}
+
+/** @param about the problem to go on with. @default the most basic thing that is wrong */
+export function nextStep(why: Explanation, invocation: Invocation, about?: Problem): NextStep {
   const run = new Commands(why.host, invocation);
+  if (about) return forProblem(about, why, run);
   if (why.status === null) return forUndeployed(why, run);
   const { state, selfManaged } = why.status;
   if (state !== "HEALTHY")
@@ -159,10 +170,10 @@ function forUnreachable(why: Explanation, run: Commands): NextStep {
   );
 }
 
-function forProblem({ kind, host }: Problem, why: Explanation, run: Commands): NextStep {
+function forProblem({ kind, host, text }: Problem, why: Explanation, run: Commands): NextStep {
   const remedy = REMEDIES[kind];
   if (kind === "gpu-unseen") return step(remedy, run.onHost("restart"));
-  const service = why.status?.services?.find(({ isFault }) => isFault);
+  const service = why.status?.services?.find(({ name }) => text.startsWith(`service ${name} `));
   if (kind === "service-down" && service)
     return service.state === "crashed"
       ? step("read why the service ends", run.onHost("logs", "--service", service.name))
@@ -173,7 +184,7 @@ function forProblem({ kind, host }: Problem, why: Explanation, run: Commands): N
       run.onHost("drain", "--collect"),
     );
   if (host === null || why.status?.selfManaged)
-    return step(`${remedy}; to see the whole fleet`, run.fleet("status"));
+    return step(`${remedy}; to see the whole fleet`, run.fleet("status", "--full"));
   return step(`${remedy}; to read its log`, run.onHost("logs"));
 }
 

@@ -1,9 +1,6 @@
 /** Probes what `fleet why` needs, and prints the explanation. */
 
 import { isAlive, isWitnessed } from "../../components/fleet/quorum";
-import { type Facts } from "../../components/host/facts";
-import { type ProbeResult } from "../../components/host/probe/types";
-import { stacksOfHosts } from "../../components/fleet/shard/parts";
 import { dependsOnAllHosts } from "../../components/fleet/work/problems";
 import { formatFinding, quote } from "../../hosts/finding";
 import { type Inventory, loadInventory } from "../../hosts/inventory";
@@ -13,14 +10,14 @@ import { suggestFrom } from "../../hosts/suggestions";
 import { readInventory } from "../inventoryFile";
 import { positive } from "../positive";
 import { type InventoryOptions } from "../remote/target";
-import { loadStackContext } from "../stack/settings";
-import { probeFleetStatus } from "../status/fleetStatus";
+import { loadStackContext, type StackContext } from "../stack/settings";
 import { type JudgeOptions } from "../status/round";
 import { stateFile, recall } from "../status/since";
 import { printJson, tableWidth } from "../terminal";
 import { UsageError } from "../usageError";
 import { explain, type Observation } from "./explain";
 import { nextStep } from "./next";
+import { invocationsIn, observeFleet } from "./observe";
 import { renderWhy } from "./text";
 
 export interface WhyOptions extends InventoryOptions {
@@ -29,13 +26,34 @@ export interface WhyOptions extends InventoryOptions {
   readonly seconds?: string;
 }
 
-export async function runWhy(name: string, options: WhyOptions): Promise<void> {
-  const { file, planOptions, settings, divide, reportFaults } = loadStackContext(
-    options.file,
-    options,
-  );
+export interface Subject {
+  readonly context: StackContext;
+  readonly inventory: Inventory;
+}
+
+export function loadSubject(options: WhyOptions): Subject {
+  const context = loadStackContext(options.file, options);
+  const { file, planOptions } = context;
+  return { context, inventory: loadInventory(readInventory(file), file, planOptions) };
+}
+
+/** What `fleet status HOST` does differently. */
+interface Variant {
+  readonly subject?: Subject;
+  /** Prints the JSON or the text. */
+  readonly show?: (value: object, text: () => string) => void;
+  /** Problems of jobs, services, copies and results also give exit code 1. */
+  readonly isStrict?: boolean;
+}
+
+export async function runWhy(
+  name: string,
+  options: WhyOptions,
+  { subject = loadSubject(options), show, isStrict = false }: Variant = {},
+): Promise<void> {
+  const { context, inventory } = subject;
+  const { file, settings, reportFaults } = context;
   const longest = positive("--seconds", options.seconds ?? String(settings.probeSeconds)) * 1000;
-  const inventory = loadInventory(readInventory(file), file, planOptions);
   const { plan, findings } = inventory;
   if (!plan) {
     for (const finding of findings.filter(({ severity }) => severity === "error"))
@@ -51,13 +69,13 @@ export async function runWhy(name: string, options: WhyOptions): Promise<void> {
   const alerts = settings.monitoring?.alerts;
   const observed = await observe(host, { ...inventory, plan }, { longest, alerts });
   const explanation = explain(host, observed, findings, recall(stateFile(file)));
-  const division = divide?.(plan);
-  const owner = division && stacksOfHosts(plan, settings, division.stack).get(name);
-  const next = nextStep(explanation, { ...options, owner, votersStack: division?.voters });
-  if (options.json) printJson({ ...explanation, next });
-  else process.stdout.write(renderWhy(explanation, next, tableWidth()));
+  const next = nextStep(explanation, invocationsIn(context, plan, options)(name));
+  const text = () => renderWhy(explanation, next, tableWidth());
+  if (show) show({ ...explanation, next }, text);
+  else if (options.json) printJson({ ...explanation, next });
+  else process.stdout.write(text());
   reportFaults(plan);
-  process.exitCode = explanation.ok ? 0 : 1;
+  process.exitCode = explanation.ok && !(isStrict && explanation.problems.length > 0) ? 0 : 1;
 }
 
 type PlannedInventory = Inventory & { readonly plan: FleetPlan };
@@ -90,19 +108,11 @@ function isOpen(host: HostPlan, { facts, status }: Observation): boolean {
   return alive.length === 1 && alive[0]?.[0] === host.name;
 }
 
-async function probe(
+function probe(
   inventory: PlannedInventory,
   isAsked: (name: string) => boolean,
   options: ProbeSettings,
 ): Promise<Observation> {
   const hosts = new Map([...inventory.plan.hosts].filter(([name]) => isAsked(name)));
-  const probes = new Map<string, ProbeResult>();
-  const status = await probeFleetStatus(
-    { ...inventory, plan: { ...inventory.plan, hosts } },
-    { ...options, onResult: (name, result) => probes.set(name, result) },
-  );
-  const facts = new Map<string, Facts | undefined>(
-    [...probes].map(([name, one]) => [name, ("facts" in one ? one.facts : null) ?? undefined]),
-  );
-  return { status, probes, facts };
+  return observeFleet({ ...inventory, plan: { ...inventory.plan, hosts } }, options);
 }

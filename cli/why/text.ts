@@ -1,7 +1,6 @@
 /** `fleet why` as text for a terminal. */
 
 import { describeCheck } from "../../components/fleet/checks/text";
-import { oneLine } from "../../components/drain/text";
 import { hostList } from "../../components/fleet/report/hostList";
 import { minute } from "../../components/fleet/report/text";
 import { actionOf } from "../../components/host/facts/history";
@@ -11,16 +10,14 @@ import { describeLeadership } from "../../components/fleet/leader/leadershipText
 import { describePaths } from "../../components/paths/health";
 import { describeNodeJobs } from "../../components/fleet/work/queueText";
 import { describeActivity, describePercent, describeWork } from "../../components/fleet/work/text";
-import { escapeControls } from "../../hosts/finding";
 import { describeLag, describeService as describeTeamService } from "../status/round";
 import { renderTable } from "../table";
-import { colour } from "../terminal";
+import { colour, safeLine } from "../terminal";
 import { type Explanation, mayHaveStopped } from "./explain";
 import { type NextStep } from "./next";
 
-/** Of each list, and characters of each row, so that it fits on a screen. The JSON has everything. */
+/** Of each list, so that it fits on a screen. The JSON has everything. */
 const SHOWN = 3;
-const MAX_ROW_LENGTH = 240;
 
 type Row = readonly [label: string, text: string | null | undefined];
 
@@ -53,20 +50,20 @@ export function renderWhy(why: Explanation, next: NextStep, width: number): stri
     ...why.obstacles.map(({ text }, index): Row => [index === 0 ? "no work" : "", text]),
     ...why.problems.map(({ host, text }): Row => [host === null ? "fleet" : "problem", text]),
   ];
-  const cells = rows.flatMap(([label, text]) => (text ? [[label, safe(text)]] : []));
+  const cells = rows.flatMap(([label, text]) => (text ? [[label, safeLine(text)]] : []));
   return [
     headline(why),
     "",
     renderTable(cells, width),
     "",
-    renderTable([[colour.bold("Next:"), `${safe(next.advice)}:`]], width),
+    renderTable([[colour.bold("Next:"), `${safeLine(next.advice)}:`]], width),
     `  ${next.command}`,
     "",
   ].join("\n");
 }
 
 function headline({ host, provider, plan, status, ok, problems }: Explanation): string {
-  const name = `${colour.bold(safe(host))} (${safe(provider)})`;
+  const name = `${colour.bold(safeLine(host))} (${safeLine(provider)})`;
   if (status === null)
     return `${name}: ${plan.action === "refused" ? colour.red("REFUSED") : "SKIPPED"}`;
   const paint =
@@ -75,17 +72,11 @@ function headline({ host, provider, plan, status, ok, problems }: Explanation): 
       : status.state === "HEALTHY"
         ? colour.yellow
         : colour.red;
-  const since = status.since === null ? "" : ` since ${safe(minute(status.since))}`;
+  const since = status.since === null ? "" : ` since ${safeLine(minute(status.since))}`;
   const whose = problems[0]?.host === null ? "the fleet" : "it";
   const problem = problems.length === 0 ? "" : `, but ${whose} has a problem`;
   const but = ok ? problem : ", but something keeps work away";
   return `${name}: ${paint(status.state)}${since}${status.state === "HEALTHY" ? but : ""}`;
-}
-
-/** Text from hosts and from the inventory must not fake a row, or steer the terminal. */
-function safe(text: string): string {
-  const line = escapeControls(oneLine(text));
-  return line.length > MAX_ROW_LENGTH ? `${line.slice(0, MAX_ROW_LENGTH - 1)}…` : line;
 }
 
 function listed(label: string, lines: readonly string[]): Row[] {

@@ -16,7 +16,7 @@ const RECAP = {
   retry: "a",
 };
 const SHOWN = `Fleet: red
-Voters: 1 declared, 1 effective, quorum 1, margin 0
+Voters: 1 of 1 can vote, and none may fail
 failed  1 a
           prepare: no room
 To try again:

@@ -8,6 +8,8 @@ import { loadInventory } from "../../hosts/inventory";
 
 export const EXAMPLE_TIME = new Date("2026-12-01T09:30:00Z");
 
+export const COMMIT = "9c41d7e02ab35f0c2a9d41b7e3861a2b3c4d5e6f";
+
 const WORKING: WorkStatus = {
   selfplayJobs: 4,
   trainingJobs: 0,
@@ -124,6 +126,7 @@ export function exampleStatus(examples: readonly ExampleHost[] = EXAMPLE_HOSTS):
     voter: false,
     listens: null,
     paths: null,
+    ...(example.state === "UNREACHABLE" ? {} : { commit: COMMIT }),
     ...example,
   }));
   return {
@@ -139,6 +142,16 @@ export function exampleStatus(examples: readonly ExampleHost[] = EXAMPLE_HOSTS):
       warnings: [],
     },
     queue: QUEUE,
+    repair: {
+      lastPass: {
+        at: "2026-12-01T09:26:00Z",
+        ageSeconds: 240,
+        hasProblems: false,
+        lockedSince: null,
+      },
+      isOverdue: false,
+      pause: null,
+    },
     problems: [{ kind: "jobs-fail", host: "vast-1", text: FAILURES }],
     cost: fleetCost(hosts, plan, fleet),
     tunnels: null,

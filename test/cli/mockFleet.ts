@@ -9,6 +9,7 @@ import { stringify } from "yaml";
 import { packAgent } from "../../components/host/agent";
 import { type Facts } from "../../components/host/facts";
 import { type ActivatePresent, type PreparePresent } from "../../components/host/spec";
+import { type Note, NOTES_FOLDER } from "../../components/repair/notes";
 import { factsInOrder } from "../components/host/facts";
 import { makeKeys, pinOf, startServer, type TestServer } from "../components/ssh/sshServer";
 
@@ -43,6 +44,8 @@ export class MockFleet {
   requests: Record<string, unknown>[] = [];
   /** Hosts on which no command answers. */
   broken = new Set<string>();
+  /** The notes of `fleet repair` that every host keeps. */
+  notes: Note[] = [];
   /** Fields of a phase's verdict, other than those of a success. */
   onPhase: (host: string) => Promise<object> | object = () => ({});
   /** Where the gateway forwards to: a host's `address:port` → that of its server here. */
@@ -100,6 +103,7 @@ export class MockFleet {
     this.calls = [];
     this.requests = [];
     this.broken.clear();
+    this.notes = [];
     this.onPhase = () => ({});
     for (const name of NAMES) {
       rmSync(this.service(name), { recursive: true, force: true });
@@ -151,6 +155,8 @@ export class MockFleet {
     if (command.endsWith(" -IB -"))
       return execFileSync("python3", ["-IB", "-"], { input }).toString();
     if (/" facts\b/.test(command)) return `${JSON.stringify(this.probe(host, input))}\n`;
+    if (command.includes(`cat ${NOTES_FOLDER}/`))
+      return [...this.notes.map((note) => JSON.stringify(note)), "notes-done\n"].join("\n");
     const phase = /start\.sh (\w+)/.exec(command)?.[1] ?? "stage";
     this.calls.push(`${host} ${phase}`);
     if (phase === "stage") return `${JSON.stringify({ phase, ok: true })}\n`;

@@ -83,7 +83,7 @@ hosts:
     [
       ["--format", "recap"],
       `Fleet: yellow
-Voters: 2 declared, 1 effective, quorum 2, margin -1
+Voters: 1 of 2 can vote, but the quorum needs 2
 failed  1 a
           prepare: no room
 To try again:

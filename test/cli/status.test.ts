@@ -185,7 +185,7 @@ describe("D fleet status by provider", () => {
     );
     expect(page).toContain("<title>2 of 7 nodes healthy</title>");
     expect(page).toContain('content="60"');
-    expect(page).toContain("margin -1: no quorum");
+    expect(page).toContain("is alive, but the quorum needs 2");
     expect(page).toContain(">2026-01-02 03:04 UTC</time>");
     expect(page).toContain("&#60;img src=&#34;http://a/&#34;&#62;&#38;");
     expect(page).not.toMatch(/<(script|img|link|iframe)|url\(|@import/);

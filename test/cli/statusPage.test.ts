@@ -1,24 +1,52 @@
 import { renderPage } from "../../cli/status/page";
+import { rolloutOf } from "../../cli/status/rollout";
 import { type PathsStatus } from "../../components/paths/health";
 import { CHROMIUM, measurePage } from "./browser";
-import { EXAMPLE_HOSTS, EXAMPLE_TIME, type ExampleHost, exampleStatus } from "./exampleStatus";
+import {
+  COMMIT,
+  EXAMPLE_HOSTS,
+  EXAMPLE_TIME,
+  type ExampleHost,
+  exampleStatus,
+} from "./exampleStatus";
 
 const textOf = (html: string) => html.replace(/(<[^>]*>)+/g, "|");
 
 describe("the status page", () => {
   const page = renderPage(exampleStatus(), EXAMPLE_TIME);
-  const hostTable = page.slice(page.indexOf("<h2>Hosts"));
+  const hostTable = page.slice(page.indexOf("<h2>Hosts"), page.indexOf("<h2>Queue by type"));
   const lineWith = (start: string) =>
     hostTable.split("\n").find((line) => line.startsWith(start)) ?? "";
 
-  it("has leader, work, queue and cost at the top", () => {
-    const cards = page.slice(0, page.indexOf("<table>")).match(/<section>.*/g) ?? [];
+  it("has leader, commit, work, queue and cost at the top", () => {
+    const cards = page.slice(0, page.indexOf("<table>")).match(/<section>.*?<\/section>/g) ?? [];
     expect(cards.map(textOf)).toEqual([
-      "|Leader|hetzner-1|1 of 1 voters alive, quorum 1, margin 0|",
+      "|Leader|hetzner-1|Voters: 1 of 1 is alive, and none may fail|",
+      "|Commit|9c41d7e on 6 hosts|fleet repair: the last pass ran 4 min ago|",
       "|Work|9 jobs on 3 of 5 nodes|gets no work: vast-2|",
       "|Queue|12 pending, 1 running|14 completed and 3 failed in the last 2 h|",
       "|Cost|at least $69.60 + €1.20 a day|unreachable: $6.96 a day (vast-4)|broken: $8.88 a day (vast-3)|idle: $9.84 a day (vast-2)|price unknown: lambda-2|",
     ]);
+  });
+
+  it("has the hosts before the queue, each with its commit", () => {
+    expect(page.match(/(?<=^<h2>)[^<]+/gm)).toEqual([
+      ...["Problems", "By provider", "Hosts", "Queue by type", "Queue by node"],
+      ...["Services", "Copies"],
+    ]);
+    expect(lineWith("<tr><td>vast-1<")).toContain('data-label="Commit">9c41d7e<');
+  });
+
+  it("shows a rollout in progress", () => {
+    const status = exampleStatus([
+      { host: "h1" },
+      { host: "h2", switching: true },
+      { host: "h3", commit: "b".repeat(40) },
+    ]);
+    const rollout = rolloutOf(status.hosts, COMMIT);
+    expect(textOf(renderPage({ ...status, rollout }, EXAMPLE_TIME))).toContain(
+      "|Commit|9c41d7e on 2 hosts, bbbbbbb on h3|the stack&#39;s commit 9c41d7e runs on 1 of 3 hosts; h2 is switching to another release|",
+    );
   });
 
   it("lists broken hosts first, then those without work", () => {
@@ -59,6 +87,7 @@ interface Measured {
   /** Distance of the table of hosts from the page's top. */
   readonly hostsAt: number;
   readonly firstDetail: string;
+  readonly isDetailWide: boolean;
   readonly images: number;
   /** Filled share of the last host's bars, in percent. */
   readonly bars: number[];
@@ -67,7 +96,8 @@ interface Measured {
 const MEASURE = `(frame) => {
   const { documentElement: root, body, images } = frame.document;
   const { backgroundColor, color } = frame.getComputedStyle(body);
-  const rows = [...body.querySelector("body > table:last-of-type tbody").rows];
+  const rows = [...body.querySelectorAll("body > table:nth-of-type(2) tbody tr:not(.below)")];
+  const detail = rows[0].nextSibling.firstChild;
   const width = (element) => element.getBoundingClientRect().width;
   return {
     isTooWide: root.scrollWidth > root.clientWidth,
@@ -75,7 +105,8 @@ const MEASURE = `(frame) => {
     rows: rows.length,
     tallestRow: Math.max(...rows.slice(2).map((row) => row.offsetHeight)),
     hostsAt: rows[0].getBoundingClientRect().top,
-    firstDetail: rows[0].lastChild.textContent,
+    firstDetail: detail.textContent,
+    isDetailWide: width(detail) > 0.95 * width(rows[0]),
     images: images.length,
     bars: [...rows.at(-1).querySelectorAll(".bar")].map((bar) => Math.round(100 * width(bar.firstChild) / width(bar))),
   };
@@ -101,7 +132,7 @@ const MEASURE = `(frame) => {
     ];
 
     it.each([
-      ["light", [360, 1280], ["rgb(255, 255, 255)", "rgb(29, 36, 48)"]],
+      ["light", [360, 400, 1200, 1280], ["rgb(255, 255, 255)", "rgb(29, 36, 48)"]],
       ["dark", [320, 768, 1050], ["rgb(20, 24, 31)", "rgb(230, 233, 238)"]],
     ] as const)("is readable in %s mode at the widths %j", (scheme, widths, colours) => {
       const page = renderPage(exampleStatus(hosts), EXAMPLE_TIME);
@@ -113,6 +144,7 @@ const MEASURE = `(frame) => {
           colours,
           rows: 500,
           firstDetail: MARKUP,
+          isDetailWide: true,
           images: 0,
           bars: [91, 42, 31],
         });

@@ -15,14 +15,26 @@ function spellings(flags: string): string[] {
   return [...flags.matchAll(/(?:^|\s)(--?[\w-]+)/g)].map(([, flag]) => `${flag}${value}`);
 }
 
+/** An argument may get another name or become optional, and optional ones may follow. */
+function accepting(usage: string): RegExp {
+  const words = usage
+    .split(" ")
+    .filter(Boolean)
+    .map((word) => {
+      const name = word.includes("...") ? "[\\w-]+\\.{3}" : "[\\w-]+";
+      return word.startsWith("<") ? `[<[]${name}[>\\]]` : `\\[${name}\\]`;
+    });
+  return new RegExp(`^${words.join(" ")}( ?\\[\\S+\\])*$`);
+}
+
 describe.each(versions())("the public interface of %s", (version) => {
   const before = JSON.parse(readFileSync(surfaceFile(version), "utf8")) as Surface;
   it.each(Object.entries(before.commands))(
     "%s accepts everything it did in the release",
     (command, flags) => {
-      const found = now.commands.find(
-        ({ name, usage }) => [name, usage].filter(Boolean).join(" ") === command,
-      );
+      const [name, usage = ""] = command.split(/ (?=[<[])(.*)/);
+      const found = now.commands.find((one) => one.name === name);
+      expect(found?.usage).toMatch(accepting(usage));
       expect(found?.options.flatMap((option) => spellings(option.flags))).toEqual(
         expect.arrayContaining(flags.flatMap(spellings)),
       );

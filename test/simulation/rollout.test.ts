@@ -42,7 +42,7 @@ describe("a run", () => {
     stack.hosts.faults.set("h3", "off");
     stack.edit("h1", { p2p_env: { A: "1" } });
     stack.edit("h2", { p2p_env: { A: "1" } });
-    expect((await stack.preview()).said).toMatch(/Fleet: red .*2 alive, quorum 2, margin 0/);
+    expect((await stack.preview()).said).toMatch(/Fleet: red .*2 of 3 are alive, and none may fail/);
     const held = await stack.up();
     expect(held.recap.light).toBe("red");
     expect(held.said).toContain(

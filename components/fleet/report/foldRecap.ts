@@ -73,7 +73,7 @@ function fold<T extends { readonly hosts: readonly string[] }>(
 }
 
 /** A text without host-specific details. */
-function patternOf(text: string, hosts: readonly string[]): string {
+export function patternOf(text: string, hosts: readonly string[]): string {
   return text
     .replace(/[\w.-]+/g, (word) => (hosts.includes(word) ? "~" : word))
     .replace(/SHA256:\S+/g, "~")

@@ -191,11 +191,19 @@ export function makeRecap(input: RecapInput): Recap {
   };
 }
 
-/** `3 declared, 3 effective, 2 alive, quorum 2, margin 0`; those alive only if some are not. */
-export function describeVoters({ voters }: Pick<Recap, "voters">): string {
-  const { declared, effective, alive = effective, quorum, margin } = voters;
-  const living = alive === effective ? "" : `${alive} alive, `;
-  return `${declared} declared, ${effective} effective, ${living}quorum ${quorum}, margin ${margin}`;
+type Votes = Pick<Recap["voters"], "declared" | "alive" | "quorum"> & {
+  readonly effective?: number;
+};
+
+/** Such as `3 of 3 are alive, and 1 may fail`. Where nobody knows who is alive, it counts those that can vote. */
+export function describeVoters({ voters }: { readonly voters: Votes }): string {
+  const { declared, effective = declared, alive, quorum } = voters;
+  const votes = alive ?? effective;
+  const state = alive === undefined ? "can vote" : `${alive === 1 ? "is" : "are"} alive`;
+  const unable = alive !== undefined && effective < declared;
+  const count = `${votes} of ${declared} ${state}${unable ? ` (${declared - effective} cannot vote)` : ""}`;
+  if (votes < quorum) return `${count}, but the quorum needs ${quorum}`;
+  return `${count}, and ${votes === quorum ? "none" : votes - quorum} may fail`;
 }
 
 /** Begins the reason of every host with `p2p:probe: off`. */

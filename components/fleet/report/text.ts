@@ -163,7 +163,7 @@ function section(title: string, entries: readonly string[], width: number): stri
 }
 
 /** Lines of at most `width` columns; a word that is longer is broken. */
-function wrap(text: string, width: number, first: string, rest: string): string[] {
+export function wrap(text: string, width: number, first: string, rest: string): string[] {
   const lines: string[] = [];
   let line = first;
   let isEmpty = true;

@@ -1,6 +1,9 @@
-/** Commits of the hosts' checkouts, where this stack does not manage them (`p2p:source` unset). */
+/** Commits in words, and those of the hosts' checkouts where this stack does not manage them (`p2p:source` unset). */
 
 import { type Facts } from "../../host/facts";
+
+/** Returns a commit as people know it from git. */
+export const shortCommit = (commit: string): string => commit.slice(0, 7);
 
 /** A note for every host if the fleet runs more than one version. */
 export function versionNotes(

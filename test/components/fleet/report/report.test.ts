@@ -87,7 +87,7 @@ describe("the recap as Markdown", () => {
   it("has a table for each part", () => {
     expect(renderMarkdown(makeRecap(input))).toBe(`**Fleet: red** (1 of 1 voters unreachable)
 
-Voters: 2 declared, 1 effective, quorum 2, margin -1.
+Voters: 1 of 2 can vote, but the quorum needs 2.
 
 | Outcome | Hosts |  | Detail |
 | --- | --- | --- | --- |
@@ -124,7 +124,7 @@ P2P_LIMIT=c pulumi up
 describe("the recap on a terminal", () => {
   it("has the same content as text", () => {
     expect(renderText(makeRecap(input), 80)).toBe(`Fleet: red (1 of 1 voters unreachable)
-Voters: 2 declared, 1 effective, quorum 2, margin -1
+Voters: 1 of 2 can vote, but the quorum needs 2
 unreachable  1 c
                no answer | <b>
 healthy      2 a, b
@@ -172,7 +172,7 @@ To try again:
     expect(lines.length).toBeLessThan(80);
     expect(lines.slice(0, 4)).toEqual([
       "Fleet: red (1 of 1 voters unreachable)",
-      "Voters: 2 declared, 1 effective, quorum 2, margin -1",
+      "Voters: 1 of 2 can vote, but the quorum needs 2",
       "failed       1 vast-a100-0",
       expect.stringContaining("activate: crash loop"),
     ]);

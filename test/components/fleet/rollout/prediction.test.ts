@@ -92,7 +92,7 @@ describe("a preview", () => {
     const stack = await installed(["h1", "h2", "h3"]);
     stack.hosts.faults.set("h2", "stopped").set("h3", "off");
     expect(renderText(await stack.compare(), 100)).toContain(
-      "\nVoters: 3 declared, 3 effective, 2 alive, quorum 2, margin 0\n",
+      "\nVoters: 2 of 3 are alive, and none may fail\n",
     );
   });
 

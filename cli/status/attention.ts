@@ -1,0 +1,180 @@
+/** What the short form of `fleet status` lists below its verdict. Pure; every judgement is one of the full form. */
+
+import { describeCheck } from "../../components/fleet/checks/text";
+import { isBroken } from "../../components/fleet/leader/leadership";
+import { NO_JOBS } from "../../components/fleet/leader/followers";
+import { describeLeadership } from "../../components/fleet/leader/leadershipText";
+import { ALIKE, patternOf } from "../../components/fleet/report/foldRecap";
+import { groupBy } from "../../components/fleet/report/groupBy";
+import { hostList } from "../../components/fleet/report/hostList";
+import { minute } from "../../components/fleet/report/text";
+import { linkNotes } from "../../components/fleet/work/links";
+import { type Problem } from "../../components/fleet/work/types";
+import { describeIdentity } from "../../components/identity/status";
+import { describePaths } from "../../components/paths/health";
+import { type NextStep } from "../why/next";
+import { type FleetStatus, type HostStatus } from "./fleetStatus";
+import { describeRepair, isRepairing, type RepairStatus } from "./lastPass";
+import { REMEDIES } from "./problems";
+import { byNumber } from "./providers";
+import { describeRollout } from "./rollout";
+
+const SHOWN_HOSTS = 3;
+
+/** Something that needs a person. */
+export interface Concern {
+  readonly text: string;
+  readonly next: NextStep;
+}
+
+/** Knows the commands for the user's inventory and stack. */
+export interface Adviser {
+  /** Returns the next step for hosts that are alike: for this problem, or else for their state. */
+  readonly forHosts: (hosts: readonly string[], problem?: Problem) => NextStep;
+  readonly command: (name: string, ...words: string[]) => string;
+}
+
+/** Those of the whole fleet come first, then hosts that are down, then the rest. */
+export function concernsOf(status: FleetStatus, adviser: Adviser): Concern[] {
+  const { hosts, problems = [], failedChecks = [], rollout, repair } = status;
+  const { forHosts, command } = adviser;
+  const ofHosts = (some: readonly HostStatus[]) =>
+    alike(some.map(troubleOf)).map(({ text, names }) => ({ text, next: forHosts(names) }));
+  const mute = hosts.flatMap(({ host, state, paths }) =>
+    state === "HEALTHY" && paths?.problem ? [{ host, text: paths.problem }] : [],
+  );
+  return [
+    ...fleetConcerns(status, adviser),
+    ...ofHosts(hosts.filter(({ state }) => state !== "HEALTHY")),
+    ...ofHosts(hosts.filter(isHindered)),
+    ...workConcerns(problems, adviser),
+    ...alike(mute).map(({ text, names: [first = ""] }) =>
+      concern(text, "read the forwarder's log", command("logs", first)),
+    ),
+    ...failedChecks.map((check) =>
+      concern(
+        describeCheck(check, SHOWN_HOSTS),
+        "docs/troubleshoot/network.md has the remedy for each cause; to see the host",
+        command("why", ...check.hosts.slice(0, 1)),
+      ),
+    ),
+    // After a rollback, `up` would ship the bad commit again, so the advice is to look first.
+    ...(rollout?.switching.length === 0
+      ? [concern(describeRollout(rollout), "see what up would change", command("preview"))]
+      : []),
+    ...(repair && !isRepairing(repair) ? [repairConcern(repair, adviser)] : []),
+  ];
+}
+
+/** Returns what is worth knowing, but may be intended or pass by itself. */
+export function remarksOf(status: FleetStatus): string[] {
+  const { hosts, leader, identity, tunnels, round = [], unmanaged = [] } = status;
+  const about = (names: readonly string[], text: string) =>
+    names.length === 0 ? [] : [`${hostList(names, SHOWN_HOSTS)}: ${text}`];
+  const details = hosts
+    .filter((one) => one.state === "HEALTHY" && one.detail !== "" && !isHindered(one))
+    .map(({ host, detail }) => ({ host, text: detail }));
+  const exposed = hosts.flatMap(({ host, listens }) => (listens === "all, exposed" ? [host] : []));
+  const isUsual = !leader || isBroken(leader) || describeLeadership(leader) === leader.planned;
+  return [
+    ...(isUsual ? [] : [`leader: ${describeLeadership(leader)}`]),
+    ...about(exposed, "the daemon listens on all addresses, and no firewall of ours guards it"),
+    ...alike(details).map(({ text }) => text),
+    ...about(leader?.withoutJobs ?? [], NO_JOBS),
+    ...linkNotes(round),
+    ...(identity ? describeIdentity(identity).slice(1) : []),
+    ...about(tunnels?.unknown ?? [], "nobody answers at this tunnel's name"),
+    ...about(
+      unmanaged.map(({ node }) => node),
+      "joined by itself, and is not in the inventory; --full shows the entry to add",
+    ),
+  ];
+}
+
+const concern = (text: string, advice: string, command: string): Concern => ({
+  text,
+  next: { advice, command },
+});
+
+function fleetConcerns(status: FleetStatus, { command, forHosts }: Adviser): Concern[] {
+  const { hosts, voters, leader, tunnels } = status;
+  const found: Concern[] = [];
+  if (voters.alive < voters.quorum) {
+    const text = `no quorum: it takes ${voters.quorum} of the ${voters.declared} voters, and ${voters.alive} ${voters.alive === 1 ? "is" : "are"} alive`;
+    const down = hosts.find(({ voter, state }) => voter && state !== "HEALTHY");
+    found.push(
+      down
+        ? concern(text, "bring the voters back, beginning with", command("why", down.host))
+        : concern(text, "see which voters cannot vote", command("plan")),
+    );
+  }
+  const ofLeader = (text: string) => concern(text, "see who follows whom", command("leader"));
+  if (leader && isBroken(leader)) {
+    const text = `leader: ${describeLeadership(leader)}`;
+    const down = hosts.find(({ host, state }) => host === leader.planned && state !== "HEALTHY");
+    found.push(down ? { text, next: forHosts([down.host]) } : ofLeader(text));
+  }
+  found.push(...(leader?.warnings ?? []).map(ofLeader));
+  if (tunnels && tunnels.open.length > 0) {
+    const text = `open to everybody who knows the name: ${hostList(tunnels.open, SHOWN_HOSTS)}`;
+    found.push(concern(text, "close the tunnels", command("up")));
+  }
+  return found;
+}
+
+/** Returns true for a healthy host that something keeps from its work. */
+function isHindered({ state, gpu, work, paths }: HostStatus): boolean {
+  const isOverLimit = work?.excused === null && work.causes.length > 0;
+  const isBlocked = isOverLimit || Boolean(gpu?.problem) || paths?.verdict === "cut off";
+  return state === "HEALTHY" && isBlocked;
+}
+
+interface Finding {
+  readonly host: string;
+  readonly text: string;
+  /** Hosts with different kinds are not alike, whatever their texts. */
+  readonly kind?: string;
+}
+
+function troubleOf({ host, provider, state, detail, since, paths, inMesh }: HostStatus): Finding {
+  if (state === "HEALTHY") {
+    const cutOff = paths?.verdict === "cut off" ? describePaths(paths) : "";
+    return { host, text: [cutOff, detail].filter(Boolean).join("; ") };
+  }
+  const when = since === null ? "" : ` since ${minute(since)}`;
+  const heard = inMesh ? "; its peers still count it as alive" : "";
+  const text = `${state}${when}${detail === "" ? "" : `: ${detail}`}${heard}`;
+  // The next step for a host without a login depends on its provider.
+  return { host, text, kind: state === "UNREACHABLE" ? provider : "" };
+}
+
+/** Joins findings that differ only in names and numbers. The largest group comes first. */
+function alike<T extends Finding>(findings: readonly T[]) {
+  const sorted = [...findings].sort((a, b) => byNumber(a.host, b.host));
+  const keyOf = ({ host, text, kind = "" }: T) => `${kind} ${patternOf(text, [host])}`;
+  return groupBy(sorted, keyOf, ([first], members) => {
+    const names = [...new Set(members.map(({ host }) => host))];
+    const isSame = members.every(({ text }) => text === first.text);
+    const text = `${hostList(names, SHOWN_HOSTS)}: ${first.text}${isSame ? "" : ALIKE}`;
+    return { first, names, text };
+  }).sort((a, b) => b.names.length - a.names.length);
+}
+
+/** Every kind of the section `problems` is shown, with its remedy. */
+function workConcerns(problems: readonly Problem[], { forHosts, command }: Adviser): Concern[] {
+  const ofFleet = problems.filter(({ host }) => host === null);
+  const ofHosts = problems.flatMap((one) => (one.host === null ? [] : { ...one, host: one.host }));
+  return [
+    ...ofFleet.map(({ kind, text }) =>
+      concern(text, `${REMEDIES[kind]}; to see more`, command("status", "--full")),
+    ),
+    ...alike(ofHosts).map(({ text, names, first }) => ({ text, next: forHosts(names, first) })),
+  ];
+}
+
+function repairConcern(repair: RepairStatus, { command }: Adviser): Concern {
+  const text = `fleet repair: ${describeRepair(repair)}`;
+  if (repair.pause) return concern(text, "end the pause", command("repair", "--resume"));
+  const advice = repair.isOverdue ? "check the timer that runs it; to try a pass" : "see them";
+  return concern(text, advice, command("repair", "--dry-run"));
+}

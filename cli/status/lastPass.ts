@@ -1,0 +1,54 @@
+/** What the hosts know about the last pass of `fleet repair`. Pure. */
+
+import { minute } from "../../components/fleet/report/text";
+import { type RepairSettings } from "../../components/fleet/settings/features/repair";
+import { describeAge } from "../../components/fleet/work/text";
+import { type Notes } from "../../components/repair/notes";
+
+export interface RepairStatus {
+  /** null if no pass has run yet. */
+  readonly lastPass: {
+    /** ISO 8601. */
+    readonly at: string;
+    readonly ageSeconds: number;
+    /** It was refused or paused, or has reported something that it could not repair. */
+    readonly hasProblems: boolean;
+    /** Since when the passes have met a lock of the stack; null if this one met none. */
+    readonly lockedSince: string | null;
+  } | null;
+  /** No pass has run within `p2p:repair.silentMinutes`. */
+  readonly isOverdue: boolean;
+  /** null unless `fleet repair --pause` is in force. */
+  readonly pause: { readonly at: string; readonly operator: string } | null;
+}
+
+export function repairStatus(
+  { pass, pause }: Notes,
+  { silentMinutes }: Pick<RepairSettings, "silentMinutes">,
+  now: Date,
+): RepairStatus {
+  const lastPass = pass && {
+    at: pass.at,
+    ageSeconds: Math.max(0, Math.floor((now.getTime() - Date.parse(pass.at)) / 1000)),
+    hasProblems: pass.told.length > 0,
+    lockedSince: pass.lockedSince,
+  };
+  return {
+    lastPass: lastPass ?? null,
+    isOverdue: !lastPass || lastPass.ageSeconds > silentMinutes * 60,
+    pause: pause?.isPaused ? { at: pause.at, operator: pause.operator } : null,
+  };
+}
+
+export function isRepairing({ lastPass, isOverdue, pause }: RepairStatus): boolean {
+  return !isOverdue && pause === null && !lastPass?.hasProblems;
+}
+
+export function describeRepair({ lastPass, pause }: RepairStatus): string {
+  if (pause) return `${pause.operator} paused it at ${minute(pause.at)}`;
+  if (!lastPass) return "no pass has run yet";
+  const { ageSeconds, hasProblems, lockedSince } = lastPass;
+  const ran = `the last pass ran ${describeAge(ageSeconds)} ago`;
+  if (lockedSince !== null) return `${ran}, and has met a lock since ${minute(lockedSince)}`;
+  return hasProblems ? `${ran}, and reported problems` : ran;
+}

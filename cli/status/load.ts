@@ -1,0 +1,93 @@
+/** Reads the inventory and the stack, and asks the hosts for everything that `fleet status` shows. */
+
+import { keepersOf, readNotes } from "../../components/repair/notes";
+import { findOpenNames } from "../../components/tunnels/openNames";
+import { loadInventory } from "../../hosts/inventory";
+import { type FleetPlan } from "../../hosts/plan/types";
+import { printErrors, readInventory } from "../inventoryFile";
+import { positive } from "../positive";
+import { loadStackContext, type StackContext } from "../stack/settings";
+import { UsageError } from "../usageError";
+import { type Observation } from "../why/explain";
+import { invocationsIn, observeFleet } from "../why/observe";
+import { adviserFor } from "./adviser";
+import { type Adviser } from "./attention";
+import { type FleetStatus } from "./fleetStatus";
+import { repairStatus, type RepairStatus } from "./lastPass";
+import { rolloutOf } from "./rollout";
+import { recall, remember, stateFile, withSince } from "./since";
+
+/** Options of the probe, which `fleet leader` shares. */
+export interface LoadStatusOptions {
+  readonly controller?: string;
+  readonly stack?: string;
+  readonly parallel: string;
+  readonly seconds?: string;
+}
+
+interface LoadedStatus {
+  readonly status: FleetStatus;
+  readonly adviser: Adviser;
+  /** Prints mistakes in the inventory or the stack's settings. */
+  readonly tellMistakes: () => void;
+}
+
+export async function loadStatus(
+  given: string | undefined,
+  options: LoadStatusOptions,
+): Promise<LoadedStatus> {
+  const subject = loadStackContext(given, options);
+  const { file, planOptions, probeSeconds, guardedNames, reportFaults, divide, settings } = subject;
+  const inventory = loadInventory(readInventory(file), file, planOptions);
+  const whole = inventory.plan;
+  if (!whole) throw new UsageError(`${file} cannot be used`, `fleet check ${file}`);
+  const parallel = positive("--parallel", options.parallel);
+  const longest = positive("--seconds", options.seconds ?? String(probeSeconds)) * 1000;
+  const part = divide?.(whole).part;
+  const plan = part ? withVoters(part, whole) : whole;
+  const alerts = settings.monitoring?.alerts;
+  const names = guardedNames(plan);
+  const [observed, tunnels] = await Promise.all([
+    observeFleet({ ...inventory, plan }, { parallel, longest, alerts }),
+    names.length > 0 ? findOpenNames(names) : null,
+  ]);
+  const memory = stateFile(file);
+  const hosts = withSince(observed.status.hosts, recall(memory), new Date());
+  remember(memory, hosts);
+  const rollout = rolloutOf(hosts, settings.source?.commit ?? null);
+  const repair = await askOfRepair(subject, part ?? whole, observed);
+  const invocations = invocationsIn(subject, whole, { file: given, stack: options.stack });
+  return {
+    status: {
+      ...observed.status,
+      hosts,
+      ...(rollout && { rollout }),
+      ...(repair && { repair }),
+      tunnels,
+    },
+    adviser: adviserFor(whole.hosts, observed, invocations),
+    tellMistakes: () => {
+      printErrors(inventory.findings, file);
+      reportFaults(whole);
+    },
+  };
+}
+
+/** Asks only hosts that have just answered, so that nobody waits twice for one that is down. */
+async function askOfRepair(
+  { settings: { repair, monitoring } }: StackContext,
+  part: FleetPlan,
+  { facts }: Observation,
+): Promise<RepairStatus | undefined> {
+  if (!repair) return undefined;
+  const keepers = keepersOf(part, monitoring?.hosts).filter(({ name }) => facts.get(name));
+  const notes = await readNotes(keepers);
+  return notes && repairStatus(notes, repair, new Date());
+}
+
+/** A stack's hosts, the voters and the leader: without these nobody knows whether there is a quorum, or who leads. */
+function withVoters(part: FleetPlan, { hosts, voters, coordinator }: FleetPlan): FleetPlan {
+  const isSeen = (name: string) =>
+    part.hosts.has(name) || voters.declared.includes(name) || name === coordinator;
+  return { ...part, hosts: new Map([...hosts].filter(([name]) => isSeen(name))) };
+}

@@ -1,0 +1,99 @@
+/** Shows the fleet or one host, once or until Ctrl-C. */
+
+import { existsSync, renameSync, statSync, writeFileSync } from "node:fs";
+import { setTimeout as sleep } from "node:timers/promises";
+import { suggestFrom } from "../../hosts/suggestions";
+import { positive } from "../positive";
+import { printJson, safeJson, tableWidth } from "../terminal";
+import { UsageError } from "../usageError";
+import { loadSubject, runWhy, type Subject } from "../why/run";
+import { exitCodeOf } from "./fleetStatus";
+import { loadStatus, type LoadStatusOptions } from "./load";
+import { renderPage } from "./page";
+import { byProvider } from "./providers";
+import { renderScreen } from "./screen";
+import { renderStatus } from "./text";
+
+export interface StatusOptions extends LoadStatusOptions {
+  readonly full?: boolean;
+  readonly json?: boolean;
+  readonly html?: string;
+  readonly strict?: boolean;
+  readonly watch?: boolean;
+  readonly every: string;
+}
+
+/** @param given an inventory, or a host's name */
+export async function runStatus(given: string | undefined, options: StatusOptions): Promise<void> {
+  const pause = options.watch ? positive("--every", options.every) : undefined;
+  if (pause !== undefined && given === "-")
+    throw new UsageError("--watch reads the inventory again for each probe: name a file");
+  const isHost = given !== undefined && !meansFile(given);
+  for (;;) {
+    await (isHost ? showHost(given, options) : showFleet(given, options, pause));
+    if (pause === undefined) return;
+    await sleep(pause * 1000);
+  }
+}
+
+/** A folder does not count, because that of a self-managed node may have its host's name. */
+function meansFile(word: string): boolean {
+  return /^-$|\/|\.ya?ml$/.test(word) || (existsSync(word) && !statSync(word).isDirectory());
+}
+
+async function showFleet(
+  file: string | undefined,
+  options: StatusOptions,
+  refresh: number | undefined,
+): Promise<void> {
+  const { status, adviser, tellMistakes } = await loadStatus(file, options);
+  if (options.html !== undefined) writePage(options.html, renderPage(status, new Date(), refresh));
+  const isShort = process.stdout.isTTY && !options.full;
+  print({ ...status, providers: byProvider(status.hosts) }, options, () =>
+    isShort ? renderScreen(status, adviser, tableWidth()) : renderStatus(status, tableWidth()),
+  );
+  tellMistakes();
+  process.exitCode = exitCodeOf(status, options.strict);
+}
+
+async function showHost(name: string, options: StatusOptions): Promise<void> {
+  const subject = subjectWith(name, options);
+  if (options.html !== undefined)
+    throw new UsageError("--html shows the whole fleet: leave out the host");
+  const show = (value: object, text: () => string): void => print(value, options, text);
+  await runWhy(name, options, { subject, show, isStrict: options.strict });
+}
+
+/** @throws UsageError unless the inventory has this host, as for any file that is missing */
+function subjectWith(name: string, options: StatusOptions): Subject {
+  const missing = `${JSON.stringify(name)} is not a file`;
+  let subject: Subject;
+  try {
+    subject = loadSubject(options);
+  } catch (error) {
+    if (!(error instanceof UsageError)) throw error;
+    throw new UsageError(`${missing}, and the hosts are not known: ${error.message}`, error.hint);
+  }
+  const { file } = subject.context;
+  const hosts = subject.inventory.plan?.hosts;
+  if (!hosts) throw new UsageError(`${missing}, and ${file} cannot be used`, `fleet check ${file}`);
+  if (hosts.has(name)) return subject;
+  const { hint = "fleet plan lists the hosts" } = suggestFrom([...hosts.keys()])(name);
+  throw new UsageError(`${missing}, and not a host of ${file}`, hint);
+}
+
+function print(value: object, { json, watch }: StatusOptions, text: () => string): void {
+  if (json && watch) process.stdout.write(`${safeJson(value, 0)}\n`);
+  else if (json) printJson(value);
+  else {
+    // Clears the screen before each refresh.
+    if (watch && process.stdout.isTTY) process.stdout.write("\u001b[H\u001b[2J\u001b[3J");
+    process.stdout.write(`${text()}${watch ? "\n" : ""}`);
+  }
+}
+
+/** Replaced by a rename, because a web server may be reading the file. */
+function writePage(file: string, page: string): void {
+  writeFileSync(`${file}.${process.pid}`, page);
+  renameSync(`${file}.${process.pid}`, file);
+}

@@ -1,0 +1,259 @@
+/** The short form of `fleet status`, judged from hosts' facts as in the command. */
+
+import { stripVTControlCharacters } from "node:util";
+import { stringify } from "yaml";
+import { adviserFor } from "../../cli/status/adviser";
+import { exitCodeOf, type FleetStatus, judgeFleet } from "../../cli/status/fleetStatus";
+import { repairStatus } from "../../cli/status/lastPass";
+import { REMEDIES } from "../../cli/status/problems";
+import { rolloutOf } from "../../cli/status/rollout";
+import { renderScreen } from "../../cli/status/screen";
+import { fleetCost, priceOf } from "../../components/cost/cost";
+import { factsOf } from "../../components/fleet/commandDecision";
+import { type Problem } from "../../components/fleet/work/types";
+import { type Facts } from "../../components/host/facts";
+import { type ProbeResult } from "../../components/host/probe/types";
+import { type Notes } from "../../components/repair/notes";
+import { loadInventory } from "../../hosts/inventory";
+import { type DeployHostPlan } from "../../hosts/plan/types";
+import { expectGolden } from "../components/host/golden";
+import { mistakeIn } from "../docs/fleetParser";
+import { entryOf } from "../simulation/inventory";
+import { COMMIT, EXAMPLE_HOSTS, EXAMPLE_TIME, exampleStatus } from "./exampleStatus";
+import { healthy } from "./mockFleet";
+
+const OLD = "5d6e7f8".padEnd(40, "0");
+const VOTERS = ["hetzner-1", "hetzner-2", "hetzner-3"];
+const numbered = (prefix: string, count: number) =>
+  Array.from({ length: count }, (_, index) => `${prefix}-${index + 1}`);
+const LARGE = [
+  ...VOTERS,
+  ...numbered("lambda", 8),
+  ...numbered("runpod", 6),
+  ...numbered("vast", 28),
+];
+const PASS = {
+  kind: "pass",
+  at: "2026-12-01T09:26:00Z",
+  told: [],
+  lockedSince: null,
+} satisfies Notes["pass"];
+const workOf = (host: string) => EXAMPLE_HOSTS.find((one) => one.host === host)?.work;
+
+type Change = Partial<Facts> | ProbeResult;
+const { service, release } = healthy("");
+const SILENT = { port: [], health: null, status: null };
+const crashed = (lastError: string): Change => ({
+  ...SILENT,
+  service: service && { ...service, state: "failed" },
+  lastError,
+});
+const OFF: Change = {
+  class: "unreachable",
+  kind: "timed-out",
+  reason: "timed out",
+  milliseconds: 1,
+};
+const at = (commit: string): Change => ({ source: { commit, dirty: false } });
+const each = (names: readonly string[], change: Change) =>
+  Object.fromEntries(names.map((name) => [name, change]));
+
+interface Situation {
+  readonly names?: readonly string[];
+  readonly changes?: Readonly<Record<string, Change>>;
+  /** Hosts whose disk is over the daemon's limit. */
+  readonly full?: readonly string[];
+  readonly notes?: Notes;
+  readonly more?: Partial<FleetStatus>;
+  readonly width?: number;
+}
+
+function probeOf(name: string, names: readonly string[], change: Change = {}): ProbeResult {
+  if ("class" in change) return change;
+  const facts = healthy(name);
+  const view = { role: name === VOTERS[0] ? "leader" : "follower", leaderId: VOTERS[0] ?? "" };
+  const alive = names.filter((other) => other !== name && VOTERS.includes(other));
+  const health = facts.health && { ...facts.health, ...view };
+  const status = facts.status && { ...facts.status, ...view, alive };
+  const source = { commit: COMMIT, dirty: false };
+  return {
+    class: "ready",
+    facts: { ...facts, health, status, source, ...change },
+    milliseconds: 1,
+  };
+}
+
+/** A fleet with a queue, prices and `p2p:repair`, so that every line of the summary is there. */
+function look({ names = VOTERS, changes = {}, full = [], notes, more, width = 100 }: Situation) {
+  const entries = names.map((name, index): [string, object] => [
+    name,
+    {
+      ...{ ...entryOf(`h${index + 1}`), cost_per_hour: 0.25 },
+      ...(index === 0 ? { role: "coordinator" } : {}),
+    },
+  ]);
+  const text = stringify({ p2p_voters: VOTERS, hosts: Object.fromEntries(entries) });
+  const { plan, fleet } = loadInventory(text, "hosts.yaml");
+  if (!plan || !fleet) throw new Error("no plan");
+  const probes = new Map(names.map((name) => [name, probeOf(name, names, changes[name])]));
+  const judged = judgeFleet([...plan.hosts.values()] as DeployHostPlan[], probes, plan);
+  const hosts = judged.hosts.map((one) => {
+    const isFull = full.includes(one.host);
+    const work = workOf(isFull ? "vast-2" : one.host === VOTERS[0] ? one.host : "vast-1");
+    return {
+      ...one,
+      since: "2026-11-30T22:05:00Z",
+      price: priceOf(fleet.hosts.get(one.host)),
+      ...(one.state === "HEALTHY" ? { work } : {}),
+      ...(isFull ? { detail: `gets no work: ${work?.causes[0]?.text}` } : {}),
+    };
+  });
+  const status: FleetStatus = {
+    ...{ ...judged, hosts, tunnels: null, queue: exampleStatus().queue },
+    cost: fleetCost(hosts, plan, fleet),
+    rollout: rolloutOf(hosts, COMMIT),
+    repair: repairStatus(notes ?? { pass: PASS }, { silentMinutes: 60 }, EXAMPLE_TIME),
+    ...more,
+  };
+  const facts = new Map([...probes].map(([name, probe]) => [name, factsOf(probe)]));
+  const adviser = adviserFor(plan.hosts, { status, probes, facts }, () => ({}));
+  const screen = stripVTControlCharacters(renderScreen(status, adviser, width));
+  for (const [command] of screen.matchAll(/(?<=npx )fleet .*/g))
+    expect(mistakeIn({ words: command.split(" "), isWhole: true })).toBeUndefined();
+  const lines = screen.trimEnd().split("\n");
+  return { status, screen, lines, said: screen.replace(/\s+/g, " ") };
+}
+
+const THREE_PROBLEMS: Situation = {
+  names: LARGE,
+  changes: {
+    ...each(
+      ["vast-3", "vast-12", "vast-20"],
+      crashed("ModuleNotFoundError: No module named 'psutil'"),
+    ),
+    ...each(["vast-7", "vast-8"], OFF),
+  },
+  full: ["lambda-2"],
+};
+
+describe("the golden screens", () => {
+  // The command also names its stack, on standard error.
+  it.each([
+    ["status-healthy.txt", {}, 12 - 1],
+    ["status-problems.txt", THREE_PROBLEMS, 40 - 1],
+  ])("%s fits its number of lines at 100 columns", (name, situation, most) => {
+    const { screen, lines } = look(situation);
+    expectGolden(name, screen, __dirname);
+    expect(lines.length).toBeLessThanOrEqual(most);
+  });
+
+  it.each([60, 80, 100])("only a command is wider than %i columns", (width) => {
+    const { lines } = look({ ...THREE_PROBLEMS, width });
+    expect(lines.filter((line) => line.length > width && !/^ +P2P_LIMIT/.test(line))).toEqual([]);
+  });
+
+  it("stays short if every host has another commit and another error", () => {
+    const word = (index: number) =>
+      String(index).replace(/\d/g, (digit) => "ghijklmnop"[+digit] ?? "");
+    const changes = LARGE.map((name, index): [string, Change] => [
+      name,
+      { ...crashed(word(index)), ...at(String(index).padStart(7, "0")) },
+    ]);
+    const { lines, said } = look({ names: LARGE, changes: Object.fromEntries(changes) });
+    expect(lines.length).toBeLessThan(55);
+    expect(said).toMatch(/^48 problems: .* and 40 more: --full shows all .* and 25 more rows: /);
+  });
+});
+
+describe("the problems", () => {
+  it.each<[string, Situation, number, string]>([
+    [
+      "no quorum",
+      { changes: each(VOTERS.slice(1), crashed("KeyError")) },
+      3,
+      "- no quorum: it takes 2 of the 3 voters, and 1 is alive Next: bring the voters back, beginning with: npx fleet why hetzner-2",
+    ],
+    [
+      "no leader",
+      { changes: { "hetzner-1": crashed("KeyError") } },
+      1,
+      "with fleet leader NAME Next: read why it ends: npx fleet logs hetzner-1",
+    ],
+    [
+      "an open tunnel",
+      { more: { tunnels: { open: ["a.example.com"], unknown: [] } } },
+      1,
+      "- open to everybody who knows the name: a.example.com Next: close the tunnels: npx fleet up",
+    ],
+    [
+      "a host on another commit",
+      { changes: { "hetzner-3": at(OLD) } },
+      0,
+      "- the stack's commit 9c41d7e runs on 2 of 3 hosts, but not on hetzner-3 Next: see what up would change: npx fleet preview",
+    ],
+    ["a rollback", { changes: each(VOTERS, at(OLD)) }, 0, "9c41d7e runs on no host Next:"],
+    ["no pass", { notes: {} }, 0, "no pass has run yet Next: check the timer that runs it"],
+    [
+      "an old pass",
+      { notes: { pass: { ...PASS, at: "2026-12-01T06:00:00Z" } } },
+      0,
+      "the last pass ran 3 h ago Next: check the timer",
+    ],
+    [
+      "a pass with problems",
+      { notes: { pass: { ...PASS, told: ["1"] } } },
+      0,
+      "4 min ago, and reported problems Next: see them: npx fleet repair --dry-run",
+    ],
+    [
+      "a pause",
+      {
+        notes: {
+          pass: PASS,
+          pause: { kind: "pause", at: PASS.at, operator: "ada", isPaused: true },
+        },
+      },
+      0,
+      "ada paused it at 2026-12-01 09:26 UTC Next: end the pause: npx fleet repair --resume",
+    ],
+  ])("include %s", (_, situation, code, text) => {
+    const { status, said } = look(situation);
+    expect(said).toMatch(/^\d problems?: /);
+    expect(said).toContain(text);
+    expect(exitCodeOf(status)).toBe(code);
+  });
+
+  it.each(Object.keys(REMEDIES) as Problem["kind"][])("include each %s with a command", (kind) => {
+    for (const host of [null, "hetzner-2", "a stranger"]) {
+      const { said } = look({ more: { problems: [{ kind, host, text: "it is amiss" }] } });
+      expect(said).toMatch(/^1 problem: .* - (.+: )?it is amiss Next: .* npx fleet /);
+    }
+  });
+
+  it("do not include a rollout that is under way", () => {
+    const changes = {
+      "hetzner-2": { release: { ...release, unfinished: true } },
+      "hetzner-3": at(OLD),
+    };
+    expect(look({ changes }).said).toMatch(
+      /^OK: .* rollout the stack's commit 9c41d7e runs on 1 of 3 hosts; hetzner-2 is switching /,
+    );
+  });
+
+  it("do not include a drain, which is a note", () => {
+    const drain = {
+      since: "2026-01-02T03:04:05Z",
+      operator: "ada",
+      forwarder: "enforcing",
+    } as const;
+    expect(look({ changes: { "hetzner-2": { drain } } }).said).toMatch(
+      /^OK: .* notes hetzner-2: drained/,
+    );
+  });
+
+  it("cannot be faked by a host's text", () => {
+    const { lines } = look({ changes: { "hetzner-2": crashed(`x\nOK: ${"y".repeat(600)}`) } });
+    expect(lines.filter((line) => line.startsWith("OK"))).toEqual([]);
+    expect(lines.length).toBeLessThan(20);
+  });
+});
