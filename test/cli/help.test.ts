@@ -1,54 +1,7 @@
 import { type Command } from "commander";
-import { checkCommand } from "../../cli/check";
-import { ciCommand } from "../../cli/ci/command";
-import { convergeCommand } from "../../cli/converge";
-import { doctorCommand } from "../../cli/doctor/command";
-import { enableCommand } from "../../cli/enable/command";
-import { execCommand } from "../../cli/exec";
-import { importCommand } from "../../cli/import/command";
-import { initCommand } from "../../cli/init/command";
-import { labCommand } from "../../cli/lab/command";
-import { logsCommand } from "../../cli/logs";
-import { drainCommand, restartCommand, rollbackCommand } from "../../cli/operate/command";
-import { orphansCommand } from "../../cli/orphans/command";
-import { outputsCommand } from "../../cli/outputs";
-import { pinCommand } from "../../cli/pin/command";
-import { planCommand } from "../../cli/plan";
-import { secretsCommand } from "../../cli/secrets/command";
-import { sshCommand } from "../../cli/ssh";
-import { statusCommand } from "../../cli/status/command";
-import { syncCommand } from "../../cli/sync/command";
-import { trustCommand } from "../../cli/trust/command";
-import { upgradeCommand } from "../../cli/upgrade/command";
-import { whyCommand } from "../../cli/why/command";
+import { fleetCommand } from "../../cli/main";
 
-const TOP = [
-  initCommand(),
-  secretsCommand(),
-  enableCommand(),
-  checkCommand(),
-  doctorCommand(),
-  planCommand(),
-  convergeCommand("preview"),
-  convergeCommand("up"),
-  statusCommand(),
-  whyCommand(),
-  rollbackCommand(),
-  restartCommand(),
-  drainCommand(),
-  sshCommand(),
-  logsCommand(),
-  execCommand(),
-  outputsCommand(),
-  trustCommand(),
-  pinCommand(),
-  syncCommand(),
-  orphansCommand(),
-  importCommand(),
-  upgradeCommand(),
-  ciCommand(),
-  labCommand(),
-];
+const TOP = fleetCommand().commands;
 
 const withAll = (command: Command): Command[] => [command, ...command.commands.flatMap(withAll)];
 
@@ -58,6 +11,22 @@ function helpOf(command: Command): string {
   command.configureOutput({ writeOut, getOutHelpWidth: () => 80 }).outputHelp();
   return text;
 }
+
+describe("fleet --help", () => {
+  const text = helpOf(fleetCommand());
+
+  it("groups the commands by task, with the daily ones first", () => {
+    expect(text.match(/^\S.*:$/gm)).toEqual([
+      ...["Options:", "Every day:", "Work on hosts:", "Change the inventory:"],
+      ...["Set up and maintain:", "Automate:", "Help:"],
+    ]);
+  });
+
+  it("gives each command one line at 80 columns", () => {
+    for (const command of TOP)
+      expect(text).toMatch(new RegExp(`^  ${command.name()} .*\\.\n(?!   )`, "m"));
+  });
+});
 
 describe("the help of every command", () => {
   const all = TOP.flatMap(withAll).map((command): [string, string] => [
@@ -72,7 +41,7 @@ describe("the help of every command", () => {
   it("ends with the exit codes", () => {
     // `sync` has a single command, whose help lists the exit codes.
     for (const command of TOP.filter((one) => one.name() !== "sync"))
-      expect(helpOf(command)).toMatch(/\nExit codes:[ \n]/);
+      expect(helpOf(command)).toMatch(/\nExit codes[: ]/);
   });
 
   it("lists the lab's faults", () => {
