@@ -140,7 +140,7 @@ function jobsRemark(facts: Facts, endJobs: boolean): string {
 async function restartAll(
   fleet: HostSelection,
   probes: Probes,
-  { phase, hosts, describe }: Change,
+  { phase, hosts }: Change,
   { endJobs = false }: RestartOptions,
   signal: AbortSignal,
 ): Promise<HostResult[]> {
@@ -164,7 +164,7 @@ async function restartAll(
     };
     const request: RestartRequest = { node: name, health, operator, endJobs };
     const result = await runAgent(host, facts, phase, request, connector);
-    return resultOf(name, result, `${WORDS[phase].done} ${describe(facts)}`.trim());
+    return resultOf(name, result, WORDS[phase].done);
   };
   const watch = new VoterWatch(
     plan.voters.effective.map((name) => ({ name, facts: factsOf(probes.get(name)) })),

@@ -1,6 +1,7 @@
 /** What a command plans and achieves on each host, as text, as JSON and as an exit code. */
 
 import { oneLine } from "../../components/drain/text";
+import { describeFallback } from "../../components/fleet/report/versions";
 import { type PhaseResult } from "../../components/host/connector";
 import { renderTable } from "../table";
 import { colour, printJson, tableWidth } from "../terminal";
@@ -59,7 +60,7 @@ export function resultOf(host: string, result: PhaseResult, done: string): HostR
   if (outcome === "blocked") return { host, outcome: "held", detail: error };
   if (ok) return { host, outcome: "done", detail: done };
   const state = rollback?.ok ? "is healthy" : "is not healthy either";
-  const back = rollback ? `; it is back on release ${rollback.to}, which ${state}` : "";
+  const back = rollback ? `; it is back on ${describeFallback(rollback)}, which ${state}` : "";
   return { host, outcome: "failed", detail: `${error}${back}` };
 }
 

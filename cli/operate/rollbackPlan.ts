@@ -2,6 +2,7 @@
 
 import { groupBy } from "../../components/fleet/report/groupBy";
 import { hostList } from "../../components/fleet/report/hostList";
+import { shortCommit } from "../../components/fleet/report/versions";
 import { type Facts } from "../../components/host/facts";
 import { type HistoryEntry } from "../../components/host/facts/history";
 
@@ -32,12 +33,12 @@ export function moveOf({ release, source }: HostFacts): Move | undefined {
   };
 }
 
-export function describeMove({ from, to }: Move): string {
-  return `from ${describeRelease(from)} to ${describeRelease(to)}`;
-}
-
-function describeRelease({ release, commit }: ReleaseName): string {
-  return `release ${release}${commit === null ? "" : ` (commit ${commit.slice(0, 12)})`}`;
+/** Names commits where they differ, because every host has its own ID for a release. */
+export function describeMove({ from, to, otherPackages }: Move): string {
+  if (from.commit !== null && to.commit !== null && from.commit !== to.commit)
+    return `from commit ${shortCommit(from.commit)} to ${shortCommit(to.commit)}`;
+  const what = otherPackages ? "packages and settings" : "settings";
+  return `to the ${what} of release ${to.release}`;
 }
 
 /**

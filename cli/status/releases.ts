@@ -2,6 +2,7 @@
 
 import { oneLine } from "../../components/drain/text";
 import { minute } from "../../components/fleet/report/text";
+import { shortCommit } from "../../components/fleet/report/versions";
 import { actionOf, type HistoryEntry } from "../../components/host/facts/history";
 import { type ProbeResult } from "../../components/host/probe/types";
 import { withSsh } from "../../components/host/sshConnector";
@@ -25,17 +26,32 @@ export async function readReleases(host: DeployHostPlan, probeSeconds: number): 
   return { ok: false, error: "reason" in probe ? probe.reason : "no answer" };
 }
 
+/** Returns true unless the commits tell the releases apart. */
+function areIdsNeeded(entries: readonly HistoryEntry[]): boolean {
+  return entries.some(
+    ({ commit, digest }) =>
+      commit === null ||
+      entries.some((other) => other.commit === commit && other.digest !== digest),
+  );
+}
+
 export function renderReleases(releases: Releases, width: number): string {
   if (!releases.ok) return `releases: not known: ${oneLine(releases.error)}\n`;
   if (releases.value.length === 0) return "releases: none recorded\n";
-  const header = ["TIME", "RELEASE", "COMMIT", "OPERATOR", "OUTCOME"].map((name) =>
-    colour.bold(name),
+  const ids = areIdsNeeded(releases.value);
+  const header = ["TIME", ...(ids ? ["RELEASE"] : []), "COMMIT", "OPERATOR", "OUTCOME"].map(
+    (name) => colour.bold(name),
   );
   const rows = releases.value.map((entry) => {
     const { at, digest, commit, operator, outcome, error } = entry;
     const paint =
       outcome === "ok" ? colour.green : outcome === "deferred" ? colour.yellow : colour.red;
-    const cells = [minute(at), digest, commit?.slice(0, 12) ?? "-", operator ?? "-"].map(oneLine);
+    const cells = [
+      minute(at),
+      ...(ids ? [digest] : []),
+      shortCommit(commit ?? "-"),
+      operator ?? "-",
+    ].map(oneLine);
     const why = error === null ? "" : `: ${oneLine(error)}`;
     return [...cells, `${actionOf(entry)} ${paint(outcome)}${why}`];
   });

@@ -169,11 +169,13 @@ function thinPaths(hosts: readonly HostStatus[]): string {
   const failures = new Map<string, string[]>();
   for (const { host, paths } of last)
     failures.set(lastOf(paths), [...(failures.get(lastOf(paths)) ?? []), host]);
-  const thin = [...failures].map(([failure, who]) => `${who.join(", ")} (${failure})`);
   const parts = [
-    ...(cutOff.length > 0 ? [`cut off: ${names(cutOff)}`] : []),
-    ...(thin.length > 0 ? [`one failure away from being cut off: ${thin.join("; ")}`] : []),
-    ...(unknown.length > 0 ? [`not known: ${names(unknown)}`] : []),
+    ...(cutOff.length > 0 ? [`${names(cutOff)} cannot reach enough voters`] : []),
+    ...[...failures].map(
+      ([failure, who]) =>
+        `${who.join(", ")} ${who.length === 1 ? "depends" : "depend"} on ${failure}`,
+    ),
+    ...(unknown.length > 0 ? [`nothing is known of ${names(unknown)}`] : []),
   ];
-  return parts.length > 0 ? parts.join("; ") : "every host has a second one";
+  return parts.length > 0 ? parts.join("; ") : "every host has a second path";
 }

@@ -3,6 +3,7 @@
 import { describeCheck } from "../../components/fleet/checks/text";
 import { hostList } from "../../components/fleet/report/hostList";
 import { minute } from "../../components/fleet/report/text";
+import { shortCommit } from "../../components/fleet/report/versions";
 import { actionOf } from "../../components/host/facts/history";
 import { describeJobs } from "../../components/host/facts/jobs";
 import { describeStragglers, stragglers } from "../../components/fleet/leader/followers";
@@ -120,7 +121,8 @@ function describeService({ service, release }: Explanation): string | null {
 function describeRelease({ release }: Explanation): string | null {
   if (release === null) return null;
   const { current, commit, last } = release;
-  const running = `${current ?? "none"}${commit === null ? "" : `, commit ${commit.slice(0, 12)}`}`;
+  const running =
+    current === null || commit === null ? (current ?? "none") : `commit ${shortCommit(commit)}`;
   if (last === null) return running;
   const by = last.operator === null ? "" : ` by ${last.operator}`;
   const error = last.error === null ? "" : `: ${last.error}`;

@@ -38,8 +38,15 @@ export const verdictSchema = z
     outcome: z.enum(["ok", "failed", "blocked", "deferred", "rolled-back", "absent"]).optional(),
     steps: list(step, 80).default([]),
     error: text(1200).optional(),
-    /** Set after a rollback: to which release, and whether it became healthy. */
-    rollback: z.object({ to: text(64), ok: z.boolean(), error: text(1200).optional() }).optional(),
+    /** Set after a rollback: to which release, its commit if that is another one, and whether it became healthy. */
+    rollback: z
+      .object({
+        to: text(64),
+        commit: text(64).optional(),
+        ok: z.boolean(),
+        error: text(1200).optional(),
+      })
+      .optional(),
     /** Notes although nothing failed: `not started at boot`, competitors. */
     notes: list(text(400), 40).default([]),
     /** Dead-man timers, which undo a change unless the controller opens a new connection in time. */

@@ -23,7 +23,7 @@ const NO_PATHS =
 
 const STILL_BOTH =
   "p2p:identity is both: p2p:fleetSecret is still on every host, and retiring a host does not revoke that; " +
-  "when fleet status names no straggler, set p2p:identity to required";
+  "when fleet status names no node without a certificate, set p2p:identity to required";
 
 export function decideMode(given: IdentityMode | null, stack: ModeConditions): ModeDecision {
   const { hasIdentitySecret, hasFleetSecret, hasPaths, last, hasHosts } = stack;

@@ -1,5 +1,6 @@
 /** Identities in `fleet status`: who still depends on the fleet's secret, whose list is old, and what was refused. Pure. */
 
+import { plural } from "../fleet/report/amounts";
 import { hostList } from "../fleet/report/hostList";
 import { type IdentityFact } from "../host/facts/identity";
 import { isReady, type Seen } from "./members";
@@ -67,19 +68,20 @@ const SHOWN = 6;
 /** A summary, then a line for each finding. */
 export function describeIdentity(status: IdentityStatus): string[] {
   const { mode, stragglers, outdated, refusals } = status;
-  const count = (number: number, noun: string): string =>
-    `${number === 0 ? "no" : number} ${noun}${number === 1 ? "" : "s"}`;
-  const refused = refusals.reduce((sum, refusal) => sum + refusal.count, 0);
   const some = (lines: readonly string[]): readonly string[] =>
     lines.length <= SHOWN ? lines : [...lines.slice(0, SHOWN), `and ${lines.length - SHOWN} more`];
   return [
-    `${mode}, ${count(stragglers.length, "straggler")}, ${count(refused, "refused request")}`,
-    ...some(stragglers.map(({ node, why }) => `straggler ${node}: ${why}`)),
-    ...(outdated.length > 0 ? [`older list of nodes on ${hostList(outdated, SHOWN)}`] : []),
+    mode === "required"
+      ? "nodes have to show their certificates"
+      : `certificates are optional${stragglers.length === 0 ? ", and no node is known to lack one" : ""}`,
+    ...some(stragglers.map(({ node, why }) => `${node} uses no certificate: ${why}`)),
+    ...(outdated.length > 0
+      ? [`the list of nodes is out of date on ${hostList(outdated, SHOWN)}`]
+      : []),
     ...some(
       refusals.map(
         ({ host, node, role, method, path, count: times }) =>
-          `${host} refused ${method} ${path} from ${node} (${role}), ${count(times, "time")}`,
+          `${host} refused ${method} ${path} from ${node} (${role}), ${plural(times, "time")}`,
       ),
     ),
   ].map((line) => line.replace(/\s+/g, " "));

@@ -1,5 +1,6 @@
 /** How a host reaches the voters and relays, and how far it is from reaching too few voters. */
 
+import { plural } from "../fleet/report/amounts";
 import { type Facts } from "../host/facts";
 
 export interface PathsStatus {
@@ -90,13 +91,16 @@ function problemOf({ error, mistake, waiting, troubles }: PathsFact): string {
   return problems.find((text) => text) ?? "";
 }
 
-/** One cell of a table, such as `tailscale 4, cloudflare 1; cut off without tailscale`. */
+/** One cell of a table, such as `4 peers over tailscale, 1 over cloudflare; depends on tailscale`. */
 export function describePaths(status: PathsStatus | null): string {
   if (status === null) return "-";
   const { verdict, active, unreachable, silent, problem } = status;
   const taken = Object.entries(active)
     .sort(([a, many], [b, more]) => more - many || (a < b ? -1 : 1))
-    .map(([path, count]) => `${path} ${count}`)
+    .map(([path, count], index) => {
+      const peers = index === 0 ? plural(count, "peer") : String(count);
+      return `${peers} ${path === "direct" ? "directly" : `over ${path}`}`;
+    })
     .join(", ");
   const parts = [
     ...(problem === "" ? [] : [problem]),
@@ -107,7 +111,7 @@ export function describePaths(status: PathsStatus | null): string {
       ? [`no path to ${unreachable.join(", ")}`]
       : []),
     ...(silent.length > 0 ? [`no daemon at ${silent.join(", ")}`] : []),
-    ...(verdict === "last" ? [`cut off without ${lastOf(status)}`] : []),
+    ...(verdict === "last" ? [`depends on ${lastOf(status)}`] : []),
   ];
   return parts.join("; ") || "no peers";
 }
@@ -125,10 +129,10 @@ function describeRelays(relays: PathsStatus["relays"]): string[] {
   ];
 }
 
-/** Paths or voters that must not fail, such as `cloudflare` or `any of h1, h2`. */
+/** The path and the voters that must not fail, such as `cloudflare, h1 and h2`. */
 export function lastOf({ lastPath, lastVoters }: PathsStatus): string {
-  const voters = lastVoters.length > 1 ? `any of ${lastVoters.join(", ")}` : lastVoters.join("");
-  return [...(lastPath === null ? [] : [lastPath]), ...(voters === "" ? [] : [voters])].join(
-    " or ",
-  );
+  const path = lastPath === "direct" ? "the direct path" : lastPath;
+  const parts = [...(path === null ? [] : [path]), ...lastVoters];
+  const last = parts.pop() ?? "";
+  return parts.length === 0 ? last : `${parts.join(", ")} and ${last}`;
 }

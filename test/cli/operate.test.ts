@@ -207,9 +207,7 @@ describe("fleet rollback", () => {
   it("leaves out the hosts that never got the newest release, and says what to set", async () => {
     const { code, stdout } = await fleet("rollback", "--yes", "--stack", "prod");
     expect([code, hosts.calls]).toEqual([0, ["w1 rollback", "v2 rollback"]]);
-    expect(flat(stdout)).toContain(
-      "from release r-c (commit cccccccccccc) to release r-b (commit bbbbbbbbbbbb)",
-    );
+    expect(flat(stdout)).toContain("w1 roll back worker; from commit ccccccc to bbbbbbb");
     expect(flat(stdout)).toContain("w2 unchanged it does not run the newest release");
     expect(stdout).toContain(
       `\n  pulumi config set --path p2p:source.commit ${OLD} --stack prod\n`,
@@ -227,13 +225,13 @@ describe("fleet rollback", () => {
   });
 
   it("gives no advice if the previous release fails too", async () => {
-    const rollback = { to: "r-c", ok: true };
+    const rollback = { to: "r-c", commit: BAD, ok: true };
     hosts.onPhase = () => ({ ok: false, outcome: "rolled-back", error: "crash loop", rollback });
     const { code, report } = await json("rollback", "w1");
     expect([code, report.advice, report.hosts[0]?.detail]).toEqual([
       1,
       [],
-      "crash loop; it is back on release r-c, which is healthy",
+      "crash loop; it is back on commit ccccccc, which is healthy",
     ]);
   });
 });
@@ -309,10 +307,17 @@ describe("fleet status --history without monitors", () => {
     const { code, stdout, stderr } = await fleet("status", "--history", "w1");
     expect([code, stderr]).toEqual([0, ""]);
     expect(stdout).toContain(`
-TIME                  RELEASE  COMMIT        OPERATOR  OUTCOME
-2026-01-02 00:00 UTC  r-c      cccccccccccc  eve[2J    up rolled-back: crashloop
-2026-01-01 00:00 UTC  r-b      bbbbbbbbbbbb  ada       up ok
+TIME                  COMMIT   OPERATOR  OUTCOME
+2026-01-02 00:00 UTC  ccccccc  eve[2J    up rolled-back: crashloop
+2026-01-01 00:00 UTC  bbbbbbb  ada       up ok
 `);
+  });
+
+  it("names the releases where they have the same commit", async () => {
+    const first = entry(OLD, "2026-01-01T00:00:00Z");
+    hosts.change("w1", { history: [{ ...first, digest: "r-env" }, first] });
+    const { stdout } = await fleet("status", "--history", "w1");
+    expect(stdout).toMatch(/RELEASE +COMMIT.*\n.* r-env +bbbbbbb .*\n.* r-b +bbbbbbb /);
   });
 
   it("prints them as JSON in a list of periods", async () => {

@@ -55,36 +55,35 @@ describe("D fleet status with path forwarders", () => {
         host("c3", null, {}, "connection refused"),
       ),
     ).toBe(`HOST  PROVIDER  VOTER  LISTENS   STATE        PATHS                       DETAIL
-h1    vast      yes    loopback  HEALTHY      tailscale 2
-c1    vast      -      loopback  HEALTHY      cloudflare 2; no path to
-                                              h3; cut off without
-                                              cloudflare or any of h1,
-                                              h2
-c2    vast      -      loopback  HEALTHY      CUT OFF from h1, h2;
-                                              tailscale 1
+h1    vast      yes    loopback  HEALTHY      2 peers over tailscale
+c1    vast      -      loopback  HEALTHY      2 peers over cloudflare;
+                                              no path to h3; depends on
+                                              cloudflare, h1 and h2
+c2    vast      -      loopback  HEALTHY      CUT OFF from h1, h2; 1
+                                              peer over tailscale
 c3    vast      -      loopback  UNREACHABLE  -                           connection refused
 
 PROVIDER  HEALTHY  NOT HEALTHY
 vast      3 of 4   c3: UNREACHABLE, connection refused
 
 voters   3 of 3 alive, quorum 2, margin 1
-paths    cut off: c2; one failure away from being cut off: c1 (cloudflare or any of h1, h2); not known: c3
+paths    c2 cannot reach enough voters; c1 depends on cloudflare, h1 and h2; nothing is known of c3
 `);
   });
 
   it("groups hosts with the same single point of failure", () => {
     const tunnel = { h1: ["cloudflare"], h2: ["cloudflare"], h3: ["cloudflare"] };
     expect(summary(host("c1", tunnel), host("c2", tunnel), host("c3", WELL))).toBe(
-      "paths    one failure away from being cut off: c1, c2 (cloudflare)",
+      "paths    c1, c2 depend on cloudflare",
     );
   });
 
   it("reports nothing as healthy that is unknown", () => {
     expect(summary(host("c1", WELL), host("c2", {}, { error: "timed out" }))).toBe(
-      "paths    not known: c2",
+      "paths    nothing is known of c2",
     );
     expect(summary(host("c1", WELL), host("h1", { h2: TWO, h3: TWO }))).toBe(
-      "paths    every host has a second one",
+      "paths    every host has a second path",
     );
   });
 

@@ -128,7 +128,9 @@ onLab(title, () => {
     const before = await fleet.startTimes(HOSTS);
     changeEveryHost(fleet);
     fleet.environment = { P2P_ALLOW_QUORUM_LOSS: "true" };
-    expect(await fleet.mustUp()).toContain("Fleet: yellow (1 of 4 workers failed, 1 allowed (1))");
+    expect(await fleet.mustUp()).toContain(
+      "Fleet: yellow (1 of 4 workers failed, and p2p:policy allows 1)",
+    );
     const after = await fleet.startTimes(HOSTS);
     // The change restarts every host but h6.
     expect(HOSTS.filter((host) => after[host] === before[host])).toEqual(["h2", "h6"]);

@@ -185,7 +185,10 @@ export class SimulatedHost {
     this.failed.push({ digest, commit: commit === this.commit ? null : commit });
     const failure = failed("service health: the daemon has exited");
     if (!this.active) return failure;
-    return { ...failure, outcome: "rolled-back", rollback: { to: this.active.digest, ok: true } };
+    const before = commitOf(this.active.release);
+    const other = before !== null && before !== commit && { commit: before };
+    const rollback = { to: this.active.digest, ok: true, ...other };
+    return { ...failure, outcome: "rolled-back", rollback };
   }
 
   private remove(): Answer {

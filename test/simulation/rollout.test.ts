@@ -42,7 +42,9 @@ describe("a run", () => {
     stack.hosts.faults.set("h3", "off");
     stack.edit("h1", { p2p_env: { A: "1" } });
     stack.edit("h2", { p2p_env: { A: "1" } });
-    expect((await stack.preview()).said).toMatch(/Fleet: red .*2 of 3 are alive, and none may fail/);
+    expect((await stack.preview()).said).toMatch(
+      /Fleet: red .*2 of 3 are alive, and none may fail/,
+    );
     const held = await stack.up();
     expect(held.recap.light).toBe("red");
     expect(held.said).toContain(
@@ -60,6 +62,14 @@ describe("a run", () => {
     expect((await stack.up()).said).not.toContain("held:");
     expect(started()).toEqual(HOSTS);
     expect(await stack.pending()).toEqual([]);
+  });
+
+  it("names the commit that a failed one was rolled back to, and no release ID", async () => {
+    for (const host of HOSTS) stack.hosts.faults.set(host, "bad release");
+    changeEveryHost();
+    expect((await stack.up()).said).toContain("rolled back to its previous release, which is");
+    stack.settings["source"] = { ...sourceAt(1), commit: "b".repeat(40) };
+    expect((await stack.up()).said).toContain("rolled back to commit aaaaaaa, which is healthy");
   });
 
   it("rolls back a bad release on the canary, and holds all other hosts", async () => {

@@ -1,5 +1,6 @@
 /** `p2p:policy`: how many hosts may be missing or failed before the run fails. */
 
+import { plural } from "./amounts";
 import { type Outcome, type OutcomeKind } from "./outcome";
 
 /** A number of hosts, or a share such as `25%`. */
@@ -48,6 +49,12 @@ export function worsen(
   return { light: isRed ? "red" : "yellow", reasons: [by.reason, ...reasons] };
 }
 
+/** Such as `2 of 3 voters are held`, or `1 failed`. */
+function clause(count: number, whole: string, label: string): string {
+  const verb = label === "failed" ? "" : count === 1 ? "is " : "are ";
+  return `${count}${whole} ${verb}${label}`;
+}
+
 export function judge(
   outcomes: readonly Pick<Outcome, "role" | "kind">[],
   policy: FleetPolicy,
@@ -65,9 +72,11 @@ export function judge(
       const total = found.reduce((sum, [, number]) => sum + number, 0);
       const limit = allowed(share, hosts.length);
       const parts = found.map(([label, number], index) =>
-        index === 0 ? `${number} of ${hosts.length} ${role}s ${label}` : `${number} ${label}`,
+        clause(number, index === 0 ? ` of ${plural(hosts.length, role)}` : "", label),
       );
-      (total > limit ? broken : within).push(`${parts.join(" and ")}, ${limit} allowed (${share})`);
+      const but = total > limit ? "but" : "and";
+      const reason = `${parts.join(" and ")}, ${but} p2p:policy allows ${limit || "none"}`;
+      (total > limit ? broken : within).push(reason);
     };
     check(bounds.maxUnreachable, { unreachable: count("unreachable", "untrusted") });
     // A held host did not get its change either, so it counts against the same limit.
@@ -76,7 +85,8 @@ export function judge(
       held: count("held"),
     });
     const deferred = count("deferred");
-    if (deferred > 0) within.push(`${deferred} of ${hosts.length} ${role}s deferred`);
+    if (deferred > 0)
+      within.push(clause(deferred, ` of ${plural(hosts.length, role)}`, "deferred"));
   }
   const light = broken.length > 0 ? "red" : within.length > 0 ? "yellow" : "green";
   return { light, reasons: [...broken, ...within] };

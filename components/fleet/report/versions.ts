@@ -5,6 +5,11 @@ import { type Facts } from "../../host/facts";
 /** Returns a commit as people know it from git. */
 export const shortCommit = (commit: string): string => commit.slice(0, 7);
 
+/** Names what a failed release was rolled back to. Its ID would say nothing, and differs from host to host. */
+export function describeFallback({ commit }: { readonly commit?: string | undefined }): string {
+  return commit === undefined ? "its previous release" : `commit ${shortCommit(commit)}`;
+}
+
 /** A note for every host if the fleet runs more than one version. */
 export function versionNotes(
   checkouts: ReadonlyMap<string, Facts["source"]>,

@@ -2,6 +2,7 @@
 
 import * as pulumi from "@pulumi/pulumi";
 import { MAX_COMMAND_MS, type PhaseResult } from "../../host/connector";
+import { describeFallback } from "../report/versions";
 import { internalsOf } from "./sdk";
 import { stepsIfAny } from "./steps";
 
@@ -92,7 +93,7 @@ export function failureOf(ending: CommandResult): string | undefined {
     const back = rollback.ok
       ? "is healthy again"
       : `is not healthy either: ${rollback.error ?? ""}`;
-    errors.push(`rolled back to release ${rollback.to}, which ${back}`);
+    errors.push(`rolled back to ${describeFallback(rollback)}, which ${back}`);
   }
   return `${verdict.phase}: ${errors.join("; ") || verdict.outcome}`;
 }

@@ -207,6 +207,8 @@ def roll_back(run: Run, switch: dict[str, Any], spec: dict[str, Any], service: A
         team_control.remove_others(run, switch["target"]["digest"])
     is_done = is_done and not team_control.wait_for_all(run, digest, switch["services"], began)
     run.more["rollback"] = {"to": digest, "ok": is_done}
+    if switch["fallback"]["commit"] not in (None, switch["target"]["commit"]):
+        run.more["rollback"]["commit"] = switch["fallback"]["commit"]
     if not is_done:
         run.more["rollback"]["error"] = run.error
     run.error, run.outcome = first, "rolled-back" if is_done else "failed"

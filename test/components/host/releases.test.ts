@@ -181,6 +181,7 @@ while curl -s 127.0.0.1:8770 > /dev/null; do sleep 0.1; done; rm -f ${SERVICE}/r
       "rolled-back",
       expect.stringMatching(/planted/),
     ]);
+    expect(verdict.rollback?.commit).toBe(commitOf("one"));
     expect([onDisk(), running()]).toEqual(["one\none\n", ONE]);
     expect(hasFailedBefore(activate, facts("broken"))).toBe(true);
     // Its venv is gone, and it must not be tried on the old one.

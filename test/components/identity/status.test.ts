@@ -10,7 +10,7 @@ it("is left out where no forwarder has an identity", () => {
 
 it("says in one line that all is well", () => {
   const status = statusOf({ h1: reporting({ mode: "required" }), w1: undefined });
-  expect(describeIdentity(status!)).toEqual(["required, no stragglers, no refused requests"]);
+  expect(describeIdentity(status!)).toEqual(["nodes have to show their certificates"]);
 });
 
 it("names stragglers, old lists and refusals", () => {
@@ -22,11 +22,11 @@ it("names stragglers, old lists and refusals", () => {
     w3: reporting({ serial: 8 }),
   });
   expect(describeIdentity(status!)).toEqual([
-    "both, 3 stragglers, 3 refused requests",
-    "straggler vast-9: seen without TLS by h1",
-    "straggler w1: it has no certificate",
-    "straggler w2: no TLS 1.3",
-    "older list of nodes on w3",
+    "certificates are optional",
+    "vast-9 uses no certificate: seen without TLS by h1",
+    "w1 uses no certificate: it has no certificate",
+    "w2 uses no certificate: no TLS 1.3",
+    "the list of nodes is out of date on w3",
     "h1 refused POST /new route from w3 (worker), 3 times",
   ]);
 });

@@ -45,14 +45,16 @@ describe("D the summary of a host's paths", () => {
       ...{ unreachable: ["h2"], silent: ["r1"], relays: {}, problem: "" },
     });
     expect(describePaths(look(watched))).toBe(
-      "tailscale 2, cloudflare 1; no path to h2; no daemon at r1; cut off without any of h1, h3",
+      "2 peers over tailscale, 1 over cloudflare; no path to h2; no daemon at r1; depends on h1 and h3",
     );
   });
 
   it("names the relays of a host that no other path leads to", () => {
     const say = (relays: Record<string, string | null>) =>
       describePaths(look({ h1: both("direct"), h2: both("direct") }, WORKER, { relays }));
-    expect(say({ r1: null, r2: null })).toMatch(/^direct 2; reached over r1, r2; cut off without/);
+    expect(say({ r1: null, r2: null })).toMatch(
+      /^2 peers directly; reached over r1, r2; depends on/,
+    );
     expect(say({ r1: null, r2: "refused" })).toMatch(/; reached over r1; not over r2: refused;/);
     expect(say({ r1: "refused" })).toMatch(/; OUT OF REACH without a relay, r1: refused;/);
   });
@@ -66,81 +68,81 @@ describe("D the summary of a host's paths", () => {
         h2: both("tailscale", "direct"),
         h3: both("direct", "tailscale"),
       },
-      "spare: tailscale 2, direct 1",
+      "spare: 2 peers over tailscale, 1 directly",
     ],
     [
       "two of three voters are enough, whatever leads to the third",
       WORKER,
       { h1: both("tailscale", "direct"), h2: both("tailscale", "direct"), h3: both("tailscale") },
-      "spare: tailscale 3",
+      "spare: 3 peers over tailscale",
     ],
     [
       "one kind of path is all there is",
       WORKER,
       { h1: both("cloudflare"), h2: both("cloudflare"), h3: both("cloudflare") },
-      "last: cloudflare 3; cut off without cloudflare",
+      "last: 3 peers over cloudflare; depends on cloudflare",
     ],
     [
       "a majority has one kind of path in common",
       WORKER,
       { h1: both("cloudflare"), h2: both("cloudflare"), h3: both("tailscale", "cloudflare") },
-      "last: cloudflare 2, tailscale 1; cut off without cloudflare",
+      "last: 2 peers over cloudflare, 1 over tailscale; depends on cloudflare",
     ],
     [
       "neither a path nor a voter may fail",
       WORKER,
       { h1: both("tailscale"), h2: both("tailscale"), h3: both() },
-      "last: tailscale 2; no path to h3; cut off without tailscale or any of h1, h2",
+      "last: 2 peers over tailscale; no path to h3; depends on tailscale, h1 and h2",
     ],
     [
       "one of three is left",
       WORKER,
       { h1: both(), h2: both(), h3: both("direct") },
-      "cut off: CUT OFF from h1, h2; direct 1",
+      "cut off: CUT OFF from h1, h2; 1 peer directly",
     ],
     [
       "relays do not stand for voters",
       WORKER,
       { h1: both(), h2: both(), h3: both("direct"), r1: both("direct"), r2: both("direct") },
-      "cut off: CUT OFF from h1, h2; direct 3",
+      "cut off: CUT OFF from h1, h2; 3 peers directly",
     ],
     [
       "a voter counts itself, so one of two others is enough",
       VOTER,
       { h2: both("tailscale", "direct"), h3: both() },
-      "last: tailscale 1; no path to h3; cut off without h2",
+      "last: 1 peer over tailscale; no path to h3; depends on h2",
     ],
     [
       "a voter that reaches both others can do without either",
       VOTER,
       { h2: both("tailscale"), h3: both("direct") },
-      "spare: direct 1, tailscale 1",
+      "spare: 1 peer directly, 1 over tailscale",
     ],
     ["a voter alone is cut off", VOTER, { h2: both(), h3: both() }, "cut off: CUT OFF from h2, h3"],
     [
       "fewer can vote than the quorum needs: then all of them are enough",
       { self: "w", voters: ["h1"], quorum: 3 },
       { h1: both("direct", "tailscale") },
-      "last: direct 1; cut off without h1",
+      "last: 1 peer directly; depends on h1",
     ],
     [
       "the only voter needs nobody",
       { self: "h1", voters: ["h1"], quorum: 1 },
       { r1: both("direct") },
-      "spare: direct 1",
+      "spare: 1 peer directly",
     ],
     [
       "somebody else's mesh, of which the forwarder has learnt",
       { self: "new", voters: [], quorum: 1 },
       { h1: both("cloudflare"), h2: both("cloudflare"), h3: both() },
-      "last: cloudflare 2; no path to h3; cut off without cloudflare or any of h1, h2",
+      "last: 2 peers over cloudflare; no path to h3; depends on cloudflare, h1 and h2",
     ],
     ["there is nobody", WORKER, {}, "unknown: no peers"],
     [
       "the path that is taken has just died",
       VOTER,
       { h2: peer("tailscale", "direct"), h3: peer("tailscale", "direct") },
-      "last: direct 2; cut off without direct",
+      "last: 2 peers directly; depends on the direct path",
     ],
   ])("%s", (_, electorate, watched, text) => {
     const status = look(watched, electorate);
@@ -152,11 +154,11 @@ describe("D the summary of a host's paths", () => {
     const says = (more: Parameters<typeof look>[2], peers: Watched = watched) =>
       describePaths(look(peers, VOTER, more));
     expect(says({ mistake: "the settings: no JSON" })).toBe(
-      "new settings rejected: the settings: no JSON; direct 2",
+      "new settings rejected: the settings: no JSON; 2 peers directly",
     );
-    expect(says({ waiting: ["no fleet secret"] })).toBe("no fleet secret; direct 2");
+    expect(says({ waiting: ["no fleet secret"] })).toBe("no fleet secret; 2 peers directly");
     const troubles = ["tailscaled does not say where nodes are: it is stopped"];
-    expect(says({ troubles })).toBe(`${troubles[0]}; direct 2`);
+    expect(says({ troubles })).toBe(`${troubles[0]}; 2 peers directly`);
     expect(says({ error: "ConnectionRefusedError: [Errno 111]" }, {})).toBe(
       "the forwarder does not answer: ConnectionRefusedError: [Errno 111]",
     );

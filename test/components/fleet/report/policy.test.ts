@@ -56,7 +56,7 @@ describe("judge", () => {
     ];
     expect(judge(outcomes, policy)).toEqual({
       light: "yellow",
-      reasons: ["1 of 3 workers unreachable, 1 allowed (34%)"],
+      reasons: ["1 of 3 workers is unreachable, and p2p:policy allows 1"],
     });
   });
 
@@ -70,8 +70,8 @@ describe("judge", () => {
     expect(judge(outcomes, policy)).toEqual({
       light: "red",
       reasons: [
-        "1 of 1 voters unreachable, 0 allowed (34%)",
-        "2 of 3 workers failed and 1 held, 0 allowed (0)",
+        "1 of 1 voter is unreachable, but p2p:policy allows none",
+        "2 of 3 workers failed and 1 is held, but p2p:policy allows none",
       ],
     });
   });

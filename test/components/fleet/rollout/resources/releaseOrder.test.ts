@@ -270,7 +270,7 @@ describe("training", () => {
     const none = { maxFailed: 0, maxUnreachable: 0 };
     expect(judge(outcome("deferred"), { workers: none, voters: none })).toEqual({
       light: "yellow",
-      reasons: ["1 of 1 workers deferred"],
+      reasons: ["1 of 1 worker is deferred"],
     });
     const first = debtsOf(outcome("deferred"), {}, "Monday");
     const later = debtsOf(outcome("deferred"), debtsOf(outcome("limited"), first, "x"), "Friday");
