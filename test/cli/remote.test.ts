@@ -133,13 +133,6 @@ describe("commands on hosts", () => {
     });
   });
 
-  it("asks every deployed host for its logs if none is named", async () => {
-    const [all, bare] = [await fleet("logs", "*"), await fleet("logs")];
-    const lines = (text: string) => text.split("\n").sort();
-    expect(bare.stderr).toMatch(/^a +there are no logs/m);
-    expect([bare.code, lines(bare.stderr)]).toEqual([all.code, lines(all.stderr)]);
-  });
-
   it("reports a host without logs", async () => {
     const { code, stderr } = await fleet("logs", "a");
     expect([code, stderr]).toEqual([1, expect.stringContaining("there are no logs")]);

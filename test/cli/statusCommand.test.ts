@@ -1,4 +1,4 @@
-/** The forms and the argument of `fleet status`, against SSH servers in this process. */
+/** The forms and the argument of `fleet status` and `fleet logs`, against SSH servers in this process. */
 
 import { copyFileSync, mkdirSync, rmSync, writeFileSync } from "node:fs";
 import { join } from "node:path";
@@ -63,6 +63,11 @@ it("has the commits, the rollout and the last pass in the JSON, and they change 
   });
   expect(told.repair).toMatchObject({ lastPass: { at: hosts.notes[0]?.at }, isOverdue: false });
   expect(code).toBe(0);
+});
+
+it("fleet logs asks every deployed host if none is named", async () => {
+  const { code, stdout } = await run([...FLEET.slice(0, 2), "logs"], { cwd: hosts.folder, env });
+  expect([code, stdout.match(/^\w+/gm)?.sort()]).toEqual([0, NAMES]);
 });
 
 describe("its argument", () => {
