@@ -2,6 +2,7 @@
 
 import { Command, Option } from "commander";
 import { notes } from "./helpText";
+import { applyLimit, limitOption, type LimitOptions } from "./limitOption";
 
 const COMMANDS = {
   preview: "Show what `up` would change, and what has drifted.",
@@ -19,7 +20,7 @@ export function convergeCommand(name: keyof typeof COMMANDS): Command {
     new Command(name)
       .description(COMMANDS[name])
       .argument("[args...]", `arguments of \`pulumi ${name}\`, such as --stack prod`)
-      .option("--limit <hosts>", "change only these hosts: names or patterns, separated by commas")
+      .addOption(limitOption())
       .option("--details", "list changed files and steps in the recap, and show its notes in full")
       // The values of these are free text, which must not be read as an option of ours.
       .addOption(passedOn("-m, --message <text>"))
@@ -35,6 +36,7 @@ export function convergeCommand(name: keyof typeof COMMANDS): Command {
         ),
       )
       .action(async (args: string[], { details, limit, message, cwd }: Options) => {
+        applyLimit({ limit });
         const { runProgram } = await import("./runProgram");
         const words = [
           ...args,
@@ -42,14 +44,13 @@ export function convergeCommand(name: keyof typeof COMMANDS): Command {
           ...(cwd === undefined ? [] : ["--cwd", cwd]),
           ...(details ? ["--details"] : []),
         ];
-        process.exitCode = (await runProgram(name, words, { limit })).code;
+        process.exitCode = (await runProgram(name, words)).code;
       })
   );
 }
 
-interface Options {
+interface Options extends LimitOptions {
   readonly details?: true;
-  readonly limit?: string;
   readonly message?: string;
   readonly cwd?: string;
 }

@@ -6,6 +6,7 @@ import { version } from "../package.json";
 import { checkCommand } from "./check";
 import { ciCommand } from "./ci/command";
 import { convergeCommand } from "./converge";
+import { deployCommand } from "./deploy/command";
 import { doctorCommand } from "./doctor/command";
 import { enableCommand } from "./enable/command";
 import { execCommand } from "./exec";
@@ -44,6 +45,7 @@ export function fleetCommand(): Command {
     .addCommand(planCommand())
     .addCommand(convergeCommand("preview"))
     .addCommand(convergeCommand("up"))
+    .addCommand(deployCommand())
     .addCommand(statusCommand())
     .addCommand(whyCommand())
     .addCommand(rollbackCommand())

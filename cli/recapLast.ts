@@ -10,17 +10,20 @@ import {
 } from "../components/fleet/report/recapFile";
 import { engineEnvironment } from "../components/fleet/engineCommand";
 import { hasSwitch, parseArguments } from "../components/fleet/pulumiArguments";
+import { type RunRecap } from "../components/fleet/report/commits";
 import { failsPreview, type Recap } from "../components/fleet/report/report";
 import { renderText, type RetryWith } from "../components/fleet/report/text";
 import { tableWidth } from "./terminal";
 
 type RunKind = "preview" | "up";
-type Recaps = Partial<Record<RunKind, Recap>>;
+type Recaps = Partial<Record<RunKind, RunRecap>>;
 
 export interface ProgramRun {
   readonly code: number;
   /** Text to print last; empty if the program did not finish. */
   readonly recap: string;
+  /** What that text is made from. */
+  readonly result?: RunRecap;
 }
 
 /** With this variable, `fleet preview` exits as `pulumi preview` does, whatever the fleet's colour. */
@@ -55,11 +58,12 @@ export async function recapLast(
   return {
     code: isJudged && recap !== undefined && failsPreview(recap) ? 1 : code,
     recap: recap === undefined ? "" : renderText(recap, tableWidth(), retry, details),
+    result: recap,
   };
 }
 
 /** The recap with which `up` ends. If Pulumi failed, it is red or there is none. */
-function recapOfUp(code: number, { preview, up }: Recaps): Recap | undefined {
+function recapOfUp(code: number, { preview, up }: Recaps): RunRecap | undefined {
   const last = up ?? preview;
   if (code === 0 || last === undefined || last.light === "red") return last;
   // The preview says nothing about a run that ended early.

@@ -17,8 +17,10 @@ import { showsProgress, withProgress } from "./upProgress";
 const SMALLER_HEAP = { GOGC: "25" };
 
 export interface RunOptions {
-  /** Host patterns, as in `P2P_LIMIT`. @default that variable */
-  readonly limit?: string;
+  /** false if the caller prints a recap of its own. @default true */
+  readonly showsRecap?: boolean;
+  /** Gets Pulumi's output, which is then not shown. */
+  readonly collect?: (text: Buffer) => void;
 }
 
 /** The stack and the folder of a run. */
@@ -35,7 +37,7 @@ interface Place {
 export async function runProgram(
   verb: "up" | "preview",
   args: readonly string[],
-  { limit }: RunOptions = {},
+  { showsRecap = true, collect }: RunOptions = {},
 ): Promise<ProgramRun> {
   const pulumi = choosePulumi();
   const place = placeOf(args);
@@ -50,11 +52,13 @@ export async function runProgram(
     ...SMALLER_HEAP,
     ...(verb === "up" && updateSettings(place)),
     ...pulumi.env,
-    ...(limit !== undefined && { P2P_LIMIT: limit }),
   };
   const run = (ofProgress: Record<string, string>): Promise<ProgramRun> =>
     recapLast([verb, ...words], retry, (all, ofRecap) =>
-      foreground([pulumi.command, ...all], { env: { ...env, ...ofRecap, ...ofProgress } }),
+      foreground([pulumi.command, ...all], {
+        env: { ...env, ...ofRecap, ...ofProgress },
+        print: collect && ((_, text) => collect(text)),
+      }),
     );
   let lastWords = "";
   const result = await (verb === "up"
@@ -64,7 +68,8 @@ export async function runProgram(
     : run({}));
   if (verb === "up" && result.recap !== "") await tidyState(place);
   // With --json, standard output contains nothing else.
-  process[hasSwitch(parseArguments(args), "json") ? "stderr" : "stdout"].write(result.recap);
+  if (showsRecap)
+    process[hasSwitch(parseArguments(args), "json") ? "stderr" : "stdout"].write(result.recap);
   if (result.code !== 0) process.stderr.write(lastWords);
   return result;
 }

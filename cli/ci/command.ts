@@ -4,6 +4,7 @@ import { Command } from "commander";
 import { type GuardOptions } from "./guard";
 import { type CiOptions, type PreviewOptions } from "./run";
 import { notes } from "../helpText";
+import { applyLimit, limitOption, type LimitOptions } from "../limitOption";
 
 const COMMANDS = {
   check: {
@@ -55,7 +56,9 @@ export function ciCommand(): Command {
       .argument("[args...]", PREVIEW_ARGUMENTS)
       .option("--allow-red", "exit with 0 for a red fleet, so that up may follow and repair it")
       .option("--environment <name>", "say whether this GitHub environment has required reviewers")
-      .action(async (args: string[], options: PreviewOptions) => {
+      .addOption(limitOption())
+      .action(async (args: string[], options: PreviewOptions & LimitOptions) => {
+        applyLimit(options);
         const { previewInCi } = await import("./run");
         process.exitCode = await previewInCi(args, options);
       }),
@@ -63,7 +66,9 @@ export function ciCommand(): Command {
   command.addCommand(
     described("drift")
       .argument("[args...]", PREVIEW_ARGUMENTS)
-      .action(async (args: string[], options: CiOptions) => {
+      .addOption(limitOption())
+      .action(async (args: string[], options: CiOptions & LimitOptions) => {
+        applyLimit(options);
         const { driftInCi } = await import("./run");
         process.exitCode = await driftInCi(args, options);
       }),

@@ -1,4 +1,5 @@
 import { type Command } from "commander";
+import { applyLimit, limitOption, type LimitOptions } from "../limitOption";
 import { guarded, labSubcommand } from "./action";
 import { converge } from "./converge";
 
@@ -6,8 +7,10 @@ import { converge } from "./converge";
 export function previewCommand(): Command {
   return labSubcommand("preview", "show what the Pulumi program would change on the lab")
     .argument("[args...]", "further arguments of `pulumi preview`, after --")
+    .addOption(limitOption())
     .action(
-      guarded(async (args: string[], options: { id?: string }) => {
+      guarded(async (args: string[], options: { id?: string } & LimitOptions) => {
+        applyLimit(options);
         const { Lab } = await import("../../lab/fleet/lab");
         const ended = await converge(Lab.attach(options.id), ["preview", ...args], "inherit");
         process.exitCode = ended.code;

@@ -2,6 +2,7 @@ import { type Command } from "commander";
 import { type Lab } from "../../lab/fleet/lab";
 import { LabError } from "../../lab/fleet/labError";
 import { type Round } from "../../lab/fleet/round";
+import { applyLimit, limitOption, type LimitOptions } from "../limitOption";
 import { guarded, labSubcommand } from "./action";
 import { converge } from "./converge";
 import { progress, type VisibleProgress } from "./progress";
@@ -27,12 +28,14 @@ export function upCommand(): Command {
       "--engine <engine>",
       "pulumi (the real CLI, built if there is none: minutes, once) or embedded; this lab keeps using it",
     )
+    .addOption(limitOption())
     .option("--no-converge", "only boot")
     .option("--json", "print the hosts as JSON")
     .action(guarded(up));
 }
 
-async function up(options: UpOptions): Promise<void> {
+async function up(options: UpOptions & LimitOptions): Promise<void> {
+  applyLimit(options);
   const shown = progress();
   const started = performance.now();
   let recap = "";

@@ -3,9 +3,10 @@
 import { Command } from "commander";
 import { splitPatterns } from "../../components/fleet/limit";
 import { notes } from "../helpText";
+import { applyLimit, limitOption } from "../limitOption";
 import { inventoryOption, stackOption } from "../stack/settings";
 import { UsageError } from "../usageError";
-import { type OperateOptions, type RestartOptions } from "./options";
+import { type OperateOptions, type RestartOptions, type RollbackOptions } from "./options";
 
 const HOSTS = "host names and patterns with * and ?, separated by commas or spaces";
 const END_JOBS = "also where a training job runs, which is then lost";
@@ -41,16 +42,21 @@ export function rollbackCommand(): Command {
     .description("Return hosts to their previous healthy release: code, packages and settings.")
     .argument("[hosts...]", `${HOSTS} (default: the hosts that run the newest release)`)
     .option("--end-jobs", END_JOBS)
+    .option("--write", "put the old commit back into the stack's file without asking")
+    .addOption(limitOption())
     .addHelpText(
       "after",
       notes(
-        "The stack's settings are not changed. The command says how to change them, or the next `up` undoes the rollback.",
+        "The next `up` undoes the rollback, unless the stack's settings agree with it. On a terminal, the command offers to put the old commit back into the stack's file; --yes alone edits nothing.",
         WAVES,
         EXIT_CODES,
         "Example: fleet rollback --stack prod",
       ),
     )
-    .action(async (hosts: string[], options: RestartOptions) => {
+    .action(async (hosts: string[], options: RollbackOptions) => {
+      if (hosts.length > 0 && options.limit !== undefined)
+        throw new UsageError("--limit narrows the default hosts: omit it, or the hosts' names");
+      applyLimit(options);
       const { rollback } = await import("./rollback");
       await withOpenLogins(() => rollback(patternsOf(hosts), options));
     });

@@ -40,6 +40,8 @@ export class HostSelection {
     readonly chosen: readonly DeployHostPlan[],
     /** The plan with this stack's hosts only. */
     readonly part: FleetPlan,
+    /** undefined outside a project. */
+    readonly stack: string | undefined,
   ) {}
 
   /**
@@ -53,7 +55,7 @@ export class HostSelection {
     options: OperateOptions,
     needs: readonly Setting[] = [],
   ): HostSelection | undefined {
-    const { file, planOptions, settings, divide } = loadStackContext(options.file, options, [
+    const { stack, file, planOptions, settings, divide } = loadStackContext(options.file, options, [
       ...(patterns.length > 0 ? [] : ["limit" as const]),
       "shard",
       ...needs,
@@ -77,7 +79,7 @@ export class HostSelection {
       if (action === "refused" && matchesLimit(name, wanted))
         tell(name, `left out, because its entry has errors: fleet check ${file}`);
     const chosen = own.filter(({ name }) => matchesLimit(name, wanted));
-    return new HostSelection(plan, settings, chosen, part);
+    return new HostSelection(plan, settings, chosen, part, stack);
   }
 
   /** The first probe, with progress on standard error. */

@@ -1,3 +1,4 @@
+import { type LimitOptions } from "../limitOption";
 import { type InventoryOptions } from "../remote/target";
 
 export interface OperateOptions extends InventoryOptions {
@@ -10,4 +11,8 @@ export interface RestartOptions extends OperateOptions {
   readonly endJobs?: boolean;
   /** Only for `fleet restart`. */
   readonly service?: string;
+}
+
+export interface RollbackOptions extends RestartOptions, LimitOptions {
+  readonly write?: boolean;
 }

@@ -2,14 +2,22 @@
 
 import { type Facts } from "../../components/host/facts";
 import { HostSelection, NOT_INSTALLED, partition, type Reached } from "./hostSelection";
-import { type RestartOptions } from "./options";
+import { offerPin } from "./offerPin";
+import { type RollbackOptions } from "./options";
 import { applyChange, type Change, surveyWithVoters, WAVE_SETTINGS } from "./restart";
 import { type HostResult, printReport } from "./results";
-import { adviceAfter, describeMove, type Move, moveOf, onNewestRelease } from "./rollbackPlan";
+import {
+  adviceAfter,
+  commitAfter,
+  describeMove,
+  type Move,
+  moveOf,
+  onNewestRelease,
+} from "./rollbackPlan";
 
 export async function rollback(
   patterns: readonly string[],
-  options: RestartOptions,
+  options: RollbackOptions,
 ): Promise<void> {
   const fleet = HostSelection.open(patterns, options, WAVE_SETTINGS);
   if (!fleet) return;
@@ -33,15 +41,25 @@ export async function rollback(
   const change: Change = { phase: "rollback", hosts, others, describe };
   const report = await applyChange(fleet, probes, change, options);
   const done = report.hosts.flatMap(({ host, outcome }) => (outcome === "done" ? [host] : []));
-  const advice = adviceAfter(new Map([...moves].filter(([name]) => done.includes(name))), {
-    stack: options.stack,
-    commit: fleet.settings.source?.commit ?? null,
-  });
+  const made = new Map([...moves].filter(([name]) => done.includes(name)));
   const withMoves = report.hosts.map((result) => {
     const move = moves.get(result.host);
     return { ...result, from: move?.from ?? null, to: move?.to ?? null };
   });
-  printReport({ ...report, hosts: withMoves, advice: [...report.advice, ...advice] }, options.json);
+  // The results come before the question.
+  if (!options.json) printReport({ ...report, hosts: withMoves });
+  const old = commitAfter([...made.values()]);
+  const written = old === undefined ? undefined : await offerPin(fleet, old, options);
+  const commit = written?.commit ?? fleet.settings.source?.commit ?? null;
+  const advice = [
+    ...(written?.advice ?? []),
+    ...adviceAfter(made, { stack: options.stack, commit }),
+  ];
+  if (options.json) {
+    const whole = { ...report, hosts: withMoves, advice: [...report.advice, ...advice] };
+    printReport({ ...whole, ...(written && { pinned: written.commit }) }, true);
+  } else if (advice.length > 0) process.stdout.write(`\n${advice.join("\n")}\n`);
+  if (options.write && old !== undefined && old !== commit) process.exitCode ||= 1;
 }
 
 function describe(facts: Facts): string {

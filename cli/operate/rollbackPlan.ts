@@ -107,6 +107,17 @@ export interface StackState {
 
 const SHOWN_HOSTS = 6;
 
+/** The commit comes from a host, and ends up in the stack's file, or in a command that the operator pastes. */
+function changesCommit({ from, to }: Move): boolean {
+  return to.commit !== from.commit && /^[0-9a-f]{40}$/.test(to.commit ?? "");
+}
+
+/** Returns the commit that the hosts went back to; undefined if there is none, or more than one. */
+export function commitAfter(moves: readonly Move[]): string | undefined {
+  const [commit, ...others] = new Set(moves.filter(changesCommit).map(({ to }) => to.commit));
+  return others.length === 0 ? (commit ?? undefined) : undefined;
+}
+
 /** @param moves of the hosts that were rolled back */
 export function adviceAfter(moves: ReadonlyMap<string, Move>, state: StackState): string[] {
   if (moves.size === 0) return [];
@@ -117,10 +128,7 @@ export function adviceAfter(moves: ReadonlyMap<string, Move>, state: StackState)
       some.map(([name]) => name),
       SHOWN_HOSTS,
     );
-  // The commit comes from a host, and ends up in a command that the operator pastes.
-  const moved = all.filter(
-    ([, { from, to }]) => to.commit !== from.commit && /^[0-9a-f]{40}$/.test(to.commit ?? ""),
-  );
+  const moved = all.filter(([, move]) => changesCommit(move));
   const commits = groupBy(
     moved,
     ([, { to }]) => to.commit ?? "",

@@ -29,28 +29,42 @@ export function ownSetting(text: string, name: string): { key: string; value: un
 export function writePin(text: string, name: ProgramName, { version, sha256 }: Pin): string {
   const [feature, ...below] = PROGRAMS[name].setting;
   const { key, value } = ownSetting(text, feature);
-  // `pulumi config set` without `--path` stores a mapping as a JSON string, which has to keep its other keys.
-  const json = typeof value === "string" ? parseJson(value) : undefined;
-  const inside: Change[] = [
+  const edited = writeSetting(text, feature, [
     ...(name === "nats" ? relayChanges(value) : []),
     [[...below, "version"], version],
     ...MACHINE_TYPES.flatMap((machine): Change[] => {
       const sum = sha256[machine];
       return sum === undefined ? [] : [[[...below, "sha256", machine], sum]];
     }),
-  ];
-  const changes = isRecord(json) ? changesOfJson(json, inside) : inside;
-  return changes.reduce((before, [path, wanted]) => {
+  ]);
+  if (edited !== undefined) return edited;
+  const sums = Object.entries(sha256).map(([machine, sum]) => `, sha256.${machine} ${sum}`);
+  throw new PinError(
+    `${key} cannot be edited safely (an anchor or alias?); set by hand: version ${version}${sums.join("")}`,
+  );
+}
+
+/**
+ * Sets keys within one setting.
+ * @returns undefined if anything else in the file would change its meaning
+ */
+export function writeSetting(
+  text: string,
+  name: string,
+  inside: readonly Change[],
+): string | undefined {
+  const { key, value } = ownSetting(text, name);
+  // `pulumi config set` without `--path` stores a mapping as a JSON string, which has to keep its other keys.
+  const json = typeof value === "string" ? parseJson(value) : undefined;
+  let edited = text;
+  for (const [path, wanted] of isRecord(json) ? changesOfJson(json, inside) : inside) {
     const full = ["config", key, ...path];
-    const [old, expected] = [valuesOf(before), withValue(valuesOf(before), full, wanted)];
-    if (isDeepStrictEqual(old, expected)) return before;
-    const after = setValue(before, full, wanted);
-    if (isDeepStrictEqual(valuesOf(after), expected)) return after;
-    const sums = Object.entries(sha256).map(([machine, sum]) => `, sha256.${machine} ${sum}`);
-    throw new PinError(
-      `${key} cannot be edited safely (an anchor or alias?); set by hand: version ${version}${sums.join("")}`,
-    );
-  }, text);
+    const [old, expected] = [valuesOf(edited), withValue(valuesOf(edited), full, wanted)];
+    if (isDeepStrictEqual(old, expected)) continue;
+    edited = setValue(edited, full, wanted);
+    if (!isDeepStrictEqual(valuesOf(edited), expected)) return undefined;
+  }
+  return edited;
 }
 
 function changesOfJson(json: unknown, inside: readonly Change[]): Change[] {

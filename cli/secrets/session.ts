@@ -8,8 +8,6 @@ import { choosePulumi } from "../stack/pulumi";
 import { UsageError } from "../usageError";
 
 export class PulumiSession {
-  private hasAsked = false;
-
   /** @param isNewKey whether a passphrase would be a new one, which has to be typed twice */
   constructor(private readonly isNewKey: boolean) {}
 
@@ -27,12 +25,7 @@ export class PulumiSession {
     });
     if (error) throw new UsageError(`cannot run ${command}: ${error.message}`);
     if (status === 0) return stdout;
-    if (/passphrase must be set/.test(stderr) && !this.hasAsked && canAsk()) {
-      this.hasAsked = true;
-      // For every later call of Pulumi, also outside this class.
-      process.env["PULUMI_CONFIG_PASSPHRASE"] = await askForPassphrase(this.isNewKey);
-      return this.run(args, input);
-    }
+    if (await askIfLocked(stderr, this.isNewKey)) return this.run(args, input);
     const message = stderr.trim().replace(/^error: /m, "");
     throw new UsageError(
       `pulumi ${args.slice(0, 2).join(" ")}: ${message}`,
@@ -41,6 +34,17 @@ export class PulumiSession {
         : undefined,
     );
   }
+}
+
+/**
+ * If Pulumi has failed for lack of the passphrase, asks for it once, and sets it for every later call of Pulumi.
+ * @returns whether the call should be repeated
+ */
+export async function askIfLocked(output: string, isNew = false): Promise<boolean> {
+  const isMissing = process.env["PULUMI_CONFIG_PASSPHRASE"] === undefined;
+  if (!isMissing || !/passphrase must be set/.test(output) || !canAsk()) return false;
+  process.env["PULUMI_CONFIG_PASSPHRASE"] = await askForPassphrase(isNew);
+  return true;
 }
 
 export async function askForPassphrase(isNew: boolean): Promise<string> {

@@ -4,6 +4,7 @@
 
 import { Command } from "commander";
 import { notes } from "../helpText";
+import { applyLimit, limitOption, type LimitOptions } from "../limitOption";
 import { type UpgradeOptions } from "./run";
 
 export function upgradeCommand(): Command {
@@ -18,6 +19,7 @@ export function upgradeCommand(): Command {
       "the stack to save and to preview (default: the selected one, or the only one)",
     )
     .option("--diff", "show the whole preview instead of a summary")
+    .addOption(limitOption())
     .addHelpText(
       "after",
       notes(
@@ -26,7 +28,8 @@ export function upgradeCommand(): Command {
         "Example: fleet upgrade ../p2p-fleet-0.5.0.tgz --stack prod",
       ),
     )
-    .action(async (spec: string | undefined, options: UpgradeOptions) => {
+    .action(async (spec: string | undefined, options: UpgradeOptions & LimitOptions) => {
+      applyLimit(options);
       const { upgrade } = await import("./run");
       process.exitCode = await upgrade(process.cwd(), spec, options);
     });

@@ -2,6 +2,7 @@ import { type Command } from "commander";
 import { checkCommand } from "../../cli/check";
 import { ciCommand } from "../../cli/ci/command";
 import { convergeCommand } from "../../cli/converge";
+import { deployCommand } from "../../cli/deploy/command";
 import { doctorCommand } from "../../cli/doctor/command";
 import { enableCommand } from "../../cli/enable/command";
 import { execCommand } from "../../cli/exec";
@@ -31,6 +32,7 @@ const TOP = [
   planCommand(),
   convergeCommand("preview"),
   convergeCommand("up"),
+  deployCommand(),
   statusCommand(),
   whyCommand(),
   rollbackCommand(),

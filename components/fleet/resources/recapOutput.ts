@@ -1,7 +1,7 @@
 import { writeFileSync } from "node:fs";
 import * as pulumi from "@pulumi/pulumi";
 import { recapVariable, wantsDetails } from "../report/recapFile";
-import { type Recap } from "../report/report";
+import { type RunRecap } from "../report/commits";
 import { renderText } from "../report/text";
 import { type Scope } from "./scope";
 import { stackRun } from "./stackRun";
@@ -10,7 +10,7 @@ import { stackRun } from "./stackRun";
 const WIDTH = 96;
 
 /** Writes the recap to the file that `fleet up` has set, else to the diagnostics. The file holds one fleet's. */
-export function writeRecap(recap: Recap, { parent }: Scope): void {
+export function writeRecap(recap: RunRecap, { parent }: Scope): void {
   const file = process.env[recapVariable(pulumi.runtime.isDryRun() ? "preview" : "up")];
   const isOnly = stackRun().names.size <= 1;
   if (file && isOnly) writeFileSync(file, JSON.stringify(recap), { mode: 0o600 });

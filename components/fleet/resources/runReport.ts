@@ -4,6 +4,7 @@ import * as pulumi from "@pulumi/pulumi";
 import { checkFleet } from "../checks/resources/afterRun";
 import { summarizeChecks } from "../checks/text";
 import { exposedHosts } from "./exposed";
+import { hostCommits } from "./hostCommits";
 import { type FleetConfig } from "./config";
 import { findBadCommit, type Trial } from "../report/badCommit";
 import { commitOf } from "../../host/restart";
@@ -121,7 +122,8 @@ export async function report(
     selfManaged: [...(end.members?.keys() ?? [])],
     notices: notices.flatMap(({ light, reason }) => (light === "green" ? [reason] : [])),
   });
-  writeRecap(recap, config.scope);
+  const commits = hostCommits(end, outcomes, config.rollout.endJobs);
+  writeRecap({ ...recap, wanted: config.source?.commit ?? null, commits }, config.scope);
   return features.outputs(end, {
     ...planOutputs(plan, inventory, features.addresses(end)),
     exposed: exposedHosts(plan, tasks),

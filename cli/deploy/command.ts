@@ -1,0 +1,27 @@
+/** `fleet deploy`: ships a branch, a tag or a commit. */
+
+import { Command } from "commander";
+import { notes } from "../helpText";
+import { limitOption } from "../limitOption";
+import { type DeployOptions } from "./run";
+
+export function deployCommand(): Command {
+  return new Command("deploy")
+    .description("Ship a branch, a tag or a commit of the daemon's repository.")
+    .argument("[ref]", "a branch, a tag or a commit's ID (default: the head of the main branch)")
+    .option("-y, --yes", "do not ask; without it and a terminal, only the plan is shown")
+    .addOption(limitOption())
+    .option("-s, --stack <name>", "the stack (default: the selected one, or the only one)")
+    .addHelpText(
+      "after",
+      notes(
+        "Shows the new commits, the hosts that restart and the jobs that end, and asks. Then it writes the commit into p2p:source in Pulumi.<stack>.yaml, and runs `up`. If no host runs the commit in the end, the old one is written back.",
+        "Exit codes: 0 deployed, 1 not confirmed, no host runs the commit, or `up` has failed, 2 wrong usage, 130 interrupted.",
+        "Example: fleet deploy faster-search",
+      ),
+    )
+    .action(async (ref: string | undefined, options: DeployOptions) => {
+      const { deploy } = await import("./run");
+      process.exitCode = await deploy(ref, options);
+    });
+}

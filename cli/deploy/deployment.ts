@@ -1,0 +1,50 @@
+/** What `fleet deploy` is about to do, how it has ended, and the decisions between the two. Pure. */
+
+import { matchesLimit } from "../../components/fleet/limit";
+import { type RunRecap } from "../../components/fleet/report/commits";
+import { type Target } from "./repository";
+
+export interface Deployment {
+  readonly target: Target;
+  /** The commit that the stack's file had before. */
+  readonly pinned: string;
+  readonly file: string;
+  /** ` --stack NAME` if the user has named the stack, else empty. */
+  readonly stackFlag: string;
+  /** The patterns of `--limit` or `P2P_LIMIT`; null without them. */
+  readonly limit: readonly string[] | null;
+  readonly hasRepair: boolean;
+  /** Other stacks take their commit from this one (`p2p:shard`). */
+  readonly hasOtherStacks: boolean;
+}
+
+/** By the commit that the stack's file has in the end. */
+export type Ending =
+  | { readonly pin: "new"; readonly result: RunRecap }
+  /** The run has not finished, and hosts may run either commit. The file has the new one. */
+  | { readonly pin: "undecided" }
+  | {
+      readonly pin: "old";
+      /** undefined if the run has not finished. */
+      readonly result: RunRecap | undefined;
+      /** Why the old pin is not confirmed: a sentence, or the hosts that an `up` would change. null if it is. */
+      readonly unconfirmed: string | readonly string[] | null;
+    };
+
+export function hostsOn(commit: string, recap: RunRecap | undefined): string[] {
+  return (recap?.commits ?? []).filter((one) => one.commit === commit).map(({ host }) => host);
+}
+
+/**
+ * Returns the hosts on which an `up` with the old pin would do more than confirm it, and which therefore need the user's
+ * consent. After `fleet rollback`, for example, the old pin is the commit that was taken back.
+ * @param preview of all hosts, with the old pin
+ */
+export function unaskedChanges({ pinned, limit }: Deployment, preview: RunRecap): string[] {
+  const moved = (preview.commits ?? []).flatMap(({ host, commit, daemon }) =>
+    daemon === "restart" || (daemon === "start" && commit !== pinned) ? [host] : [],
+  );
+  const planned = preview.groups.flatMap(({ kind, hosts }) => (kind === "planned" ? hosts : []));
+  const outside = planned.filter((host) => !matchesLimit(host, limit ?? []));
+  return [...new Set([...moved, ...outside])].sort();
+}

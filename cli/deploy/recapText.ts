@@ -1,0 +1,81 @@
+/** The lines with which `fleet deploy` ends: the verdict, the problems, and what is left to do. Pure. */
+
+import { hostList } from "../../components/fleet/report/hostList";
+import { type Deployment, type Ending, hostsOn } from "./deployment";
+import { clip, counted, problemsOf, short, titleOf, verdictOf } from "./lines";
+
+const MOST_ROWS = 10;
+
+export function renderEnding(deployment: Deployment, ending: Ending, width: number): string {
+  const result = ending.pin === "undecided" ? undefined : ending.result;
+  const head = [
+    headline(deployment, ending),
+    // After the way back, the colour of the first run is no longer the fleet's.
+    ...(ending.pin === "new" ? [verdictOf(ending.result)] : []),
+  ].map((line) => clip(line, width));
+  const advice = adviceOf(deployment, ending);
+  const rows = [...head, ...advice].reduce((sum, line) => sum + Math.ceil(line.length / width), 0);
+  const problems = fit(result ? problemsOf(result) : [], Math.max(2, MOST_ROWS - rows), width);
+  return `${[...head, ...problems, ...advice].join("\n")}\n`;
+}
+
+function headline({ target }: Deployment, ending: Ending): string {
+  const title = titleOf(target);
+  if (ending.pin === "undecided") return `The run has not finished. Some hosts may run ${title}.`;
+  const count = hostsOn(target.commit, ending.result).length;
+  if (count === 0)
+    return `Not deployed: no host runs ${title}.${ending.result ? "" : " The run has ended early; see above."}`;
+  const all = ending.result?.commits?.length ?? count;
+  return count === all
+    ? `Deployed ${title} to ${all === 1 ? "the only host" : `all ${all} hosts`}.`
+    : `Deployed ${title} to ${count} of ${counted(all, "host")}.`;
+}
+
+/** The worst problem gets a second row if there is one to spare, because its cause is often at its end. */
+function fit(problems: readonly string[], rows: number, width: number): string[] {
+  if (problems.length > rows) {
+    const more = `  and ${problems.length - rows + 1} other outcomes; see above`;
+    return [...problems.slice(0, rows - 1).map((line) => clip(line, width)), more];
+  }
+  const spare = problems.length < rows ? width : 0;
+  return problems.map((line, index) => clip(line, width + (index === 0 ? spare : 0)));
+}
+
+function adviceOf(deployment: Deployment, ending: Ending): string[] {
+  const { target, pinned, file, stackFlag, limit, hasRepair, hasOtherStacks } = deployment;
+  const up = `npx fleet up${stackFlag}`;
+  const [isNew, commit] = [target.commit !== pinned, short(target.commit)];
+  const when = (condition: boolean, line: string): string[] => (condition ? [line] : []);
+  const suspended = (until: string, applies = true): string[] =>
+    when(hasRepair && applies, `fleet repair and failover are suspended until ${until}.`);
+
+  if (ending.pin === "undecided")
+    return [
+      `${file} pins ${commit}. To go on: ${up}`,
+      ...when(isNew, `To go back: npx fleet deploy ${short(pinned)}${stackFlag}`),
+      ...suspended("one of these has run", isNew),
+    ];
+  if (ending.pin === "old") {
+    const { unconfirmed } = ending;
+    const back = `${file} pins ${short(pinned)} again`;
+    if (unconfirmed === null)
+      return [`${back}${hasRepair && ending.result ? ", and fleet repair goes on" : ""}.`];
+    const why =
+      typeof unconfirmed === "string" ? unconfirmed : `it would change ${hostList(unconfirmed, 2)}`;
+    return [
+      `${back}. That is not applied, because ${why}.`,
+      `To see the changes and apply them: ${up}`,
+      ...suspended("then"),
+    ];
+  }
+  const { commits = [] } = ending.result;
+  const isBehind = commits.some((host) => host.commit !== target.commit);
+  return [
+    ...when(isBehind, `To update the other hosts: ${up}`),
+    ...when(hasOtherStacks, "The fleet's other stacks get the commit with their next up."),
+    ...when(isNew, `Commit and push ${file}, or an up from another checkout takes ${commit} back.`),
+    ...(limit
+      ? suspended("an up without a limit", isNew)
+      : suspended("the checkout that runs them has this file", isNew)),
+  ];
+}

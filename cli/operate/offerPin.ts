@@ -1,0 +1,37 @@
+/** After a rollback, puts the old commit back into the stack's file if the user agrees. */
+
+import { canAsk, confirm } from "../confirm";
+import { readPin, withCommit, writeCommit } from "../deploy/sourcePin";
+import { UsageError } from "../usageError";
+import { type HostSelection } from "./hostSelection";
+import { type RollbackOptions } from "./options";
+
+/** @returns undefined if the file stays as it is */
+export async function offerPin(
+  { stack, settings }: HostSelection,
+  commit: string,
+  options: RollbackOptions,
+): Promise<{ readonly commit: string; readonly advice: readonly string[] } | undefined> {
+  const asks = !options.yes && !options.json && canAsk();
+  if (stack === undefined || settings.source?.commit === commit || !(options.write ?? asks))
+    return undefined;
+  try {
+    const pin = readPin(stack);
+    // An edit that is impossible is not offered.
+    withCommit(pin, commit);
+    const question = `\nPut ${commit.slice(0, 7)} back into ${pin.file}, so that the next up keeps it?`;
+    if (!options.write && !(await confirm(question))) return undefined;
+    writeCommit(pin, commit);
+    const up = `npx fleet up${options.stack === undefined ? "" : ` --stack ${options.stack}`}`;
+    const advice = [
+      `${pin.file} pins ${commit.slice(0, 7)} again. Commit and push it.`,
+      ...(settings.repair ? [`fleet repair and failover are suspended until you run: ${up}`] : []),
+    ];
+    return { commit, advice };
+  } catch (error) {
+    // The hosts are rolled back, and the advice says what to set by hand.
+    if (!(error instanceof UsageError)) throw error;
+    process.stderr.write(`fleet: ${error.message}\n`);
+    return undefined;
+  }
+}

@@ -1,0 +1,21 @@
+/** What a run does about the commit of `p2p:source`. `fleet deploy` reads it from the recap's file. */
+
+import { type Recap } from "./report";
+
+export interface HostCommit {
+  readonly host: string;
+  /** The commit on which it was last healthy, at the end of the run; null if it has none, or was not probed. */
+  readonly commit: string | null;
+  /** What `up` would do to its daemon. Only a preview has a value other than null. */
+  readonly daemon: "start" | "restart" | null;
+  /** The jobs that this would end, in words; empty if there are none. */
+  readonly endedJobs: string;
+}
+
+/** The stack's outputs have the recap without these, because the jobs' ages differ in every run. */
+export interface RunRecap extends Recap {
+  /** The commit that the program was given; null without `p2p:source`. */
+  readonly wanted?: string | null;
+  /** Every host that the run may log in to, and that is meant to run a daemon. */
+  readonly commits?: readonly HostCommit[];
+}
