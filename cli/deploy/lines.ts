@@ -20,8 +20,8 @@ export function clip(text: string, width: number): string {
   return line.length <= width ? line : `${line.slice(0, width - 1)}…`;
 }
 
-export function verdictOf({ light, reasons }: Recap): string {
-  return `Fleet: ${light}${reasons.length > 0 ? ` (${reasons.join("; ")})` : ""}`;
+export function lightOf({ light, reasons }: Recap): string {
+  return `${light}${reasons.length > 0 ? ` (${reasons.join("; ")})` : ""}`;
 }
 
 const IN_ORDER: readonly OutcomeKind[] = [
@@ -41,7 +41,8 @@ export function problemsOf({ groups }: Recap): string[] {
     ([{ kind, detail, hosts }], alike) => {
       const others = alike.slice(1).flatMap((group) => group.hosts).length;
       const more = others > 0 ? ` (and ${others} for other reasons)` : "";
-      return `  ${kind} ${hostList(hosts, 3)}${more}: ${detail.replace(`${kind}: `, "")}`;
+      const why = detail.replace(new RegExp(`^(${kind}|held): `), "");
+      return `  ${kind} ${hostList(hosts, 3)}${more}: ${why}`;
     },
   );
 }

@@ -4,7 +4,7 @@ import { type RunRecap } from "../../components/fleet/report/commits";
 import { groupBy } from "../../components/fleet/report/groupBy";
 import { hostList } from "../../components/fleet/report/hostList";
 import { type Deployment } from "./deployment";
-import { clip, counted, problemsOf, short, titleOf, verdictOf } from "./lines";
+import { clip, counted, lightOf, problemsOf, short, titleOf } from "./lines";
 
 const SHOWN = 12;
 
@@ -26,8 +26,8 @@ export function renderPlan(deployment: Deployment, preview: RunRecap, width: num
     `The daemon restarts on ${restarted.length} of ${counted(hosts.length, "host")}${changes.length > 0 ? ":" : "."}`,
     ...changes,
     ...(jobs.length > 0 ? ["These jobs end:", ...first(jobs)] : ["No job ends."]),
-    ...(problems.length > 0 ? ["These hosts do not get it, or are not well:", ...problems] : []),
-    ...(preview.light === "green" ? [] : [`The run is expected to end with ${verdictOf(preview)}`]),
+    ...(problems.length > 0 ? ["These hosts are left out, or need attention:", ...problems] : []),
+    ...(preview.light === "green" ? [] : [`The fleet is expected to be ${lightOf(preview)}.`]),
     ...(hasRepair && limit
       ? ["With a limit, a new pin suspends fleet repair and failover until a run on all hosts."]
       : []),

@@ -2,7 +2,7 @@
 
 import { hostList } from "../../components/fleet/report/hostList";
 import { type Deployment, type Ending, hostsOn } from "./deployment";
-import { clip, counted, problemsOf, short, titleOf, verdictOf } from "./lines";
+import { clip, counted, lightOf, problemsOf, short, titleOf } from "./lines";
 
 const MOST_ROWS = 10;
 
@@ -11,7 +11,7 @@ export function renderEnding(deployment: Deployment, ending: Ending, width: numb
   const head = [
     headline(deployment, ending),
     // After the way back, the colour of the first run is no longer the fleet's.
-    ...(ending.pin === "new" ? [verdictOf(ending.result)] : []),
+    ...(ending.pin === "new" ? [`Fleet: ${lightOf(ending.result)}`] : []),
   ].map((line) => clip(line, width));
   const advice = adviceOf(deployment, ending);
   const rows = [...head, ...advice].reduce((sum, line) => sum + Math.ceil(line.length / width), 0);

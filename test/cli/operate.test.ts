@@ -2,7 +2,7 @@
 
 import { spawn } from "node:child_process";
 import { once } from "node:events";
-import { symlinkSync } from "node:fs";
+import { readFileSync, symlinkSync, writeFileSync } from "node:fs";
 import { join } from "node:path";
 import { text } from "node:stream/consumers";
 import { type Report } from "../../cli/operate/results";
@@ -214,6 +214,57 @@ describe("fleet rollback", () => {
     expect(stdout).toContain(
       `\n  pulumi config set --path p2p:source.commit ${OLD} --stack prod\n`,
     );
+  });
+
+  it("keeps to --limit, which names no empty list and goes without names", async () => {
+    for (const wrong of [
+      ["--limit", ""],
+      ["w1", "--limit", "v2"],
+    ])
+      expect((await fleet("rollback", "--yes", ...wrong)).code).toBe(2);
+    await fleet("rollback", "--yes", "--limit", "w*");
+    expect(hosts.calls).toEqual(["w1 rollback"]);
+  });
+
+  describe("and the stack's file", () => {
+    const file = join(hosts.folder, "Pulumi.prod.yaml");
+    const read = () => readFileSync(file, "utf8");
+    let before: string;
+    beforeEach(() => void (before = read()));
+    afterEach(() => writeFileSync(file, before));
+
+    /** Runs the command on a terminal, and gives each question the next answer. */
+    async function answer(answers: string[], flags = ""): Promise<string> {
+      const command = `'${process.execPath}' '${BIN}' rollback w1 --stack prod ${flags}`;
+      const child = spawn("script", ["-qec", command, "/dev/null"], { cwd: hosts.folder, env });
+      let shown = "";
+      child.stdout.on("data", (chunk: Buffer) => {
+        shown += chunk.toString();
+        if (chunk.includes("[y/N]")) child.stdin.write(`${answers.shift() ?? "y"}\n`);
+      });
+      expect(await once(child, "close")).toEqual([0, null]);
+      return shown;
+    }
+
+    it("puts the old commit back after a second yes", async () => {
+      expect(await answer(["y", "y"])).not.toContain("pulumi config set");
+      expect(read()).toBe(before.replace(BAD, OLD));
+    });
+
+    it.each([
+      ["a no", ["y", "n"], ""],
+      ["--yes alone", [], "--yes"],
+    ])("edits nothing after %s, and says what to set", async (_, answers, flags) => {
+      expect(await answer([...answers], flags)).toContain(`p2p:source.commit ${OLD}`);
+      expect(read()).toBe(before);
+    });
+
+    it("puts it back with --write, unless the hosts went back to different commits", async () => {
+      await json("rollback", "w1", "w2", "--write", "--stack", "prod");
+      expect(read()).toBe(before);
+      const { code, report } = await json("rollback", "w1", "--write", "--stack", "prod");
+      expect([code, report, read()]).toMatchObject([0, { pinned: OLD }, before.replace(BAD, OLD)]);
+    });
   });
 
   it("rolls a named host back regardless, if it has a previous release", async () => {

@@ -104,14 +104,18 @@ export abstract class HostlessStack {
     // A program that is still running would continue to make changes.
     await eventually(() => (processesOf(this.folder, "program").length === 0 ? true : undefined));
     await this.pulumi("cancel", "--yes");
-    const fleet = [process.execPath, join(projectRoot(), "bin", "fleet.js"), "up"];
-    const argv = [...fleet, "--stack", "lab", "--yes", "--skip-preview", "--non-interactive"];
-    const { code, stdout, stderr } = await run(argv, {
+    const words = ["--stack", "lab", "--yes", "--skip-preview", "--non-interactive"];
+    const { code, stdout, stderr } = await this.fleet("up", ...words);
+    if (code !== 0) throw new Error(`fleet up ended with ${code}\n${stdout}\n${stderr}`);
+    return stdout + stderr;
+  }
+
+  /** Runs `fleet` with the settings and the inventory of the last Pulumi command. */
+  fleet(...args: string[]): Promise<RunResult> {
+    return run([process.execPath, join(projectRoot(), "bin", "fleet.js"), ...args], {
       cwd: join(this.folder, "project"),
       env: { ...this.env(), FLEET_PULUMI: this.#cli },
     });
-    if (code !== 0) throw new Error(`fleet up ended with ${code}\n${stdout}\n${stderr}`);
-    return stdout + stderr;
   }
 
   /** Runs a Pulumi command with the current settings and inventory. */

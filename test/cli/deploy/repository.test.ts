@@ -1,0 +1,99 @@
+/** How `fleet deploy` finds a commit, with the real git. */
+
+import { once } from "node:events";
+import { mkdtempSync, readFileSync, rmSync } from "node:fs";
+import { createServer } from "node:http";
+import { type AddressInfo } from "node:net";
+import { tmpdir } from "node:os";
+import { join } from "node:path";
+import { findTarget } from "../../../cli/deploy/repository";
+import { Repository } from "./repository";
+
+const folder = mkdtempSync(join(tmpdir(), "deploy-source-"));
+const repository = new Repository(join(folder, "r"));
+const URL = `file://${repository.folder}`;
+const first = repository.commit("First");
+const branch = repository.commit("Try \u001b[31ma thing", "trial");
+const second = repository.commit("Second");
+const pull = repository.commit("From a fork", "fork");
+repository.git("update-ref", "refs/pull/1/head", pull);
+repository.git("branch", "-D", "fork");
+repository.git("tag", "-a", "-m", "a release", "v1", second);
+repository.git("config", "uploadpack.allowFilter", "true");
+const line = (commit: string, subject: string) => `${commit.slice(0, 7)} ${subject}`;
+afterAll(() => rmSync(folder, { recursive: true }));
+
+it.each([
+  [undefined, "main"],
+  ["v1", "v1"],
+  [second.slice(0, 7), null],
+  [second.toUpperCase(), null],
+])("finds %s, and the commits since the pin", async (ref, name) => {
+  expect(await findTarget(URL, ref, first)).toEqual({
+    commit: second,
+    name,
+    between: { added: [line(second, "Second")], dropped: [] },
+  });
+});
+
+it("lists what a branch takes back, without the control characters of a subject", async () => {
+  expect((await findTarget(URL, "trial", second)).between).toEqual({
+    added: [line(branch, "Try [31ma thing")],
+    dropped: [line(second, "Second")],
+  });
+});
+
+it("finds a full ID that is on no branch", async () => {
+  expect((await findTarget(URL, pull, second)).between?.added).toEqual([line(pull, "From a fork")]);
+});
+
+it.each([
+  ["is on another branch", branch],
+  ["is gone", "f".repeat(40)],
+])("takes the head only by its name if the pinned commit %s", async (_, pinned) => {
+  await expect(findTarget(URL, undefined, pinned)).rejects.toThrow("main does not descend from");
+  expect((await findTarget(URL, "main", pinned)).commit).toBe(second);
+});
+
+it.each([
+  ["unpushed", 'has no branch, tag or single commit "unpushed"'],
+  ["f".repeat(40), "has no branch, tag or single commit"],
+  ["trial..main", "has no branch, tag or single commit"],
+  ["", "expected a branch"],
+  ["--all", "expected a branch"],
+])("refuses %j", (ref, message) => expect(findTarget(URL, ref, first)).rejects.toThrow(message));
+
+it("takes only a full ID if this machine cannot read the repository", async () => {
+  const absent = join(folder, "absent.git");
+  await expect(findTarget(absent, "main", first)).rejects.toThrow(`cannot read ${absent}: `);
+  expect(await findTarget(absent, second, first)).toEqual({
+    commit: second,
+    name: null,
+    between: null,
+  });
+});
+
+it("logs in to a static web server, and shows no password", async () => {
+  repository.git("update-server-info");
+  const login = `Basic ${Buffer.from("ada:planted/%s").toString("base64")}`;
+  const server = createServer(({ url = "", headers }, reply) => {
+    if (headers.authorization !== login)
+      return void reply.writeHead(401, { "www-authenticate": "Basic" }).end();
+    try {
+      reply.end(readFileSync(join(repository.folder, ".git", url.replace(/\?.*/, ""))));
+    } catch {
+      reply.writeHead(404).end();
+    }
+  });
+  await once(server.listen(0, "127.0.0.1"), "listening");
+  const place = `127.0.0.1:${(server.address() as AddressInfo).port}/`;
+  try {
+    const found = await findTarget(`http://ada:planted%2F%25s@${place}`, undefined, first);
+    expect(found.commit).toBe(second);
+    await expect(findTarget(`http://ada:planted@${place}`, undefined, first)).rejects.toThrow(
+      `cannot read http://${place}: Authentication failed for 'http://${place}'`,
+    );
+  } finally {
+    server.close();
+  }
+});
