@@ -249,7 +249,7 @@ const rules = {
   // The stack's settings file.
   "setting-outside-config": {
     severity: "warning",
-    rule: "In `Pulumi.<stack>.yaml` and `Pulumi.yaml`, every `p2p:` setting is below `config:`; Pulumi ignores one beside it.",
+    rule: "In `Pulumi.<stack>.yaml` and `Pulumi.yaml`, every `p2p:` setting is below `config:`; Pulumi ignores one beside it, or one without its prefix.",
   },
 } as const satisfies Record<string, Rule>;
 

@@ -11,6 +11,7 @@ export const PROGRAM = 'module.exports = require("p2p-fleet");';
 export const mainFile = (isModule: boolean): string => (isModule ? "index.cjs" : "index.js");
 
 export interface NewProject {
+  readonly name: string;
   readonly stack: string;
   /** Text of the inventory. */
   readonly inventory: string;
@@ -34,7 +35,7 @@ export interface NewProject {
 
 /** Path → text. */
 export function projectFiles(project: NewProject): ReadonlyMap<string, string> {
-  const { stack, inventory, source, ringrift, dependency, isModule, own } = project;
+  const { name, stack, inventory, source, ringrift, dependency, isModule, own } = project;
   const main = mainFile(isModule);
   const stackFile = `Pulumi.${basename(stack)}.yaml`;
   const [, oldestCli = ""] = /^requiredPulumiVersion: (.*)$/m.exec(own.projectFile) ?? [];
@@ -46,8 +47,8 @@ export function projectFiles(project: NewProject): ReadonlyMap<string, string> {
     ["package.json", `${JSON.stringify(manifest, null, 2)}\n`],
     [
       "Pulumi.yaml",
-      `# The name makes the settings p2p:<key>; ${stackFile} lists them.
-name: p2p
+      `# The backend finds this project's stacks by its name, so keep it. ${stackFile} lists the settings.
+name: ${JSON.stringify(name)}
 description: Converges the fleet in ${DEFAULT_INVENTORY}.
 main: ${main}
 requiredPulumiVersion: ${oldestCli}

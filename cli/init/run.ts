@@ -25,6 +25,7 @@ import {
   specOf,
 } from "./packages";
 import { mainFile, projectFiles } from "./project";
+import { newProjectName } from "./projectName";
 import { describeHosts, type InitResult, renderResult } from "./report";
 import { describePreset, presetFor } from "./ringrift";
 import { findSource } from "./source";
@@ -61,6 +62,7 @@ export async function runInit(given: string, options: InitOptions): Promise<void
   const dependency = specOf(before, PACKAGE) ?? dependencyFor(installation(), folder);
   const ringrift = presetFor(existsSync(join(folder, DEFAULT_INVENTORY)));
   const files = projectFiles({
+    name: newProjectName(folder, stack),
     stack,
     inventory: inventory.text,
     source,
@@ -146,9 +148,9 @@ function checkStackName(folder: string, stack: string): void {
       `--stack: expected letters, digits, . _ -, got ${JSON.stringify(stack)}`,
       "a stack is NAME, ORGANIZATION/NAME or ORGANIZATION/PROJECT/NAME",
     );
-  if (parts.length < 3) return;
   const file = join(folder, "Pulumi.yaml");
-  const project = existsSync(file) ? parseYaml(file, readFileSync(file, "utf8"))["name"] : "p2p";
+  if (parts.length < 3 || !existsSync(file)) return;
+  const project = parseYaml(file, readFileSync(file, "utf8"))["name"];
   if (parts[1] !== project)
     throw new UsageError(
       `--stack: the project is ${String(project)}, not ${parts[1]}`,

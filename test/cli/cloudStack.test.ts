@@ -43,6 +43,7 @@ describeInAll("a stack in Pulumi Cloud", () => {
     };
     write("distributed_hosts.yaml", inventoryOf("default-host"));
     write("other.yaml", inventoryOf("esc-host"));
+    write("Pulumi.yaml", "name: p2p\nruntime: nodejs\n");
     expect((await fleet("init --yes --no-install --stack acme/prod")).code).toBe(0);
   }, 900_000);
   afterAll(() => {

@@ -108,6 +108,19 @@ describe("fleet init", () => {
     expect(init().stdout).toContain(`warning: ${warning}`);
   });
 
+  it("names the project as --stack does, and p2p beside the file of an older stack", () => {
+    mkdirSync(join(folder, "old"));
+    writeFileSync(join(folder, "old", "Pulumi.prod.yaml"), "config: {}\n");
+    init("old");
+    init("named", "--stack", "acme/training/prod");
+    const projects = ["old", "named"].map((one): unknown => parse(read(`${one}/Pulumi.yaml`)));
+    expect(projects).toMatchObject([{ name: "p2p" }, { name: "training" }]);
+    expect(init("named", "--stack", "acme/other/prod")).toMatchObject({
+      code: 2,
+      stderr: expect.stringContaining("the project is training, not other"),
+    });
+  });
+
   it("imports the hosts from another tool's file", () => {
     writeFileSync(join(folder, "hosts.ini"), "[gpu]\na ansible_host=192.0.2.7\nb\n");
     const made = init("--from", "hosts.ini", "--stack", "test");
@@ -129,7 +142,6 @@ describe("fleet init", () => {
     [["--repository", "https://me:planted@example.com/r.git"], "has a login"],
     [["--stack", "a b"], '--stack: expected letters, digits, . _ -, got "a b"'],
     [["--stack", "a/p2p/b/c"], "ORGANIZATION/PROJECT/NAME"],
-    [["--stack", "acme/other/prod"], "the project is p2p, not other"],
   ])("writes nothing for wrong usage: %j", (args, message) => {
     writeFileSync(join(folder, "empty.ini"), "[gpu]\n");
     const { code, stderr } = init(...args);

@@ -91,6 +91,22 @@ describeInAll("a new project on the real CLI", () => {
     expect(read()).toBe(before);
   });
 
+  it("does not share its stack with a second project on the same backend", () => {
+    const second = join(folder, "second");
+    expect(fleet(["init", second, "--yes"]).code).toBe(0);
+    const { stdout } = fleet(["secrets", "--create-stack", "--json"], "", second, env);
+    expect(JSON.parse(stdout)).toMatchObject({ stackCreated: true, created: ["identitySecret"] });
+    expect(JSON.parse(pulumi("stack", "ls", "--all", "--json").stdout)).toHaveLength(2);
+  });
+
+  it("is warned of a setting that was set without its prefix", () => {
+    const before = read();
+    pulumi("config", "set", "takeover", "true");
+    const { stdout, stderr } = fleet(["check"], "", folder, env);
+    writeFileSync(file, before);
+    expect(stdout + stderr).toContain("takeover: lacks the prefix p2p:, so it has no effect");
+  });
+
   it("has a setting take effect that is uncommented afterwards", () => {
     writeFileSync(file, read().replace(/# p2p:limit:.*/, "p2p:limit: node-1"));
     expect(pulumi("config", "get", "p2p:limit").stdout).toBe("node-1\n");

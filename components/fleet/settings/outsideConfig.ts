@@ -1,43 +1,76 @@
-/** Finds `p2p:` settings beside `config:` in a stack's file, where Pulumi ignores them without a message. */
+/** Finds settings that a run would ignore without a message: those beside `config:`, and those without `p2p:`. */
 
 import { existsSync, readFileSync } from "node:fs";
 import { join, relative, resolve } from "node:path";
 import { isMap, isScalar, LineCounter, parse, parseDocument } from "yaml";
 import { type Finding, escapeControls, severityOf } from "../../../hosts/finding";
+import { SETTINGS } from "./schema";
+import { SECRETS } from "./secrets";
 
 const CODE = "setting-outside-config";
 
+/** The name that `fleet init` gives a project. Its program has no settings of its own. */
+const INIT_PROJECT = /^p2p-[0-9a-f]{8}$/;
+
+type Fault = Pick<Finding, "message" | "hint">;
+
 /** @param file name that the findings carry */
 export function settingsOutsideConfig(text: string, file: string): Finding[] {
+  return findKeys(text, file, [], (key) =>
+    /^p2p(:|$)/.test(key)
+      ? {
+          message: "is outside config:, so it has no effect",
+          hint: "move it below config:, indented by two spaces",
+        }
+      : undefined,
+  );
+}
+
+/** Pulumi gives a key without a namespace to the project, as `pulumi config set limit` shows. */
+function settingsOfProject(text: string, file: string, project: string): Finding[] {
+  return findKeys(text, file, ["config"], (key) => {
+    const name = key.replace(`${project}:`, "");
+    return [...Object.keys(SETTINGS.shape), ...SECRETS].includes(name)
+      ? { message: "lacks the prefix p2p:, so it has no effect", hint: `rename it to p2p:${name}` }
+      : undefined;
+  });
+}
+
+/** Returns a finding for each key of the mapping at `path` that has a fault. */
+function findKeys(
+  text: string,
+  file: string,
+  path: readonly string[],
+  faultOf: (key: string) => Fault | undefined,
+): Finding[] {
   const lineCounter = new LineCounter();
-  const { contents } = parseDocument(text, { lineCounter });
-  return (isMap(contents) ? contents.items : []).flatMap(({ key }): Finding[] => {
-    if (!isScalar(key) || !/^p2p(:|$)/.test(String(key.value))) return [];
-    const { line, col } = lineCounter.linePos(key.range[0]);
-    return [
-      {
-        severity: severityOf(CODE),
-        code: CODE,
-        path: escapeControls(String(key.value)),
-        file,
-        line,
-        column: col,
-        message: "is outside config:, so it has no effect",
-        hint: "move it below config:, indented by two spaces",
-      },
-    ];
+  const mapping = parseDocument(text, { lineCounter }).getIn(path, true);
+  return (isMap(mapping) ? mapping.items : []).flatMap(({ key }): Finding[] => {
+    if (!isScalar(key)) return [];
+    const fault = faultOf(String(key.value));
+    if (!fault) return [];
+    const { line, col: column } = lineCounter.linePos(key.range?.[0] ?? 0);
+    const place = { path: escapeControls(String(key.value)), file, line, column };
+    return [{ severity: severityOf(CODE), code: CODE, ...place, ...fault }];
   });
 }
 
 /**
- * The same for Pulumi.yaml and the stack's file. A file that is missing has no findings.
+ * Both kinds, for Pulumi.yaml and the stack's file. A file that is missing has no findings.
  * @param folder of Pulumi.yaml
  */
 export function outsideConfigOf(folder: string, stack: string): Finding[] {
   const read = (file: string): string => (existsSync(file) ? readFileSync(file, "utf8") : "");
   const project = join(folder, "Pulumi.yaml");
-  const { stackConfigDir = "." } = (parse(read(project)) ?? {}) as { stackConfigDir?: string };
-  return [project, resolve(folder, stackConfigDir, `Pulumi.${stack}.yaml`)].flatMap((file) =>
-    settingsOutsideConfig(read(file), relative(".", file)),
-  );
+  const { name = "", stackConfigDir = "." } = (parse(read(project)) ?? {}) as Record<
+    string,
+    string
+  >;
+  return [project, resolve(folder, stackConfigDir, `Pulumi.${stack}.yaml`)].flatMap((path) => {
+    const [text, file] = [read(path), relative(".", path)];
+    return [
+      ...settingsOutsideConfig(text, file),
+      ...(INIT_PROJECT.test(name) ? settingsOfProject(text, file, name) : []),
+    ];
+  });
 }
