@@ -3,6 +3,7 @@
 import { Command } from "commander";
 import { formatFinding } from "../hosts/finding";
 import { loadInventory } from "../hosts/inventory";
+import { pathsTo } from "../hosts/plan/addresses";
 import {
   type DeployHostPlan,
   type Exposure,
@@ -132,7 +133,8 @@ function renderNodes({ hosts, methods }: FleetPlan, width: number): string[] {
   );
   if (nodes.length === 0) return [];
   const rows = nodes.map((host) => {
-    const ways = [...pathsTo(host, methods), ...relayOf(host)].join(" ");
+    const paths = pathsTo(host, methods).map((path) => (host.addresses[path] ? path : `${path}*`));
+    const ways = [...paths, ...relayOf(host)].join(" ");
     const text = host.entryOnly ? `${ways} (knows only the entry)` : ways;
     return [printable(host.name), String(host.number), host.loopback, text.trim() || "none"];
   });
@@ -143,14 +145,6 @@ function renderNodes({ hosts, methods }: FleetPlan, width: number): string[] {
     ...(isMade ? ["* made by this stack; the inventory has no address for it"] : []),
     "",
   ];
-}
-
-function pathsTo(host: DeployHostPlan, methods: FleetPlan["methods"]): string[] {
-  return (host.methods ?? methods).flatMap((path) => {
-    if (path === "relay" || path === "none") return [];
-    if (host.addresses[path] !== null) return [path];
-    return path !== "direct" && host.planned.includes(path) ? [`${path}*`] : [];
-  });
 }
 
 /** The relays' names if the path forwarders use them; otherwise the daemon may use any relay. */

@@ -23,6 +23,8 @@ export interface BackendChecks {
   readonly checks: readonly Check[];
   /** undefined if Pulumi could not read it. */
   readonly config?: OpenConfig;
+  /** The backend's address; undefined unless the stack exists there. */
+  readonly url?: string;
 }
 
 const stacksSchema = z.array(
@@ -95,7 +97,7 @@ export async function checkBackend(
   }
   const lock = checkLock(url, project, stack, found.updateInProgress);
   const { check, config } = await openConfig(pulumi, stack);
-  return { checks: [login, ok("stack", stack), lock, check], config };
+  return { checks: [login, ok("stack", stack), lock, check], config, url };
 }
 
 const localFolder = (url: string): string | undefined =>

@@ -3,12 +3,11 @@
 import { faultyCode, rememberedCheckouts } from "../../components/faults/checkouts";
 import { describeCode } from "../../components/faults/notices";
 import { FAULTS } from "../../components/ringrift/faults";
-import { chooseFleet, recordedOutputs } from "../stack/fleetOutputs";
-import { parsePulumi } from "../stack/pulumi";
 import { type Check, reasonOf, skipped, warning } from "./check";
+import { lastOutputs } from "./lastRuns";
 import { type PulumiCall } from "./pulumiCall";
 
-/** Returns one warning for each fault. It reads the state, which unlike the outputs needs no passphrase. */
+/** Returns one warning for each fault. */
 export async function checkCode(
   pulumi: PulumiCall,
   stack: string,
@@ -16,12 +15,11 @@ export async function checkCode(
 ): Promise<Check[]> {
   let outputs;
   try {
-    const state = parsePulumi(await pulumi("stack", "export", "--stack", stack));
-    outputs = chooseFleet(recordedOutputs(state), env["P2P_FLEET"]);
+    outputs = await lastOutputs(pulumi, stack, env);
   } catch (error) {
     return [skipped("code", `needs the stack's last run: ${reasonOf(error)}`)];
   }
-  const groups = faultyCode(rememberedCheckouts(outputs ?? {}));
+  const groups = faultyCode(rememberedCheckouts(outputs));
   return FAULTS.flatMap(({ id, file, consequence, edit }) => {
     const having = groups.filter(({ faults }) => faults.includes(id));
     if (having.length === 0) return [];

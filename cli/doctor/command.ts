@@ -9,6 +9,7 @@ export function doctorCommand(): Command {
     .description("Check this machine, the stack and its credentials, and say what to do.")
     .option("-s, --stack <name>", "the stack (default: the selected one, or the only one)")
     .option("--offline", "do not ask the APIs of Tailscale, Cloudflare and the providers")
+    .option("--production", "also fail for what the stack lacks of docs/start/production.md")
     .option("--json", "print JSON (docs/reference/json.md)")
     .addHelpText(
       "after",

@@ -48,6 +48,8 @@ export interface SettingsChecks {
   readonly checks: readonly Check[];
   /** A setting with a mistake has its default. */
   readonly settings?: FleetSettings;
+  /** The names of the settings and secrets that the stack has. */
+  readonly names?: readonly string[];
   readonly inventory?: string;
   /** An ESC environment cannot be opened, and may name another inventory. */
   readonly isUnknown?: boolean;
@@ -102,6 +104,7 @@ export function checkSettings(stack: string): SettingsChecks {
     return {
       checks,
       settings,
+      names,
       unusable,
       inventory: isAbsolute(inventory) ? inventory : join(folder, inventory),
     };

@@ -13,6 +13,8 @@ import { checkCloudflare, checkProvider, checkTailscale } from "./apis";
 import { type BackendChecks, checkBackend, type OpenConfig } from "./backend";
 import { type Check, failed, reasonOf, renderCheck, skipped, withoutSecrets } from "./check";
 import { checkCode } from "./code";
+import { lastOutputs, minutesSincePass } from "./lastRuns";
+import { checkProduction, type Situation } from "./production";
 import { checkNode, checkPackages, checkPlugins, checkPulumi } from "./programs";
 import {
   checkInventory,
@@ -21,12 +23,13 @@ import {
   type InventoryChecks,
   type SettingsChecks,
 } from "./project";
-import { pulumiCall } from "./pulumiCall";
+import { type PulumiCall, pulumiCall } from "./pulumiCall";
 import { checkSsh } from "./ssh";
 
 export interface DoctorOptions {
   readonly stack?: string;
   readonly offline?: boolean;
+  readonly production?: boolean;
   readonly json?: boolean;
 }
 
@@ -57,10 +60,13 @@ export async function runDoctor(options: DoctorOptions): Promise<void> {
       ? checkSettings(stack)
       : { checks: [skipped("settings", "needs a stack")] };
   if (pulumi) report(checkPlugins(pulumi, own.settings, project?.file));
-  const { checks: backend, config }: BackendChecks =
-    pulumi && project
-      ? await checkBackend(pulumiCall(pulumi), project, stack, env)
-      : { checks: [skipped("login", "needs the Pulumi CLI and a project")] };
+  const {
+    checks: backend,
+    config,
+    url,
+  }: BackendChecks = pulumi && project
+    ? await checkBackend(pulumiCall(pulumi), project, stack, env)
+    : { checks: [skipped("login", "needs the Pulumi CLI and a project")] };
   if (config) secrets.push(...config.secrets, ...secretsIn(config.values));
   report(...backend, ...own.checks);
   if (stack !== undefined && config && own.settings && !options.offline) {
@@ -74,16 +80,36 @@ export async function runDoctor(options: DoctorOptions): Promise<void> {
     ? { check: skipped("inventory", "needs the stack's ESC environment") }
     : checkInventory(own.inventory ?? DEFAULT_INVENTORY, own.settings);
   report(check, ...(await checkSsh(plan)));
-  const hasStack = backend.some(({ name, status }) => name === "stack" && status === "ok");
-  if (pulumi && stack !== undefined && hasStack)
-    report(...(await checkCode(pulumiCall(pulumi), stack, env)));
+  const hasStack = pulumi && stack !== undefined && url !== undefined;
+  if (hasStack) report(...(await checkCode(pulumiCall(pulumi), stack, env)));
   report(...(own.unusable ?? []).map((name) => skipped(name, "needs valid settings and pins")));
   if (options.offline) report(skipped("APIs", "--offline"));
   else for (const found of checkApis(own.settings, config, fleet)) report(...[await found].flat());
+  const { settings, names = [] } = own;
+  if (options.production && hasStack && settings && plan)
+    report(
+      ...(await withLastRuns(pulumiCall(pulumi), { stack, backend: url, settings, names, plan })),
+    );
+  else if (options.production)
+    report(failed("production", "needs the stack and its inventory", "correct the failures above"));
 
   const isFine = checks.every(({ status }) => status !== "failed");
   if (options.json) printJson({ ok: isFine, stack: stack ?? null, checks });
   process.exitCode = isFine ? 0 : 1;
+}
+
+async function withLastRuns(
+  pulumi: PulumiCall,
+  known: Omit<Situation, "outputs" | "passMinutes">,
+): Promise<Check[]> {
+  const { stack } = known;
+  let outputs;
+  try {
+    outputs = await lastOutputs(pulumi, stack, process.env);
+  } catch (error) {
+    return [failed("production", reasonOf(error), `see: pulumi stack export --stack ${stack}`)];
+  }
+  return checkProduction({ ...known, outputs, passMinutes: await minutesSincePass(pulumi, stack) });
 }
 
 /** All start at once. */

@@ -13,6 +13,7 @@ import { recapOf } from "../recapLast";
 import { savesOnce } from "../savesOnce";
 import { choosePulumi } from "../stack/pulumi";
 import { upEnvironment } from "../upEnvironment";
+import { PASS_MESSAGE } from "./options";
 
 /** The team's own resources do not wait for the fleet's check of the inputs, so they are no targets. */
 const FLEET_ONLY = ["--target", "**p2p:components:**"];
@@ -32,7 +33,7 @@ export async function runUnattended(stack: string, isDryRun: boolean): Promise<E
   const argv = [
     command,
     ...(isDryRun ? ["preview"] : ["up", "--yes", "--skip-preview"]),
-    ...["--stack", stack, "--non-interactive", "--suppress-outputs", "--message", "fleet repair"],
+    ...["--stack", stack, "--non-interactive", "--suppress-outputs", "--message", PASS_MESSAGE],
     ...(command.endsWith(LAB_LAUNCHER) ? [] : FLEET_ONLY),
   ];
   const folder = mkdtempSync(join(tmpdir(), "fleet-repair-"));

@@ -5,3 +5,6 @@ export interface RepairOptions {
   readonly pause?: boolean;
   readonly resume?: boolean;
 }
+
+/** Marks the run of a pass in the stack's history. */
+export const PASS_MESSAGE = "fleet repair";

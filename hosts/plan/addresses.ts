@@ -4,7 +4,13 @@ import { BlockList, isIP } from "node:net";
 import { isTailnetIPv4, isTailnetIPv6 } from "../fields";
 import { type CheckedInventory, type Host, isListed, isLoopback } from "../checkedInventory";
 import { findProvider } from "../providers";
-import { type Addresses, type PlannedPath, type PathKind, type NodePaths } from "./types";
+import {
+  type Addresses,
+  type DeployHostPlan,
+  type PlannedPath,
+  type PathKind,
+  type NodePaths,
+} from "./types";
 
 export const NO_ADDRESSES: Addresses = { tailscale: null, cloudflare: null, direct: null };
 export const NO_PATHS: NodePaths = { addresses: NO_ADDRESSES, planned: [] };
@@ -96,6 +102,13 @@ export function isRoutable(
     if (method === "relay" || method === "none") return false;
     return addresses[method] !== null || (method !== "direct" && planned.includes(method));
   });
+}
+
+/** Returns the paths that lead to the node itself, in the order in which they are tried. */
+export function pathsTo(host: DeployHostPlan, methods: readonly PathKind[]): (keyof Addresses)[] {
+  return (host.methods ?? methods).filter((path): path is keyof Addresses =>
+    isRoutable(host, [path]),
+  );
 }
 
 const WHY: Readonly<Record<keyof Addresses, string>> = {

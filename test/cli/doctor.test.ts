@@ -81,9 +81,14 @@ it("passes a sound project as documented, and changes nothing", async () => {
   for (const [, ...words] of commandsToRun("fleet", "doctor"))
     expect({ words, code: (await fleetAsync(words, folder, ENV)).code }).toEqual({
       words,
-      code: 0,
+      code: words.includes("--production") ? 1 : 0,
     });
   expect(readFileSync(join(folder, "Pulumi.prod.yaml"), "utf8")).toBe(sound);
+});
+
+it("lists with --production what a sound project still lacks", async () => {
+  const { stdout } = await fleetAsync(["doctor", "--production", "--offline"], folder, ENV);
+  expect(stdout).toMatch(/^warning +state [^]*^failed +standby .*\n +-> .*p2p:standby.host/m);
 });
 
 it("reports several faults at once, each with what to do", async () => {

@@ -98,6 +98,7 @@ const RUN_BY: Readonly<Record<string, { readonly test?: string; readonly why?: s
       { test: "test/cli/operate.test.ts" },
     ]),
   ),
+  "fleet deploy": { test: "test/e2e/deploy.test.ts" },
   "fleet doctor": { test: "test/cli/doctor.test.ts" },
   "fleet ci guard": { why: "needs a forge: test/cli/workflowRun.test.ts runs the workflow" },
   "fleet repair": { why: "needs a confirmed up: test/e2e/repair.test.ts runs it" },

@@ -40,7 +40,7 @@ afterEach(() => stack.close());
 it("ships a branch", async () => {
   const commit = stack.repository.commit("Second", "trial");
   const [before, words] = [file(), ["deploy", "trial", "--yes", "--stack", "lab"]];
-  expect(await stack.fleet(...words)).toMatchObject({
+  expect(await stack.command(...words)).toMatchObject({
     code: 0,
     stdout: expect.stringMatching(/adds 1 commit[^]*Deployed trial \(\w+\) to all 3 hosts/),
   });
@@ -53,7 +53,7 @@ soakIt("shows the plan of each documented command, and changes nothing", async (
   const before = file();
   const names = { BRANCH: "trial", REF: "trial", "gpu-7": "g1" };
   for (const [, ...words] of commandsToRun("fleet", "deploy", names))
-    expect(await stack.fleet(...words, "--stack", "lab")).toMatchObject({
+    expect(await stack.command(...words, "--stack", "lab")).toMatchObject({
       code: 1,
       stderr: expect.stringContaining("nothing was changed; --yes carries out the plan"),
     });
@@ -67,11 +67,11 @@ soakIt("confirms the old pin after a bad commit, also with an encrypted reposito
   const before = file();
   expect(before).toContain("secure:");
   stack.simulated.faults.set("g1", "bad release");
-  expect(await stack.fleet("deploy", "--yes", "--stack", "lab")).toMatchObject({
+  expect(await stack.command("deploy", "--yes", "--stack", "lab")).toMatchObject({
     code: 1,
     stdout: expect.stringContaining("again, and fleet repair goes on"),
   });
   expect(file()).toBe(before);
   const words = ["preview", "--stack", "lab", "--expect-no-changes"];
-  expect(await stack.fleet(...words)).toMatchObject({ code: 0 });
+  expect(await stack.command(...words)).toMatchObject({ code: 0 });
 });

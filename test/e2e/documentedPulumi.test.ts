@@ -32,6 +32,11 @@ const NOT_RUN: Readonly<Record<string, string>> = {
       "needs an account with Pulumi Cloud",
     ]),
   ),
+  ...Object.fromEntries(
+    ["stack export --file state.json", "login s3://BUCKET", "stack import --file state.json"].map(
+      (text) => [text, "needs a second backend: test/e2e/tutorial.ts"],
+    ),
+  ),
   "up --plan FILE": "needs a saved plan: test/e2e/pulumiOptions.test.ts",
   "stack import --stack prod --file SAVED": "needs a saved state: test/e2e/wayBack.test.ts",
   "state delete": "a sentence names it without the resource that it needs",

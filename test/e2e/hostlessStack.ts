@@ -105,13 +105,13 @@ export abstract class HostlessStack {
     await eventually(() => (processesOf(this.folder, "program").length === 0 ? true : undefined));
     await this.pulumi("cancel", "--yes");
     const words = ["--stack", "lab", "--yes", "--skip-preview", "--non-interactive"];
-    const { code, stdout, stderr } = await this.fleet("up", ...words);
+    const { code, stdout, stderr } = await this.command("up", ...words);
     if (code !== 0) throw new Error(`fleet up ended with ${code}\n${stdout}\n${stderr}`);
     return stdout + stderr;
   }
 
   /** Runs `fleet` with the settings and the inventory of the last Pulumi command. */
-  fleet(...args: string[]): Promise<RunResult> {
+  command(...args: string[]): Promise<RunResult> {
     return run([process.execPath, join(projectRoot(), "bin", "fleet.js"), ...args], {
       cwd: join(this.folder, "project"),
       env: { ...this.env(), FLEET_PULUMI: this.#cli },

@@ -18,7 +18,7 @@ export function linesOf(page: string, heading: string): string[] {
 }
 
 /** Commands that ask a question, for which they need a terminal. */
-const ASKS = /\bfleet (trust|enable|up|restart|rollback|sync .*--enable)\b/;
+const ASKS = /\bfleet (trust|enable|up|deploy|restart|rollback|sync .*--enable)\b/;
 
 export class Reader {
   readonly project: string;

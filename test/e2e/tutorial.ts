@@ -1,10 +1,11 @@
-/** The commands of docs/start/tutorial.md and docs/start/takeover.md, from the installed package and on the real CLI. */
+/** The commands of docs/start/tutorial.md, docs/start/production.md and docs/start/takeover.md, from the installed package and on the real CLI. */
 
 import { execFileSync } from "node:child_process";
-import { cpSync, mkdtempSync, rmSync, symlinkSync, writeFileSync } from "node:fs";
+import { cpSync, mkdirSync, mkdtempSync, rmSync, symlinkSync, writeFileSync } from "node:fs";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { stringify } from "yaml";
+import { type Check } from "../../cli/doctor/check";
 import { projectRoot } from "../../cli/projectRoot";
 import { fillMonitoringCache } from "../../lab/fleet/monitoringCache";
 import { MIRROR } from "../../lab/fleet/network";
@@ -26,7 +27,7 @@ const RENTED = "vast-4711003";
 const CODE = "/root/ringrift/ai-service";
 
 /** Boots machines; the last octet of their addresses counts from 11. */
-function boot(folder: string, names: readonly string[], hasTailnet = false): Promise<LabFleet> {
+function boot(folder: string, names: readonly string[], hasServices = false): Promise<LabFleet> {
   const entry = (name: string, index: number) => {
     const ssh_host = `10.77.0.${11 + index}`;
     const role = index === 0 ? "coordinator" : "backbone";
@@ -40,7 +41,7 @@ function boot(folder: string, names: readonly string[], hasTailnet = false): Pro
   const voters = HUBS.filter((name) => names.includes(name));
   writeFileSync(files.inventory, stringify({ p2p_voters: voters, hosts }));
   writeFileSync(files.machines, stringify(Object.fromEntries(names.map(machine))));
-  return LabFleet.up({ ...files, with: hasTailnet ? ["tailnet"] : [] });
+  return LabFleet.up({ ...files, with: hasServices ? ["tailnet", "cloudflare"] : [] });
 }
 const SERVER = { kind: "systemd", tun: true };
 
@@ -51,21 +52,24 @@ export function tutorialTests(installation: string): void {
   let folder: string;
   let fleet: LabFleet;
   let reader: Reader;
+  let firstCommit: string;
 
   /** Commits the working folder, which the lab's file server serves. */
-  const commit = (message: string): string => {
+  const commit = (message: string, branch = "main"): string => {
     const cwd = join(folder, "RingRift");
     const git = (...args: string[]) =>
       execFileSync("git", ["-c", "user.name=t", "-c", "user.email=t@example.org", ...args], {
         cwd,
         encoding: "utf8",
       }).trim();
-    git("init", "--quiet");
+    git("init", "--quiet", "--initial-branch=main");
     writeFileSync(join(cwd, "version.txt"), message);
     git("add", "--all", "--force");
+    if (branch !== "main") git("switch", "--quiet", "--create", branch);
     git("commit", "--quiet", "-m", message);
+    git("switch", "--quiet", "main");
     git("update-server-info");
-    return git("rev-parse", "HEAD");
+    return git("rev-parse", branch);
   };
   const commitsOnHosts = (names = hosts) =>
     Promise.all(
@@ -92,7 +96,7 @@ export function tutorialTests(installation: string): void {
       filter: (path) => !path.endsWith("__pycache__"),
     });
     writeFileSync(join(service, ".env.local"), "RINGRIFT_STANDIN_STOP_SECONDS=1\n");
-    reader.replacements["OLD_COMMIT"] = commit("first");
+    firstCommit = commit("first");
     symlinkSync(
       join(folder, "RingRift", ".git"),
       join(fleet.lab.directory.mirror(), "RingRift.git"),
@@ -114,7 +118,7 @@ export function tutorialTests(installation: string): void {
         linesOf("README.md", "Your own fleet").map((line) => line.replace(/ +#.*/, "")),
       ).toEqual([linesOf("docs/start/tutorial.md", "Install").at(-1), ...first]);
       await reader.paste(...first);
-      expect(await commitsOnHosts(HUBS)).toEqual(HUBS.map(() => reader.replacements["OLD_COMMIT"]));
+      expect(await commitsOnHosts(HUBS)).toEqual(HUBS.map(() => firstCommit));
       expect(await fleet.leadership(HUBS)).toEqual({ leaders: ["hub-1"], granted: true });
       const [status = "", why = ""] = lines.slice(5);
       expect(lines).toHaveLength(7);
@@ -186,18 +190,72 @@ export function tutorialTests(installation: string): void {
   );
 
   long(
-    "ships a commit, and rolls it back",
+    "ships a branch and takes it back, with one command each",
     async () => {
-      const second = commit("second");
-      reader.replacements["NEW_COMMIT"] = second;
+      const second = commit("second", "trial");
+      reader.replacements["BRANCH"] = "trial";
+      // The reader's --yes answers the first question, and this the second.
+      reader.replacements["fleet rollback"] = "fleet rollback --write";
+      expect([chapter(5).length, chapter(6).length]).toEqual([1, 1]);
       await reader.paste(...chapter(5));
       expect(await commitsOnHosts()).toEqual(hosts.map(() => second));
-      const first = reader.replacements["OLD_COMMIT"];
-      expect(await reader.paste(...chapter(6))).toContain(`p2p:source.commit ${first}`);
-      expect(await commitsOnHosts()).toEqual(hosts.map(() => first));
+      await reader.paste(...chapter(6));
+      expect(await commitsOnHosts()).toEqual(hosts.map(() => firstCommit));
       await expectNoChanges();
     },
     30 * MINUTES,
+  );
+
+  long(
+    "leads on to production, where the doctor misses nothing",
+    async () => {
+      const step = (number: number) => linesOf("docs/start/production.md", `${number}.`);
+      const [doctor = ""] = step(7);
+      const lacking = async () => {
+        const { checks } = JSON.parse((await reader.run(`${doctor} --json`)).stdout) as {
+          checks: Check[];
+        };
+        return checks.flatMap(({ name, status }) => (status === "failed" ? [name] : []));
+      };
+      expect(await lacking()).toEqual([
+        "network",
+        "torch",
+        "standby",
+        "repair",
+        "timer",
+        "failover",
+      ]);
+
+      const {
+        apiUrl = "",
+        apiToken = "",
+        accountId = "",
+        zone = "",
+      } = fleet.lab.cloudflare() ?? {};
+      mkdirSync(join(reader.home, "bucket"));
+      Object.assign(reader.replacements, {
+        "s3://BUCKET": "file://$HOME/bucket",
+        ACCOUNT_ID: accountId,
+        "zone example.com": `zone ${zone}`,
+      });
+      reader.secrets["cloudflare:apiToken"] = apiToken;
+      reader.configure(["cloudflare:baseUrl"], apiUrl);
+      await reader.paste(...step(1));
+      await expectNoChanges();
+      await reader.paste(...step(2));
+
+      // The lab's index has no torch.
+      writeFileSync(join(folder, "RingRift", "ai-service", "requirements-jobs.txt"), "psutil\n");
+      const third = commit("third");
+      // This machine's systemd is not the lab's, so one pass stands in for the timer.
+      reader.replacements["sudo systemctl enable --now fleet-repair.timer"] = "npx fleet repair";
+      await reader.paste(...[3, 4, 5, 6].flatMap(step));
+      expect(await commitsOnHosts()).toEqual(hosts.map(() => third));
+      expect(await lacking()).toEqual([]);
+      await reader.paste(doctor);
+      expect(await fleet.leadership(hosts)).toEqual({ leaders: ["hub-1"], granted: true });
+    },
+    90 * MINUTES,
   );
 }
 

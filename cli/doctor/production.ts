@@ -1,0 +1,213 @@
+/** What a stack lacks of the set-up in docs/start/production.md, in the order of that page. Pure. */
+
+import { hostList } from "../../components/fleet/report/hostList";
+import { type Recap } from "../../components/fleet/report/report";
+import { type Outputs } from "../../components/fleet/record";
+import { whyNoStandby } from "../../components/fleet/settings/features/standby";
+import { type FleetSettings } from "../../components/fleet/settings/fleetSettings";
+import { type SecretName } from "../../components/fleet/settings/secrets";
+import { NO_TORCH } from "../../components/host/notes/jobs";
+import { repairStateIn } from "../../components/repair/state";
+import { pathsTo } from "../../hosts/plan/addresses";
+import { type DeployHostPlan, type FleetPlan } from "../../hosts/plan/types";
+import { type Check, failed, ok, skipped, warning } from "./check";
+
+export interface Situation {
+  readonly stack: string;
+  /** The address of Pulumi's backend. */
+  readonly backend: string;
+  readonly settings: FleetSettings;
+  /** The names of the settings and secrets that the stack has. */
+  readonly names: readonly string[];
+  readonly plan: FleetPlan;
+  /** Those of the last run; empty before the first one. */
+  readonly outputs: Outputs;
+  /** Minutes since the last successful pass; null if there was none, and undefined if Pulumi cannot tell. */
+  readonly passMinutes: number | null | undefined;
+}
+
+const PAGE = "docs/start/production.md";
+const SHOWN_HOSTS = 4;
+
+export function checkProduction(situation: Situation): Check[] {
+  if (situation.settings.shard?.voters)
+    return [skipped("production", `it is set up in the stack ${situation.settings.shard.voters}`)];
+  const all = [state, source, identity, network, torch, standby, alerts, repair, failover];
+  return all.flatMap((check) => check(situation));
+}
+
+/** Returns the commands as one line, each with the stack's name. */
+function commands({ stack }: Situation, ...lines: string[]): string {
+  return lines.map((line) => `${line} --stack ${stack}`).join(" && ");
+}
+
+const SET = "pulumi config set";
+const UP = "fleet up";
+
+const deployed = ({ hosts }: FleetPlan): DeployHostPlan[] =>
+  [...hosts.values()].filter((host) => host.action === "deploy");
+
+const named = (hosts: readonly { readonly name: string }[]): string =>
+  hostList(
+    hosts.map(({ name }) => name),
+    SHOWN_HOSTS,
+  );
+
+/** Only a warning, because several machines may have mounted the folder. */
+function state({ backend }: Situation): Check {
+  if (!backend.startsWith("file://")) return ok("state", "it is in a shared backend");
+  return warning(
+    "state",
+    "it is in a folder, which CI and other operators may not reach",
+    `move it with pulumi stack export and import: ${PAGE}#1-a-shared-state`,
+  );
+}
+
+function source(situation: Situation): Check {
+  const commit = situation.settings.source?.commit;
+  if (commit !== undefined) return ok("source", `commit ${commit.slice(0, 7)}`);
+  const fix = [`${SET} --path p2p:source.repository URL`, `${SET} --path p2p:source.commit ID`];
+  return failed("source", "no commit is pinned for the daemon", commands(situation, ...fix, UP));
+}
+
+function identity(situation: Situation): Check {
+  const { hasIdentities, paths } = situation.settings;
+  if (hasIdentities && paths) return ok("identity", "every node has a certificate");
+  const mode = situation.names.includes("fleetSecret") ? "both" : "required";
+  const fix = [`${SET} --path p2p:paths.enabled true`, `${SET} p2p:identity ${mode}`];
+  return failed(
+    "identity",
+    "nodes have no certificates, so a rented machine can act as any node",
+    commands(situation, ...fix, "fleet secrets", UP),
+  );
+}
+
+function network(situation: Situation): Check {
+  const { plan, settings } = situation;
+  const exposed = deployed(plan).filter((host) => {
+    const paths = pathsTo(host, plan.methods).length + Math.min(1, host.mailboxes.length);
+    // Only forwarders move from one path to another.
+    return !host.forwarded || paths < 2;
+  });
+  if (exposed.length === 0) return ok("network", "every node has two paths or more");
+  const tunnels = [
+    `${SET} --path p2p:cloudflare.accountId ID`,
+    `${SET} --path p2p:cloudflare.zone ZONE`,
+    `${SET} --secret cloudflare:apiToken`,
+    "fleet pin cloudflared",
+    "fleet secrets",
+  ];
+  const steps = !settings.tailnet ? ["fleet pin tailscale"] : !settings.cloudflare ? tunnels : [];
+  return failed(
+    "network",
+    `the failure of one path cuts off ${named(exposed)}`,
+    steps.length > 0
+      ? commands(situation, ...steps, UP)
+      : `allow more paths in the inventory's methods; to see each node's: ${commands(situation, "fleet plan")}`,
+  );
+}
+
+function torch(situation: Situation): Check {
+  const { settings, plan, outputs } = situation;
+  const { requirements } = settings;
+  const lacks = (message: string): Check =>
+    failed(
+      "torch",
+      message,
+      `commit the list of ${PAGE}#3-torch, then: ${commands(situation, `${SET} p2p:requirements requirements-jobs.txt`, "fleet deploy")}`,
+    );
+  const notes = (outputs["recap"] as Recap | undefined)?.notes ?? [];
+  const without = notes.find(({ note }) => note === NO_TORCH)?.hosts;
+  if (without) return lacks(`the last up found none on ${hostList(without, SHOWN_HOSTS)}`);
+  if (requirements && "file" in requirements)
+    return ok("torch", `packages come from ${requirements.file}, which this check does not read`);
+  if (requirements?.list.some((one) => /^torch(?![\w.-])/i.test(one)))
+    return ok("torch", "it is in p2p:requirements");
+  // The leader needs it for the training loop, also without a GPU.
+  const bare = deployed(plan).filter(
+    (host) => (host.trains === true || host.coordinator) && host.interpreter.origin === "system",
+  );
+  return bare.length > 0
+    ? lacks(`nothing installs it on ${named(bare)}`)
+    : ok("torch", "the hosts that train have a venv of their own");
+}
+
+function standby(situation: Situation): Check {
+  const { settings, plan } = situation;
+  const host = settings.standby?.host;
+  const why = host === undefined ? "the leader's data has no copy" : whyNoStandby(host, plan);
+  if (why === undefined) return ok("standby", `${host} keeps a copy of the leader's data`);
+  const fit = plan.voters.effective.find((name) => whyNoStandby(name, plan) === undefined);
+  // `--path` would fail on a name that stands alone, and a plain value would drop the other keys.
+  const fix =
+    host === undefined
+      ? commands(situation, `${SET} --path p2p:standby.host ${fit ?? "VOTER"}`, UP)
+      : `name ${fit ?? "it"} in p2p:standby, and run: ${commands(situation, UP)}`;
+  return failed("standby", why, fit ? fix : `add a voter that does not train, then: ${fix}`);
+}
+
+function alerts(situation: Situation): Check[] {
+  const { monitoring } = situation.settings;
+  const has = (name: SecretName): boolean => situation.names.includes(name);
+  const hasReceiver =
+    has("slackWebhook") ||
+    has("discordWebhook") ||
+    Object.keys(monitoring?.receiver ?? {}).length > 0;
+  const lacks = (isThere: boolean, message: string, command: string): Check[] =>
+    isThere ? [] : [failed("alerts", message, commands(situation, command, UP))];
+  const found = [
+    ...lacks(
+      monitoring !== null,
+      "no host monitors the fleet",
+      "fleet pin prometheus alertmanager",
+    ),
+    ...lacks(hasReceiver, "they are sent to nobody", `${SET} --secret p2p:slackWebhook`),
+    ...lacks(
+      has("watchdogUrl"),
+      "nobody notices if the monitors are down",
+      `${SET} --secret p2p:watchdogUrl`,
+    ),
+  ];
+  return found.length > 0 ? found : [ok("alerts", "monitors, a receiver and a dead man's switch")];
+}
+
+function repair(situation: Situation): Check[] {
+  const { settings, outputs, passMinutes } = situation;
+  const noTimer = (message: string): Check =>
+    failed(
+      "timer",
+      message,
+      `install the units of: ${commands(situation, "fleet repair --print-units")}; if they run, see: ${commands(situation, "fleet repair --dry-run")}`,
+    );
+  if (!settings.repair)
+    return [
+      failed("repair", "p2p:repair is off", commands(situation, `${SET} p2p:repair true`, UP)),
+      noTimer("no pass of fleet repair runs"),
+    ];
+  const confirmed = repairStateIn(outputs).confirmed
+    ? ok("repair", "an up is confirmed")
+    : failed("repair", "no up on all hosts is confirmed", commands(situation, UP));
+  const { silentMinutes } = settings.repair;
+  if (passMinutes === undefined) return [confirmed, skipped("timer", "needs the stack's history")];
+  return [
+    confirmed,
+    passMinutes !== null && passMinutes <= silentMinutes
+      ? ok("timer", `a pass of fleet repair ran ${passMinutes} min ago`)
+      : noTimer(`no pass of fleet repair has succeeded in the last ${silentMinutes} min`),
+  ];
+}
+
+function failover(situation: Situation): Check {
+  const given = situation.settings.failover;
+  if (given && "fence" in given && given.fence === true)
+    return ok("failover", "the standby replaces a lost leader, with one training loop at most");
+  const fence = `${SET} --path p2p:failover.fence true`;
+  if (!given)
+    return failed("failover", "nothing replaces a lost leader", commands(situation, fence, UP));
+  return failed(
+    "failover",
+    "a leader that is cut off goes on training beside its successor",
+    // `--path` cannot add a key to the value `on`.
+    commands(situation, `${SET} p2p:failover '${JSON.stringify({ ...given, fence: true })}'`, UP),
+  );
+}

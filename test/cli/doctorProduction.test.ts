@@ -1,0 +1,107 @@
+/** What `fleet doctor --production` finds. test/e2e/tutorial.ts follows the page that it belongs to. */
+
+import { stringify } from "yaml";
+import { minutesSincePass } from "../../cli/doctor/lastRuns";
+import { checkProduction, type Situation } from "../../cli/doctor/production";
+import { readSettings } from "../../components/fleet/settings/fleetSettings";
+import { planOptionsOf } from "../../components/fleet/settings/planOptions";
+import { NO_TORCH } from "../../components/host/notes/jobs";
+import { loadInventory } from "../../hosts/inventory";
+import { type FleetPlan } from "../../hosts/plan/types";
+import { commandsOfShell } from "../docs/documentedCommands";
+import { mistakeIn } from "../docs/fleetParser";
+import { entryOf } from "../simulation/inventory";
+
+const pin = (version: string) => ({ version, sha256: { x86_64: "a".repeat(64) } });
+const COMPLETE = {
+  source: { repository: "/srv/r.git", commit: "a".repeat(40) },
+  paths: { enabled: true },
+  tailnet: pin("1.90.0"),
+  cloudflare: { accountId: "a".repeat(32), zone: "example.com", cloudflared: pin("2026.8.2") },
+  requirements: ["torch==2.9.1"],
+  standby: "h2",
+  monitoring: { prometheus: pin("3.5.3"), alertmanager: pin("0.30.0") },
+  repair: "on",
+  failover: "on",
+  ...{ identitySecret: "s", cloudflareSecret: "s", slackWebhook: "s", watchdogUrl: "s" },
+};
+const INVENTORY = stringify({
+  p2p_voters: ["h1", "h2", "h3"],
+  hosts: {
+    h1: { ...entryOf("h1"), role: "coordinator" },
+    h2: entryOf("h2"),
+    h3: entryOf("h3"),
+    c1: { ...entryOf("c1"), is_container: true },
+  },
+});
+
+function lacks(given: Record<string, unknown>, more: Partial<Situation> = {}, fence = true) {
+  const names = Object.keys(given).filter((name) => given[name] !== undefined);
+  const get = (name: string) =>
+    typeof given[name] === "object" ? JSON.stringify(given[name]) : (given[name] as string);
+  const read = readSettings({ names, get });
+  expect(read.mistakes).toEqual([]);
+  const failover = read.settings.failover && { ...read.settings.failover, fence };
+  const settings = { ...read.settings, failover };
+  const plan = loadInventory(INVENTORY, "hosts.yaml", planOptionsOf(settings)).plan as FleetPlan;
+  const outputs = { repair: { confirmed: {} } };
+  const situation = { stack: "prod", backend: "s3://b", settings, names, plan, outputs };
+  return checkProduction({ ...situation, passMinutes: 3, ...more }).filter(({ fix }) => fix);
+}
+
+it("misses nothing in a complete stack, also with a relay in place of the tunnels", () => {
+  expect(lacks(COMPLETE)).toEqual([]);
+  expect(lacks({ ...COMPLETE, cloudflare: undefined, relay: "on" })).toEqual([]);
+});
+
+it("lists everything for a bare stack, with commands that exist", () => {
+  const found = lacks({}, { backend: "file://~" });
+  expect(found.map(({ name }) => name).join(" ")).toBe(
+    "state source identity network torch standby alerts alerts alerts repair timer failover",
+  );
+  const commands = found
+    .flatMap(({ fix }) => (fix ?? "").split(": ").flatMap(commandsOfShell))
+    .filter(([program]) => program === "fleet");
+  expect(commands.length).toBeGreaterThan(10);
+  expect(commands.flatMap((words) => mistakeIn({ words, isWhole: true }) ?? [])).toEqual([]);
+});
+
+it.each([
+  [{ cloudflare: undefined }, {}, /cuts off c1 -> .*fleet pin cloudflared/],
+  [{ requirements: ["torch-geometric"] }, {}, /nothing installs it on h1/],
+  [{ standby: undefined }, {}, /no copy -> .*p2p:standby.host h2 --stack prod/],
+  [{ standby: "h1" }, {}, /h1 leads.* -> name h2/],
+  [{ watchdogUrl: undefined }, {}, /--secret p2p:watchdogUrl/],
+  [{}, { outputs: {} }, /no up on all hosts is confirmed/],
+  [{}, { passMinutes: null }, /no pass .* -> .*--print-units/],
+  [{}, { passMinutes: 61 }, /in the last 60 min/],
+  [
+    { requirements: "jobs.txt" },
+    {
+      outputs: { repair: { confirmed: {} }, recap: { notes: [{ note: NO_TORCH, hosts: ["c1"] }] } },
+    },
+    /the last up found none on c1/,
+  ],
+])("finds the one gap of %j %j", (settings, more, text) => {
+  const found = lacks({ ...COMPLETE, ...settings }, more);
+  expect(found.map(({ message, fix }) => `${message} -> ${fix}`)).toEqual([
+    expect.stringMatching(text),
+  ]);
+});
+
+it("asks for the fence, and keeps the failover's other keys", () => {
+  const [found] = lacks({ ...COMPLETE, failover: { afterSeconds: 600 } }, {}, false);
+  expect(found?.fix).toMatch(/p2p:failover '{"afterSeconds":600,.*"fence":true/);
+});
+
+it("counts only a successful pass in the stack's history", async () => {
+  const run = (message: string, result: string, minutes: number) => ({
+    ...{ message, result },
+    startTime: new Date(Date.now() - minutes * 60_000).toISOString(),
+  });
+  const since = (...runs: object[]) =>
+    minutesSincePass(() => Promise.resolve(JSON.stringify(runs)), "prod");
+  const others = [run("an edit", "succeeded", 1), run("fleet repair", "failed", 2)];
+  expect(await since(...others)).toBeNull();
+  expect(await since(...others, run("fleet repair", "succeeded", 7))).toBe(7);
+});
