@@ -31,7 +31,7 @@ const INVENTORY = stringify({
     h1: { ...entryOf("h1"), role: "coordinator" },
     h2: entryOf("h2"),
     h3: entryOf("h3"),
-    c1: { ...entryOf("c1"), is_container: true },
+    c1: { ...entryOf("c1"), is_container: true, nat_blocked: true },
   },
 });
 
@@ -91,7 +91,7 @@ it.each([
 
 it("asks for the fence, and keeps the failover's other keys", () => {
   const [found] = lacks({ ...COMPLETE, failover: { afterSeconds: 600 } }, {}, false);
-  expect(found?.fix).toMatch(/p2p:failover '{"afterSeconds":600,.*"fence":true/);
+  expect(found?.fix).toMatch(/p2p:failover '{.*"afterSeconds":600,.*"fence":true/);
 });
 
 it("counts only a successful pass in the stack's history", async () => {
