@@ -6,6 +6,7 @@ import { version } from "../package.json";
 import { checkCommand } from "./check";
 import { ciCommand } from "./ci/command";
 import { convergeCommand } from "./converge";
+import { deployCommand } from "./deploy/command";
 import { doctorCommand } from "./doctor/command";
 import { enableCommand } from "./enable/command";
 import { execCommand } from "./exec";
@@ -47,6 +48,7 @@ export function fleetCommand(): Command {
     .addCommand(
       convergeCommand("up").summary("Make every host what the inventory and the settings say."),
     )
+    .addCommand(deployCommand().summary("Ship a branch, a tag or a commit."))
     .addCommand(rollbackCommand().summary("Return hosts to their previous healthy release."))
     .commandsGroup("Work on hosts:")
     .addCommand(sshCommand().summary("Log in to a host."))
