@@ -8,7 +8,7 @@ import { whyNoStandby } from "../fleet/settings/features/standby";
 import { describeAge } from "../fleet/work/text";
 import { type Facts } from "../host/facts";
 
-/** What a run has done about a host's daemon. `waiting`: it has work that was held or deferred. */
+/** What a run has done about a host's daemon. `waiting`: it has work that was held or deferred. `failed`: also if it has had all its starts. */
 export type Treatment = "none" | "started" | "failed" | "waiting";
 
 export interface Situation {

@@ -7,19 +7,23 @@ import { type Facts } from "./facts";
 import { type ActivateSpec, type Release, type ReleasedService } from "./spec";
 import { teamName } from "./serviceNames";
 
-const label = (name: string): string => `p2p:services.${name}`;
+export const serviceLabel = (name: string): string => `p2p:services.${name}`;
 
 export function compareServices({ services = [] }: Release, facts: Facts): Drift[] {
   const names = services.map(({ name }) => teamName(name));
   const others = Object.entries(facts.teamServices ?? {})
     .filter(([name, { installed }]) => installed !== null && !names.includes(name))
-    .map(([name, { condition }]): Drift => ({ what: label(name), want: "absent", is: condition }));
+    .map(([name, { condition }]): Drift => ({
+      what: serviceLabel(name),
+      want: "absent",
+      is: condition,
+    }));
   return [...services.flatMap((service) => compareService(service, facts)), ...others];
 }
 
 function compareService(service: ReleasedService, facts: Facts): Drift[] {
   const name = teamName(service.name);
-  const [what, found] = [label(name), facts.teamServices?.[name]];
+  const [what, found] = [serviceLabel(name), facts.teamServices?.[name]];
   if (!found?.installed) return [{ what, want: "running", is: "absent" }];
   // Also a standby: the host that is to run the service leads again.
   if (found.condition !== "running")

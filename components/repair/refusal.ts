@@ -16,7 +16,7 @@ export function changedInputs(confirmed: Inputs, now: Inputs): string[] {
 
 export function unconfirmed(changed: readonly string[]): Refusal {
   return refused(
-    `changed since the last confirmed up: ${changed.join(", ")}; confirm that with fleet up, or revert it`,
+    `changed since the last confirmed up: ${changed.join(", ")}; if that up came from another checkout, update this one, because an up from here would undo it; otherwise confirm the change with fleet up, or revert it`,
   );
 }
 

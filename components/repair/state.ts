@@ -18,9 +18,14 @@ export interface RepairState {
   readonly confirmed: Confirmation | null;
   /** Hosts that must not get the wanted release, each with the host on which that failed. */
   readonly withheld: Readonly<Record<string, string>>;
-  /** When passes have changed each host. ISO 8601. */
-  readonly passes: Readonly<Record<string, readonly string[]>>;
+  /** When passes have changed each host whose daemon was up. */
+  readonly passes: TimesByHost;
+  /** When passes have tried to bring back each host's daemon. @default never */
+  readonly starts?: TimesByHost;
 }
+
+/** ISO 8601. */
+export type TimesByHost = Readonly<Record<string, readonly string[]>>;
 
 export function repairStateIn(outputs: Readonly<Record<string, unknown>>): RepairState {
   const stored = outputs["repair"] as RepairState | undefined;

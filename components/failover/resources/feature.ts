@@ -14,7 +14,6 @@ import {
   type RunStart,
 } from "../../fleet/resources/feature";
 import { isActivated, type Task } from "../../fleet/resources/task";
-import { failureOf } from "../../fleet/resources/commandResult";
 import { assignLeader } from "../../fleet/state/leader";
 import { isUnattended } from "../../fleet/unattended";
 import { type Facts } from "../../host/facts";
@@ -82,8 +81,9 @@ function treatmentOf(host: string, { tasks, results }: RunEnd): Treatment {
   if (!task?.facts || !result || task.activate.work.kind === "in-order") return "none";
   // A command that changes only files says nothing about the daemon.
   if (task.keepsRunning) return "none";
-  if (isActivated(result) && failureOf(result.activate) === undefined) return "started";
-  return result.activateWork.kind === "waiting" ? "waiting" : "failed";
+  // Also if one of the team's services has failed there.
+  if (isActivated(result)) return "started";
+  return result.activateWork.kind === "waiting" && !task.isGivenUp ? "waiting" : "failed";
 }
 
 function decisionNotices(decision: Decision): Notice[] {

@@ -39,13 +39,14 @@ export function allowed(share: Share, total: number): number {
   return typeof share === "number" ? share : Math.floor((total * Number.parseInt(share, 10)) / 100);
 }
 
-/** Lowers the verdict for a reason that is not a host's outcome. */
+/** Lowers the verdict for a reason that is not a host's outcome. Red reasons stay in front of yellow ones. */
 export function worsen(
   { light, reasons }: Judgement,
   by: { readonly light: "yellow" | "red"; readonly reason: string },
 ): Judgement {
-  const isRed = light === "red" || by.light === "red";
-  return { light: isRed ? "red" : "yellow", reasons: [by.reason, ...reasons] };
+  return light === "red" && by.light === "yellow"
+    ? { light, reasons: [...reasons, by.reason] }
+    : { light: by.light, reasons: [by.reason, ...reasons] };
 }
 
 export function judge(

@@ -31,6 +31,8 @@ export interface Task {
   readonly handover?: "from" | "to";
   /** A failover replaces it, and no other node hears it: its daemon has no vote to lose or to get back. @default false */
   readonly isCutOff?: boolean;
+  /** Its daemon is down, and unattended runs have started it as often as they may. @default false */
+  readonly isGivenUp?: boolean;
   /** Copies the data of a leader that still runs to this new one; resolves with the reason if it cannot. @default none */
   readonly fetchData?: (probe: ProbeAgain) => Promise<string | undefined>;
   /** It leads, and restarts only so that its queue knows these hosts: after all others. @default none */

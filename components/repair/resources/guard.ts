@@ -3,6 +3,7 @@
 import { type CommandDecision, defer, hold } from "../../fleet/commandDecision";
 import { isFlagged } from "../../fleet/leader/handover";
 import { postponeTask } from "../../fleet/membership/resources/tasks";
+import { isAlive } from "../../fleet/quorum";
 import { hasWork } from "../../fleet/resources/stage";
 import { type Task } from "../../fleet/resources/task";
 import { type Facts } from "../../host/facts";
@@ -26,6 +27,11 @@ export function withinDay(times: readonly string[] | undefined, now: string): st
   return (times ?? []).filter((at) => Date.parse(now) - Date.parse(at) < DAY_MS);
 }
 
+/** Which of the host's two counts a change adds to. So nothing but a daemon's own failures can use up its starts. */
+export function countFor({ name, facts }: Task): "passes" | "starts" {
+  return isAlive(name, facts) ? "passes" : "starts";
+}
+
 /** Whether the host was last healthy on another release than the wanted one, or on none. */
 export function lacksRelease({ activate: { spec }, facts }: Task): boolean {
   if (spec.state === "absent") return false;
@@ -44,11 +50,20 @@ export function guardTasks(tasks: readonly Task[], rules: GuardRules): Task[] {
   return tasks.map((task) => {
     const { facts } = task;
     if (!facts || !hasWork(task)) return task;
-    const work =
-      notOurs(task, facts) ??
-      needsPerson(task, facts, task.isVoter ? within : rules, failedCommits);
-    return work ? postponeTask(task, work) : task;
+    const work = notOurs(task, facts) ?? needsPerson(task, facts, rules.state, failedCommits);
+    return work ? postponeTask(task, work) : withinLimit(task, task.isVoter ? within : rules);
   });
+}
+
+function withinLimit(task: Task, { state, maxPerDay, now }: GuardRules): Task {
+  const count = countFor(task);
+  if (withinDay(state[count]?.[task.name], now).length < maxPerDay) return task;
+  const spent =
+    count === "starts"
+      ? `its daemon is down again, and has had its ${maxPerDay} repairs`
+      : `it has had its ${maxPerDay} repairs`;
+  const held = postponeTask(task, hold(`${spent} in 24 hours (p2p:repair.maxPerDay)`));
+  return { ...held, isGivenUp: count === "starts" };
 }
 
 /** An operator is taking the host out of service, so leaving it alone is no failure. */
@@ -61,11 +76,10 @@ function notOurs({ prepare, activate }: Task, facts: Facts): CommandDecision | u
 function needsPerson(
   task: Task,
   facts: Facts,
-  rules: GuardRules,
+  state: RepairState,
   failedCommits: ReadonlyMap<string, string>,
 ): CommandDecision | undefined {
   const { name, activate } = task;
-  const { state, maxPerDay, now } = rules;
   if (undoesRollback(activate.spec, facts)) return hold("repair undoes no rollback");
   const failedOn = whereFailed(task, facts, state, failedCommits);
   if (failedOn !== undefined)
@@ -75,10 +89,7 @@ function needsPerson(
   const confirmed = state.confirmed?.checkouts[name];
   if (confirmed !== undefined && confirmed !== (facts.source?.commit ?? confirmed))
     return hold("its checkout has another commit than at the last confirmed up");
-  const isSpent = withinDay(state.passes[name], now).length >= maxPerDay;
-  return isSpent
-    ? hold(`it has had its ${maxPerDay} repairs in 24 hours (p2p:repair.maxPerDay)`)
-    : undefined;
+  return undefined;
 }
 
 function whereFailed(

@@ -4,8 +4,8 @@ import { failureOf } from "../../fleet/resources/commandResult";
 import { type RunEnd } from "../../fleet/resources/feature";
 import { isActivated, type Task, type TaskResult } from "../../fleet/resources/task";
 import { changedInputs, isStanding } from "../refusal";
-import { type Confirmation, type Inputs, type RepairState } from "../state";
-import { lacksRelease, withinDay } from "./guard";
+import { type Confirmation, type Inputs, type RepairState, type TimesByHost } from "../state";
+import { countFor, lacksRelease, withinDay } from "./guard";
 
 type End = Pick<RunEnd, "tasks" | "results">;
 
@@ -13,16 +13,26 @@ const endingsOf = (result: TaskResult | undefined) =>
   result ? [result.prepare, result.secrets, result.join, result.activate] : [];
 
 export function afterPass(last: RepairState, end: End, now: string): RepairState {
-  const passes = [...end.tasks.keys()].flatMap((name) => {
-    const isChanged = endingsOf(end.results.get(name)).some(
+  const isChanged = ({ name }: Task): boolean =>
+    endingsOf(end.results.get(name)).some(
       (one) =>
         one.kind === "lost" || (one.kind === "verdict" && one.verdict.outcome !== "deferred"),
     );
-    const times = [...withinDay(last.passes[name], now), ...(isChanged ? [now] : [])];
-    return times.length > 0 ? [[name, times] as const] : [];
-  });
+  const counted = (count: "passes" | "starts"): TimesByHost =>
+    Object.fromEntries(
+      [...end.tasks.values()].flatMap((task) => {
+        const isCounted = isChanged(task) && countFor(task) === count;
+        const times = [...withinDay(last[count]?.[task.name], now), ...(isCounted ? [now] : [])];
+        return times.length > 0 ? [[task.name, times]] : [];
+      }),
+    );
   const withheld = { ...withheldAfter(end), ...last.withheld };
-  return { confirmed: last.confirmed, withheld, passes: Object.fromEntries(passes) };
+  return {
+    confirmed: last.confirmed,
+    withheld,
+    passes: counted("passes"),
+    starts: counted("starts"),
+  };
 }
 
 export interface AttendedRun {
@@ -53,7 +63,7 @@ export function afterUp(last: RepairState, end: End, run: AttendedRun): RepairSt
     ([, failedOn]) => !end.tasks.get(failedOn)?.facts,
   );
   const withheld = { ...Object.fromEntries(unseen), ...withheldAfter(end) };
-  return { confirmed, withheld, passes: last.passes };
+  return { ...last, confirmed, withheld };
 }
 
 function checkoutsOf({ tasks }: End, last: Confirmation | null): Confirmation["checkouts"] {

@@ -69,7 +69,17 @@ describe("a pass", () => {
     }
     expect(detailOf("h4")).toContain("2 repairs in 24 hours");
     const old = new Date(Date.now() - 25 * 3_600_000).toISOString();
-    outputs.repair = { ...(outputs.repair as RepairState), passes: { h4: [old, old] } };
+    outputs.repair = { ...(outputs.repair as RepairState), starts: { h4: [old, old] } };
+    expect(await pass()).toEqual(["h4"]);
+  });
+
+  it("starts a daemon although other repairs have reached the limit", async () => {
+    moreFacts["h4"] = () => ({ isCopy: true });
+    for (const detail of ["files", "files", "2 repairs in 24 hours"]) {
+      await pass();
+      expect(detailOf("h4")).toContain(detail);
+    }
+    hosts.faults.set("h4", "stopped");
     expect(await pass()).toEqual(["h4"]);
   });
 
@@ -173,6 +183,61 @@ describe("a pass", () => {
     await expect(pass()).rejects.toThrow("ops paused it");
     notes = undefined;
     await expect(pass()).rejects.toThrow("none of the hosts that record a pause answers");
+  });
+});
+
+describe("a service of the team", () => {
+  const WHY = "exited with status 1: the key has expired";
+  const CRASHES = `the service backup keeps crashing on h4: ${WHY}`;
+
+  function becomes(fact: object, installed: object = {}): void {
+    moreFacts["h4"] = ({ teamServices }) => {
+      const found = teamServices?.["backup"];
+      const backup = { ...found, ...fact, installed: { ...found?.installed, ...installed } };
+      return { teamServices: { backup } } as Partial<Facts>;
+    };
+  }
+
+  beforeEach(async () => {
+    settings["services"] = { backup: { hosts: "all", command: ["backup"] } };
+    await up();
+  });
+
+  it("that keeps crashing is reported, and uses up no repairs", async () => {
+    becomes({ condition: "crashed", exits: 3, why: WHY }, { state: "restarting" });
+    for (let count = 0; count < 3; count++) await pass();
+    expect(outputs.recap).toMatchObject({ light: "red", reasons: [CRASHES] });
+    expect(outputs.repair?.passes).toEqual({});
+    hosts.faults.set("h4", "stopped");
+    expect(await pass()).toEqual(["h4"]);
+    expect(outputs.recap?.reasons).toContain(CRASHES);
+  });
+
+  it("that keeps crashing is restarted by up, which names it", async () => {
+    becomes({ condition: "crashed", exits: 3, why: WHY });
+    await up();
+    expect(outputs.recap).toMatchObject({ light: "green" });
+    expect([detailOf("h4"), outputs.recap?.notices]).toEqual([
+      "release",
+      expect.arrayContaining([CRASHES]),
+    ]);
+  });
+
+  it("whose runner waits is only reported", async () => {
+    becomes({ condition: "stopped", why: "a reason" });
+    await pass();
+    expect(outputs.recap?.reasons).toEqual(["the service backup waits on h4: a reason"]);
+    expect(outputs.repair?.passes).toEqual({});
+  });
+
+  it.each([
+    ["stopped", { condition: "stopped" }, { state: "stopped" }],
+    ["given up by its supervisor", { condition: "crashed", exits: 3 }, { state: "failed" }],
+    ["edited, and crashes", { condition: "crashed", exits: 3 }, { digest: null }],
+  ])("is repaired if it was %s", async (_, fact, installed) => {
+    becomes(fact, installed);
+    await pass();
+    expect(outputs.repair?.passes).toEqual({ h4: [expect.any(String)] });
   });
 });
 

@@ -1,0 +1,71 @@
+/** Services that do not run although nothing is wrong with their installation, so that a restart mends nothing. Pure. */
+
+import { groupBy } from "../fleet/report/groupBy";
+import { hostList } from "../fleet/report/hostList";
+import { type Notice } from "../fleet/resources/feature";
+import { type Task } from "../fleet/resources/task";
+import { compareInstalled } from "../host/compareParts";
+import { serviceLabel } from "../host/compareServices";
+import { type TeamServiceFact } from "../host/facts/teamServices";
+import { SERVICE_RESTART } from "../host/restart";
+import { teamName } from "../host/serviceNames";
+
+const SHOWN_HOSTS = 3;
+/** Exits in ten minutes, from which on a crash is no accident. */
+const REPEATED = 2;
+
+interface Supervised extends TeamServiceFact {
+  readonly name: string;
+}
+
+/** Returns those that their supervisor starts again after a crash, and those whose runner waits until they may run. */
+function supervisedServices({ activate: { spec }, facts }: Task): Supervised[] {
+  if (spec.state === "absent" || facts?.release.current !== spec.digest) return [];
+  return (spec.release.services ?? []).flatMap((service) => {
+    const name = teamName(service.name);
+    const found = facts.teamServices?.[name];
+    if (!found?.installed || !["crashed", "stopped"].includes(found.condition)) return [];
+    if (["stopped", "failed"].includes(found.installed.state)) return [];
+    const isIntact = compareInstalled(name, service, found.installed, facts).length === 0;
+    return isIntact ? [{ ...found, name }] : [];
+  });
+}
+
+/** Takes these services out of a pass's work. A restart would only erase their exits, and count as a repair. */
+export function leaveToSupervisors(task: Task): Task {
+  const { work } = task.activate;
+  const labels = supervisedServices(task).map(({ name }) => serviceLabel(name));
+  if (work.kind !== "needed" || labels.length === 0) return task;
+  const hasOtherWork = work.drift.some(({ what }) => ![...labels, SERVICE_RESTART].includes(what));
+  return hasOtherWork
+    ? task
+    : { ...task, activate: { ...task.activate, work: { kind: "in-order" } } };
+}
+
+/** @param isPass nobody watches the run, so these services are its problems and not only notes */
+export function supervisedNotices(tasks: readonly Task[], isPass: boolean): Notice[] {
+  const found = tasks.flatMap((task) =>
+    supervisedServices(task).map(({ name, condition, exits, why }) => {
+      const keepsCrashing = condition === "crashed" && exits >= REPEATED;
+      const crash = keepsCrashing ? "keeps crashing" : "has crashed";
+      // What else the run mends there, such as a stopped daemon, may have been the cause.
+      const isLeft = task.activate.work.kind !== "needed";
+      const light: Notice["light"] = !isPass ? "green" : keepsCrashing && isLeft ? "red" : "yellow";
+      return {
+        host: task.name,
+        name,
+        state: condition === "crashed" ? crash : "waits",
+        why,
+        light,
+      };
+    }),
+  );
+  return groupBy(
+    found,
+    ({ name, state, light }) => `${name} ${state} ${light}`,
+    ([{ name, state, why, light }], alike) => {
+      const hosts = hostList(alike.map(({ host }) => host).sort(), SHOWN_HOSTS);
+      return { light, reason: `the service ${name} ${state} on ${hosts}: ${why ?? "see its log"}` };
+    },
+  );
+}
