@@ -1,9 +1,10 @@
 /** The keys with which the hosts would be logged in to. No host is contacted. */
 
 import { hostList } from "../../components/fleet/report/hostList";
+import { whyInvalid } from "../../components/ssh/certificate";
 import { type Credential, Credentials } from "../../components/ssh/credentials";
-import { readKeyFile } from "../../components/ssh/keyFile";
-import { Agent } from "../../components/ssh/sshAgent";
+import { FIDO_KEY, readKeyFile } from "../../components/ssh/keyFile";
+import { Agent, type Identities } from "../../components/ssh/sshAgent";
 import { isSelfManaged } from "../../hosts/plan/selfManaged";
 import { type Connection, type FleetPlan } from "../../hosts/plan/types";
 import { findExecutable } from "../stack/executables";
@@ -12,6 +13,8 @@ import { type Check, failed, ok, reasonOf, skipped, warning } from "./check";
 /** sshd's default. */
 const MAX_AUTH_TRIES = 6;
 const SHOWN_HOSTS = 3;
+const OTHER_KEY = "authorize a key that needs no token on the hosts, and name it with ssh_key";
+const RENEW = "get a new certificate, or remove this one if the hosts accept the key alone";
 
 export async function checkSsh(plan: FleetPlan | undefined): Promise<Check[]> {
   const client = findExecutable("ssh", process.env["PATH"])
@@ -32,11 +35,21 @@ async function checkAgent(): Promise<Check> {
   const socket = process.env["SSH_AUTH_SOCK"];
   if (!socket) return skipped("ssh agent", "SSH_AUTH_SOCK is not set");
   const agent = new Agent(socket);
-  const keys = await agent.keys().catch(() => undefined);
+  const held = await agent.identities().catch(() => undefined);
   agent.close();
-  return keys
-    ? ok("ssh agent", `holds ${keys.length} usable key${keys.length === 1 ? "" : "s"}`)
+  return held
+    ? ok("ssh agent", `holds ${contentsOf(held)}`)
     : warning("ssh agent", `${socket} does not answer`, 'start one: eval "$(ssh-agent)"; ssh-add');
+}
+
+function contentsOf({ keys, certified, hasFido }: Identities): string {
+  const count = ({ length }: readonly unknown[], noun: string): string =>
+    `${length} ${noun}${length === 1 ? "" : "s"}`;
+  return [
+    count(keys, "usable key"),
+    ...(certified.length > 0 ? [count(certified, "certificate")] : []),
+    ...(hasFido ? [FIDO_KEY] : []),
+  ].join(" and ");
 }
 
 async function checkKeys(hosts: Hosts): Promise<Check[]> {
@@ -51,7 +64,9 @@ async function checkKeys(hosts: Hosts): Promise<Check[]> {
       return await judgeKey(keyPath, await credentials.get(keyPath), whose);
     } catch (error) {
       const [why, load] = reasonOf(error).split("; load it: ");
-      const fix = load ?? "name the key with ssh_key, or load it into an ssh agent with ssh-add";
+      const fix = why?.includes(FIDO_KEY)
+        ? OTHER_KEY
+        : (load ?? "name the key with ssh_key, or load it into an ssh agent with ssh-add");
       return failed("ssh key", `${why} (${whose})`, fix);
     }
   });
@@ -59,9 +74,15 @@ async function checkKeys(hosts: Hosts): Promise<Check[]> {
 }
 
 async function judgeKey(keyPath: string | null, found: Credential, whose: string): Promise<Check> {
-  const message = `${found.label}, ${whose}`;
+  const faults = found.certified.map(({ certificate }) => whyInvalid(certificate, Date.now()));
+  const valid = found.certified.find((_, index) => faults[index] === undefined);
+  const message = `${found.label}${valid ? ` with ${valid.certificate.label}` : ""}, ${whose}`;
+  // Only a host can say whether it accepts the remaining keys, so these are warnings.
+  const fault = valid ? undefined : (faults.at(-1) ?? found.leftOut[0]);
+  if (fault !== undefined)
+    return warning("ssh key", `${message}: ${fault}`, fault.includes(FIDO_KEY) ? OTHER_KEY : RENEW);
   if (found.kind === "key" || found.isPicked) return ok("ssh key", message);
-  const { length } = found.agent.keys;
+  const length = found.agent.keys.length + (valid ? 1 : 0);
   if (length > MAX_AUTH_TRIES)
     return warning(
       "ssh key",

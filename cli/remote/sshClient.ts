@@ -22,9 +22,12 @@ export async function runSsh(
   output?: HostOutput,
 ): Promise<number> {
   const { jump } = connection;
-  const route = { ...(await withUsableKey(connection)), jump: jump && (await withUsableKey(jump)) };
   const folder = mkdtempSync(join(tmpdir(), "fleet-ssh-"));
   try {
+    const route = {
+      ...(await withUsableKey(connection, join(folder, "host"))),
+      jump: jump && (await withUsableKey(jump, join(folder, "jump"))),
+    };
     const [configFile, knownHostsFile] = [join(folder, "config"), join(folder, "known_hosts")];
     const { alias, config, knownHosts } = renderSshFiles(name, route, knownHostsFile);
     writeFileSync(configFile, config, { mode: 0o600 });
@@ -40,14 +43,28 @@ export async function runSsh(
   }
 }
 
-/** Drops a key file that does not say which of the agent's keys is meant: with it, ssh would offer none of them. */
-async function withUsableKey<T extends { readonly keyPath: string | null }>(hop: T): Promise<T> {
+/**
+ * Drops a key file that does not say which of the agent's keys is meant: with it, ssh would offer none of them. For a
+ * key of the agent, it writes the certificates to files, because ssh offers only those that its configuration names.
+ * @param prefix of the paths of these files
+ */
+async function withUsableKey<T extends { readonly keyPath: string | null }>(
+  hop: T,
+  prefix: string,
+): Promise<T & { readonly certificateFiles?: readonly string[] }> {
   if (hop.keyPath === null) return hop;
   const credentials = new Credentials();
   // ssh reports an unusable key itself, and can ask for a passphrase.
   const credential = await credentials.get(hop.keyPath).catch(() => undefined);
   await credentials.close();
-  return credential?.kind === "agent" && !credential.isPicked ? { ...hop, keyPath: null } : hop;
+  if (credential?.kind !== "agent") return hop;
+  if (!credential.isPicked) return { ...hop, keyPath: null };
+  const certificateFiles = credential.certified.map(({ certificate: { type, bytes } }, index) => {
+    const file = `${prefix}-${index}-cert.pub`;
+    writeFileSync(file, `${type} ${bytes.toString("base64")}\n`, { mode: 0o600 });
+    return file;
+  });
+  return { ...hop, certificateFiles };
 }
 
 function wordsFor(alias: string, command: string | undefined, isPiped: boolean): string[] {

@@ -2,10 +2,13 @@
  * Configuration of the system's ssh client for one host, from the inventory's address, keys and jump host only. Pure.
  */
 
-import { type Connection } from "../../hosts/plan/types";
+import { type Connection, type Jump } from "../../hosts/plan/types";
 import { expandHome } from "../../components/ssh/keyFile";
 
-type Place = Omit<Connection, "jump">;
+type Place = Omit<Connection, "jump"> & {
+  /** ssh finds only the certificate beside a private key by itself. */
+  readonly certificateFiles?: readonly string[];
+};
 
 export interface SshFiles {
   readonly config: string;
@@ -19,7 +22,7 @@ export interface SshFiles {
  */
 export function renderSshFiles(
   name: string,
-  { jump, ...own }: Connection,
+  { jump, ...own }: Place & { readonly jump: (Place & Jump) | null },
   knownHostsFile: string,
 ): SshFiles {
   const alias = aliasOf(name, "host");
@@ -49,7 +52,8 @@ function aliasOf(name: string, fallback: string): string {
   return /^\w[\w.-]*$/.test(name) ? name : fallback;
 }
 
-function section(alias: string, { host, port, user, keyPath }: Place): string {
+function section(alias: string, place: Place): string {
+  const { host, port, user, keyPath, certificateFiles = [] } = place;
   // Without its own key a host uses the agent's, as in the program.
   const key =
     keyPath === null ? "" : `  IdentityFile ${quoted(expandHome(keyPath))}\n  IdentitiesOnly yes\n`;
@@ -58,7 +62,7 @@ function section(alias: string, { host, port, user, keyPath }: Place): string {
   HostKeyAlias ${alias}
   Port ${port}
   User ${quoted(user)}
-${key}`;
+${key}${certificateFiles.map((file) => `  CertificateFile ${quoted(file)}\n`).join("")}`;
 }
 
 /** `%` starts a token in ssh_config. */

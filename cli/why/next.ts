@@ -138,8 +138,7 @@ function forUnreachable(why: Explanation, run: Commands): NextStep {
       "find out why the key has changed; only then",
       run.fleet("trust", "--replace", host),
     );
-  if (login?.result === "login-refused")
-    return step("correct ssh_user and ssh_key, or authorize the key, then", run.onHost("ssh"));
+  if (login?.result === "login-refused") return forRefusedLogin(login.reason, run);
   const isHeard = mesh.state === "up" || mesh.state === "silent";
   const isUp = isHeard && !mayHaveStopped(why);
   if (Object.hasOwn(LIST_APIS, provider) && login?.result !== "stalled")
@@ -157,6 +156,18 @@ function forUnreachable(why: Explanation, run: Commands): NextStep {
         : "check or reboot the machine at its provider, then",
     run.onHost("ssh"),
   );
+}
+
+function forRefusedLogin(reason: string, run: Commands): NextStep {
+  if (/ certificate .* expired at /.test(reason))
+    return step("renew the SSH certificate, then", run.onHost("why"));
+  // `fleet ssh` may succeed here, and so would prove nothing.
+  if (reason.includes("which only ssh can"))
+    return step(
+      "let the host accept a key that needs no token or second step, name it with ssh_key, then",
+      run.onHost("why"),
+    );
+  return step("correct ssh_user and ssh_key, or authorize the key, then", run.onHost("ssh"));
 }
 
 function forProblem({ kind, host }: Problem, why: Explanation, run: Commands): NextStep {

@@ -1,29 +1,44 @@
-/** Chooses the keys for a login, as `ssh` does: a key file, one key of the ssh agent, or all of the agent's. */
+/**
+ * Chooses the keys for a login, as `ssh` does: a key file, one key of the ssh agent, or all of the agent's, each with
+ * its certificates.
+ */
 
 import { type ParsedKey } from "ssh2";
+import { certified, type CertifiedKey } from "./certificate";
 import { DialFailure } from "./failure";
-import { readKeyFile, type UnusableKeyFile } from "./keyFile";
-import { Agent, AgentKeys } from "./sshAgent";
+import { FIDO_KEY, readCertificate, readKeyFile, type UnusableKeyFile } from "./keyFile";
+import { Agent, AgentKeys, type Identities } from "./sshAgent";
 
-export type Credential =
-  | { readonly kind: "key"; readonly keys: readonly ParsedKey[]; readonly label: string }
-  | {
-      readonly kind: "agent";
-      readonly agent: AgentKeys;
-      /** Keys from files, which are offered after the agent's. */
-      readonly keys: readonly ParsedKey[];
-      /** False if nothing says which key is meant, so that all are offered. */
-      readonly isPicked: boolean;
-      readonly label: string;
-    };
+interface Extras {
+  /** They are offered after all plain keys, so that they use up none of the attempts that a key needs. */
+  readonly certified: readonly CertifiedKey[];
+  /** A sentence about each key or certificate that was found, but cannot be offered. */
+  readonly leftOut: readonly string[];
+}
 
-interface LoadedAgent {
+export type Credential = Extras &
+  (
+    | { readonly kind: "key"; readonly keys: readonly ParsedKey[]; readonly label: string }
+    | {
+        readonly kind: "agent";
+        readonly agent: AgentKeys;
+        /** Keys from files, which are offered after the agent's. */
+        readonly keys: readonly ParsedKey[];
+        /** False if nothing says which key is meant, so that all are offered. */
+        readonly isPicked: boolean;
+        readonly label: string;
+      }
+  );
+
+interface LoadedAgent extends Identities {
   readonly agent: Agent;
-  readonly keys: readonly ParsedKey[];
 }
 
 /** In the order in which `ssh` tries them. */
-const DEFAULT_KEYS = ["~/.ssh/id_rsa", "~/.ssh/id_ecdsa", "~/.ssh/id_ed25519"];
+const DEFAULT_KEYS = ["rsa", "ecdsa", "ecdsa_sk", "ed25519", "ed25519_sk"].map(
+  (type) => `~/.ssh/id_${type}`,
+);
+const FIDO_IN_AGENT = `the ssh agent holds ${FIDO_KEY}`;
 const NO_AGENT = "SSH_AUTH_SOCK names no ssh agent";
 
 /** Reads each key file, and queries the agent, once for all hosts. */
@@ -53,17 +68,26 @@ export class Credentials {
 
   async #named(keyPath: string): Promise<Credential> {
     const file = await readKeyFile(keyPath);
-    if (file.kind === "private") return { kind: "key", keys: [file.key], label: keyPath };
+    if (file.kind === "private") {
+      const extras = await beside(keyPath, file.key.getPublicSSH(), file.key);
+      return { kind: "key", keys: [file.key], label: keyPath, ...extras };
+    }
     const loaded = await (this.#agent ??= loadAgent());
     if (typeof loaded === "string") throw unusable(keyPath, file, loaded);
     const { publicKey } = file;
     if (publicKey === null)
       return allKeys(loaded, `the keys of the ssh agent (${keyPath}: ${file.why})`);
     const key = findKey(loaded.keys, publicKey);
-    if (!key) throw unusable(keyPath, file, "the ssh agent does not hold it");
-    const agent = new AgentKeys(loaded.agent, [key]);
+    const held = loaded.certified.filter((one) => one.certificate.publicKey.equals(publicKey));
+    const signer = key ?? held[0];
+    if (!signer) throw unusable(keyPath, file, "the ssh agent does not hold it");
+    const extras = merged([
+      await beside(keyPath, publicKey, signer),
+      { certified: held, leftOut: [] },
+    ]);
+    const agent = new AgentKeys(loaded.agent, key ? [key] : []);
     const label = `${keyPath} from the ssh agent`;
-    return { kind: "agent", agent, keys: [], isPicked: true, label };
+    return { kind: "agent", agent, keys: [], isPicked: true, label, ...extras };
   }
 
   /** The order is that of `ssh`: the agent's keys that are default ones, its other keys, then the remaining files. */
@@ -73,6 +97,7 @@ export class Credentials {
     const first: ParsedKey[] = [];
     const keys: ParsedKey[] = [];
     const paths: string[] = [];
+    const extras: Extras[] = [];
     for (const path of DEFAULT_KEYS) {
       const file = await readKeyFile(path);
       const publicKey = file.kind === "private" ? file.key.getPublicSSH() : file.publicKey;
@@ -82,28 +107,62 @@ export class Credentials {
         keys.push(file.key);
         paths.push(path);
       }
+      const signer = inAgent ?? (file.kind === "private" ? file.key : undefined);
+      if (signer) extras.push(await beside(path, signer.getPublicSSH(), signer));
+      else if (file.kind === "fido") extras.push(remark(`${path} is ${FIDO_KEY}`));
     }
     if (typeof loaded === "object") {
-      const ordered = { agent: loaded.agent, keys: [...new Set([...first, ...held])] };
-      return allKeys(ordered, ["the keys of the ssh agent", ...paths].join(", "), keys);
+      const ordered = { ...loaded, keys: [...new Set([...first, ...held])] };
+      return allKeys(ordered, ["the keys of the ssh agent", ...paths].join(", "), keys, extras);
     }
-    if (keys.length > 0) return { kind: "key", keys, label: paths.join(", ") };
+    if (keys.length > 0) {
+      if (loaded === FIDO_IN_AGENT) extras.push(remark(loaded));
+      return { kind: "key", keys, label: paths.join(", "), ...merged(extras) };
+    }
     const why = loaded === NO_AGENT ? `ssh_key is not set, and ${loaded}` : loaded;
-    throw new DialFailure("login-refused", `no key to log in with: ${why}`);
+    const reasons = [why, ...merged(extras).leftOut].join("; ");
+    throw new DialFailure("login-refused", `no key to log in with: ${reasons}`);
   }
+}
+
+/** The certificate beside a key's file. */
+async function beside(keyPath: string, publicKey: Buffer, signer: ParsedKey): Promise<Extras> {
+  const found = await readCertificate(keyPath, publicKey);
+  if (typeof found === "string") return remark(found);
+  return { certified: found ? [certified(signer, found)] : [], leftOut: [] };
+}
+
+function remark(sentence: string): Extras {
+  return { certified: [], leftOut: [sentence] };
+}
+
+/** `ssh-add` loads a key's certificate too, so the same one is often in a file and in the agent. */
+function merged(parts: readonly Extras[]): Extras {
+  const all = parts.flatMap((part) => part.certified);
+  const isFirst = (key: CertifiedKey): boolean =>
+    key === all.find(({ certificate }) => certificate.bytes.equals(key.certificate.bytes));
+  return { certified: all.filter(isFirst), leftOut: parts.flatMap((part) => part.leftOut) };
 }
 
 function findKey(keys: readonly ParsedKey[], publicKey: Buffer): ParsedKey | undefined {
   return keys.find((key) => key.getPublicSSH().equals(publicKey));
 }
 
-function allKeys(loaded: LoadedAgent, label: string, keys: readonly ParsedKey[] = []): Credential {
+function allKeys(
+  loaded: LoadedAgent,
+  label: string,
+  keys: readonly ParsedKey[] = [],
+  ofFiles: readonly Extras[] = [],
+): Credential {
   const agent = new AgentKeys(loaded.agent, loaded.keys);
-  return { kind: "agent", agent, keys, isPicked: false, label };
+  const ofAgent = { certified: loaded.certified, leftOut: loaded.hasFido ? [FIDO_IN_AGENT] : [] };
+  return { kind: "agent", agent, keys, isPicked: false, label, ...merged([...ofFiles, ofAgent]) };
 }
 
 function unusable(keyPath: string, file: UnusableKeyFile, agentFault: string): DialFailure {
-  const privatePath = file.kind === "public" ? keyPath.replace(/\.pub$/, "") : keyPath;
+  if (file.kind === "fido")
+    return new DialFailure("login-refused", `no login with ${keyPath}: ${file.why}`);
+  const privatePath = file.kind === "public" ? keyPath.replace(/(-cert)?\.pub$/, "") : keyPath;
   const canBeLoaded = file.kind === "encrypted" || privatePath !== keyPath;
   const advice = canBeLoaded ? `; load it: ssh-add ${privatePath}` : "";
   return new DialFailure(
@@ -116,7 +175,8 @@ async function loadAgent(): Promise<LoadedAgent | string> {
   const path = process.env["SSH_AUTH_SOCK"];
   if (!path) return NO_AGENT;
   const agent = new Agent(path);
-  const keys = await agent.keys().catch(() => undefined);
-  if (keys === undefined) return "the ssh agent of SSH_AUTH_SOCK does not answer";
-  return keys.length === 0 ? "the ssh agent holds no keys" : { agent, keys };
+  const held = await agent.identities().catch(() => undefined);
+  if (held === undefined) return "the ssh agent of SSH_AUTH_SOCK does not answer";
+  if (held.keys.length + held.certified.length > 0) return { agent, ...held };
+  return held.hasFido ? FIDO_IN_AGENT : "the ssh agent holds no keys";
 }

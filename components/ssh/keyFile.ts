@@ -5,15 +5,19 @@ import { readFile } from "node:fs/promises";
 import { homedir } from "node:os";
 import { join } from "node:path";
 import { type ParsedKey, utils } from "ssh2";
+import { type Certificate, parseCertificate } from "./certificate";
+import { isFido, keyOfLine, WireReader } from "./wire";
 
 export interface UnusableKeyFile {
-  readonly kind: "missing" | "unreadable" | "encrypted" | "public" | "invalid";
+  readonly kind: "missing" | "unreadable" | "encrypted" | "public" | "fido" | "invalid";
   readonly why: string;
   /** In SSH's wire format; null if neither the file nor a `.pub` file beside it has it. */
   readonly publicKey: Buffer | null;
 }
 
 export type KeyFile = { readonly kind: "private"; readonly key: ParsedKey } | UnusableKeyFile;
+
+export const FIDO_KEY = "a FIDO key, which only ssh can use";
 
 /** `~` in a key's path is the operator's home. */
 export function expandHome(path: string): string {
@@ -29,19 +33,43 @@ export async function readKeyFile(keyPath: string): Promise<KeyFile> {
   return beside.kind === "public" ? { ...own, publicKey: beside.publicKey } : own;
 }
 
-function notRead({ code }: NodeJS.ErrnoException): KeyFile {
+/**
+ * The certificate that lies beside a key as `KEY-cert.pub`, or that `keyPath` itself names.
+ * @returns a text that says why the file cannot be used; undefined if there is no such file
+ */
+export async function readCertificate(
+  keyPath: string,
+  publicKey: Buffer,
+): Promise<Certificate | string | undefined> {
+  const path = `${keyPath.replace(/(-cert)?\.pub$/, "")}-cert.pub`;
+  const label = `the certificate ${path}`;
+  const text = await readFile(expandHome(path), "utf8").catch(notRead);
+  if (typeof text !== "string")
+    return text.kind === "missing" ? undefined : `${label} is not used: ${text.why}`;
+  const certificate = parseCertificate(keyOfLine(text), label);
+  if (!certificate) return `${path} is no certificate that can be read`;
+  return certificate.publicKey.equals(publicKey) ? certificate : `${label} is for another key`;
+}
+
+function notRead({ code }: NodeJS.ErrnoException): UnusableKeyFile {
   if (code === "ENOENT") return { kind: "missing", why: "there is no such file", publicKey: null };
   const why = code === "EACCES" ? "it may not be read" : `it cannot be read (${code})`;
   return { kind: "unreadable", why, publicKey: null };
 }
 
 function parseKeyFile(content: Buffer): KeyFile {
+  const text = content.toString("latin1");
+  const publicKey = embeddedPublicKey(text);
+  if (isFido(publicKey ?? keyOfLine(text)))
+    return { kind: "fido", why: `it is ${FIDO_KEY}`, publicKey };
+  // ssh2 would take the certificate's nonce for the key.
+  const certificate = parseCertificate(keyOfLine(text), "");
+  if (certificate)
+    return { kind: "public", why: "it is a certificate", publicKey: certificate.publicKey };
   const readable = fromPkcs8(content);
   const parsed = utils.parseKey(readable) as ParsedKey | ParsedKey[] | Error | undefined;
   const key = Array.isArray(parsed) ? parsed[0] : parsed;
   if (key === undefined || key instanceof Error) {
-    const text = content.toString("latin1");
-    const publicKey = embeddedPublicKey(text);
     return /encrypted|passphrase/i.test(key?.message ?? "") || text.includes("BEGIN ENCRYPTED")
       ? { kind: "encrypted", why: "it has a passphrase", publicKey }
       : { kind: "invalid", why: "it is no private key that can be read", publicKey };
@@ -70,11 +98,12 @@ function embeddedPublicKey(text: string): Buffer | null {
   const body = /-----BEGIN OPENSSH PRIVATE KEY-----([^-]+)-----END/.exec(text)?.[1];
   const bytes = Buffer.from(body ?? "", "base64");
   if (bytes.toString("latin1", 0, MAGIC.length) !== MAGIC) return null;
-  const after = (field: number): number => field + 4 + bytes.readUInt32BE(field);
+  const reader = new WireReader(bytes.subarray(MAGIC.length));
   try {
     // The cipher, the key derivation and its options, then the number of keys.
-    const start = after(after(after(MAGIC.length))) + 4;
-    return after(start) > bytes.length ? null : bytes.subarray(start + 4, after(start));
+    for (let field = 0; field < 3; field += 1) reader.string();
+    reader.uint32();
+    return reader.string();
   } catch {
     // The file is cut off.
     return null;

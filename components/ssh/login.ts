@@ -5,15 +5,22 @@ import {
   type AnyAuthMethod,
   type AuthHandlerMiddleware,
   Client,
+  type ParsedKey,
   type ServerHostKeyAlgorithm,
 } from "ssh2";
 import { clean } from "../untrusted";
 import { type Budget } from "./budget";
+import { type CertifiedKey, whyInvalid, whyRefused } from "./certificate";
 import { type Credential } from "./credentials";
 import { DialFailure, seconds } from "./failure";
 import { algorithmsOf, fingerprint, type HostKey, hostKeyFromWire } from "./hostKey";
 import { DEADLINE } from "./limits";
 import { saying } from "./output";
+import { AgentKeys } from "./sshAgent";
+import { allowCertificates, onRefusal, type Refusal } from "./userAuth";
+
+/** An agent collects a certificate with every renewal. */
+const SHOWN_CERTIFICATES = 2;
 
 interface SshError extends Error {
   readonly level?: string;
@@ -37,10 +44,11 @@ export async function login(
   let said = "";
   client.on("banner", (words) => (said = words));
   let shown: HostKey | undefined;
+  const refusals: Refusal[] = [];
   const failure = (error: SshError): DialFailure => {
     if (shown && !shown.bytes.equals(pinned.bytes)) return keyChanged(pinned, shown);
     if (error.message.includes("no matching host key format")) return keyMissing(pinned);
-    return describe(error, user, credential, said);
+    return describe(error, user, credential, refusals, said);
   };
   const until = (event: "handshake" | "ready", stage: string, begin?: () => void) =>
     budget.phase<void>(
@@ -82,6 +90,8 @@ export async function login(
       },
       authHandler: onceOnly(user, credential),
     });
+    if (credential.certified.length > 0) allowCertificates(client);
+    onRefusal(client, (refusal) => refusals.push(refusal));
   });
   await until("ready", "during the login");
   return client;
@@ -89,14 +99,40 @@ export async function login(
 
 /** sshd penalizes addresses with failed logins (PerSourcePenalties), so each key is offered once. */
 function onceOnly(user: string, credential: Credential): AuthHandlerMiddleware {
-  const attempts = credential.keys.map((key): AnyAuthMethod => ({
-    type: "publickey",
-    username: user,
-    key,
-  }));
-  if (credential.kind === "agent")
-    attempts.unshift({ type: "agent", username: user, agent: credential.agent });
+  const withFile = (key: ParsedKey): AnyAuthMethod => ({ type: "publickey", username: user, key });
+  const withAgent = (agent: AgentKeys): AnyAuthMethod => ({ type: "agent", username: user, agent });
+  const attempts = credential.keys.map(withFile);
+  if (credential.kind === "agent") attempts.unshift(withAgent(credential.agent));
+  for (const key of validFirst(credential.certified))
+    attempts.push(
+      credential.kind === "agent" && !key.isPrivateKey()
+        ? withAgent(new AgentKeys(credential.agent, [key]))
+        : withFile(key),
+    );
   return (_left, _partial, next) => next(attempts.shift() ?? (false as never));
+}
+
+/** Expired certificates are offered too, because the host's clock decides. */
+function validFirst(keys: readonly CertifiedKey[]): CertifiedKey[] {
+  const rank = (key: CertifiedKey): number => (whyInvalid(key.certificate, Date.now()) ? 1 : 0);
+  return [...keys].sort((a, b) => rank(a) - rank(b));
+}
+
+/** What is known about why the host has let none of the keys in. Each cause follows a semicolon. */
+function causesOf(user: string, credential: Credential, refusals: readonly Refusal[]): string {
+  const demand =
+    refusals.find(({ isPartial }) => isPartial) ??
+    refusals.find(({ methods }) => methods.length > 0 && !methods.includes("publickey"));
+  if (demand) {
+    const methods = clean(demand.methods.join(" or ")).slice(0, 80);
+    const what = demand.isPartial ? "accepts the key, but also asks" : "takes no keys, and asks";
+    return `; the host ${what} for a login by ${methods}, which only ssh can make`;
+  }
+  const refused = validFirst(credential.certified).map(({ certificate }) =>
+    whyRefused(certificate, user, Date.now()),
+  );
+  const causes = new Set([...refused.slice(0, SHOWN_CERTIFICATES), ...credential.leftOut]);
+  return [...causes].map((cause) => `; ${cause}`).join("");
 }
 
 function keyChanged(pinned: HostKey, shown: HostKey): DialFailure {
@@ -117,9 +153,11 @@ function describe(
   error: SshError,
   user: string,
   credential: Credential,
+  refusals: readonly Refusal[],
   said: string,
 ): DialFailure {
   const text = clean(error.message).split("\n")[0]?.slice(0, 160) ?? "";
+  const causes = causesOf(user, credential, refusals);
   if (
     credential.kind === "agent" &&
     !credential.isPicked &&
@@ -127,12 +165,12 @@ function describe(
   )
     return new DialFailure(
       "login-refused",
-      `login refused for ${user}: sshd allows fewer attempts (MaxAuthTries) than the ssh agent has keys; name the key or its .pub file with ssh_key`,
+      `login refused for ${user}: sshd allows fewer attempts (MaxAuthTries) than the ssh agent has keys; name the key or its .pub file with ssh_key${causes}`,
     );
   if (error.level === "client-authentication" || /authentication failures/i.test(text))
     return new DialFailure(
       "login-refused",
-      `login refused for ${user} with ${credential.label}${saying(said)}`,
+      `login refused for ${user} with ${credential.label}${causes}${saying(said)}`,
     );
   if (error.level === "agent")
     return new DialFailure("login-refused", `login failed for ${user}: the ssh agent: ${text}`);
