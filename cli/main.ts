@@ -5,6 +5,7 @@ import { whyUnreadable } from "../hosts/unreadable";
 import { version } from "../package.json";
 import { checkCommand } from "./check";
 import { ciCommand } from "./ci/command";
+import { completeCommand, completionCommand } from "./completion/command";
 import { convergeCommand } from "./converge";
 import { doctorCommand } from "./doctor/command";
 import { enableCommand } from "./enable/command";
@@ -63,6 +64,8 @@ export function fleetCommand(): Command {
     .addCommand(orphansCommand())
     .addCommand(importCommand())
     .addCommand(upgradeCommand())
+    .addCommand(completionCommand())
+    .addCommand(completeCommand(), { hidden: true })
     .addCommand(ciCommand())
     .addCommand(labCommand());
   prepare(program);

@@ -10,7 +10,9 @@ import { UsageError } from "../usageError";
 
 const EXAMPLE: readonly ImportedHost[] = [{ name: "node-1", ssh_host: "192.0.2.1" }];
 
-const HEADER = ` Every machine of the fleet. \`npx fleet check\` says what is wrong with this file.
+/** The first line lets editors complete and describe the keys. */
+const HEADER = ` yaml-language-server: $schema=node_modules/p2p-fleet/docs/reference/inventory.schema.json
+ Every machine of the fleet. \`npx fleet check\` says what is wrong with this file.
  p2p_voters: an odd number of stable hosts; with three, the fleet survives the loss of one.
  ringrift_path: the folder on the host in which the daemon's code lies.
  p2p_public_host: the address at which other nodes reach a host, needed if ssh_host is a private one.

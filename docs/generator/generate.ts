@@ -1,5 +1,5 @@
 /**
- * Generates pages of the reference: inventory.md and findings.md from the schema, the rules and the status words, and
+ * Generates pages of the reference: inventory.md, its JSON Schema and findings.md from the schema, the rules and the status words, and
  * public.md from the commands, the settings and the declared outputs. From the settings it writes the `config:` section of
  * Pulumi.yaml, bin/settings.d.ts and the tables below `<!-- settings -->` or, for the keys of one mapping, `<!-- settings: NAME -->`.
  *
@@ -12,6 +12,7 @@ import { format } from "prettier";
 import { faultsPage } from "./pages/faults";
 import { findingsPage } from "./pages/findings";
 import { inventoryPage } from "./pages/inventory";
+import { inventorySchema } from "./pages/inventorySchema";
 import { publicPage } from "./pages/public";
 import { groupTable, settingsTable, withConfigSection } from "./pages/settings";
 import { settingTypes } from "./pages/settingTypes";
@@ -27,6 +28,7 @@ const FILES: Readonly<Record<string, (current: string) => string>> = {
   "docs/reference/settings.md": withTables,
   "docs/reference/standby.md": withTables,
   "docs/reference/inventory.md": inventoryPage,
+  "docs/reference/inventory.schema.json": inventorySchema,
   "docs/reference/public.md": () => publicPage(),
   "docs/reference/findings.md": findingsPage,
   "docs/troubleshoot/ringrift.md": faultsPage,

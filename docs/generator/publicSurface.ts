@@ -48,8 +48,10 @@ function shapesOf(command: Command, above: string): CommandShape[] {
     })
     .join(" ");
   const options = command.options.filter(({ hidden }) => !hidden).map(({ flags }) => ({ flags }));
+  const visible = command.createHelp().visibleCommands(command);
+  const children = command.commands.filter((one) => visible.includes(one));
   const own = command.commands.length > 0 && options.length === 0 ? [] : [{ name, usage, options }];
-  return [...own, ...command.commands.flatMap((one) => shapesOf(one, `${name} `))];
+  return [...own, ...children.flatMap((one) => shapesOf(one, `${name} `))];
 }
 
 /** The members of the declared interface, each with its comment. */

@@ -1,6 +1,7 @@
 import { type Command } from "commander";
 import { checkCommand } from "../../cli/check";
 import { ciCommand } from "../../cli/ci/command";
+import { completionCommand } from "../../cli/completion/command";
 import { convergeCommand } from "../../cli/converge";
 import { doctorCommand } from "../../cli/doctor/command";
 import { enableCommand } from "../../cli/enable/command";
@@ -46,6 +47,7 @@ const TOP = [
   orphansCommand(),
   importCommand(),
   upgradeCommand(),
+  completionCommand(),
   ciCommand(),
   labCommand(),
 ];

@@ -241,6 +241,23 @@ describe("a host without a login", () => {
     expect(await why("w1")).toMatchObject({ code: 1, login: { result }, next: { command } });
   });
 
+  it("names an expired certificate, in status too", async () => {
+    const folder = mkdtempSync(join(tmpdir(), "expired-"));
+    const keygen = (...words: string[]) =>
+      execFileSync("ssh-keygen", ["-q", ...words], { cwd: folder });
+    try {
+      keygen("-t", "ed25519", "-N", "", "-f", "id");
+      keygen("-s", "id", "-I", "operator", "-V", "-2d:-1d", "id.pub");
+      edit({ ssh_key: join(folder, "id") });
+      expect(flat((await fleet("why", "w1")).stdout)).toMatch(
+        /expired at .* renew the SSH certificate/,
+      );
+      expect((await fleet("status", "--json")).stdout).toContain("id-cert.pub expired at");
+    } finally {
+      rmSync(folder, { recursive: true });
+    }
+  });
+
   it.each([
     ["skip", { status: "stopped" }, "npx fleet plan"],
     ["skip", { status: "retired" }, "P2P_LIMIT=w1 npx fleet up"],

@@ -46,6 +46,33 @@ describe("docs", () => {
     expect(missing).toEqual([]);
   });
 
+  it("have a JSON Schema that describes every key of a host, and rejects nothing", () => {
+    type Schema = {
+      properties?: Record<string, Schema>;
+      additionalProperties?: Schema;
+      items?: Schema;
+    };
+    const keywordsOf = ({
+      properties = {},
+      additionalProperties,
+      items,
+      ...rest
+    }: Schema): string[] => [
+      ...Object.keys(rest),
+      ...[...Object.values(properties), additionalProperties ?? {}, items ?? {}]
+        .filter((part) => Object.keys(part).length > 0)
+        .flatMap(keywordsOf),
+    ];
+    const text = page("reference/inventory.schema.json");
+    const schema = JSON.parse(text) as Schema;
+    const host = schema.properties?.["hosts"]?.additionalProperties;
+    expect(Object.keys(host?.properties ?? {})).toEqual(Object.keys(HOST_SCHEMA));
+    expect(new Set(keywordsOf(schema))).toEqual(
+      new Set(["$schema", "$comment", "title", "description", "examples"]),
+    );
+    expect(text).not.toMatch(/": false|\]\(|\*\*/);
+  });
+
   it("print no default as an object", () => {
     expect(page("reference/settings.md")).not.toContain("[object Object]");
   });

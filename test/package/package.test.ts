@@ -15,6 +15,7 @@ import { credentials } from "@grpc/grpc-js";
 import { AnalyzerClient } from "@pulumi/pulumi/proto/analyzer_grpc_pb";
 import { type AnalyzerInfo } from "@pulumi/pulumi/proto/analyzer_pb";
 import { Empty } from "google-protobuf/google/protobuf/empty_pb";
+import { firstInventory } from "../../cli/init/inventory";
 import { dependencyFolder } from "../../lab/fleet/program";
 import { run } from "../../lab/fleet/run";
 import type program from "../../bin/program";
@@ -80,6 +81,13 @@ describe("the installed package", () => {
       (path) => !isAscii(readFileSync(join(folder, "node_modules/p2p-fleet", path))),
     );
     expect(others).toEqual([]);
+  });
+
+  it("completes host names, and has the schema that a new inventory names", async () => {
+    const words = ["complete", "--", "why", "--file", "hosts.yaml", ""];
+    expect((await installed(folder, "bin/fleet.js", words)).stdout).toBe("a\t\n:4\n");
+    const path = /^# yaml-language-server: \$schema=(.+)\n/.exec(firstInventory([]).text)?.[1];
+    expect(JSON.parse(readFileSync(join(folder, path ?? ""), "utf8"))).toHaveProperty("$schema");
   });
 
   it("checks and plans an inventory", async () => {

@@ -38,6 +38,9 @@ Values are read as they are written, by the type of their key: \`vast_instance_i
 project's own; all of them are optional, and other readers of the file ignore them. A team may have used some of these names for
 something else, so for those a value that does not fit is ignored with the warning \`value-ignored\` ([findings](findings.md)).
 
+Editors with the YAML language server complete and describe the keys if the file begins with
+\`# yaml-language-server: $schema=node_modules/p2p-fleet/docs/reference/inventory.schema.json\`, as that of \`fleet init\` does.
+
 The [README](../../README.md) has a complete example. \`fleet import FILE\` turns an Ansible inventory or an ssh_config into such a file ([importing hosts](import.md)).
 
 ## What needs quotes
