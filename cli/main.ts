@@ -5,6 +5,7 @@ import { whyUnreadable } from "../hosts/unreadable";
 import { version } from "../package.json";
 import { checkCommand } from "./check";
 import { ciCommand } from "./ci/command";
+import { completeCommand, completionCommand } from "./completion/command";
 import { convergeCommand } from "./converge";
 import { deployCommand } from "./deploy/command";
 import { doctorCommand } from "./doctor/command";
@@ -73,6 +74,8 @@ export function fleetCommand(): Command {
     .addCommand(
       orphansCommand().summary("List what belongs to no host at Tailscale and Cloudflare."),
     )
+    .addCommand(completionCommand().summary("Print the completion script for your shell."))
+    .addCommand(completeCommand(), { hidden: true })
     .addCommand(labCommand().summary("Run a fleet on this machine."))
     .commandsGroup("Automate:")
     .addCommand(repairCommand().summary("Restore the last confirmed up, from a timer."))
