@@ -6,12 +6,11 @@
 import * as pulumi from "@pulumi/pulumi";
 import { isLeftOutBy } from "../engineCommand";
 import { type LastHost, wasDeployed } from "../membership/dropped";
-import { postponeTask } from "../membership/resources/tasks";
 import { reachOf, waitingText } from "../partialRun";
 import { valueOf } from "./commandResult";
 import { type Scope } from "./scope";
 import { engineCommand } from "./stackRun";
-import { type Task } from "./task";
+import { postponeTask, type Task } from "./task";
 
 const COMMAND = "p2p:components:P2pHost$command:remote:Command";
 

@@ -85,3 +85,16 @@ export function isActivated(result: TaskResult | undefined): boolean {
 export function restarts({ activate, keepsRunning }: Task): boolean {
   return activate.work.kind === "needed" && keepsRunning !== true;
 }
+
+/** @param work replaces that of every command that would run */
+export function postponeTask(task: Task, work: CommandDecision): Task {
+  const held = <T extends { readonly work: CommandDecision }>(step: T): T =>
+    step.work.kind === "needed" ? { ...step, work } : step;
+  return {
+    ...task,
+    prepare: held(task.prepare),
+    secrets: task.secrets && held(task.secrets),
+    ...(task.join ? { join: held(task.join) } : {}),
+    activate: held(task.activate),
+  };
+}

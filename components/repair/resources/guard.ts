@@ -2,10 +2,9 @@
 
 import { type CommandDecision, defer, hold } from "../../fleet/commandDecision";
 import { isFlagged } from "../../fleet/leader/handover";
-import { postponeTask } from "../../fleet/membership/resources/tasks";
 import { isAlive } from "../../fleet/quorum";
 import { hasWork } from "../../fleet/resources/stage";
-import { type Task } from "../../fleet/resources/task";
+import { postponeTask, type Task } from "../../fleet/resources/task";
 import { type Facts } from "../../host/facts";
 import { isLeaving } from "../../host/join";
 import { NODE_CONF } from "../../host/names";

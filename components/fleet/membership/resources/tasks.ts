@@ -3,9 +3,9 @@
 import { planFleet } from "../../../../hosts/plan/planFleet";
 import { type FleetPlan } from "../../../../hosts/plan/types";
 import { type RunStart } from "../../resources/feature";
-import { type Task } from "../../resources/task";
+import { postponeTask, type Task } from "../../resources/task";
 import { planOptionsOf } from "../../settings/planOptions";
-import { hold, type CommandDecision } from "../../commandDecision";
+import { hold } from "../../commandDecision";
 import { sha256 } from "../../../host/digest";
 import { renderVoterFile, voterFilePath } from "../../../host/voterFile";
 import { isSameList, leaderList } from "../lease";
@@ -16,19 +16,6 @@ import { type SafeChange } from "../voterChange";
 /** Nothing is changed on the host. */
 export function holdTask(task: Task, why: string): Task {
   return postponeTask(task, hold(why));
-}
-
-/** @param work replaces that of every command that would run */
-export function postponeTask(task: Task, work: CommandDecision): Task {
-  const held = <T extends { readonly work: CommandDecision }>(step: T): T =>
-    step.work.kind === "needed" ? { ...step, work } : step;
-  return {
-    ...task,
-    prepare: held(task.prepare),
-    secrets: task.secrets && held(task.secrets),
-    ...(task.join ? { join: held(task.join) } : {}),
-    activate: held(task.activate),
-  };
 }
 
 /** An entry whose machine is another node's changes nothing there, and does not take that node's facts for its own. */
