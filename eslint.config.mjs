@@ -12,9 +12,9 @@ const only = (files, ...patterns) => ({
 });
 
 const NO_PULUMI = {
-  group: ["@pulumi/*", "**/resources/*", "**/program/*"],
+  group: ["@pulumi/*", "**/feature", "**/resources", "**/resources/*", "**/program/*"],
   message:
-    "Only index.ts, components/program/ and the resources/ folders import Pulumi, or each other.",
+    "Only index.ts, components/program/, a feature.ts, and resources.ts or resources/ import Pulumi, or each other.",
 };
 const NOTHING_ELSE = {
   group: ["**/cli/*", "**/components/*"],
@@ -153,7 +153,11 @@ export default tseslint.config(
   only(["cli/**"], NO_PULUMI),
   {
     ...only(["components/**"], NO_PULUMI),
-    ignores: ["components/**/resources/**", "components/program/**"],
+    ignores: [
+      "components/**/{feature,resources}.ts",
+      "components/**/resources/**",
+      "components/program/**",
+    ],
   },
   only(["hosts/**"], NO_PULUMI, NOTHING_ELSE),
   only(["lab/engine/**", "lab/providers/**"], {

@@ -31,6 +31,6 @@ describe("groups of test files", () => {
   });
 
   it("reject an unknown name", () => {
-    expect(() => filesOf("fast", folder)).toThrow("use quick, servers, compute");
+    expect(() => filesOf("fast", folder)).toThrow("use quick, servers, soak, compute");
   });
 });

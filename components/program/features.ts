@@ -1,32 +1,32 @@
 /** All features. A new one is a folder in components/, and an entry here. */
 
-import { copiesFeature } from "../copies/resources/feature";
-import { drainFeature } from "../drain/resources/feature";
-import { failoverFeature } from "../failover/resources/feature";
-import { faultsFeature } from "../faults/resources/feature";
-import { leaderFeature } from "../fleet/leader/resources/feature";
-import { membershipFeature } from "../fleet/membership/resources/feature";
+import { copiesFeature } from "../copies/feature";
+import { drainFeature } from "../drain/feature";
+import { failoverFeature } from "../failover/feature";
+import { faultsFeature } from "../faults/feature";
+import { leaderFeature } from "../fleet/leader/feature";
+import { membershipFeature } from "../fleet/membership/feature";
 import { type Feature } from "../fleet/resources/feature";
-import { gpuFeature } from "../gpu/resources/feature";
-import { identityFeature } from "../identity/resources/feature";
-import { jobsFeature } from "../jobs/resources/feature";
-import { limitsFeature } from "../limits/resources/feature";
-import { monitoringFeature } from "../monitoring/resources/feature";
-import { pathsFeature } from "../paths/resources/feature";
-import { providerAccessFeature } from "../providerAccess/resources/feature";
-import { presetFeature } from "../preset/resources/feature";
-import { proxyFeature } from "../proxy/resources/feature";
-import { relayFeature } from "../relay/resources/feature";
-import { rentalsFeature } from "../rentals/resources/feature";
-import { repairEndFeature, repairFeature } from "../repair/resources/feature";
-import { selfManagedFeature } from "../selfManaged/resources/feature";
-import { servicesFeature } from "../services/resources/feature";
-import { shardFeature } from "../shard/resources/feature";
-import { tailnetFeature } from "../tailnet/resources/feature";
-import { transfersFeature } from "../transfers/resources/feature";
-import { tunnelsFeature } from "../tunnels/resources/feature";
-import { urlCredentialsFeature } from "../urlCredentials/resources/feature";
-import { watchdogFeature } from "../watchdog/resources/feature";
+import { gpuFeature } from "../gpu/feature";
+import { identityFeature } from "../identity/feature";
+import { jobsFeature } from "../jobs/feature";
+import { limitsFeature } from "../limits/feature";
+import { monitoringFeature } from "../monitoring/feature";
+import { pathsFeature } from "../paths/feature";
+import { providerAccessFeature } from "../providerAccess/feature";
+import { presetFeature } from "../preset/feature";
+import { proxyFeature } from "../proxy/feature";
+import { relayFeature } from "../relay/feature";
+import { rentalsFeature } from "../rentals/feature";
+import { repairEndFeature, repairFeature } from "../repair/feature";
+import { selfManagedFeature } from "../selfManaged/feature";
+import { servicesFeature } from "../services/feature";
+import { shardFeature } from "../shard/feature";
+import { tailnetFeature } from "../tailnet/feature";
+import { transfersFeature } from "../transfers/feature";
+import { tunnelsFeature } from "../tunnels/feature";
+import { urlCredentialsFeature } from "../urlCredentials/feature";
+import { watchdogFeature } from "../watchdog/feature";
 
 /** In the order of their calls, and of their files and services on a host. */
 export const FEATURES: readonly Feature[] = [

@@ -1,7 +1,7 @@
 /** The result of a run: the outcome of every host, the recap and the stack's outputs. */
 
 import * as pulumi from "@pulumi/pulumi";
-import { checkFleet } from "../checks/resources/afterRun";
+import { checkFleet } from "../checks/resources";
 import { summarizeChecks } from "../checks/text";
 import { exposedHosts } from "./exposed";
 import { hostCommits } from "./hostCommits";

@@ -3,7 +3,7 @@ import { type FeatureRun, type RunEnd, type RunStart } from "../../fleet/resourc
 import { openAuthorities } from "./authorities";
 import { type Revocation, revocationOf } from "../../fleet/membership/revoked";
 import { isUnattended } from "../../fleet/unattended";
-import { isChangeHeld } from "../../fleet/membership/resources/feature";
+import { isChangeHeld } from "../../fleet/membership/feature";
 
 /**
  * Whether a host loses its device, tunnel and name in this run, without contact with it.

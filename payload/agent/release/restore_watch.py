@@ -11,7 +11,7 @@ from agent.paths import BASE
 STATE = BASE + "/paths/state"
 # With the daemon's own start, it has to fit the time limit of a command.
 RESTORE_SECONDS = 540
-# components/copies/resources/standby.ts looks for it.
+# components/copies/resources.ts looks for it.
 INCOMPLETE = "the leader's data is incomplete: "
 
 

@@ -1,9 +1,9 @@
 import { Features, type RunStart } from "../../../components/fleet/resources/feature";
 import { type GoalOptions } from "../../../components/fleet/resources/goals";
 import { type Facts } from "../../../components/host/facts";
-import { presetFeature } from "../../../components/preset/resources/feature";
+import { presetFeature } from "../../../components/preset/feature";
 import { RINGRIFT_SERVICES } from "../../../components/ringrift/loop";
-import { servicesFeature } from "../../../components/services/resources/feature";
+import { servicesFeature } from "../../../components/services/feature";
 import { planOf } from "../host/plans";
 import { settingsOf } from "./read";
 

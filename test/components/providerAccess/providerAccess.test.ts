@@ -13,7 +13,7 @@ import { renderActivate, renderPrepare } from "../../../components/host/render";
 import { type Release } from "../../../components/host/spec";
 import { secretEnvPart } from "../../../components/jobs/part";
 import { STAND_INS } from "../../../components/providerAccess/part";
-import { providerAccessFeature } from "../../../components/providerAccess/resources/feature";
+import { providerAccessFeature } from "../../../components/providerAccess/feature";
 import { NO_KEY_FOR_LOOP, PROVIDER_KEYS } from "../../../components/ringrift/providers";
 import { servicesPart } from "../../../components/services/part";
 import { planOf } from "../host/plans";
@@ -46,7 +46,11 @@ async function runOf(stack: Stack) {
   const environment = { ...stack.env, RINGRIFT_IS_COORDINATOR: String(coordinator) };
   const host = planOf({ coordinator, environment });
   const services = readServices(stack.services ?? {});
-  const plan = { coordinator: leader, hosts: new Map([["h4", host]]), voters: { margin: stack.margin ?? 1 } };
+  const plan = {
+    coordinator: leader,
+    hosts: new Map([["h4", host]]),
+    voters: { margin: stack.margin ?? 1 },
+  };
   const config = { state: "present", providerAccess, services };
   const previous = previousRun(stack.lastOutputs ?? {});
   const run = await providerAccessFeature({

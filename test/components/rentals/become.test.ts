@@ -5,11 +5,11 @@ import * as pulumi from "@pulumi/pulumi";
 import { SimulatedHosts } from "../../simulation/hosts";
 import { PartialRun } from "../../../components/fleet/resources/partialRun";
 import { Features, type RunStart } from "../../../components/fleet/resources/feature";
-import { pathsFeature } from "../../../components/paths/resources/feature";
+import { pathsFeature } from "../../../components/paths/feature";
 import { authorityOf, issue } from "../../../components/identity/certificates";
 import { keyFromSeed } from "../../../components/identity/keys";
 import { guestIssuer } from "../../../components/rentals/joinCertificates";
-import { identityFeature } from "../../../components/identity/resources/feature";
+import { identityFeature } from "../../../components/identity/feature";
 import { planGuests } from "../../../components/rentals/resources/guests";
 import { selfProvisioning } from "../../../components/rentals/resources/selfProvisioning";
 import {

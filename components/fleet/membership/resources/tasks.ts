@@ -5,7 +5,7 @@ import { type FleetPlan } from "../../../../hosts/plan/types";
 import { type RunStart } from "../../resources/feature";
 import { postponeTask, type Task } from "../../resources/task";
 import { planOptionsOf } from "../../settings/planOptions";
-import { hold } from "../../commandDecision";
+import { hold, type CommandDecision } from "../../commandDecision";
 import { sha256 } from "../../../host/digest";
 import { renderVoterFile, voterFilePath } from "../../../host/voterFile";
 import { isSameList, leaderList } from "../lease";

@@ -4,10 +4,7 @@ import { type RunEnd, type RunStart } from "../../../../components/fleet/resourc
 import { planOutputs } from "../../../../components/fleet/resources/outputs";
 import { type Task } from "../../../../components/fleet/resources/task";
 import { type Facts } from "../../../../components/host/facts";
-import {
-  isChangeHeld,
-  membershipFeature,
-} from "../../../../components/fleet/membership/resources/feature";
+import { isChangeHeld, membershipFeature } from "../../../../components/fleet/membership/feature";
 import { whyNotStep } from "../../../../components/fleet/membership/voterStep";
 import { loadInventory } from "../../../../hosts/inventory";
 import { daemon } from "../leader/daemons";

@@ -16,7 +16,7 @@ jest.mock("../../../../components/program/features", () => ({
   FEATURES: [
     ...jest.requireActual<{ FEATURES: Feature[] }>("../../../../components/program/features")
       .FEATURES,
-    jest.requireActual<{ motdFeature: Feature }>("../../motd/resources/feature").motdFeature,
+    jest.requireActual<{ motdFeature: Feature }>("../../motd/feature").motdFeature,
   ],
 }));
 jest.mock("../../../../components/fleet/settings/features", () => ({

@@ -1,0 +1,34 @@
+/** Files that keep themselves current, and the standby's copy: receivers pull them through the transfers. */
+
+import { type Feature, type FeatureRun, type Notice } from "../fleet/resources/feature";
+import { sha256 } from "../host/digest";
+import { carriesTransfers } from "../fleet/settings/transfersMode";
+import { assignLeader } from "../fleet/state/leader";
+import { copiesNotices } from "./notices";
+import { copierProgram, copiesPart } from "./part";
+import { standbyRules } from "./standbyRules";
+import { restoreNotices, withPrefetch } from "./resources";
+
+export const copiesFeature: Feature = ({
+  config,
+  connector,
+  plan,
+  previous,
+}): Promise<FeatureRun> => {
+  const said =
+    config.state === "present" ? copiesNotices(config, plan, previous.knowsCopies === true) : [];
+  const notices = said.map((reason): Notice => ({ light: "green", reason }));
+  if (!carriesTransfers(config)) return Promise.resolve({ notices: () => notices });
+  const former = assignLeader(plan.coordinator, previous.leader).movedFrom.map(({ host }) => host);
+  const standby = config.standby ? standbyRules(config.standby, former) : undefined;
+  return Promise.resolve({
+    staged: new Map([[sha256(copierProgram()), copierProgram()]]),
+    // The placeholder of self-provisioned machines is not in the plan, and a guest may use no transfers.
+    part: (host) =>
+      plan.hosts.has(host.name) ? copiesPart(host, config.copies, standby) : undefined,
+    register: (tasks) => Promise.resolve(standby ? withPrefetch(tasks, former, connector) : tasks),
+    finish: (end) => Promise.resolve(void notices.push(...restoreNotices(end))),
+    notices: () => notices,
+    outputs: () => Promise.resolve({ copies: Object.keys(config.copies).sort() }),
+  });
+};

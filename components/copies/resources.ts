@@ -1,0 +1,77 @@
+/** A move takes the data along: the copy before the old leader stops, and what the recap says of the restore. */
+
+import * as pulumi from "@pulumi/pulumi";
+import * as z from "zod";
+import { areGone, leadsUnseen } from "../fleet/leader/leadership";
+import { type Notice, type RunEnd } from "../fleet/resources/feature";
+import { type Task } from "../fleet/resources/task";
+import { VENV_PYTHON } from "../host/names";
+import { type ProbeAgain } from "../host/probe/types";
+import { type Connector } from "../host/connector";
+import { parseOutput, singleLine, text } from "../untrusted";
+import { COPIER } from "./part";
+
+/** The copier ends a copy that stalls; this only has to outlast 100 GB on a slow line. */
+const DEADLINE_MILLISECONDS = 24 * 3600 * 1000;
+/** Begins a note of payload/agent/release/restore_watch.py. */
+const INCOMPLETE = "the leader's data is incomplete";
+
+const answer = z.object({ obstacle: text(800).nullable() });
+
+/** @param former the leaders before this move; a self-managed one has no task */
+export function withPrefetch(
+  tasks: readonly Task[],
+  former: readonly string[],
+  connector: Connector,
+): readonly Task[] {
+  const seen = new Map(tasks.map(({ name, facts }) => [name, facts]));
+  const living = former.filter((name) =>
+    tasks.some((task) => task.name === name && task.handover === "from")
+      ? true
+      : leadsUnseen(name, seen),
+  );
+  if (living.length === 0 || pulumi.runtime.isDryRun()) return tasks;
+  const voters = tasks.flatMap(({ name, isVoter, facts }) =>
+    isVoter && facts?.status ? [name] : [],
+  );
+  const isSeen = tasks.some(({ handover }) => handover === "from");
+  const fetchData = async (task: Task, probe: ProbeAgain) => {
+    const obstacle = await prefetch(task, living, connector);
+    if (obstacle === undefined || isSeen) return obstacle;
+    // A leader that was switched off just before the run had still been heard.
+    return areGone(living, voters, await probe(voters)) ? undefined : obstacle;
+  };
+  return tasks.map((task) =>
+    task.handover === "to" ? { ...task, fetchData: (probe) => fetchData(task, probe) } : task,
+  );
+}
+
+async function prefetch(
+  task: Task,
+  leaders: readonly string[],
+  connector: Connector,
+): Promise<string | undefined> {
+  for (const old of leaders) {
+    // Standard error has a line for each file, and at its end the reason for a failure.
+    const command = `{ ${VENV_PYTHON} -IB ${COPIER} prefetch -- '${old}' 2>&1 || true; } | tail -n 1`;
+    const script = { command, stdin: "", deadline: DEADLINE_MILLISECONDS };
+    const result = await connector.run(task.connection, script);
+    if (!result.ok) return result.reason;
+    const parsed = parseOutput("copier", answer, result.stdout);
+    const obstacle = parsed.ok ? parsed.value.obstacle : singleLine(result.stdout).slice(-300);
+    if (obstacle !== null) return obstacle;
+  }
+  return undefined;
+}
+
+export function restoreNotices({ results }: Pick<RunEnd, "results">): Notice[] {
+  const lacking = [...results].filter(
+    ([, { activate }]) =>
+      activate.kind === "verdict" &&
+      activate.verdict.notes.some((note) => note.startsWith(INCOMPLETE)),
+  );
+  return lacking.map(([host]) => ({
+    light: "yellow",
+    reason: `${host} leads without the old leader's latest data (docs/reference/standby.md#a-move)`,
+  }));
+}

@@ -1,0 +1,66 @@
+/** Names the known faults of the team's code, and gives the loop its evaluations where the code allows that. */
+
+import { type DeployHostPlan, type FleetPlan } from "../../hosts/plan/types";
+import { type Feature, type FeatureRun, type RunStart } from "../fleet/resources/feature";
+import { type Facts } from "../host/facts";
+import { checkoutOf, type Checkouts, faultyCode, rememberedCheckouts } from "./checkouts";
+import { daemonUrl, withEvaluations, withholdingHosts } from "./evaluations";
+import { evaluationNotices, faultNotices } from "./notices";
+import { checkoutsAfterRun } from "./resources";
+
+type Seen = ReadonlyMap<string, Facts | undefined>;
+
+const deployedIn = ({ hosts }: FleetPlan): DeployHostPlan[] =>
+  [...hosts.values()].filter((host) => host.action === "deploy");
+
+export const faultsFeature: Feature = (start): Promise<FeatureRun> => {
+  const { config, plan, part } = start;
+  if (config.state !== "present") return Promise.resolve({});
+  const leader = deployedIn(part).find(({ coordinator }) => coordinator);
+  const url =
+    leader && config.ringrift?.evaluations ? daemonUrl(leader, config.requireAuth) : undefined;
+  let checkouts: Checkouts = new Map();
+  let withheldFor: readonly string[] = [];
+  const decide = (seen: Seen): void => {
+    checkouts = knownCheckouts(start, seen);
+    if (leader && url) withheldFor = withholdingHosts(config, leader.name, checkouts, seen);
+  };
+  decide(new Map());
+  return Promise.resolve({
+    extend: (options) => ({
+      ...options,
+      parts(host, facts) {
+        const parts = options.parts?.(host, facts) ?? [];
+        if (url === undefined || host.name !== leader?.name || withheldFor.length > 0) return parts;
+        return parts.map((one) => withEvaluations(one, url));
+      },
+    }),
+    revise(seen) {
+      const wasWithheld = withheldFor.length > 0;
+      decide(seen);
+      return wasWithheld !== withheldFor.length > 0;
+    },
+    async finish(end) {
+      checkouts = await checkoutsAfterRun(start, end, checkouts);
+    },
+    notices() {
+      const unknown = deployedIn(plan).flatMap(({ name }) => (checkouts.has(name) ? [] : name));
+      const state = { config, plan, leader, checkouts, withheldFor, unknown };
+      const reasons = [...faultNotices(checkouts), ...evaluationNotices(state)];
+      return reasons.map((reason) => ({ light: "green", reason }));
+    },
+    // Also an empty list: an output that only the update has would violate a saved plan.
+    outputs: () => Promise.resolve({ codeFaults: faultyCode(checkouts) }),
+  });
+};
+
+/** A host that cannot be probed may still get work, so it keeps the faults that it had in the last run. */
+function knownCheckouts({ config, part }: RunStart, seen: Seen): Checkouts {
+  const remembered = rememberedCheckouts(config.scope.lastOutputs);
+  return new Map(
+    deployedIn(part).flatMap(({ name, selfManaged }) => {
+      const checkout = checkoutOf(seen.get(name)) ?? remembered.get(name);
+      return checkout && !selfManaged ? [[name, checkout] as const] : [];
+    }),
+  );
+}

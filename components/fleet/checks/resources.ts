@@ -1,0 +1,106 @@
+/** The checks for the recap: those that a preview expects to go on failing, or after `up` has given them time. */
+
+import { randomUUID } from "node:crypto";
+import { setTimeout } from "node:timers/promises";
+import * as pulumi from "@pulumi/pulumi";
+import { type Outcome, type OutcomeKind } from "../report/outcome";
+import { type RunEnd, type RunStart } from "../resources/feature";
+import { progress } from "../resources/progress";
+import { type Task } from "../resources/task";
+import { factsOf } from "../commandDecision";
+import { withoutGpuCheck } from "../../host/probe/types";
+import { chooseMonitors } from "../monitors";
+import { isWatched } from "../nodes/list";
+import { type CheckedFacts, failedChecks, type OpenCheck } from "./judge";
+import { type FailedCheck, groupChecks, waitsOf } from "./text";
+import { awaitChecks } from "./wait";
+
+const SETTLED: readonly OutcomeKind[] = ["healthy", "changed", "planned", "isolated", "deferred"];
+
+export async function checkFleet(
+  start: RunStart,
+  end: RunEnd & { readonly outcomes: readonly Outcome[] },
+): Promise<FailedCheck[]> {
+  const { config } = start;
+  if (!config.probe || (config.paths === null && config.monitoring === null)) return [];
+  const tasks = [...end.tasks.values()];
+  const seen = new Map(tasks.map((task) => [task.name, stays(task) ? task.facts : undefined]));
+  // Self-managed nodes have no facts, and the run cannot make them answer.
+  for (const name of end.members?.keys() ?? []) seen.set(name, undefined);
+  const settled = end.outcomes
+    .filter(({ host, kind }) => SETTLED.includes(kind) && seen.get(host) !== undefined)
+    .map(({ host }) => host);
+  if (pulumi.runtime.isDryRun()) {
+    const repaired = tasks.filter(repairsNetwork).map(({ name }) => name);
+    const lasts = ({ host, name }: OpenCheck): boolean =>
+      settled.includes(host) && !repaired.includes(host) && !repaired.includes(name);
+    return groupChecks(failedChecks(seen).filter(lasts));
+  }
+  const changed = tasks.filter((task) => settled.includes(task.name) && changesSetup(task));
+  const outdated = outdatedBy(changed, start).filter((host) => seen.get(host) !== undefined);
+  const check = changed.length > 0 ? { run: randomUUID() } : {};
+  const open = await awaitChecks(
+    {
+      seen,
+      outdated,
+      settled: new Set(settled),
+      touched: new Set(changed.map(({ name }) => name)),
+      seconds: config.rollout.checkSeconds,
+    },
+    {
+      ask: (hosts) => ask(hosts, check, start, end),
+      sleep: (seconds) => setTimeout(seconds * 1000),
+      now: () => performance.now() / 1000,
+      onWait: (waiting) => progress.begin("checks", waitsOf(waiting)),
+    },
+  );
+  return groupChecks(open);
+}
+
+const stays = ({ activate }: Task): boolean => activate.spec.state === "present";
+
+/** Neither a restart of the daemon nor a new commit affects paths, relays or monitors. */
+function changesSetup({ prepare, secrets, join }: Task): boolean {
+  return [prepare, secrets, join].some(
+    (step) => step?.work.kind === "needed" && step.work.drift.some(({ what }) => what !== "source"),
+  );
+}
+
+/** What fails there now says nothing about the time after the run. */
+function repairsNetwork({ prepare: { work }, secrets, join }: Task): boolean {
+  if (secrets?.work.kind === "needed" || join?.work.kind === "needed") return true;
+  return work.kind === "needed" && work.drift.some(({ what }) => /^(service |firewall)/.test(what));
+}
+
+/** Hosts whose reports say nothing about the time after these changes. */
+function outdatedBy(changed: readonly Task[], { config, plan }: RunStart): string[] {
+  if (changed.length === 0) return [];
+  const monitors = config.monitoring ? chooseMonitors(plan, config.monitoring.hosts) : [];
+  const deployed = config.paths
+    ? [...plan.hosts.values()].filter((host) => host.action === "deploy")
+    : [];
+  const names = new Set(changed.map(({ name }) => name));
+  // Every host checks its paths to the voters and relays, and only they check those to a worker.
+  const isAll = deployed.some((host) => isWatched(host) && names.has(host.name));
+  const forwarders = deployed.filter((host) => isAll || isWatched(host) || names.has(host.name));
+  return [...new Set([...forwarders, ...monitors].map(({ name }) => name))];
+}
+
+async function ask(
+  hosts: readonly string[],
+  check: { readonly run?: string },
+  { config, connector }: RunStart,
+  { tasks }: RunEnd,
+): Promise<Map<string, CheckedFacts>> {
+  const targets = hosts
+    .flatMap((host) => tasks.get(host)?.target ?? [])
+    .map(withoutGpuCheck)
+    .map((target) => ({ ...target, request: { ...target.request, check } }));
+  const options = { parallel: config.probeParallel, longest: config.probeSeconds * 1000 };
+  return new Map(
+    [...(await connector.probe(targets, options))].flatMap(([host, probe]) => {
+      const facts = factsOf(probe);
+      return facts ? [[host, facts] as const] : [];
+    }),
+  );
+}

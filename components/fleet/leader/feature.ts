@@ -1,0 +1,129 @@
+/** Exactly one leader: its part on the hosts, the order of a move, and what the stack remembers. */
+
+import * as pulumi from "@pulumi/pulumi";
+import { hold, type CommandDecision } from "../commandDecision";
+import { type Handover, isFlagged, planHandover } from "./handover";
+import {
+  assignLeader,
+  type FormerLeader,
+  type LeaderState,
+  type UnknownHosts,
+} from "../state/leader";
+import { leaderPart, starterProgram } from "./part";
+import { isSpared } from "./spared";
+import { formerLeaderWarning } from "./leadershipText";
+import { sha256 } from "../../host/digest";
+import { type Feature, type RunEnd, type RunStart } from "../resources/feature";
+import { isActivated, type Task } from "../resources/task";
+import { endQueueRestart, planQueueRestart, type QueueRestart } from "./resources/queueRestart";
+
+export const leaderFeature: Feature = (start) => {
+  const { config, plan, previous } = start;
+  const memory = assignLeader(plan.coordinator, previous.leader);
+  const hasCopy = config.inventoryCopy !== "none";
+  // Of several stacks, the one with the voters has the leader and keeps the memory.
+  const keepsState = config.state === "present" && (config.shard?.voters ?? null) === null;
+  const former = keepsState ? memory.pending : [];
+  let notices: readonly string[] = [];
+  let restart: QueueRestart = { tasks: [], unknown: {}, asking: [] };
+  let unknown: UnknownHosts = {};
+  return Promise.resolve({
+    staged: new Map(config.paths ? [[sha256(starterProgram()), starterProgram()]] : []),
+    // The placeholder of self-provisioned machines is not in the plan, and gets no copies.
+    part: (host) =>
+      leaderPart(host, memory, hasCopy, plan.hosts.has(host.name) && isSpared(host, config)),
+    register: (tasks) => {
+      restart = planQueueRestart(withHandover(tasks, plan.coordinator, former), start);
+      return Promise.resolve(restart.tasks);
+    },
+    finish: (end) => {
+      const queue = endQueueRestart(restart, plan.coordinator, end, pulumi.runtime.isDryRun());
+      unknown = queue.unknown;
+      notices = [...noticesOf(start, former, end), ...queue.notices];
+      return Promise.resolve();
+    },
+    notices: () => notices.map((reason) => ({ light: "green", reason })),
+    outputs: (end) =>
+      Promise.resolve(keepsState ? { leader: remember(start, memory, unknown, end) } : {}),
+  });
+};
+
+function withHandover(
+  tasks: readonly Task[],
+  planned: string | null,
+  former: readonly FormerLeader[],
+): readonly Task[] {
+  const hosts = tasks.map(({ name, facts, activate }) => ({
+    name,
+    facts,
+    work: activate.work,
+    isLeaving: activate.spec.state === "absent",
+  }));
+  const names = former.map(({ host }) => host);
+  const handover = planHandover(hosts, planned, names);
+  return handover ? tasks.map((task) => inHandover(task, handover)) : tasks;
+}
+
+function inHandover(task: Task, { from, to, held }: Handover): Task {
+  const why = held.get(task.name);
+  if (why === undefined) {
+    if (task.name === to) return { ...task, handover: "to" };
+    return from.includes(task.name) ? { ...task, handover: "from" } : task;
+  }
+  const postponed = (work: CommandDecision): CommandDecision =>
+    work.kind === "needed" ? hold(why) : work;
+  // `prepare` writes `preferred_leader`, with which the new leader would lead after its next crash.
+  const prepare = task.name === to ? postponed(task.prepare.work) : task.prepare.work;
+  return {
+    ...task,
+    prepare: { ...task.prepare, work: prepare },
+    activate: { ...task.activate, work: postponed(task.activate.work) },
+  };
+}
+
+function noticesOf(start: RunStart, former: readonly FormerLeader[], end: RunEnd): string[] {
+  const { config, plan, previous } = start;
+  const outOfReach = former.filter(
+    ({ host }) => !end.tasks.get(host)?.facts && !end.members?.get(host)?.isCurrent,
+  );
+  const warnings = outOfReach.map(({ host, stepsDown }) =>
+    stepsDown && config.paths
+      ? `${host}, the old leader, still has its flag; its path forwarder makes it step down when it returns`
+      : formerLeaderWarning(host, true),
+  );
+  const isMove = former.length > 0 && previous.leader?.node !== plan.coordinator;
+  if (!isMove || plan.coordinator === null) return warnings;
+  if (config.inventoryCopy === "none")
+    warnings.push(
+      `p2p:inventoryCopy is none: set preferred_leader to ${plan.coordinator} in the daemons' own inventory, and restart them`,
+    );
+  if (config.shard)
+    warnings.push("the leader has moved: run up on the fleet's other stacks as well");
+  return warnings;
+}
+
+function remember(
+  { config, part }: RunStart,
+  memory: LeaderState,
+  unknownHosts: UnknownHosts,
+  end: RunEnd,
+): LeaderState {
+  const isCurrent = (host: string): boolean =>
+    end.members?.get(host)?.isCurrent === true ||
+    isActivated(end.results.get(host)) ||
+    end.tasks.get(host)?.activate.work.kind === "in-order";
+  const mayHaveFlag = ({ host }: FormerLeader): boolean => {
+    if (!part.hosts.has(host) || isCurrent(host)) return false;
+    const task = end.tasks.get(host);
+    return !task?.facts || task.activate.spec.state === "absent" || isFlagged(task.facts, false);
+  };
+  const { node, term, movedFrom } = memory;
+  return {
+    node,
+    term,
+    stepsDown: node !== null && isCurrent(node) ? config.paths !== null : memory.stepsDown,
+    pending: memory.pending.filter(mayHaveFlag),
+    movedFrom,
+    ...(Object.keys(unknownHosts).length > 0 ? { unknownHosts } : {}),
+  };
+}

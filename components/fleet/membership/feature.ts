@@ -1,0 +1,179 @@
+/** Dangerous edits of the inventory: hosts that are dropped, renamed or moved, and changes of the voters. */
+
+import * as pulumi from "@pulumi/pulumi";
+import { formerAddressRemarks } from "../../../hosts/addressKeys";
+import { matchesLimit } from "../limit";
+import {
+  type CommonOutputs,
+  type Feature,
+  type FeatureRun,
+  type Members,
+  type Notice,
+  type RunEnd,
+  type RunStart,
+} from "../resources/feature";
+import { type Task } from "../resources/task";
+import { type Decision, decideVoters } from "./decision";
+import { droppedHosts, droppedNotices } from "./dropped";
+import { isSameList, leaderList } from "./lease";
+import { formerName, sharedCheckouts, sharedCheckoutText } from "./machines";
+import { HELD, votersLine } from "./messages";
+import { runningOf, type Seen } from "./running";
+import { type Running } from "./voterChange";
+import { hasSwitched, outputsWith, sshHostsOf, withDeployed } from "./resources/outputs";
+import { holdTask, inSafeOrder } from "./resources/tasks";
+
+/**
+ * Whether nothing may be taken from the running fleet in this run, at a cloud either. Known from `publish` on.
+ * @param runs the features before the caller
+ */
+export function isChangeHeld(runs: readonly FeatureRun[]): boolean {
+  return runs.some((run) => run instanceof Membership && run.holdsAll);
+}
+
+export const membershipFeature: Feature = (start) => Promise.resolve(new Membership(start));
+
+const note = (reason: string): Notice => ({ light: "green", reason });
+const yellow = (reason: string): Notice => ({ light: "yellow", reason });
+
+class Membership implements FeatureRun {
+  private seen: Seen = new Map();
+  private running: Running | undefined;
+  private decision: Decision | undefined;
+  /** The leader's list after the run, if it is not the inventory's. */
+  private remaining: readonly string[] | undefined;
+
+  constructor(private readonly start: RunStart) {}
+
+  get isHeld(): boolean {
+    return this.decision?.kind === "held" && !this.start.config.allowQuorumLoss;
+  }
+
+  /** A change of voters is held, or one that needs a complete run. */
+  get holdsAll(): boolean {
+    return this.isHeld || this.start.partial.isHeld;
+  }
+
+  /** Decides from the facts alone, because tunnels are published before the tasks are known. */
+  publish(seen: Seen, members: Members = new Map()): Promise<void> {
+    const { config, plan, previous } = this.start;
+    this.seen = seen;
+    const installed = [...members].flatMap(([name, { isCurrent }]) => (isCurrent ? [name] : []));
+    if (config.state === "present" && !config.fromVoters)
+      this.running = runningOf(plan, seen, previous.voters, installed);
+    const within = [...seen].filter(([name, facts]) => facts && matchesLimit(name, config.limit));
+    this.decide(within.map(([name]) => name));
+    return Promise.resolve();
+  }
+
+  register(tasks: readonly Task[]): Promise<readonly Task[]> {
+    const free = tasks.filter(({ facts, activate }) => facts && activate.work.kind !== "waiting");
+    if (!this.isHeld) this.decide(free.map(({ name }) => name));
+    return Promise.resolve(this.apply(tasks));
+  }
+
+  finish({ results }: RunEnd): Promise<void> {
+    const { running, decision } = this;
+    const { plan } = this.start;
+    if (!running || !decision) return Promise.resolve();
+    const list = leaderList(running);
+    const isApplied =
+      isSameList(list, plan.voters.declared) ||
+      plan.coordinator === null ||
+      pulumi.runtime.isDryRun() ||
+      hasSwitched(results.get(plan.coordinator));
+    if (this.isHeld || !isApplied) this.remaining = list;
+    return Promise.resolve();
+  }
+
+  notices(): Notice[] {
+    const { plan, previous, partial } = this.start;
+    const voters = [...(previous.voters ?? []), ...plan.voters.declared];
+    const renames = [...this.seen].flatMap(([name, facts]) => {
+      const former = formerName(name, facts, plan);
+      return former === undefined ? [] : [{ former, name }];
+    });
+    const renamed = renames.map(({ former }) => former);
+    return [
+      ...droppedNotices(plan, previous.hosts, voters, [...renamed, ...partial.leftOut]),
+      ...renames.map(({ former, name }) =>
+        note(
+          `${former} is renamed to ${name}: the machine keeps its data, and needs no other entry`,
+        ),
+      ),
+      ...sharedCheckouts(this.seen).map((hosts) => yellow(sharedCheckoutText(hosts))),
+      ...this.addressNotices(),
+      ...this.voterNotices(),
+    ];
+  }
+
+  outputs(end: RunEnd, common: CommonOutputs): Promise<Partial<CommonOutputs>> {
+    const { start } = this;
+    const { plan, previous, partial } = start;
+    // A dropped host that this run does not touch is still part of the fleet, and the next run names it again.
+    const dropped = droppedHosts(plan, previous.hosts).filter(
+      (name) => this.holdsAll || partial.leavesOut(name),
+    );
+    const kept = Object.entries(previous.hosts).filter(([name]) => dropped.includes(name));
+    const voters = this.remaining ?? this.votersElsewhere();
+    return Promise.resolve({
+      hosts: { ...withDeployed(common.hosts, start, end), ...Object.fromEntries(kept) },
+      sshHosts: sshHostsOf(start, Object.keys(common.hosts)),
+      ...(voters ? outputsWith(voters, start, common) : {}),
+    });
+  }
+
+  private decide(hosts: readonly string[]): void {
+    const { plan } = this.start;
+    const changeable = new Set(hosts.filter((name) => plan.hosts.get(name)?.action === "deploy"));
+    this.decision = this.running && decideVoters(plan, this.running, this.seen, changeable);
+  }
+
+  private apply(tasks: readonly Task[]): readonly Task[] {
+    // Every host's `prepare` has a part of the change: addresses, firewall rules, the forwarder's list.
+    if (this.isHeld) return tasks.map((task) => holdTask(task, HELD));
+    if (this.decision?.kind === "safe") return inSafeOrder(tasks, this.decision, this.start);
+    const voters = this.votersElsewhere() ?? [];
+    return tasks.map((task) =>
+      voters.includes(task.name) ? holdTask(task, "it is still a voter") : task,
+    );
+  }
+
+  /** The voters of the stack that has them, while it has not applied the inventory's. */
+  private votersElsewhere(): readonly string[] | undefined {
+    const { config, plan } = this.start;
+    const voters = config.state === "present" ? config.fromVoters?.numbers.voters : undefined;
+    return voters && !isSameList(voters, plan.voters.declared) ? voters : undefined;
+  }
+
+  private addressNotices(): Notice[] {
+    const { inventory, previous } = this.start;
+    const before = previous.sshHosts ?? {};
+    return Object.entries(sshHostsOf(this.start, Object.keys(before))).flatMap(([name, now]) => {
+      const former = before[name] ?? now;
+      return former === now ? [] : formerAddressRemarks(inventory.root, name, former).map(note);
+    });
+  }
+
+  private voterNotices(): Notice[] {
+    const { decision, remaining } = this;
+    const elsewhere = this.votersElsewhere();
+    if (elsewhere) {
+      const stack = this.start.config.fromVoters?.stack ?? "";
+      return [yellow(`the stack ${stack} still has ${votersLine(elsewhere)}: run up there first`)];
+    }
+    if (decision?.kind === "held")
+      return this.isHeld
+        ? [yellow(`${HELD}: ${decision.loss}`), ...decision.advice.map(note)]
+        : [note(`allowed by p2p:allowQuorumLoss: ${decision.loss}`)];
+    if (remaining)
+      return [
+        yellow(`the change of voters is not finished: the leader has ${remaining.join(", ")}`),
+      ];
+    if (!decision || decision.steps.size === 0) return [];
+    const order = `the voters change with restarts in this order: ${[...decision.steps.keys()].join(", ")}`;
+    const { stillAsked } = decision;
+    const cleanup = `${stillAsked} stays in the leader's config/cluster.yaml until the next up`;
+    return [order, ...(stillAsked === undefined ? [] : [cleanup])].map(note);
+  }
+}

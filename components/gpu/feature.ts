@@ -1,0 +1,21 @@
+/** A run is yellow while a GPU is not usable. The host is still deployed: no change of ours would repair it. */
+
+import { hostList } from "../fleet/report/hostList";
+import { type Feature } from "../fleet/resources/feature";
+import { gpuNotes } from "../host/facts/gpu";
+
+const SHOWN_HOSTS = 6;
+
+export const gpuFeature: Feature = () => {
+  let failing: string[] = [];
+  return Promise.resolve({
+    publish: (seen) => {
+      failing = [...seen].flatMap(([name, facts]) => gpuNotes(facts?.gpu).map(() => name));
+      return Promise.resolve();
+    },
+    notices: () =>
+      failing.length === 0
+        ? []
+        : [{ light: "yellow", reason: `GPU check failed on ${hostList(failing, SHOWN_HOSTS)}` }],
+  });
+};

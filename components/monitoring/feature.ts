@@ -1,0 +1,121 @@
+/** The exporter on every host, and Prometheus with Alertmanager on two of them. */
+
+import * as pulumi from "@pulumi/pulumi";
+import { hasLogin, splitLogins } from "../../hosts/logins";
+import { type FleetConfig } from "../fleet/resources/config";
+import { DISCORD_WEBHOOK, RECEIVER_SECRET, SLACK_WEBHOOK, WATCHDOG_URL } from "./alertmanager";
+import { chooseMonitors, unusableMonitors } from "../fleet/monitors";
+import {
+  alertmanagerConfig,
+  SECRET_CONFIG,
+  exporterPart,
+  type MonitorOptions,
+  monitorPart,
+  monitorTexts,
+} from "./part";
+import { renderTargets } from "./prometheus";
+import { monitoringNotes, reachOf } from "./reach";
+import { renderRules } from "./rules";
+import { exporterProgram } from "./exporter";
+import { isWatched } from "../fleet/nodes/list";
+import { sha256 } from "../host/digest";
+import { joinParts } from "../host/hostPart";
+import { type Feature } from "../fleet/resources/feature";
+import { keyedSecret } from "../fleet/resources/secretText";
+import { selfManagedHosts } from "../../hosts/plan/selfManaged";
+
+type Expiries = Readonly<Record<string, string>>;
+
+/** Ends the program without a stack trace. */
+export class MonitorError extends pulumi.RunError {}
+
+export const monitoringFeature: Feature = async ({ config, plan }, before = []) => {
+  const { monitoring: settings } = config;
+  if (!settings) return {};
+  const unusable = unusableMonitors(plan, settings.hosts);
+  if (unusable.length > 0) throw new MonitorError(unusable.join("\n"));
+  const monitors = chooseMonitors(plan, settings.hosts);
+  const reach = reachOf(plan, monitors, { paths: config.paths, monitoring: settings });
+  for (const line of monitoringNotes(plan, monitors, reach)) void pulumi.log.warn(line);
+  const names = monitors.map(({ name }) => name);
+  const paired = names.length > 1;
+  const secrets = await withSecretConfig(
+    { settings, paired, secrets: await secretsOf(config) },
+    config.origin.isEncrypted("monitoring"),
+  );
+  // Every message has this link.
+  const runbook = splitLogins(settings.runbook).text;
+  const watched = [...plan.hosts.values()].filter(
+    (host) => host.action === "deploy" && isWatched(host),
+  ).length;
+  const targets = renderTargets(plan, reach);
+  const expiries = Object.assign({}, ...before.map((feature) => feature.expiries)) as Expiries;
+  const members = selfManagedHosts(plan);
+  // Self-managed nodes have no exporter: those of the voters and monitors report on them.
+  const witness: Readonly<Record<string, string>> =
+    members.length > 0 ? { SELF_MANAGED: members.map(({ name }) => name).join(",") } : {};
+  const rulesOf = (self: string): string =>
+    renderRules({
+      self,
+      other: names.find((name) => name !== self) ?? null,
+      standsBy: names.indexOf(self) > 0,
+      forwarded: reach.kind === "forwarder",
+      voters: plan.voters,
+      leader: plan.coordinator,
+      runbook,
+      expiries,
+      members,
+      alerts: settings.alerts,
+      repairMinutes: config.repair?.silentMinutes,
+    });
+  const optionsOf = (name: string): MonitorOptions => ({
+    ...{ settings, mirror: config.mirror, reach, targets, secrets },
+    ...{ rules: rulesOf(name), paired, scraped: { monitors: names, watched } },
+  });
+  const options = new Map(names.map((name) => [name, optionsOf(name)]));
+  const texts = monitors.flatMap((host) => Object.values(monitorTexts(host, optionsOf(host.name))));
+  return {
+    staged: new Map([exporterProgram(), ...texts].map((text) => [sha256(text), text])),
+    part: (host) => {
+      if (host.selfManaged) return undefined;
+      const own = options.get(host.name);
+      const { user } = host.connection;
+      const entry: Record<string, string> = {
+        ...(host.gpus ? { GPUS: String(host.gpus) } : {}),
+        ...(host.jobSwitches ? { JOB_SWITCHES: JSON.stringify(host.jobSwitches) } : {}),
+      };
+      if (own === undefined)
+        return exporterPart(reach, { ...entry, ...(host.voter && witness) }, user);
+      const ofMonitor = { RUNBOOK: runbook, READS_QUEUE: "1" };
+      const exporter = exporterPart(reach, { ...entry, ...witness, ...ofMonitor }, user);
+      return joinParts([exporter, monitorPart(host, own)]);
+    },
+  };
+};
+
+/** Adds Alertmanager's configuration if it has a secret: as a plain file, every user of a monitor could read it. */
+async function withSecretConfig(
+  options: Pick<MonitorOptions, "settings" | "paired" | "secrets">,
+  isEncrypted: boolean,
+): Promise<MonitorOptions["secrets"]> {
+  const text = alertmanagerConfig(options);
+  if (!hasLogin(text) && !isEncrypted) return options.secrets;
+  const config = await keyedSecret(pulumi.secret(text), "p2p monitoring configuration");
+  return { ...options.secrets, [SECRET_CONFIG]: config };
+}
+
+/** Those that are set, by the path at which they stand on the monitors. */
+async function secretsOf(config: FleetConfig) {
+  const all = {
+    [SLACK_WEBHOOK]: config.slackWebhook,
+    [DISCORD_WEBHOOK]: config.discordWebhook,
+    [WATCHDOG_URL]: config.watchdogUrl,
+    [RECEIVER_SECRET]: config.receiverSecret,
+  };
+  const found = Object.entries(all).map(async ([path, secret]) => {
+    if (!secret) return [];
+    const { text, digest } = await keyedSecret(secret, `p2p monitoring ${path}`);
+    return [[path, { text: `${text.trim()}\n`, digest }] as const];
+  });
+  return Object.fromEntries((await Promise.all(found)).flat());
+}

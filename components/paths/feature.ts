@@ -1,0 +1,35 @@
+/** Path forwarders on every host, and node numbers. */
+
+import { rememberLeft } from "../fleet/nodes/numbers";
+import { type Feature } from "../fleet/resources/feature";
+import { replacesSecret } from "../fleet/resources/partialRun";
+import { type Task } from "../fleet/resources/task";
+import { FLEET_SECRET } from "../host/forwarderNames";
+import { identityOf } from "../identity/feature";
+import { guestsHead } from "../rentals/guestList";
+import { planGuests } from "../rentals/resources/guests";
+import { openPaths } from "./resources";
+
+export const pathsFeature: Feature = async (start, before = []) => {
+  const { config, plan, inventory, previous, partial, now } = start;
+  const identity = identityOf(before);
+  const guests = guestsHead((await planGuests(start)).guests);
+  const paths = await openPaths(config, plan, inventory, previous, now, { identity, guests });
+  return {
+    ...paths,
+    register: (tasks) =>
+      Promise.resolve(
+        partial.splits(tasks, dropsFleetSecret)
+          ? partial.holdAll("the former p2p:fleetSecret is dropped", tasks)
+          : tasks,
+      ),
+    // Also without forwarders, so that numbers are not reused once they are turned on.
+    outputs: () => Promise.resolve({ leftNumbers: rememberLeft(plan, previous, now) }),
+  };
+};
+
+/** A secret of two lines keeps the former one valid. */
+function dropsFleetSecret(task: Task): boolean {
+  const file = task.secrets?.spec.files.find(({ path }) => path === FLEET_SECRET);
+  return replacesSecret(task, FLEET_SECRET) && !file?.content.trim().includes("\n");
+}

@@ -1,0 +1,33 @@
+/** What a run adds to `p2p:ringrift`: it starts no second training loop, and says what written entries lack. */
+
+import { type Feature, type FeatureRun, type Notice } from "../fleet/resources/feature";
+import { type HostPart } from "../host/spec";
+import { LOOP_NAME } from "../ringrift/loop";
+import { type SecondLoop, secondLoop, suppliesLoop } from "./secondLoop";
+
+export const presetFeature: Feature = ({ config }): Promise<FeatureRun> => {
+  if (config.state !== "present") return Promise.resolve({});
+  // The other stacks of a divided fleet do not have these settings in their files.
+  const lacks = config.fromVoters ? undefined : config.presetLacks;
+  let second: SecondLoop | undefined;
+  return Promise.resolve({
+    revise(seen) {
+      second = suppliesLoop(config.presetOrigins) ? secondLoop(seen) : undefined;
+      return second?.isHeld === true;
+    },
+    extend(options) {
+      const { parts } = options;
+      if (!second?.isHeld || !parts) return options;
+      return { ...options, parts: (host, facts) => parts(host, facts).map(withoutLoop) };
+    },
+    notices: (): Notice[] => [
+      ...(second ? [{ light: "yellow", reason: second.reason } as const] : []),
+      ...(lacks === undefined ? [] : [{ light: "green", reason: lacks } as const]),
+    ],
+  });
+};
+
+function withoutLoop(part: HostPart): HostPart {
+  const teamServices = part.teamServices?.filter(({ name }) => name !== LOOP_NAME);
+  return teamServices ? { ...part, teamServices } : part;
+}

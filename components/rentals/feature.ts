@@ -1,0 +1,34 @@
+/** Rented machines that join by themselves: the bundles that voters serve them, and a message about each new node. */
+
+import * as pulumi from "@pulumi/pulumi";
+import { type Feature } from "../fleet/resources/feature";
+import { templateWarning } from "./guestList";
+import { describeUnmanaged, unmanagedNodes } from "./unmanaged";
+import { planGuests } from "./resources/guests";
+import { selfProvisioning } from "./resources/selfProvisioning";
+
+const KEYS_EXPIRE =
+  "p2p:selfProvisioning.keysExpire: has no effect without p2p:identity, because such start keys buy the fleet's secret";
+
+export const rentalsFeature: Feature = async (start) => {
+  const { config, inventory, previous } = start;
+  const { fleet } = inventory;
+  const { guests, joining } = await planGuests(start);
+  const isNew = Object.keys(previous.hosts).length === 0 || previous.identity?.mode === "required";
+  const warning = guests && templateWarning(guests, previous.guests, isNew);
+  if (warning !== undefined && config.state === "present") void pulumi.log.warn(warning);
+  if (!joining && config.selfProvisioning?.keysExpire === false) void pulumi.log.warn(KEYS_EXPIRE);
+  let keys: Readonly<Record<string, unknown>> = {};
+  return {
+    extend: (wanted) => {
+      const { options, outputs } = selfProvisioning(wanted, start, joining);
+      keys = outputs;
+      return options;
+    },
+    publish: async (seen) => {
+      for (const node of fleet ? unmanagedNodes(seen, fleet) : [])
+        await pulumi.log.warn(describeUnmanaged(node));
+    },
+    outputs: () => Promise.resolve(guests ? { ...keys, guests } : keys),
+  };
+};

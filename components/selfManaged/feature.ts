@@ -1,0 +1,74 @@
+/** Nodes that their team runs itself: their folders, and their state as the other nodes see it. */
+
+import * as pulumi from "@pulumi/pulumi";
+import { selfManagedHosts } from "../../hosts/plan/selfManaged";
+import { type Feature, type FeatureRun, type Notice } from "../fleet/resources/feature";
+import { type GoalOptions, presentGoal } from "../fleet/resources/goals";
+import { wasDeployed } from "../fleet/membership/dropped";
+import { renderFolder } from "./resources/folder";
+import { awaitingFolders } from "./resources/handover";
+import { judgeMember } from "./member";
+import { type Member } from "../fleet/member";
+import { type NodeFolder, packFolder } from "./packedFolder";
+import { assumedMachine, macPart } from "./part";
+import { sightingOf } from "./sighting";
+
+export const selfManagedFeature: Feature = (start): Promise<FeatureRun> => {
+  const { config, plan, part, previous, now } = start;
+  const hosts = config.state === "present" ? selfManagedHosts(part) : [];
+  if (hosts.length === 0) return Promise.resolve({});
+  const { paths } = config;
+  const folders = new Map<string, NodeFolder>();
+  const members = new Map<string, Member>();
+  let latest: GoalOptions;
+  const incomplete: string[] = [];
+  return Promise.resolve({
+    part: (host) =>
+      host.selfManaged && host.supervisor === "launchd" && paths
+        ? macPart(host, paths.adminPort)
+        : undefined,
+    // This is the last feature that changes the options; it is called again if the probe revises them.
+    extend: (options) => (latest = options),
+    members(seen) {
+      for (const host of hosts) {
+        const { name } = host;
+        const hasDevice = Boolean(previous.devices[name]);
+        const machine = assumedMachine(host, previous.machines[name], hasDevice);
+        const goal = presentGoal(host, latest, machine);
+        if (goal.waits !== undefined)
+          incomplete.push(`the folder of ${name} lacks its ${goal.waits}`);
+        const folder = renderFolder(host, goal, config);
+        folders.set(name, folder);
+        const member = judgeMember({
+          name,
+          digest: folder.digest,
+          sighting: sightingOf(name, seen),
+          isForwarded: paths !== null,
+          last: previous.hosts[name]?.folder,
+          wasSeen: wasDeployed(previous.hosts[name]),
+          now,
+          isPreview: pulumi.runtime.isDryRun(),
+        });
+        members.set(name, member);
+      }
+      return members;
+    },
+    register: (tasks) =>
+      Promise.resolve(awaitingFolders(tasks, members, plan.coordinator, paths !== null)),
+    notices: () =>
+      [...[...members.values()].flatMap(({ advice }) => advice ?? []), ...incomplete].map(
+        (reason): Notice => ({ light: "yellow", reason }),
+      ),
+    outputs(_end, common) {
+      const withFolder = Object.entries(common.hosts).map(([name, host]) => {
+        const folder = members.get(name)?.folder;
+        return [name, folder ? { ...host, folder } : host] as const;
+      });
+      const packed = [...folders].map(([name, folder]) => [name, packFolder(folder)] as const);
+      return Promise.resolve({
+        hosts: Object.fromEntries(withFolder),
+        nodeFolders: pulumi.secret(Object.fromEntries(packed)),
+      });
+    },
+  });
+};
