@@ -80,6 +80,7 @@ describe("the documented commands", () => {
 
 /** Prefix of a command → the test that runs it as documented, or the reason why there is none. */
 const RUN_BY: Readonly<Record<string, { readonly test?: string; readonly why?: string }>> = {
+  "fleet completion": { why: "test/cli/completion.test.ts runs it in a shell" },
   ...Object.fromEntries(
     ["check", "ci check", "import", "init", "leader", "plan", "sync"].map((part) => [
       `fleet ${part}`,

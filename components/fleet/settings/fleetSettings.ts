@@ -134,7 +134,7 @@ function missingSecrets(values: FleetSettings, has: (secret: SecretName) => bool
       ? ["p2p:cloudflare: needs p2p:cloudflareSecret, from which the tunnels' secrets are derived"]
       : []),
     ...(values.relay && !values.paths
-      ? ["p2p:relay: needs the path forwarders: p2p:fleetSecret, and p2p:paths.enabled not false"]
+      ? ["p2p:relay: needs the path forwarders; set p2p:paths.enabled to true"]
       : []),
     ...missingForIdentity(values.identity, {
       hasIdentitySecret: has("identitySecret"),
@@ -146,7 +146,7 @@ function missingSecrets(values: FleetSettings, has: (secret: SecretName) => bool
       ? [`p2p:standby: needs transfers: ${stepsToTransfers(values)}`]
       : []),
     ...(values.selfProvisioning && !values.paths
-      ? ["p2p:selfProvisioning: needs p2p:paths, and with it p2p:fleetSecret"]
+      ? ["p2p:selfProvisioning: needs p2p:paths; set p2p:paths.enabled to true"]
       : []),
   ];
 }

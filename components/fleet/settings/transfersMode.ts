@@ -22,7 +22,7 @@ export function transfersNotice(settings: Settings): string | undefined {
 export function stepsToTransfers(settings: Settings): string {
   const steps = [
     ...(settings.transfers ? [] : ["set p2p:transfers to on"]),
-    ...(settings.paths ? [] : ["turn on the path forwarders (p2p:fleetSecret, p2p:paths.enabled)"]),
+    ...(settings.paths ? [] : ["turn on the path forwarders with p2p:paths.enabled"]),
     ...(settings.inventoryCopy === "without-ssh" ? [] : ["set p2p:inventoryCopy to without-ssh"]),
   ];
   return `${steps.join(", and ")} (docs/operate/transfers.md)`;

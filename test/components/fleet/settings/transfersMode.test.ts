@@ -6,7 +6,7 @@ import { readSettings } from "../../../../components/fleet/settings/fleetSetting
 
 const PATHS = { fleetSecret: "", paths: '{"enabled":true}' };
 const LOST = "models will not reach the leader, nor training data the workers";
-const FORWARDERS = "turn on the path forwarders (p2p:fleetSecret, p2p:paths.enabled)";
+const FORWARDERS = "turn on the path forwarders with p2p:paths.enabled";
 
 it.each<[Record<string, string>, boolean, string | undefined]>([
   [PATHS, true, undefined],

@@ -25,7 +25,7 @@ it("reads the providers whose machines may join, and their values", () => {
 
 it("reports invalid and missing settings", () => {
   expect(read({ vast: {} }).missing).toEqual([
-    "p2p:selfProvisioning: needs p2p:paths, and with it p2p:fleetSecret",
+    "p2p:selfProvisioning: needs p2p:paths; set p2p:paths.enabled to true",
   ]);
   expect(read({ vast: "yes", generation: 0, home: {} }, PATHS).mistakes).toEqual([
     'p2p:selfProvisioning.vast: expected a mapping of inventory keys, or {}, got "yes"',
