@@ -21,15 +21,17 @@ interface RehearseOptions {
 const MAX_ROUNDS = 10;
 
 const AFTER = `
-It prints one line for each link: games, export, queued training, candidate, evaluation,
-promotion, model on the workers, and no call to a provider. Your checkout is only read.
+It prints one line for each link: games, export, queued training, candidate,
+evaluation, promotion, model on the workers, and no call to a provider. Your
+checkout is only read.
 
 Examples:
   fleet lab rehearse --checkout ../RingRift --python ../ringrift-env
-  fleet lab rehearse --checkout ../RingRift --python ../ringrift-env --edit --rounds 2 --long-training
+  fleet lab rehearse --checkout ../RingRift --python ../ringrift-env --edit
   fleet lab rehearse --checkout ../RingRift --patch > edits.patch
 
-Exit codes: 0 every link works, 1 a link or the deployment has failed; others as for fleet lab.`;
+Exit codes: 0 every link works, 1 a link or the deployment has failed; others as
+for fleet lab.`;
 
 /** `fleet lab rehearse` */
 export function rehearseCommand(): Command {

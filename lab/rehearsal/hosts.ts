@@ -56,6 +56,8 @@ const REAL_PROGRAMS = {
   // The programs have to trust the mock of the providers' APIs.
   ...{ SSL_CERT_FILE: API_CERTIFICATE, REQUESTS_CA_BUNDLE: API_CERTIFICATE },
 };
+/** All four daemons import torch at once, which takes minutes on a busy machine. */
+const REAL_START_SECONDS = 400;
 const STAND_IN = {
   RINGRIFT_STANDIN_CLAIM_SECONDS: "2",
   RINGRIFT_STANDIN_JOBS_SECONDS: "3",
@@ -75,7 +77,9 @@ export function stackSettings(isReal: boolean): Record<string, unknown> {
     "p2p:ringrift": true,
     "p2p:copies": Object.fromEntries(copies),
     "p2p:env": isReal ? REAL_PROGRAMS : STAND_IN,
-    ...(isReal ? {} : { "p2p:services": { [LOOP_NAME]: { startSeconds: 2 } } }),
+    ...(isReal
+      ? { "p2p:healthSeconds": REAL_START_SECONDS }
+      : { "p2p:services": { [LOOP_NAME]: { startSeconds: 2 } } }),
     "p2p:standby": { host: STANDBY, interval: 2 * interval },
     "p2p:repair": true,
     "p2p:failover": { afterSeconds: isReal ? 60 : 15 },
