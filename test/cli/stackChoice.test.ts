@@ -127,7 +127,7 @@ describe("with one stack", () => {
   it("respects Pulumi's own options", () => {
     expect(run(["up", "-sdev"]).stderr).toBe("pulumi up --suppress-outputs -sdev\n");
     expect(run(["preview", "-C", "project"], {}, top).stderr).toBe(
-      `${ONLY}pulumi preview --suppress-outputs --stack prod -C project\n`,
+      `${ONLY}pulumi preview --suppress-outputs --stack prod --cwd project\n`,
     );
   });
 });

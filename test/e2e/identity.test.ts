@@ -244,7 +244,7 @@ onLab(title, () => {
       await shell("x1", `sed -i 's/"serial":[0-9]*/"serial":99999999999/' ${PATHS}/nodes.json`);
       const pids = await forwarders();
       fleet.edit(["hosts", "w1", "status"], "retired");
-      fleet.environment = { P2P_LIMIT: "h1" };
+      fleet.environment = { P2P_LIMIT: "h1,w1" };
       const printed = oneLine(await fleet.mustUp());
       expect(printed).toMatch(/revoked certificates: w1; these hosts learn it from a voter.*: w2/);
       expect(await until(async () => !(await isServedBy("h1")), 10_000, 300)).toBe(true);

@@ -3,6 +3,7 @@
 import * as pulumi from "@pulumi/pulumi";
 import { readSettings } from "../../../components/fleet/settings/fleetSettings";
 import { Features } from "../../../components/fleet/resources/feature";
+import { PartialRun } from "../../../components/fleet/resources/partialRun";
 import { identityFeature } from "../../../components/identity/feature";
 import { IDENTITY_FILE } from "../../../components/identity/part";
 import { FLEET_SECRET, NODES } from "../../../components/host/forwarderNames";
@@ -52,7 +53,8 @@ async function run({ after, mode = "required", secret = OLD, hosts, voters, ...m
   const known = { hosts: RUNNING, numbers: {}, leftNumbers: [], identity: after?.memory };
   const previous = { ...known, ...more.previous };
   const now = new Date((clock += 60) * 1000).toISOString();
-  const start = { config, plan, part: plan, inventory: { fleet: null }, previous, now };
+  const partial = new PartialRun();
+  const start = { config, plan, part: plan, inventory: { fleet: null }, previous, now, partial };
   const features = await Features.begin([identityFeature, pathsFeature], start as never);
   const deployed = [...plan.hosts.values()].filter((host) => host.action === "deploy");
   const facts = more.seen ?? everybody(reporting({ mode }));
