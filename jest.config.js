@@ -1,4 +1,5 @@
 const { filesOf } = require("./test/groups");
+const soakOnly = require("./test/soakOnly");
 
 /** swc only removes the types, which is fast; `npm run types` checks them. */
 const transform = {
@@ -66,6 +67,8 @@ const long = [
 /** The only end-to-end file of `npm test`, which runs its main job (test/size.ts). */
 const mainJob = ["test/e2e/installed.test.ts"];
 const isShort = process.env.TEST_SIZE === "short";
+const leftOut = process.env.TEST_SIZE === "all" ? soakOnly : [];
+const ignoring = (paths) => ["/node_modules/", ...paths.map((path) => `<rootDir>/${path}`)];
 
 /** Limits the unit tests to one group of test/groups.js. */
 const group = process.env.TEST_GROUP;
@@ -90,7 +93,7 @@ module.exports = {
       ...common,
       displayName: "unit",
       testMatch: unitFiles.map((name) => `<rootDir>/test/${name}`),
-      testPathIgnorePatterns: ["/node_modules/", ...notUnit.map((path) => `<rootDir>/${path}`)],
+      testPathIgnorePatterns: ignoring(notUnit),
     },
     {
       ...common,
@@ -98,12 +101,13 @@ module.exports = {
       testMatch: (isShort ? mainJob : slow).map(
         (path) => `<rootDir>/${path}${path.endsWith("/") ? "**/*.test.ts" : ""}`,
       ),
-      testPathIgnorePatterns: ["/node_modules/", ...alone.map((path) => `<rootDir>/${path}`)],
+      testPathIgnorePatterns: ignoring([...alone, ...leftOut]),
     },
     {
       ...common,
       displayName: "alone",
       testMatch: alone.map((path) => `<rootDir>/${path}`),
+      testPathIgnorePatterns: ignoring(leftOut),
     },
   ],
 };

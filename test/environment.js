@@ -13,8 +13,10 @@ module.exports = class PlainEnvironment extends TestEnvironment {
     const plain = { NO_COLOR: "1", LC_ALL: "C.UTF-8", FLEET_PULUMI_DOWNLOAD: "off" };
     // Pulumi's CLI collects garbage less often, which saves a tenth of a small run's processor time.
     Object.assign(process.env, plain, { GOGC: "400" });
+    // The test gets a copy of the variables, but programs that it starts without one inherit the original.
+    const endRecord = recordCpuTime(given[1].testPath, process.env);
     super(...given);
-    this.endRecord = recordCpuTime(given[1].testPath, this.global.process.env);
+    this.endRecord = endRecord;
   }
 
   async teardown() {

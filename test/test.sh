@@ -1,7 +1,7 @@
 #!/usr/bin/env bash
 # The tests, from a fresh machine: installs what they need, says so, and counts at the end.
 #   test/test.sh           the unit tests except the long ones of jest.config.js, and the main job on one lab
-#   test/test.sh all       everything that this machine can run
+#   test/test.sh all       everything that this machine can run, except what is left to test/soak.sh
 #   test/test.sh unit      only what needs no lab
 #   test/test.sh e2e       only what boots hosts or drives an engine for minutes
 #

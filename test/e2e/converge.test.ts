@@ -6,6 +6,7 @@ import { until } from "../../lab/fleet/until";
 import { difference, type HostSnapshot, snapshot } from "./hostSnapshot";
 import { LabFleet } from "./labFleet";
 import { findInFolder, findOnHost, watchCommandLines } from "./secretSearch";
+import { soakIt } from "./soak";
 
 // Not covered: the real orchestrator, which is a stand-in here, and macOS (launchd files are only rendered and parsed).
 
@@ -239,26 +240,29 @@ journalctl --sync`,
     expect(await fleet.on("h2", `grep -c 'in the copy' ${copy} || true`)).toBe("0");
   });
 
-  it("restarts no daemon when a worker is added, and only the hosts whose settings changed", async () => {
-    const started = await fleet.startTimes(LIVE);
-    fleet.edit(["hosts", "w9"], {
-      ssh_host: "10.77.0.99",
-      ssh_host_key:
-        "ssh-ed25519 AAAAC3NzaC1lZDI1NTE5AAAAIAABAgMEBQYHCAkKCwwNDg8QERITFBUWFxgZGhscHR4f",
-      ringrift_path: "~/ringrift/ai-service",
-      status: "ready",
-      p2p_enabled: true,
-    });
-    fleet.configure("p2p:policy", { maxUnreachable: "50%" });
-    await fleet.mustUp();
-    expect(await restartedSince(started)).toEqual([]);
-    fleet.edit(["hosts", "h6", "p2p_port"], 8780);
-    fleet.edit(["hosts", "c2", "p2p_port"], 8780);
-    await fleet.mustUp();
-    expect(await restartedSince(started)).toEqual(["h6", "c2"]);
-    fleet.edit(["hosts", "c2", "p2p_port"], undefined);
-    fleet.edit(["hosts", "w9"], undefined);
-  });
+  soakIt(
+    "restarts no daemon when a worker is added, and only the hosts whose settings changed",
+    async () => {
+      const started = await fleet.startTimes(LIVE);
+      fleet.edit(["hosts", "w9"], {
+        ssh_host: "10.77.0.99",
+        ssh_host_key:
+          "ssh-ed25519 AAAAC3NzaC1lZDI1NTE5AAAAIAABAgMEBQYHCAkKCwwNDg8QERITFBUWFxgZGhscHR4f",
+        ringrift_path: "~/ringrift/ai-service",
+        status: "ready",
+        p2p_enabled: true,
+      });
+      fleet.configure("p2p:policy", { maxUnreachable: "50%" });
+      await fleet.mustUp();
+      expect(await restartedSince(started)).toEqual([]);
+      fleet.edit(["hosts", "h6", "p2p_port"], 8780);
+      fleet.edit(["hosts", "c2", "p2p_port"], 8780);
+      await fleet.mustUp();
+      expect(await restartedSince(started)).toEqual(["h6", "c2"]);
+      fleet.edit(["hosts", "c2", "p2p_port"], undefined);
+      fleet.edit(["hosts", "w9"], undefined);
+    },
+  );
 
   it("passes hostile values as data, and the daemon works with them", async () => {
     const folder = `/workspace/it's $(touch /tmp/pwned) \`id\` "q" %h; #`;

@@ -12,7 +12,7 @@ import { joinThroughEntry } from "./newcomer";
 import { Observer, restarts, summary, withoutQuorum } from "./observer";
 import { quickest } from "./quickest";
 import { smallLab } from "./smallLab";
-import { isSoak } from "./soak";
+import { isSoak, soakIt } from "./soak";
 
 // A mesh over the tailnet and tunnels, on systemd machines with a TUN device and on containers without one: every
 // daemon knows each node by one address, and a failed path restarts no daemon. Not covered: elections of the real
@@ -245,7 +245,7 @@ onLab(title, () => {
       expect(await fleet.on(host, `grep -rl '${words}' ${places} 2>/dev/null || true`)).toBe("");
   });
 
-  it("accept a machine that knows only the entry", async () => {
+  soakIt("accept a machine that knows only the entry", async () => {
     // Its stack cannot issue a certificate of this fleet.
     await fleet.setSecret("p2p:fleetSecret", FLEET_SECRET);
     fleet.configure("p2p:identity", "both");

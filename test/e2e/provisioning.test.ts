@@ -10,7 +10,7 @@ import { LabFleet } from "./labFleet";
 import { startWithUserData } from "./cloudInit";
 import { addContainer, MeshLab } from "./meshLab";
 import { type LabFiles, smallLab } from "./smallLab";
-import { isSoak } from "./soak";
+import { isSoak, soakIt } from "./soak";
 
 // Machines without any login: they have the start script, its variables as the provider sets them, and a checkout.
 // The fleet starts with p2p:identity both, for a script from before identities, and then runs at required.
@@ -23,7 +23,7 @@ jest.setTimeout(1_800_000);
 const MOST_SECONDS = 120;
 const [FIRST, SECOND] = ["c2", "n1"] as const;
 /** Number of containers that start in the same second; 20 in `npm run test:soak`. */
-const AT_ONCE = isSoak ? 20 : 3;
+const AT_ONCE = isSoak ? 20 : 2;
 const MANY = Array.from({ length: AT_ONCE }, (_, index) => `m${index + 1}`);
 /** Machines with systemd and cloud-init, by host. Lambda's machines are identified only by their host name. */
 const MACHINES = {
@@ -53,7 +53,7 @@ onLab(title, () => {
     const files = smallLab(folder, { hosts: ["h1", FIRST], voters: ["h1"], volumes: [FIRST] });
     for (const [index, name] of [SECOND, ...MANY].entries())
       addContainer(files, name, `10.77.0.${40 + index}`, { p2p_enabled: false });
-    for (const [index, [name, { user }]] of VIRTUAL.entries())
+    for (const [index, [name, { user }]] of isSoak ? VIRTUAL.entries() : [])
       addMachine(files, name, `10.77.0.${90 + index}`, user);
     fleet = await LabFleet.up({ ...files, with: ["tailnet", "cloudflare"] });
     mesh = new MeshLab(fleet, ["h1"], ["h1"]);
@@ -167,7 +167,7 @@ onLab(title, () => {
     expect(stdout + stderr).toContain("vast-4711003 is unmanaged");
   });
 
-  it("returns on an empty disk as the same node and the same device", async () => {
+  soakIt("returns on an empty disk as the same node and the same device", async () => {
     const before = await device(FIRST);
     expect(before).toBeDefined();
     const address = async () => (await mesh.status("h1"))?.all_peers["vast-4711003"]?.host;
@@ -207,26 +207,32 @@ onLab(title, () => {
     expect(await until(async () => (await devices()) === AT_ONCE, 300_000, 1_000)).toBe(true);
   });
 
-  it("accepts machines with cloud-init that have only their user data, also after a reboot", async () => {
-    await Promise.all(
-      VIRTUAL.map(async ([host, { provider, id }]) => {
-        const userData = await command("outputs", "--format", "onstart", "--provider", provider);
-        await startWithUserData(fleet.lab, host, { id, hostname: id, userData });
-      }),
-    );
-    const all = VIRTUAL.map(([host, { provider, id }]) => joined(host, id, provider));
-    for (const seconds of await Promise.all(all)) expect(seconds).toBeLessThanOrEqual(MOST_SECONDS);
-    const [first] = VIRTUAL;
-    if (!first) throw new Error("no machine");
-    const [host, { provider, id }] = first;
-    expect(await until(async () => (await device(host)) !== undefined, 300_000, 1_000)).toBe(true);
-    const before = await device(host);
-    await fleet.lab.restart(host);
-    await joined(host, id, provider);
-    expect(await until(async () => (await device(host)) === before, 60_000, 1_000)).toBe(true);
-    const log = await fleet.lab.inside(host, ["cat", "/var/log/p2p-node.log"]);
-    expect(log.stdout).toBe(`${provider}-${id} is a node, and systemd runs it\n`);
-  });
+  soakIt(
+    "accepts machines with cloud-init that have only their user data, also after a reboot",
+    async () => {
+      await Promise.all(
+        VIRTUAL.map(async ([host, { provider, id }]) => {
+          const userData = await command("outputs", "--format", "onstart", "--provider", provider);
+          await startWithUserData(fleet.lab, host, { id, hostname: id, userData });
+        }),
+      );
+      const all = VIRTUAL.map(([host, { provider, id }]) => joined(host, id, provider));
+      for (const seconds of await Promise.all(all))
+        expect(seconds).toBeLessThanOrEqual(MOST_SECONDS);
+      const [first] = VIRTUAL;
+      if (!first) throw new Error("no machine");
+      const [host, { provider, id }] = first;
+      expect(await until(async () => (await device(host)) !== undefined, 300_000, 1_000)).toBe(
+        true,
+      );
+      const before = await device(host);
+      await fleet.lab.restart(host);
+      await joined(host, id, provider);
+      expect(await until(async () => (await device(host)) === before, 60_000, 1_000)).toBe(true);
+      const log = await fleet.lab.inside(host, ["cat", "/var/log/p2p-node.log"]);
+      expect(log.stdout).toBe(`${provider}-${id} is a node, and systemd runs it\n`);
+    },
+  );
 
   it("is adopted while its daemon runs, and then gets work; a retired guest is cut off", async () => {
     const [host = ""] = MANY;

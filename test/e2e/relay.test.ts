@@ -16,7 +16,7 @@ import { installServers, serversOf } from "./ownServers";
 import { preferLab } from "./preferLab";
 import { RelayLab } from "./relayLab";
 import { smallLab } from "./smallLab";
-import { isSoak } from "./soak";
+import { soakIt } from "./soak";
 
 // Two minimal containers with outgoing connections only, without tailnet and tunnels: their daemons see each other over
 // each kind of relay. A provider's real NAT and the real daemon are not covered.
@@ -37,10 +37,8 @@ const MEGABYTES = 100;
 const MOST_MEMORY = 160;
 /** Options of curl for a load that ends by itself. */
 const LOAD = ["--parallel", "--parallel-immediate", "--parallel-max", "100", "-m", "15"];
-const ALL_KINDS: readonly Kind[] = ["nats", "redis", "rabbitmq"];
-/** Each takes one to two minutes, so `npm run test:all` has every kind once: run by the stack, or by the user. */
-const KINDS: readonly Kind[] = isSoak ? ALL_KINDS : ["nats", "rabbitmq"];
-const USERS: readonly Kind[] = isSoak ? ALL_KINDS : ["redis"];
+const KINDS: readonly Kind[] = ["nats", "redis", "rabbitmq"];
+
 onLab(title, () => {
   let fleet: LabFleet;
   let mesh: MeshLab;
@@ -178,7 +176,7 @@ onLab(title, () => {
     expect((await lab.curl("c3", lab.url("h1", "/.p2p/register")))[0]).toBe("200");
   });
 
-  it("serves others while one host floods it and another one reads slowly", () =>
+  soakIt("serves others while one host floods it and another one reads slowly", () =>
     lab.withTestServer("c3", "h3", async () => {
       // Over h1, the first relay of c3 and c4: c2 reads from c3 over a line that is slow from h1, c3 floods c4, and h3 reaches c4 meanwhile.
       const line = `ip saddr ${lab.address("h1")} ip daddr ${lab.address("c2")}`;
@@ -202,7 +200,8 @@ onLab(title, () => {
       expect(new Set(served)).toEqual(new Set(["200"]));
       expect([...new Set(await statuses)].sort()).toEqual(["200", "429", "503"]);
       expect(measured["MiB of the relay's forwarder at most"]).toBeLessThan(MOST_MEMORY);
-    }));
+    }),
+  );
 
   it(`transfers ${MEGABYTES} MB intact, and is measured against the direct path`, async () => {
     await carry("relay", "c3");
@@ -211,7 +210,7 @@ onLab(title, () => {
     await mesh.whole();
   });
 
-  it("recovers in time from a restart, and from the loss of one of two relays", async () => {
+  soakIt("recovers in time from a restart, and from the loss of one of two relays", async () => {
     const before = await fleet.startTimes(HOSTS);
     for (const relay of RELAYS) {
       await lab.killForwarder(relay);
@@ -229,7 +228,7 @@ onLab(title, () => {
 
   /** State of the servers that a relay already had before ours were installed. */
   let own: string;
-  it("installs servers on relays, beside existing ones", async () => {
+  soakIt("installs servers on relays, beside existing ones", async () => {
     await fillBrokerCache(silent);
     const mirrored = (name: string) => join(fleet.lab.directory.mirror(), name);
     symlinkSync(join(brokerFolder(), "nats-io"), mirrored("nats-io"));
@@ -243,30 +242,33 @@ onLab(title, () => {
     await fleet.setSecret("p2p:relaySecret", "planted-relay-secret-of-the-lab");
   });
 
-  it.each(KINDS)("does the same over %s servers that the stack runs on relays", async (kind) => {
-    const pin = kind === "nats" ? natsPin() : { version: packedVersion(`${kind}-server`) };
-    fleet.configure("p2p:relay", { kind, [kind]: pin });
-    expect(await fleet.mustUp()).not.toContain("Not working");
-    expect(await fleet.steps()).toEqual([]);
-    expect(await wheelsOn("c2")).toEqual(
-      libraryTools(kind)
-        .map(({ name }) => name)
-        .sort(),
-    );
-    measured[`first contact, ${kind}`] = await lab.contact("c2", "c3");
-    await carry(kind, "c3");
-    const kill = `systemctl kill -s KILL ringrift-p2p-relay-${kind}`;
-    await Promise.all(RELAYS.map((relay) => fleet.on(relay, kill)));
-    measured[`both ${kind} servers killed`] = await lab.contact("c2", "c3");
-    await lab.cutOff("h1");
-    measured[`h1 dead, ${kind}`] = await lab.contact("c2", "c3");
-    await lab.cut();
-    await mesh.whole();
-    expect(late()).toEqual([]);
-    expect(await serversOf(fleet, "h1")).toEqual(own);
-  });
+  soakIt.each(KINDS)(
+    "does the same over %s servers that the stack runs on relays",
+    async (kind) => {
+      const pin = kind === "nats" ? natsPin() : { version: packedVersion(`${kind}-server`) };
+      fleet.configure("p2p:relay", { kind, [kind]: pin });
+      expect(await fleet.mustUp()).not.toContain("Not working");
+      expect(await fleet.steps()).toEqual([]);
+      expect(await wheelsOn("c2")).toEqual(
+        libraryTools(kind)
+          .map(({ name }) => name)
+          .sort(),
+      );
+      measured[`first contact, ${kind}`] = await lab.contact("c2", "c3");
+      await carry(kind, "c3");
+      const kill = `systemctl kill -s KILL ringrift-p2p-relay-${kind}`;
+      await Promise.all(RELAYS.map((relay) => fleet.on(relay, kill)));
+      measured[`both ${kind} servers killed`] = await lab.contact("c2", "c3");
+      await lab.cutOff("h1");
+      measured[`h1 dead, ${kind}`] = await lab.contact("c2", "c3");
+      await lab.cut();
+      await mesh.whole();
+      expect(late()).toEqual([]);
+      expect(await serversOf(fleet, "h1")).toEqual(own);
+    },
+  );
 
-  it.each(USERS)("does the same over the user's own %s server", async (kind) => {
+  soakIt.each(KINDS)("does the same over the user's own %s server", async (kind) => {
     const place = { address: LAB_ADDRESS, argv: (argv: readonly string[]) => fleet.lab.argv(argv) };
     const server = await ownServer(kind, place);
     fleet.configure("p2p:relay", { kind });
@@ -286,7 +288,7 @@ onLab(title, () => {
     expect(late()).toEqual([]);
   });
 
-  it("names a relay that is dead and a path that is filtered, in a yellow recap", async () => {
+  soakIt("names a relay that is dead and a path that is filtered, in a yellow recap", async () => {
     await lab.cut(`ip daddr ${lab.address("h3")} tcp dport 8779`);
     const path = "path direct to h3: filtered";
     const relay = `relay \\S+ from ${[...HOSTS].sort().join(", ")}: refused`;
@@ -295,7 +297,7 @@ onLab(title, () => {
     await lab.cut();
   });
 
-  it("keeps a relay's own servers, and removes those of the stack", async () => {
+  soakIt("keeps a relay's own servers, and removes those of the stack", async () => {
     expect(await serversOf(fleet, "h1")).toEqual(own);
     const ours = "ls /opt/ringrift-p2p/tools; systemctl list-units --all 'ringrift-p2p-*'";
     expect(await fleet.on("h1", ours)).not.toMatch(

@@ -16,7 +16,7 @@ const onLab = why === null ? describe : describe.skip;
 const title = why === null ? "bad releases" : `bad releases (skipped here: ${why})`;
 
 const seed = Number(process.env["RELEASE_SEED"] ?? Date.now() % 1_000_000);
-const kills = planKills(seed, isSoak ? 20 : 2);
+const kills = planKills(seed, isSoak ? 20 : 1);
 
 const BAD: { commit: Commit; reason: RegExp; starts: number }[] = [
   { commit: "broken", reason: /RuntimeError: cannot start/, starts: 1 },

@@ -2,8 +2,16 @@
 
 export const isSoak = process.env["SOAK"] === "1";
 
+const itIfSoak = isSoak ? it : it.skip;
+const titleOf = (name: string): string => (isSoak ? name : `${name} (npm run test:soak)`);
+
 /** `it` in the soak; elsewhere the test is skipped, with the way to run it. */
 export function soakIt(name: string, test: () => Promise<void>): void {
-  if (isSoak) it(name, test);
-  else it.skip(`${name} (npm run test:soak)`, test);
+  itIfSoak(titleOf(name), test);
+}
+soakIt.each = itIfSoak.each;
+
+/** The same for `describe`. */
+export function describeInSoak(name: string, define: () => void): void {
+  (isSoak ? describe : describe.skip)(titleOf(name), define);
 }

@@ -4,6 +4,7 @@ import { join } from "node:path";
 import { machineFacts, whyNoLab } from "../../lab/fleet/machineCheck";
 import { until } from "../../lab/fleet/until";
 import { TunnelLab } from "./tunnelLab";
+import { soakIt } from "./soak";
 
 // Not covered: the real Cloudflare; its API, edge, DNS and connector are stand-ins here.
 
@@ -139,7 +140,7 @@ onLab(title, () => {
     expect(leaks).toEqual([]);
   });
 
-  it("accept every request while the service token is rotated", async () => {
+  soakIt("accept every request while the service token is rotated", async () => {
     const stop = `/tmp/stop-${randomBytes(3).toString("hex")}`;
     const urls = ["h2", "c2", "p2p"].map(url).join(" ");
     const watching = fleet().lab.ssh("h1", `python3 /root/client.py watch ${stop} ${urls}`);
