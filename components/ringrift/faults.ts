@@ -172,6 +172,21 @@ export const FAULTS: readonly Fault[] = [
     changes: [{ find: /(early_stopping=)True/, put: "$1False" }],
   },
   {
+    id: "shared-events",
+    link: "promotion",
+    file: "app/coordination/event_router.py",
+    sign: String.raw`process_name="event_router",[^)]*stable=True`,
+    consequence:
+      "The daemon and the loop read events under one name, so each event reaches only the one that polls first. The loop then misses results of evaluations at random, and does not promote these candidates.",
+    edit: "Give the loop's `CrossProcessEventPoller` a `process_name` of its own. At its next start, the loop reads the stored events once more.",
+    changes: [
+      {
+        find: /( +)(self\._cp_poller = CrossProcessEventPoller\(\s+process_name=)"event_router"/,
+        put: '$1import sys\n$1$2"loop_router" if sys.argv[0].endswith("master_loop.py") else "event_router"',
+      },
+    ],
+  },
+  {
     id: "no-games",
     link: "promotion",
     file: PROMOTER,
