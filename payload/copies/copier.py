@@ -16,7 +16,7 @@ from copies.copy_schedule import Schedule
 from copies.copy_send import send
 from copies.copy_source import Source, end_group
 from copies.copy_staging import sweep
-from copies.standby_move import prefetch, take_over
+from copies.standby_move import moving, prefetch, take_over
 from copies.standby_store import Store
 from forwarder.transfers.rsync_command import Denied
 from forwarder.transfers.transfer_listing import QUIET_SECONDS
@@ -64,21 +64,31 @@ def collect(host: Host, node: str, wanted: set[str] | None) -> int:
     return 1 if problems else 0
 
 
-def for_standby(host: Host, options: argparse.Namespace) -> None:
+def move(host: Host, options: argparse.Namespace) -> None:
     standby = parse_standby(host.read("copies.json"))
     if standby is None:
         sys.exit(f"error: {host.name} is neither the standby nor its leader (p2p:standby)")
-    if options.command == "prefetch":
-        print(json.dumps({"obstacle": prefetch(host, standby, options.node)}))
-    elif options.command == "restore":
-        take_over(host, standby, options.term)
-    else:
-        store = Store(host.access().service)
-        with store.locked():
-            if not store.record.get("isEmptied"):
-                sys.exit("error: no database of the leader is being refused")
-            store.update(isAccepting=True)
-        print(f"the next pass takes the leader's databases; {store.current('')} is kept")
+    with moving(host):
+        if options.command == "prefetch":
+            print(json.dumps({"obstacle": prefetch(host, standby, options.node)}))
+        else:
+            take_over(host, standby, options.term)
+
+
+def accept(host: Host) -> None:
+    """Accepts a loss on the leader or on its standby. Each tells the other at the next pass."""
+    marks, store, record = host.marks(), Store(host.access().service), host.leader()
+    if record and record.leader.node == host.name:
+        if marks.loss() is None:
+            sys.exit(f"error: {host.name} has lost no data")
+        marks.accept(tells_standby=True)
+        print(f"{host.name} gives out its data again, as it is now")
+        return
+    if not store.record.get("isEmptied"):
+        sys.exit("error: no database of the leader is being refused")
+    with store.locked():
+        store.update(isAccepting=True)
+    print(f"the next pass takes the leader's data; {store.generations} keeps the last good copy")
 
 
 def stop(number: int, _frame: object) -> None:
@@ -94,7 +104,7 @@ def main(argv: list[str]) -> None:
     once = commands.add_parser("collect", help="fetch a node's games and models to data/collected")
     once.add_argument("node")
     once.add_argument("--only", action="store_true", help="only the paths on standard input")
-    commands.add_parser("accept", help="let the standby copy databases that have shrunk on purpose")
+    commands.add_parser("accept", help="take the leader's data as it is, after a loss")
     ahead = commands.add_parser("prefetch", help="copy the leader's data; a run does this")
     ahead.add_argument("node")
     restore = commands.add_parser(
@@ -119,6 +129,9 @@ def main(argv: list[str]) -> None:
         if options.command == "collect":
             wanted = set(sys.stdin.read().splitlines()) - {""} if options.only else None
             sys.exit(collect(host, options.node, wanted))
-        for_standby(host, options)
+        if options.command == "accept":
+            accept(host)
+        else:
+            move(host, options)
     except (OSError, Denied, Problem) as error:
         sys.exit(f"error: {error}")

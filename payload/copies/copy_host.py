@@ -11,10 +11,13 @@ from typing import Any
 
 from copies.copy_rules import Problem, size_text
 from forwarder.leader import leader_record
+from forwarder.transfers import data_marks
 from forwarder.transfers.rsync_command import Access, read_access
 
 FIRST_ADDRESS = ipaddress.IPv4Address("127.64.0.0")
 DISK_VARIABLE, DEFAULT_DISK_PERCENT = "RINGRIFT_P2P_DISK_WARNING_THRESHOLD", 70
+# The standby's databases leave this much free for the daemon's writes, or 5 % of a smaller disk.
+RESERVE = 1 << 30
 
 
 class Host:
@@ -31,14 +34,13 @@ class Host:
             return json.load(stream)
 
     def save(self, name: str, value: object) -> None:
-        os.makedirs(self.state, exist_ok=True)
-        path = os.path.join(self.state, name)
-        with open(path + ".new", "w", encoding="utf-8") as stream:
-            json.dump(value, stream)
-        os.replace(path + ".new", path)
+        data_marks.write(os.path.join(self.state, name), value)
 
     def access(self) -> Access:
         return read_access(self.folder)
+
+    def marks(self) -> data_marks.Marks:
+        return data_marks.Marks(self.forwarder_state, self.access().service)
 
     def peers(self) -> dict[str, tuple[str, int]]:
         """The loopback address and the port of every other node."""
@@ -67,14 +69,23 @@ class Host:
         except (IndexError, ValueError):
             return DEFAULT_DISK_PERCENT
 
-    def disk_room(self, path: str, needed: int, promised: int = 0) -> int:
+    def disk_room(self, path: str, needed: int, promised: int = 0, is_vital: bool = False) -> int:
         """
         The bytes that may be written at a path. Raises Problem if they are fewer than needed.
-        `promised` are those of copies that are under way.
+        `promised` are those of copies that are under way. A vital file may exceed the disk's limit.
         """
         while not os.path.exists(path):
             path = os.path.dirname(path)
         usage, percent = shutil.disk_usage(path), self.disk_percent()
+        if is_vital:
+            reserve = min(RESERVE, usage.total // 20)
+            if usage.free - reserve - promised < needed:
+                raise Problem(
+                    "disk",
+                    f"{size_text(needed)} more would leave less than {size_text(reserve)} free"
+                    f" on the disk of {self.name}; free some space",
+                )
+            return usage.free - reserve - promised
         room = min(usage.free, usage.total * percent // 100 - usage.used - 1) - promised
         if room < needed:
             raise Problem(

@@ -10,11 +10,14 @@ import time
 from typing import Iterator, NamedTuple
 
 from copies import copy_landing as landing
+from copies import copy_receipts
 from copies.copy_host import Host
+from copies.copy_receipts import Receipt, stamp_of
 from copies.copy_rules import Problem, Rule, size_text
 from copies.copy_source import Listing, Source
 from copies.copy_staging import staging
-from forwarder.transfers.rsync_command import Access, Denied
+from forwarder.transfers import data_marks
+from forwarder.transfers.rsync_command import FOR_STANDBY, Access, Denied
 from forwarder.transfers.transfer_listing import Entry
 
 # The daemon brings these files to the leader by itself, from the nodes that it can dial.
@@ -23,17 +26,11 @@ DAEMON_SYNCS, DAEMON_SYNC_SECONDS = "data/selfplay/", 900
 GROWTH = 8 << 20
 CHECKSUM = ".sha256"
 MAX_TWINS = 3
+# Copying a database of at least this size takes at most this share of the time.
+LARGE_DATABASE, TIME_SHARE = 32 << 20, 0.05
 
 _promised: list[int] = []
 _promising = threading.Lock()
-
-
-class Receipt(NamedTuple):
-    """A version that this host has, and the file that holds it, with its size and time."""
-
-    version: str
-    file: str
-    stamp: str
 
 
 class Trouble(NamedTuple):
@@ -42,15 +39,10 @@ class Trouble(NamedTuple):
     since: float
 
 
-def stamp_of(path: str) -> str | None:
-    try:
-        info = os.stat(path)
-    except OSError:
-        return None
-    return f"{info.st_size}-{info.st_mtime_ns}"
-
-
 class Job:
+    # Whether its databases need only free bytes, and have a turn of their own at the source.
+    is_vital = False
+
     def __init__(self, host: Host, rule: Rule, source: Source) -> None:
         self.host, self.rule, self.source = host, rule, source
         self.listed: set[str] = set()
@@ -65,10 +57,23 @@ class Job:
         self._defers = False
         self._receipts: dict[str, Receipt] = {}
         self._used: int | None = None
+        self.listing = Listing(False, [], [])
+        # By path: the version that arrived damaged, which is not fetched again.
+        self._refused: dict[str, tuple[str, Problem]] = {}
+        # By path of a large database: when its last copy began, and how long it took.
+        self._costs: dict[str, tuple[float, float]] = {}
+        # The large databases that have changed and wait, with the time of their last copy.
+        self.paced: dict[str, float] = {}
+        self.longest_pause = float("inf") if rule.interval else 0.0
 
     @property
     def place(self) -> str | None:
         return self.rule.into and f"{self.rule.into}/{self.source.name}"
+
+    @property
+    def given(self) -> tuple[int, int]:
+        """The term and the order of the source's latest list."""
+        return self.listing.tenure.led, self.listing.order
 
     def run(self, deadline: float) -> bool:
         """One round. False if the time was over before the last file. Raises Busy."""
@@ -76,23 +81,37 @@ class Job:
 
     def admit(self, listing: Listing) -> Listing:
         """What may be copied of it. Raises Problem."""
+        if self.place is None and listing.loss:
+            raise Problem("leader", f"it has lost its data, and gives out none: {listing.loss}")
         if self.place is None and not listing.leads:
             raise Problem("leader", "it does not lead; nothing is copied until a node does")
         return listing
 
+    def report(self) -> object:
+        """Returns what the source is told with the request for its list."""
+        return None
+
     def compare(self, only: set[str] | None = None) -> list[Entry]:
         """The files that this host lacks, of all or of some. Raises Busy."""
         try:
-            listing = self.admit(self.source.list_files(self.rule))
+            listing = self.admit(self.source.list_files(self.rule, self.report()))
             service = self.host.access().service
         except (Problem, Denied) as error:
             self.note("", error)
             return []
-        self._used, self.checked_at = None, time.time()
-        self._load({entry.path for entry in listing.entries})
+        self._used, self.checked_at, self.listing = None, time.time(), listing
+        stored = copy_receipts.load(self._receipts_file())
+        self._receipts = {one.path: stored[one.path] for one in listing.entries if one.path in stored}
+        if self.place is None:
+            # A restore has to know that a file which the leader has deleted came from a leader.
+            gone = set(stored) - set(self._receipts)
+            kept_here = (path for path in gone if os.path.exists(os.path.join(service, path)))
+            self._receipts.update((path, stored[path]) for path in kept_here)
         entries = [entry for entry in listing.entries if only is None or entry.path in only]
         self.listed = {entry.path for entry in entries}
         lacking = [entry for entry in entries if not self._has(service, entry)]
+        self.paced = {one.path: self._costs[one.path][0] for one in lacking if self._rests(one)}
+        lacking = [entry for entry in lacking if entry.path not in self.paced]
         self.behind = {
             one.path: (one.size, self.behind.get(one.path, (0, self.checked_at))[1])
             for one in lacking
@@ -102,6 +121,12 @@ class Job:
         if listing.problems:
             self.note("", Problem("error", "; ".join(listing.problems)))
         return lacking
+
+    def _rests(self, entry: Entry) -> bool:
+        if entry.path not in self._costs:
+            return False
+        began, seconds = self._costs[entry.path]
+        return 0 <= time.time() - began < min(seconds / TIME_SHARE, self.longest_pause - seconds)
 
     def without_the_daemons(self, entries: list[Entry]) -> list[Entry]:
         """Where the daemon has brought games of this source, it gets time to bring the new ones."""
@@ -144,7 +169,9 @@ class Job:
             return True
         finally:
             if self._receipts != before:
-                self.host.save(self._receipts_file(), self._receipts)
+                # On a full disk, the next round compares these files by their checksums.
+                with contextlib.suppress(OSError):
+                    data_marks.write(self._receipts_file(), self._receipts)
 
     def note(self, path: str, error: Exception) -> Trouble:
         problem = error if isinstance(error, Problem) else Problem("error", str(error))
@@ -174,17 +201,22 @@ class Job:
     def _copy(self, entry: Entry) -> None:
         if not entry.is_quiet and not entry.is_database:
             raise Problem("changing", "it is still being written at the source")
-        access = self.host.access()
+        version, refusal = self._refused.get(entry.path, (None, None))
+        if refusal and version == entry.version:
+            raise refusal
+        access, began = self.host.access(), time.time()
         own = os.path.join(self.place or "", entry.path)
         target = landing.destination(access, self.place, entry.path)
         holder = self._twin(access, entry, own) or own
         if holder == own and not self._is_same(access, entry, own):
             size = self._fetch(entry, target)
+            if entry.is_database and size >= LARGE_DATABASE:
+                self._costs[entry.path] = began, time.time() - began
             self.copied_files += 1
             self.copied_bytes += size
             self._say(f"copied {entry.path} ({size_text(size)})")
         stamp = stamp_of(os.path.join(access.service, holder)) or ""
-        self._receipts[entry.path] = Receipt(entry.version, holder, stamp)
+        self._receipts[entry.path] = Receipt(entry.version, holder, stamp, *self.given)
 
     def _twin(self, access: Access, entry: Entry, own: str) -> str | None:
         """A worker's file that the daemon has brought here, itself or by way of another worker."""
@@ -200,9 +232,9 @@ class Job:
         )
 
     def _is_same(self, access: Access, entry: Entry, path: str) -> bool:
-        """Only for a file that no copy of this job has written: that one is known to be older."""
+        """Compares checksums, except for an earlier copy of a database: that costs a snapshot."""
         full, receipt = os.path.join(access.service, path), self._receipts.get(entry.path)
-        if receipt and receipt.file == path and receipt.stamp == stamp_of(full):
+        if entry.is_database and receipt and (receipt.file, receipt.stamp) == (path, stamp_of(full)):
             return False
         if not entry.is_quiet or not os.path.isfile(full) or not access.allows(full):
             return False
@@ -230,10 +262,23 @@ class Job:
                     raise limit if problem.kind == "size" else problem from None
                 if self.is_cancelled:
                     raise Problem("leader", "the leader or the rule changed during the copy")
+                self._require_whole(entry, part, target)
                 size = landing.land(part, target, entry, most)
         if self._used is not None:
             self._used += max(size, landing.BLOCK) - old + self._folders_size(entry) * (not old)
         return size
+
+    def _require_whole(self, entry: Entry, part: str, target: str) -> None:
+        # A collection before a host is retired takes whatever replaces nothing.
+        is_collected = not self.rule.interval and not os.path.exists(target)
+        if is_collected or os.path.islink(part) or stamp_of(part) is None:
+            return
+        try:
+            if os.path.getsize(part) == entry.size:
+                landing.require_whole(part, entry.path)
+        except Problem as problem:
+            self._refused[entry.path] = entry.version, problem
+            raise
 
     def _download(self, entry: Entry, most: int, part: str, target: str) -> None:
         if entry.is_database and os.path.isfile(target) and not os.path.islink(target):
@@ -242,13 +287,14 @@ class Job:
                 os.link(target, part)
         # Without a file of this name, rsync would make a folder for a source that sends many.
         os.close(os.open(part, os.O_RDONLY | os.O_CREAT, 0o600))
+        prefix = FOR_STANDBY if self.is_vital and entry.is_database else ""
         try:
-            self.source.fetch(entry, most, part)
+            self.source.fetch(entry._replace(version=prefix + entry.version), most, part)
         except Problem as problem:
             if not entry.is_database or problem.kind != "changing":
                 raise
             # No file has this version, so the source makes a snapshot.
-            self.source.fetch(entry._replace(version="+"), most, part)
+            self.source.fetch(entry._replace(version=prefix + "+"), most, part)
 
     @contextlib.contextmanager
     def _room(self, entry: Entry, target: str) -> Iterator[tuple[int, Problem]]:
@@ -270,7 +316,8 @@ class Job:
         if entry.size > most:
             raise limit
         with _promising:
-            most = min(most, self.host.disk_room(target, entry.size, sum(_promised)))
+            is_vital = self.is_vital and entry.is_database
+            most = min(most, self.host.disk_room(target, entry.size, sum(_promised), is_vital))
             _promised.append(most)
         try:
             yield most, limit
@@ -282,15 +329,10 @@ class Job:
         return landing.BLOCK * (entry.path.count("/") + 1)
 
     def _receipts_file(self) -> str:
-        return f"{self.rule.name}@{(self.place or '').replace('/', '@')}.json"
-
-    def _load(self, paths: set[str]) -> None:
-        """Without receipts, files are compared by their checksums."""
-        try:
-            stored = self.host.read(os.path.join(self.host.state, self._receipts_file()))
-            self._receipts = {path: Receipt(*stored[path]) for path in paths & set(stored)}
-        except (OSError, ValueError, TypeError):
-            self._receipts = {}
+        if self.place is None:
+            folder = os.path.join(self.host.access().service, copy_receipts.FROM_LEADER)
+            return f"{folder}/{self.rule.name}.json"
+        return f"{self.host.state}/{self.rule.name}@{self.place.replace('/', '@')}.json"
 
     def _say(self, text: str) -> None:
         with contextlib.suppress(OSError):

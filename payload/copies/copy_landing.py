@@ -8,6 +8,7 @@ import os
 import stat
 import threading
 import time
+import zipfile
 from urllib.parse import quote
 
 from copies.copy_rules import Problem
@@ -19,6 +20,7 @@ from forwarder.transfers.transfer_listing import COMPANIONS, SQLITE_HEADER, Entr
 # What a file or folder counts at least, so that a quota also limits their number.
 BLOCK = 4096
 PROTECTED = ("models", "data/training", "data/models")
+ARCHIVES, ZIP_HEADER = (".pth", ".npz"), b"PK\x03\x04"
 
 # Closing any descriptor of a file ends all of this process's locks on it.
 _databases = threading.Lock()
@@ -59,6 +61,22 @@ def is_database(path: str) -> bool:
         return False
     with open(path, "rb") as stream:
         return stream.read(len(SQLITE_HEADER)) == SQLITE_HEADER
+
+
+def require_whole(file: str, path: str) -> None:
+    """Raises Problem if `file` is a model or training file that was cut off."""
+    if not path.endswith(ARCHIVES):
+        return
+    with open(file, "rb") as stream:
+        header = stream.read(len(ZIP_HEADER))
+    if not header:
+        raise Problem("damaged", "it is empty, and replaces nothing")
+    # The team's loader also takes models of an older format, which is no ZIP.
+    if ZIP_HEADER.startswith(header):
+        try:
+            zipfile.ZipFile(file).close()
+        except (zipfile.BadZipFile, NotImplementedError, ValueError, OSError) as error:
+            raise Problem("damaged", "it is an incomplete archive, and replaces nothing") from error
 
 
 def require_closed(target: str) -> None:

@@ -17,8 +17,9 @@ from copies.copy_job import Job, Trouble
 from copies.copy_rules import Busy, Rule, Standby, parse_rules, parse_standby
 from copies.copy_source import Source
 from copies.copy_staging import sweep
-from copies.standby_job import StandbyJob, StoreJob
+from copies.standby_job import GamesJob, StandbyJob
 from copies.standby_store import Store
+from forwarder.leader import tenure
 from forwarder.leader.leader_record import Record
 from forwarder.transfers.rsync_command import Denied
 
@@ -29,7 +30,7 @@ SOON, NEW_TROUBLE_SECONDS = 3.0, 30
 # A trouble persists after this many intervals, and at least this many seconds.
 PERSISTS_INTERVALS, PERSISTS_SECONDS = 3, 600
 STATUS_SECONDS, SHOWN_PROBLEMS = 15, 5
-WATCHED = ("copies.json", "nodes.json", "state/leader.json")
+WATCHED = ("copies.json", "nodes.json", "state/leader.json", "state/led.json")
 
 
 def sources_of(
@@ -70,6 +71,7 @@ def rule_status(rule: Rule, jobs: list[Job], idle: Trouble | None, now: float) -
         "behindBytes": min(sum(size for size, _ in behind), 1 << 50),
         "behindSince": min((since for _, since in behind), default=None),
         "deferredFiles": len(missing) - len(behind),
+        "pacedFiles": sum(len(job.paced) for job in jobs),
         "checkedAt": max((job.checked_at for job in jobs if job.checked_at), default=None),
         "copiedFiles": sum(job.copied_files for job in jobs),
         "copiedBytes": sum(job.copied_bytes for job in jobs),
@@ -167,12 +169,15 @@ class Schedule:
             return Job(self._host, rule, source)
         if rule == self._standby.rule:
             return StandbyJob(self._host, self._standby, source)
-        return StoreJob(self._host, rule, source)
+        return GamesJob(self._host, rule, source)
 
     def _assign(self, peers: dict[str, tuple[str, int]]) -> None:
         own, record = self._host.name, self._host.leader()
         leader = record.leader.node if record else None
         leads = leader == own and record is not None and record.confirmed
+        if leads and tenure.has_data(self._host.forwarder_state, own):
+            with contextlib.suppress(Denied):
+                self._host.marks().begin()
         old, self._jobs = self._jobs, {}
         idle, self._idle = self._idle, {}
         for rule in self._rules:

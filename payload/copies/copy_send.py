@@ -12,11 +12,14 @@ from copies.copy_host import Host
 from copies.copy_rules import Problem, size_text
 from copies.copy_staging import locked, staging, sweep
 from copies.open_files import is_open
+from forwarder.transfers.rsync_command import FOR_STANDBY
 from forwarder.transfers.transfer_listing import entry_of, log_of
 
 # Begins the line of standard error from which the receiver reads a problem's kind and text.
 MARK = "p2p-copy:"
 LOCK_SECONDS = 30
+# A database of up to this many bytes does not wait for the snapshot of a large one.
+SMALL = 64 << 20
 
 
 def send(host: Host, path: str, terms: str, rsync: list[str]) -> int:
@@ -38,15 +41,17 @@ def send(host: Host, path: str, terms: str, rsync: list[str]) -> int:
 
 
 def send_version(host: Host, path: str, version: str, most: int, rsync: list[str]) -> int:
-    service = host.access().service
+    service, is_vital = host.access().service, version.startswith(FOR_STANDBY)
+    version = version[len(FOR_STANDBY) :] if is_vital else version
     real, entry = os.path.realpath(os.path.join(service, path)), entry_of(service, path)
     is_at_rest = entry.version == version and entry.is_quiet and not is_open(real, for_writing=True)
     if entry.is_database and (not is_at_rest or log_of(real) or has_journal(real)):
         sweep(host.state)
         with staging(host.state, os.path.dirname(real)) as folder:
             # One at a time, so that each sees the space that the others take.
-            with locked(host.state + "/snapshot.lock"):
-                snapshot(host, real, folder + "/snapshot", most)
+            lock = "small-snapshot.lock" if entry.size <= SMALL else "snapshot.lock"
+            with locked(f"{host.state}/{lock}"):
+                snapshot(host, real, folder + "/snapshot", most, is_vital)
             return subprocess.call([*rsync, folder + "/snapshot"])
     if not is_at_rest:
         raise Problem("changing", "it is still being written at the source")
@@ -63,7 +68,7 @@ def has_journal(database: str) -> bool:
         return False
 
 
-def snapshot(host: Host, database: str, target: str, most: int) -> None:
+def snapshot(host: Host, database: str, target: str, most: int, is_vital: bool) -> None:
     """Writes the database as of one moment, with what is only in its log. Raises Problem."""
     # Not at the top: a Python without this module still copies all other files.
     try:
@@ -71,7 +76,9 @@ def snapshot(host: Host, database: str, target: str, most: int) -> None:
     except ImportError as error:
         raise Problem("error", f"the Python of {host.name} has no sqlite3 module") from error
     try:
-        uri = f"file:{quote(os.fsencode(database))}?mode=ro"
+        # Only a connection that may write can roll back the journal of a writer that was killed.
+        mode = "rw" if has_journal(database) else "ro"
+        uri = f"file:{quote(os.fsencode(database))}?mode={mode}"
         opened = sqlite3.connect(uri, LOCK_SECONDS, isolation_level=None, uri=True)
         with contextlib.closing(opened) as source:
             # One transaction for the size and the pages; a writer cannot make it start over.
@@ -80,7 +87,7 @@ def snapshot(host: Host, database: str, target: str, most: int) -> None:
             size = pages * source.execute("PRAGMA page_size").fetchone()[0]
             if size > most:
                 raise Problem("size", f"the database has {size_text(size)}")
-            host.disk_room(target, size)
+            host.disk_room(target, size, is_vital=is_vital)
             with contextlib.closing(sqlite3.connect(target)) as copy:
                 copy.execute("PRAGMA journal_mode=OFF")
                 copy.execute("PRAGMA synchronous=OFF")

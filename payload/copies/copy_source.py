@@ -37,6 +37,13 @@ class Listing(NamedTuple):
     entries: list[Entry]
     problems: list[str]
     tenure: Tenure = Tenure()
+    # Of two lists of one term, the one with the higher order was given out later.
+    order: int = 0
+    # What the source has lost of its data, and whether a person has accepted a loss there.
+    loss: str | None = None
+    is_accepted: bool = False
+    # The paths that the source took over from earlier leaders.
+    inherited: tuple[str, ...] = ()
 
 
 def parse_listing(text: bytes, patterns: Patterns) -> Listing:
@@ -48,6 +55,8 @@ def parse_listing(text: bytes, patterns: Patterns) -> Listing:
         leads = answer["leads"] is True
         led, serves, stopped = answer.get("tenure", Tenure())
         tenure = Tenure(int(led), serves is True, stopped is True)
+        order, loss = int(answer.get("order", 0)), answer.get("loss") and str(answer["loss"])
+        inherited = tuple(filter(patterns.matches, map(str, answer.get("inherited", []))))
     except (ValueError, KeyError, TypeError, OverflowError, RecursionError) as error:
         raise Problem("error", "its list of files cannot be read") from error
     for entry in entries:
@@ -60,7 +69,8 @@ def parse_listing(text: bytes, patterns: Patterns) -> Listing:
         if not is_sound or not patterns.matches(entry.path):
             raise Problem("error", f"it lists what was not asked for: {entry.path!r:.100}")
     unique = sorted({entry.path: entry for entry in entries}.values())
-    return Listing(leads, unique, problems, tenure)
+    is_accepted = answer.get("isAccepted") is True
+    return Listing(leads, unique, problems, tenure, order, loss, is_accepted, inherited)
 
 
 def failure_in(output: str, code: int) -> Problem | Busy:
@@ -82,10 +92,11 @@ class Source:
         self.name, self.address = name, address
         self._ssh = os.path.join(host.folder, "bin", "ssh")
 
-    def list_files(self, rule: Rule) -> Listing:
-        """Raises Problem and Busy."""
+    def list_files(self, rule: Rule, report: object = None) -> Listing:
+        """Raises Problem and Busy. The standby sends a report of what it has confirmed."""
         channel = Channel(*self.address, "/.p2p/transfers/list")
-        request = json.dumps({"files": rule.files, "exclude": rule.exclude}).encode()
+        wanted = {"files": rule.files, "exclude": rule.exclude, "standby": report}
+        request = json.dumps(wanted).encode()
         text, deadline = bytearray(), time.monotonic() + LISTING_SECONDS
         try:
             response = channel.request("POST", 0, request, patience=0)

@@ -1,4 +1,4 @@
-"""A pass that copies the leader's data into the store, and confirms it once it is complete."""
+"""A pass that copies the leader's data into the store, and confirms it with a manifest."""
 
 from __future__ import annotations
 
@@ -7,24 +7,30 @@ import os
 import time
 
 from copies.copy_host import Host
-from copies.copy_job import Job, stamp_of
-from copies.copy_rules import Problem, Rule, Standby
+from copies.copy_job import Job
+from copies.copy_receipts import stamp_of
+from copies.copy_rules import Busy, Problem, Rule, Standby
 from copies.copy_source import Listing, Source
-from copies.standby_store import LATEST, Database, Store, count_rows, is_emptied
+from copies.standby_manifest import Manifest, remove
+from copies.standby_store import LATEST, Database, Store, count_ratings, has_halved
 from forwarder.leader import tenure
 from forwarder.transfers.rsync_command import Access, Denied
 from forwarder.transfers.transfer_listing import Entry, Patterns
 
+# These problems of a database are its own. Any other may mean that no database can be copied.
+OF_ONE_FILE = ("damaged", "size", "changing")
+
 
 class StoreJob(Job):
-    """Copies into `latest/`. By itself it is the job for games, which follow the other data."""
+    """Copies into `latest/`."""
+
+    is_vital = True
 
     def __init__(self, host: Host, rule: Rule, source: Source, is_move: bool = False) -> None:
         """`is_move`: this host is about to take over from the source."""
         super().__init__(host, rule, source)
         self.is_move = is_move
-        self.tenure = tenure.Tenure()
-        self.entries: list[Entry] = []
+        self.longest_pause = 0.0 if is_move else self.longest_pause
 
     @property
     def place(self) -> str:
@@ -34,20 +40,35 @@ class StoreJob(Job):
         return Store(self.host.access().service)
 
     def admit(self, listing: Listing) -> Listing:
-        self.tenure, store = listing.tenure, self.store()
-        if not self.is_move and not self.tenure.serves:
+        store, source = self.store(), listing.tenure
+        if not self.is_move and not source.serves:
             raise Problem("leader", "it does not lead; nothing is copied until a node does")
-        if self.tenure.led < max(1, store.term, tenure.led(self.host.forwarder_state)):
+        if source.led < max(1, store.term, self.host.marks().term):
             raise Problem("leader", "its data is of an earlier term than what is here")
-        self.admit_to(store)
         # Each daemon's own view of the mesh, wherever the team keeps it.
         states = {f"{node}_state.db" for node in [self.host.name, *self.host.peers()]}
-        self.entries = [one for one in listing.entries if os.path.basename(one.path) not in states]
-        return listing._replace(entries=self.entries)
+        entries = [one for one in listing.entries if os.path.basename(one.path) not in states]
+        return listing._replace(entries=entries)
 
-    def admit_to(self, store: Store) -> None:
-        if store.term != self.tenure.led or store.record.get("isEmptied"):
-            raise Problem("leader", "it waits until the leader's databases are accepted")
+    def list_arrivals(self, manifest: Manifest, paths: set[str]) -> None:
+        """Puts those of these files into the manifest that are as the latest list has them."""
+        service = self.host.access().service
+        for path in paths - set(self.behind) - set(self.paced) - set(self.troubles):
+            manifest.add(path, os.path.join(service, self._receipts[path].file), self.given)
+
+    def list_deletions(self, manifest: Manifest) -> None:
+        # A list with problems may have left files out.
+        if not self.listing.problems:
+            known = {*manifest.files, *self.listing.inherited, *self._arrived()} - self.listed
+            manifest.delete(filter(Patterns(self.rule.files, self.rule.exclude).matches, known))
+
+    def _arrived(self) -> list[str]:
+        latest = self.store().latest
+        return [
+            os.path.relpath(os.path.join(folder, name), latest)
+            for folder, _, names in os.walk(latest)
+            for name in names
+        ]
 
     def _has(self, service: str, entry: Entry) -> bool:
         """Nothing opens a database here, so any change is a reason to copy it again."""
@@ -61,22 +82,56 @@ class StoreJob(Job):
         """A move does not fetch what the new leader has in place already."""
         if not self.is_move or not self._is_same(access, entry, entry.path):
             return None
-        # An older version, which the restore would put in its place.
-        with contextlib.suppress(FileNotFoundError):
-            os.unlink(os.path.join(access.service, own))
+        remove(os.path.join(access.service, own))
         return entry.path
+
+
+class GamesJob(StoreJob):
+    """Games follow the other data at their own pace. In a move, the caller has the store's lock."""
+
+    def admit(self, listing: Listing) -> Listing:
+        store = self.store()
+        if store.term != listing.tenure.led or store.record.get("isEmptied") or listing.loss:
+            raise Problem("leader", "it waits until the leader's databases are accepted")
+        return super().admit(listing)
+
+    def run(self, deadline: float) -> bool:
+        checked = self.checked_at
+        is_in_time = super().run(deadline)
+        if self.checked_at != checked and not self.is_cancelled:
+            store = self.store()
+            with contextlib.nullcontext() if self.is_move else store.locked():
+                manifest = Manifest(store)
+                self.list_arrivals(manifest, self.listed)
+                self.list_deletions(manifest)
+                manifest.save()
+        return is_in_time
 
 
 class StandbyJob(StoreJob):
     def __init__(self, host: Host, standby: Standby, source: Source, is_move: bool = False) -> None:
         super().__init__(host, standby.rule, source, is_move)
         self.standby = standby
+        # The rest of `maxAge` is left for the interval, and for the next pass.
+        self.longest_pause = min(self.longest_pause, standby.max_age / 2 - standby.rule.interval)
         self._small = Patterns(standby.databases, [])
         self._lasting = Patterns(standby.lasting, [])
-        self._is_listed = False
 
-    def admit_to(self, store: Store) -> None:
-        self._is_listed = True
+    def report(self) -> object:
+        store = self.store()
+        loss = store.record.get("loss") if store.record.get("isEmptied") else None
+        accepts = bool(store.record.get("isAccepting"))
+        return {"ratings": sorted(self._ratings(store)), "loss": loss, "accepts": accepts}
+
+    def _ratings(self, store: Store) -> dict[str, int]:
+        """Returns the number of ratings in each database of the copy that has some."""
+        known = store.databases().items()
+        return {path: one.rows for path, one in known if one.rows and self._lasting.matches(path)}
+
+    def admit(self, listing: Listing) -> Listing:
+        if listing.loss and not listing.tenure.serves:
+            raise Problem("emptied", f"it has lost its data: {listing.loss}")
+        return super().admit(listing)
 
     def _twin(self, access: Access, entry: Entry, own: str) -> str | None:
         return None if self._small.matches(entry.path) else super()._twin(access, entry, own)
@@ -91,72 +146,117 @@ class StandbyJob(StoreJob):
             return self.run_locked(store, deadline)
 
     def run_locked(self, store: Store, deadline: float = float("inf")) -> bool:
-        began, before, self._is_listed = time.time(), dict(self.troubles), False
+        began, before, checked = time.time(), dict(self.troubles), self.checked_at
+        store.recount()
         lacking = self.compare()
-        is_in_time = True
-        if self._is_listed:
-            self.copy_all([one for one in lacking if self._small.matches(one.path)])
+        is_in_time, found = True, None
+        if self.checked_at != checked:
+            if self.listing.is_accepted:
+                store.update(isAccepting=True)
+            if not self.listing.loss:
+                self.copy_all([one for one in lacking if self._small.matches(one.path)])
             if self._is_superseded():
                 return True
-            if self._publish(store):
-                rest = [one for one in lacking if not self._small.matches(one.path)]
-                is_in_time = self.copy_all(rest, deadline)
+            found = self._publish(store)
+        if found is not None:
+            is_in_time = self._copy_files(lacking, deadline)
         # Comparing forgets the troubles of files that are not behind.
         for path in set(before) & set(self.troubles):
             self.troubles[path] = self.troubles[path]._replace(since=before[path].since)
         if self._is_superseded():
             return True
-        if self.troubles:
-            store.update(error=self.troubles[min(self.troubles)].error)
-        elif not self.behind:
-            confirmed = {"source": self.source.name, "term": self.tenure.led, "at": began}
-            store.update(confirmed=confirmed, error=None)
+        error = self.troubles[min(self.troubles)].error if self.troubles else None
+        # A first copy is not confirmed while its files are still on their way.
+        if found is not None and self._is_usable() and (is_in_time or store.age() is not None):
+            self._confirm(store, found, min([began, *self.paced.values()]), error)
+        elif error:
+            store.update(error=error)
         return is_in_time
+
+    def _copy_files(self, lacking: list[Entry], deadline: float) -> bool:
+        try:
+            rest = [one for one in lacking if not self._small.matches(one.path)]
+            return self.copy_all(rest, deadline)
+        except Busy:
+            if self.is_move:
+                raise
+            return False
+
+    def _is_usable(self) -> bool:
+        """One bad file does not keep a pass from being confirmed."""
+        kinds = {path: one.kind for path, one in self.troubles.items()}
+        databases = {path for path in self.listed if self._small.matches(path)}
+        failed = [kinds[path] for path in databases & set(kinds) if kinds[path] not in OF_ONE_FILE]
+        has_all_failed = bool(failed) and len(failed) == len(databases)
+        return "unreachable" not in kinds.values() and "disk" not in failed and not has_all_failed
+
+    def _confirm(
+        self, store: Store, found: dict[str, Database], at: float, error: str | None
+    ) -> None:
+        manifest = Manifest(store)
+        small = {path for path in self.listed if self._small.matches(path)}
+        if not manifest.is_current:
+            manifest.adopt_store(self._small)
+        self.list_arrivals(manifest, (self.listed - small) | (small & set(found)))
+        self.list_deletions(manifest)
+        waiting = {path: f"{path} had not arrived yet" for path in self.behind}
+        troubles = {path: one.error for path, one in self.troubles.items()}
+        manifest.older = {**waiting, **troubles}
+        manifest.has_inherited = any(map(self._lasting.matches, self.listing.inherited))
+        manifest.head = {"source": self.source.name, "term": self.given[0], "at": at}
+        manifest.save()
+        store.update(confirmed=manifest.head, error=error)
 
     def _is_superseded(self) -> bool:
         """The restore does not wait long for a pass of the service that hangs."""
         is_restoring = not self.is_move and tenure.is_restoring(self.host.forwarder_state)
         return self.is_cancelled or is_restoring
 
-    def _publish(self, store: Store) -> bool:
-        """False for a leader that has lost its data: nothing of it is taken."""
-        known, found = store.databases(), self._check(store)
-        for path, old in sorted(known.items()):
-            if not self._lasting.matches(path) or store.record.get("isAccepting"):
-                continue
-            # A listing with problems may have left it out.
-            if path in found or "" not in self.troubles:
-                rows = found[path].rows if path in found else 0
-                if is_emptied(rows, old.rows):
-                    store.pin()
-                    store.update(isEmptied=True)
-                    text = f"{path} has {rows} rows at the leader, and {old.rows} in the copy, which is kept"  # noqa: E501
-                    self.note("", Problem("emptied", text))
-                    return False
-        if "" in self.troubles:
-            found = {**known, **found}
-        store.publish(self.source.name, self.tenure.led, found, self.standby.generations)
+    def _publish(self, store: Store) -> dict[str, Database] | None:
+        """Returns the new generation. Nothing is taken of a leader that has lost its data."""
+        found = self._check(store)
+        if self.listing.problems:
+            found = {**store.databases(), **found}
+        ratings = {path: one.rows for path, one in found.items()}
+        loss = self._loss(store, ratings) or self.listing.loss
+        if any(has_halved(ratings.get(path, 0), old) for path, old in self._ratings(store).items()):
+            store.pin()
+        if loss:
+            store.pin()
+            store.update(isEmptied=True, loss=loss)
+            self.note("", Problem("emptied", loss))
+            return None
+        store.publish(self.source.name, self.given[0], found, self.standby.generations)
         if store.record.get("isEmptied") or store.record.get("isAccepting"):
-            store.update(isEmptied=False, isAccepting=False)
-        return True
+            store.update(isEmptied=False, isAccepting=False, loss=None)
+        return found
+
+    def _loss(self, store: Store, ratings: dict[str, int]) -> str | None:
+        """Ratings may shrink in use. Once they were lost, a few new ones do not replace them."""
+        for path, old in sorted(self._ratings(store).items()):
+            rows = ratings.get(path, 0)
+            is_lost = has_halved(rows, old) if store.record.get("isEmptied") else rows == 0
+            if is_lost and not store.record.get("isAccepting"):
+                return f"{path} has {rows} rows at the leader, and {old} in the copy, which is kept"
+        return None
 
     def _check(self, store: Store) -> dict[str, Database]:
         """The source's databases. One that did not arrive, or is damaged, stays as it was."""
         known, found = store.databases(), {}
         # SQLite leaves an empty file until the first table is made.
-        for path in [one.path for one in self.entries if one.size]:
+        for path in [one.path for one in self.listing.entries if one.size]:
             if not self._small.matches(path):
                 continue
             if path in known and os.path.exists(store.current(path)):
                 found[path] = known[path]
-            if path in self.behind:
+            if path in self.behind or path in self.paced:
                 continue
             file = os.path.join(store.latest, path)
             stamp = stamp_of(file)
             try:
                 is_known = path in known and known[path].stamp == stamp
-                rows = known[path].rows if is_known else count_rows(file)
-                found[path] = Database(self.tenure.led, rows, stamp)
+                rows = known[path].rows if is_known else count_ratings(file)
+                found[path] = Database(self.given[0], rows, stamp)
             except Problem as problem:
                 self.note(path, problem)
         return found

@@ -2,15 +2,18 @@
 
 from __future__ import annotations
 
+import contextlib
+import fcntl
+import os
 import time
-from typing import NamedTuple
+from typing import Iterator, NamedTuple
 
 from copies.copy_host import Host
 from copies.copy_job import Trouble
 from copies.copy_rules import Busy, Problem, Standby
 from copies.copy_source import Source
 from copies.copy_staging import sweep
-from copies.standby_job import StandbyJob, StoreJob
+from copies.standby_job import GamesJob, StandbyJob
 from copies.standby_restore import Restore
 from copies.standby_store import Store
 from forwarder.leader import tenure
@@ -27,6 +30,14 @@ HOPELESS = ("emptied", "damaged")
 class Asked(NamedTuple):
     source: Source
     tenure: tenure.Tenure
+
+
+@contextlib.contextmanager
+def moving(host: Host) -> Iterator[None]:
+    """Keeps the forwarder listening for the copier, although no daemon runs."""
+    with open(os.path.join(host.forwarder_state, tenure.MOVE_LOCK), "ab") as lock:
+        fcntl.flock(lock, fcntl.LOCK_SH)
+        yield
 
 
 def ask(host: Host, standby: Standby, name: str) -> Asked | None:
@@ -71,7 +82,7 @@ def copy_games(host: Host, standby: Standby, source: Source, deadline: float) ->
     """Returns why some have stayed behind."""
     if standby.games is None:
         return []
-    job = StoreJob(host, standby.games, source, is_move=True)
+    job = GamesJob(host, standby.games, source, is_move=True)
     try:
         if job.run(deadline):
             return [one.error for one in job.troubles.values()]
@@ -87,14 +98,14 @@ def prefetch(host: Host, standby: Standby, old: str) -> str | None:
     if found is None:
         silent = f"{old} does not answer {host.name}, or its forwarder is too old for copies"
         return None if store.age(old) is not None else silent
-    if found.tenure.led <= tenure.led(host.forwarder_state) or found.tenure.led < store.term:
+    if found.tenure.led <= host.marks().term or found.tenure.led < store.term:
         return None
     sweep(host.state)
     with store.locked():
         troubles = complete_pass(StandbyJob(host, standby, found.source, is_move=True), store)
-    obstacle = next((one.error for one in troubles if one.kind not in HOPELESS), None)
-    if obstacle is None:
-        copy_games(host, standby, found.source, float("inf"))
+        obstacle = next((one.error for one in troubles if one.kind not in HOPELESS), None)
+        if obstacle is None:
+            copy_games(host, standby, found.source, float("inf"))
     return obstacle
 
 
@@ -114,13 +125,15 @@ def last_copy(host: Host, standby: Standby, store: Store, old: Asked) -> list[st
     problems = [one.error for one in troubles]
     if not old.tenure.stopped:
         problems.append(f"{name} had not stopped after {STOP_SECONDS} s")
-    return problems or copy_games(host, standby, old.source, time.monotonic() + GAMES_SECONDS)
+    if obstacle is None:
+        problems += copy_games(host, standby, old.source, time.monotonic() + GAMES_SECONDS)
+    return problems
 
 
 def take_over(host: Host, standby: Standby, term: int) -> None:
     """Gives this host the data for a term. Raises Problem and OSError; it must then not lead."""
-    state, store = host.forwarder_state, Store(host.access().service)
-    led = tenure.led(state)
+    store, marks = Store(host.access().service), host.marks()
+    led, inherited = marks.term, marks.inherited
     sweep(host.state)
     with store.locked(LOCK_SECONDS):
         is_newer = store.term > led
@@ -128,15 +141,23 @@ def take_over(host: Host, standby: Standby, term: int) -> None:
         old = latest_leader(host, standby, names, max(led + 1, store.term))
         problems = last_copy(host, standby, store, old) if old else []
         report: dict[str, object] = {}
-        if store.term > led:
-            report = restore(Restore(host, standby, store, led), store, old, problems)
+        work = Restore(host, standby, store, led) if store.term > led else None
+        if work:
+            report = restore(work, store, old, problems)
+            if report["outcome"] != "none":
+                inherited = [*work.manifest.files, *work.manifest.deleted]
         elif silent := [name for name in names if ask(host, standby, name) is None]:
             report = {"source": silent[-1], "outcome": "none", "problems": ["it does not answer"]}
         elif old:
             report = {"source": old.source.name, "outcome": "none", "problems": problems}
         # payload/agent/release/restore_watch.py reads it.
         host.save("restore.json", {**report, "term": term, "at": time.time()})
-        tenure.save_led(state, term)
+        # From here on the copy is older than the data. That also holds after a reinstall, and in
+        # a new stack, which counts its terms from the beginning.
+        host.marks().mark(max(term, led, store.term + 1), inherited)
+        if work and report["outcome"] != "none":
+            work.manifest.give_up_files()
+        tenure.save_led(host.forwarder_state, term)
 
 
 def restore(
@@ -146,10 +167,11 @@ def restore(
     if refusal is not None:
         return {"source": source, "outcome": "none", "problems": [refusal]}
     work.run()
+    problems = list(dict.fromkeys([*(problems if old else [f"{source} does not answer"]), *work.problems]))
     return {
         "source": source,
         "outcome": "last" if old and not problems else "earlier",
         "ageSeconds": store.age(),
-        "problems": problems if old else [f"{source} does not answer"],
+        "problems": problems,
         "replaced": work.replaced if work.has_replaced else None,
     }

@@ -1,4 +1,4 @@
-"""Puts the store's files in place. After a kill it is simply done again."""
+"""Applies the manifest to this host's data. After a kill it is simply done again."""
 
 from __future__ import annotations
 
@@ -8,97 +8,176 @@ import shutil
 import time
 
 from copies.copy_host import Host
+from copies.copy_landing import is_database, require_whole
+from copies.copy_receipts import given_out
 from copies.copy_rules import Problem, Standby
 from copies.copy_staging import staging
 from copies.open_files import is_open
-from copies.standby_store import STORE, Store, count_rows, is_emptied, link_or_copy, sync
+from copies.standby_manifest import Item, Manifest, hash_of
+from copies.standby_store import STORE, Store, count_ratings, has_halved, link_or_copy, sync
 from forwarder.transfers.transfer_listing import COMPANIONS, Patterns
 
 # For the processes that the daemon of a follower has left.
 CLOSE_SECONDS = 20
+TRAINING_FILES = "data/training/"
 
 
 class Restore:
-    def __init__(self, host: Host, standby: Standby, store: Store, led: int) -> None:
-        """`led`: the term of this host's own data; 0 if it has never led."""
-        self._host, self._standby, self._store, self._led = host, standby, store, led
+    def __init__(self, host: Host, standby: Standby, store: Store, own_term: int) -> None:
+        """`own_term` is the term of this host's own data, or 0 if it has never led."""
+        self._host, self._standby, self._store, self._own_term = host, standby, store, own_term
         self._service = host.access().service
+        self._small = Patterns(standby.databases, [])
+        self._given = given_out(self._service)
+        self.manifest = Manifest(store)
+        store.recount()
+        if not self.manifest.is_current:
+            self.manifest.adopt_store(self._small)
         # Each attempt has a folder of its own, so that none overwrites what another has kept.
         moment = time.strftime("%Y%m%dT%H%M%SZ", time.gmtime())
         self.replaced = f"{STORE}/replaced/{moment}-{os.getpid()}"
         self.has_replaced = False
+        # Which files are older than the leader's were, and why.
+        self.problems = [why for _, why in sorted(self.manifest.older.items())]
 
     def why_not(self) -> str | None:
-        """A former leader keeps its own data if its successor has lost that."""
+        """A former leader keeps its own data if its successor has begun without it."""
+        if not self._own_term or self.manifest.has_inherited:
+            return None
         lasting = Patterns(self._standby.lasting, [])
         for path, database in sorted(self._store.databases().items()):
-            own = os.path.join(self._service, path)
-            if self._led and lasting.matches(path):
+            if lasting.matches(path):
                 # A damaged one is not worth keeping.
                 with contextlib.suppress(Problem):
-                    rows = count_rows(own, is_snapshot=False)
-                    if is_emptied(database.rows, rows):
+                    rows = count_ratings(self._own(path), is_snapshot=False)
+                    if has_halved(database.rows, rows):
                         return f"{path} has {rows} rows here, and {database.rows} in the copy"
         return None
 
     def run(self) -> None:
         """Raises Problem and OSError."""
-        store = self._store
-        databases = [path for path, one in store.databases().items() if one.term > self._led]
-        files = self._files()
-        for path in databases:
-            try:
-                count_rows(store.current(path))
-            except Problem as problem:
-                raise Problem("damaged", f"{store.current(path)}: {problem}") from None
-        self._await_closed([*databases, *(path for path in files if path.endswith(".db"))])
-        for path in databases:
-            self._put(store.current(path), path, is_shared=False)
-        for path in files:
-            self._put(os.path.join(store.latest, path), path, is_shared=True)
-            os.unlink(os.path.join(store.latest, path))
+        due = {path: one for path, one in self.manifest.files.items() if self._is_due(path, one)}
+        sources = {path: self._source(path, item) for path, item in sorted(due.items())}
+        deleted = self._deleted()
+        self._await_closed([path for path in [*sources, *deleted] if path.endswith(".db")])
+        for path, source in sources.items():
+            if source is not None:
+                self._put(source, path)
+        for path in deleted:
+            self._set_aside(self._own(path), path)
+            os.unlink(self._own(path))
+        self._keep_training_files()
 
-    def _files(self) -> list[str]:
-        """All but the small databases, which come from the generation."""
-        small, latest = Patterns(self._standby.databases, []), self._store.latest
-        paths = [
-            os.path.relpath(os.path.join(folder, name), latest)
-            for folder, _, names in os.walk(latest)
-            for name in names
-            # Left by somebody who has looked at a database here.
-            if not name.endswith(COMPANIONS)
-        ]
-        return sorted(path for path in paths if "/." not in path and not small.matches(path))
+    def _own(self, path: str) -> str:
+        return os.path.join(self._service, path)
+
+    def _is_due(self, path: str, item: Item) -> bool:
+        """False if the file in place is of a higher term, or was given out later in this one."""
+        if not os.path.exists(self._own(path)):
+            return True
+        if path in self._given:
+            return self._given[path] <= (item.term, item.order)
+        return self._own_term < item.term
+
+    def _source(self, path: str, item: Item) -> str | None:
+        """Returns the file to put in place, or None if the one in place stays."""
+        stored, own = self.manifest.object_of(item), self._own(path)
+        has_log = any(os.path.lexists(own + end) for end in COMPANIONS)
+        if os.path.isfile(own) and not has_log and hash_of(own) == item.sha256:
+            return None
+        try:
+            if not os.path.isfile(stored) or hash_of(stored) != item.sha256:
+                raise Problem("damaged", "its copy was damaged on this host's disk")
+            require_whole(stored, path)
+            if self._small.matches(path):
+                count_ratings(stored)
+        except Problem as problem:
+            self.problems.append(f"{path}: {problem}")
+            return self._earlier_version(path) if self._small.matches(path) else None
+        return stored
+
+    def _earlier_version(self, path: str) -> str | None:
+        """Raises Problem rather than lead without the ratings."""
+        for file in self._store.versions(path):
+            with contextlib.suppress(Problem):
+                count_ratings(file)
+                return file
+        known = self._store.databases().get(path)
+        if known and known.rows:
+            raise Problem("damaged", f"no generation in {STORE} has a sound copy of {path}")
+        return None
+
+    def _deleted(self) -> list[str]:
+        """Returns the files in place that a leader has had, and has deleted since."""
+        manifest, rule = self.manifest, self._standby.rule
+        if not manifest.is_current:
+            return []
+        latest = max(((one.term, one.order) for one in manifest.files.values()), default=(0, 0))
+        is_copied = Patterns(rule.files, rule.exclude).matches
+        # A list with problems may have left files out.
+        received = [] if "" in manifest.older else filter(is_copied, self._given)
+        unlisted = {*manifest.deleted, *received} - set(manifest.files) - set(manifest.older)
+        return sorted(
+            path
+            for path in unlisted
+            if os.path.isfile(self._own(path)) and self._given.get(path, (0, 0)) <= latest
+            # A file that this host has made without ever leading is its own.
+            if path in self._given or self._own_term
+        )
 
     def _await_closed(self, paths: list[str]) -> None:
         deadline = time.monotonic() + CLOSE_SECONDS
         for path in paths:
-            while is_open(os.path.join(self._service, path)):
+            while is_open(self._own(path)):
                 if time.monotonic() > deadline:
                     raise Problem("open", f"{path} is open here; end the program that uses it")
                 time.sleep(0.5)
 
-    def _put(self, source: str, path: str, is_shared: bool) -> None:
-        """`is_shared`: a link will do, because the store gives the file up."""
-        target = os.path.join(self._service, path)
+    def _put(self, source: str, path: str) -> None:
         # SQLite keeps its log beside the file that a link leads to.
-        target = os.path.realpath(target) if path.endswith(".db") else target
+        target = os.path.realpath(self._own(path)) if path.endswith(".db") else self._own(path)
         folder = os.path.dirname(target)
         os.makedirs(folder, exist_ok=True)
         with staging(self._host.state, folder) as stage:
             part = stage + "/part"
-            if is_shared:
-                link_or_copy(source, part)
-            else:
+            # A link will do for a file that the store gives up, and that no other name keeps.
+            if self._small.matches(path) or self._has_other_name(source, path):
                 shutil.copy2(source, part)
                 sync(part)
-            present = [end for end in ("", *COMPANIONS) if os.path.lexists(target + end)]
-            for end in present:
-                link_or_copy(target + end, os.path.join(self._service, self.replaced, path + end))
-                self.has_replaced = True
-            # SQLite would apply the old log to the new file, and so corrupt it.
-            for end in set(present) - {""}:
-                os.unlink(target + end)
-            sync(folder)
+            else:
+                link_or_copy(source, part)
+            self._set_aside(target, path)
             os.replace(part, target)
         sync(folder)
+
+    def _has_other_name(self, source: str, path: str) -> bool:
+        """The leader's programs write files in place, which would change every link."""
+        latest = os.path.join(self._store.latest, path)
+        is_latest = os.path.exists(latest) and os.path.samefile(source, latest)
+        return os.stat(source).st_nlink > 1 + is_latest
+
+    def _set_aside(self, target: str, path: str) -> None:
+        """Keeps a file with its log, and removes the log."""
+        present = [end for end in ("", *COMPANIONS) if os.path.lexists(target + end)]
+        for end in present:
+            link_or_copy(target + end, os.path.join(self._service, self.replaced, path + end))
+            self.has_replaced = True
+        # SQLite would apply the old log to the new file, and so corrupt it.
+        for end in set(present) - {""}:
+            os.unlink(target + end)
+        sync(os.path.dirname(target))
+
+    def _keep_training_files(self) -> None:
+        """The loop's next export replaces them, with whatever games this host has."""
+        for path in sorted(self.manifest.files):
+            own = self._own(path)
+            kept = os.path.join(self._store.folder, f"moves/term-{self._store.term}", path)
+            if not path.startswith(TRAINING_FILES) or not os.path.isfile(own) or is_database(own):
+                continue
+            try:
+                self._host.disk_room(kept, os.path.getsize(own), is_vital=True)
+                os.makedirs(os.path.dirname(kept), exist_ok=True)
+                shutil.copy2(own, kept + ".new")
+                os.replace(kept + ".new", kept)
+            except (Problem, OSError) as error:
+                self.problems.append(f"no second copy of {path} is kept: {error}")

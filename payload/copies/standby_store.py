@@ -1,22 +1,23 @@
 """
 The copy of the leader's data in `data/standby`. Files arrive in `latest/`. A folder of
 `generations/` has hard links to checked databases; `copy.json` names the current one.
+standby_manifest.py keeps the list of what a restore applies.
 """
 
 from __future__ import annotations
 
 import contextlib
 import fcntl
-import json
 import os
 import shutil
 import time
 from typing import Any, Iterator, NamedTuple
 from urllib.parse import quote
 
-from copies.copy_job import stamp_of
 from copies.copy_landing import is_database
+from copies.copy_receipts import stamp_of
 from copies.copy_rules import Problem
+from forwarder.transfers import data_marks
 
 STORE = "data/standby"
 LATEST = STORE + "/latest"
@@ -29,19 +30,20 @@ class Database(NamedTuple):
     """One of the current generation."""
 
     term: int
+    # Its ratings. In a record of 0.4.0, the rows of all tables.
     rows: int
     stamp: str | None
 
 
-def count_rows(path: str, is_snapshot: bool = True) -> int:
-    """Of all tables. Raises Problem if the database is damaged."""
+def count_ratings(path: str, is_snapshot: bool = True) -> int:
+    """Counts the rows of tables such as `elo_ratings`. Raises Problem for a damaged database."""
     import sqlite3
 
     if not is_database(path):
         raise Problem("damaged", "it is no SQLite database")
     # `immutable` makes no log beside the file.
     uri = f"file:{quote(os.fsencode(path))}?{'immutable=1' if is_snapshot else 'mode=ro'}"
-    tables = "SELECT name FROM sqlite_master WHERE type = 'table' AND rootpage > 0"
+    tables = "SELECT name FROM sqlite_master WHERE type = 'table' AND name LIKE '%ratings'"
     try:
         with contextlib.closing(sqlite3.connect(uri, uri=True)) as database:
             verdict = database.execute("PRAGMA quick_check(1)").fetchone()[0]
@@ -54,7 +56,7 @@ def count_rows(path: str, is_snapshot: bool = True) -> int:
         raise Problem("damaged", f"it is damaged: {error}") from error
 
 
-def is_emptied(rows: int, before: int) -> bool:
+def has_halved(rows: int, before: int) -> bool:
     return 2 * rows < before
 
 
@@ -95,19 +97,11 @@ class Store:
 
     def load(self) -> None:
         """Without a record, as after a deletion by hand, there is no copy."""
-        try:
-            with open(self.folder + "/copy.json", encoding="utf-8") as stream:
-                self.record = dict(json.load(stream))
-        except (FileNotFoundError, ValueError, TypeError):
-            self.record = {}
+        self.record = data_marks.read(self.folder + "/copy.json")
 
     def update(self, **fields: object) -> None:
         self.record.update(fields)
-        path = self.folder + "/copy.json"
-        with open(path + ".new", "w", encoding="utf-8") as stream:
-            json.dump(self.record, stream, indent=1)
-        sync(path + ".new")
-        os.replace(path + ".new", path)
+        data_marks.write(self.folder + "/copy.json", self.record)
 
     @contextlib.contextmanager
     def locked(self, patience: float = float("inf")) -> Iterator[None]:
@@ -139,6 +133,22 @@ class Store:
     def databases(self) -> dict[str, Database]:
         return {path: Database(*one) for path, one in self.record.get("databases", {}).items()}
 
+    def recount(self) -> None:
+        """Replaces the counts of a record that 0.4.0 has written with those of the ratings."""
+        generation = self.record.get("generation")
+        if generation == self.record.get("counted"):
+            return
+        databases = self.databases()
+        for path, one in databases.items():
+            with contextlib.suppress(Problem):
+                databases[path] = one._replace(rows=count_ratings(self.current(path)))
+        self.update(databases=databases, counted=generation)
+
+    def versions(self, path: str) -> list[str]:
+        """Returns a database's file in each generation that has one, the latest first."""
+        files = [os.path.join(self.generations, name, path) for name in reversed(self._names())]
+        return [file for file in files if os.path.exists(file)]
+
     def current(self, path: str) -> str:
         return os.path.join(self.generations, self.record["generation"], path)
 
@@ -162,7 +172,7 @@ class Store:
             sync(folder)
         os.rename(part, os.path.join(self.generations, name))
         sync(self.generations)
-        self.update(source=source, term=term, generation=name, databases=databases)
+        self.update(source=source, term=term, generation=name, counted=name, databases=databases)
         loose = [one for one in self._names() if not self._is_pinned(one)]
         for old in set(outdated(loose, keep)) - {name}:
             shutil.rmtree(os.path.join(self.generations, old))

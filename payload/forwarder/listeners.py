@@ -1,6 +1,7 @@
 """Where connections are taken: this host's page, every peer's loopback address, and the door for other hosts."""
 import asyncio, errno, sys, time
 from forwarder.config.settings import IPV6
+from forwarder.leader import tenure
 
 BACKLOG = 512
 # Seconds without a daemon after which its port is left to it on every address.
@@ -62,6 +63,9 @@ class Listeners:
         if self.fleet.daemon not in ("connection refused", "unknown"):
             self._daemon_seen = now
         yields = now - self._daemon_seen > YIELD
+        if yields and self.fleet.state and tenure.is_held(self.fleet.state, tenure.MOVE_LOCK):
+            # The copier needs them to bring the data of a leader whose daemon has yet to start.
+            yields, self._daemon_seen = False, now
         if yields and self._servers and not self.yielding:
             self.fleet.events.add("yields", reason="the daemon has not answered for %d s" % YIELD)
         self.yielding = yields

@@ -30,6 +30,21 @@ def fact(folder: str = PATHS) -> dict[str, Any] | None:
     return {**_copier(folder, now), **({"standby": standby} if standby else {})}
 
 
+def loss(folder: str = PATHS) -> str | None:
+    """Says what this host has lost of its data, if it leads."""
+    try:
+        if not os.path.exists(folder + "/state/expected.json"):
+            return None
+        node = read(os.path.realpath(folder + "/settings.json"))["node"]
+        service = os.path.dirname(read(folder + "/transfers.json")["folders"][0])
+        # Not at the top: only a leader needs it.
+        from forwarder.transfers.data_marks import Marks
+
+        return Marks(folder + "/state", service).loss() if _leads(folder, node) else None
+    except (OSError, ValueError, LookupError, TypeError):
+        return None
+
+
 def read(path: str) -> Any:
     """The file may belong to the daemon's user, and root may be reading it."""
     with open(os.open(path, os.O_RDONLY | os.O_NONBLOCK | os.O_NOFOLLOW), "rb") as stream:
@@ -55,6 +70,8 @@ def _standby(folder: str, now: float) -> dict[str, Any] | None:
     try:
         record = read(store + "/copy.json")
         copy["error"] = record.get("error")
+        if record.get("isEmptied") and not _leads(folder, settings["host"]):
+            copy["loss"] = record.get("loss") or copy["error"]
         names = [name for name in os.listdir(store + "/generations") if name[0] != "."]
         copy["generations"] = len(names)
         if record["generation"] in names:
@@ -102,8 +119,9 @@ def _rule(rule: dict[str, Any], now: float) -> dict[str, Any]:
     return {
         "name": rule["name"],
         **{key: int(rule[key]) for key in counts},
-        # The copier of an older version does not write it.
+        # The copier of an older version does not write these two.
         "deferredFiles": int(rule.get("deferredFiles", 0)),
+        "pacedFiles": int(rule.get("pacedFiles", 0)),
         "behindSeconds": 0 if rule["behindSince"] is None else age(rule["behindSince"]),
         "checkedSeconds": None if rule["checkedAt"] is None else age(rule["checkedAt"]),
         "problems": [

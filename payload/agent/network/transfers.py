@@ -32,9 +32,10 @@ def fact(spec: dict[str, object] | None) -> dict[str, object]:
     """`guard` is how the file for ssh differs."""
     has_guard = spec is not None and os.path.isdir(SSH_FOLDER)
     text = files.text_of(ACCESS)
-    copies = copy_status.fact()
+    copies, loss = copy_status.fact(), copy_status.loss()
     return {
         **({"copies": copies} if copies else {}),
+        **({"loss": loss} if loss else {}),
         "access": "absent"
         if not text
         else "current"

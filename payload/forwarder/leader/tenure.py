@@ -17,6 +17,8 @@ LED_FILE = "led.json"
 HEARD_FILE, HEARD_SECONDS = "leader-heard", 30
 # Every running service of the leader has a shared lock on it.
 SERVICES_LOCK = "leader-services.lock"
+# The copier has a shared lock on it while it fetches the data for a move.
+MOVE_LOCK = "move.lock"
 # Bytes of leader_record.LOCK_FILE. The starter locks the second one while it restores the data.
 FLAG_BYTE, RESTORE_BYTE = 0, 2
 
@@ -93,8 +95,12 @@ def hold_services_lock(state: str) -> IO[bytes]:
 
 
 def runs_services(state: str) -> bool:
+    return is_held(state, SERVICES_LOCK)
+
+
+def is_held(state: str, name: str) -> bool:
     try:
-        with open(os.path.join(state, SERVICES_LOCK), "rb") as lock:
+        with open(os.path.join(state, name), "rb") as lock:
             fcntl.flock(lock, fcntl.LOCK_EX | fcntl.LOCK_NB)
     except OSError as error:
         return isinstance(error, BlockingIOError)

@@ -28,6 +28,9 @@ MAX_PATHS = 1000
 # Beside the list of nodes; the agent writes it while transfers are on.
 ACCESS_FILE = "transfers.json"
 COPIER_FILE = "copier.py"
+# Begins the version of a database that the standby asks for. A source of 0.4.0 takes that for
+# another version than its own, and sends a snapshot.
+FOR_STANDBY = "s"
 # The quoted path, then its version and the most bytes, then rsync's own arguments.
 COPY_COMMAND = re.compile(r"rsync --copy=([\w%.~-]+),([\w+-]*,\d{1,18}) (.*) \. \S+")
 
@@ -59,6 +62,8 @@ class Sender(NamedTuple):
     compresses: bool
     # It runs in the copier, which has to be asked to stop, so that it removes its snapshot.
     is_copy: bool = False
+    # It sends a database to the standby, or to a new leader.
+    is_for_standby: bool = False
 
 
 def read_access(folder: str) -> Access:
@@ -112,7 +117,8 @@ def copy_sender_for(command: str, access: Access, folder: str) -> Sender | None:
     if sender.paths != [full]:
         raise Denied("a copy has one file")
     copier = [sys.executable, "-IB", os.path.join(folder, COPIER_FILE), "send", "--", path, terms]
-    return sender._replace(argv=copier + sender.argv[:-1], is_copy=True)
+    argv, is_for_standby = copier + sender.argv[:-1], terms.startswith(FOR_STANDBY)
+    return sender._replace(argv=argv, is_copy=True, is_for_standby=is_for_standby)
 
 
 def find_rsync() -> str:

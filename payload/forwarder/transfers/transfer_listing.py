@@ -3,11 +3,13 @@
 from __future__ import annotations
 
 import fnmatch
+import functools
 import json
 import os
+import re
 import stat
 import time
-from typing import NamedTuple
+from typing import Any, NamedTuple
 
 from forwarder.leader.tenure import Tenure
 from forwarder.transfers.rsync_command import Access, Denied
@@ -36,18 +38,24 @@ class Entry(NamedTuple):
 
 def entry_of(service: str, path: str) -> Entry:
     """Raises OSError, also for anything but a regular file."""
-    real = os.path.realpath(os.path.join(service, path))
-    info = os.stat(real)
+    full = os.path.join(service, path)
+    return described(path, full, os.stat(full))
+
+
+def described(path: str, full: str, info: os.stat_result) -> Entry:
     if not stat.S_ISREG(info.st_mode):
         raise OSError(f"{path} is not a regular file")
-    with open(os.open(real, os.O_RDONLY | os.O_NONBLOCK), "rb", buffering=0) as stream:
-        header = stream.read(28)
+    descriptor = os.open(full, os.O_RDONLY | os.O_NONBLOCK)
+    try:
+        header = os.read(descriptor, 28)
+    finally:
+        os.close(descriptor)
     size, modified, version = info.st_size, info.st_mtime, f"{info.st_size}-{info.st_mtime_ns}"
     is_database = header.startswith(SQLITE_HEADER)
     if is_database:
         # The change counter, for file systems with coarse times.
         version += "-" + header[24:].hex()
-        log = log_of(real)
+        log = log_of(os.path.realpath(full) if os.path.islink(full) else full)
         if log:
             size, modified = size + log.st_size, max(modified, log.st_mtime)
             version += f"-{log.st_size}-{log.st_mtime_ns}"
@@ -71,6 +79,8 @@ class Patterns:
     def __init__(self, files: list[str], exclude: list[str]) -> None:
         self._files = [tuple(one.split("/")) for one in files]
         self._exclude = [tuple((one if "/" in one else "**/" + one).split("/")) for one in exclude]
+        # The files of one folder share the work of matching the folder.
+        self._name_tests = functools.lru_cache(maxsize=64)(self._tests_in)
 
     def matches(self, path: str) -> bool:
         names = path.split("/")
@@ -78,7 +88,12 @@ class Patterns:
             return False
         if path.lower().endswith(COMPANIONS) or any(name[:1] in ("", ".") for name in names):
             return False
-        return () in rests(self._files, names) and () not in rests(self._exclude, names)
+        is_wanted, is_excluded = self._name_tests(tuple(names[:-1]))
+        return bool(is_wanted.match(names[-1])) and not is_excluded.match(names[-1])
+
+    def _tests_in(self, folder: tuple[str, ...]) -> tuple[re.Pattern[str], re.Pattern[str]]:
+        names = list(folder)
+        return last_name(rests(self._files, names)), last_name(rests(self._exclude, names))
 
     def may_match_below(self, folder: str) -> bool:
         names = folder.split("/")
@@ -101,11 +116,17 @@ def rests(patterns: list[tuple[str, ...]], names: list[str]) -> set[tuple[str, .
     return states
 
 
+def last_name(states: set[tuple[str, ...]]) -> re.Pattern[str]:
+    """Returns an expression for the names that complete one of these rests."""
+    ends = {rest[-1] for rest in states if rest and set(rest[:-1]) <= {"**"}}
+    return re.compile("|".join(f"(?:{fnmatch.translate(end)})" for end in ends) or "(?!)")
+
+
 class Walk:
     def __init__(self, patterns: Patterns, access: Access) -> None:
         self.entries: list[Entry] = []
         self.problems: list[str] = []
-        self._patterns, self._access = patterns, access
+        self._patterns, self._access, self._service = patterns, access, access.service
         self._deadline = time.monotonic() + WALK_SECONDS
         for folder in access.folders:
             self._visit(os.path.basename(folder), ())
@@ -116,9 +137,11 @@ class Walk:
             self.entries.sort(key=lambda entry: -entry.modified)
 
     def _visit(self, path: str, above: tuple[tuple[int, int], ...]) -> None:
-        full = os.path.join(self._access.service, path)
+        full = f"{self._service}/{path}"
         try:
-            info = os.stat(full)
+            info = os.lstat(full)
+            is_link = stat.S_ISLNK(info.st_mode)
+            info = os.stat(full) if is_link else info
             is_folder, identity = stat.S_ISDIR(info.st_mode), (info.st_dev, info.st_ino)
             if is_folder:
                 is_wanted = identity not in above and self._patterns.may_match_below(path)
@@ -126,14 +149,14 @@ class Walk:
                 is_wanted = stat.S_ISREG(info.st_mode) and self._patterns.matches(path)
             if not is_wanted:
                 return
-            if os.path.islink(full) and not self._access.allows(full):
+            if is_link and not self._access.allows(full):
                 self.problems.append(f"{path} is a link that is not followed")
             elif is_folder:
                 for name in os.listdir(full):
                     if not name.startswith(".") and time.monotonic() < self._deadline:
                         self._visit(f"{path}/{name}", (*above, identity))
             else:
-                self.entries.append(entry_of(self._access.service, path))
+                self.entries.append(described(path, full, info))
         except FileNotFoundError:
             # Removed meanwhile, or a link to nothing.
             return
@@ -141,17 +164,24 @@ class Walk:
             self.problems.append(f"{path}: {error.strerror or error}")
 
 
-def listing(body: bytes, access: Access, leads: bool, tenure: Tenure | None = None) -> bytes:
-    """The answer to a request with `files` and `exclude`. Raises Denied."""
+def parse_request(body: bytes) -> dict[str, Any]:
+    """Reads a request with `files` and `exclude`. Raises Denied."""
     try:
-        request = json.loads(body)
-        patterns = Patterns(checked(request["files"]), checked(request["exclude"]))
+        request = dict(json.loads(body))
+        return {**request, **{key: checked(request[key]) for key in ("files", "exclude")}}
     except (ValueError, KeyError, TypeError, RecursionError) as error:
         raise Denied("this is no request for a list of files") from error
-    walk = Walk(patterns, access)
+
+
+def listing(
+    body: bytes, access: Access, leads: bool, tenure: Tenure | None = None, **more: object
+) -> bytes:
+    """Returns the answer to a request for a list of files. Raises Denied."""
+    request = parse_request(body)
+    walk = Walk(Patterns(request["files"], request["exclude"]), access)
     files, problems = walk.entries[:MAX_FILES], walk.problems[:MAX_PROBLEMS]
     answer = {"leads": leads, "files": files, "problems": problems, "tenure": tenure or Tenure()}
-    return json.dumps(answer, separators=(",", ":")).encode()
+    return json.dumps({**answer, **more}, separators=(",", ":")).encode()
 
 
 def checked(patterns: object) -> list[str]:

@@ -13,8 +13,8 @@ from forwarder.auth.signed.identity import answer_line
 from forwarder.http.exchange import Exchange, reply
 from forwarder.http.http1 import write_head
 from forwarder.http.wire import Gone, Wire
-from forwarder.leader import leader_record, tenure
 from forwarder.relay.relay_pages import Unanswered
+from forwarder.transfers.copy_offer import Offer, standby_of
 from forwarder.transfers.rsync_command import (
     Denied,
     Sender,
@@ -50,7 +50,11 @@ class TransferServer:
         self.fleet = fleet
         self.sessions: dict[tuple[str, bytes], Session] = {}
         self._copies = Turns(MAX_COPIES, MAX_COPIES_PER_NODE)
+        # The standby waits for no worker, and its databases do not wait for its large files.
+        self._standby_files = Turns(MAX_COPIES_PER_NODE, MAX_COPIES_PER_NODE)
+        self._standby_databases = Turns(MAX_COPIES, MAX_COPIES_PER_NODE)
         self._listings = Turns(MAX_COPIES, MAX_COPIES_PER_NODE)
+        self._offer = Offer()
 
     async def answer(self, exchange: Exchange, who: Any) -> bool:
         """True when the connection may bring another request."""
@@ -97,16 +101,18 @@ class TransferServer:
     async def _list(self, exchange: Exchange, who: Any) -> bool:
         body, access = await read_body(exchange), read_access(os.path.dirname(self.fleet.nodes))
         state, node = self.fleet.state, self.fleet.settings.node
-        record = leader_record.load(state) if state else None
-        is_chosen = bool(record and record.confirmed and record.leader.node == node)
-        # Until its restore has ended, a new leader has older files than its workers.
-        leads = is_chosen and tenure.has_data(state, node)
-        own = tenure.tenure_of(state, node) if state else None
         if not await self._listings.take(who.sender, WAIT):
             raise Unanswered(429, "busy: other nodes are listing files")
         try:
             loop = asyncio.get_running_loop()
-            text = await loop.run_in_executor(None, listing, body, access, leads, own)
+            text = await loop.run_in_executor(
+                None,
+                lambda: (
+                    self._offer.answer(body, access, state, node, who.sender)
+                    if state
+                    else listing(body, access, False)
+                ),
+            )
         finally:
             self._listings.give_back(who.sender)
         chunks = [text[at : at + CHUNK] for at in range(0, len(text), CHUNK)]
@@ -119,20 +125,22 @@ class TransferServer:
         if copy is None:
             await self._start(key, sender_for(command, access))
             return
-        if not await self._copies.take(key[0], WAIT):
+        turns = self._standby_files if key[0] == standby_of(folder) else self._copies
+        turns = self._standby_databases if copy.is_for_standby else turns
+        if not await turns.take(key[0], WAIT):
             raise Unanswered(429, "busy: other copies are running")
         try:
             # A repetition of this request may have had its turn meanwhile.
             if key not in self.sessions:
                 await self._start(key, copy)
         finally:
-            self.fleet.spawn(self._keep_turn(key))
+            self.fleet.spawn(self._keep_turn(key, turns))
 
-    async def _keep_turn(self, key: tuple[str, bytes]) -> None:
+    async def _keep_turn(self, key: tuple[str, bytes], turns: Turns) -> None:
         session = self.sessions.get(key)
         while session and not session.has_ended and time.monotonic() < session.used + IDLE:
             await session.wait_for_end(session.used + IDLE - time.monotonic())
-        self._copies.give_back(key[0])
+        turns.give_back(key[0])
 
     async def _start(self, key: tuple[str, bytes], sender: Sender) -> None:
         if self._running() >= MAX_RUNNING:

@@ -1,0 +1,66 @@
+"""What a node says about its data with a list of its files, and when it withholds the list."""
+
+from __future__ import annotations
+
+import json
+import os
+import threading
+import time
+
+from forwarder.leader import leader_record, tenure
+from forwarder.transfers.data_marks import Marks, read
+from forwarder.transfers.rsync_command import Access, Denied
+from forwarder.transfers.transfer_listing import MAX_PATH, Patterns, listing, parse_request
+
+NO_FILES = json.dumps({"files": [], "exclude": []}).encode()
+MAX_RATINGS = 32
+
+
+def standby_of(folder: str) -> str | None:
+    """Returns the host that `p2p:standby` names. `folder` is the forwarder's."""
+    return read(os.path.join(folder, "copies.json")).get("standby", {}).get("host")
+
+
+class Offer:
+    """Answers requests for lists of files. Its methods block, so they run in threads."""
+
+    def __init__(self) -> None:
+        self._order = 0
+        self._lock = threading.Lock()
+
+    def answer(self, body: bytes, access: Access, state: str, node: str, asker: str) -> bytes:
+        """Raises Denied."""
+        report = parse_request(body).get("standby")
+        record = leader_record.load(state)
+        is_chosen = bool(record and record.confirmed and record.leader.node == node)
+        # Until its restore has ended, a new leader has older files than its workers.
+        leads = is_chosen and tenure.has_data(state, node)
+        is_standby = report is not None and asker == standby_of(os.path.dirname(state))
+        with self._lock:
+            marks = Marks(state, access.service)
+            if leads:
+                marks.begin()
+            is_accepted = is_standby and marks.hear_standby(*parse_report(report))
+            # It tells which of two lists of one term was given out later.
+            self._order = order = max(self._order + 1, time.time_ns() // 1000)
+        own = tenure.tenure_of(state, node)._replace(led=marks.term)
+        # The standby judges the ratings itself, and has to see them come back.
+        loss = marks.missing_marker() if is_standby else marks.loss()
+        more: dict[str, object] = {"order": order, "isAccepted": is_accepted}
+        if report is not None:
+            more["inherited"] = marks.inherited
+        if loss is not None and (leads or report is not None):
+            more["loss"] = loss
+            if not is_standby:
+                body, leads, own = NO_FILES, False, own._replace(serves=False)
+        return listing(body, access, leads, own, **more)
+
+
+def parse_report(report: object) -> tuple[list[str], str | None, bool]:
+    """Reads what the standby says with its request. Raises Denied."""
+    if not isinstance(report, dict) or not isinstance(report.get("ratings"), list):
+        raise Denied("this is no report of a standby")
+    in_data = Patterns(["data/**", "models/**"], [])
+    ratings = [one for one in report["ratings"] if isinstance(one, str) and in_data.matches(one)]
+    loss = str(report["loss"])[:MAX_PATH] if report.get("loss") else None
+    return ratings[:MAX_RATINGS], loss, report.get("accepts") is True
