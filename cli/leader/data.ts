@@ -1,5 +1,6 @@
 /** What `fleet leader NAME` says about the leader's data. */
 
+import { gamesWarning } from "../../components/copies/notices";
 import { describeCopy, standbyCopyOf } from "../../components/copies/standbyCopy";
 import { factsOf } from "../../components/fleet/commandDecision";
 import { type FleetSettings } from "../../components/fleet/settings/fleetSettings";
@@ -27,7 +28,8 @@ export async function dataOfMove(
   plan: FleetPlan,
 ): Promise<MoveData> {
   const copy = standby?.host === to ? await askStandby(to, plan) : null;
-  return { standby: standby?.host ?? null, copy, text: describeMove(from, to, standby, copy) };
+  const text = [describeMove(from, to, standby, copy), gamesWarning(to, standby) ?? []].flat();
+  return { standby: standby?.host ?? null, copy, text: text.join("\n") };
 }
 
 async function askStandby(name: string, plan: FleetPlan): Promise<StandbyCopy | null> {
@@ -48,11 +50,10 @@ export function describeMove(
 ): string {
   if (standby === null)
     return `${DATA} and games stay behind on ${from}; with p2p:standby a move takes them along (docs/operate/standby.md)`;
-  const games = standby.games ? "" : "; games stay behind";
   if (standby.host !== to)
-    return `${to} keeps no copy: the run fetches the data from ${from}${games}. If ${from} is down, ${DATA} stay behind, and only the standby ${standby.host} has them`;
+    return `${to} keeps no copy: the run fetches the data from ${from}. If ${from} is down, ${DATA} stay behind, and only the standby ${standby.host} has them`;
   const state = copy
     ? `${to} is the standby, and ${describeCopy(copy)}`
     : `${to} is the standby, but could not be asked for the age of its copy`;
-  return `${state}. If ${from} answers, the run takes a last copy${games}. Afterwards, name another voter in p2p:standby`;
+  return `${state}. If ${from} answers, the run takes a last copy. Afterwards, name another voter in p2p:standby`;
 }

@@ -1,5 +1,6 @@
 /** The section `problems` of `fleet status`, and what to do about each kind. */
 
+import { LOSS_REMEDY } from "../../components/copies/loss";
 import { hostList } from "../../components/fleet/report/hostList";
 import { type Problem } from "../../components/fleet/work/types";
 import { renderTable } from "../table";
@@ -11,6 +12,7 @@ const SHOWN_HOSTS = 3;
 const SHOWN_PROBLEMS = 5;
 
 export const REMEDIES: Readonly<Record<Problem["kind"], string>> = {
+  "data-lost": LOSS_REMEDY,
   "nothing-completes":
     "remove the cause of the last error, or find out why no node claims jobs; tournaments fail while there is no model",
   "queue-unreadable": "the leader is overloaded, or its queue's database is damaged",

@@ -1,6 +1,7 @@
 /** Whether the work goes round: the queue, the team's services, copies and results. Pure. */
 
 import { type Lag, lagOf } from "../../components/copies/lag";
+import { describeLoss } from "../../components/copies/loss";
 import { describeCopy, isFresh } from "../../components/copies/standbyCopy";
 import { plural } from "../../components/fleet/report/amounts";
 import { type Facts } from "../../components/host/facts";
@@ -70,7 +71,12 @@ export function judgeRound(
   const queue = queueOf(facts, name);
   const view = { facts, queue, leader, isPartial };
   const round = roundLinks(view);
-  const problems = [...workProblems(view, alerts), ...hosts.flatMap(problemsOf)];
+  const loss = describeLoss(facts, name);
+  const problems: Problem[] = [
+    ...(loss === undefined ? [] : [{ kind: "data-lost", host: null, text: loss } as const]),
+    ...workProblems(view, alerts),
+    ...hosts.flatMap(problemsOf),
+  ];
   return {
     ...(queue ? { queue } : {}),
     ...(round.length > 0 ? { round } : {}),
@@ -144,7 +150,12 @@ export function copyRows(hosts: readonly RoundHost[]): { summary: string; behind
   const deferred = rules.reduce((sum, { deferredFiles = 0 }) => sum + deferredFiles, 0);
   const wait =
     deferred === 0 ? "" : `; the daemon has time to fetch ${plural(deferred, "file")} itself`;
-  return { summary: summary + wait, behind };
+  const paced = rules.reduce((sum, { pacedFiles = 0 }) => sum + pacedFiles, 0);
+  const pace =
+    paced === 0
+      ? ""
+      : `; ${plural(paced, "large database")} copied less often, to take at most 5 % of the time`;
+  return { summary: summary + wait + pace, behind };
 }
 
 /** undefined unless a standby has answered. */

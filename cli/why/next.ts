@@ -183,6 +183,7 @@ function forRefusedLogin(reason: string, run: Commands): NextStep {
 
 function forProblem({ kind, host, text }: Problem, why: Explanation, run: Commands): NextStep {
   const remedy = REMEDIES[kind];
+  if (kind === "data-lost") return step(`${remedy}; to see the copy`, run.fleet("status", "--full"));
   if (kind === "gpu-unseen") return step(remedy, run.onHost("restart"));
   const service = why.status?.services?.find(({ name }) => text.startsWith(`service ${name} `));
   if (kind === "service-down" && service)

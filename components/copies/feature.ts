@@ -7,14 +7,10 @@ import { assignLeader } from "../fleet/state/leader";
 import { copiesNotices } from "./notices";
 import { copierProgram, copiesPart } from "./part";
 import { standbyRules } from "./standbyRules";
-import { restoreNotices, withPrefetch } from "./resources";
+import { aboutData, restoreNotices, withPrefetch } from "./resources";
 
-export const copiesFeature: Feature = ({
-  config,
-  connector,
-  plan,
-  previous,
-}): Promise<FeatureRun> => {
+export const copiesFeature: Feature = (start): Promise<FeatureRun> => {
+  const { config, connector, plan, previous } = start;
   const said =
     config.state === "present" ? copiesNotices(config, plan, previous.knowsCopies === true) : [];
   const notices = said.map((reason): Notice => ({ light: "green", reason }));
@@ -26,7 +22,11 @@ export const copiesFeature: Feature = ({
     // The placeholder of self-provisioned machines is not in the plan, and a guest may use no transfers.
     part: (host) =>
       plan.hosts.has(host.name) ? copiesPart(host, config.copies, standby) : undefined,
-    register: (tasks) => Promise.resolve(standby ? withPrefetch(tasks, former, connector) : tasks),
+    register: (tasks) => {
+      notices.push(...aboutData(tasks, start));
+      const isFailover = plan.failover !== undefined;
+      return Promise.resolve(standby ? withPrefetch(tasks, former, connector, isFailover) : tasks);
+    },
     finish: (end) => Promise.resolve(void notices.push(...restoreNotices(end))),
     notices: () => notices,
     outputs: () => Promise.resolve({ copies: Object.keys(config.copies).sort() }),

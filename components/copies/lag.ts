@@ -18,7 +18,7 @@ export interface Lag {
 }
 
 /** These do not pass by waiting, so they count as failures at once. */
-const LIMITS = ["disk", "quota", "size"];
+const LIMITS = ["disk", "quota", "size", "damaged"];
 
 export function lagOf({ running, rules }: CopiesFact): Lag {
   const files = rules.reduce((sum, rule) => sum + rule.behindFiles, 0);

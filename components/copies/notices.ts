@@ -3,7 +3,10 @@
 import { type FleetPlan } from "../../hosts/plan/types";
 import { type FleetSettings } from "../fleet/settings/fleetSettings";
 import { carriesTransfers, stepsToTransfers } from "../fleet/settings/transfersMode";
+import { type Facts } from "../host/facts";
+import { describeLoss, LOSS_REMEDY } from "./loss";
 import { uselessReceivers } from "./part";
+import { describeCopy, isFresh, standbyCopyOf } from "./standbyCopy";
 
 type Settings = Pick<FleetSettings, "copies" | "transfers" | "paths" | "inventoryCopy">;
 
@@ -24,4 +27,37 @@ export function copiesNotices(
   if (plan.coordinator === null)
     return ["p2p:copies copies nothing without a leader: give one host role: coordinator"];
   return uselessReceivers(settings.copies, hosts);
+}
+
+/** What a run has to say about the leader's data; the fields are those of a feature's notice. */
+export interface DataNotice {
+  readonly light: "green" | "yellow" | "red";
+  readonly reason: string;
+}
+
+/** For a run that does not move the leader. */
+export function dataNotices(
+  facts: ReadonlyMap<string, Facts | undefined>,
+  leader: string,
+  standby: string | undefined,
+): DataNotice[] {
+  const loss = describeLoss(facts, leader);
+  if (loss !== undefined) return [{ light: "red", reason: `${loss}; ${LOSS_REMEDY}` }];
+  const found = standby === undefined ? undefined : facts.get(standby);
+  const copy = standbyCopyOf(found);
+  if (!copy || isFresh(copy, copy.source ?? "")) return [];
+  const isFirstUnderWay = copy.source === null && copy.error === null;
+  if (isFirstUnderWay && found?.transfers.copies?.running) return [];
+  const reason = `the standby ${standby} is not ready for a failover or a restore: ${describeCopy(copy)}`;
+  return [{ light: "yellow", reason }];
+}
+
+/** undefined if a move takes the games along. */
+export function gamesWarning(
+  to: string,
+  standby: { readonly games: boolean } | null,
+): string | undefined {
+  if (standby?.games) return undefined;
+  const kept = standby ? `; ${to} keeps today's in data/standby/moves` : "";
+  return `games stay behind, so the next export on ${to} replaces the training files with ones made of its few games${kept}. To prevent that, set games: true in p2p:standby before the move`;
 }

@@ -2,13 +2,16 @@
 
 import * as pulumi from "@pulumi/pulumi";
 import * as z from "zod";
+import { isFlagged } from "../fleet/leader/handover";
 import { areGone, leadsUnseen } from "../fleet/leader/leadership";
-import { type Notice, type RunEnd } from "../fleet/resources/feature";
+import { type Notice, type RunEnd, type RunStart } from "../fleet/resources/feature";
 import { type Task } from "../fleet/resources/task";
+import { assignLeader } from "../fleet/state/leader";
 import { VENV_PYTHON } from "../host/names";
 import { type ProbeAgain } from "../host/probe/types";
 import { type Connector } from "../host/connector";
 import { parseOutput, singleLine, text } from "../untrusted";
+import { dataNotices, gamesWarning } from "./notices";
 import { COPIER } from "./part";
 
 /** The copier ends a copy that stalls; this only has to outlast 100 GB on a slow line. */
@@ -18,11 +21,15 @@ const INCOMPLETE = "the leader's data is incomplete";
 
 const answer = z.object({ obstacle: text(800).nullable() });
 
-/** @param former the leaders before this move; a self-managed one has no task */
+/**
+ * @param former the leaders before this move; a self-managed one has no task
+ * @param isFailover the standby's copy was fresh and the old leader has failed, so no file holds the move
+ */
 export function withPrefetch(
   tasks: readonly Task[],
   former: readonly string[],
   connector: Connector,
+  isFailover: boolean,
 ): readonly Task[] {
   const seen = new Map(tasks.map(({ name, facts }) => [name, facts]));
   const living = former.filter((name) =>
@@ -37,6 +44,7 @@ export function withPrefetch(
   const isSeen = tasks.some(({ handover }) => handover === "from");
   const fetchData = async (task: Task, probe: ProbeAgain) => {
     const obstacle = await prefetch(task, living, connector);
+    if (isFailover) return undefined;
     if (obstacle === undefined || isSeen) return obstacle;
     // A leader that was switched off just before the run had still been heard.
     return areGone(living, voters, await probe(voters)) ? undefined : obstacle;
@@ -74,4 +82,17 @@ export function restoreNotices({ results }: Pick<RunEnd, "results">): Notice[] {
     light: "yellow",
     reason: `${host} leads without the old leader's latest data (docs/reference/standby.md#a-move)`,
   }));
+}
+
+/** The facts are from before the run, so they say nothing about the data after a move. */
+export function aboutData(tasks: readonly Task[], { config, plan, previous }: RunStart): Notice[] {
+  const leader = plan.coordinator;
+  if (config.state !== "present" || leader === null) return [];
+  const facts = new Map(tasks.map((task) => [task.name, task.facts]));
+  const own = facts.get(leader);
+  const isNew = own ? !isFlagged(own, true) : previous.leader?.node !== leader;
+  if (!isNew || assignLeader(leader, previous.leader).movedFrom.length === 0)
+    return dataNotices(facts, leader, config.standby?.host);
+  const games = pulumi.runtime.isDryRun() ? gamesWarning(leader, config.standby) : undefined;
+  return games === undefined ? [] : [{ light: "green", reason: games }];
 }

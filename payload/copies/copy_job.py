@@ -58,8 +58,8 @@ class Job:
         self._receipts: dict[str, Receipt] = {}
         self._used: int | None = None
         self.listing = Listing(False, [], [])
-        # By path: the version that arrived damaged, which is not fetched again.
-        self._refused: dict[str, tuple[str, Problem]] = {}
+        # By path: the version that arrived damaged, and how. It is not fetched again.
+        self._refused: dict[str, tuple[str, str]] = {}
         # By path of a large database: when its last copy began, and how long it took.
         self._costs: dict[str, tuple[float, float]] = {}
         # The large databases that have changed and wait, with the time of their last copy.
@@ -203,7 +203,7 @@ class Job:
             raise Problem("changing", "it is still being written at the source")
         version, refusal = self._refused.get(entry.path, (None, None))
         if refusal and version == entry.version:
-            raise refusal
+            raise Problem("damaged", refusal)
         access, began = self.host.access(), time.time()
         own = os.path.join(self.place or "", entry.path)
         target = landing.destination(access, self.place, entry.path)
@@ -277,7 +277,7 @@ class Job:
             if os.path.getsize(part) == entry.size:
                 landing.require_whole(part, entry.path)
         except Problem as problem:
-            self._refused[entry.path] = entry.version, problem
+            self._refused[entry.path] = entry.version, str(problem)
             raise
 
     def _download(self, entry: Entry, most: int, part: str, target: str) -> None:

@@ -128,6 +128,12 @@ class StandbyJob(StoreJob):
         known = store.databases().items()
         return {path: one.rows for path, one in known if one.rows and self._lasting.matches(path)}
 
+    def lacks_lasting(self, store: Store) -> bool:
+        """Whether ratings or history that are sound at the source have never arrived from it."""
+        arrived = {path for path, one in store.databases().items() if one.term == self.given[0]}
+        failed = {path for path, one in self.troubles.items() if one.kind != "damaged"}
+        return any(map(self._lasting.matches, failed - arrived))
+
     def admit(self, listing: Listing) -> Listing:
         if listing.loss and not listing.tenure.serves:
             raise Problem("emptied", f"it has lost its data: {listing.loss}")
@@ -153,8 +159,7 @@ class StandbyJob(StoreJob):
         if self.checked_at != checked:
             if self.listing.is_accepted:
                 store.update(isAccepting=True)
-            if not self.listing.loss:
-                self.copy_all([one for one in lacking if self._small.matches(one.path)])
+            self.copy_all([one for one in lacking if self._small.matches(one.path)])
             if self._is_superseded():
                 return True
             found = self._publish(store)

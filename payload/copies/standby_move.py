@@ -115,10 +115,13 @@ def last_copy(host: Host, standby: Standby, store: Store, old: Asked) -> list[st
     while not old.tenure.stopped and time.monotonic() < deadline:
         time.sleep(0.5)
         old = ask(host, standby, name) or old
-    troubles = complete_pass(StandbyJob(host, standby, old.source, is_move=True), store)
+    job = StandbyJob(host, standby, old.source, is_move=True)
+    troubles = complete_pass(job, store)
     obstacle = next((one.error for one in troubles if one.kind not in HOPELESS), None)
     age = store.age(name)
-    if obstacle is not None and (age is None or age > standby.max_age):
+    # No single file stops the standby. Another host does not lead without the ratings.
+    lacks_ratings = host.name != standby.host and job.lacks_lasting(store)
+    if obstacle is not None and (age is None or age > standby.max_age or lacks_ratings):
         raise Problem(
             "error", f"the last copy from {name} failed, and no other is fresh: {obstacle}"
         )
@@ -133,7 +136,7 @@ def last_copy(host: Host, standby: Standby, store: Store, old: Asked) -> list[st
 def take_over(host: Host, standby: Standby, term: int) -> None:
     """Gives this host the data for a term. Raises Problem and OSError; it must then not lead."""
     store, marks = Store(host.access().service), host.marks()
-    led, inherited = marks.term, marks.inherited
+    led = marks.term
     sweep(host.state)
     with store.locked(LOCK_SECONDS):
         is_newer = store.term > led
@@ -144,8 +147,6 @@ def take_over(host: Host, standby: Standby, term: int) -> None:
         work = Restore(host, standby, store, led) if store.term > led else None
         if work:
             report = restore(work, store, old, problems)
-            if report["outcome"] != "none":
-                inherited = [*work.manifest.files, *work.manifest.deleted]
         elif silent := [name for name in names if ask(host, standby, name) is None]:
             report = {"source": silent[-1], "outcome": "none", "problems": ["it does not answer"]}
         elif old:
@@ -154,9 +155,12 @@ def take_over(host: Host, standby: Standby, term: int) -> None:
         host.save("restore.json", {**report, "term": term, "at": time.time()})
         # From here on the copy is older than the data. That also holds after a reinstall, and in
         # a new stack, which counts its terms from the beginning.
-        host.marks().mark(max(term, led, store.term + 1), inherited)
+        own_term = max(term, led, store.term + 1)
         if work and report["outcome"] != "none":
+            marks.mark_restored(own_term, [*work.manifest.files, *work.manifest.deleted])
             work.manifest.give_up_files()
+        elif not marks.missing_marker():
+            marks.mark(own_term, marks.inherited)
         tenure.save_led(host.forwarder_state, term)
 
 
@@ -167,11 +171,14 @@ def restore(
     if refusal is not None:
         return {"source": source, "outcome": "none", "problems": [refusal]}
     work.run()
-    problems = list(dict.fromkeys([*(problems if old else [f"{source} does not answer"]), *work.problems]))
+    if old is None:
+        problems = [f"{source} does not answer"]
+    problems = list(dict.fromkeys([*problems, *work.problems]))
     return {
         "source": source,
         "outcome": "last" if old and not problems else "earlier",
         "ageSeconds": store.age(),
         "problems": problems,
+        "older": work.older,
         "replaced": work.replaced if work.has_replaced else None,
     }

@@ -37,7 +37,8 @@ class Restore:
         moment = time.strftime("%Y%m%dT%H%M%SZ", time.gmtime())
         self.replaced = f"{STORE}/replaced/{moment}-{os.getpid()}"
         self.has_replaced = False
-        # Which files are older than the leader's were, and why.
+        # The files that are older than the leader's were, or missing, and the reasons.
+        self.older = sorted(set(self.manifest.older) - {""})
         self.problems = [why for _, why in sorted(self.manifest.older.items())]
 
     def why_not(self) -> str | None:
@@ -92,6 +93,7 @@ class Restore:
             if self._small.matches(path):
                 count_ratings(stored)
         except Problem as problem:
+            self.older = sorted({*self.older, path})
             self.problems.append(f"{path}: {problem}")
             return self._earlier_version(path) if self._small.matches(path) else None
         return stored

@@ -24,7 +24,7 @@ FOLDERS = {
 }
 # With `--storage-type ramdrive` the daemon's data is below this folder.
 RAMDRIVE = "/dev/shm/ringrift"
-NOT_DATA = (".log", ".lock", ".tmp", ".pid", "-shm")
+NOT_DATA = (".log", ".lock", ".tmp", ".pid", "-shm", ".p2p-marker")
 SAMPLE_BYTES = 64 << 10
 MAX_FINGERPRINTS = 8000
 MAX_LISTED = 100

@@ -65,6 +65,7 @@ export interface Link {
 /** Something that keeps the work from going round, and that a host's state does not show. `fleet status --strict` fails for each. */
 export interface Problem {
   readonly kind:
+    | "data-lost"
     | "nothing-completes"
     | "queue-unreadable"
     | "training-files-stale"

@@ -27,6 +27,8 @@ const copyRule = z.object({
   behindSeconds: count,
   /** Games that the copier leaves to the daemon's own sync for now. They are not behind. */
   deferredFiles: count.optional(),
+  /** Large databases that have changed and wait, so that copying takes at most 5 % of the time. They are not behind. */
+  pacedFiles: count.optional(),
   /** Since a source last answered; null if none has yet. */
   checkedSeconds: count.nullable(),
   /** Since the copier's start. */
@@ -49,6 +51,8 @@ const standbyCopy = z.object({
   /** Why the latest pass was not complete; null if it was. */
   error: text(400).nullable(),
   generations: count,
+  /** What the leader has lost of the confirmed copy; left out if nothing. */
+  loss: text(400).optional(),
 });
 
 export type StandbyCopy = z.infer<typeof standbyCopy>;
@@ -73,5 +77,7 @@ export const transfersFact = z
     guard: alteration.nullable(),
     /** Only on a host that receives copies. */
     copies: copiesFact.optional().catch(undefined),
+    /** Only on a leader that has lost data: what is gone. */
+    loss: text(400).optional().catch(undefined),
   })
   .default(NO_TRANSFERS);

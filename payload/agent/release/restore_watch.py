@@ -13,6 +13,7 @@ STATE = BASE + "/paths/state"
 RESTORE_SECONDS = 540
 # components/copies/resources.ts looks for it.
 INCOMPLETE = "the leader's data is incomplete: "
+SHOWN = 3
 
 
 def wait(limit: float) -> float:
@@ -37,7 +38,7 @@ def note(run: Run, since: float) -> None:
 
 
 def describe(source: str, outcome: str, problems: list[str], **more: object) -> str:
-    why = "; ".join(problems[:3])
+    why = "; ".join(problems[:SHOWN])
     if outcome == "none":
         return f"{INCOMPLETE}nothing of {source} was restored: {why}"
     kept = f"; the replaced files are in {more['replaced']}" if more["replaced"] else ""
@@ -45,4 +46,13 @@ def describe(source: str, outcome: str, problems: list[str], **more: object) -> 
         return f"restored the data of {source} from a last copy{kept}"
     age = more["ageSeconds"]
     which = f"a copy of {age:.0f} s ago" if isinstance(age, float) else "a partial copy"
-    return f"{INCOMPLETE}that of {source} was restored from {which} ({why}){kept}"
+    return f"{INCOMPLETE}that of {source} was restored from {which} ({why}){older(more)}{kept}"
+
+
+def older(report: dict[str, object]) -> str:
+    """Names the files that the copy did not have as the leader had them."""
+    paths = report.get("older")
+    if not isinstance(paths, list) or not paths:
+        return ""
+    rest = f" and {len(paths) - SHOWN} more" if len(paths) > SHOWN else ""
+    return f"; older than the rest, or missing: {', '.join(paths[:SHOWN])}{rest}"

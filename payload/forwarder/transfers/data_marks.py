@@ -56,9 +56,7 @@ class Marks:
                 led = int(stream.read(32))
         self._led = led
         self._marker = read(os.path.join(service, MARKERS[0]))
-        expected = read(self._file)
-        # What this host expected in an earlier term says nothing about its present data.
-        self._expected = expected if expected.get("led") == led else {}
+        self._expected = read(self._file)
 
     @property
     def term(self) -> int:
@@ -76,7 +74,7 @@ class Marks:
         return f"the marker file {gone[0]} is gone" if self._expected and gone else None
 
     def loss(self) -> str | None:
-        """Says what this host has lost since it began to lead, if anything."""
+        """Says what this host has lost since it first led, if anything. A new term ends no loss."""
         for path in self._expected.get("ratings", []):
             full = os.path.join(self._service, path)
             if not os.path.isfile(full) or os.path.getsize(full) == 0:
@@ -89,11 +87,19 @@ class Marks:
         write(os.path.join(self._service, MARKERS[1]), {"term": term})
         write(os.path.join(self._service, MARKERS[0]), self._marker)
 
+    def mark_restored(self, term: int, inherited: list[str]) -> None:
+        """A restore also ends a loss of an earlier term. Raises OSError."""
+        self.mark(term, inherited)
+        with contextlib.suppress(FileNotFoundError):
+            os.unlink(self._file)
+        self._expected = {}
+
     def begin(self) -> None:
         """Marks a leader's data once in each term. On a full disk, a later call does it."""
-        if self._led and not self._expected:
+        if self._led and self._expected.get("led") != self._led and not self.missing_marker():
             with contextlib.suppress(OSError):
-                self.accept(tells_standby=False)
+                self.mark(self.term, self.inherited)
+                self._expect()
 
     def accept(self, tells_standby: bool) -> None:
         """Takes the data as it is now for the leader's data. Raises OSError."""

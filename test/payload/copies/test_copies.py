@@ -165,6 +165,7 @@ class Status(unittest.TestCase):
         job = types.SimpleNamespace(
             source=types.SimpleNamespace(name="w"),
             missing=lambda: {"a": (5, 0.0)},
+            paced={},
             troubles={"a": Trouble("open", "it is open", 0.0)},
             **{"checked_at": 1.0, "copied_files": 0, "copied_bytes": 0},
         )

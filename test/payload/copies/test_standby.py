@@ -19,12 +19,12 @@ from agent.facts import copy_status
 from agent.release import restore_watch
 from copies import standby_move, standby_restore
 from copies.copy_host import Host
-from copies.copy_job import stamp_of
+from copies.copy_receipts import stamp_of
 from copies.copy_rules import Problem, Rule, Standby
 from copies.copy_schedule import standby_source
 from copies.copy_source import Listing
 from copies.standby_job import StandbyJob
-from copies.standby_store import Database, Store, count_rows, outdated
+from copies.standby_store import Database, Store, count_ratings, outdated
 from forwarder.leader import leader_record, tenure
 from forwarder.leader.leader_record import Assignment, Record
 from forwarder.transfers.transfer_listing import entry_of
@@ -33,6 +33,7 @@ from services import runner
 ELO, QUEUE, MODEL = "data/elo.db", "data/queue.db", "models/best.pth"
 RULE = Rule("standby_data", [ELO, QUEUE, MODEL], [], 60, 1 << 30)
 STANDBY = Standby("s", RULE, None, [ELO, QUEUE], [ELO], 2, 600, [])
+INSERT = "INSERT INTO ratings VALUES (1);"
 
 
 def make_database(path, rows, leaves_log=False):
@@ -40,7 +41,7 @@ def make_database(path, rows, leaves_log=False):
     new = path.with_name("new")
     with contextlib.closing(sqlite3.connect(new, isolation_level=None)) as database:
         database.executescript("PRAGMA synchronous=OFF; PRAGMA journal_mode=WAL;")
-        database.executescript("CREATE TABLE t (x);" + "INSERT INTO t VALUES (1);" * rows)
+        database.executescript("CREATE TABLE ratings (x);" + INSERT * rows)
         if leaves_log:
             shutil.copy(new, path)
             shutil.copy(f"{new}-wal", f"{path}-wal")
@@ -83,7 +84,7 @@ class OnStandby(unittest.TestCase):
             self.store.update(confirmed={"source": "l", "term": term, "at": time.time() - 100})
 
     def rows(self, path):
-        return count_rows(str(path), is_snapshot=False)
+        return count_ratings(str(path), is_snapshot=False)
 
     def take_over(self, term=2):
         standby_move.take_over(self.host, STANDBY, term)
@@ -101,7 +102,7 @@ class Generations(OnStandby):
         first = self.store.current(ELO)
         for rows in (6, 7, 8, 9):
             self.publish(rows, term=2)
-        self.assertEqual(count_rows(first), 5)
+        self.assertEqual(count_ratings(first), 5)
         self.assertLessEqual(len(os.listdir(self.store.generations)), 3)
 
     def test_a_copy_has_no_age_if_the_clock_was_set_back_or_its_files_are_gone(self):
@@ -129,7 +130,7 @@ class Passes(OnStandby):
         source.fetch.side_effect = lambda entry, _, part: os.replace(leader / entry.path, part)
         StandbyJob(self.host, STANDBY, source).run(float("inf"))
         self.store.load()
-        return self.store.record.get("error"), count_rows(self.store.current(ELO))
+        return self.store.record.get("error"), count_ratings(self.store.current(ELO))
 
     def test_takes_nothing_from_a_deposed_or_returned_leader(self):
         self.publish(5, term=2)
@@ -148,7 +149,7 @@ class Passes(OnStandby):
         self.store.update(isAccepting=True)
         self.assertEqual(self.one_pass(serving, elo=4), (None, 4))
         self.assertEqual(self.one_pass(serving, elo=1)[1], 4)
-        self.assertEqual(count_rows(good), 10)
+        self.assertEqual(count_ratings(good), 10)
 
     def test_follows_the_old_leader_while_a_move_is_held(self):
         new, moving = Assignment("n", 2), STANDBY._replace(former=["l"])

@@ -49,7 +49,7 @@ class ListenAddresses(unittest.TestCase):
         self.fleet = types.SimpleNamespace(
             settings=settings, events=events, daemon="up", trust=types.SimpleNamespace(obstacle=lambda: None), admin=page(), door=page(), peers={"b": peer(2), "c": peer(3)}
         )
-        self.fleet.has_own_address = False
+        self.fleet.has_own_address, self.fleet.state = False, None
         self.listeners = Listeners(self.fleet)
 
     def bind(self, platform="linux"):
