@@ -17,6 +17,7 @@ from copies.standby_job import GamesJob, StandbyJob
 from copies.standby_restore import Restore
 from copies.standby_store import Store
 from forwarder.leader import tenure
+from forwarder.transfers import data_marks
 from forwarder.transfers.transfer_listing import QUIET_SECONDS
 
 # Seconds for an old leader to answer at all, and then to hear of its successor and to stop.
@@ -151,6 +152,10 @@ def take_over(host: Host, standby: Standby, term: int) -> None:
             report = {"source": silent[-1], "outcome": "none", "problems": ["it does not answer"]}
         elif old:
             report = {"source": old.source.name, "outcome": "none", "problems": problems}
+        else:
+            # A start that was killed after its restore has left the report.
+            earlier = data_marks.read(host.state + "/restore.json")
+            report = earlier if earlier.get("term") == term else {}
         # payload/agent/release/restore_watch.py reads it.
         host.save("restore.json", {**report, "term": term, "at": time.time()})
         # From here on the copy is older than the data. That also holds after a reinstall, and in

@@ -1,4 +1,4 @@
-"""The standby's store, the restore, and what the leader's services wait for."""
+"""The standby's store as 0.4.0 wrote it, its restore, and what the leader's services wait for."""
 
 import contextlib
 import json
@@ -140,15 +140,20 @@ class Passes(OnStandby):
         self.assertEqual(self.one_pass(tenure.Tenure(1, True), elo=9), (earlier, 5))
         self.assertEqual(self.one_pass(tenure.Tenure(2, True), elo=9), (None, 9))
 
-    def test_the_queue_may_shrink_and_ratings_only_once_accepted(self):
+    def test_databases_may_shrink_and_ratings_vanish_only_once_accepted(self):
         self.publish(10)
         serving = tenure.Tenure(1, True)
         self.assertEqual(self.one_pass(serving, elo=10, queue=0), (None, 10))
         good = self.store.current(ELO)
-        self.assertEqual(self.one_pass(serving, elo=4)[1], 10)
-        self.store.update(isAccepting=True)
         self.assertEqual(self.one_pass(serving, elo=4), (None, 4))
+        lost = f"{ELO} has 0 rows at the leader, and 4 in the copy, which is kept"
+        self.assertEqual(self.one_pass(serving, elo=0), (lost, 4))
+        self.assertEqual(copy_status.fact(str(self.root))["standby"]["loss"], lost)
+        # A daemon that has begun anew does not end the loss.
         self.assertEqual(self.one_pass(serving, elo=1)[1], 4)
+        self.store.update(isAccepting=True)
+        self.assertEqual(self.one_pass(serving, elo=1), (None, 1))
+        self.assertEqual(self.one_pass(serving, elo=0)[1], 1)
         self.assertEqual(count_ratings(good), 10)
 
     def test_follows_the_old_leader_while_a_move_is_held(self):
@@ -200,7 +205,8 @@ class Restoring(OnStandby):
         pathlib.Path(self.store.latest, ELO + "-shm").touch()
         self.take_over()
         self.assertEqual(
-            sorted(os.listdir(self.service / "data")), ["elo.db", "queue.db", "standby"]
+            sorted(os.listdir(self.service / "data")),
+            [".p2p-marker", "elo.db", "queue.db", "standby"],
         )
 
     def test_leaves_a_database_that_is_open(self):
