@@ -1,65 +1,29 @@
 /** The standby and a move, between real forwarders and with the real starter. */
 
-import { execFile } from "node:child_process";
 import * as fs from "node:fs";
 import { join } from "node:path";
-import { renderRules } from "../../../components/copies/part";
 import { isFresh } from "../../../components/copies/standbyCopy";
-import { standbyRules } from "../../../components/copies/standbyRules";
-import { starterProgram } from "../../../components/fleet/leader/part";
-import { standbySettings } from "../../../components/fleet/settings/features/standby";
 import { eventually } from "../../eventually";
-import { cleanUp } from "../paths/forwarders";
-import { background, end, type Node, PAUSE, python, startNodes, write } from "./nodes";
+import { ask, cleanUp } from "../paths/forwarders";
+import { background, end, type Node, PAUSE, startNodes, write } from "./nodes";
+import {
+  ADD,
+  add,
+  configure,
+  confirms,
+  ELO,
+  GAMES,
+  json,
+  MODEL,
+  report,
+  rows,
+  run,
+  start,
+  starter,
+} from "./standbyNodes";
 
 jest.setTimeout(300_000);
 afterEach(cleanUp);
-
-const ELO = "data/unified_elo.db";
-const MODEL = "models/canonical_hex8_2p.pth";
-const GAMES = "data/games/canonical_hex8_2p.db";
-
-/** Adds rows, and leaves them in the log, as a program does that is killed. */
-const ADD = `import os, sqlite3, sys
-os.makedirs(os.path.dirname(sys.argv[1]), exist_ok=True)
-db = sqlite3.connect(sys.argv[1], isolation_level=None)
-db.executescript("PRAGMA journal_mode=WAL; CREATE TABLE IF NOT EXISTS ratings (elo);" + "INSERT INTO ratings VALUES (1500);" * int(sys.argv[2]))
-os._exit(0)`;
-const COUNT = `import sqlite3, sys
-print(sqlite3.connect(sys.argv[1]).execute("SELECT count(*) FROM ratings").fetchone()[0])`;
-
-const add = (node: Node, count: number, path = ELO) => python(ADD, node.path(path), String(count));
-const rows = (node: Node, path = ELO) => Number(python(COUNT, node.path(path)));
-const json = (path: string) => JSON.parse(fs.readFileSync(path, "utf8")) as Record<string, unknown>;
-const report = (node: Node) => json(join(node.folder, "state/copies/restore.json"));
-
-/** `s` is the standby. */
-function configure(node: Node, former: string[], more = {}): void {
-  const settings = standbySettings.standby.parse({ host: "s", interval: 1, ...more });
-  const host = { name: node.forwarder.name, coordinator: true };
-  const text = renderRules(host, {}, standbyRules(settings!, former));
-  write(join(node.folder, "copies.json"), text ?? "");
-}
-
-function run(...argv: string[]): Promise<{ code: unknown; stdout: string; stderr: string }> {
-  return new Promise((resolve) =>
-    execFile("python3", ["-IB", ...argv], (error, stdout, stderr) =>
-      resolve({ code: error?.code ?? 0, stdout, stderr }),
-    ),
-  );
-}
-
-/** The starter's arguments, with a daemon that runs this program. */
-function starter(node: Node, ...program: string[]): string[] {
-  const file = join(node.folder, "leader-start.py");
-  write(file, starterProgram());
-  const files = ["nodes.json", "state"].map((name) => join(node.folder, name));
-  const interpreter = python("import sys; print(sys.executable)");
-  return [file, node.forwarder.name, ...files, "", interpreter, "-c", ...program];
-}
-
-/** @returns how a start ends whose daemon prints the number of ratings that it finds */
-const start = (node: Node) => run(...starter(node, COUNT, node.path(ELO)));
 
 const passes = (node: Node) =>
   eventually(async () => json(node.path("data/standby/copy.json"))["confirmed"], PAUSE);
@@ -96,9 +60,9 @@ it("keeps the good copy of a leader that is damaged and then emptied, and restor
   for (const suffix of ["-wal", "-shm"]) fs.rmSync(l.path(ELO + suffix));
   l.write(ELO, "no database");
   await refuses(s, `${ELO}: it is no SQLite database`);
-  const confirmed = await passes(s);
   fs.rmSync(l.path(ELO));
   await refuses(s, `${ELO} has 0 rows at the leader, and 10 in the copy`);
+  const confirmed = await passes(s);
   add(l, 1);
   l.write(MODEL, "untrained");
   await refuses(s, `${ELO} has 1 rows at the leader, and 10 in the copy`);
@@ -108,7 +72,11 @@ it("keeps the good copy of a leader that is damaged and then emptied, and restor
   configure(s, ["l"]);
   nodes.assign("s", 2, ["s"]);
   expect(await start(s)).toMatchObject({ code: 0, stdout: "10\n" });
-  expect(report(s)).toMatchObject({ outcome: "earlier", problems: ["l does not answer"] });
+  expect(report(s)).toMatchObject({
+    outcome: "earlier",
+    problems: ["l does not answer", `${ELO}: it is no SQLite database`],
+    older: [ELO],
+  });
   expect(rows(s, `${String(report(s)["replaced"])}/${ELO}`)).toBe(3);
   expect(fs.readFileSync(s.path(MODEL), "utf8")).toBe("promoted");
   expect(s.files().filter((name) => !name.startsWith("data/standby/"))).toEqual([
@@ -148,15 +116,47 @@ signal.signal(signal.SIGTERM, lambda *_: time.sleep(2) or exec(sys.argv[3], {}))
   expect(rows(n, GAMES)).toBe(2);
 
   add(n, 2);
-  configure(l, ["n"]);
+  configure(l, ["n"], { maxDatabase: "1K" });
   nodes.assign("l", 3, ["l", "n"]);
-  l.limitDisk(0);
   const refused = await start(l);
   expect(refused).toMatchObject({ code: 1, stdout: "" });
   expect(refused.stderr).toContain("error: the last copy from n failed, and no other is fresh");
-  l.limitDisk(100);
+  configure(l, ["n"]);
   expect(await start(l)).toMatchObject({ code: 0, stdout: "7\n" });
   expect(rows(l, `${String(report(l)["replaced"])}/${ELO}`)).toBe(5);
   // It had that model already.
   expect(l.files().filter((name) => name.endsWith(".pth"))).toEqual([MODEL]);
+});
+
+it("gets the ratings although both disks are above their limit", async () => {
+  const { l, s } = (await startNodes("l", "s")).all;
+  add(l, 3);
+  for (const node of [l, s]) {
+    node.limitDisk(0);
+    configure(node, []);
+  }
+  s.start();
+  await confirms(s);
+  expect(rows(s, `data/standby/latest/${ELO}`)).toBe(3);
+});
+
+it("gives the standby's databases a turn while other copies have taken theirs", async () => {
+  const { l } = (await startNodes("l", "s")).all;
+  l.write(MODEL, "model");
+  // In place of the sender, a program that runs until its input ends.
+  write(join(l.folder, "copier.py"), "import sys; sys.stdin.read()");
+  const order: string[] = [];
+  const request = async (method: string, id: number, version: string) => {
+    const path = `/.p2p/transfers/${String(id).padStart(32, "0")}`;
+    const copy = `rsync --copy=${encodeURIComponent(MODEL)},${version},5 --server --sender . x`;
+    const body = method === "PUT" ? copy : "";
+    const { status } = await ask(l.address.host, l.address.port, { method, path, body });
+    if (method === "PUT") order.push(`${id}: ${status}`);
+  };
+  for (const id of [1, 2]) await request("PUT", id, "1");
+  const third = request("PUT", 3, "1");
+  await request("PUT", 4, "s1");
+  await request("POST", 1, "");
+  await third;
+  expect(order).toEqual(["1: 200", "2: 200", "4: 200", "3: 200"]);
 });
