@@ -336,7 +336,7 @@ export interface Settings {
         readonly databases?: Input<readonly Input<string>[]>;
         /** Patterns for further files, without generations. */
         readonly files?: Input<readonly Input<string>[]>;
-        /** A larger database, other than of games, makes the copy fail. */
+        /** A larger database, other than of games, is not copied. */
         readonly maxDatabase?: Input<string>;
       }
   >;

@@ -48,7 +48,7 @@ const { "promoted-models": MODELS, "training-files": TRAINING } = RINGRIFT_COPIE
 
 /** What the standby copies from the leader. */
 export const STANDBY_FILES = {
-  /** Ratings, history and promotions. They do not shrink in use, so a leader that has lost them can be told. */
+  /** Ratings, history and promotions. A leader whose ratings in one of them are gone has lost its data. */
   lasting: [
     "data/unified_elo.db",
     "data/elo_progress.db",

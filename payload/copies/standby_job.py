@@ -4,7 +4,9 @@ from __future__ import annotations
 
 import contextlib
 import os
+import threading
 import time
+from typing import Iterator
 
 from copies.copy_host import Host
 from copies.copy_job import Job
@@ -116,6 +118,8 @@ class StandbyJob(StoreJob):
         self.longest_pause = min(self.longest_pause, standby.max_age / 2 - standby.rule.interval)
         self._small = Patterns(standby.databases, [])
         self._lasting = Patterns(standby.lasting, [])
+        # The files that another pass is fetching, while this one copies only the databases.
+        self._awaited: list[str] = []
 
     def report(self) -> object:
         store = self.store()
@@ -164,7 +168,11 @@ class StandbyJob(StoreJob):
                 return True
             found = self._publish(store)
         if found is not None:
-            is_in_time = self._copy_files(lacking, deadline)
+            with self._keeping_fresh(store) as has_refreshed:
+                is_in_time = self._copy_files(lacking, deadline)
+            if has_refreshed.is_set():
+                # This list is out of date. The next pass follows at once, and confirms the files.
+                return False
         # Comparing forgets the troubles of files that are not behind.
         for path in set(before) & set(self.troubles):
             self.troubles[path] = self.troubles[path]._replace(since=before[path].since)
@@ -177,6 +185,31 @@ class StandbyJob(StoreJob):
         elif error:
             store.update(error=error)
         return is_in_time
+
+    @contextlib.contextmanager
+    def _keeping_fresh(self, store: Store) -> Iterator[threading.Event]:
+        """Repeats the pass for the databases while a large file is on its way."""
+        has_ended, has_refreshed = threading.Event(), threading.Event()
+        rule = self.rule._replace(name=self.rule.name + "_meanwhile", files=self.standby.databases)
+        job = StandbyJob(self.host, self.standby._replace(rule=rule), self.source)
+        job._awaited = [path for path in self.behind if not self._small.matches(path)]
+
+        def refresh() -> None:
+            while not has_ended.wait(self.standby.max_age / 4) and not self.is_cancelled:
+                has_refreshed.set()
+                with contextlib.suppress(Busy, Denied, OSError):
+                    job.run_locked(store)
+
+        thread = threading.Thread(target=refresh, daemon=True)
+        has_copy = store.age(self.source.name) is not None
+        if job._awaited and has_copy and not self.is_move:
+            thread.start()
+        try:
+            yield has_refreshed
+        finally:
+            has_ended.set()
+            if thread.is_alive():
+                thread.join()
 
     def _copy_files(self, lacking: list[Entry], deadline: float) -> bool:
         try:
@@ -204,7 +237,8 @@ class StandbyJob(StoreJob):
             manifest.adopt_store(self._small)
         self.list_arrivals(manifest, (self.listed - small) | (small & set(found)))
         self.list_deletions(manifest)
-        waiting = {path: f"{path} had not arrived yet" for path in self.behind}
+        late = {*self.behind, *self._awaited}
+        waiting = {path: f"{path} had not arrived yet" for path in late}
         troubles = {path: one.error for path, one in self.troubles.items()}
         manifest.older = {**waiting, **troubles}
         manifest.has_inherited = any(map(self._lasting.matches, self.listing.inherited))

@@ -131,12 +131,15 @@ const result = {
 const paths = { watched: {}, cutOff: [], waiting: [], mistake: null, error: "busy" };
 
 it("calls a receiver current while it leaves games to the daemon", async () => {
-  const rules = [{ ...rule, behindFiles: 0, failingSources: 0, problems: [], deferredFiles: 2 }];
+  const rules = [
+    { ...rule, behindFiles: 0, failingSources: 0, problems: [], deferredFiles: 2, pacedFiles: 1 },
+  ];
   hosts.change("v1", {
     transfers: { ...healthy("v1").transfers, copies: { running: true, rules } },
   });
   const { flat } = await fleet("status");
   expect(flat).toContain("1 of 1 receiver current; the daemon has time to fetch 2 files itself");
+  expect(flat).toContain("; 1 large database copied less often, to take at most 5 % of the time");
 });
 
 it.each<[string, object, string[], string]>([
@@ -179,4 +182,17 @@ it.each<[string, object, string[], string]>([
   expect(why.flat).toContain(`problem ${texts[0]}`);
   expect(why.flat).toContain(`npx fleet ${command}`);
   expect(mistakeIn({ words: ["fleet", ...command.split(" ")], isWhole: true })).toBeUndefined();
+});
+
+it("names a loss of the leader's data first, also in why for another host", async () => {
+  hosts.change("v1", { transfers: { ...healthy("v1").transfers, loss: "the marker is gone" } });
+  const [status, why] = await Promise.all([
+    fleet("status", "--strict", "--json"),
+    fleet("why", "w1"),
+  ]);
+  const text = "the leader v1 has lost data, and gives out no copies: the marker is gone";
+  const { problems } = JSON.parse(status.stdout) as FleetStatus;
+  expect([status.code, problems]).toEqual([1, [{ kind: "data-lost", host: null, text }]]);
+  expect(why.flat).toContain(`fleet ${text}`);
+  expect(why.flat).toContain("fleet leader --accept-loss");
 });

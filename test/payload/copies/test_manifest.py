@@ -196,6 +196,29 @@ class Copies(WithLeader):
                 self.assertEqual(self.confirm(), is_confirmed)
         self.assertEqual(self.leader.fetched, [ELO])
 
+    def test_the_databases_stay_fresh_while_a_model_is_on_its_way(self):
+        self.confirm()
+        self.leader.write(MODEL, archive("second"))
+        fetch, seen = self.leader.fetch, []
+
+        def slowly(entry, most, part):
+            if entry.path == MODEL:
+                self.leader.write(ELO, 6)
+                deadline, began = time.monotonic() + 60, time.time()
+                while self.store.record["confirmed"]["at"] < began and time.monotonic() < deadline:
+                    time.sleep(0.01)
+                    self.store.load()
+                manifest = standby_manifest.Manifest(self.store)
+                seen.append((self.store.databases()[ELO].rows, list(manifest.older)))
+            fetch(entry, most, part)
+
+        self.leader.fetch = slowly
+        self.confirm(STANDBY._replace(max_age=0.2))
+        self.assertEqual(seen, [(6, [MODEL])])
+        self.assertTrue(self.confirm())
+        self.restore()
+        self.assertEqual((self.own(MODEL), self.rows(self.service / ELO)), (archive("second"), 6))
+
     def test_a_large_database_waits_for_its_share_of_the_time_and_within_max_age(self):
         clock, land = [time.time()], copy_landing.land
 

@@ -31,7 +31,7 @@ const standby = mapping(
     databases: patterns.meta({ description: "Patterns for further SQLite databases." }),
     files: patterns.meta({ description: "Patterns for further files, without generations." }),
     maxDatabase: size("1G").meta({
-      description: "A larger database, other than of games, makes the copy fail.",
+      description: "A larger database, other than of games, is not copied.",
     }),
   },
   EITHER,

@@ -1,0 +1,50 @@
+/**
+ * The processor time that one round of a rule costs a real forwarder while no file has changed: a receiver then asks only
+ * for the list. Needs Linux.
+ *
+ * npm run bench -- listing [FILES] [ROUNDS]   defaults: 10000, 10
+ */
+
+import { readFileSync } from "node:fs";
+import { RINGRIFT_COPIES } from "../../components/ringrift/copies";
+import { startNodes } from "../components/copies/nodes";
+import { ask, cleanUp } from "../components/paths/forwarders";
+
+const TICKS_PER_SECOND = 100;
+const FILES_PER_FOLDER = 100;
+
+/** Returns the user and system time of a process with all of its threads. */
+function processorSeconds(pid: number): number {
+  const fields = readFileSync(`/proc/${pid}/stat`, "utf8").split(") ")[1]?.split(" ") ?? [];
+  return (Number(fields[11]) + Number(fields[12])) / TICKS_PER_SECOND;
+}
+
+async function measure(count: number, rounds: number): Promise<number> {
+  const { source } = (await startNodes("source")).all;
+  for (let index = 0; index < count; index++) {
+    const job = Math.floor(index / FILES_PER_FOLDER);
+    source.write(`data/selfplay/p2p/job-${job}/games-${index}.db`, "SQLite format 3\0 and games");
+  }
+  const { files, exclude } = RINGRIFT_COPIES.games;
+  const body = JSON.stringify({ files, exclude });
+  const before = processorSeconds(source.forwarder.pid());
+  for (let round = 0; round < rounds; round++) {
+    const request = { method: "POST", path: "/.p2p/transfers/list", body };
+    const answer = await ask(source.address.host, source.address.port, request);
+    const listed = (JSON.parse(String(answer.body)) as { files: unknown[] }).files.length;
+    if (listed !== count) throw new Error(`the list has ${listed} of ${count} files`);
+  }
+  return (processorSeconds(source.forwarder.pid()) - before) / rounds;
+}
+
+async function main(): Promise<void> {
+  const [count = 10_000, rounds = 10] = process.argv.slice(2).map(Number);
+  try {
+    const seconds = (await measure(count, rounds)).toFixed(2);
+    process.stdout.write(`${count} unchanged databases cost the source ${seconds} s a round\n`);
+  } finally {
+    await cleanUp();
+  }
+}
+
+void main();

@@ -1,0 +1,117 @@
+/** What runs and `fleet leader` say about the leader's data, on simulated hosts. */
+
+import { spawnSync } from "node:child_process";
+import { acceptLoss } from "../../../cli/leader/acceptLoss";
+import { reportOf } from "../../../cli/repair/report";
+import { lagOf } from "../../../components/copies/lag";
+import { COPIER } from "../../../components/copies/part";
+import { type Connector } from "../../../components/host/connector";
+import { type StandbyCopy } from "../../../components/host/facts/transfers";
+import { VENV_PYTHON } from "../../../components/host/names";
+import { type FinishedPass } from "../../../components/repair/state";
+import { type FleetPlan } from "../../../hosts/plan/types";
+import { SimulatedStack, sourceAt, withoutWaiting } from "../../simulation/stack";
+
+const GONE = "the marker file data/.p2p-marker is gone";
+const FRESH: StandbyCopy = {
+  ...{ source: "h1", term: 1, ageSeconds: 40, maxAgeSeconds: 600, error: null, generations: 1 },
+};
+
+describe("a run", () => {
+  let stack: SimulatedStack;
+  withoutWaiting();
+
+  beforeEach(async () => {
+    stack = new SimulatedStack(["h1", "h2", "h3"]);
+    stack.edit("h2", { training_enabled: false });
+    const paths = { paths: { enabled: true }, fleetSecret: "the first secret of the fleet" };
+    stack.settings = { source: sourceAt(1), ...paths, standby: "h2" };
+    stack.hosts.handlers.push((_, { command }) =>
+      command.includes(" prefetch ") ? '{"obstacle": null}' : undefined,
+    );
+    expect((await stack.up()).recap.light).toBe("green");
+  });
+
+  function report(loss: string | undefined, copy: Partial<StandbyCopy>): void {
+    const copies = { running: true, rules: [], standby: { ...FRESH, ...copy } };
+    stack.hosts.moreFacts = (name, { transfers }) => ({
+      transfers: { ...transfers, ...(name === "h1" && { loss }), ...(name === "h2" && { copies }) },
+    });
+  }
+
+  it.each([
+    ["the leader", GONE, {}],
+    ["only the standby", undefined, { loss: GONE }],
+  ])("is red at once if %s knows of a loss, unless it moves the leader", async (_, loss, copy) => {
+    report(loss, copy);
+    for (const { recap, said } of [await stack.preview(), await stack.up()]) {
+      expect(recap.light).toBe("red");
+      expect(said).toContain(
+        `the leader h1 has lost data, and gives out no copies: ${GONE}; bring`,
+      );
+    }
+    stack.leader = "h2";
+    expect((await stack.up()).recap.light).toBe("green");
+  });
+
+  it("is yellow for a stale copy, which repair reports too, but not for a first one under way", async () => {
+    report(undefined, { source: null, term: null, ageSeconds: null });
+    expect((await stack.preview()).recap.light).toBe("green");
+    report(undefined, { ageSeconds: 1200, error: "no space" });
+    const { recap } = await stack.up();
+    const reason =
+      "the standby h2 is not ready for a failover or a restore: its copy of h1's data is 20 min old: no space";
+    expect([recap.light, recap.reasons]).toEqual(["yellow", [reason]]);
+    const pass = { kept: [], movedLeader: null } as unknown as FinishedPass;
+    expect(reportOf(recap, pass).reasons).toEqual([reason]);
+  });
+
+  it("says in the preview of a move what follows if games stay behind", async () => {
+    const warning = "games stay behind, so the next export on h2 replaces the training files";
+    expect((await stack.preview()).said).not.toContain("games stay behind");
+    stack.leader = "h2";
+    expect((await stack.preview()).said).toContain(warning);
+    stack.settings["standby"] = { host: "h2", games: true };
+    expect((await stack.preview()).said).not.toContain("games stay behind");
+  });
+});
+
+it("counts a damaged file as a failing copy at once", () => {
+  const problem = { source: "h1", kind: "damaged", error: "a.pth", seconds: 1, persists: false };
+  const counts = { behindFiles: 1, behindBytes: 1, behindSeconds: 1, checkedSeconds: 1 };
+  const rule = { name: "models", ...counts, copiedFiles: 0, copiedBytes: 0, failingSources: 0 };
+  const { failing } = lagOf({ running: true, rules: [{ ...rule, problems: [problem] }] });
+  expect(failing).toEqual(["copy models from h1, for 1 s: a.pth"]);
+});
+
+describe("fleet leader --accept-loss", () => {
+  const REFUSES = 'echo "error: no loss" >&2; exit 1';
+
+  /** @param copiers what each host's copier does, as a shell script; null for a self-managed host */
+  function accept(copiers: Record<string, string | null>) {
+    const hosts = Object.entries(copiers).map(([name, script]) => [
+      name,
+      { action: script === null ? "member" : "deploy", connection: script },
+    ]);
+    const run: Connector["run"] = (script, { command }) => {
+      const local = command.replace(`${VENV_PYTHON} -IB ${COPIER} accept`, script as never);
+      const { stdout, stderr } = spawnSync("sh", ["-c", local], { encoding: "utf8" });
+      return Promise.resolve({ ok: true, code: 0, stdout, stderr, milliseconds: 1 });
+    };
+    const plan = { hosts: new Map(hosts as never) } as Pick<FleetPlan, "hosts">;
+    return acceptLoss(Object.keys(copiers), plan, { run });
+  }
+
+  it.each([
+    ["the leader", { l: "echo by l", s: "echo by s" }, "accepted: by l"],
+    ["the standby, if only that knows", { l: REFUSES, s: "echo by s" }, "accepted: by s"],
+    ["the standby of a self-managed leader", { l: null, s: "echo by s" }, "accepted: by s"],
+  ])("tells %s", async (_, copiers, line) => {
+    expect(await accept(copiers)).toEqual({ isAccepted: true, lines: [line] });
+  });
+
+  it("fails where there is no loss", async () => {
+    const lines = ["l: no loss", "s: no loss"];
+    expect(await accept({ l: REFUSES, s: REFUSES })).toEqual({ isAccepted: false, lines });
+  });
+});
