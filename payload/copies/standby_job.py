@@ -171,7 +171,8 @@ class StandbyJob(StoreJob):
             with self._keeping_fresh(store) as has_refreshed:
                 is_in_time = self._copy_files(lacking, deadline)
             if has_refreshed.is_set():
-                # This list is out of date. The next pass follows at once, and confirms the files.
+                # This list's databases are out of date, so the next pass follows at once.
+                self._confirm_files(store)
                 return False
         # Comparing forgets the troubles of files that are not behind.
         for path in set(before) & set(self.troubles):
@@ -245,6 +246,15 @@ class StandbyJob(StoreJob):
         manifest.head = {"source": self.source.name, "term": self.given[0], "at": at}
         manifest.save()
         store.update(confirmed=manifest.head, error=error)
+
+    def _confirm_files(self, store: Store) -> None:
+        manifest = Manifest(store)
+        if manifest.is_current and not self._is_superseded():
+            files = {path for path in self.listed if not self._small.matches(path)}
+            self.list_arrivals(manifest, files)
+            for path in files - set(self.behind):
+                manifest.older.pop(path, None)
+            manifest.save()
 
     def _is_superseded(self) -> bool:
         """The restore does not wait long for a pass of the service that hangs."""

@@ -215,8 +215,7 @@ class Copies(WithLeader):
         self.leader.fetch = slowly
         self.confirm(STANDBY._replace(max_age=0.2))
         self.assertEqual(seen, [(6, [MODEL])])
-        self.assertTrue(self.confirm())
-        self.restore()
+        self.assertNotIn("older", self.restore())
         self.assertEqual((self.own(MODEL), self.rows(self.service / ELO)), (archive("second"), 6))
 
     def test_a_large_database_waits_for_its_share_of_the_time_and_within_max_age(self):
