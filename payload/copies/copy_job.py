@@ -101,7 +101,9 @@ class Job:
             return []
         self._used, self.checked_at, self.listing = None, time.time(), listing
         stored = copy_receipts.load(self._receipts_file())
-        self._receipts = {one.path: stored[one.path] for one in listing.entries if one.path in stored}
+        self._receipts = {
+            one.path: stored[one.path] for one in listing.entries if one.path in stored
+        }
         if self.place is None:
             # A restore has to know that a file which the leader has deleted came from a leader.
             gone = set(stored) - set(self._receipts)
@@ -234,7 +236,11 @@ class Job:
     def _is_same(self, access: Access, entry: Entry, path: str) -> bool:
         """Compares checksums, except for an earlier copy of a database: that costs a snapshot."""
         full, receipt = os.path.join(access.service, path), self._receipts.get(entry.path)
-        if entry.is_database and receipt and (receipt.file, receipt.stamp) == (path, stamp_of(full)):
+        if (
+            entry.is_database
+            and receipt
+            and (receipt.file, receipt.stamp) == (path, stamp_of(full))
+        ):
             return False
         if not entry.is_quiet or not os.path.isfile(full) or not access.allows(full):
             return False

@@ -268,10 +268,11 @@ class StandbyJob(StoreJob):
             found = {**store.databases(), **found}
         ratings = {path: one.rows for path, one in found.items()}
         loss = self._loss(store, ratings) or self.listing.loss
-        if any(has_halved(ratings.get(path, 0), old) for path, old in self._ratings(store).items()):
+        halved = (has_halved(ratings.get(path, 0), n) for path, n in self._ratings(store).items())
+        gone = filter(self._lasting.matches, set(store.databases()) - set(found))
+        if loss or any(halved) or any(gone):
             store.pin()
         if loss:
-            store.pin()
             store.update(isEmptied=True, loss=loss)
             self.note("", Problem("emptied", loss))
             return None
