@@ -43,7 +43,10 @@ class Restore:
 
     def why_not(self) -> str | None:
         """A former leader keeps its own data if its successor has begun without it."""
-        if not self._own_term or self.manifest.has_inherited:
+        # 0.4.0 left no marker after a restore, but took all files except the databases away.
+        is_spent = self.manifest.head["at"] is None and not self._own_term
+        is_spent = is_spent and all(map(self._small.matches, self.manifest.files))
+        if not is_spent and (not self._own_term or self.manifest.has_inherited):
             return None
         lasting = Patterns(self._standby.lasting, [])
         for path, database in sorted(self._store.databases().items()):
@@ -51,7 +54,7 @@ class Restore:
                 # A damaged one is not worth keeping.
                 with contextlib.suppress(Problem):
                     rows = count_ratings(self._own(path), is_snapshot=False)
-                    if has_halved(database.rows, rows):
+                    if rows > database.rows if is_spent else has_halved(database.rows, rows):
                         return f"{path} has {rows} rows here, and {database.rows} in the copy"
         return None
 

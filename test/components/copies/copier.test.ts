@@ -300,7 +300,7 @@ describe("from workers", () => {
     l.follow(GAMES);
     l.start();
     expect((await l.problem("error")).error).toContain("there is a link in data/games/synced/w");
-    expect(fs.readdirSync(l.path("models"))).toEqual([]);
+    expect(fs.readdirSync(l.path("models"))).toEqual([".p2p-marker"]);
   });
 
   it.each([

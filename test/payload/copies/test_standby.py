@@ -216,6 +216,13 @@ class Restoring(OnStandby):
             self.assertRaisesRegex(Problem, "queue.db is open here", self.take_over)
         self.assertFalse((self.service / ELO).exists())
 
+    def test_a_reinstall_does_not_repeat_a_restore_of_0_4_0(self):
+        self.publish(5)
+        os.replace(os.path.join(self.store.latest, MODEL), self.service / MODEL)
+        make_database(self.service / ELO, 6)
+        self.assertIn("nothing of l was restored", self.take_over())
+        self.assertEqual(self.rows(self.service / ELO), 6)
+
     def test_a_former_leader_keeps_its_data_if_the_copy_is_older_or_empty(self):
         make_database(self.service / ELO, 20)
         tenure.save_led(str(self.state), 2)
