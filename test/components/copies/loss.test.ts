@@ -66,6 +66,16 @@ describe("a run", () => {
     expect(reportOf(recap, pass).reasons).toEqual([reason]);
   });
 
+  it("moves the leader to a voter whose daemon is down, but not while another one is", async () => {
+    stack.hosts.faults.set("h3", "stopped");
+    stack.leader = "h3";
+    expect((await stack.up()).said).toContain("restarted to hand over to a voter that is down");
+    expect(stack.hosts.started.slice(0, 2)).toEqual(["h1", "h3"]);
+    stack.hosts.faults.set("h2", "off");
+    stack.leader = "h1";
+    expect((await stack.up()).said).toContain("restarting voter h3 would leave 1 of 2 votes");
+  });
+
   it("says in the preview of a move what follows if games stay behind", async () => {
     const warning = "games stay behind, so the next export on h2 replaces the training files";
     expect((await stack.preview()).said).not.toContain("games stay behind");

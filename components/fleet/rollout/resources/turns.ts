@@ -180,9 +180,14 @@ export class Turns {
   }
 
   /** Returns the warning for a restart that may cost the quorum, or undefined if this one may not. */
-  private whyInterrupted({ interruptsQuorum }: Task): string | undefined {
+  private whyInterrupted({ interruptsQuorum, handover }: Task): string | undefined {
+    // The missing vote is that of the new leader, whose daemon starts only after this restart.
+    const awaitsVote = (task: Task) =>
+      task.handover === "to" && task.isVoter && !restartOf(task, this.options).isAlive;
+    const isHandingOver = handover === "from" && this.tasks.some(awaitsVote);
+    const own = isHandingOver ? "to hand over to a voter that is down" : interruptsQuorum;
     // A dead leader usually takes the last spare vote with it, and the quorum is of no use without a leader.
-    const reason = this.isFailover ? "to replace a leader that is down" : interruptsQuorum;
+    const reason = this.isFailover ? "to replace a leader that is down" : own;
     return reason && `restarted ${reason}, although the voters have no quorum meanwhile`;
   }
 
