@@ -2,18 +2,22 @@
 
 from __future__ import annotations
 
+import contextlib
+import fcntl
+import os
 import time
-from typing import NamedTuple
+from typing import Iterator, NamedTuple
 
 from copies.copy_host import Host
 from copies.copy_job import Trouble
 from copies.copy_rules import Busy, Problem, Standby
 from copies.copy_source import Source
 from copies.copy_staging import sweep
-from copies.standby_job import StandbyJob, StoreJob
+from copies.standby_job import GamesJob, StandbyJob
 from copies.standby_restore import Restore
 from copies.standby_store import Store
 from forwarder.leader import tenure
+from forwarder.transfers import data_marks
 from forwarder.transfers.transfer_listing import QUIET_SECONDS
 
 # Seconds for an old leader to answer at all, and then to hear of its successor and to stop.
@@ -27,6 +31,14 @@ HOPELESS = ("emptied", "damaged")
 class Asked(NamedTuple):
     source: Source
     tenure: tenure.Tenure
+
+
+@contextlib.contextmanager
+def moving(host: Host) -> Iterator[None]:
+    """Keeps the forwarder listening for the copier, although no daemon runs."""
+    with open(os.path.join(host.forwarder_state, tenure.MOVE_LOCK), "ab") as lock:
+        fcntl.flock(lock, fcntl.LOCK_SH)
+        yield
 
 
 def ask(host: Host, standby: Standby, name: str) -> Asked | None:
@@ -71,7 +83,7 @@ def copy_games(host: Host, standby: Standby, source: Source, deadline: float) ->
     """Returns why some have stayed behind."""
     if standby.games is None:
         return []
-    job = StoreJob(host, standby.games, source, is_move=True)
+    job = GamesJob(host, standby.games, source, is_move=True)
     try:
         if job.run(deadline):
             return [one.error for one in job.troubles.values()]
@@ -87,14 +99,14 @@ def prefetch(host: Host, standby: Standby, old: str) -> str | None:
     if found is None:
         silent = f"{old} does not answer {host.name}, or its forwarder is too old for copies"
         return None if store.age(old) is not None else silent
-    if found.tenure.led <= tenure.led(host.forwarder_state) or found.tenure.led < store.term:
+    if found.tenure.led <= host.marks().term or found.tenure.led < store.term:
         return None
     sweep(host.state)
     with store.locked():
         troubles = complete_pass(StandbyJob(host, standby, found.source, is_move=True), store)
-    obstacle = next((one.error for one in troubles if one.kind not in HOPELESS), None)
-    if obstacle is None:
-        copy_games(host, standby, found.source, float("inf"))
+        obstacle = next((one.error for one in troubles if one.kind not in HOPELESS), None)
+        if obstacle is None:
+            copy_games(host, standby, found.source, float("inf"))
     return obstacle
 
 
@@ -104,23 +116,28 @@ def last_copy(host: Host, standby: Standby, store: Store, old: Asked) -> list[st
     while not old.tenure.stopped and time.monotonic() < deadline:
         time.sleep(0.5)
         old = ask(host, standby, name) or old
-    troubles = complete_pass(StandbyJob(host, standby, old.source, is_move=True), store)
+    job = StandbyJob(host, standby, old.source, is_move=True)
+    troubles = complete_pass(job, store)
     obstacle = next((one.error for one in troubles if one.kind not in HOPELESS), None)
     age = store.age(name)
-    if obstacle is not None and (age is None or age > standby.max_age):
+    # No single file stops the standby. Another host does not lead without the ratings.
+    lacks_ratings = host.name != standby.host and job.lacks_lasting(store)
+    if obstacle is not None and (age is None or age > standby.max_age or lacks_ratings):
         raise Problem(
             "error", f"the last copy from {name} failed, and no other is fresh: {obstacle}"
         )
     problems = [one.error for one in troubles]
     if not old.tenure.stopped:
         problems.append(f"{name} had not stopped after {STOP_SECONDS} s")
-    return problems or copy_games(host, standby, old.source, time.monotonic() + GAMES_SECONDS)
+    if obstacle is None:
+        problems += copy_games(host, standby, old.source, time.monotonic() + GAMES_SECONDS)
+    return problems
 
 
 def take_over(host: Host, standby: Standby, term: int) -> None:
     """Gives this host the data for a term. Raises Problem and OSError; it must then not lead."""
-    state, store = host.forwarder_state, Store(host.access().service)
-    led = tenure.led(state)
+    store, marks = Store(host.access().service), host.marks()
+    led = marks.term
     sweep(host.state)
     with store.locked(LOCK_SECONDS):
         is_newer = store.term > led
@@ -128,15 +145,28 @@ def take_over(host: Host, standby: Standby, term: int) -> None:
         old = latest_leader(host, standby, names, max(led + 1, store.term))
         problems = last_copy(host, standby, store, old) if old else []
         report: dict[str, object] = {}
-        if store.term > led:
-            report = restore(Restore(host, standby, store, led), store, old, problems)
+        work = Restore(host, standby, store, led) if store.term > led else None
+        if work:
+            report = restore(work, store, old, problems)
         elif silent := [name for name in names if ask(host, standby, name) is None]:
             report = {"source": silent[-1], "outcome": "none", "problems": ["it does not answer"]}
         elif old:
             report = {"source": old.source.name, "outcome": "none", "problems": problems}
+        else:
+            # A start that was killed after its restore has left the report.
+            earlier = data_marks.read(host.state + "/restore.json")
+            report = earlier if earlier.get("term") == term else {}
         # payload/agent/release/restore_watch.py reads it.
         host.save("restore.json", {**report, "term": term, "at": time.time()})
-        tenure.save_led(state, term)
+        # From here on the copy is older than the data. That also holds after a reinstall, and in
+        # a new stack, which counts its terms from the beginning.
+        own_term = max(term, led, store.term + 1)
+        if work and report["outcome"] != "none":
+            marks.mark_restored(own_term, [*work.manifest.files, *work.manifest.deleted])
+            work.manifest.give_up_files()
+        elif not marks.missing_marker():
+            marks.mark(own_term, marks.inherited)
+        tenure.save_led(host.forwarder_state, term)
 
 
 def restore(
@@ -146,10 +176,14 @@ def restore(
     if refusal is not None:
         return {"source": source, "outcome": "none", "problems": [refusal]}
     work.run()
+    if old is None:
+        problems = [f"{source} does not answer"]
+    problems = list(dict.fromkeys([*problems, *work.problems]))
     return {
         "source": source,
         "outcome": "last" if old and not problems else "earlier",
         "ageSeconds": store.age(),
-        "problems": problems if old else [f"{source} does not answer"],
+        "problems": problems,
+        "older": work.older,
         "replaced": work.replaced if work.has_replaced else None,
     }

@@ -1,4 +1,4 @@
-"""The standby's store, the restore, and what the leader's services wait for."""
+"""The standby's store as 0.4.0 wrote it, its restore, and what the leader's services wait for."""
 
 import contextlib
 import json
@@ -19,12 +19,12 @@ from agent.facts import copy_status
 from agent.release import restore_watch
 from copies import standby_move, standby_restore
 from copies.copy_host import Host
-from copies.copy_job import stamp_of
+from copies.copy_receipts import stamp_of
 from copies.copy_rules import Problem, Rule, Standby
 from copies.copy_schedule import standby_source
 from copies.copy_source import Listing
 from copies.standby_job import StandbyJob
-from copies.standby_store import Database, Store, count_rows, outdated
+from copies.standby_store import Database, Store, count_ratings, outdated
 from forwarder.leader import leader_record, tenure
 from forwarder.leader.leader_record import Assignment, Record
 from forwarder.transfers.transfer_listing import entry_of
@@ -33,6 +33,7 @@ from services import runner
 ELO, QUEUE, MODEL = "data/elo.db", "data/queue.db", "models/best.pth"
 RULE = Rule("standby_data", [ELO, QUEUE, MODEL], [], 60, 1 << 30)
 STANDBY = Standby("s", RULE, None, [ELO, QUEUE], [ELO], 2, 600, [])
+INSERT = "INSERT INTO ratings VALUES (1);"
 
 
 def make_database(path, rows, leaves_log=False):
@@ -40,7 +41,7 @@ def make_database(path, rows, leaves_log=False):
     new = path.with_name("new")
     with contextlib.closing(sqlite3.connect(new, isolation_level=None)) as database:
         database.executescript("PRAGMA synchronous=OFF; PRAGMA journal_mode=WAL;")
-        database.executescript("CREATE TABLE t (x);" + "INSERT INTO t VALUES (1);" * rows)
+        database.executescript("CREATE TABLE ratings (x);" + INSERT * rows)
         if leaves_log:
             shutil.copy(new, path)
             shutil.copy(f"{new}-wal", f"{path}-wal")
@@ -83,7 +84,7 @@ class OnStandby(unittest.TestCase):
             self.store.update(confirmed={"source": "l", "term": term, "at": time.time() - 100})
 
     def rows(self, path):
-        return count_rows(str(path), is_snapshot=False)
+        return count_ratings(str(path), is_snapshot=False)
 
     def take_over(self, term=2):
         standby_move.take_over(self.host, STANDBY, term)
@@ -101,7 +102,7 @@ class Generations(OnStandby):
         first = self.store.current(ELO)
         for rows in (6, 7, 8, 9):
             self.publish(rows, term=2)
-        self.assertEqual(count_rows(first), 5)
+        self.assertEqual(count_ratings(first), 5)
         self.assertLessEqual(len(os.listdir(self.store.generations)), 3)
 
     def test_a_copy_has_no_age_if_the_clock_was_set_back_or_its_files_are_gone(self):
@@ -129,7 +130,7 @@ class Passes(OnStandby):
         source.fetch.side_effect = lambda entry, _, part: os.replace(leader / entry.path, part)
         StandbyJob(self.host, STANDBY, source).run(float("inf"))
         self.store.load()
-        return self.store.record.get("error"), count_rows(self.store.current(ELO))
+        return self.store.record.get("error"), count_ratings(self.store.current(ELO))
 
     def test_takes_nothing_from_a_deposed_or_returned_leader(self):
         self.publish(5, term=2)
@@ -139,16 +140,21 @@ class Passes(OnStandby):
         self.assertEqual(self.one_pass(tenure.Tenure(1, True), elo=9), (earlier, 5))
         self.assertEqual(self.one_pass(tenure.Tenure(2, True), elo=9), (None, 9))
 
-    def test_the_queue_may_shrink_and_ratings_only_once_accepted(self):
+    def test_databases_may_shrink_and_ratings_vanish_only_once_accepted(self):
         self.publish(10)
         serving = tenure.Tenure(1, True)
         self.assertEqual(self.one_pass(serving, elo=10, queue=0), (None, 10))
         good = self.store.current(ELO)
-        self.assertEqual(self.one_pass(serving, elo=4)[1], 10)
-        self.store.update(isAccepting=True)
         self.assertEqual(self.one_pass(serving, elo=4), (None, 4))
+        lost = f"{ELO} has 0 rows at the leader, and 4 in the copy, which is kept"
+        self.assertEqual(self.one_pass(serving, elo=0), (lost, 4))
+        self.assertEqual(copy_status.fact(str(self.root))["standby"]["loss"], lost)
+        # A daemon that has begun anew does not end the loss.
         self.assertEqual(self.one_pass(serving, elo=1)[1], 4)
-        self.assertEqual(count_rows(good), 10)
+        self.store.update(isAccepting=True)
+        self.assertEqual(self.one_pass(serving, elo=1), (None, 1))
+        self.assertEqual(self.one_pass(serving, elo=0)[1], 1)
+        self.assertEqual(count_ratings(good), 10)
 
     def test_follows_the_old_leader_while_a_move_is_held(self):
         new, moving = Assignment("n", 2), STANDBY._replace(former=["l"])
@@ -199,7 +205,8 @@ class Restoring(OnStandby):
         pathlib.Path(self.store.latest, ELO + "-shm").touch()
         self.take_over()
         self.assertEqual(
-            sorted(os.listdir(self.service / "data")), ["elo.db", "queue.db", "standby"]
+            sorted(os.listdir(self.service / "data")),
+            [".p2p-marker", "elo.db", "queue.db", "standby"],
         )
 
     def test_leaves_a_database_that_is_open(self):
@@ -208,6 +215,13 @@ class Restoring(OnStandby):
         with mock.patch.multiple(standby_restore, **patches):
             self.assertRaisesRegex(Problem, "queue.db is open here", self.take_over)
         self.assertFalse((self.service / ELO).exists())
+
+    def test_a_reinstall_does_not_repeat_a_restore_of_0_4_0(self):
+        self.publish(5)
+        os.replace(os.path.join(self.store.latest, MODEL), self.service / MODEL)
+        make_database(self.service / ELO, 6)
+        self.assertIn("nothing of l was restored", self.take_over())
+        self.assertEqual(self.rows(self.service / ELO), 6)
 
     def test_a_former_leader_keeps_its_data_if_the_copy_is_older_or_empty(self):
         make_database(self.service / ELO, 20)
