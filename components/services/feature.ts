@@ -3,7 +3,7 @@
 import { type Feature, type FeatureRun, type Notice } from "../fleet/resources/feature";
 import { isUnattended } from "../fleet/unattended";
 import { servicesPart } from "./part";
-import { leaveToSupervisors, supervisedNotices } from "./supervised";
+import { leaveToSupervisors, supervisedNotices } from "./resources/supervised";
 import { unenforcedNotes } from "./warnings";
 
 export const servicesFeature: Feature = ({ config, plan, part }): Promise<FeatureRun> => {

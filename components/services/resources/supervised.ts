@@ -1,14 +1,14 @@
 /** Services that do not run although nothing is wrong with their installation, so that a restart mends nothing. Pure. */
 
-import { groupBy } from "../fleet/report/groupBy";
-import { hostList } from "../fleet/report/hostList";
-import { type Notice } from "../fleet/resources/feature";
-import { type Task } from "../fleet/resources/task";
-import { compareInstalled } from "../host/compareParts";
-import { serviceLabel } from "../host/compareServices";
-import { type TeamServiceFact } from "../host/facts/teamServices";
-import { SERVICE_RESTART } from "../host/restart";
-import { teamName } from "../host/serviceNames";
+import { groupBy } from "../../fleet/report/groupBy";
+import { hostList } from "../../fleet/report/hostList";
+import { type Notice } from "../../fleet/resources/feature";
+import { type Task } from "../../fleet/resources/task";
+import { compareInstalled } from "../../host/compareParts";
+import { serviceLabel } from "../../host/compareServices";
+import { type TeamServiceFact } from "../../host/facts/teamServices";
+import { SERVICE_RESTART } from "../../host/restart";
+import { teamName } from "../../host/serviceNames";
 
 const SHOWN_HOSTS = 3;
 /** Exits in ten minutes, from which on a crash is no accident. */
