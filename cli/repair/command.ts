@@ -13,6 +13,14 @@ export function repairCommand(): Command {
       new Option("--pause", "stop all passes, on any machine").conflicts(["resume", "dryRun"]),
     )
     .addOption(new Option("--resume", "end a pause").conflicts("dryRun"))
+    .addOption(
+      new Option("--print-units", "print a systemd service and timer for this machine").conflicts([
+        "dryRun",
+        "pause",
+        "resume",
+        "json",
+      ]),
+    )
     .option("--json", "print JSON (docs/reference/repair.md#json)")
     .addOption(stackOption())
     .addHelpText(
@@ -25,6 +33,7 @@ export function repairCommand(): Command {
       ),
     )
     .action(async (options: RepairOptions) => {
+      if (options.printUnits) return (await import("./printUnits")).printUnits(options);
       const { withConnectionPool } = await import("../../components/host/sshConnector");
       const run =
         options.pause || options.resume

@@ -4,6 +4,7 @@ export interface RepairOptions {
   readonly dryRun?: boolean;
   readonly pause?: boolean;
   readonly resume?: boolean;
+  readonly printUnits?: boolean;
 }
 
 /** Marks the run of a pass in the stack's history. */

@@ -1,0 +1,33 @@
+/** `fleet repair --print-units`: finds out how this machine runs a pass. It contacts no host. */
+
+import { existsSync } from "node:fs";
+import { userInfo } from "node:os";
+import { dirname, join, resolve } from "node:path";
+import { projectRoot } from "../projectRoot";
+import { findExecutable } from "../stack/executables";
+import { findProjectFile } from "../stack/projectFile";
+import { choosePulumi } from "../stack/pulumi";
+import { loadStackContext } from "../stack/settings";
+import { UsageError } from "../usageError";
+import { type RepairOptions } from "./options";
+import { renderUnits } from "./units";
+
+export function printUnits(options: RepairOptions): void {
+  const { stack } = loadStackContext(undefined, options);
+  if (stack === undefined) throw new UsageError("no stack is selected", "name it with --stack");
+  const project = resolve(dirname(findProjectFile(process.cwd()) ?? "Pulumi.yaml"));
+  // The package's real folder may have its version in its name, and then changes with an upgrade.
+  const linked = join(project, "node_modules", "p2p-fleet");
+  const { command } = choosePulumi();
+  process.stdout.write(
+    renderUnits({
+      stack,
+      user: userInfo().username,
+      project,
+      node: process.execPath,
+      fleet: join(existsSync(linked) ? linked : projectRoot(), "bin", "fleet.js"),
+      pulumi: resolve(findExecutable(command, process.env["PATH"]) ?? command),
+      environment: process.env,
+    }),
+  );
+}
