@@ -1,8 +1,9 @@
-/** What the backend knows of the stack's last runs. No host is contacted. */
+/** What is known of the stack's last runs. */
 
-import * as z from "zod";
 import { type Outputs } from "../../components/fleet/record";
-import { PASS_MESSAGE } from "../repair/options";
+import { type Connector } from "../../components/host/connector";
+import { lastSignOfLife, readNotes } from "../../components/repair/notes";
+import { type DeployHostPlan } from "../../hosts/plan/types";
 import { chooseFleet, recordedOutputs } from "../stack/fleetOutputs";
 import { parsePulumi } from "../stack/pulumi";
 import { type PulumiCall } from "./pulumiCall";
@@ -17,28 +18,16 @@ export async function lastOutputs(
   return chooseFleet(recordedOutputs(state), env["P2P_FLEET"]) ?? {};
 }
 
-const history = z.array(
-  z.object({
-    message: z.string().optional(),
-    startTime: z.string(),
-    result: z.string().optional(),
-  }),
-);
-
-/** @returns null if none of the last runs is a successful pass; undefined if the history cannot be read */
+/**
+ * Asks the hosts that keep the passes' notes, because a pass without work leaves nothing in the backend.
+ * @returns null if no pass could have acted yet; undefined if no host answers
+ */
 export async function minutesSincePass(
-  pulumi: PulumiCall,
-  stack: string,
+  keepers: readonly DeployHostPlan[],
+  connector?: Connector,
 ): Promise<number | null | undefined> {
-  try {
-    const text = await pulumi("stack", "history", "--json", "--page-size", "50", "--stack", stack);
-    const pass = history
-      .parse(parsePulumi(text))
-      .find(({ message, result }) => message === PASS_MESSAGE && result === "succeeded");
-    return pass
-      ? Math.max(0, Math.floor((Date.now() - Date.parse(pass.startTime)) / 60_000))
-      : null;
-  } catch {
-    return undefined;
-  }
+  const notes = await readNotes(keepers, connector);
+  if (!notes) return undefined;
+  const at = lastSignOfLife(notes);
+  return at === null ? null : Math.max(0, Math.floor((Date.now() - Date.parse(at)) / 60_000));
 }

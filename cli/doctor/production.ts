@@ -22,7 +22,7 @@ export interface Situation {
   readonly plan: FleetPlan;
   /** Those of the last run; empty before the first one. */
   readonly outputs: Outputs;
-  /** Minutes since the last successful pass; null if there was none, and undefined if Pulumi cannot tell. */
+  /** Minutes since the last pass that could have acted; null if there was none, and undefined if no host has told. */
   readonly passMinutes: number | null | undefined;
 }
 
@@ -188,7 +188,8 @@ function repair(situation: Situation): Check[] {
     ? ok("repair", "an up is confirmed")
     : failed("repair", "no up on all hosts is confirmed", commands(situation, UP));
   const { silentMinutes } = settings.repair;
-  if (passMinutes === undefined) return [confirmed, skipped("timer", "needs the stack's history")];
+  if (passMinutes === undefined)
+    return [confirmed, skipped("timer", "no voter has told when the last pass ran")];
   return [
     confirmed,
     passMinutes !== null && passMinutes <= silentMinutes

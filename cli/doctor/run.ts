@@ -1,6 +1,8 @@
 /** Runs every check that the earlier ones leave possible, and prints each as it is known. */
 
 import { type FleetSettings } from "../../components/fleet/settings/fleetSettings";
+import { keepersOf } from "../../components/repair/notes";
+import { repairStateIn } from "../../components/repair/state";
 import { type CheckedInventory } from "../../hosts/checkedInventory";
 import { type ProviderName } from "../../hosts/providers";
 import { DEFAULT_INVENTORY } from "../inventoryFile";
@@ -88,7 +90,11 @@ export async function runDoctor(options: DoctorOptions): Promise<void> {
   const { settings, names = [] } = own;
   if (options.production && hasStack && settings && plan)
     report(
-      ...(await withLastRuns(pulumiCall(pulumi), { stack, backend: url, settings, names, plan })),
+      ...(await withLastRuns(
+        pulumiCall(pulumi),
+        { stack, backend: url, settings, names, plan },
+        options,
+      )),
     );
   else if (options.production)
     report(failed("production", "needs the stack and its inventory", "correct the failures above"));
@@ -101,15 +107,18 @@ export async function runDoctor(options: DoctorOptions): Promise<void> {
 async function withLastRuns(
   pulumi: PulumiCall,
   known: Omit<Situation, "outputs" | "passMinutes">,
+  { offline }: DoctorOptions,
 ): Promise<Check[]> {
-  const { stack } = known;
+  const { stack, settings, plan } = known;
   let outputs;
   try {
     outputs = await lastOutputs(pulumi, stack, process.env);
   } catch (error) {
     return [failed("production", reasonOf(error), `see: pulumi stack export --stack ${stack}`)];
   }
-  return checkProduction({ ...known, outputs, passMinutes: await minutesSincePass(pulumi, stack) });
+  const isAsked = !offline && settings.repair && repairStateIn(outputs).confirmed;
+  const keepers = isAsked ? keepersOf(plan, settings.monitoring?.hosts) : [];
+  return checkProduction({ ...known, outputs, passMinutes: await minutesSincePass(keepers) });
 }
 
 /** All start at once. */

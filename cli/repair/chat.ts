@@ -5,7 +5,8 @@ import { whyNoAnswer } from "../../components/httpErrors";
 import { type StackConfig } from "../stack/config";
 
 const DEADLINE_MS = 15_000;
-/** Discord refuses more than 2000 characters. */
+/** Discord refuses a longer message. */
+const DISCORD_LENGTH = 2000;
 const MAX_LENGTH = 1900;
 
 /** Texts come partly from hosts, which must not be able to mention anybody or hide a link. */
@@ -16,7 +17,7 @@ const BODIES = {
     unfurl_links: false,
   }),
   "p2p:discordWebhook": (text: string) => ({
-    content: text.replaceAll("](", "] (").slice(0, MAX_LENGTH + 1),
+    content: text.replaceAll("](", "] (").slice(0, DISCORD_LENGTH),
     allowed_mentions: { parse: [] },
   }),
 };
@@ -26,6 +27,42 @@ export async function tellChat(config: StackConfig, message: string): Promise<st
   const text = message.length > MAX_LENGTH ? `${message.slice(0, MAX_LENGTH)}…` : message;
   const sent = Object.entries(BODIES).map(([key, bodyOf]) => post(config, key, bodyOf(text)));
   return (await Promise.all(sent)).flat();
+}
+
+/**
+ * Sends the lines in their order, in as many messages as they need. It stops at the first message that is not taken.
+ * @returns how many of the lines have arrived, and why the others have not
+ */
+export async function tellInParts(
+  config: StackConfig,
+  heading: string,
+  lines: readonly string[],
+): Promise<{ readonly arrived: number; readonly failures: readonly string[] }> {
+  const room = MAX_LENGTH - heading.length - 1;
+  let arrived = 0;
+  for (const { text, wholeLines } of inParts(lines, room)) {
+    const failures = await tellChat(config, `${heading}\n${text}`);
+    if (failures.length > 0) return { arrived, failures };
+    arrived = wholeLines;
+  }
+  return { arrived, failures: [] };
+}
+
+/** A line is only divided if it needs more than one part. `wholeLines` counts from the first part. */
+function inParts(lines: readonly string[], room: number) {
+  const parts: { text: string; wholeLines: number }[] = [];
+  const piece = new RegExp(`.{1,${room}}(?:\\s|$)|.{1,${room}}`, "gs");
+  lines.forEach((line, index) => {
+    const pieces = line.match(piece) ?? [];
+    pieces.forEach((text, at) => {
+      const wholeLines = index + Number(at === pieces.length - 1);
+      const last = parts.at(-1);
+      if (last && last.text.length + text.length < room)
+        Object.assign(last, { text: `${last.text}\n${text}`, wholeLines });
+      else parts.push({ text: text.trimEnd(), wholeLines });
+    });
+  });
+  return parts;
 }
 
 export function pingWatchdog(config: StackConfig): Promise<string[]> {

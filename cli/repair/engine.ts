@@ -1,4 +1,4 @@
-/** The run of a pass: an ordinary `up` or preview, whose program knows that it is unattended. */
+/** The runs of a pass: an ordinary `up` or preview, whose program knows that it is unattended. */
 
 import { engineEnvironment } from "../../components/fleet/engineCommand";
 import { existsSync, mkdtempSync, readFileSync, rmSync } from "node:fs";
@@ -6,13 +6,14 @@ import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { type Recap } from "../../components/fleet/report/report";
 import { SAVE_ONCE } from "../../components/fleet/report/stateSaves";
-import { REPAIR_VARIABLE } from "../../components/fleet/unattended";
+import { LOCK_TEST_VARIABLE, REPAIR_VARIABLE } from "../../components/fleet/unattended";
 import { type PassResult } from "../../components/repair/state";
 import { foreground } from "../foreground";
 import { recapOf } from "../recapLast";
 import { savesOnce } from "../savesOnce";
 import { choosePulumi } from "../stack/pulumi";
 import { upEnvironment } from "../upEnvironment";
+import { lockIn } from "./lock";
 import { PASS_MESSAGE } from "./options";
 
 /** The team's own resources do not wait for the fleet's check of the inputs, so they are no targets. */
@@ -28,11 +29,45 @@ export interface EngineRun {
   readonly result: PassResult | null;
 }
 
-export async function runUnattended(stack: string, isDryRun: boolean): Promise<EngineRun> {
+const COMMANDS = {
+  preview: ["preview"],
+  /** It exits with 0 only if no resource would change. */
+  look: ["preview", "--expect-no-changes"],
+  /** Only an update takes the lock. The program fails in its preview, so Pulumi stores nothing. */
+  lockTest: ["up", "--yes"],
+  up: ["up", "--yes", "--skip-preview"],
+} as const;
+
+/**
+ * Every `up` leaves two copies of the state in a backend of one's own, even if it changes nothing. So a preview looks for work first.
+ * @param signal once it is aborted, no further run begins
+ * @param run starts Pulumi
+ */
+export async function runIfNeeded(
+  stack: string,
+  signal: AbortSignal,
+  run = runUnattended,
+): Promise<EngineRun> {
+  const stopped = ({ code, output }: EngineRun) => ({ code, output, recap: null, result: null });
+  const look = await run(stack, "look");
+  if (signal.aborted) return stopped(look);
+  const { code, result } = look;
+  const isRefused = result !== null && result.outcome !== "finished";
+  const isIdle = code === 0 && result?.outcome === "finished" && !result.hasWork;
+  if (!isRefused && !isIdle) return run(stack, "up");
+  // With a lock, the pass could not have acted, and the preview may have seen half of another run.
+  const test = await run(stack, "lockTest");
+  return lockIn(test.output) ? stopped(test) : look;
+}
+
+export async function runUnattended(
+  stack: string,
+  kind: keyof typeof COMMANDS,
+): Promise<EngineRun> {
   const { command, env } = choosePulumi();
   const argv = [
     command,
-    ...(isDryRun ? ["preview"] : ["up", "--yes", "--skip-preview"]),
+    ...COMMANDS[kind],
     ...["--stack", stack, "--non-interactive", "--suppress-outputs", "--message", PASS_MESSAGE],
     ...(command.endsWith(LAB_LAUNCHER) ? [] : FLEET_ONLY),
   ];
@@ -40,7 +75,7 @@ export async function runUnattended(stack: string, isDryRun: boolean): Promise<E
   const file = join(folder, "result.json");
   const chunks: Buffer[] = [];
   try {
-    const { code, recap } = await recapOf(isDryRun ? "preview" : "up", (forRecap) =>
+    const { code, recap } = await recapOf(COMMANDS[kind][0], (forRecap) =>
       foreground(argv, {
         env: {
           ...upEnvironment(stack),
@@ -49,6 +84,7 @@ export async function runUnattended(stack: string, isDryRun: boolean): Promise<E
           ...env,
           ...forRecap,
           [REPAIR_VARIABLE]: file,
+          ...(kind === "lockTest" && { [LOCK_TEST_VARIABLE]: "true" }),
         },
         print: (_, text) => chunks.push(text),
       }),

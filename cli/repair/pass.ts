@@ -2,7 +2,13 @@
 
 import { dirname } from "node:path";
 import { type RepairSettings } from "../../components/fleet/settings/features/repair";
-import { type Notes, readNotes, timeAfter, writeNote } from "../../components/repair/notes";
+import {
+  lastSignOfLife,
+  type Notes,
+  readNotes,
+  timeAfter,
+  writeNote,
+} from "../../components/repair/notes";
 import { PROGRAM, programDigest } from "../../components/repair/programDigest";
 import { NOT_CONFIRMED, unconfirmed, whyPaused } from "../../components/repair/refusal";
 import { type Refusal, type RepairState, repairStateIn } from "../../components/repair/state";
@@ -16,12 +22,21 @@ import { parsePulumi, runPulumi } from "../stack/pulumi";
 import { findProjectFile } from "../stack/projectFile";
 import { loadStackContext } from "../stack/settings";
 import { UsageError } from "../usageError";
-import { pingWatchdog, tellChat } from "./chat";
+import { pingWatchdog, tellInParts } from "./chat";
 import { type RepairOptions } from "./options";
-import { runUnattended } from "./engine";
+import { type EngineRun, runIfNeeded, runUnattended } from "./engine";
 import { lockedSince, lockIn } from "./lock";
 import { keepersIn } from "./pause";
-import { exitCodeOf, newsOf, type PassReport, renderReport, reportOf, withoutRun } from "./report";
+import {
+  couldAct,
+  exitCodeOf,
+  newsOf,
+  type PassReport,
+  renderReport,
+  reportOf,
+  toldAfter,
+  withoutRun,
+} from "./report";
 
 interface Ended {
   readonly report: PassReport;
@@ -48,12 +63,18 @@ export async function runPass(options: RepairOptions): Promise<void> {
   );
   const notes = await readNotes(keepers);
   const refusal = whyNoRun(repairStateIn(outputs), notes);
-  const runOnce = () => run(stack, dryRun, repair, notes);
   const first: Ended = refusal
     ? { report: withoutRun(refusal.outcome, refusal.why) }
-    : await runOnce();
+    : await run(
+        (signal) => (dryRun ? runUnattended(stack, "preview") : runIfNeeded(stack, signal)),
+        repair,
+        notes,
+      );
   // The run that decides on a failover only records it, so that the stack knows before any host does.
-  const ended = first.report.movedLeader && !dryRun ? after(first, await runOnce()) : first;
+  const ended =
+    first.report.movedLeader && !dryRun
+      ? after(first, await run(() => runUnattended(stack, "up"), repair, notes))
+      : first;
   const { report } = ended;
   process.stdout.write(
     json ? `${JSON.stringify({ stack, dryRun, ...report }, null, 2)}\n` : renderReport(report),
@@ -63,7 +84,13 @@ export async function runPass(options: RepairOptions): Promise<void> {
 
   const told = await announce(stack, report, notes, fleet);
   const at = timeAfter(notes?.pass);
-  await writeNote(keepers, { kind: "pass", at, told, lockedSince: ended.lockedSince ?? null });
+  await writeNote(keepers, {
+    kind: "pass",
+    at,
+    told,
+    lockedSince: ended.lockedSince ?? null,
+    ...(!couldAct(report) && { actedAt: lastSignOfLife(notes) }),
+  });
 }
 
 function after({ report: first }: Ended, second: Ended): Ended {
@@ -88,15 +115,14 @@ function whyNoRun({ confirmed }: RepairState, notes: Notes | undefined): Refusal
 }
 
 async function run(
-  stack: string,
-  isDryRun: boolean,
+  start: (signal: AbortSignal) => Promise<EngineRun>,
   { lockMinutes }: RepairSettings,
   notes: Notes | undefined,
 ): Promise<Ended> {
   const { code, output, recap, result, isInterrupted } = await interruptibly(
     "hosts that have begun finish, and no other begins",
     async (signal) => ({
-      ...(await runUnattended(stack, isDryRun)),
+      ...(await start(signal)),
       isInterrupted: signal.aborted,
     }),
   );
@@ -131,21 +157,19 @@ async function announce(
   notes: Notes | undefined,
   { settings }: HostSelection,
 ): Promise<string[]> {
-  const before = notes?.pass?.told ?? [];
-  const { lines, told } = newsOf(report, before);
+  const news = newsOf(report, notes?.pass?.told ?? []);
   const isLocked = report.outcome === "locked" && report.needsPerson;
   const failures: string[] = [];
-  let isTold = false;
+  let arrived = 0;
   try {
     // With monitors, the dead man's switch is theirs, and they notice a missing pass.
-    const pings = settings.monitoring === null;
-    if (lines.length > 0 || pings) {
+    const pings = settings.monitoring === null && couldAct(report);
+    if (news.lines.length > 0 || pings) {
       const config = readStackConfig(stack, true);
-      const text = [`fleet repair (${stack})`, ...lines].join("\n");
-      if (lines.length > 0) failures.push(...(await tellChat(config, text)));
-      isTold = failures.length === 0;
-      if (pings) failures.push(...(await pingWatchdog(config)));
-    } else isTold = true;
+      const sent = await tellInParts(config, `fleet repair (${stack})`, news.lines);
+      arrived = sent.arrived;
+      failures.push(...sent.failures, ...(pings ? await pingWatchdog(config) : []));
+    }
   } catch (error) {
     if (!(error instanceof UsageError)) throw error;
     failures.push(error.message);
@@ -153,7 +177,7 @@ async function announce(
   if (isLocked || notes?.pass?.lockedSince)
     failures.push(...(await tellOfLock(stack, isLocked ? report.reasons.join("; ") : null)));
   for (const failure of failures) process.stderr.write(`warning: not reported: ${failure}\n`);
-  return told.filter((key) => isTold || before.includes(key));
+  return toldAfter(news, arrived);
 }
 
 /** Every pass renews the alert, and the first one that meets no lock ends it. */

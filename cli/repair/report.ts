@@ -68,53 +68,70 @@ export function exitCodeOf({ outcome, needsPerson }: PassReport): number {
   return outcome === "done" ? 0 : 3;
 }
 
-function lineOf({ hosts, state, detail }: HostGroup): string {
+/** Whether the pass got as far as the hosts, so that it would have repaired what it can. Only that is a sign of life. */
+export const couldAct = ({ outcome }: PassReport): boolean => outcome === "done";
+
+function lineOf({ hosts, state, detail }: HostGroup, shown: number): string {
   const word = { changed: "repaired", planned: "would repair" }[state as string] ?? "left";
-  return `${word} ${hostList(hosts, SHOWN)}: ${detail || state}`;
+  return `${word} ${hostList(hosts, shown)}: ${detail || state}`;
 }
 
-function deeds({ repaired, movedLeader: moved }: PassReport): string[] {
-  const move = moved ? [`the leader moves from ${moved.from} to ${moved.to}`] : [];
-  return [...move, ...repaired.map(lineOf)];
-}
+const moveLines = ({ movedLeader: moved }: PassReport): string[] =>
+  moved ? [`the leader moves from ${moved.from} to ${moved.to}`] : [];
 
 const reasonLines = ({ outcome, reasons }: PassReport): string[] =>
   reasons.map((reason) => (outcome === "done" ? reason : `${outcome}: ${reason}`));
 
 export function renderReport(report: PassReport): string {
-  const lines = [...deeds(report), ...report.left.map(lineOf), ...reasonLines(report)];
+  const hosts = [...report.repaired, ...report.left].map((group) => lineOf(group, SHOWN));
+  const lines = [...moveLines(report), ...hosts, ...reasonLines(report)];
   return `${lines.join("\n") || "Nothing to repair."}\n`;
+}
+
+export interface News {
+  /** The worst first: a failover, the whole fleet's problems, the hosts' problems, and then the repairs. */
+  readonly lines: string[];
+  /** For each line, the digests of its problems. */
+  readonly keys: readonly (readonly string[])[];
+  /** Digests of the problems that the chat knows of once it has all lines. */
+  readonly told: readonly string[];
 }
 
 /**
  * What the chat is told: every repair, and a problem only when it begins.
  * @param told digests of the problems that it knows of
  */
-export function newsOf(
-  report: PassReport,
-  told: readonly string[],
-): { readonly lines: string[]; readonly told: readonly string[] } {
+export function newsOf(report: PassReport, told: readonly string[]): News {
   // Another run is at work. This pass knows nothing about the problems of the last.
-  if (report.outcome === "locked" && !report.needsPerson) return { lines: [], told };
-  const faults = report.left.filter(({ state }) => FAULTS.includes(state));
+  if (report.outcome === "locked" && !report.needsPerson) return { lines: [], keys: [], told };
+  const known = new Set(told);
+  const faults = FAULTS.flatMap((kind) => report.left.filter(({ state }) => state === kind));
   const keyOf = (host: string, { state, detail }: HostGroup) =>
     shortDigest([host, state, steady(detail)]);
+  const keysOf = (group: HostGroup) => group.hosts.map((host) => keyOf(host, group));
   const fresh = faults
-    .map((one) => ({ ...one, hosts: one.hosts.filter((host) => !told.includes(keyOf(host, one))) }))
+    .map((one) => ({ ...one, hosts: one.hosts.filter((host) => !known.has(keyOf(host, one))) }))
     .filter(({ hosts }) => hosts.length > 0);
-  const reasons = reasonLines(report).map((line) => ({ line, key: shortDigest(steady(line)) }));
+  const reasons = reasonLines(report).map((line) => ({ line, keys: [shortDigest(steady(line))] }));
+  const items = [
+    ...moveLines(report).map((line) => ({ line, keys: [] })),
+    ...reasons.filter(({ keys }) => !keys.some((key) => known.has(key))),
+    ...fresh.map((group) => ({ line: lineOf(group, Infinity), keys: keysOf(group) })),
+    ...report.repaired.map((group) => ({ line: lineOf(group, SHOWN), keys: [] })),
+  ];
   return {
-    lines: [
-      ...deeds(report),
-      ...fresh.map(lineOf),
-      ...reasons.filter(({ key }) => !told.includes(key)).map(({ line }) => line),
-    ],
-    told: [
-      ...reasons.map(({ key }) => key),
-      ...faults.flatMap((one) => one.hosts.map((host) => keyOf(host, one))),
-    ],
+    lines: items.map(({ line }) => line),
+    keys: items.map(({ keys }) => keys),
+    told: [...reasons.flatMap(({ keys }) => keys), ...faults.flatMap(keysOf)],
   };
 }
 
-/** Ages and counts change while the problem stays the same. */
-const steady = (text: string): string => text.replace(/\b\d+( (s|min|h|d)\b)?/g, "");
+/** Returns what the chat knows of if only the first lines have arrived. The next pass sends the other problems. */
+export function toldAfter({ keys, told }: News, arrived: number): string[] {
+  const missing = new Set(keys.slice(arrived).flat());
+  return told.filter((key) => !missing.has(key));
+}
+
+/** Times, ages and counts change while the problem stays the same. The number in a name such as `gpu-7` does not. */
+const steady = (text: string): string =>
+  text.replace(/(?<![a-z][\w.-]*)\d[\d.:TZ-]*( (s|min|h|d)\b)?/gi, "");

@@ -3,7 +3,7 @@
 import { minute } from "../../components/fleet/report/text";
 import { type RepairSettings } from "../../components/fleet/settings/features/repair";
 import { describeAge } from "../../components/fleet/work/text";
-import { type Notes } from "../../components/repair/notes";
+import { lastSignOfLife, type Notes } from "../../components/repair/notes";
 
 export interface RepairStatus {
   /** null if no pass has run yet. */
@@ -16,7 +16,7 @@ export interface RepairStatus {
     /** Since when the passes have met a lock of the stack; null if this one met none. */
     readonly lockedSince: string | null;
   } | null;
-  /** No pass has run within `p2p:repair.silentMinutes`. */
+  /** No pass that could have acted has run within `p2p:repair.silentMinutes`. */
   readonly isOverdue: boolean;
   /** null unless `fleet repair --pause` is in force. */
   readonly pause: { readonly at: string; readonly operator: string } | null;
@@ -33,9 +33,10 @@ export function repairStatus(
     hasProblems: pass.told.length > 0,
     lockedSince: pass.lockedSince,
   };
+  const acted = lastSignOfLife({ pass });
   return {
     lastPass: lastPass ?? null,
-    isOverdue: !lastPass || lastPass.ageSeconds > silentMinutes * 60,
+    isOverdue: acted === null || now.getTime() - Date.parse(acted) > silentMinutes * 60_000,
     pause: pause?.isPaused ? { at: pause.at, operator: pause.operator } : null,
   };
 }

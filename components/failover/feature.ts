@@ -8,6 +8,7 @@ import { type Failover } from "../../hosts/plan/types";
 import { factsOf } from "../fleet/commandDecision";
 import { isWitnessed } from "../fleet/quorum";
 import { type Feature, type Notice, type RunEnd, type RunStart } from "../fleet/resources/feature";
+import { noteOwnWork } from "../fleet/resources/stackRun";
 import { isActivated, type Task } from "../fleet/resources/task";
 import { assignLeader } from "../fleet/state/leader";
 import { isUnattended } from "../fleet/unattended";
@@ -27,7 +28,8 @@ export const failoverFeature: Feature = (start) => {
     finish: async (end) => {
       if (!config.failover || !isUnattended()) return;
       decision = await decide(start, end, config.failover.afterSeconds);
-      if (decision.kind !== "promote" || pulumi.runtime.isDryRun()) return;
+      if (decision.kind !== "promote") return;
+      if (pulumi.runtime.isDryRun()) return noteOwnWork();
       const at = new Date().toISOString().replace(/\.\d+Z$/, "Z");
       failover = { from: decision.from, to: decision.to, at };
     },

@@ -5,6 +5,9 @@ import { type FleetSettings } from "./settings/fleetSettings";
 /** Environment variable with the path of a file for the pass's result. */
 export const REPAIR_VARIABLE = "P2P_REPAIR_RESULT";
 
+/** Environment variable that makes the program fail at once, in a run that only finds out whether the stack is locked. */
+export const LOCK_TEST_VARIABLE = "P2P_REPAIR_LOCK_TEST";
+
 /** True in a run of `fleet repair`, also with `--dry-run`. Such a run ends early unless its inputs are the confirmed ones. */
 export function isUnattended(environment: NodeJS.ProcessEnv = process.env): boolean {
   return Boolean(environment[REPAIR_VARIABLE]);

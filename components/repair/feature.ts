@@ -10,10 +10,10 @@ import {
   type RunEnd,
   type RunStart,
 } from "../fleet/resources/feature";
-import { engineCommand, failRun, hasRunFailed } from "../fleet/resources/stackRun";
+import { engineCommand, failRun, hasRunFailed, stackRun } from "../fleet/resources/stackRun";
 import { type Task } from "../fleet/resources/task";
 import { LEFT_OUT } from "../fleet/rollout/resources/hostRun";
-import { isUnattended, REPAIR_VARIABLE } from "../fleet/unattended";
+import { isUnattended, LOCK_TEST_VARIABLE, REPAIR_VARIABLE } from "../fleet/unattended";
 import { type Facts } from "../host/facts";
 import { allowsDowngrade, DOWNGRADE_VARIABLE } from "../version";
 import { keepersOf, type Notes, readNotes } from "./notes";
@@ -44,6 +44,7 @@ export const repairFeature: Feature = async (start) => {
   const { config, plan, now } = start;
   const state = repairStateIn(config.scope.lastOutputs);
   if (!isUnattended()) return config.repair ? confirming(start, await inputsOf(start)) : {};
+  if (process.env[LOCK_TEST_VARIABLE]) throw new pulumi.RunError("fleet repair has nothing to do");
   const { confirmed } = state;
   if (!confirmed) return refuse(NOT_CONFIRMED);
   const changed = changedInputs(confirmed.inputs, await inputsOf(start));
@@ -100,14 +101,15 @@ function whyNotNow({ config, plan, previous }: RunStart): Refusal | undefined {
 async function endPass(
   { config, previous, now }: RunStart,
   end: RunEnd,
-  { leader }: CommonOutputs,
+  { leader, recap }: CommonOutputs,
 ): Promise<{ readonly repair: RepairState }> {
   const kept = await pendingDeletions(config.scope);
   // The only way to keep the engine from deleting.
   if (kept.length > 0 && !pulumi.runtime.isDryRun()) failRun();
   const [from, to] = [previous.leader?.node, leader?.node];
   const movedLeader = from && to && from !== to ? { from, to } : null;
-  tell({ outcome: "finished", hasFailed: hasRunFailed(), kept, movedLeader });
+  const hasWork = stackRun().hasOwnWork || recap.groups.some(({ kind }) => kind === "planned");
+  tell({ outcome: "finished", hasFailed: hasRunFailed(), hasWork, kept, movedLeader });
   return { repair: afterPass(repairStateIn(config.scope.lastOutputs), end, now) };
 }
 

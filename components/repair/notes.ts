@@ -27,9 +27,11 @@ const note = z.discriminatedUnion("kind", [
     kind: z.literal("pass"),
     at,
     /** Digests of the problems that the chat knows of. */
-    told: list(text(16), 1000),
+    told: list(text(16), 10_000),
     /** The first of the last passes, if they all met a lock. */
     lockedSince: at.nullable(),
+    /** Only after a pass that could not act: the time of the last one that could; null if there was none. */
+    actedAt: at.nullable().optional(),
   }),
 ]);
 
@@ -66,6 +68,11 @@ function parseNote(line: string): Note[] {
   }
 }
 
+/** Returns the time of the last pass that could have acted; null if there was none. */
+export function lastSignOfLife({ pass }: Notes = {}): string | null {
+  return pass?.actedAt === undefined ? (pass?.at ?? null) : pass.actedAt;
+}
+
 /** The time for a note that replaces another, even if that one's clock was ahead. */
 export function timeAfter(former: Note | undefined, now = Date.now()): string {
   return new Date(Math.max(now, former ? Date.parse(former.at) + 1 : 0)).toISOString();
@@ -90,7 +97,9 @@ export async function writeNote(
   one: Note,
   connector?: Connector,
 ): Promise<string[]> {
-  const file = `${NOTES_FOLDER}/${one.kind}.json`;
+  // The monitors take the time of pass.json for a sign of life.
+  const name = one.kind === "pass" && one.actedAt !== undefined ? "hindered-pass" : one.kind;
+  const file = `${NOTES_FOLDER}/${name}.json`;
   // sh expands $$ to the login's process, so that two writers do not share a temporary file.
   const script = `umask 022 && [ -d ${BASE} ] && mkdir -p ${NOTES_FOLDER} && cat > ${file}.$$ && [ -s ${file}.$$ ] && mv ${file}.$$ ${file}`;
   return [...(await onKeepers(connector, keepers, script, `${JSON.stringify(one)}\n`)).keys()];

@@ -42,6 +42,8 @@ export interface FinishedPass {
   readonly outcome: "finished";
   /** The program has failed the run, after saving its outputs. */
   readonly hasFailed: boolean;
+  /** In a preview: `up` would change a host, or do something else that the engine does not know of. */
+  readonly hasWork: boolean;
   /** Names of the resources that an ordinary `up` would delete. */
   readonly kept: readonly string[];
   readonly movedLeader: { readonly from: string; readonly to: string } | null;

@@ -1,4 +1,4 @@
-"""When `fleet repair` last left its note on this host."""
+"""When a pass of `fleet repair` that could have acted last left its note on this host."""
 
 from __future__ import annotations
 

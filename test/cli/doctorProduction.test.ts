@@ -5,9 +5,10 @@ import { minutesSincePass } from "../../cli/doctor/lastRuns";
 import { checkProduction, type Situation } from "../../cli/doctor/production";
 import { readSettings } from "../../components/fleet/settings/fleetSettings";
 import { planOptionsOf } from "../../components/fleet/settings/planOptions";
+import { type Connector } from "../../components/host/connector";
 import { NO_TORCH } from "../../components/host/notes/jobs";
 import { loadInventory } from "../../hosts/inventory";
-import { type FleetPlan } from "../../hosts/plan/types";
+import { type DeployHostPlan, type FleetPlan } from "../../hosts/plan/types";
 import { commandsOfShell } from "../docs/documentedCommands";
 import { mistakeIn } from "../docs/fleetParser";
 import { entryOf } from "../simulation/inventory";
@@ -94,14 +95,15 @@ it("asks for the fence, and keeps the failover's other keys", () => {
   expect(found?.fix).toMatch(/p2p:failover '{.*"afterSeconds":600,.*"fence":true/);
 });
 
-it("counts only a successful pass in the stack's history", async () => {
-  const run = (message: string, result: string, minutes: number) => ({
-    ...{ message, result },
-    startTime: new Date(Date.now() - minutes * 60_000).toISOString(),
-  });
-  const since = (...runs: object[]) =>
-    minutesSincePass(() => Promise.resolve(JSON.stringify(runs)), "prod");
-  const others = [run("an edit", "succeeded", 1), run("fleet repair", "failed", 2)];
-  expect(await since(...others)).toBeNull();
-  expect(await since(...others, run("fleet repair", "succeeded", 7))).toBe(7);
+it("counts only a pass that could have acted, by the notes on the hosts", async () => {
+  const ago = (minutes: number) => new Date(Date.now() - minutes * 60_000).toISOString();
+  const keepers = [{ name: "h1" } as DeployHostPlan];
+  const since = (more?: object) => {
+    const note = more && { kind: "pass", at: ago(2), told: [], lockedSince: null, ...more };
+    const run = () => Promise.resolve({ ok: true, stdout: `${JSON.stringify(note)}\nnotes-done` });
+    return minutesSincePass(keepers, { run } as unknown as Connector);
+  };
+  const notes = [undefined, {}, { actedAt: ago(7) }, { actedAt: null }];
+  expect(await Promise.all(notes.map(since))).toEqual([null, 2, 7, null]);
+  expect(await minutesSincePass([])).toBeUndefined();
 });

@@ -25,6 +25,7 @@ interface StackRun {
   readonly references: Map<string, pulumi.StackReference>;
   callsFunction: boolean;
   hasFailed: boolean;
+  hasOwnWork: boolean;
   state?: Promise<StackState>;
   command?: EngineCommand;
 }
@@ -41,6 +42,7 @@ export function stackRun(): StackRun {
     references: new Map<string, pulumi.StackReference>(),
     callsFunction: false,
     hasFailed: false,
+    hasOwnWork: false,
   };
   if (stack) runs.set(stack, run);
   return run;
@@ -121,6 +123,11 @@ export function isRefreshing(): boolean {
 /** Logs an error that does not fail the run by itself. In an inline program every error would, so it is a warning there. */
 export function logError(text: string, resource?: pulumi.Resource): void {
   void pulumi.log[isInline() ? "warn" : "error"](text, resource);
+}
+
+/** Says that `up` has work that may change no resource, such as a call to an API. Otherwise `fleet repair` ends after its preview. */
+export function noteOwnWork(): void {
+  stackRun().hasOwnWork = true;
 }
 
 /** The run goes on and saves its outputs, but the engine deletes nothing, and reports a failure. */

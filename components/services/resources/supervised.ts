@@ -64,7 +64,7 @@ export function supervisedNotices(tasks: readonly Task[], isPass: boolean): Noti
     found,
     ({ name, state, light }) => `${name} ${state} ${light}`,
     ([{ name, state, why, light }], alike) => {
-      const hosts = hostList(alike.map(({ host }) => host).sort(), SHOWN_HOSTS);
+      const hosts = hostList(alike.map(({ host }) => host).sort(), isPass ? Infinity : SHOWN_HOSTS);
       return { light, reason: `the service ${name} ${state} on ${hosts}: ${why ?? "see its log"}` };
     },
   );

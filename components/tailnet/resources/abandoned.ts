@@ -1,6 +1,7 @@
 /** Deletes the devices of hosts that have left the fleet, without relying on those hosts. */
 
 import * as pulumi from "@pulumi/pulumi";
+import { noteOwnWork } from "../../fleet/resources/stackRun";
 import { isGone } from "../../../hosts/plan/action";
 import { findProvider } from "../../../hosts/providers";
 import { type RunEnd, type RunStart } from "../../fleet/resources/feature";
@@ -65,6 +66,7 @@ async function deleteDevices(
   if (hosts === "") return {};
   if (pulumi.runtime.isDryRun()) {
     void pulumi.log.info(`tailnet: up deletes the devices of ${hosts}`);
+    noteOwnWork();
     return {};
   }
   const api = await tailnetApi(config);

@@ -17,7 +17,7 @@ import { type Notice } from "../../fleet/resources/feature";
 import { messageOf, report, type TunnelOwnership } from "./ownership";
 import { accessForRun, maySkipAccess } from "./partialRun";
 import { type TunnelsArgs } from "./types";
-import { logError } from "../../fleet/resources/stackRun";
+import { logError, noteOwnWork } from "../../fleet/resources/stackRun";
 
 /** What opens the fleet's names, and whether they are guarded. */
 export interface TunnelAccessControl {
@@ -85,6 +85,7 @@ export class FleetAccess implements TunnelAccessControl {
       ...{ settings: access, previous: memory, found: survey?.access ?? null },
     });
     for (const line of this.guard.drift.lines) void pulumi.log.warn(`p2p:cloudflare: ${line}`);
+    if (this.guard.drift.lines.length > 0) noteOwnWork();
     const { exposed } = this;
     if (exposed.length > 0 && memory !== null) logError(`p2p:cloudflare: ${openText(exposed)}`);
     await this.guard.createToken();

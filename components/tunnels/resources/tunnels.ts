@@ -1,6 +1,7 @@
 /** The fleet's tunnels: registered before the hosts are changed, published after the hosts have been probed. */
 
 import * as pulumi from "@pulumi/pulumi";
+import { noteOwnWork } from "../../fleet/resources/stackRun";
 import { type DeployHostPlan } from "../../../hosts/plan/types";
 import { hostList } from "../../fleet/report/hostList";
 import { type Facts } from "../../host/facts";
@@ -86,7 +87,9 @@ class Tunnels implements FleetTunnels {
       .filter(({ key }) => !this.registered.has(key) && !this.isUntargeted(key));
     if (wanted.some(({ known }) => known.tunnel === null)) refusePlan();
     warnOfLimits(this.args, wanted, ownership.survey);
-    for (const line of this.maker.drift()) void pulumi.log.warn(`p2p:cloudflare: ${line}`);
+    const drift = this.maker.drift();
+    for (const line of drift) void pulumi.log.warn(`p2p:cloudflare: ${line}`);
+    if (drift.length > 0) noteOwnWork();
     // Creates one new tunnel first, so that an error that affects all of them is reported once.
     const firstNew = wanted.find(({ known }) => known.tunnel === null);
     if (firstNew) await this.register(firstNew, true);

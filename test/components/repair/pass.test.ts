@@ -4,10 +4,10 @@ import { mkdtempSync, readFileSync, rmSync } from "node:fs";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { type Recap } from "../../../components/fleet/report/report";
-import { REPAIR_VARIABLE } from "../../../components/fleet/unattended";
+import { LOCK_TEST_VARIABLE, REPAIR_VARIABLE } from "../../../components/fleet/unattended";
 import { type Facts } from "../../../components/host/facts";
 import { type Notes, NOTES_FOLDER } from "../../../components/repair/notes";
-import { type RepairState } from "../../../components/repair/state";
+import { type FinishedPass, type RepairState } from "../../../components/repair/state";
 import { type SimulatedHosts } from "../../simulation/hosts";
 import { SimulatedStack, withoutWaiting } from "../../simulation/stack";
 
@@ -81,6 +81,23 @@ describe("a pass", () => {
     }
     hosts.faults.set("h4", "stopped");
     expect(await pass()).toEqual(["h4"]);
+  });
+
+  it("finds out in a preview whether it has work", async () => {
+    const file = join(folder, "result.json");
+    const found = [];
+    for (const fault of [undefined, "off", "stopped"] as const) {
+      if (fault) hosts.faults.set("h4", fault);
+      await stack.preview({ [REPAIR_VARIABLE]: file });
+      found.push((JSON.parse(readFileSync(file, "utf8")) as FinishedPass).hasWork);
+    }
+    expect(found).toEqual([false, false, true]);
+  });
+
+  it("that only tests the lock ends before it registers a resource", async () => {
+    hosts.faults.set("h4", "stopped");
+    await expect(pass({ [LOCK_TEST_VARIABLE]: "true" })).rejects.toThrow("nothing to do");
+    expect(stack.registered).toEqual([]);
   });
 
   it("updates a host that missed the up", async () => {
