@@ -200,7 +200,7 @@ function repair(situation: Situation): Check[] {
 
 function failover(situation: Situation): Check {
   const given = situation.settings.failover;
-  if (given && "fence" in given && given.fence === true)
+  if (given?.fence)
     return ok("failover", "the standby replaces a lost leader, with one training loop at most");
   const fence = `${SET} --path p2p:failover.fence true`;
   if (!given)

@@ -1,6 +1,6 @@
 /** Whether the standby replaces the leader. Pure. */
 
-import { type FleetPlan } from "../../hosts/plan/types";
+import { type DeployHostPlan, type FleetPlan } from "../../hosts/plan/types";
 import { describeCopy, isFresh, standbyCopyOf } from "../copies/standbyCopy";
 import { GRACE_SECONDS } from "../fleet/leader/leadership";
 import { CRASH_LOOP, isAlive } from "../fleet/quorum";
@@ -74,19 +74,27 @@ export function whyNoFailover(plan: FleetPlan, standby: string | undefined): str
   if (standby === undefined) return NO_STANDBY;
   const unfit = whyNoStandby(standby, plan);
   if (unfit !== undefined) return unfit;
-  const probed = (name: string) => {
-    const host = plan.hosts.get(name);
-    return host?.action === "deploy" && !host.selfManaged ? host : undefined;
-  };
-  const host = probed(standby);
+  const host = probed(plan, standby);
   if (!host) return `the standby ${standby} is self-managed, so no run can promote it`;
   if (host.relay) return `the standby ${standby} is in relay mode, so it cannot lead`;
   if (!host.forwarded) return "without p2p:paths no voter keeps track of the leader";
-  const { effective, quorum } = plan.voters;
-  const witnesses = effective.filter((name) => name !== plan.coordinator && probed(name)).length;
+  const { quorum } = plan.voters;
+  const witnesses = witnessesOf(plan).length;
   return witnesses < quorum
     ? `${quorum} voters have to miss the leader, and a run can ask only ${witnesses}; add voters`
     : undefined;
+}
+
+/** Returns the voters that a run can ask whether they miss the leader. */
+export function witnessesOf(plan: FleetPlan): string[] {
+  return plan.voters.effective
+    .filter((name) => name !== plan.coordinator && probed(plan, name))
+    .sort();
+}
+
+function probed(plan: FleetPlan, name: string): DeployHostPlan | undefined {
+  const host = plan.hosts.get(name);
+  return host?.action === "deploy" && !host.selfManaged ? host : undefined;
 }
 
 /** A leader that a start brings back has all its data, so that comes first. */

@@ -15,6 +15,7 @@ import { isUnattended } from "../fleet/unattended";
 import { type Facts } from "../host/facts";
 import { withoutGpuCheck } from "../host/probe/types";
 import { type Decision, decideFailover, type Treatment, whyNoFailover } from "./decision";
+import { failoverSeconds } from "./fence";
 import { describeFailover } from "./text";
 
 export const failoverFeature: Feature = (start) => {
@@ -27,7 +28,7 @@ export const failoverFeature: Feature = (start) => {
     register: (tasks) => Promise.resolve(plan.failover ? withCutOff(tasks) : tasks),
     finish: async (end) => {
       if (!config.failover || !isUnattended()) return;
-      decision = await decide(start, end, config.failover.afterSeconds);
+      decision = await decide(start, end, failoverSeconds(config.failover));
       if (decision.kind !== "promote") return;
       if (pulumi.runtime.isDryRun()) return noteOwnWork();
       const at = new Date().toISOString().replace(/\.\d+Z$/, "Z");

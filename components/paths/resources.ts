@@ -4,6 +4,7 @@ import * as pulumi from "@pulumi/pulumi";
 import { type FleetConfig } from "../fleet/resources/config";
 import { type Inventory } from "../../hosts/inventory";
 import { type DeployHostPlan, type FleetPlan } from "../../hosts/plan/types";
+import { fenceOf } from "../failover/fence";
 import { assignLeader } from "../fleet/state/leader";
 import { certificatesOf } from "./certificates";
 import { type FleetIdentity } from "../identity/resources/fleetIdentity";
@@ -63,7 +64,7 @@ export async function openPaths(
     broker: brokerOf(config.relay),
   };
   const { term } = assignLeader(plan.coordinator, previous.leader);
-  const routes = listNodes(plan, known, term);
+  const routes = listNodes(plan, known, term, fenceOf(config, plan));
   const staged = new Map<string, string>();
   const render = () => {
     const list = identity?.complete({ ...routes, head: { ...routes.head, guests } }) ?? routes;

@@ -13,7 +13,8 @@ export const servicesFeature: Feature = ({ config, plan, part }): Promise<Featur
   let troubles: readonly Notice[] = [];
   return Promise.resolve({
     // The placeholder of self-provisioned machines is not in the plan: they have no secrets before their adoption.
-    part: (host) => (plan.hosts.has(host.name) ? servicesPart(services, host) : undefined),
+    part: (host) =>
+      plan.hosts.has(host.name) ? servicesPart(services, host, config.failover?.fence) : undefined,
     publish: (seen) => {
       notes = unenforcedNotes(services, part, seen);
       return Promise.resolve();

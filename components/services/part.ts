@@ -8,7 +8,8 @@ import { FORWARDER_STATE } from "../fleet/leader/part";
 import { NODES } from "../host/forwarderNames";
 import { type Services, type ServiceSettings, runsOn } from "../fleet/settings/features/services";
 
-export function servicesPart(services: Services, host: DeployHostPlan): HostPart {
+/** @param isFenced `p2p:failover.fence` */
+export function servicesPart(services: Services, host: DeployHostPlan, isFenced = false): HostPart {
   const all = Object.entries(services).sort(([a], [b]) => (a < b ? -1 : 1));
   // The firewall changes before a move, while the old leader still runs its services.
   const mayRun = (one: ServiceSettings) =>
@@ -17,19 +18,26 @@ export function servicesPart(services: Services, host: DeployHostPlan): HostPart
     ...EMPTY_PART,
     teamServices: all
       .filter(([, one]) => runsOn(one, host))
-      .map(([name, one]) => onHost(name, one, host)),
+      .map(([name, one]) => onHost(name, one, host, isFenced)),
     ports: all
       .flatMap(([, one]) => (mayRun(one) ? one.ports : []))
       .filter((port) => port !== host.connection.port),
   };
 }
 
-function onHost(name: string, service: ServiceSettings, host: DeployHostPlan): TeamService {
+function onHost(
+  name: string,
+  service: ServiceSettings,
+  host: DeployHostPlan,
+  isFenced: boolean,
+): TeamService {
   const { command, env, hosts, memory, startSeconds } = service;
   const argv = command.map((word, at) =>
     at === 0 && /^python3?$/.test(word) ? VENV_PYTHON : word,
   );
   const leader = host.forwarded ? [host.name, NODES, FORWARDER_STATE] : [];
-  const program = { argv, environment: env, ...(hosts === "leader" ? { leader } : {}) };
+  // Nothing reads `fence`. It restarts the runner, which may be from a version that knows no fence.
+  const ofLeader = { leader, ...(isFenced && { fence: true }) };
+  const program = { argv, environment: env, ...(hosts === "leader" ? ofLeader : {}) };
   return { name, program, memory, startSeconds };
 }

@@ -170,6 +170,7 @@ class Fleet:
 
     def _look_at_leader(self) -> None:
         self.leadership.check(self.settings.node, self.settings.leader)
+        self.leadership.keep_lease(self.settings.fence)
         leader = self.settings.leader
         self.absence.look(leader.node if leader and leader.node != self.settings.node else None)
         others = [name for name, peer in self.peers.items() if not peer.node.watched and name != ENTRY]

@@ -22,13 +22,16 @@ from agent.facts import code_faults
 from agent.paths import CURRENT, SWITCH_JOURNAL, SWITCH_TRIAL
 from agent.release import daemon_env
 from agent.services import service_record
-from forwarder.leader import leader_start, tenure
+from forwarder.leader import fence, leader_start, tenure
 from services import family
 
 UNIT_PREFIX = "ringrift-p2p-"
 # Together less than the 20 s after which the supervisors kill the runner.
 PROGRAM_STOP_SECONDS, FAMILY_STOP_SECONDS = 12, 4
 POLL_SECONDS = 1
+# After a jump of the clock, the forwarder needs a moment to correct the lease.
+FENCE_POLLS = 4
+FENCED = "fenced: this leader hears neither a quorum of the voters nor its standby"
 KEPT_BYTES = 4096
 # As for the daemon: killed for lack of memory before the services by which the host is reached.
 OOM_SCORE = "500"
@@ -77,10 +80,17 @@ def successor(program: dict[str, Any]) -> str | None:
     return leader_start.successor(*program["leader"]) if program.get("leader") else None
 
 
+def is_fenced(program: dict[str, Any]) -> bool:
+    """For a service of the leader: whether the voters may soon replace this host unnoticed."""
+    return bool(program.get("leader")) and fence.seconds_left(program["leader"][2]) <= 0
+
+
 def why_not_yet(program: dict[str, Any]) -> str | None:
     """With a standby, a service of the leader needs the data, and a peer's word on who leads."""
     if not program.get("leader") or successor(program):
         return None
+    if is_fenced(program):
+        return FENCED
     node, nodes_file, state = program["leader"]
     if not tenure.has_standby(state):
         return None
@@ -135,11 +145,13 @@ def describe(status: int) -> str:
 
 
 def watch(child: subprocess.Popen[bytes], program: dict[str, Any]) -> str | None:
-    """Returns how the program has ended; None after a step-down."""
+    """Returns how the program has ended; None after a step-down, and if it is fenced."""
+    fenced_polls = 0
     try:
-        while successor(program) is None:
+        while successor(program) is None and fenced_polls < FENCE_POLLS:
             with contextlib.suppress(subprocess.TimeoutExpired):
                 return describe(child.wait(POLL_SECONDS))
+            fenced_polls = fenced_polls + 1 if is_fenced(program) else 0
         return None
     finally:
         child.terminate()
@@ -194,23 +206,32 @@ def run_once(name: str, release: dict[str, Any], program: dict[str, Any]) -> tup
     return ending, output
 
 
-def serve(name: str) -> None:
-    """Returns when the program has ended by itself. The supervisor then starts the next runner."""
-    # What a runner that was killed has left behind.
-    family.end(FAMILY_STOP_SECONDS)
-    release, program = wait_for_release(name)
-    wait_for_leadership(name, program)
+def run_with_lock(name: str, release: dict[str, Any], program: dict[str, Any]) -> tuple[str | None, str]:
     with contextlib.ExitStack() as held:
         if program.get("leader"):
             # A successor takes its last copy only once this lock is free.
             with contextlib.suppress(OSError):
                 held.enter_context(tenure.hold_services_lock(program["leader"][2]))
-        ending, output = (None, "") if successor(program) else run_once(name, release, program)
-    if ending is None:
-        tell_pause(name, "standby", f"{successor(program) or 'another host'} leads now")
-        # If this host is chosen again, a run restarts the runner, after the other has stopped.
-        while True:
-            signal.pause()
+        return (None, "") if successor(program) else run_once(name, release, program)
+
+
+def serve(name: str) -> None:
+    """Returns when the program has ended by itself. The supervisor then starts the next runner."""
+    # What a runner that was killed has left behind.
+    family.end(FAMILY_STOP_SECONDS)
+    ending = None
+    while ending is None:
+        release, program = wait_for_release(name)
+        if why_not_yet(program):
+            wait_for_leadership(name, program)
+            # The release may have changed meanwhile.
+            continue
+        if leader := successor(program):
+            tell_pause(name, "standby", f"{leader} leads now")
+            # If this host is chosen again, a run restarts the runner, after the other has stopped.
+            while True:
+                signal.pause()
+        ending, output = run_with_lock(name, release, program)
     say(f"the program {ending}")
     exits = [*service_record.recent_exits(service_record.load(name), time.time()), time.time()]
     record(name, "ended", exits=exits, ending=ending, output=output)

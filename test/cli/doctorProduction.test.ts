@@ -23,7 +23,7 @@ const COMPLETE = {
   standby: "h2",
   monitoring: { prometheus: pin("3.5.3"), alertmanager: pin("0.30.0") },
   repair: "on",
-  failover: "on",
+  failover: { fence: true },
   ...{ identitySecret: "s", cloudflareSecret: "s", slackWebhook: "s", watchdogUrl: "s" },
 };
 const INVENTORY = stringify({
@@ -36,14 +36,13 @@ const INVENTORY = stringify({
   },
 });
 
-function lacks(given: Record<string, unknown>, more: Partial<Situation> = {}, fence = true) {
+function lacks(given: Record<string, unknown>, more: Partial<Situation> = {}) {
   const names = Object.keys(given).filter((name) => given[name] !== undefined);
   const get = (name: string) =>
     typeof given[name] === "object" ? JSON.stringify(given[name]) : (given[name] as string);
   const read = readSettings({ names, get });
   expect(read.mistakes).toEqual([]);
-  const failover = read.settings.failover && { ...read.settings.failover, fence };
-  const settings = { ...read.settings, failover };
+  const { settings } = read;
   const plan = loadInventory(INVENTORY, "hosts.yaml", planOptionsOf(settings)).plan as FleetPlan;
   const outputs = { repair: { confirmed: {} } };
   const situation = { stack: "prod", backend: "s3://b", settings, names, plan, outputs };
@@ -91,7 +90,7 @@ it.each([
 });
 
 it("asks for the fence, and keeps the failover's other keys", () => {
-  const [found] = lacks({ ...COMPLETE, failover: { afterSeconds: 600 } }, {}, false);
+  const [found] = lacks({ ...COMPLETE, failover: { afterSeconds: 600 } });
   expect(found?.fix).toMatch(/p2p:failover '{.*"afterSeconds":600,.*"fence":true/);
 });
 

@@ -34,11 +34,21 @@ export interface NodeEntry {
   readonly tlsOnly?: true;
 }
 
+/** When a leader that is cut off stops its services: payload/forwarder/leader/fence.py. */
+export interface Fence {
+  /** For how long a quorum of the witnesses may have missed it. */
+  readonly seconds: number;
+  readonly standby: string;
+  /** The voters that a failover asks. */
+  readonly witnesses: readonly string[];
+  readonly quorum: number;
+}
+
 export interface NodeList {
   readonly head: {
     readonly methods: readonly string[];
     readonly entry?: string;
-    readonly leader?: { readonly node: string; readonly term: number };
+    readonly leader?: { readonly node: string; readonly term: number; readonly fence?: Fence };
     readonly brokers?: object;
     /** Which nodes that joined by a start script are admitted. */
     readonly guests?: object;
@@ -63,7 +73,12 @@ export function renderNodes(
   return formatNodes(listNodes(plan, known, term), learn);
 }
 
-export function listNodes(plan: FleetPlan, known: KnownAddresses, term?: number): NodeList {
+export function listNodes(
+  plan: FleetPlan,
+  known: KnownAddresses,
+  term?: number,
+  fence?: Fence,
+): NodeList {
   const deployed = [...plan.hosts.values()].filter((host) => host.action === "deploy");
   const alike = alikeDevices(plan);
   const relays = [...new Set(deployed.flatMap(({ mailboxes }) => mailboxes))].sort();
@@ -80,7 +95,7 @@ export function listNodes(plan: FleetPlan, known: KnownAddresses, term?: number)
     ...(known.entry === null ? {} : { entry: known.entry }),
     ...(term === undefined || plan.coordinator === null
       ? {}
-      : { leader: { node: plan.coordinator, term } }),
+      : { leader: { node: plan.coordinator, term, ...(fence && { fence }) } }),
     ...(Object.keys(brokers).length === 0 ? {} : { brokers }),
   };
   return { head, nodes: Object.fromEntries(entries) };

@@ -5,6 +5,7 @@ from forwarder.routing.tailnet_devices import place
 from urllib.parse import urlsplit
 from forwarder.config.identity_settings import REQUIRED, Listing, by_fingerprint, read_identity, read_listing, read_serial
 from forwarder.config.values import NAME, WORD, Mistake
+from forwarder.leader.fence import terms_in
 from forwarder.leader.leader_record import assignment_in
 from forwarder.relay.brokers import KINDS as BROKERS
 
@@ -112,7 +113,7 @@ def parse(own, fleet, devices=()):
     if fleet.get("entry"):
         result.entry = _url_way(fleet["entry"], "entry")
     result.learns = values.flag(fleet.get("learn", False), "learn")
-    result.leader = assignment_in(fleet)
+    result.leader, result.fence = assignment_in(fleet), terms_in(fleet)
     result.serial, result.guests = read_serial(fleet), fleet.get("guests")
     # The list tells a host that has missed the step to `required`.
     result.tls_only = is_required or values.flag(fleet.get("tlsOnly", False), "tlsOnly")

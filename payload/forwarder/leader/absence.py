@@ -64,6 +64,10 @@ class Absence:
         ago = None if self._heard_at is None else max(0, int(self._now() - self._heard_at))
         return {"leader": self._leader, "missedSeconds": int(self._missed), "heardSecondsAgo": ago}
 
+    def for_ping(self) -> dict[str, object]:
+        """Returns what is added to the answer to a ping, from which the leader's fence counts."""
+        return {"absence": self.report()} if self._missed >= 1 else {}
+
     def _load(self, stored: object) -> None:
         if not isinstance(stored, dict) or not isinstance(stored.get("leader"), str):
             return

@@ -7,6 +7,7 @@ that stops halfway leaves the old leader in place.
 
 from __future__ import annotations
 
+import contextlib
 import json
 import os
 from typing import NamedTuple
@@ -14,6 +15,8 @@ from typing import NamedTuple
 RECORD_FILE = "leader.json"
 # Holds the daemon's process ID, and is locked for as long as it runs with the flag.
 LOCK_FILE = "leader.lock"
+# Has the record while the disk does not take it.
+MEMORY_FOLDER = "/dev/shm"
 MAX_TERM = 1 << 53
 MAX_NAME = 128
 
@@ -89,8 +92,28 @@ def read_json(path: str) -> object:
         return None
 
 
+def spare_path(state: str) -> str:
+    """Returns where the record is kept in memory. The name changes with the stored record."""
+    name = "none"
+    with contextlib.suppress(OSError):
+        folder = os.stat(state)
+        name = f"{folder.st_dev}-{folder.st_ino}"
+        name += f"-{os.stat(os.path.join(state, RECORD_FILE)).st_mtime_ns}"
+    return os.path.join(MEMORY_FOLDER, f"ringrift-p2p-leader-{name}.json")
+
+
+def read_spare(state: str) -> object:
+    """Every user can write to that folder, so only a file of root or of the state's owner counts."""
+    path = spare_path(state)
+    try:
+        is_ours = os.lstat(path).st_uid in (0, os.stat(state).st_uid)
+    except OSError:
+        return None
+    return read_json(path) if is_ours else None
+
+
 def load(state: str) -> Record | None:
-    stored = read_json(os.path.join(state, RECORD_FILE))
+    stored = read_spare(state) or read_json(os.path.join(state, RECORD_FILE))
     if not isinstance(stored, dict):
         return None
     leader, deployed = assignment_in(stored), parse_assignment(stored.get("deployed"))

@@ -8,6 +8,7 @@ INVENTORY_COPY is empty where the stack does not manage that file.
 
 from __future__ import annotations
 
+import contextlib
 import fcntl
 import json
 import os
@@ -53,10 +54,34 @@ def correct_copy(path: str, leader: str) -> None:
     corrected = with_leader(text, leader)
     if corrected == text:
         return
-    with open(path + ".new", "w", encoding="utf-8", newline="") as stream:
-        stream.write(corrected)
-    shutil.copymode(path, path + ".new")
-    os.replace(path + ".new", path)
+    try:
+        with open(path + ".new", "w", encoding="utf-8", newline="") as stream:
+            stream.write(corrected)
+        shutil.copymode(path, path + ".new")
+        os.replace(path + ".new", path)
+    except OSError:
+        with contextlib.suppress(OSError):
+            os.unlink(path + ".new")
+        try:
+            overwrite(path, corrected.encode())
+        except OSError as error:
+            sys.exit(f"p2p-fleet: not starting, because {path} cannot name {leader}: {error}")
+
+
+def overwrite(path: str, data: bytes) -> None:
+    """For a full disk: uses the file's own blocks. If they do not suffice, its meaning stays."""
+    with open(path, "r+b") as stream:
+        stream.write(b"\n" * (len(data) - stream.seek(0, os.SEEK_END)))
+        stream.flush()
+        stream.seek(0)
+        stream.write(data)
+        stream.truncate()
+
+
+def say(text: str) -> None:
+    """The log may be on a full disk."""
+    with contextlib.suppress(OSError):
+        os.write(2, f"p2p-fleet: {text}\n".encode())
 
 
 def hold_lock(state: str, restores: bool = False) -> int:
@@ -118,11 +143,10 @@ def main(argv: list[str]) -> None:
             if term is None:
                 hold_lock(state)
         else:
-            print(f"p2p-fleet: {leader} leads now; starting as a follower", file=sys.stderr)
+            say(f"{leader} leads now; starting as a follower")
             os.environ["RINGRIFT_IS_COORDINATOR"] = "false"
             if copy:
                 correct_copy(copy, leader)
     except Exception as error:
-        print(f"p2p-fleet: {type(error).__name__}: {error}", file=sys.stderr)
-    sys.stderr.flush()
+        say(f"{type(error).__name__}: {error}")
     os.execv(command[0], command)

@@ -12,7 +12,7 @@ import time
 from typing import Protocol
 
 from forwarder.events import write_whole
-from forwarder.leader import leader_record, tenure
+from forwarder.leader import fence, leader_record, tenure
 from forwarder.leader.leader_record import Assignment, Record
 
 # The daemon may work on for minutes after SIGTERM. Its supervisors wait equally long.
@@ -34,12 +34,16 @@ class Leadership:
         self._events = events
         self._own_name = ""
         self._record = leader_record.load(state) if state else None
-        self._saved = self._record
+        # The record that is known to be on the disk. The loaded one may have come from memory.
+        self._saved: Record | None = None
         self._is_assigned = False
         self._leads = False
         self._has_heard = False
         self._led = 0
         self._voter_heard_at = time.monotonic()
+        # The last answer of each voter that knew of no successor.
+        self._contacts: dict[str, fence.Contact] = {}
+        self._lease_end: float | None = None
         # The daemon that was told to stop, and when.
         self._stopping: tuple[int, float] | None = None
 
@@ -49,7 +53,7 @@ class Leadership:
             return {}
         return {"leader": {**self._record.leader._asdict(), "confirmed": self._record.confirmed}}
 
-    def hear(self, body: bytes, is_watched: bool) -> None:
+    def hear(self, peer: str, body: bytes, is_watched: bool) -> None:
         """Takes a peer's answer to a ping. Workers are believed only while no voter answers."""
         if is_watched:
             self._voter_heard_at = time.monotonic()
@@ -60,6 +64,8 @@ class Leadership:
         except (ValueError, RecursionError):
             return
         heard = leader_record.assignment_in(answer)
+        if is_watched and not self._is_successor(heard):
+            self._contacts[peer] = fence.Contact(time.monotonic(), missed_in(answer, self._own_name))
         if heard is not None and self._record is not None:
             self._has_heard = True
             confirmed = answer["leader"].get("confirmed") is True
@@ -85,9 +91,8 @@ class Leadership:
         if self._leads and record.leader.node == own_name:
             record = record._replace(confirmed=True)
         self._record = record
-        # Without the record on disk, the daemon would come back with its flag.
-        if not self._save(self._state, record):
-            return
+        # First, so that the daemon does not come back with its flag.
+        self._save(self._state, record)
         if pid is not None:
             self._note_term(self._state, pid, record)
             if record.deposes(own_name):
@@ -95,6 +100,30 @@ class Leadership:
         if self._has_heard and (self._leads or record.leader.node == own_name):
             tenure.note_heard(self._state)
         self._has_heard = False
+
+    def keep_lease(self, terms: fence.Terms | None) -> None:
+        """Runs after `check`, with the fence in the list of nodes."""
+        state, record, now = self._state, self._record, time.monotonic()
+        if state is None:
+            return
+        is_former = record is not None and record.deployed.node != self._own_name
+        if terms is None or is_former:
+            self._lease_end = None
+            # Services that were stopped stay so on a former leader: its successor may run already.
+            if not is_former or fence.seconds_left(state) > 0:
+                fence.lift(state)
+            return
+        # A forwarder that has just started has heard nobody yet, and goes on with the stored lease.
+        known = now + fence.seconds_left(state) if self._lease_end is None else self._lease_end
+        earned = fence.lease_end(terms, self._contacts)
+        self._lease_end = min(max(known, earned), now + terms.seconds)
+        fence.set_lease(state, self._lease_end - now)
+
+    def _is_successor(self, heard: Assignment | None) -> bool:
+        """Also one that is not confirmed yet: its services may start at any moment."""
+        if heard is None or self._record is None:
+            return False
+        return heard.node != self._own_name and heard.term >= self._record.leader.term
 
     def _note_term(self, state: str, pid: int, record: Record) -> None:
         """A leader's data is that of its term, also if the term has risen without a restart."""
@@ -114,24 +143,30 @@ class Leadership:
     def _is_alone(self) -> bool:
         return self._leads and time.monotonic() - self._voter_heard_at > ALONE_SECONDS
 
-    def _save(self, state: str, record: Record) -> bool:
-        if record != self._saved:
-            try:
-                path = os.path.join(state, leader_record.RECORD_FILE)
-                write_whole(path, leader_record.encode(record))
-            except OSError:
-                # The next check tries again. The event log already reports a full disk.
-                return False
+    def _save(self, state: str, record: Record) -> None:
+        if record == self._saved:
+            return
+        spare, data = leader_record.spare_path(state), leader_record.encode(record)
+        try:
+            write_whole(os.path.join(state, leader_record.RECORD_FILE), data)
+        except OSError:
+            # The next check tries again. The event log already reports a full disk.
+            self._saved = None
+            with contextlib.suppress(OSError):
+                write_whole(spare, data)
+        else:
             self._saved = record
-        return True
+            with contextlib.suppress(OSError):
+                os.unlink(spare)
 
     def _stop(self, pid: int, record: Record) -> None:
         now = time.monotonic()
         if self._stopping is None or self._stopping[0] != pid:
             self._stopping = pid, now
             node, term = record.leader
-            self._events.add("stepping down", reason=f"{node} leads in term {term}")
+            # Before the event, whose line in the log may fail on a full disk.
             self._signal(pid, signal.SIGTERM)
+            self._events.add("stepping down", reason=f"{node} leads in term {term}")
         elif now - self._stopping[1] >= STOP_SECONDS:
             self._signal(pid, signal.SIGKILL)
 
@@ -142,6 +177,15 @@ class Leadership:
             pass
         except OSError as error:
             self._events.add("cannot stop the daemon", reason=error)
+
+
+def missed_in(answer: object, node: str) -> int:
+    """Returns for how many seconds the peer that has answered a ping has missed this leader."""
+    absence = answer.get("absence") if isinstance(answer, dict) else None
+    if not isinstance(absence, dict) or absence.get("leader") != node:
+        return 0
+    seconds = absence.get("missedSeconds")
+    return seconds if isinstance(seconds, int) and 0 < seconds < leader_record.MAX_TERM else 0
 
 
 def flagged_daemon(state: str) -> int | None:

@@ -20,6 +20,7 @@ from agent.release import daemon_env, launcher, running_jobs
 from agent.services import service_record, team_control
 from agent.system import inspection
 from agent.takeover import old_loops
+from forwarder.leader import fence, tenure
 
 NAME = "team-training-loop"
 # Starts the runner with this test's paths, which come from the environment.
@@ -210,6 +211,21 @@ class Runner(unittest.TestCase):
         runner.wait()
         self.start(command, leader=leader)
         self.pids()
+
+    def test_stops_when_the_lease_ends_and_starts_when_it_is_renewed(self):
+        nodes = WORK + "/nodes.json"
+        write(nodes, {"leader": {"node": "h1", "term": 1}})
+        fence.set_lease(WORK, 600)
+        self.start([sys.executable, "-c", SLEEPER], leader=["h1", nodes, WORK])
+        pids = self.pids()
+        fence.set_lease(WORK, -1)
+        eventually(state_is("waiting"))
+        self.assertEqual(list(filter(is_alive, pids)), [])
+        self.assertIn("neither a quorum", service_record.load(NAME)["why"])
+        self.assertFalse(tenure.runs_services(WORK))
+        fence.set_lease(WORK, 600)
+        self.pids()
+        self.assertNotIn("exits", service_record.load(NAME))
 
     def test_waits_for_an_unfinished_switch(self):
         write(paths.SWITCH_JOURNAL, {})

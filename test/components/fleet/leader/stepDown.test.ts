@@ -2,7 +2,7 @@
 
 import { spawn } from "node:child_process";
 import { once } from "node:events";
-import { readFileSync, writeFileSync } from "node:fs";
+import { mkdirSync, readFileSync, rmdirSync, statSync, writeFileSync } from "node:fs";
 import { join } from "node:path";
 import { parse } from "yaml";
 import { starterProgram } from "../../../../components/fleet/leader/part";
@@ -104,6 +104,50 @@ describe("an old leader", () => {
     // The starter does not wait for the forwarder to read the new list.
     assign(a, "a", 3);
     expect(await startDaemon(a)).toMatchObject({ flag: "true", copy: COPY });
+  });
+
+  it("steps down although it can create no file, and stays down over restarts", async () => {
+    const { a, b, c } = await fleetOfThree(1);
+    const old = await startDaemon(a);
+    await knows(a, { confirmed: true });
+    // Files are replaced through these names. A folder there fails that for root too.
+    const [record, copy] = [
+      join(a.folder, "state", "leader.json.new"),
+      join(a.folder, "copy.yaml.new"),
+    ];
+    for (const path of [record, copy]) mkdirSync(path);
+    for (const host of [b, c]) assign(host, "b", 2);
+    await startDaemon(b);
+    expect(await old.ended).toBe("SIGTERM");
+    await knows(a, { leader: { node: "a" } });
+
+    await a.kill("SIGKILL");
+    expect(await startDaemon(a)).toMatchObject({
+      flag: "false",
+      copy: COPY.replace("leader: a", 'leader: "b"'),
+    });
+
+    await a.start();
+    rmdirSync(record);
+    await knows(a, { leader: { node: "b", term: 2 }, confirmed: true });
+  });
+
+  it("with a fence has a lease only while it hears that it leads", async () => {
+    const { a, b, c } = await fleetOfThree(1);
+    const list = JSON.parse(readFileSync(join(a.folder, "nodes"), "utf8")) as object;
+    const fence = { seconds: 8, standby: "b", witnesses: ["b", "c"], quorum: 2 };
+    a.configure({}, { ...list, leader: { node: "a", term: 1, fence } });
+    const hasLease = (wanted: boolean) =>
+      eventually(async () => {
+        const { mtimeMs } = statSync(join(a.folder, "state", "leader-lease"));
+        expect(mtimeMs > Date.now()).toBe(wanted);
+        return true;
+      });
+    await hasLease(true);
+    for (const host of [b, c]) await host.kill("SIGKILL");
+    await hasLease(false);
+    await c.start();
+    await hasLease(true);
   });
 
   it("keeps leading until the new one runs, even if a new state has restarted the terms", async () => {
