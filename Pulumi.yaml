@@ -218,7 +218,7 @@ config:
     default: "off"
     description: >-
       on lets fleet repair replace a lost leader with the standby: docs/operate/failover.md. Keys: enabled
-      (true), afterSeconds (900).
+      (true), afterSeconds (900), fence (false).
   onboarding:
     type: string
     default: manual

@@ -411,6 +411,8 @@ export interface Settings {
         readonly enabled?: Input<boolean>;
         /** How long most voters must have missed the leader. */
         readonly afterSeconds?: Input<number>;
+        /** A leader that is cut off stops the leader's services before the voters may replace it. */
+        readonly fence?: Input<boolean>;
       }
   >;
   /** `automatic`: `fleet sync vast --write --enable` offers to pin new hosts' keys, and `up` restarts the leader so that they get work. */
