@@ -48,7 +48,7 @@ export function reportOf(recap: Recap, { kept, movedLeader }: FinishedPass): Pas
       .filter(({ state }) => kinds.includes(state));
   const isRed = recap.light === "red";
   const reasons = [
-    ...recap.reasons.filter((reason) => isRed || /failover/.test(reason)),
+    ...recap.reasons.filter((reason) => isRed || /failover|keeps crashing/.test(reason)),
     ...(recap.notices ?? []).filter((notice) => /failover/.test(notice)),
     ...(kept.length > 0 ? [`only fleet up deletes ${hostList(kept, SHOWN)}`] : []),
   ];

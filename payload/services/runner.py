@@ -31,7 +31,7 @@ PROGRAM_STOP_SECONDS, FAMILY_STOP_SECONDS = 12, 4
 POLL_SECONDS = 1
 # After a jump of the clock, the forwarder needs a moment to correct the lease.
 FENCE_POLLS = 4
-FENCED = "fenced: this leader hears neither a quorum of the voters nor its standby"
+FENCED = "fenced by p2p:failover: this leader hears neither a quorum of the voters nor its standby"
 KEPT_BYTES = 4096
 # As for the daemon: killed for lack of memory before the services by which the host is reached.
 OOM_SCORE = "500"

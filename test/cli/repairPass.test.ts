@@ -211,6 +211,16 @@ describe("the chat", () => {
     expect(chat.join()).not.toMatch(/no leader|gpu-0:/);
   });
 
+  it("hears of a crashing service and of a fence also if the run is only yellow", async () => {
+    const told = [
+      "the service a keeps crashing on h1",
+      "the service b waits on h1: fenced by p2p:failover",
+    ];
+    endings["look"] = finished({ light: "yellow", reasons: [...told, "1 worker is deferred"] });
+    await pass();
+    expect(chat).toEqual([["fleet repair (prod)", ...told].join("\n")]);
+  });
+
   it("tells problems apart by a host's number, but not by a time or a count", async () => {
     const heard = [];
     for (const reason of [

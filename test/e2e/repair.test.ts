@@ -1,8 +1,8 @@
 import { spawn } from "node:child_process";
 import { once } from "node:events";
-import { mkdirSync, mkdtempSync, rmSync, writeFileSync } from "node:fs";
+import { mkdirSync, mkdtempSync, readdirSync, rmSync, writeFileSync } from "node:fs";
 import { hostname, tmpdir } from "node:os";
-import { join } from "node:path";
+import { dirname, join } from "node:path";
 import { type PassReport } from "../../cli/repair/report";
 import { NODE_CONF } from "../../components/host/names";
 import { machineFacts, whyNoLab } from "../../lab/fleet/machineCheck";
@@ -118,6 +118,24 @@ onLab(why === null ? "fleet repair" : `fleet repair (skipped here: ${why})`, () 
     await fleet.mustUp();
     expect(await repair()).toMatchObject({ code: 0, repaired: [], told: [] });
     expect((await fleet.pulumi("preview", "--expect-no-changes")).code).toBe(0);
+  });
+
+  it("adds nothing to the backend without work, and still notices a lock", async () => {
+    const state = fleet.lab.directory.file("state/.pulumi");
+    const files = () =>
+      readdirSync(state, { recursive: true })
+        .map(String)
+        .filter((name) => name.includes(".json"))
+        .sort();
+    const before = files();
+    expect(await repair()).toMatchObject({ code: 0, outcome: "done" });
+    expect(files()).toEqual(before);
+    const lock = join(state, "locks/organization/p2p/lab/other.json");
+    const owner = { pid: 7, username: "ci", hostname: "runner", timestamp: new Date() };
+    mkdirSync(dirname(lock), { recursive: true });
+    writeFileSync(lock, JSON.stringify(owner));
+    expect(await repair()).toMatchObject({ code: 3, outcome: "locked" });
+    rmSync(lock);
   });
 
   it("only shows the repair in a dry run, and runs on the embedded engine", async () => {
