@@ -206,7 +206,9 @@ def run_once(name: str, release: dict[str, Any], program: dict[str, Any]) -> tup
     return ending, output
 
 
-def run_with_lock(name: str, release: dict[str, Any], program: dict[str, Any]) -> tuple[str | None, str]:
+def run_with_lock(
+    name: str, release: dict[str, Any], program: dict[str, Any]
+) -> tuple[str | None, str]:
     with contextlib.ExitStack() as held:
         if program.get("leader"):
             # A successor takes its last copy only once this lock is free.

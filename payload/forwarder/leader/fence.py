@@ -45,7 +45,9 @@ def terms_in(document: dict[str, object]) -> Terms | None:
         return None
     try:
         witnesses = tuple(map(str, found["witnesses"]))
-        terms = Terms(float(found["seconds"]), str(found["standby"]), witnesses, int(found["quorum"]))
+        terms = Terms(
+            float(found["seconds"]), str(found["standby"]), witnesses, int(found["quorum"])
+        )
     except (KeyError, TypeError, ValueError, OverflowError):
         return None
     return terms if 0 < terms.quorum <= len(witnesses) and 0 < terms.seconds < math.inf else None

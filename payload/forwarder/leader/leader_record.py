@@ -103,7 +103,7 @@ def spare_path(state: str) -> str:
 
 
 def read_spare(state: str) -> object:
-    """Every user can write to that folder, so only a file of root or of the state's owner counts."""
+    """Every user can write there, so only a file of root or of the state's owner counts."""
     path = spare_path(state)
     try:
         is_ours = os.lstat(path).st_uid in (0, os.stat(state).st_uid)

@@ -65,7 +65,9 @@ class Leadership:
             return
         heard = leader_record.assignment_in(answer)
         if is_watched and not self._is_successor(heard):
-            self._contacts[peer] = fence.Contact(time.monotonic(), missed_in(answer, self._own_name))
+            self._contacts[peer] = fence.Contact(
+                time.monotonic(), missed_in(answer, self._own_name)
+            )
         if heard is not None and self._record is not None:
             self._has_heard = True
             confirmed = answer["leader"].get("confirmed") is True
