@@ -8,12 +8,14 @@ import { type Failover } from "../../hosts/plan/types";
 import { factsOf } from "../fleet/commandDecision";
 import { isWitnessed } from "../fleet/quorum";
 import { type Feature, type Notice, type RunEnd, type RunStart } from "../fleet/resources/feature";
+import { noteOwnWork } from "../fleet/resources/stackRun";
 import { isActivated, type Task } from "../fleet/resources/task";
 import { assignLeader } from "../fleet/state/leader";
 import { isUnattended } from "../fleet/unattended";
 import { type Facts } from "../host/facts";
 import { withoutGpuCheck } from "../host/probe/types";
 import { type Decision, decideFailover, type Treatment, whyNoFailover } from "./decision";
+import { failoverSeconds } from "./fence";
 import { describeFailover } from "./text";
 
 export const failoverFeature: Feature = (start) => {
@@ -26,8 +28,9 @@ export const failoverFeature: Feature = (start) => {
     register: (tasks) => Promise.resolve(plan.failover ? withCutOff(tasks) : tasks),
     finish: async (end) => {
       if (!config.failover || !isUnattended()) return;
-      decision = await decide(start, end, config.failover.afterSeconds);
-      if (decision.kind !== "promote" || pulumi.runtime.isDryRun()) return;
+      decision = await decide(start, end, failoverSeconds(config.failover));
+      if (decision.kind !== "promote") return;
+      if (pulumi.runtime.isDryRun()) return noteOwnWork();
       const at = new Date().toISOString().replace(/\.\d+Z$/, "Z");
       failover = { from: decision.from, to: decision.to, at };
     },

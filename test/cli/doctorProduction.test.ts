@@ -5,9 +5,10 @@ import { minutesSincePass } from "../../cli/doctor/lastRuns";
 import { checkProduction, type Situation } from "../../cli/doctor/production";
 import { readSettings } from "../../components/fleet/settings/fleetSettings";
 import { planOptionsOf } from "../../components/fleet/settings/planOptions";
+import { type Connector } from "../../components/host/connector";
 import { NO_TORCH } from "../../components/host/notes/jobs";
 import { loadInventory } from "../../hosts/inventory";
-import { type FleetPlan } from "../../hosts/plan/types";
+import { type DeployHostPlan, type FleetPlan } from "../../hosts/plan/types";
 import { commandsOfShell } from "../docs/documentedCommands";
 import { mistakeIn } from "../docs/fleetParser";
 import { entryOf } from "../simulation/inventory";
@@ -22,7 +23,7 @@ const COMPLETE = {
   standby: "h2",
   monitoring: { prometheus: pin("3.5.3"), alertmanager: pin("0.30.0") },
   repair: "on",
-  failover: "on",
+  failover: { fence: true },
   ...{ identitySecret: "s", cloudflareSecret: "s", slackWebhook: "s", watchdogUrl: "s" },
 };
 const INVENTORY = stringify({
@@ -35,14 +36,13 @@ const INVENTORY = stringify({
   },
 });
 
-function lacks(given: Record<string, unknown>, more: Partial<Situation> = {}, fence = true) {
+function lacks(given: Record<string, unknown>, more: Partial<Situation> = {}) {
   const names = Object.keys(given).filter((name) => given[name] !== undefined);
   const get = (name: string) =>
     typeof given[name] === "object" ? JSON.stringify(given[name]) : (given[name] as string);
   const read = readSettings({ names, get });
   expect(read.mistakes).toEqual([]);
-  const failover = read.settings.failover && { ...read.settings.failover, fence };
-  const settings = { ...read.settings, failover };
+  const { settings } = read;
   const plan = loadInventory(INVENTORY, "hosts.yaml", planOptionsOf(settings)).plan as FleetPlan;
   const outputs = { repair: { confirmed: {} } };
   const situation = { stack: "prod", backend: "s3://b", settings, names, plan, outputs };
@@ -90,18 +90,19 @@ it.each([
 });
 
 it("asks for the fence, and keeps the failover's other keys", () => {
-  const [found] = lacks({ ...COMPLETE, failover: { afterSeconds: 600 } }, {}, false);
+  const [found] = lacks({ ...COMPLETE, failover: { afterSeconds: 600 } });
   expect(found?.fix).toMatch(/p2p:failover '{.*"afterSeconds":600,.*"fence":true/);
 });
 
-it("counts only a successful pass in the stack's history", async () => {
-  const run = (message: string, result: string, minutes: number) => ({
-    ...{ message, result },
-    startTime: new Date(Date.now() - minutes * 60_000).toISOString(),
-  });
-  const since = (...runs: object[]) =>
-    minutesSincePass(() => Promise.resolve(JSON.stringify(runs)), "prod");
-  const others = [run("an edit", "succeeded", 1), run("fleet repair", "failed", 2)];
-  expect(await since(...others)).toBeNull();
-  expect(await since(...others, run("fleet repair", "succeeded", 7))).toBe(7);
+it("counts only a pass that could have acted, by the notes on the hosts", async () => {
+  const ago = (minutes: number) => new Date(Date.now() - minutes * 60_000).toISOString();
+  const keepers = [{ name: "h1" } as DeployHostPlan];
+  const since = (more?: object) => {
+    const note = more && { kind: "pass", at: ago(2), told: [], lockedSince: null, ...more };
+    const run = () => Promise.resolve({ ok: true, stdout: `${JSON.stringify(note)}\nnotes-done` });
+    return minutesSincePass(keepers, { run } as unknown as Connector);
+  };
+  const notes = [undefined, {}, { actedAt: ago(7) }, { actedAt: null }];
+  expect(await Promise.all(notes.map(since))).toEqual([null, 2, 7, null]);
+  expect(await minutesSincePass([])).toBeUndefined();
 });
