@@ -23,7 +23,9 @@ export function renderPreset(settings: FleetSettings, width: number): string {
   const lines = entries.flatMap((entry) => [
     escapeControls(`p2p:${entry}`),
     ...(["ringrift", "own"] as const).flatMap((from) => {
-      const values = presetOrigins.filter((one) => one.from === from && entryOf(one) === entry);
+      const values = presetOrigins.filter(
+        (value) => value.from === from && entryOf(value) === entry,
+      );
       return values.length === 0
         ? []
         : renderList(`  ${from}`.padEnd(13), values.map(wordOf), width);
@@ -42,12 +44,12 @@ export function renderPreset(settings: FleetSettings, width: number): string {
 
 /** A service and a rule each get a heading. Variables and removed entries are listed under their setting. */
 const depthOf = ({ path }: PresetValue): number => (path.length > 2 ? 2 : 1);
-const entryOf = (one: PresetValue): string => one.path.slice(0, depthOf(one)).join(".");
+const entryOf = (value: PresetValue): string => value.path.slice(0, depthOf(value)).join(".");
 
-function wordOf(one: PresetValue): string {
-  const text = [masked(one.value)].flat().map(String).join(",");
+function wordOf(value: PresetValue): string {
+  const text = [masked(value.value)].flat().map(String).join(",");
   const shown = /^\S+$/.test(text) ? text : JSON.stringify(text);
-  return escapeControls(`${one.path.slice(depthOf(one)).join(".")}=${shown}`);
+  return escapeControls(`${value.path.slice(depthOf(value)).join(".")}=${shown}`);
 }
 
 function masked(value: unknown): unknown {

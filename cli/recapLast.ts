@@ -77,11 +77,11 @@ function recapOfUp(code: number, { preview, up }: Recaps): RunRecap | undefined 
  * @returns null for `recap` if the program did not finish
  */
 export async function recapOf(
-  of: RunKind,
+  kind: RunKind,
   run: (environment: Record<string, string>) => Promise<number>,
 ): Promise<{ readonly code: number; readonly recap: Recap | null }> {
-  const { code, recaps } = await recapsOf([of], run);
-  return { code, recap: recaps[of] ?? null };
+  const { code, recaps } = await recapsOf([kind], run);
+  return { code, recap: recaps[kind] ?? null };
 }
 
 /** `pulumi up` runs the program twice, for its preview and for the update. Each writes its own file. */

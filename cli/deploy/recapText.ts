@@ -7,7 +7,7 @@ import { clip, counted, lightOf, problemsOf, short, titleOf } from "./lines";
 const MOST_ROWS = 10;
 
 export function renderEnding(deployment: Deployment, ending: Ending, width: number): string {
-  const result = ending.pin === "undecided" ? undefined : ending.result;
+  const recap = ending.pin === "undecided" ? undefined : ending.result;
   const head = [
     headline(deployment, ending),
     // After the way back, the colour of the first run is no longer the fleet's.
@@ -15,7 +15,7 @@ export function renderEnding(deployment: Deployment, ending: Ending, width: numb
   ].map((line) => clip(line, width));
   const advice = adviceOf(deployment, ending);
   const rows = [...head, ...advice].reduce((sum, line) => sum + Math.ceil(line.length / width), 0);
-  const problems = fit(result ? problemsOf(result) : [], Math.max(2, MOST_ROWS - rows), width);
+  const problems = fit(recap ? problemsOf(recap) : [], Math.max(2, MOST_ROWS - rows), width);
   return `${[...head, ...problems, ...advice].join("\n")}\n`;
 }
 

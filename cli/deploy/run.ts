@@ -89,19 +89,19 @@ const upArguments = (stack: string, message: string): string[] => [
 /**
  * Puts the old pin back if no host runs the new commit. The run has confirmed the new pin for `fleet repair`, so
  * another `up` has to confirm the old one.
- * @param result undefined if the run has not finished
+ * @param recap undefined if the run has not finished
  */
 async function settle(
   stack: string,
   deployment: Deployment,
-  result: RunRecap | undefined,
+  recap: RunRecap | undefined,
   signal: AbortSignal,
 ): Promise<Ending> {
   const { target, pinned } = deployment;
   const isAborted = (): boolean => signal.aborted;
   if (isAborted()) return { pin: "undecided" };
-  if (result && (target.commit === pinned || hostsOn(target.commit, result).length > 0))
-    return { pin: "new", result };
+  if (recap && (target.commit === pinned || hostsOn(target.commit, recap).length > 0))
+    return { pin: "new", result: recap };
   if (target.commit === pinned) return { pin: "undecided" };
 
   tell(`Checking whether a host runs ${target.commit.slice(0, 7)}...`);
@@ -110,23 +110,23 @@ async function settle(
   // Pulumi may have written the file too.
   const pin = readPin(stack);
   const now = await preview(stack, pin.file, withCommit(pin, pinned));
-  if (isAborted() || !(now ?? result)) return { pin: "undecided" };
+  if (isAborted() || !(now ?? recap)) return { pin: "undecided" };
   // A host whose session was lost finishes by itself.
   if (hostsOn(target.commit, now).length > 0)
-    return result
-      ? { pin: "new", result: { ...result, commits: now?.commits } }
+    return recap
+      ? { pin: "new", result: { ...recap, commits: now?.commits } }
       : { pin: "undecided" };
   writeCommit(pin, pinned);
   // A run that has not finished has confirmed nothing.
-  if (!result) return { pin: "old", result, unconfirmed: null };
+  if (!recap) return { pin: "old", result: recap, unconfirmed: null };
 
   const changed = now && unaskedChanges(deployment, now);
-  if (!changed) return { pin: "old", result, unconfirmed: "its preview has failed" };
-  if (changed.length > 0) return { pin: "old", result, unconfirmed: changed };
+  if (!changed) return { pin: "old", result: recap, unconfirmed: "its preview has failed" };
+  if (changed.length > 0) return { pin: "old", result: recap, unconfirmed: changed };
   tell(`Confirming ${pinned.slice(0, 7)} again...`);
   const args = upArguments(stack, `fleet deploy: back to ${pinned.slice(0, 7)}`);
   const isConfirmed = (await quietly("up", args)) !== undefined && !isAborted();
-  return { pin: "old", result, unconfirmed: isConfirmed ? null : "its up has not finished" };
+  return { pin: "old", result: recap, unconfirmed: isConfirmed ? null : "its up has not finished" };
 }
 
 /** Previews the stack with other settings, so that its own file stays as it is until the user agrees. */

@@ -155,7 +155,7 @@ function alerts(situation: Situation): Check[] {
     Object.keys(monitoring?.receiver ?? {}).length > 0;
   const lacks = (isThere: boolean, message: string, command: string): Check[] =>
     isThere ? [] : [failed("alerts", message, commands(situation, command, UP))];
-  const found = [
+  const checks = [
     ...lacks(
       monitoring !== null,
       "no host monitors the fleet",
@@ -168,7 +168,9 @@ function alerts(situation: Situation): Check[] {
       `${SET} --secret p2p:watchdogUrl`,
     ),
   ];
-  return found.length > 0 ? found : [ok("alerts", "monitors, a receiver and a dead man's switch")];
+  return checks.length > 0
+    ? checks
+    : [ok("alerts", "monitors, a receiver and a dead man's switch")];
 }
 
 function repair(situation: Situation): Check[] {

@@ -73,16 +73,20 @@ async function checkKeys(hosts: Hosts): Promise<Check[]> {
   return Promise.all(checks).finally(() => credentials.close());
 }
 
-async function judgeKey(keyPath: string | null, found: Credential, whose: string): Promise<Check> {
-  const faults = found.certified.map(({ certificate }) => whyInvalid(certificate, Date.now()));
-  const valid = found.certified.find((_, index) => faults[index] === undefined);
-  const message = `${found.label}${valid ? ` with ${valid.certificate.label}` : ""}, ${whose}`;
+async function judgeKey(
+  keyPath: string | null,
+  credential: Credential,
+  whose: string,
+): Promise<Check> {
+  const faults = credential.certified.map(({ certificate }) => whyInvalid(certificate, Date.now()));
+  const valid = credential.certified.find((_, index) => faults[index] === undefined);
+  const message = `${credential.label}${valid ? ` with ${valid.certificate.label}` : ""}, ${whose}`;
   // Only a host can say whether it accepts the remaining keys, so these are warnings.
-  const fault = valid ? undefined : (faults.at(-1) ?? found.leftOut[0]);
+  const fault = valid ? undefined : (faults.at(-1) ?? credential.leftOut[0]);
   if (fault !== undefined)
     return warning("ssh key", `${message}: ${fault}`, fault.includes(FIDO_KEY) ? OTHER_KEY : RENEW);
-  if (found.kind === "key" || found.isPicked) return ok("ssh key", message);
-  const length = found.agent.keys.length + (valid ? 1 : 0);
+  if (credential.kind === "key" || credential.isPicked) return ok("ssh key", message);
+  const length = credential.agent.keys.length + (valid ? 1 : 0);
   if (length > MAX_AUTH_TRIES)
     return warning(
       "ssh key",

@@ -14,8 +14,8 @@ import { type HostSelection } from "./hostSelection";
 import { tell } from "./results";
 
 /** @throws UsageError if nothing could be collected, before any host is drained */
-export async function collectingLeader(fleet: HostSelection): Promise<DeployHostPlan> {
-  const { plan, settings, chosen } = fleet;
+export async function collectingLeader(selection: HostSelection): Promise<DeployHostPlan> {
+  const { plan, settings, chosen } = selection;
   if (!carriesTransfers(settings))
     throw new UsageError(`--collect needs transfers: ${stepsToTransfers(settings)}`);
   const leader = plan.hosts.get(plan.coordinator ?? "");
@@ -25,7 +25,7 @@ export async function collectingLeader(fleet: HostSelection): Promise<DeployHost
       `--collect brings files to the leader, and that is ${leader.name}`,
       "Leave it out, or move the leader first: fleet leader NAME",
     );
-  const facts = factsOf(await fleet.probeOne(leader.name));
+  const facts = factsOf(await selection.probeOne(leader.name));
   const tooNew = whyTooNew(`the leader ${leader.name}`, facts?.writtenBy);
   if (tooNew !== undefined) throw new UsageError(`--collect: ${tooNew}`);
   return leader;

@@ -88,17 +88,17 @@ export function drainCommand(): Command {
         "Example: fleet drain vast-3 --timeout 7200",
       ),
     )
-    .action(async (hosts: string[], options: DrainFlags) => {
-      const { collect = false, end = false, timeout } = options;
+    .action(async (hosts: string[], flags: DrainFlags) => {
+      const { collect = false, end = false, timeout } = flags;
       if (end && collect) throw new UsageError("--end copies nothing: omit --collect");
       if (end && timeout !== undefined) throw new UsageError("--end does not wait: omit --timeout");
       if (timeout !== undefined && !/^\d{1,9}$/.test(timeout))
         throw new UsageError(`--timeout: expected a number of seconds, got ${timeout}`);
       const { drain, endDrain } = await import("./drain");
-      if (end) await withOpenLogins(() => endDrain(patternsOf(hosts), options));
+      if (end) await withOpenLogins(() => endDrain(patternsOf(hosts), flags));
       else
         await withOpenLogins(() =>
-          drain(patternsOf(hosts), options, Number(timeout ?? Infinity), collect),
+          drain(patternsOf(hosts), flags, Number(timeout ?? Infinity), collect),
         );
     });
 }

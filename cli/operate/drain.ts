@@ -46,10 +46,14 @@ export async function drain(
   timeout: number,
   collects = false,
 ): Promise<void> {
-  const fleet = HostSelection.open(patterns, options, collects ? [...NETWORK, "transfers"] : []);
-  if (!fleet) return;
-  const leader = collects ? await collectingLeader(fleet) : null;
-  const { reached, unusable } = await survey(fleet);
+  const selection = HostSelection.open(
+    patterns,
+    options,
+    collects ? [...NETWORK, "transfers"] : [],
+  );
+  if (!selection) return;
+  const leader = collects ? await collectingLeader(selection) : null;
+  const { reached, unusable } = await survey(selection);
   const plan = [...reached.map((one) => planDrain(one, leader)), ...unusable];
   if (!(await approve("drain", plan, options))) return printReport(unconfirmed(plan), options.json);
   const report = await interruptibly(
@@ -57,8 +61,8 @@ export async function drain(
     async (signal): Promise<Report<DrainResult>> => {
       const failures = await record("begin", reached);
       const drained = reached.filter(({ host }) => !failures.some((one) => one.host === host.name));
-      const waited = await Promise.all(drained.map((one) => wait(fleet, one, timeout, signal)));
-      const results = signal.aborted ? waited : await withData(fleet, waited, leader, signal);
+      const waited = await Promise.all(drained.map((one) => wait(selection, one, timeout, signal)));
+      const results = signal.aborted ? waited : await withData(selection, waited, leader, signal);
       return {
         confirmed: true,
         interrupted: signal.aborted,
@@ -76,9 +80,9 @@ export async function endDrain(
   patterns: readonly string[],
   options: OperateOptions,
 ): Promise<void> {
-  const fleet = HostSelection.open(patterns, options);
-  if (!fleet) return;
-  const { reached, unusable } = await survey(fleet);
+  const selection = HostSelection.open(patterns, options);
+  if (!selection) return;
+  const { reached, unusable } = await survey(selection);
   const known = reached.map(({ host: { name }, facts }): HostResult =>
     facts.drain
       ? { host: name, outcome: "planned", detail: describeDrain(facts.drain) }
@@ -99,8 +103,11 @@ export async function endDrain(
   printReport({ confirmed: true, interrupted: false, hosts, advice: [] }, options.json);
 }
 
-async function survey(fleet: HostSelection): Promise<ReturnType<typeof partition>> {
-  return partition(fleet.chosen, await fleet.survey(fleet.chosen.map(({ name }) => name)));
+async function survey(selection: HostSelection): Promise<ReturnType<typeof partition>> {
+  return partition(
+    selection.chosen,
+    await selection.survey(selection.chosen.map(({ name }) => name)),
+  );
 }
 
 function unconfirmed(hosts: readonly HostResult[]): Report {
@@ -140,14 +147,14 @@ async function record(action: "begin" | "end", hosts: readonly Reached[]): Promi
 }
 
 async function wait(
-  fleet: HostSelection,
+  selection: HostSelection,
   { host: { name }, facts: before }: Reached,
   timeout: number,
   signal: AbortSignal,
 ): Promise<DrainResult> {
   tell(name, "drained");
   const { facts, jobs, state, reason } = await waitForJobs(before, {
-    probe: () => fleet.probeOne(name),
+    probe: () => selection.probeOne(name),
     timeoutMilliseconds: timeout * 1000,
     signal,
     tell: (text) => tell(name, text),
@@ -172,12 +179,12 @@ function describeRest(facts: Facts, awaited: Waited["jobs"]): string {
 
 /** @param leader collects the files first; null: they are only listed */
 async function withData(
-  fleet: HostSelection,
+  selection: HostSelection,
   results: readonly DrainResult[],
   leader: DeployHostPlan | null,
   signal: AbortSignal,
 ): Promise<readonly DrainResult[]> {
-  const hosts = fleet.chosen
+  const hosts = selection.chosen
     .filter(({ name }) => results.some((one) => one.host === name && one.outcome !== "unreachable"))
     .map(({ name, connection, aiServicePath }) => ({ name, connection, folder: aiServicePath }));
   for (const { name } of hosts) tell(name, "looking for copies of its games and models");
@@ -185,11 +192,11 @@ async function withData(
     signal.addEventListener("abort", () => resolve(undefined)),
   );
   const copies =
-    leader && (await Promise.race([collect(fleet, leader, hosts, signal), interrupted]));
+    leader && (await Promise.race([collect(selection, leader, hosts, signal), interrupted]));
   const found = signal.aborted
     ? undefined
     : await Promise.race([
-        withSsh((connector) => findUniqueData(hosts, fleet.plan, connector)),
+        withSsh((connector) => findUniqueData(hosts, selection.plan, connector)),
         interrupted,
       ]);
   return results.map((one): DrainResult => {

@@ -49,40 +49,40 @@ export const WAVE_SETTINGS = [
 ];
 
 export async function restart(patterns: readonly string[], options: RestartOptions): Promise<void> {
-  const fleet = HostSelection.open(patterns, options, WAVE_SETTINGS);
-  if (!fleet) return;
+  const selection = HostSelection.open(patterns, options, WAVE_SETTINGS);
+  if (!selection) return;
   if (options.service !== undefined)
-    return printReport(await restartService(fleet, options.service, options), options.json);
-  const probes = await surveyWithVoters(fleet);
-  const { reached, unusable } = partition(fleet.chosen, probes);
+    return printReport(await restartService(selection, options.service, options), options.json);
+  const probes = await surveyWithVoters(selection);
+  const { reached, unusable } = partition(selection.chosen, probes);
   const change: Change = { phase: "restart", hosts: reached, others: unusable, describe: () => "" };
-  printReport(await applyChange(fleet, probes, change, options), options.json);
+  printReport(await applyChange(selection, probes, change, options), options.json);
 }
 
 /** Probes the chosen hosts, and all voters if one of them is chosen. */
-export function surveyWithVoters(fleet: HostSelection): Promise<Probes> {
-  const names = fleet.chosen.map(({ name }) => name);
-  const { declared, effective } = fleet.plan.voters;
-  return fleet.survey(
+export function surveyWithVoters(selection: HostSelection): Promise<Probes> {
+  const names = selection.chosen.map(({ name }) => name);
+  const { declared, effective } = selection.plan.voters;
+  return selection.survey(
     names.some((name) => declared.includes(name)) ? [...names, ...effective] : names,
   );
 }
 
 /** Shows the plan, asks, and restarts the hosts in waves. */
 export async function applyChange(
-  fleet: HostSelection,
+  selection: HostSelection,
   surveyed: Probes,
   change: Change,
   options: RestartOptions,
 ): Promise<Report> {
-  const plan = [...planOf(fleet, surveyed, change, options), ...change.others];
+  const plan = [...planOf(selection, surveyed, change, options), ...change.others];
   if (!(await approve(WORDS[change.phase].verb, plan, options)))
     return { confirmed: false, interrupted: false, hosts: plan, advice: [] };
   // The question may have been open for long, and a voter that was down may be up again.
-  const probes = options.yes ? surveyed : await surveyWithVoters(fleet);
-  if (change.phase === "rollback" && fleet.settings.repair) await pauseForRollback(fleet);
+  const probes = options.yes ? surveyed : await surveyWithVoters(selection);
+  if (change.phase === "rollback" && selection.settings.repair) await pauseForRollback(selection);
   return interruptibly(INTERRUPT_NOTICE, async (signal) => {
-    const results = await restartAll(fleet, probes, change, options, signal);
+    const results = await restartAll(selection, probes, change, options, signal);
     const isDeferred = results.some(({ outcome }) => outcome === "deferred");
     return {
       confirmed: true,
@@ -138,13 +138,13 @@ function jobsRemark(facts: Facts, endJobs: boolean): string {
 }
 
 async function restartAll(
-  fleet: HostSelection,
+  selection: HostSelection,
   probes: Probes,
   { phase, hosts }: Change,
   { endJobs = false }: RestartOptions,
   signal: AbortSignal,
 ): Promise<HostResult[]> {
-  const { plan, settings } = fleet;
+  const { plan, settings } = selection;
   const { reached, unusable } = partition(
     hosts.map(({ host }) => host),
     probes,
@@ -175,7 +175,7 @@ async function restartAll(
       voterReturnMilliseconds: settings.voterReturnSeconds * 1000,
       probe: async (names) => {
         signal.throwIfAborted();
-        return factsIn(await fleet.probe(names));
+        return factsIn(await selection.probe(names));
       },
     },
   );

@@ -25,13 +25,13 @@ function planFor(service: string, { host: { name: host }, facts }: Reached): Hos
 
 /** @throws UsageError if all hosts have answered, and none has the service */
 export async function restartService(
-  fleet: HostSelection,
+  selection: HostSelection,
   service: string,
   options: RestartOptions,
 ): Promise<Report> {
   if (options.endJobs) throw new UsageError("--service restarts no daemon: omit --end-jobs");
-  const probes = await fleet.survey(fleet.chosen.map(({ name }) => name));
-  const { reached, unusable } = partition(fleet.chosen, probes);
+  const probes = await selection.survey(selection.chosen.map(({ name }) => name));
+  const { reached, unusable } = partition(selection.chosen, probes);
   const known = reached.flatMap(({ facts }) => judgeServices(facts).map(({ name }) => name));
   if (!known.includes(service) && unusable.length === 0)
     throw new UsageError(
@@ -41,16 +41,16 @@ export async function restartService(
   const plan = [...reached.map((one) => planFor(service, one)), ...unusable];
   if (!(await approve("restart", plan, options)))
     return { confirmed: false, interrupted: false, hosts: plan, advice: [] };
-  const connector = sshConnector(fleet.settings.probeParallel);
+  const connector = sshConnector(selection.settings.probeParallel);
   const act = async (name: string): Promise<HostResult> => {
     const { host, facts } = reached.find((one) => one.host.name === name) as Reached;
     tell(name, `restarting ${service}`);
-    const ending = await runAgent(host, facts, "restart", { service }, connector);
-    return resultOf(name, ending, `restarted ${service}`);
+    const result = await runAgent(host, facts, "restart", { service }, connector);
+    return resultOf(name, result, `restarted ${service}`);
   };
   const worker = plan.filter(({ outcome }) => outcome === "planned").map(({ host }) => host);
   return interruptibly(INTERRUPT_NOTICE, async (signal) => {
-    const { maxParallel } = fleet.settings;
+    const { maxParallel } = selection.settings;
     const results = await runWaves(
       { starting: [], running: [], voter: [], worker },
       { act, watch: NO_VOTES, effective: [], maxParallel, allowQuorumLoss: false, signal, tell },

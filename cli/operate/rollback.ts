@@ -19,10 +19,10 @@ export async function rollback(
   patterns: readonly string[],
   options: RollbackOptions,
 ): Promise<void> {
-  const fleet = HostSelection.open(patterns, options, WAVE_SETTINGS);
-  if (!fleet) return;
-  const probes = await surveyWithVoters(fleet);
-  const { reached, unusable } = partition(fleet.chosen, probes);
+  const selection = HostSelection.open(patterns, options, WAVE_SETTINGS);
+  if (!selection) return;
+  const probes = await surveyWithVoters(selection);
+  const { reached, unusable } = partition(selection.chosen, probes);
   const isNamed = patterns.length > 0;
   const wanted = isNamed
     ? reached.map(({ host }) => host.name)
@@ -39,7 +39,7 @@ export async function rollback(
   }
   const hosts = reached.filter(({ host }) => moves.has(host.name));
   const change: Change = { phase: "rollback", hosts, others, describe };
-  const report = await applyChange(fleet, probes, change, options);
+  const report = await applyChange(selection, probes, change, options);
   const done = report.hosts.flatMap(({ host, outcome }) => (outcome === "done" ? [host] : []));
   const made = new Map([...moves].filter(([name]) => done.includes(name)));
   const withMoves = report.hosts.map((result) => {
@@ -49,8 +49,8 @@ export async function rollback(
   // The results come before the question.
   if (!options.json) printReport({ ...report, hosts: withMoves });
   const old = commitAfter([...made.values()]);
-  const written = old === undefined ? undefined : await offerPin(fleet, old, options);
-  const commit = written?.commit ?? fleet.settings.source?.commit ?? null;
+  const written = old === undefined ? undefined : await offerPin(selection, old, options);
+  const commit = written?.commit ?? selection.settings.source?.commit ?? null;
   const advice = [
     ...(written?.advice ?? []),
     ...adviceAfter(made, { stack: options.stack, commit }),

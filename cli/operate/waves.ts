@@ -35,7 +35,7 @@ export interface WaveOptions {
 }
 
 /** @returns a result for every host */
-export async function runWaves(order: Restarts, options: WaveOptions): Promise<HostResult[]> {
+export async function runWaves(restarts: Restarts, options: WaveOptions): Promise<HostResult[]> {
   const { act, watch, signal, tell } = options;
   const results: HostResult[] = [];
   let failure: string | undefined;
@@ -46,8 +46,8 @@ export async function runWaves(order: Restarts, options: WaveOptions): Promise<H
       return undefined;
     });
 
-  const whyHeld = async (host: string, turn: Wave): Promise<string | undefined> => {
-    if (turn !== "voter" || whyStopped() !== undefined) return whyStopped();
+  const whyHeld = async (host: string, wave: Wave): Promise<string | undefined> => {
+    if (wave !== "voter" || whyStopped() !== undefined) return whyStopped();
     const refusal = await unlessInterrupted(watch.whyRefused(host));
     if (refusal === undefined || whyStopped() !== undefined) return whyStopped();
     if (!options.allowQuorumLoss) return refusal;
@@ -55,11 +55,11 @@ export async function runWaves(order: Restarts, options: WaveOptions): Promise<H
     return undefined;
   };
 
-  const perform = async (host: string, turn: Wave): Promise<HostResult> => {
-    const reason = await whyHeld(host, turn);
+  const perform = async (host: string, wave: Wave): Promise<HostResult> => {
+    const reason = await whyHeld(host, wave);
     if (reason !== undefined) return { host, outcome: "held", detail: reason };
     const result = await act(host);
-    if (result.outcome !== "done" || turn !== "voter" || !options.effective.includes(host))
+    if (result.outcome !== "done" || wave !== "voter" || !options.effective.includes(host))
       return result;
     tell(host, "waiting until the other voters count it again");
     if ((await unlessInterrupted(watch.isCounted(host))) !== false) return result;
@@ -67,12 +67,12 @@ export async function runWaves(order: Restarts, options: WaveOptions): Promise<H
     return { ...result, outcome: "failed", detail };
   };
 
-  const take = (turn: Wave, hosts: readonly string[], parallel: number): Promise<HostResult[]> => {
+  const take = (wave: Wave, hosts: readonly string[], parallel: number): Promise<HostResult[]> => {
     const limit = pLimit(parallel);
     const takeTurn = async (host: string): Promise<HostResult> => {
-      const result = await perform(host, turn);
+      const result = await perform(host, wave);
       // A daemon that was down before may have reasons of its own.
-      if (result.outcome === "failed" && turn !== "starting") failure ??= `${turn} ${host} failed`;
+      if (result.outcome === "failed" && wave !== "starting") failure ??= `${wave} ${host} failed`;
       tell(host, result.outcome);
       results.push(result);
       return result;
@@ -80,11 +80,14 @@ export async function runWaves(order: Restarts, options: WaveOptions): Promise<H
     return Promise.all(hosts.map((host) => limit(() => takeTurn(host))));
   };
 
-  await take("starting", order.starting, Infinity);
-  const workers = [...order.worker];
+  await take("starting", restarts.starting, Infinity);
+  const workers = [...restarts.worker];
   // A worker that is deferred or held proves nothing, so the next one is the canary.
   while (workers.length > 0 && !results.some(({ outcome }) => outcome === "done"))
     await take("canary", workers.splice(0, 1), 1);
-  await Promise.all([take("voter", order.voter, 1), take("worker", workers, options.maxParallel)]);
+  await Promise.all([
+    take("voter", restarts.voter, 1),
+    take("worker", workers, options.maxParallel),
+  ]);
   return results;
 }

@@ -33,10 +33,10 @@ export async function runOrphans({ file, stack, remove, json }: OrphansOptions):
   const inventory = file ?? settings.inventory;
   const planned = planOrErrors(readInventory(inventory), inventory, planOptionsOf(settings));
   if (!planned) return;
-  const places = orphanServices({ stack: known, settings, ...planned, now: new Date() });
-  if (places.length === 0)
+  const services = orphanServices({ stack: known, settings, ...planned, now: new Date() });
+  if (services.length === 0)
     throw new UsageError("nothing to search: the stack has neither p2p:tailnet nor p2p:cloudflare");
-  const found = await findAndRemove(places, remove === true);
+  const found = await findAndRemove(services, remove === true);
   if (json) printJson(found);
   else process.stdout.write(renderOrphans(found, remove === true));
   for (const failure of found.failures) process.stderr.write(`fleet: ${failure}\n`);
@@ -52,7 +52,7 @@ export interface Found {
 
 /** If one service fails, the other one is still checked. */
 export async function findAndRemove(
-  places: readonly OrphanService[],
+  services: readonly OrphanService[],
   isRemoving: boolean,
 ): Promise<Found> {
   const failures: string[] = [];
@@ -65,10 +65,10 @@ export async function findAndRemove(
     }
   };
   const timer = setTimeout(() => process.stderr.write("searching for orphans\n"), 2000);
-  const searches = await Promise.all(places.map((place) => attempt(place.find())));
+  const searches = await Promise.all(services.map((place) => attempt(place.find())));
   clearTimeout(timer);
   const orphans: Found["orphans"][number][] = [];
-  for (const [index, place] of places.entries()) {
+  for (const [index, place] of services.entries()) {
     // In this order, because an object can be removed only after those that refer to it.
     for (const orphan of searches[index] ?? []) {
       const isTried = isRemoving && orphan.isOurs;

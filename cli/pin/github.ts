@@ -15,19 +15,19 @@ const releaseSchema = z.object({
 export type Release = z.infer<typeof releaseSchema>;
 
 /** @throws PinError */
-export async function newestRelease(api: Site, repository: string): Promise<string | undefined> {
-  const releases = await call(api, `${repository}/releases?per_page=30`, z.array(releaseSchema));
+export async function newestRelease(site: Site, repository: string): Promise<string | undefined> {
+  const releases = await call(site, `${repository}/releases?per_page=30`, z.array(releaseSchema));
   const published = (releases ?? []).filter(({ draft, prerelease }) => !draft && !prerelease);
   return newestOf(published.map((release) => release.tag_name));
 }
 
 /** @throws PinError */
 export function findRelease(
-  api: Site,
+  site: Site,
   repository: string,
   tag: string,
 ): Promise<Release | undefined> {
-  return call(api, `${repository}/releases/tags/${tag}`, releaseSchema);
+  return call(site, `${repository}/releases/tags/${tag}`, releaseSchema);
 }
 
 /**
@@ -45,8 +45,8 @@ export function checksumInRelease({ body, assets }: Release, file: string): stri
   return digest;
 }
 
-async function call<T>(api: Site, path: string, schema: z.ZodType<T>): Promise<T | undefined> {
-  const response = await api.send(`repos/${path}`, "application/vnd.github+json");
+async function call<T>(site: Site, path: string, schema: z.ZodType<T>): Promise<T | undefined> {
+  const response = await site.send(`repos/${path}`, "application/vnd.github+json");
   const { status, headers } = response;
   if (status === 404) return undefined;
   if (status === 401) throw new PinError("GitHub rejects the token in GITHUB_TOKEN or GH_TOKEN");
@@ -56,8 +56,8 @@ async function call<T>(api: Site, path: string, schema: z.ZodType<T>): Promise<T
     const wait = isUsedUp && seconds > 0 ? `${Math.ceil(seconds / 60)} min` : "a minute";
     throw new PinError(`GitHub's rate limit is reached: wait ${wait}, or set GITHUB_TOKEN`);
   }
-  if (!response.ok) throw api.refusal(`repos/${path}`, response);
+  if (!response.ok) throw site.refusal(`repos/${path}`, response);
   const parsed = schema.safeParse(parseJson(await response.text()));
-  if (!parsed.success) throw new PinError(`${api.url}/repos/${path} cannot be read as releases`);
+  if (!parsed.success) throw new PinError(`${site.url}/repos/${path} cannot be read as releases`);
   return parsed.data;
 }

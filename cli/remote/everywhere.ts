@@ -53,7 +53,7 @@ export async function runEverywhere(
   const isRaw = isAlone && mayBeData && isDataOutput();
   const outputByHost = new Map<string, HostLines>();
   const outputs = new Map<string, HostOutput>();
-  const endings = new Map<string, RemoteExit>();
+  const exits = new Map<string, RemoteExit>();
   const runOn = async (target: Target): Promise<void> => {
     const { name } = target;
     const whole: HostLines = { stdout: [], stderr: [] };
@@ -66,13 +66,13 @@ export async function runEverywhere(
       else if (isRaw && stream === "stdout") process.stdout.write(chunk);
       else output.add(stream, chunk);
     };
-    endings.set(name, await connector.stream(target.connection, { command, timeout, onData }));
+    exits.set(name, await connector.stream(target.connection, { command, timeout, onData }));
     output.end();
     progress.one();
   };
   const finish = (): Judgement => {
     progress.end();
-    const all = new Map(hosts.map(({ name }) => [name, endings.get(name) ?? INTERRUPTED]));
+    const all = new Map(hosts.map(({ name }) => [name, exits.get(name) ?? INTERRUPTED]));
     const judgement = judge(outcomesOf(hosts, all), policy);
     if (json) printJson(asJson(all, outputByHost, judgement));
     else process.stderr.write(summaryOf(all, judgement));
@@ -99,34 +99,31 @@ const SIGNALS = ["SIGINT", "SIGTERM", "SIGHUP"] as const;
 
 function outcomesOf(
   hosts: readonly Target[],
-  endings: ReadonlyMap<string, RemoteExit>,
+  exits: ReadonlyMap<string, RemoteExit>,
 ): Pick<Outcome, "role" | "kind">[] {
   return hosts.map(({ name, isVoter }) => {
-    const { outcome } = endings.get(name) ?? INTERRUPTED;
+    const { outcome } = exits.get(name) ?? INTERRUPTED;
     return { role: isVoter ? "voter" : "worker", kind: outcome === "ok" ? "healthy" : outcome };
   });
 }
 
 function asJson(
-  endings: ReadonlyMap<string, RemoteExit>,
+  exits: ReadonlyMap<string, RemoteExit>,
   outputByHost: ReadonlyMap<string, HostLines>,
   { light, reasons }: Judgement,
 ): object {
   const textOf = (name: string, stream: Stream) =>
     Buffer.concat(outputByHost.get(name)?.[stream] ?? []).toString("utf8");
-  const hosts = [...endings].map(([name, ending]) => [
+  const hosts = [...exits].map(([name, exit]) => [
     name,
-    { ...ending, stdout: textOf(name, "stdout"), stderr: textOf(name, "stderr") },
+    { ...exit, stdout: textOf(name, "stdout"), stderr: textOf(name, "stderr") },
   ]);
   return { light, reasons, hosts: Object.fromEntries(hosts) as object };
 }
 
 /** Hosts that failed and why, then the policy's verdict. */
-function summaryOf(
-  endings: ReadonlyMap<string, RemoteExit>,
-  { light, reasons }: Judgement,
-): string {
-  const bad = [...endings].filter(([, { outcome }]) => outcome !== "ok");
+function summaryOf(exits: ReadonlyMap<string, RemoteExit>, { light, reasons }: Judgement): string {
+  const bad = [...exits].filter(([, { outcome }]) => outcome !== "ok");
   const groups = groupBy(
     bad,
     ([, { outcome, reason }]) => `${outcome} ${reason}`,
@@ -138,11 +135,10 @@ function summaryOf(
       return `fleet: ${names}: ${outcome === "failed" ? "" : `${outcome}: `}${reason}\n`;
     },
   );
-  const done = endings.size - bad.length;
+  const done = exits.size - bad.length;
   const place = light === "red" ? "beyond" : "within";
   const verdict = reasons.length === 0 ? "" : `; ${place} p2p:policy: ${reasons.join("; ")}`;
-  const count =
-    endings.size === 1 ? "" : `fleet: done on ${done} of ${endings.size} hosts${verdict}\n`;
+  const count = exits.size === 1 ? "" : `fleet: done on ${done} of ${exits.size} hosts${verdict}\n`;
   return groups.join("") + count;
 }
 

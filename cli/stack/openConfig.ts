@@ -39,7 +39,7 @@ function isSecure(value: Record<string, unknown>): value is { secure: string } {
 export function openConfig(
   project: { name: string; file: string; config: ProjectSettings["config"] },
   stackFile: { config: Record<string, unknown> },
-  cipher: Decrypter | undefined,
+  decrypter: Decrypter | undefined,
   refuse: Refuse = throwRefusal,
 ): ProgramConfig {
   const values: Record<string, string> = {};
@@ -47,7 +47,7 @@ export function openConfig(
   for (const [rawKey, value] of Object.entries(stackFile.config)) {
     const key = normalizeKey(project.name, rawKey);
     checkStructure(key, value, project.config[key]?.type, refuse);
-    values[key] = configText(openValue(value, cipher));
+    values[key] = configText(openValue(value, decrypter));
     if (hasSecure(value)) secretKeys.push(key);
   }
   for (const [key, entry] of Object.entries(project.config)) {
@@ -86,15 +86,15 @@ interface Decrypter {
   decrypt(ciphertext: string): string;
 }
 
-function openValue(value: unknown, cipher: Decrypter | undefined): unknown {
-  if (Array.isArray(value)) return value.map((item) => openValue(item, cipher));
+function openValue(value: unknown, decrypter: Decrypter | undefined): unknown {
+  if (Array.isArray(value)) return value.map((item) => openValue(item, decrypter));
   if (!isRecord(value)) return value;
   if (isSecure(value)) {
-    if (!cipher)
+    if (!decrypter)
       throw new StackFileError("the stack's settings hold a secret but no encryptionsalt");
-    return cipher.decrypt(value.secure);
+    return decrypter.decrypt(value.secure);
   }
   return Object.fromEntries(
-    Object.entries(value).map(([key, item]) => [key, openValue(item, cipher)]),
+    Object.entries(value).map(([key, item]) => [key, openValue(item, decrypter)]),
   );
 }

@@ -156,7 +156,8 @@ export function loadStackContext(
     monitors: settings.monitoring?.hosts ?? [],
     guardedNames: (plan) => guardedNames(settings, plan),
     reportFaults: (plan, withFindings = true) => {
-      if (withFindings) for (const one of findings) process.stderr.write(`${formatFinding(one)}\n`);
+      if (withFindings)
+        for (const finding of findings) process.stderr.write(`${formatFinding(finding)}\n`);
       const stray = plan && strayNames(settings, plan);
       const faults = plan ? shardFaults(plan, settings, name) : [];
       // Names and patterns are readable, unless the whole mapping was encrypted as one value.

@@ -72,7 +72,7 @@ export function remarksOf(status: FleetStatus): string[] {
   const about = (names: readonly string[], text: string) =>
     names.length === 0 ? [] : [`${hostList(names, SHOWN_HOSTS)}: ${text}`];
   const details = hosts
-    .filter((one) => one.state === "HEALTHY" && one.detail !== "" && !isHindered(one))
+    .filter((host) => host.state === "HEALTHY" && host.detail !== "" && !isHindered(host))
     .map(({ host, detail }) => ({ host, text: detail }));
   const exposed = hosts.flatMap(({ host, listens }) => (listens === "all, exposed" ? [host] : []));
   const isUsual = !leader || isBroken(leader) || describeLeadership(leader) === leader.planned;
@@ -98,11 +98,11 @@ const concern = (text: string, advice: string, command: string): Concern => ({
 
 function fleetConcerns(status: FleetStatus, { command, forHosts }: Adviser): Concern[] {
   const { hosts, voters, leader, tunnels } = status;
-  const found: Concern[] = [];
+  const concerns: Concern[] = [];
   if (voters.alive < voters.quorum) {
     const text = `no quorum: it takes ${voters.quorum} of the ${voters.declared} voters, and ${voters.alive} ${voters.alive === 1 ? "is" : "are"} alive`;
     const down = hosts.find(({ voter, state }) => voter && state !== "HEALTHY");
-    found.push(
+    concerns.push(
       down
         ? concern(text, "bring the voters back, beginning with", command("why", down.host))
         : concern(text, "see which voters cannot vote", command("plan")),
@@ -112,14 +112,14 @@ function fleetConcerns(status: FleetStatus, { command, forHosts }: Adviser): Con
   if (leader && isBroken(leader)) {
     const text = `leader: ${describeLeadership(leader)}`;
     const down = hosts.find(({ host, state }) => host === leader.planned && state !== "HEALTHY");
-    found.push(down ? { text, next: forHosts([down.host]) } : ofLeader(text));
+    concerns.push(down ? { text, next: forHosts([down.host]) } : ofLeader(text));
   }
-  found.push(...(leader?.warnings ?? []).map(ofLeader));
+  concerns.push(...(leader?.warnings ?? []).map(ofLeader));
   if (tunnels && tunnels.open.length > 0) {
     const text = `open to everybody who knows the name: ${hostList(tunnels.open, SHOWN_HOSTS)}`;
-    found.push(concern(text, "close the tunnels", command("up")));
+    concerns.push(concern(text, "close the tunnels", command("up")));
   }
-  return found;
+  return concerns;
 }
 
 /** Returns true for a healthy host that something keeps from its work. */

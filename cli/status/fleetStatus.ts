@@ -168,7 +168,10 @@ function withIdleCoordinators(
 
 function withCost(status: HostsStatus, { plan, fleet }: Omit<Inventory, "findings">): HostsStatus {
   if (!plan || !fleet) return status;
-  const hosts = status.hosts.map((one) => ({ ...one, price: priceOf(fleet.hosts.get(one.host)) }));
+  const hosts = status.hosts.map((host) => ({
+    ...host,
+    price: priceOf(fleet.hosts.get(host.host)),
+  }));
   return { ...status, hosts, cost: fleetCost(hosts, plan, fleet) };
 }
 

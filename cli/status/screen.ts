@@ -84,12 +84,12 @@ function hostLines({ hosts, leader }: FleetStatus, width: number): string[] {
   const roleOf = ({ host, voter }: HostStatus) =>
     leader?.leaders.includes(host) ? "leader" : voter ? "voter" : "worker";
   const activityOf = ({ work }: HostStatus) => (work ? describeActivity(work) : "");
-  const rankOf = (one: HostStatus) =>
-    (one.state === "HEALTHY" ? 3 : 0) + ["leader", "voter", "worker"].indexOf(roleOf(one));
+  const rankOf = (host: HostStatus) =>
+    (host.state === "HEALTHY" ? 3 : 0) + ["leader", "voter", "worker"].indexOf(roleOf(host));
   const sorted = [...hosts].sort((a, b) => rankOf(a) - rankOf(b) || byNumber(a.host, b.host));
   const isLarge = hosts.length > OWN_ROWS;
-  const keyOf = (one: HostStatus) =>
-    isLarge ? [one.state, one.commit, roleOf(one), activityOf(one)].join() : one.host;
+  const keyOf = (host: HostStatus) =>
+    isLarge ? [host.state, host.commit, roleOf(host), activityOf(host)].join() : host.host;
   const rows = groupBy(sorted, keyOf, ([first], members) => {
     const jobs = members.reduce((sum, { work }) => sum + ((work && jobCount(work)) ?? 0), 0);
     const providers = [...new Set(members.map(({ provider }) => provider))].sort();

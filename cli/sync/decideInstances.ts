@@ -104,17 +104,19 @@ export function decideInstances(
   const running = unclaimed.filter(({ state }) => state === "up");
   // The name that such a machine uses when it joins by itself.
   const idOf = ({ id, name }: Instance): string => (idKey === null && name) || id;
-  const nameOf = (one: Instance): string => `${provider}-${idOf(one)}`;
-  const entryOf = (one: Instance): HostEntry => ({
-    ...newEntry(provider, fleet, one, enable),
-    ...scopeValues(one),
-    ...priceValues(provider, one, currency),
-    ...gpuValues(one),
+  const nameOf = (instance: Instance): string => `${provider}-${idOf(instance)}`;
+  const entryOf = (instance: Instance): HostEntry => ({
+    ...newEntry(provider, fleet, instance, enable),
+    ...scopeValues(instance),
+    ...priceValues(provider, instance, currency),
+    ...gpuValues(instance),
   });
-  const added = running.filter(hasAddress).map((one) => [nameOf(one), entryOf(one)] as const);
-  const notAdded = running.filter((one) => !hasAddress(one)).map(nameOf);
-  const notCompared = [...matched].flatMap(([host, one]) =>
-    one.state === "up" && !hasAddress(one) && needsAddress(host) ? [host.name] : [],
+  const added = running
+    .filter(hasAddress)
+    .map((instance) => [nameOf(instance), entryOf(instance)] as const);
+  const notAdded = running.filter((instance) => !hasAddress(instance)).map(nameOf);
+  const notCompared = [...matched].flatMap(([host, instance]) =>
+    instance.state === "up" && !hasAddress(instance) && needsAddress(host) ? [host.name] : [],
   );
   remarks.push(
     ...notCompared.map((name) => `${name}: runs, but the list has no SSH address to compare`),

@@ -23,8 +23,10 @@ export function matchInstances(
 ): MatchedInstances {
   const { idKey } = PROVIDERS[provider];
   const byId = new Map([
-    ...instances.flatMap((one) => (one.name ? [[one.name.toLowerCase(), one] as const] : [])),
-    ...instances.map((one) => [one.id.toLowerCase(), one] as const),
+    ...instances.flatMap((instance) =>
+      instance.name ? [[instance.name.toLowerCase(), instance] as const] : [],
+    ),
+    ...instances.map((instance) => [instance.id.toLowerCase(), instance] as const),
   ]);
   const own = [...hosts.values()].filter(
     (host) => host.provider === provider || recordedId(host, idKey) !== undefined,
@@ -46,7 +48,8 @@ export function matchInstances(
   const claimed = new Set(matched.values());
   for (const host of nameless) {
     const found = instances.filter(
-      (one) => !claimed.has(one) && one.endpoints.some((endpoint) => isAt(host, endpoint)),
+      (instance) =>
+        !claimed.has(instance) && instance.endpoints.some((endpoint) => isAt(host, endpoint)),
     );
     if (found.length !== 1 || !found[0]) {
       if (host.status.kind === "active") unknown.push(host);
@@ -55,7 +58,12 @@ export function matchInstances(
     matched.set(host, found[0]);
     claimed.add(found[0]);
   }
-  return { matched, missing, unknown, unclaimed: instances.filter((one) => !claimed.has(one)) };
+  return {
+    matched,
+    missing,
+    unknown,
+    unclaimed: instances.filter((instance) => !claimed.has(instance)),
+  };
 }
 
 function recordedId(host: Host, idKey: string | null): string | undefined {

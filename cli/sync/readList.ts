@@ -64,7 +64,7 @@ export function fromPages(
     });
   return {
     // A machine may be on two pages if it moved while they were read.
-    instances: [...new Map(readable.map((one) => [one.id, one])).values()],
+    instances: [...new Map(readable.map((instance) => [instance.id, instance])).values()],
     isComplete: gaps.length === 0,
     gaps,
     unreadable,

@@ -68,16 +68,16 @@ async function ask(target: Target, command: string): Promise<string> {
     for (let triesLeft = TRIES; ; triesLeft -= 1) {
       const said = { stdout: "", stderr: "" };
       const onData = (stream: Stream, chunk: Buffer) => (said[stream] += chunk.toString());
-      const ending = await connector.stream(target.connection, {
+      const exit = await connector.stream(target.connection, {
         command,
         timeout: TIMEOUT_MS,
         onData,
       });
-      if (ending.outcome === "ok") return said.stdout;
+      if (exit.outcome === "ok") return said.stdout;
       // sshd restarts to read its keys.
-      if (ending.outcome !== "unreachable" || triesLeft === 0)
+      if (exit.outcome !== "unreachable" || triesLeft === 0)
         throw new Error(
-          `${target.name}: ${ending.reason ?? ""} ${singleLine(said.stderr).slice(0, 1000)}`.trim(),
+          `${target.name}: ${exit.reason ?? ""} ${singleLine(said.stderr).slice(0, 1000)}`.trim(),
         );
       await setTimeout(1000);
     }

@@ -67,97 +67,106 @@ const step = (advice: string, command: string): NextStep => ({ advice, command }
 
 /** Returns a command for the same inventory and stack. */
 export function fleetLine(invocation: Invocation, command: string, ...words: string[]): string {
-  const run = new Commands("", invocation);
+  const commands = new Commands("", invocation);
   const takesFile = !["preview", "up", "repair"].includes(command);
-  return takesFile ? run.fleet(command, ...words) : run.withStack(command, ...words);
+  return takesFile ? commands.fleet(command, ...words) : commands.withStack(command, ...words);
 }
 
 /** @param about the problem to go on with. @default the most basic thing that is wrong */
-export function nextStep(why: Explanation, invocation: Invocation, about?: Problem): NextStep {
-  const run = new Commands(why.host, invocation);
-  if (about) return forProblem(about, why, run);
-  if (why.status === null) return forUndeployed(why, run);
-  const { state, selfManaged } = why.status;
+export function nextStep(
+  explanation: Explanation,
+  invocation: Invocation,
+  about?: Problem,
+): NextStep {
+  const commands = new Commands(explanation.host, invocation);
+  if (about) return forProblem(about, explanation, commands);
+  if (explanation.status === null) return forUndeployed(explanation, commands);
+  const { state, selfManaged } = explanation.status;
   if (state !== "HEALTHY")
-    return selfManaged ? forSilentMember(why, run) : forUnhealthy(state, why, run);
-  const [obstacle] = why.obstacles;
-  if (obstacle) return forObstacle(obstacle, why, run);
-  const [problem] = why.problems;
-  if (problem) return forProblem(problem, why, run);
+    return selfManaged
+      ? forSilentMember(explanation, commands)
+      : forUnhealthy(state, explanation, commands);
+  const [obstacle] = explanation.obstacles;
+  if (obstacle) return forObstacle(obstacle, explanation, commands);
+  const [problem] = explanation.problems;
+  if (problem) return forProblem(problem, explanation, commands);
   if (selfManaged)
-    return step("nothing is known to be wrong; to see the whole fleet", run.fleet("status"));
-  const { work } = why.status;
-  const [leader] = why.leader?.leaders ?? [];
+    return step("nothing is known to be wrong; to see the whole fleet", commands.fleet("status"));
+  const { work } = explanation.status;
+  const [leader] = explanation.leader?.leaders ?? [];
   if (work?.idle && work.excused === null && leader !== undefined)
-    return step("no limit keeps jobs away; read the leader's log", run.fleet("logs", leader));
-  return step("nothing keeps it from its work; to watch it", run.onHost("logs", "-f"));
+    return step("no limit keeps jobs away; read the leader's log", commands.fleet("logs", leader));
+  return step("nothing keeps it from its work; to watch it", commands.onHost("logs", "-f"));
 }
 
-function forUndeployed({ plan, mesh }: Explanation, run: Commands): NextStep {
-  if (plan.action === "refused") return step("correct its entry, then", run.fleet("check"));
+function forUndeployed({ plan, mesh }: Explanation, commands: Commands): NextStep {
+  if (plan.action === "refused") return step("correct its entry, then", commands.fleet("check"));
   if (plan.leaving && mesh.state === "up")
-    return step("it is retired, but still runs; to uninstall it", run.up());
-  return step("to deploy it, change its entry, then", run.fleet("plan"));
+    return step("it is retired, but still runs; to uninstall it", commands.up());
+  return step("to deploy it, change its entry, then", commands.fleet("plan"));
 }
 
-function forSilentMember({ host, mesh }: Explanation, run: Commands): NextStep {
+function forSilentMember({ host, mesh }: Explanation, commands: Commands): NextStep {
   if (mesh.state === "unknown")
-    return step("start the other daemons first; to see why they are down", run.fleet("status"));
+    return step(
+      "start the other daemons first; to see why they are down",
+      commands.fleet("status"),
+    );
   return step(
     "its team has to start it on the machine, or install it from the folder that this writes",
-    run.withStack("outputs", "--format", "node", "--host", host),
+    commands.withStack("outputs", "--format", "node", "--host", host),
   );
 }
 
 function forUnhealthy(
   state: Exclude<NodeState, "HEALTHY">,
-  why: Explanation,
-  run: Commands,
+  explanation: Explanation,
+  commands: Commands,
 ): NextStep {
   switch (state) {
     case "UNTRUSTED":
       return step(
         "compare the fingerprint, and record the key",
-        run.fleet("trust", why.login?.unpinned ?? why.host),
+        commands.fleet("trust", explanation.login?.unpinned ?? explanation.host),
       );
     case "UNREACHABLE":
-      return forUnreachable(why, run);
+      return forUnreachable(explanation, commands);
     case "SLOW":
     case "DEGRADED":
-      return step("log in and look", run.onHost("ssh"));
+      return step("log in and look", commands.onHost("ssh"));
     case "BLOCKED":
-      return step("stop the process that holds the port, then", run.up());
+      return step("stop the process that holds the port, then", commands.up());
     case "NOT STARTED":
-      return step("install and start the daemon", run.up());
+      return step("install and start the daemon", commands.up());
     case "CRASHED":
-      return why.lastError?.includes("ModuleNotFoundError")
-        ? step("install what is missing; other modules go into p2p:requirements", run.up())
-        : step("read why it ends", run.onHost("logs"));
+      return explanation.lastError?.includes("ModuleNotFoundError")
+        ? step("install what is missing; other modules go into p2p:requirements", commands.up())
+        : step("read why it ends", commands.onHost("logs"));
     case "STARTING":
-      return step("watch its start", run.onHost("logs", "-f"));
+      return step("watch its start", commands.onHost("logs", "-f"));
     case "ISOLATED":
-      return step("read why it reaches no peer", run.onHost("logs"));
+      return step("read why it reaches no peer", commands.onHost("logs"));
     case "NOT ANSWERING":
-      return step("restart the daemon", run.onHost("restart"));
+      return step("restart the daemon", commands.onHost("restart"));
   }
 }
 
-function forUnreachable(why: Explanation, run: Commands): NextStep {
-  const { host, provider, login, mesh } = why;
+function forUnreachable(explanation: Explanation, commands: Commands): NextStep {
+  const { host, provider, login, mesh } = explanation;
   if (login?.result === "host-key-changed")
     return step(
       "find out why the key has changed; only then",
-      run.fleet("trust", "--replace", host),
+      commands.fleet("trust", "--replace", host),
     );
-  if (login?.result === "login-refused") return forRefusedLogin(login.reason, run);
+  if (login?.result === "login-refused") return forRefusedLogin(login.reason, commands);
   const isHeard = mesh.state === "up" || mesh.state === "silent";
-  const isUp = isHeard && !mayHaveStopped(why);
+  const isUp = isHeard && !mayHaveStopped(explanation);
   if (Object.hasOwn(LIST_APIS, provider) && login?.result !== "stalled")
     return step(
       isUp
         ? "the machine runs; ask the provider whether its SSH address has moved"
         : "ask the provider whether the machine has stopped or moved",
-      run.fleet(`sync ${provider}`),
+      commands.fleet(`sync ${provider}`),
     );
   return step(
     isUp
@@ -165,73 +174,88 @@ function forUnreachable(why: Explanation, run: Commands): NextStep {
       : isHeard
         ? "see at its provider whether the machine has stopped; if not, check its SSH address, sshd and firewall, then"
         : "check or reboot the machine at its provider, then",
-    run.onHost("ssh"),
+    commands.onHost("ssh"),
   );
 }
 
-function forRefusedLogin(reason: string, run: Commands): NextStep {
+function forRefusedLogin(reason: string, commands: Commands): NextStep {
   if (/ certificate .* expired at /.test(reason))
-    return step("renew the SSH certificate, then", run.onHost("why"));
+    return step("renew the SSH certificate, then", commands.onHost("why"));
   // `fleet ssh` may succeed here, and so would prove nothing.
   if (reason.includes("which only ssh can"))
     return step(
       "let the host accept a key that needs no token or second step, name it with ssh_key, then",
-      run.onHost("why"),
+      commands.onHost("why"),
     );
-  return step("correct ssh_user and ssh_key, or authorize the key, then", run.onHost("ssh"));
+  return step("correct ssh_user and ssh_key, or authorize the key, then", commands.onHost("ssh"));
 }
 
-function forProblem({ kind, host, text }: Problem, why: Explanation, run: Commands): NextStep {
+function forProblem(
+  { kind, host, text }: Problem,
+  explanation: Explanation,
+  commands: Commands,
+): NextStep {
   const remedy = REMEDIES[kind];
-  if (kind === "gpu-unseen") return step(remedy, run.onHost("restart"));
-  const service = why.status?.services?.find(({ name }) => text.startsWith(`service ${name} `));
+  if (kind === "gpu-unseen") return step(remedy, commands.onHost("restart"));
+  const service = explanation.status?.services?.find(({ name }) =>
+    text.startsWith(`service ${name} `),
+  );
   if (kind === "service-down" && service)
     return service.state === "crashed"
-      ? step("read why the service ends", run.onHost("logs", "--service", service.name))
-      : step("install and start the service", run.up());
+      ? step("read why the service ends", commands.onHost("logs", "--service", service.name))
+      : step("install and start the service", commands.up());
   if (kind === "result-refused")
     return step(
       "the model is still on the host; to drain it and fetch its files",
-      run.onHost("drain", "--collect"),
+      commands.onHost("drain", "--collect"),
     );
-  if (host === null || why.status?.selfManaged)
-    return step(`${remedy}; to see the whole fleet`, run.fleet("status", "--full"));
-  return step(`${remedy}; to read its log`, run.onHost("logs"));
+  if (host === null || explanation.status?.selfManaged)
+    return step(`${remedy}; to see the whole fleet`, commands.fleet("status", "--full"));
+  return step(`${remedy}; to read its log`, commands.onHost("logs"));
 }
 
-function forObstacle({ kind, text }: Obstacle, why: Explanation, run: Commands): NextStep {
+function forObstacle(
+  { kind, text }: Obstacle,
+  explanation: Explanation,
+  commands: Commands,
+): NextStep {
   switch (kind) {
     case "cut-off":
-      return step("read why its paths fail", run.onHost("logs"));
+      return step("read why its paths fail", commands.onHost("logs"));
     case "leader":
-      return step("the fleet needs one leader; to see who follows whom", run.fleet("leader"));
+      return step("the fleet needs one leader; to see who follows whom", commands.fleet("leader"));
     case "old-leader":
       return step(
         "a daemon learns of a move within minutes; if it does not, restart it",
-        run.onHost("restart"),
+        commands.onHost("restart"),
       );
     case "role":
       return step(
         "to let it work, give it another role in the inventory, run up, then",
-        run.onHost("restart"),
+        commands.onHost("restart"),
       );
     case "queue":
       return step(
         "after an up with this host, restart the leader",
-        run.inVotersStack().fleet("restart", why.leader?.leaders[0] ?? why.host),
+        commands
+          .inVotersStack()
+          .fleet("restart", explanation.leader?.leaders[0] ?? explanation.host),
       );
     case "gpu":
-      return step(`${GPU_REMEDY}; to see the GPUs`, run.onHost("ssh", "nvidia-smi"));
+      return step(`${GPU_REMEDY}; to see the GPUs`, commands.onHost("ssh", "nvidia-smi"));
     case "drained":
-      return step("to let it take work again", run.onHost("drain", "--end"));
+      return step("to let it take work again", commands.onHost("drain", "--end"));
     case "disk":
-      return step(`${remedyOf({ kind, text })}; to see the disks`, run.onHost("ssh", "df", "-h"));
+      return step(
+        `${remedyOf({ kind, text })}; to see the disks`,
+        commands.onHost("ssh", "df", "-h"),
+      );
     case "memory":
       return step(
         `${remedyOf({ kind, text })}; to see the largest processes`,
-        run.onHost("ssh", "ps aux --sort=-rss | head"),
+        commands.onHost("ssh", "ps aux --sort=-rss | head"),
       );
     case "memory-installed":
-      return step(`${remedyOf({ kind, text })}, then`, run.withStack("up"));
+      return step(`${remedyOf({ kind, text })}, then`, commands.withStack("up"));
   }
 }

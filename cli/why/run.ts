@@ -85,7 +85,7 @@ type ProbeSettings = JudgeOptions & { readonly longest: number };
 async function observe(
   host: HostPlan,
   inventory: PlannedInventory,
-  options: ProbeSettings,
+  settings: ProbeSettings,
 ): Promise<Observation> {
   const { voters, coordinator, hosts } = inventory.plan;
   const relays = host.action === "deploy" ? host.mailboxes : [];
@@ -94,10 +94,10 @@ async function observe(
     ({ name, action }) => action === "deploy" && !near.has(name),
   );
   const first = await probe(inventory, (name) => near.has(name), {
-    ...options,
+    ...settings,
     isPartial: hasMore,
   });
-  return hasMore && isOpen(host, first) ? probe(inventory, () => true, options) : first;
+  return hasMore && isOpen(host, first) ? probe(inventory, () => true, settings) : first;
 }
 
 /** Any daemon can be the one that hears a self-managed host, or that makes a host without peers ISOLATED. */
@@ -111,8 +111,8 @@ function isOpen(host: HostPlan, { facts, status }: Observation): boolean {
 function probe(
   inventory: PlannedInventory,
   isAsked: (name: string) => boolean,
-  options: ProbeSettings,
+  settings: ProbeSettings,
 ): Promise<Observation> {
   const hosts = new Map([...inventory.plan.hosts].filter(([name]) => isAsked(name)));
-  return observeFleet({ ...inventory, plan: { ...inventory.plan, hosts } }, options);
+  return observeFleet({ ...inventory, plan: { ...inventory.plan, hosts } }, settings);
 }

@@ -22,38 +22,41 @@ const SHOWN = 3;
 
 type Row = readonly [label: string, text: string | null | undefined];
 
-export function renderWhy(why: Explanation, next: NextStep, width: number): string {
-  const { status, leader, lastError, jobs } = why;
+export function renderWhy(explanation: Explanation, next: NextStep, width: number): string {
+  const { status, leader, lastError, jobs } = explanation;
   // The others are among the problems.
   const services = (status?.services ?? []).filter(({ isFault }) => !isFault);
   const rows: Row[] = [
-    ["detail", otherDetail(why)],
-    ["plan", describePlan(why)],
-    ...listed("entry", findingLines(why)),
-    ["login", describeLogin(why)],
-    ["service", describeService(why)],
+    ["detail", otherDetail(explanation)],
+    ["plan", describePlan(explanation)],
+    ...listed("entry", findingLines(explanation)),
+    ["login", describeLogin(explanation)],
+    ["service", describeService(explanation)],
     ["last error", lastError === status?.detail ? null : lastError],
     ...listed("failing", [
-      ...Object.entries(why.failingServices).map(([name, reason]) => `${name}: ${reason}`),
-      ...why.failedChecks.map((check) => describeCheck(check)),
+      ...Object.entries(explanation.failingServices).map(([name, reason]) => `${name}: ${reason}`),
+      ...explanation.failedChecks.map((check) => describeCheck(check)),
     ]),
-    ["release", describeRelease(why)],
-    ["leader", leader && `${describeLeadership(leader)}${describeFollowing(why)}`],
+    ["release", describeRelease(explanation)],
+    ["leader", leader && `${describeLeadership(leader)}${describeFollowing(explanation)}`],
     ...listed("", leader ? stragglers(leader).map(describeStragglers) : []),
-    ["mesh", describeMesh(why)],
-    ["paths", describeNetwork(why)],
-    ["GPU", describeGpu(why)],
-    ["work", describeLoad(why)],
+    ["mesh", describeMesh(explanation)],
+    ["paths", describeNetwork(explanation)],
+    ["GPU", describeGpu(explanation)],
+    ["work", describeLoad(explanation)],
     ["jobs", jobs && (describeJobs(jobs) || "no job process")],
-    ...listed("queue", (why.queue ?? []).map(describeNodeJobs)),
+    ...listed("queue", (explanation.queue ?? []).map(describeNodeJobs)),
     ...listed("services", services.map(describeTeamService)),
     ["copies", status?.copies && describeLag(status.copies)],
-    ...why.obstacles.map(({ text }, index): Row => [index === 0 ? "no work" : "", text]),
-    ...why.problems.map(({ host, text }): Row => [host === null ? "fleet" : "problem", text]),
+    ...explanation.obstacles.map(({ text }, index): Row => [index === 0 ? "no work" : "", text]),
+    ...explanation.problems.map(({ host, text }): Row => [
+      host === null ? "fleet" : "problem",
+      text,
+    ]),
   ];
   const cells = rows.flatMap(([label, text]) => (text ? [[label, safeLine(text)]] : []));
   return [
-    headline(why),
+    headline(explanation),
     "",
     renderTable(cells, width),
     "",
@@ -135,9 +138,9 @@ function describeFollowing({ host, leader, follows }: Explanation): string {
   return isFollower ? `; this host follows ${follows ?? "nobody"}` : "";
 }
 
-function describeMesh(why: Explanation): string {
-  const { mesh, status } = why;
-  if (mesh.state === "up" && mayHaveStopped(why))
+function describeMesh(explanation: Explanation): string {
+  const { mesh, status } = explanation;
+  if (mesh.state === "up" && mayHaveStopped(explanation))
     return `last heard by ${hostList(mesh.witnesses, SHOWN)}; peers take minutes to notice that a machine has stopped`;
   const still = status?.state === "HEALTHY" ? "" : "still ";
   return {

@@ -34,7 +34,7 @@ export const drainFeature: Feature = ({ connector, config, plan }): Promise<Feat
 /** True if this run removes a daemon from the host. */
 function isRetiring({ activate, facts }: Task): boolean {
   const hasRelease = (facts?.release.current ?? null) !== null;
-  return activate.spec.state === "absent" && activate.work.kind === "needed" && hasRelease;
+  return activate.spec.state === "absent" && activate.decision.kind === "needed" && hasRelease;
 }
 
 function retirementWarning(name: string, data: UniqueData): string {

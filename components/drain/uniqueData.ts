@@ -62,9 +62,9 @@ export function findUniqueData(
   plan: Plan,
   connector: Connector,
 ): Promise<Map<string, UniqueData>> {
-  return search(leaving, plan, connector, async (host, found): Promise<UniqueData> => {
-    if (!found.ok) return { known: false, reason: found.error };
-    const { copied, ...searched } = found.value;
+  return search(leaving, plan, connector, async (host, comparison): Promise<UniqueData> => {
+    if (!comparison.ok) return { known: false, reason: comparison.error };
+    const { copied, ...searched } = comparison.value;
     const rest = await ask(host, "describe", copied, restAnswer, connector);
     if (!rest.ok) return { known: false, reason: rest.error };
     return { known: true, ...rest.value, ...searched };
@@ -77,12 +77,12 @@ export function findUniquePaths(
   plan: Plan,
   connector: Connector,
 ): Promise<Map<string, Parsed<string[]>>> {
-  return search(leaving, plan, connector, async (host, found): Promise<Parsed<string[]>> => {
-    if (!found.ok) return found;
+  return search(leaving, plan, connector, async (host, comparison): Promise<Parsed<string[]>> => {
+    if (!comparison.ok) return comparison;
     const paths: string[] = [];
     for (let page = 0; page < MAX_PAGES; page++) {
       const after = paths.at(-1) ?? "";
-      const more = await ask(host, "name", found.value.copied, namesAnswer, connector, after);
+      const more = await ask(host, "name", comparison.value.copied, namesAnswer, connector, after);
       if (!more.ok) return more;
       paths.push(...more.value.paths);
       if (more.value.isLast) return { ok: true, value: paths };
@@ -95,7 +95,7 @@ async function search<T>(
   leaving: readonly DataHost[],
   plan: Plan,
   connector: Connector,
-  conclude: (host: DataHost, found: Comparison) => Promise<T>,
+  conclude: (host: DataHost, comparison: Comparison) => Promise<T>,
 ): Promise<Map<string, T>> {
   const staying = [...plan.hosts.values()].flatMap((host): DataHost[] =>
     host.action === "deploy" && !host.selfManaged && !leaving.some(({ name }) => name === host.name)
@@ -109,8 +109,8 @@ async function search<T>(
   const closed = selfManagedHosts(plan).map(({ name }) => name);
   const results = await Promise.all(
     leaving.map(async (host) => {
-      const found = await compare(host, rounds, closed, connector);
-      return [host.name, await conclude(host, found)] as const;
+      const comparison = await compare(host, rounds, closed, connector);
+      return [host.name, await conclude(host, comparison)] as const;
     }),
   );
   return new Map(results);

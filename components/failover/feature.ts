@@ -73,12 +73,12 @@ async function decide(start: RunStart, end: RunEnd, afterSeconds: number): Promi
 
 function treatmentOf(host: string, { tasks, results }: RunEnd): Treatment {
   const [task, result] = [tasks.get(host), results.get(host)];
-  if (!task?.facts || !result || task.activate.work.kind === "in-order") return "none";
+  if (!task?.facts || !result || task.activate.decision.kind === "in-order") return "none";
   // A command that changes only files says nothing about the daemon.
   if (task.keepsRunning) return "none";
   // Also if one of the team's services has failed there.
   if (isActivated(result)) return "started";
-  return result.activateWork.kind === "waiting" && !task.isGivenUp ? "waiting" : "failed";
+  return result.activateDecision.kind === "waiting" && !task.isGivenUp ? "waiting" : "failed";
 }
 
 function decisionNotices(decision: Decision): Notice[] {

@@ -29,8 +29,8 @@ export const faultsFeature: Feature = (start): Promise<FeatureRun> => {
   return Promise.resolve({
     extend: (options) => ({
       ...options,
-      parts(host, facts) {
-        const parts = options.parts?.(host, facts) ?? [];
+      parts(host, machine) {
+        const parts = options.parts?.(host, machine) ?? [];
         if (url === undefined || host.name !== leader?.name || withheldFor.length > 0) return parts;
         return parts.map((one) => withEvaluations(one, url));
       },

@@ -42,8 +42,8 @@ export function decideWork(
 }
 
 /** Empty where there is no work. */
-export function nonceOf(work: CommandDecision): string {
-  return work.kind === "needed" ? work.nonce : "";
+export function nonceOf(decision: CommandDecision): string {
+  return decision.kind === "needed" ? decision.nonce : "";
 }
 
 export function hold(why: string): CommandDecision {

@@ -89,9 +89,9 @@ export function urnPattern(glob: string): RegExp {
 type Words = readonly string[];
 
 /** Returns the command line of the engine whose language host has started a program. The embedded engine has none. */
-export function engineAbove(program: number, all: readonly RunningProcess[]): Words[] {
-  const parentOf = (child?: RunningProcess) => all.find(({ pid }) => pid === child?.parent);
-  let process = all.find(({ pid }) => pid === program);
+export function engineAbove(program: number, processes: readonly RunningProcess[]): Words[] {
+  const parentOf = (child?: RunningProcess) => processes.find(({ pid }) => pid === child?.parent);
+  let process = processes.find(({ pid }) => pid === program);
   for (let generation = 0; generation < GENERATIONS; generation++) {
     process = parentOf(process);
     if (!/(^|\/)pulumi-language-\w+( |$)/.test(process?.command ?? "")) continue;
@@ -105,9 +105,9 @@ export function engineAbove(program: number, all: readonly RunningProcess[]): Wo
 export function enginesBelow(
   program: number,
   stack: string,
-  all: readonly RunningProcess[],
+  processes: readonly RunningProcess[],
 ): Words[] {
-  const lines = all
+  const lines = processes
     .filter(({ parent }) => parent === program)
     .map(wordsOf)
     .filter((words) => {

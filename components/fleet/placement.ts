@@ -41,18 +41,23 @@ interface Recorded {
  * @param selfReference name of the stack's reference to itself
  * @throws Error if the fleet would start afresh on hosts of which the stack has a record under another name
  */
-export function placeFleet(state: StackState, fleet: Applicant, selfReference: string): Placement {
+export function placeFleet(
+  state: StackState,
+  applicant: Applicant,
+  selfReference: string,
+): Placement {
   const recorded = recordedFleets(state);
   const named = (name: string) => recorded.find((one) => one.name === name);
   const own =
-    [fleet.name, ...fleet.formerNames].map(named).find(Boolean) ?? predecessor(recorded, fleet);
+    [applicant.name, ...applicant.formerNames].map(named).find(Boolean) ??
+    predecessor(recorded, applicant);
   if (own) return { ...own.record, urn: own.urn, lacksRecord: false };
 
   const isTaken = (prefix: string) => recorded.some(({ record }) => record.prefix === prefix);
   const has = (prefix: string) => Object.keys(resourcesOf(state, prefix)).length > 0;
   if (!isTaken("") && has("")) {
     const outputs = stackOutputs(state);
-    if (takesOver(fleet, [...hostsIn(outputs), ...hostsWithCommands(state)]))
+    if (takesOver(applicant, [...hostsIn(outputs), ...hostsWithCommands(state)]))
       return {
         prefix: "",
         outputs,
@@ -62,9 +67,9 @@ export function placeFleet(state: StackState, fleet: Applicant, selfReference: s
         lacksRecord: !("hosts" in outputs),
       };
   }
-  let prefix = fleet.isProgram && !isTaken("") ? "" : `${fleet.name}/`;
+  let prefix = applicant.isProgram && !isTaken("") ? "" : `${applicant.name}/`;
   // A fleet that was renamed keeps its prefix.
-  for (let number = 2; isTaken(prefix); number++) prefix = `${fleet.name}~${number}/`;
+  for (let number = 2; isTaken(prefix); number++) prefix = `${applicant.name}~${number}/`;
   return { prefix, outputs: {}, hasSelfReference: false, lacksRecord: has(prefix) };
 }
 
@@ -77,34 +82,34 @@ function recordedFleets(state: StackState): Recorded[] {
 }
 
 /** The function's fleet, if the program makes a component with its hosts in its place. */
-function predecessor(recorded: readonly Recorded[], fleet: Applicant): Recorded | undefined {
-  const left = recorded.filter(({ name }) => !fleet.others.includes(name));
-  const shared = ({ record }: Recorded) => common(fleet, hostsIn(record.outputs));
+function predecessor(recorded: readonly Recorded[], applicant: Applicant): Recorded | undefined {
+  const left = recorded.filter(({ name }) => !applicant.others.includes(name));
+  const shared = ({ record }: Recorded) => common(applicant, hostsIn(record.outputs));
   const ofFunction = left.find(({ name, record }) => name === PROGRAM_FLEET && !record.prefix);
   if (ofFunction && shared(ofFunction).length > 0) return ofFunction;
-  const renamed = fleet.hosts && left.find((one) => shared(one).length > 0);
+  const renamed = applicant.hosts && left.find((one) => shared(one).length > 0);
   if (!renamed) return undefined;
   throw new Error(
-    `the fleet ${fleet.name} is new in this stack, but its host ${shared(renamed)[0]} belongs to the fleet ${renamed.name}, which the program does not make. ` +
+    `the fleet ${applicant.name} is new in this stack, but its host ${shared(renamed)[0]} belongs to the fleet ${renamed.name}, which the program does not make. ` +
       `Nothing was changed. If you renamed it, give new Fleet the option aliases: [{ name: "${renamed.name}" }]; if you keep both, make ${renamed.name} first`,
   );
 }
 
 /** Whether the resources of a version without the component are this fleet's. */
-function takesOver(fleet: Applicant, hosts: readonly string[]): boolean {
-  if (fleet.isProgram) return true;
-  if (fleet.isBesideProgram) return false;
-  if (common(fleet, hosts).length > 0) return true;
-  if (fleet.others.length > 0) return false;
+function takesOver(applicant: Applicant, hosts: readonly string[]): boolean {
+  if (applicant.isProgram) return true;
+  if (applicant.isBesideProgram) return false;
+  if (common(applicant, hosts).length > 0) return true;
+  if (applicant.others.length > 0) return false;
   if (hosts.length === 0) return true;
   throw new Error(
-    `this stack has a fleet of an earlier version, with the host ${hosts[0]}, and the fleet ${fleet.name} has none of its hosts. ` +
+    `this stack has a fleet of an earlier version, with the host ${hosts[0]}, and the fleet ${applicant.name} has none of its hosts. ` +
       "Nothing was changed. Run up once with the stack's present inventory, and change it afterwards",
   );
 }
 
-const common = (fleet: Applicant, hosts: readonly string[]): readonly string[] =>
-  hosts.filter((host) => fleet.hosts?.includes(host) ?? true);
+const common = (applicant: Applicant, hosts: readonly string[]): readonly string[] =>
+  hosts.filter((host) => applicant.hosts?.includes(host) ?? true);
 
 const hostsIn = (outputs: Outputs): string[] => Object.keys(outputs["hosts"] ?? {});
 

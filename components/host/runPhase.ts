@@ -20,11 +20,11 @@ export async function runPhase(
   connection: Connection,
   phase: Phase,
   stdin: string,
-  shared?: DialContext,
+  context?: DialContext,
 ): Promise<PhaseResult> {
   const request = { command: phaseText(phase), stdin, deadline: MAX_COMMAND_MS };
   for (let dial = 1; ; dial++) {
-    const result = await runOnHost(connection, request, shared);
+    const result = await runOnHost(connection, request, context);
     if (result.ok || FINAL.includes(result.kind) || dial === DIALS)
       return phaseResultOf(phase, result);
     await sleep(REDIAL_PAUSE_MS);

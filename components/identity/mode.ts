@@ -25,8 +25,8 @@ const STILL_BOTH =
   "p2p:identity is both: p2p:fleetSecret is still on every host, and retiring a host does not revoke that; " +
   "when fleet status names no node without a certificate, set p2p:identity to required";
 
-export function decideMode(given: IdentityMode | null, stack: ModeConditions): ModeDecision {
-  const { hasIdentitySecret, hasFleetSecret, hasPaths, last, hasHosts } = stack;
+export function decideMode(given: IdentityMode | null, conditions: ModeConditions): ModeDecision {
+  const { hasIdentitySecret, hasFleetSecret, hasPaths, last, hasHosts } = conditions;
   if (given === null && last !== undefined && !(hasIdentitySecret && hasPaths)) {
     const missing = hasIdentitySecret ? "p2p:paths is off" : "p2p:identitySecret is gone";
     return {

@@ -18,7 +18,7 @@ export const presetFeature: Feature = ({ config }): Promise<FeatureRun> => {
     extend(options) {
       const { parts } = options;
       if (!second?.isHeld || !parts) return options;
-      return { ...options, parts: (host, facts) => parts(host, facts).map(withoutLoop) };
+      return { ...options, parts: (host, machine) => parts(host, machine).map(withoutLoop) };
     },
     notices: (): Notice[] => [
       ...(second ? [{ light: "yellow", reason: second.reason } as const] : []),

@@ -51,13 +51,13 @@ async function endPlugins(seconds: number): Promise<void> {
 }
 
 /** Plugins of the engine that runs a program. */
-export function pluginsBeside(program: number, all: readonly RunningProcess[]): number[] {
+export function pluginsBeside(program: number, processes: readonly RunningProcess[]): number[] {
   let pid: number | undefined = program;
   for (let generation = 0; generation < GENERATIONS; generation++) {
-    pid = all.find((one) => one.pid === pid)?.parent;
+    pid = processes.find((one) => one.pid === pid)?.parent;
     // The engine has ended, and the new parent process may have plugins of other engines.
     if (generation === 0 && pid === 1) return [];
-    const plugins = all.filter(
+    const plugins = processes.filter(
       ({ parent, command }) => parent === pid && /\bpulumi-resource-\w+/.test(command),
     );
     if (plugins.length > 0) return plugins.map((one) => one.pid);

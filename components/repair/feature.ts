@@ -124,7 +124,7 @@ function confirming(start: RunStart, inputs: Inputs): FeatureRun {
       const isPartial =
         process.env["P2P_LIMIT"] !== undefined ||
         engineCommand().selection !== undefined ||
-        [...end.results.values()].some(({ activateWork }) => activateWork === LEFT_OUT);
+        [...end.results.values()].some(({ activateDecision }) => activateDecision === LEFT_OUT);
       const run = { inputs, now, isPartial, hasSource: config.source !== null, rollbacks };
       return { repair: afterUp(repairStateIn(config.scope.lastOutputs), end, run) };
     },

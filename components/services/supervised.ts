@@ -33,13 +33,15 @@ function supervisedServices({ activate: { spec }, facts }: Task): Supervised[] {
 
 /** Takes these services out of a pass's work. A restart would only erase their exits, and count as a repair. */
 export function leaveToSupervisors(task: Task): Task {
-  const { work } = task.activate;
+  const { decision } = task.activate;
   const labels = supervisedServices(task).map(({ name }) => serviceLabel(name));
-  if (work.kind !== "needed" || labels.length === 0) return task;
-  const hasOtherWork = work.drift.some(({ what }) => ![...labels, SERVICE_RESTART].includes(what));
+  if (decision.kind !== "needed" || labels.length === 0) return task;
+  const hasOtherWork = decision.drift.some(
+    ({ what }) => ![...labels, SERVICE_RESTART].includes(what),
+  );
   return hasOtherWork
     ? task
-    : { ...task, activate: { ...task.activate, work: { kind: "in-order" } } };
+    : { ...task, activate: { ...task.activate, decision: { kind: "in-order" } } };
 }
 
 /** @param isPass nobody watches the run, so these services are its problems and not only notes */
@@ -49,7 +51,7 @@ export function supervisedNotices(tasks: readonly Task[], isPass: boolean): Noti
       const keepsCrashing = condition === "crashed" && exits >= REPEATED;
       const crash = keepsCrashing ? "keeps crashing" : "has crashed";
       // What else the run mends there, such as a stopped daemon, may have been the cause.
-      const isLeft = task.activate.work.kind !== "needed";
+      const isLeft = task.activate.decision.kind !== "needed";
       const light: Notice["light"] = !isPass ? "green" : keepsCrashing && isLeft ? "red" : "yellow";
       return {
         host: task.name,

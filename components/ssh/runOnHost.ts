@@ -29,9 +29,9 @@ export interface RunArgs extends RemoteCommand, LoginOptions {
 export async function runOnHost(
   connection: Connection,
   { command, stdin, deadline = DEADLINE, ...options }: RunArgs,
-  shared?: DialContext,
+  context?: DialContext,
 ): Promise<RunResult> {
-  const dialContext = shared ?? makeDialContext();
+  const dialContext = context ?? makeDialContext();
   const budget = new Budget(deadline);
   try {
     const run = (client: Client) =>
@@ -51,6 +51,6 @@ export async function runOnHost(
             : "closed";
     return { ok: false, kind, reason, milliseconds };
   } finally {
-    if (!shared) await dialContext.credentials.close();
+    if (!context) await dialContext.credentials.close();
   }
 }

@@ -54,7 +54,7 @@ function follow(client: Client, { command, timeout, onData }: RemoteRun): Promis
       timer = setTimeout(() => fail(`not done after ${seconds(timeout)}, and ended`), timeout);
     client.exec(command, (error, channel) => {
       if (error) return fail(`no command could be started: ${error.message}`);
-      let ending: RemoteExit = {
+      let exit: RemoteExit = {
         outcome: "failed",
         code: null,
         reason: "ended without an exit code",
@@ -66,10 +66,10 @@ function follow(client: Client, { command, timeout, onData }: RemoteRun): Promis
           code === null
             ? `ended by signal ${singleLine(signal ?? "unknown").slice(0, 32)}`
             : `exit code ${code}`;
-        ending =
+        exit =
           code === 0 ? { outcome: "ok", code, reason: null } : { outcome: "failed", code, reason };
       });
-      channel.on("close", () => resolve(ending));
+      channel.on("close", () => resolve(exit));
       channel.end();
     });
   }).finally(() => clearTimeout(timer));

@@ -18,9 +18,9 @@ export interface LiveDns extends DnsSettings {
 }
 
 /** `nameservers 192.0.2.53 → 192.0.2.99` for each setting that differs from the wanted one. */
-export function dnsDifferences(wish: DnsSettings, live: DnsSettings): string[] {
-  return (Object.keys(wish) as (keyof DnsSettings)[]).flatMap((key) => {
-    const [want, is] = [normalized(wish[key]), normalized(live[key])];
+export function dnsDifferences(settings: DnsSettings, live: DnsSettings): string[] {
+  return (Object.keys(settings) as (keyof DnsSettings)[]).flatMap((key) => {
+    const [want, is] = [normalized(settings[key]), normalized(live[key])];
     return want === is ? [] : [`${key} ${want} → ${is}`];
   });
 }
@@ -48,17 +48,17 @@ export interface DnsConfiguration {
  * The wanted settings, with everything else unchanged.
  * @param live null: it could not be read
  */
-function wholeDns(wish: DnsSettings, live: LiveDns | null): DnsConfiguration {
+function wholeDns(settings: DnsSettings, live: LiveDns | null): DnsConfiguration {
   const withExitNode = new Set(live?.withExitNode.map(plain));
   const domains = Object.entries(live?.splitDns ?? {}).sort(([a], [b]) => (a < b ? -1 : 1));
   return {
-    magicDns: wish.magicDns,
-    overrideLocalDns: wish.overrideLocalDns,
-    nameservers: wish.nameservers.map((address) => ({
+    magicDns: settings.magicDns,
+    overrideLocalDns: settings.overrideLocalDns,
+    nameservers: settings.nameservers.map((address) => ({
       address,
       ...(withExitNode.has(plain(address)) && { useWithExitNode: true }),
     })),
-    searchPaths: [...wish.searchPaths],
+    searchPaths: [...settings.searchPaths],
     ...(domains.length > 0 && {
       splitDns: domains.map(([domain, nameservers]) => ({
         domain,
@@ -85,20 +85,20 @@ export interface DnsPlan {
  * @param live null: it could not be read
  */
 export function planDns(
-  wish: DnsSettings,
+  settings: DnsSettings,
   live: LiveDns | null,
   last: DnsState | null,
   nonce: string,
 ): DnsPlan {
-  const isEdited = live !== null && dnsDifferences(wish, live).length > 0;
-  const isSameSettings = last?.wish ? dnsDifferences(wish, last.wish).length === 0 : false;
+  const isEdited = live !== null && dnsDifferences(settings, live).length > 0;
+  const isSameSettings = last?.wish ? dnsDifferences(settings, last.wish).length === 0 : false;
   const generation =
     isEdited && isSameSettings ? nonce.replace(/[^0-9TZ]/g, "") : (last?.generation ?? "");
   return {
-    configuration: wholeDns(wish, live),
+    configuration: wholeDns(settings, live),
     generation,
     isKept: live === null || (!isEdited && isSameSettings),
-    memory: { generation, wish: live === null ? (last?.wish ?? null) : wish },
+    memory: { generation, wish: live === null ? (last?.wish ?? null) : settings },
   };
 }
 

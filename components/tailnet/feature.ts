@@ -61,7 +61,7 @@ export const tailnetFeature: Feature = async (start, before = []) => {
       );
     },
     expiries: tailnet.expiries(),
-    part: (host, facts) => tailnet.part(host, facts),
+    part: (host, machine) => tailnet.part(host, machine),
     extend: (options) => ({
       ...options,
       correctPlan: withNetworking,
@@ -123,8 +123,8 @@ function devicesOf(
 ): Record<string, DeviceOutput | null> {
   return Object.fromEntries(
     [...tasks].map(([name, { join, facts }]) => {
-      const ending = results.get(name)?.join;
-      const joined = ending?.kind === "verdict" ? ending.verdict.tailnet : undefined;
+      const result = results.get(name)?.join;
+      const joined = result?.kind === "verdict" ? result.verdict.tailnet : undefined;
       const device = deviceOutput(joined ?? facts?.tailnet, previous[name] ?? null);
       return [name, join ? device : null];
     }),

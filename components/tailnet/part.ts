@@ -28,31 +28,31 @@ export interface TailnetPartOptions {
 /** A TUN device is used if it can be opened. Before the first probe, the inventory's value decides. */
 export function networkingOf(
   host: DeployHostPlan,
-  facts: Pick<Machine, "tun"> | undefined,
+  machine: Pick<Machine, "tun"> | undefined,
 ): Networking {
-  if (!facts) return host.networking;
-  return facts.tun ? "tun" : "userspace";
+  if (!machine) return host.networking;
+  return machine.tun ? "tun" : "userspace";
 }
 
 /**
  * Directory of tailscaled's state, which contains the node's identity. Containers may share a volume, so the host
  * reports its own directory there.
  */
-export function stateDirectory(host: DeployHostPlan, facts?: Machine): string {
+export function stateDirectory(host: DeployHostPlan, machine?: Machine): string {
   const isOnVolume = host.container && host.aiServicePath.startsWith(`${VOLUME}/`);
-  return `${isOnVolume ? (facts?.tailnetFolder ?? TAILNET_VOLUME) : BASE}/tailscale`;
+  return `${isOnVolume ? (machine?.tailnetFolder ?? TAILNET_VOLUME) : BASE}/tailscale`;
 }
 
 export function tailnetPart(
   host: DeployHostPlan,
-  facts: Machine | undefined,
+  machine: Machine | undefined,
   options: TailnetPartOptions,
 ): HostPart {
-  const isUserspace = networkingOf(host, facts) === "userspace";
+  const isUserspace = networkingOf(host, machine) === "userspace";
   // With a path forwarder, only the forwarder uses the proxy, not the daemon.
   const through = isUserspace && !host.forwarded ? userspacePart(options.version) : EMPTY_PART;
-  if (isForeign(facts)) return through;
-  const directory = stateDirectory(host, facts);
+  if (isForeign(machine)) return through;
+  const directory = stateDirectory(host, machine);
   return {
     ...through,
     tools: [tool("tailscale", options), tool(TAILSCALED, options)],
@@ -115,8 +115,8 @@ const USERSPACE_ENVIRONMENT: Readonly<Record<string, string>> = {
 };
 
 /** The plan of a host with the networking that the probe found, whatever the inventory says. */
-export function withNetworking(host: DeployHostPlan, facts: Machine | undefined): DeployHostPlan {
-  const networking = networkingOf(host, facts);
+export function withNetworking(host: DeployHostPlan, machine: Machine | undefined): DeployHostPlan {
+  const networking = networkingOf(host, machine);
   if (networking === host.networking) return host;
   const environment = Object.entries(host.environment).filter(
     ([name]) => USERSPACE_ENVIRONMENT[name] === undefined,

@@ -39,8 +39,8 @@ export const tunnelsFeature: Feature = async (start, before = []): Promise<Tunne
     async outputs() {
       // The engine deletes nothing after a run that has failed its policy.
       if (hasRunFailed()) await tunnels.deleteClosed();
-      const memory = tunnels.memory();
-      return memory ? { tunnels: memory } : {};
+      const state = tunnels.memory();
+      return state ? { tunnels: state } : {};
     },
   };
 };

@@ -63,10 +63,10 @@ export function planFleet(fleet: CheckedInventory, options: PlanOptions = {}): F
     const host = fleet.hosts.get(name);
     return host && decisions.get(name)?.action === "deploy" ? [host] : [];
   });
-  const ways = new PathsByNode(fleet, deployed, options);
-  const voters = planVoters(fleet, decisions, ways.isReachable);
+  const pathsByNode = new PathsByNode(fleet, deployed, options);
+  const voters = planVoters(fleet, decisions, pathsByNode.isReachable);
   const isRelayOn = options.relay === true && options.paths !== undefined;
-  const relays = planRelays(deployed, voters.effective, ways.isReachable, isRelayOn);
+  const relays = planRelays(deployed, voters.effective, pathsByNode.isReachable, isRelayOn);
   const { node: leader, failover } = effectiveLeader(
     fleet,
     deployed,
@@ -77,7 +77,7 @@ export function planFleet(fleet: CheckedInventory, options: PlanOptions = {}): F
     fleet,
     voters,
     relays,
-    ways,
+    pathsByNode,
     hubs: new Set(relays),
     isRelayOn: isRelayOn && relays.length > 0,
     broker: options.broker ?? null,
@@ -125,7 +125,7 @@ interface Context {
   readonly fleet: CheckedInventory;
   readonly voters: FleetPlan["voters"];
   readonly relays: readonly string[];
-  readonly ways: PathsByNode;
+  readonly pathsByNode: PathsByNode;
   readonly hubs: ReadonlySet<string>;
   readonly isRelayOn: boolean;
   readonly broker: Broker | null;
@@ -164,11 +164,11 @@ function planDeployment(
   base: { name: string; reason: string; provider: string; number: number },
   context: Context,
 ): DeployHostPlan {
-  const { fleet, voters, hubs, ways } = context;
-  const { addresses, planned } = ways.of(host.name);
+  const { fleet, voters, hubs, pathsByNode } = context;
+  const { addresses, planned } = pathsByNode.of(host.name);
   const loopback = loopbackAddress(base.number);
   const relayed = isRelayed(host);
-  const methods = ways.methods(host);
+  const methods = pathsByNode.methods(host);
   const transport = planPath(host, { addresses, planned }, methods, context.isRelayOn);
   const needsMailbox = relayed || transport.kind === "relay";
   const mailboxes =
@@ -180,12 +180,12 @@ function planDeployment(
   const networkPort = context.inboundPort ?? host.port;
   // Userspace networking delivers to 127.0.0.1; a container's other addresses belong to its provider's network.
   const listen = host.isContainer || isForwarded ? "127.0.0.1" : "0.0.0.0";
-  const entryOnly = ways.isEntryOnly(host, context.entryPoints);
+  const entryOnly = pathsByNode.isEntryOnly(host, context.entryPoints);
   const addressOf = (peer: string): string | null => {
     const other = fleet.hosts.get(peer);
     if (!other) return null;
     if (isForwarded) return hostPort(loopbackOf(other), other.port);
-    const theirs = ways.of(peer).addresses;
+    const theirs = pathsByNode.of(peer).addresses;
     return peerAddress(viewer, { addresses: theirs, port: other.port }, context.daemonMethods);
   };
   const reached = context.entryPoints.flatMap((peer) => {
@@ -276,10 +276,11 @@ function relayOrder(host: Host, relays: readonly string[]): string[] {
   return [...new Set([...named, ...relays])].filter((node) => node !== host.name);
 }
 
-function mailboxesOf(host: Host, { relays, fleet, broker, ways }: Context): string[] {
+function mailboxesOf(host: Host, { relays, fleet, broker, pathsByNode }: Context): string[] {
   // A broker has a port of its own, to which no tunnel and no port mapping leads.
   const isOpen = (node: string): boolean =>
-    ways.of(node).addresses.direct !== null && fleet.hosts.get(node)?.publicPort === undefined;
+    pathsByNode.of(node).addresses.direct !== null &&
+    fleet.hosts.get(node)?.publicPort === undefined;
   const able = broker?.isOnRelays ? relays.filter(isOpen) : relays;
   const named = host.relayTargets.filter(({ node }) => able.includes(node)).length;
   const providerOf = (node: string) => fleet.hosts.get(node)?.provider;

@@ -94,7 +94,7 @@ describe("a host", () => {
   const workOn = (changes: Partial<Facts>) => {
     const probe = { class: "ready", facts: { ...clean, ...changes }, milliseconds: 1 } as const;
     const { prepare, activate } = makeTask(goal, probe, { limit: [], takeover: false }, "now");
-    return [prepare.work, activate.work];
+    return [prepare.decision, activate.decision];
   };
 
   it.each([null, { version: "0.3.9", format: FORMAT }])(
@@ -108,8 +108,8 @@ describe("a host", () => {
   );
 
   it("with this version's record has nothing to change", () => {
-    const work = workOn({ writtenBy: THIS_VERSION });
-    expect(work.map(({ kind }) => kind)).toEqual(["in-order", "in-order"]);
+    const decision = workOn({ writtenBy: THIS_VERSION });
+    expect(decision.map(({ kind }) => kind)).toEqual(["in-order", "in-order"]);
   });
 
   it("of a newer format is held, unless the run may take it back", () => {

@@ -62,14 +62,18 @@ const stays = ({ activate }: Task): boolean => activate.spec.state === "present"
 /** Neither a restart of the daemon nor a new commit affects paths, relays or monitors. */
 function changesSetup({ prepare, secrets, join }: Task): boolean {
   return [prepare, secrets, join].some(
-    (step) => step?.work.kind === "needed" && step.work.drift.some(({ what }) => what !== "source"),
+    (step) =>
+      step?.decision.kind === "needed" && step.decision.drift.some(({ what }) => what !== "source"),
   );
 }
 
 /** What fails there now says nothing about the time after the run. */
-function repairsNetwork({ prepare: { work }, secrets, join }: Task): boolean {
-  if (secrets?.work.kind === "needed" || join?.work.kind === "needed") return true;
-  return work.kind === "needed" && work.drift.some(({ what }) => /^(service |firewall)/.test(what));
+function repairsNetwork({ prepare: { decision }, secrets, join }: Task): boolean {
+  if (secrets?.decision.kind === "needed" || join?.decision.kind === "needed") return true;
+  return (
+    decision.kind === "needed" &&
+    decision.drift.some(({ what }) => /^(service |firewall)/.test(what))
+  );
 }
 
 /** Hosts whose reports say nothing about the time after these changes. */

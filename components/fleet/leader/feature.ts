@@ -19,11 +19,11 @@ import { endQueueRestart, planQueueRestart, type QueueRestart } from "./resource
 
 export const leaderFeature: Feature = (start) => {
   const { config, plan, previous } = start;
-  const memory = assignLeader(plan.coordinator, previous.leader);
+  const state = assignLeader(plan.coordinator, previous.leader);
   const hasCopy = config.inventoryCopy !== "none";
   // Of several stacks, the one with the voters has the leader and keeps the memory.
   const keepsState = config.state === "present" && (config.shard?.voters ?? null) === null;
-  const former = keepsState ? memory.pending : [];
+  const former = keepsState ? state.pending : [];
   let notices: readonly string[] = [];
   let restart: QueueRestart = { tasks: [], unknown: {}, asking: [] };
   let unknown: UnknownHosts = {};
@@ -31,7 +31,7 @@ export const leaderFeature: Feature = (start) => {
     staged: new Map(config.paths ? [[sha256(starterProgram()), starterProgram()]] : []),
     // The placeholder of self-provisioned machines is not in the plan, and gets no copies.
     part: (host) =>
-      leaderPart(host, memory, hasCopy, plan.hosts.has(host.name) && isSpared(host, config)),
+      leaderPart(host, state, hasCopy, plan.hosts.has(host.name) && isSpared(host, config)),
     register: (tasks) => {
       restart = planQueueRestart(withHandover(tasks, plan.coordinator, former), start);
       return Promise.resolve(restart.tasks);
@@ -44,7 +44,7 @@ export const leaderFeature: Feature = (start) => {
     },
     notices: () => notices.map((reason) => ({ light: "green", reason })),
     outputs: (end) =>
-      Promise.resolve(keepsState ? { leader: remember(start, memory, unknown, end) } : {}),
+      Promise.resolve(keepsState ? { leader: remember(start, state, unknown, end) } : {}),
   });
 };
 
@@ -56,7 +56,7 @@ function withHandover(
   const hosts = tasks.map(({ name, facts, activate }) => ({
     name,
     facts,
-    work: activate.work,
+    decision: activate.decision,
     isLeaving: activate.spec.state === "absent",
   }));
   const names = former.map(({ host }) => host);
@@ -70,14 +70,14 @@ function inHandover(task: Task, { from, to, held }: Handover): Task {
     if (task.name === to) return { ...task, handover: "to" };
     return from.includes(task.name) ? { ...task, handover: "from" } : task;
   }
-  const postponed = (work: CommandDecision): CommandDecision =>
-    work.kind === "needed" ? hold(why) : work;
+  const postponed = (decision: CommandDecision): CommandDecision =>
+    decision.kind === "needed" ? hold(why) : decision;
   // `prepare` writes `preferred_leader`, with which the new leader would lead after its next crash.
-  const prepare = task.name === to ? postponed(task.prepare.work) : task.prepare.work;
+  const prepare = task.name === to ? postponed(task.prepare.decision) : task.prepare.decision;
   return {
     ...task,
-    prepare: { ...task.prepare, work: prepare },
-    activate: { ...task.activate, work: postponed(task.activate.work) },
+    prepare: { ...task.prepare, decision: prepare },
+    activate: { ...task.activate, decision: postponed(task.activate.decision) },
   };
 }
 
@@ -104,25 +104,25 @@ function noticesOf(start: RunStart, former: readonly FormerLeader[], end: RunEnd
 
 function remember(
   { config, part }: RunStart,
-  memory: LeaderState,
+  state: LeaderState,
   unknownHosts: UnknownHosts,
   end: RunEnd,
 ): LeaderState {
   const isCurrent = (host: string): boolean =>
     end.members?.get(host)?.isCurrent === true ||
     isActivated(end.results.get(host)) ||
-    end.tasks.get(host)?.activate.work.kind === "in-order";
+    end.tasks.get(host)?.activate.decision.kind === "in-order";
   const mayHaveFlag = ({ host }: FormerLeader): boolean => {
     if (!part.hosts.has(host) || isCurrent(host)) return false;
     const task = end.tasks.get(host);
     return !task?.facts || task.activate.spec.state === "absent" || isFlagged(task.facts, false);
   };
-  const { node, term, movedFrom } = memory;
+  const { node, term, movedFrom } = state;
   return {
     node,
     term,
-    stepsDown: node !== null && isCurrent(node) ? config.paths !== null : memory.stepsDown,
-    pending: memory.pending.filter(mayHaveFlag),
+    stepsDown: node !== null && isCurrent(node) ? config.paths !== null : state.stepsDown,
+    pending: state.pending.filter(mayHaveFlag),
     movedFrom,
     ...(Object.keys(unknownHosts).length > 0 ? { unknownHosts } : {}),
   };

@@ -11,7 +11,7 @@ export interface HandoverHost {
   readonly name: string;
   readonly facts: Facts | undefined;
   /** The work of its `activate`. */
-  readonly work: CommandDecision;
+  readonly decision: CommandDecision;
   /** Our software is to be removed from it. */
   readonly isLeaving: boolean;
 }
@@ -58,8 +58,8 @@ function hasTakenOver({ name, facts }: HandoverHost, hosts: readonly HandoverHos
 
 /** A daemon that is down does not lead, so the move does not wait for it. */
 function isOldLeader(host: HandoverHost, former: readonly string[]): boolean {
-  const { name, facts, work, isLeaving } = host;
-  if (!facts || work.kind === "in-order") return false;
+  const { name, facts, decision, isLeaving } = host;
+  if (!facts || decision.kind === "in-order") return false;
   // The probe of a leaving host does not look at its daemon.
   if (isLeaving) return former.includes(name);
   const isRunning = isAlive(name, facts) || isSilent(facts);
@@ -68,8 +68,8 @@ function isOldLeader(host: HandoverHost, former: readonly string[]): boolean {
 
 /** Half a move would leave two leaders or none. */
 function holds(next: HandoverHost, old: readonly HandoverHost[]): Map<string, string> {
-  const stuck = old.find(({ work }) => work.kind === "waiting");
-  if (next.work.kind !== "waiting")
+  const stuck = old.find(({ decision }) => decision.kind === "waiting");
+  if (next.decision.kind !== "waiting")
     return new Map(stuck ? [[next.name, oldLeaderStays(stuck.name)]] : []);
   const staying = old.filter(({ isLeaving }) => !isLeaving);
   return new Map(staying.map(({ name }) => [name, newLeaderNotReady(next.name)]));

@@ -28,16 +28,16 @@ export const starterProgram = onePythonFile(
  */
 export function leaderPart(
   host: DeployHostPlan,
-  memory: LeaderState,
+  state: LeaderState,
   hasCopy: boolean,
   isSpared = false,
 ): HostPart {
-  const { node } = memory;
+  const { node } = state;
   const copy = hasCopy ? `${host.aiServicePath}/config/distributed_hosts.yaml` : "";
   return {
     ...EMPTY_PART,
     // The starter is on every host, because a former leader needs it until its release has changed.
-    files: [...(host.forwarded ? [starterFile()] : []), ...formerLeadersFile(host, memory)],
+    files: [...(host.forwarded ? [starterFile()] : []), ...formerLeadersFile(host, state)],
     // The daemon reads `preferred_leader` once, and fetches training data from that host. So a move restarts it.
     environment: hasCopy && !isSpared && node !== null ? { P2P_FLEET_LEADER: node } : {},
     ...(host.coordinator && host.forwarded ? { starter: starterCommand(host.name, copy) } : {}),

@@ -45,7 +45,7 @@ export function droppedNotices(
 ): DroppedNotice[] {
   const dropped = droppedHosts(plan, last).filter((name) => !renamed.includes(name));
   if (dropped.length === 0) return [];
-  const note: DroppedNotice = {
+  const notice: DroppedNotice = {
     light: "green",
     reason: `dropped from the inventory, but not stopped: ${dropped.join(", ")}; put an entry back to restore its host, or with status: retired to remove the daemon`,
   };
@@ -55,7 +55,7 @@ export function droppedNotices(
     ...(dropped.length * 3 > total ? [`${dropped.length} of ${total} running hosts`] : []),
     ...(lost.length > 0 ? [`${lost.length > 1 ? "voters" : "voter"} ${lost.join(", ")}`] : []),
   ];
-  if (signs.length === 0) return [note];
+  if (signs.length === 0) return [notice];
   const reason = `the inventory file may have been cut short: it drops ${signs.join(", among them ")}`;
-  return [{ light: "yellow", reason }, note];
+  return [{ light: "yellow", reason }, notice];
 }

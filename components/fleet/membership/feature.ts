@@ -67,7 +67,9 @@ class Membership implements FeatureRun {
   }
 
   register(tasks: readonly Task[]): Promise<readonly Task[]> {
-    const free = tasks.filter(({ facts, activate }) => facts && activate.work.kind !== "waiting");
+    const free = tasks.filter(
+      ({ facts, activate }) => facts && activate.decision.kind !== "waiting",
+    );
     if (!this.isHeld) this.decide(free.map(({ name }) => name));
     return Promise.resolve(this.apply(tasks));
   }

@@ -79,10 +79,10 @@ export async function recordOf(
 }
 
 /** The error of a command that failed; `blocked` and `deferred` do not count as failures. */
-export function failureOf(ending: CommandResult): string | undefined {
-  if (ending.kind === "lost") return ending.why;
-  if (ending.kind !== "verdict") return undefined;
-  const { verdict } = ending;
+export function failureOf(result: CommandResult): string | undefined {
+  if (result.kind === "lost") return result.why;
+  if (result.kind !== "verdict") return undefined;
+  const { verdict } = result;
   if (verdict.ok || verdict.outcome === "blocked" || verdict.outcome === "deferred")
     return undefined;
   const failed = verdict.steps.filter((step) => step.status === "failed");

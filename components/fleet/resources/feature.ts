@@ -62,8 +62,8 @@ export interface FeatureRun {
   readonly expiries?: Readonly<Record<string, string>>;
   /** Long texts by digest that `part` refers to; they are staged with the agent. */
   readonly staged?: ReadonlyMap<string, string>;
-  /** Files, services and environment for a host. @param facts undefined before a host is probed for the first time */
-  part?(host: DeployHostPlan, facts: Machine | undefined): HostPart | undefined;
+  /** Files, services and environment for a host. @param machine undefined before a host is probed for the first time */
+  part?(host: DeployHostPlan, machine: Machine | undefined): HostPart | undefined;
   /** Changes the options from which all hosts' goals are made. */
   extend?(options: GoalOptions): GoalOptions;
   /** Judges the nodes that are not probed by the facts of the others. */
@@ -117,8 +117,8 @@ export class Features {
     const { runs } = this;
     return {
       staged: new Map(runs.flatMap(({ staged }) => [...(staged ?? [])])),
-      parts: (host: DeployHostPlan, facts: Machine | undefined) =>
-        runs.flatMap((run) => run.part?.(host, facts) ?? []),
+      parts: (host: DeployHostPlan, machine: Machine | undefined) =>
+        runs.flatMap((run) => run.part?.(host, machine) ?? []),
     };
   }
 

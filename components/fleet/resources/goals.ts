@@ -47,11 +47,11 @@ export interface GoalOptions {
   /** Long texts by digest that parts of hosts refer to. @default none */
   readonly staged?: ReadonlyMap<string, string>;
   /** What features add to a host. @default nothing */
-  readonly parts?: (host: DeployHostPlan, facts: Machine | undefined) => readonly HostPart[];
+  readonly parts?: (host: DeployHostPlan, machine: Machine | undefined) => readonly HostPart[];
   /** What the last run found on a host, which is taken until it is probed. @default the plan's guess */
   readonly machines?: Readonly<Record<string, Machine>>;
   /** A host's plan, corrected by what was found there. @default the plan as it is */
-  readonly correctPlan?: (host: DeployHostPlan, facts: Machine | undefined) => DeployHostPlan;
+  readonly correctPlan?: (host: DeployHostPlan, machine: Machine | undefined) => DeployHostPlan;
   /** The wanted state of the host's device. @default no tailnet */
   readonly join?: (host: DeployHostPlan) => JoinSpec;
   /** Why a host does not get a part in this run. @default nothing */

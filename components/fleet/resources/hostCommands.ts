@@ -35,7 +35,7 @@ export interface Call {
   /** Asked when the step begins; with an answer, the command does not run. */
   readonly whyNot?: () => Promise<string | undefined>;
   /** Follows the command at once, and may change its result. */
-  readonly confirm?: (ending: CommandResult) => Promise<CommandResult>;
+  readonly confirm?: (result: CommandResult) => Promise<CommandResult>;
 }
 
 const NOT_RUN: CommandResult = { kind: "not run" };
@@ -61,11 +61,11 @@ export class HostCommands {
       const step = await steps().whileQueued(Promise.race([begun, recorded.then(() => undefined)]));
       // A step that comes after the time limit is nobody's turn.
       if (!step) void begun.then((late) => late.refuse("the run has given up this command"));
-      const ending = await (step
+      const result = await (step
         ? steps().whileOpen(() => this.during(step, call, recorded))
         : this.withoutStep(call, await recorded));
-      this.isLost ||= ending.kind === "lost";
-      return ending;
+      this.isLost ||= result.kind === "lost";
+      return result;
     });
     return this.previous;
   }
@@ -120,16 +120,16 @@ export class HostCommands {
     );
   }
 
-  private async finish(call: Call, ending: CommandResult): Promise<CommandResult> {
-    return this.report(call, (await call.confirm?.(ending)) ?? ending);
+  private async finish(call: Call, result: CommandResult): Promise<CommandResult> {
+    return this.report(call, (await call.confirm?.(result)) ?? result);
   }
 
-  private report({ row }: Call, ending: CommandResult): CommandResult {
-    const failure = failureOf(ending);
+  private report({ row }: Call, result: CommandResult): CommandResult {
+    const failure = failureOf(result);
     if (failure !== undefined) logError(failure, row());
-    if (ending.kind === "verdict" && ending.verdict.outcome === "blocked")
-      void pulumi.log.warn(ending.verdict.error ?? "blocked", row());
-    return ending;
+    if (result.kind === "verdict" && result.verdict.outcome === "blocked")
+      void pulumi.log.warn(result.verdict.error ?? "blocked", row());
+    return result;
   }
 }
 

@@ -81,10 +81,10 @@ function unknownSecret(secret: pulumi.Output<unknown>): pulumi.Output<unknown> {
  */
 export function inputForPlan(
   stdin: pulumi.Input<string>,
-  work: CommandDecision,
+  decision: CommandDecision,
 ): pulumi.Input<string> {
-  if (work.kind !== "needed" || !engineCommand().usesPlan) return stdin;
-  const isUnknown = work.isTentative === true && isMakingPlan();
+  if (decision.kind !== "needed" || !engineCommand().usesPlan) return stdin;
+  const isUnknown = decision.isTentative === true && isMakingPlan();
   if (typeof stdin === "string") return isUnknown ? UNKNOWN_TEXT : stdin;
   // Also in the update, which has waited for the key: both must have the same dependencies.
   const text = valueOf(pulumi.output(stdin));

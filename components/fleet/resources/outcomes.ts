@@ -61,8 +61,8 @@ function endOf(
   more: readonly string[],
 ): Pick<Outcome, "kind" | "detail" | "summary" | "notes"> {
   if (task.skipped !== undefined) return { kind: "skipped", detail: task.skipped, notes: [] };
-  const endings = [result.prepare, result.secrets, result.join, result.activate];
-  const all = endings.flatMap((ending) => (ending.kind === "verdict" ? [ending.verdict] : []));
+  const results = [result.prepare, result.secrets, result.join, result.activate];
+  const all = results.flatMap((ending) => (ending.kind === "verdict" ? [ending.verdict] : []));
   const verdicts = all.filter(({ outcome }) => outcome !== "deferred");
   const asked = { prepare: task.prepare.spec, activate: task.activate.spec };
   const notes = [
@@ -72,16 +72,18 @@ function endOf(
       ...verdicts.flatMap((verdict) => verdict.notes).filter((note) => !isOver(note, result)),
     ]),
   ];
-  const failures = endings.map(failureOf).filter((failure) => failure !== undefined);
+  const failures = results.map(failureOf).filter((failure) => failure !== undefined);
   if (failures.length > 0) return { kind: "failed", detail: failures.join("; "), notes };
   const blocked = verdicts.find(({ outcome }) => outcome === "blocked");
   if (blocked) return { kind: "blocked", detail: blocked.error ?? "blocked", notes };
   if (verdicts.length < all.length)
     return { kind: "deferred", detail: `deferred: ${TRAINING}`, notes };
-  const works = [task.prepare, task.secrets, task.join].flatMap((step) =>
-    step ? [step.work] : [],
+  const decisions = [task.prepare, task.secrets, task.join].flatMap((step) =>
+    step ? [step.decision] : [],
   );
-  const waiting = [result.activateWork, ...works].find((work) => work.kind === "waiting");
+  const waiting = [result.activateDecision, ...decisions].find(
+    (decision) => decision.kind === "waiting",
+  );
   if (waiting?.kind === "waiting") return { kind: waiting.cause, detail: waiting.why, notes };
   if (task.waits !== undefined) return { kind: "held", detail: task.waits, notes };
   const changed = verdicts.flatMap(({ steps }) =>
@@ -97,7 +99,7 @@ function endOf(
     const summary = summarizeChange(changeOf(task, isRestarted), "done");
     return { kind, detail: names, summary, notes };
   }
-  const planned = driftOf([...works, task.activate.work], task);
+  const planned = driftOf([...decisions, task.activate.decision], task);
   if (planned === "") return { kind: expected, detail: "", notes };
   return {
     kind: "planned",
@@ -115,12 +117,12 @@ function changeOf(task: Task, restarts: boolean): HostChange {
   const isPresent = present.length > 0 && present.every((one) => one === wanted);
   const packages = new Set(facts ? compareVenv(facts).map(({ what }) => what) : []);
   const drift = [prepare, join, activate].flatMap((step) =>
-    step?.work.kind === "needed" ? step.work.drift : [],
+    step?.decision.kind === "needed" ? step.decision.drift : [],
   );
   const daemon = facts?.service?.state === "running" ? "restart" : "start";
   return {
     drift: drift.filter(({ what }) => !packages.has(what)),
-    hasSecrets: secrets?.work.kind === "needed",
+    hasSecrets: secrets?.decision.kind === "needed",
     scope: scopeOf(task),
     formerName: task.formerName,
     commit: isPresent ? null : wanted,
@@ -147,7 +149,7 @@ function withoutPaths(name: string, { prepare: { spec } }: Task): string {
 }
 
 /** The changes that `up` would make; the resources' diff has the old and new values. */
-function driftOf(works: readonly CommandDecision[], task: Task): string {
-  const drift = works.flatMap((work) => (work.kind === "needed" ? work.drift : []));
+function driftOf(decisions: readonly CommandDecision[], task: Task): string {
+  const drift = decisions.flatMap((decision) => (decision.kind === "needed" ? decision.drift : []));
   return [...new Set(drift.map(({ what }) => withoutPaths(what, task)))].join(", ");
 }

@@ -40,7 +40,7 @@ export class HostParent extends pulumi.ComponentResource {
 /** The desired state, and whether there is work to do now. */
 export interface Step<Spec> {
   readonly spec: Spec;
-  readonly work: CommandDecision;
+  readonly decision: CommandDecision;
 }
 
 /** What belongs to one run. The program sends it beside the spec, so it is neither in the state nor in a diff. */
@@ -90,45 +90,58 @@ export class P2pHost {
    * @param logins go to the host beside the spec, and are neither in the state nor in a diff
    */
   prepare(
-    { spec, work }: Step<PrepareSpec>,
+    { spec, decision }: Step<PrepareSpec>,
     confirm?: Call["confirm"],
     logins?: readonly SettingLogin[],
   ): Promise<CommandResult> {
-    const stdin = stdinOf(briefOf(spec).spec, work);
+    const stdin = stdinOf(briefOf(spec).spec, decision);
     const hasLogins = logins !== undefined && logins.length > 0 && spec.state === "present";
     // The plugin could get them only through the state.
     const secret = hasLogins ? { extra: { logins }, isByPlugin: false } : {};
-    return this.run({ ...this.call("prepare", stdin), confirm, ...secret }, work);
+    return this.run({ ...this.call("prepare", stdin), confirm, ...secret }, decision);
   }
 
   /** Writes files of mode 0600. */
-  secrets({ spec, work }: Step<SecretsSpec>, confirm?: Call["confirm"]): Promise<CommandResult> {
-    return this.run({ ...this.call("secrets", stdinOf(briefOf(spec).spec, work)), confirm }, work);
+  secrets(
+    { spec, decision }: Step<SecretsSpec>,
+    confirm?: Call["confirm"],
+  ): Promise<CommandResult> {
+    return this.run(
+      { ...this.call("secrets", stdinOf(briefOf(spec).spec, decision)), confirm },
+      decision,
+    );
   }
 
   /**
    * Logs in to the tailnet.
    * @param key null if none is needed
    */
-  join({ spec, work }: Step<JoinSpec>, key: pulumi.Output<string> | null): Promise<CommandResult> {
-    if (work.kind === "waiting") return this.run(this.call("join", stdinOf({}, work)), work);
+  join(
+    { spec, decision }: Step<JoinSpec>,
+    key: pulumi.Output<string> | null,
+  ): Promise<CommandResult> {
+    if (decision.kind === "waiting")
+      return this.run(this.call("join", stdinOf({}, decision)), decision);
     // Pulumi masks the words of a secret input everywhere in its output, so there are no others than the key.
-    const details = joinDetails(spec, nonceOf(work)).digest;
+    const details = joinDetails(spec, nonceOf(decision)).digest;
     const stdin = pulumi.output(key).apply((text) => JSON.stringify({ details, key: text }));
-    return this.run(this.call("join", pulumi.secret(stdin)), work);
+    return this.run(this.call("join", pulumi.secret(stdin)), decision);
   }
 
   /** Switches the release and waits until it is healthy. */
   activate(
-    { spec, work }: Step<ActivateSpec>,
+    { spec, decision }: Step<ActivateSpec>,
     options: ActivateOptions = {},
     whyNot?: Call["whyNot"],
   ): Promise<CommandResult> {
     // The plugin sends nothing but the resource's input. A saved plan binds that, whoever applies it and when.
     const unplanned = engineCommand().usesPlan ? { operator: undefined, runStart: undefined } : {};
     const recorded = this.runner.commandRunner === "plugin" ? { ...options, ...unplanned } : {};
-    this.activation = this.call("activate", stdinOf({ ...briefOf(spec).spec, ...recorded }, work));
-    return this.run({ ...this.activation, extra: options, whyNot }, work);
+    this.activation = this.call(
+      "activate",
+      stdinOf({ ...briefOf(spec).spec, ...recorded }, decision),
+    );
+    return this.run({ ...this.activation, extra: options, whyNot }, decision);
   }
 
   /** Repeats `activate` on a host that was deferred. Its step has ended, so that the wait occupies no slot. */
@@ -153,27 +166,27 @@ export class P2pHost {
     return { name, phase, stdin, row, isByPlugin: this.runner.commandRunner === "plugin" };
   }
 
-  private run(call: Call, work: CommandDecision): Promise<CommandResult> {
+  private run(call: Call, decision: CommandDecision): Promise<CommandResult> {
     this.calls.push(call);
-    const register = () => this.register(call, work);
-    if (work.kind === "needed") return this.commands.run(call, register);
+    const register = () => this.register(call, decision);
+    if (decision.kind === "needed") return this.commands.run(call, register);
     register();
     return Promise.resolve({ kind: "not run" });
   }
 
   private register(
     { name, phase, stdin, isByPlugin }: Call,
-    work: CommandDecision,
+    decision: CommandDecision,
   ): command.remote.Command {
     const isReplaced = this.replacesInputs && (phase === "prepare" || phase === "activate");
     const resource = new command.remote.Command(
       name,
       {
         // Without `create`, the plugin never connects.
-        ...(isByPlugin && work.kind === "needed"
+        ...(isByPlugin && decision.kind === "needed"
           ? { connection: pluginConnection(this.connection), create: phaseText(phase) }
           : { connection: connectionInputs(this.connection) }),
-        stdin: inputForPlan(stdin, work),
+        stdin: inputForPlan(stdin, decision),
         logging: command.remote.Logging.None,
         addPreviousOutputInEnv: false,
       },
@@ -182,7 +195,7 @@ export class P2pHost {
         dependsOn: this.last,
         hooks: steps().hooks,
         // Only a command with work to do may change: see components/fleet/commandDecision.ts.
-        ignoreChanges: work.kind === "needed" || isReplaced ? [] : ["*"],
+        ignoreChanges: decision.kind === "needed" || isReplaced ? [] : ["*"],
         ...(isReplaced ? { hideDiffs: ["stdin"] } : {}),
         ...(phase === "join" ? { additionalSecretOutputs: ["stdin"] } : {}),
       },
@@ -198,16 +211,16 @@ function rowOf(name: string, type: string, parent: pulumi.Resource | undefined):
 }
 
 /** JSON with the desired state first, then why the command runs or waits. */
-function stdinOf(spec: object, work: CommandDecision): string {
-  switch (work.kind) {
+function stdinOf(spec: object, decision: CommandDecision): string {
+  switch (decision.kind) {
     case "in-order":
       return JSON.stringify(spec);
     case "needed": {
-      const drift = describeDrift(work.drift, hasStoredInputs());
+      const drift = describeDrift(decision.drift, hasStoredInputs());
       // The nonce is the key, so that the same drift in a later run is a difference again.
-      return JSON.stringify({ ...spec, drift: { [work.nonce]: drift } });
+      return JSON.stringify({ ...spec, drift: { [decision.nonce]: drift } });
     }
     case "waiting":
-      return JSON.stringify({ ...spec, waiting: work.why });
+      return JSON.stringify({ ...spec, waiting: decision.why });
   }
 }

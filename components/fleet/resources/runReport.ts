@@ -140,8 +140,8 @@ export async function report(
 function trialsOf({ tasks, results }: RunEnd): Trial[] {
   return [...tasks.values()].flatMap(({ name, activate: { spec }, facts }) => {
     if (spec.state === "absent") return [];
-    const ending = results.get(name)?.activate;
-    const verdict = ending?.kind === "verdict" ? ending.verdict : undefined;
+    const result = results.get(name)?.activate;
+    const verdict = result?.kind === "verdict" ? result.verdict : undefined;
     return [{ name, wanted: commitOf(spec.release), release: facts?.release, verdict }];
   });
 }

@@ -17,7 +17,7 @@ export const STAGE_DEADLINE_WITHOUT_PYTHON = 320_000;
 
 /** Whether a run changes the host. */
 export function hasWork({ prepare, secrets, join, activate }: Task): boolean {
-  return [prepare, secrets, join, activate].some((step) => step?.work.kind === "needed");
+  return [prepare, secrets, join, activate].some((step) => step?.decision.kind === "needed");
 }
 
 /** True when one of the host's commands needs the agent and the probe did not find it there. */
@@ -34,11 +34,12 @@ export function missingContents(task: Task): ReadonlyMap<string, string> {
   const { prepare, secrets, join, activate, contents, facts } = task;
   const details = [
     ...[prepare, secrets, activate].flatMap((step) =>
-      step?.work.kind === "needed" ? (briefOf(step.spec).details ?? []) : [],
+      step?.decision.kind === "needed" ? (briefOf(step.spec).details ?? []) : [],
     ),
-    ...(join?.work.kind === "needed" ? [joinDetails(join.spec, nonceOf(join.work))] : []),
+    ...(join?.decision.kind === "needed" ? [joinDetails(join.spec, nonceOf(join.decision))] : []),
   ];
-  const files = prepare.work.kind === "needed" && "files" in prepare.spec ? prepare.spec.files : [];
+  const files =
+    prepare.decision.kind === "needed" && "files" in prepare.spec ? prepare.spec.files : [];
   const differing = files.filter(({ path, digest }) => facts?.files[path]?.digest !== digest);
   return new Map([
     ...details.map(({ digest, text }) => [digest, text] as const),
@@ -83,17 +84,17 @@ async function stage(
 }
 
 function postpone(task: Task, failure: string): Task {
-  const work = {
+  const decision = {
     kind: "waiting",
     cause: "unreachable",
     why: `unreachable: the agent could not be copied: ${failure}`,
   } as const;
   return {
     ...task,
-    prepare: { ...task.prepare, work },
-    secrets: task.secrets && { ...task.secrets, work },
-    ...(task.join ? { join: { ...task.join, work, key: null } } : {}),
-    activate: { ...task.activate, work },
-    warnings: [...task.warnings, work.why],
+    prepare: { ...task.prepare, decision },
+    secrets: task.secrets && { ...task.secrets, decision },
+    ...(task.join ? { join: { ...task.join, decision, key: null } } : {}),
+    activate: { ...task.activate, decision },
+    warnings: [...task.warnings, decision.why],
   };
 }

@@ -71,7 +71,7 @@ export interface TaskResult {
   readonly secrets: CommandResult;
   readonly join: CommandResult;
   readonly activate: CommandResult;
-  readonly activateWork: CommandDecision;
+  readonly activateDecision: CommandDecision;
 }
 
 /** True when the host runs the wanted release because of this run. */
@@ -83,13 +83,13 @@ export function isActivated(result: TaskResult | undefined): boolean {
 
 /** Whether the run starts or restarts the host's daemon. */
 export function restarts({ activate, keepsRunning }: Task): boolean {
-  return activate.work.kind === "needed" && keepsRunning !== true;
+  return activate.decision.kind === "needed" && keepsRunning !== true;
 }
 
-/** @param work replaces that of every command that would run */
-export function postponeTask(task: Task, work: CommandDecision): Task {
-  const held = <T extends { readonly work: CommandDecision }>(step: T): T =>
-    step.work.kind === "needed" ? { ...step, work } : step;
+/** @param decision replaces that of every command that would run */
+export function postponeTask(task: Task, decision: CommandDecision): Task {
+  const held = <T extends { readonly decision: CommandDecision }>(step: T): T =>
+    step.decision.kind === "needed" ? { ...step, decision } : step;
   return {
     ...task,
     prepare: held(task.prepare),

@@ -40,8 +40,8 @@ export function makeTask(
   const facts = factsOf(probe);
   const stop = facts && whyNotHere(goal, facts);
   const decide = (compare: (facts: Facts) => readonly Drift[]): CommandDecision => {
-    const work = decideWork(probe, isLimited, compare, nonce);
-    return stop !== undefined && work.kind === "needed" ? hold(stop) : work;
+    const decision = decideWork(probe, isLimited, compare, nonce);
+    return stop !== undefined && decision.kind === "needed" ? hold(stop) : decision;
   };
   const prepare = decide((found) => comparePrepare(goal.prepare, found));
   const keepsRunning = facts !== undefined && !restartsDaemon(goal.activate, facts);
@@ -55,13 +55,13 @@ export function makeTask(
     name: goal.name,
     connection: goal.target.connection,
     isVoter: goal.isVoter,
-    prepare: { spec: goal.prepare, work: prepare },
+    prepare: { spec: goal.prepare, decision: prepare },
     secrets: secrets && {
       spec: secrets,
-      work: decide((found) => compareSecrets(secrets, found, tokenOf(goal.activate))),
+      decision: decide((found) => compareSecrets(secrets, found, tokenOf(goal.activate))),
     },
-    ...(join && joining ? { join: { spec: join, work: joining, key: null } } : {}),
-    activate: { spec: goal.activate, work: isBlocked(facts, takeover) ?? activate },
+    ...(join && joining ? { join: { spec: join, decision: joining, key: null } } : {}),
+    activate: { spec: goal.activate, decision: isBlocked(facts, takeover) ?? activate },
     target: goal.target,
     facts,
     keepsRunning,
@@ -118,11 +118,11 @@ function decideJoin(
   facts: Facts | undefined,
   takeover: boolean,
 ): CommandDecision {
-  const work = decide((found) => compareJoin(spec, found));
-  if (work.kind !== "needed" || !facts) return work;
+  const decision = decide((found) => compareJoin(spec, found));
+  if (decision.kind !== "needed" || !facts) return decision;
   const overTailnet = isOverTailnet(connection, facts);
   const why = joinHold(spec, facts, { overTailnet, takeover });
-  return why === undefined ? work : hold(`tailnet: ${why}`);
+  return why === undefined ? decision : hold(`tailnet: ${why}`);
 }
 
 /** Another process holds the port, so `activate` would fail, unless we may take over. */

@@ -23,42 +23,42 @@ export interface HostSpecs {
 
 /** Why work on a host waits, and what a takeover would do there. The other notes are only in the recap. */
 export function warningsOf(
-  works: readonly CommandDecision[],
-  asked: HostSpecs,
+  decisions: readonly CommandDecision[],
+  specs: HostSpecs,
   facts: Facts | undefined,
 ): string[] {
-  const waiting = works.flatMap((work) =>
-    work.kind === "waiting" ? [`${work.why}; left unchanged, the next up retries it`] : [],
+  const waiting = decisions.flatMap((decision) =>
+    decision.kind === "waiting" ? [`${decision.why}; left unchanged, the next up retries it`] : [],
   );
   const takeover = facts
     ? [
-        ...oldDaemonNotes(asked, facts),
+        ...oldDaemonNotes(specs, facts),
         ...facts.competitors.flatMap(dependentsNote),
-        ...ownLoopNotes(asked, facts),
+        ...ownLoopNotes(specs, facts),
       ]
     : [];
   return [...new Set([...waiting, ...takeover])];
 }
 
 /** Notes about a host that is up to date. */
-export function notesOf(asked: HostSpecs, facts: Facts | undefined): string[] {
+export function notesOf(specs: HostSpecs, facts: Facts | undefined): string[] {
   if (!facts) return [];
   const { service, competitors } = facts;
   return [
     ...(service !== null && service.boot === null && service.state !== "absent"
       ? ["not started at boot: there is no start script, or it is no shell script"]
       : []),
-    ...foreignFileNotes(asked, facts),
-    ...oldDaemonNotes(asked, facts),
+    ...foreignFileNotes(specs, facts),
+    ...oldDaemonNotes(specs, facts),
     ...competitors.map(({ kind, id }) => `competes for the daemon: ${kind} ${id}`),
     ...competitors.flatMap(dependentsNote),
-    ...ownLoopNotes(asked, facts),
-    ...firewallNotes(asked, facts),
-    ...(asked.prepare.state === "present" ? volumeWarnings(facts) : []),
-    ...(asked.prepare.state === "present" ? jobWarnings(asked.prepare.python, facts) : []),
-    ...(asked.prepare.state === "present" ? diskWarnings(facts) : []),
+    ...ownLoopNotes(specs, facts),
+    ...firewallNotes(specs, facts),
+    ...(specs.prepare.state === "present" ? volumeWarnings(facts) : []),
+    ...(specs.prepare.state === "present" ? jobWarnings(specs.prepare.python, facts) : []),
+    ...(specs.prepare.state === "present" ? diskWarnings(facts) : []),
     ...gpuNotes(facts.gpu),
-    ...proxyNotes(asked.prepare, facts),
+    ...proxyNotes(specs.prepare, facts),
     ...[refusalOf(facts)].filter((note) => note !== null),
   ];
 }
@@ -110,13 +110,13 @@ function firewallNotes({ prepare, activate }: HostSpecs, { firewall }: Facts): s
 }
 
 /** The diff of `join` is secret as a whole, so its changes are listed here. */
-export function joinWarnings(work: CommandDecision, facts: Facts): string[] {
+export function joinWarnings(decision: CommandDecision, facts: Facts): string[] {
   const { tailnet } = facts;
   // A first join overwrites no settings, except those of a tailscaled that the system installed.
   const isReported = tailnet !== null && (tailnet.joined || !tailnet.ours);
-  const drift = work.kind === "needed" && isReported ? work.drift : [];
+  const drift = decision.kind === "needed" && isReported ? decision.drift : [];
   return [
-    ...(work.kind === "waiting" && work.cause === "held" ? [work.why] : []),
+    ...(decision.kind === "waiting" && decision.cause === "held" ? [decision.why] : []),
     ...drift.map(({ what, want, is }) => `${what}: ${want} → ${is}`),
     ...tailnetNotes(facts),
   ];

@@ -61,8 +61,8 @@ export function dependsOnAllHosts({ kind }: Problem): boolean {
 
 type JobKind = keyof WorkFact["expected"];
 
-function isExpected(found: HostFacts | undefined, ...kinds: JobKind[]): boolean {
-  return !found?.drain && kinds.some((kind) => found?.work?.expected[kind]);
+function isExpected(facts: HostFacts | undefined, ...kinds: JobKind[]): boolean {
+  return !facts?.drain && kinds.some((kind) => facts?.work?.expected[kind]);
 }
 
 function isAnyExpected({ facts, isPartial = false }: WorkView, ...kinds: JobKind[]): boolean {

@@ -40,9 +40,9 @@ export async function probeFleet(
 /** Probes one host; never rejects. */
 export async function probeHost(
   target: ProbeTarget,
-  options: TimeLimits = {},
+  limits: TimeLimits = {},
 ): Promise<ProbeResult> {
-  const results = await probeFleet([target], options);
+  const results = await probeFleet([target], limits);
   return results.get(target.name) as ProbeResult;
 }
 

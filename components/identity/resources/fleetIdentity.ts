@@ -42,17 +42,17 @@ export class FleetIdentity implements FeatureRun {
   /** @param isHeld whether this run leaves all hosts unchanged */
   static async open(
     start: RunStart,
-    trust: Authorities,
+    authorities: Authorities,
     isHeld: () => boolean,
   ): Promise<FleetIdentity> {
     const deployed = [...start.plan.hosts.values()].filter((host) => host.action === "deploy");
     const certificates = new Map<string, Issued[]>();
     for (const { name, number, connection, keyGeneration = 1 } of deployed) {
       const node = { name, number, hostKey: connection.hostKey, generation: keyGeneration };
-      const issued = trust.authorities.map((authority) => nodeCertificate(authority, node));
+      const issued = authorities.authorities.map((authority) => nodeCertificate(authority, node));
       certificates.set(name, await Promise.all(issued));
     }
-    return new FleetIdentity(start, trust, certificates, isHeld);
+    return new FleetIdentity(start, authorities, certificates, isHeld);
   }
 
   get mode(): ActiveMode {
@@ -215,8 +215,8 @@ export class FleetIdentity implements FeatureRun {
 
 /** True if the phase had nothing to do or has succeeded; in a preview, if `up` would run it. */
 function isApplied(task: Task, phase: "prepare" | "secrets", { results }: RunEnd): boolean {
-  const work = task[phase]?.work.kind;
+  const work = task[phase]?.decision.kind;
   if (work !== "needed") return work === "in-order";
-  const ending = results.get(task.name)?.[phase];
-  return pulumi.runtime.isDryRun() || (ending?.kind === "verdict" && ending.verdict.ok);
+  const result = results.get(task.name)?.[phase];
+  return pulumi.runtime.isDryRun() || (result?.kind === "verdict" && result.verdict.ok);
 }

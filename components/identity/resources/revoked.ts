@@ -23,7 +23,7 @@ export async function revocationsIn(
   };
   return (name) => {
     if (start.partial.leavesOut(name)) return isGone(plan.hosts.get(name)) ? "later" : "no";
-    const removal = end.results.get(name)?.activateWork;
+    const removal = end.results.get(name)?.activateDecision;
     const mayStillRun = end.mayStillRun(name);
     return revocationOf({ name, host: plan.hosts.get(name), removal, mayStillRun }, rules);
   };

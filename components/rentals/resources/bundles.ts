@@ -36,7 +36,10 @@ export function sharedSecretBundle(source: BundleSource): string {
 }
 
 function withParts(options: GoalOptions, change: (part: HostPart) => HostPart): GoalOptions {
-  return { ...options, parts: (host, facts) => (options.parts?.(host, facts) ?? []).map(change) };
+  return {
+    ...options,
+    parts: (host, machine) => (options.parts?.(host, machine) ?? []).map(change),
+  };
 }
 
 function bundleOptions({ host, options, generation, access }: BundleSource): BundleOptions {

@@ -97,6 +97,6 @@ function withVoterFiles(
   return {
     ...options,
     staged: new Map([...(options.staged ?? []), ...contents]),
-    parts: (host, facts) => [...(options.parts?.(host, facts) ?? []), ...partsOf(host)],
+    parts: (host, machine) => [...(options.parts?.(host, machine) ?? []), ...partsOf(host)],
   };
 }

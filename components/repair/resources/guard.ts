@@ -49,8 +49,10 @@ export function guardTasks(tasks: readonly Task[], rules: GuardRules): Task[] {
   return tasks.map((task) => {
     const { facts } = task;
     if (!facts || !hasWork(task)) return task;
-    const work = notOurs(task, facts) ?? needsPerson(task, facts, rules.state, failedCommits);
-    return work ? postponeTask(task, work) : withinLimit(task, task.isVoter ? within : rules);
+    const decision = notOurs(task, facts) ?? needsPerson(task, facts, rules.state, failedCommits);
+    return decision
+      ? postponeTask(task, decision)
+      : withinLimit(task, task.isVoter ? within : rules);
   });
 }
 

@@ -34,6 +34,6 @@ export function awaitingFolders(
   );
 }
 
-function deferred<T extends { readonly work: CommandDecision }>(step: T, why: string): T {
-  return step.work.kind === "needed" ? { ...step, work: defer(why) } : step;
+function deferred<T extends { readonly decision: CommandDecision }>(step: T, why: string): T {
+  return step.decision.kind === "needed" ? { ...step, decision: defer(why) } : step;
 }

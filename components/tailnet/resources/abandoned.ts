@@ -25,8 +25,8 @@ export async function deleteAbandonedDevices(
     if (why) void pulumi.log.warn(`tailnet: ${name} has left, but keeps its device: ${why}`);
     return why === undefined;
   });
-  const those = (when: Revocation): KnownDevices =>
-    Object.fromEntries(ours.filter(([name]) => revocationOf(name) === when));
+  const those = (revocation: Revocation): KnownDevices =>
+    Object.fromEntries(ours.filter(([name]) => revocationOf(name) === revocation));
   const staying = [...plan.hosts.values()]
     .filter((host) => !isGone(host))
     .flatMap(({ name }) => [end.tasks.get(name)?.facts?.tailnet, previous.devices[name]])

@@ -10,17 +10,17 @@ export type JoiningTask = Task & { readonly join: NonNullable<Task["join"]> };
 export function isJoining(task: Task): task is JoiningTask {
   const { join, facts } = task;
   return (
-    join !== undefined && join.work.kind === "needed" && (!facts || needsKey(join.spec, facts))
+    join !== undefined && join.decision.kind === "needed" && (!facts || needsKey(join.spec, facts))
   );
 }
 
 /** The task with its join postponed; the rest of it continues. */
 export function waitingFor(task: JoiningTask, why: string): Task {
   const text = `tailnet: ${why}`;
-  const work = hold(text);
+  const decision = hold(text);
   return {
     ...task,
-    join: { ...task.join, work, key: null },
+    join: { ...task.join, decision, key: null },
     warnings: [...task.warnings, text],
   };
 }

@@ -84,9 +84,9 @@ export class TailnetRun {
   }
 
   /** The host's part for the tailnet. */
-  part(host: DeployHostPlan, facts: Machine | undefined): HostPart {
+  part(host: DeployHostPlan, machine: Machine | undefined): HostPart {
     const { settings, config } = this.context;
-    return tailnetPart(host, facts, { ...settings, mirror: config.mirror });
+    return tailnetPart(host, machine, { ...settings, mirror: config.mirror });
   }
 
   join(host: DeployHostPlan): JoinSpec {
@@ -218,7 +218,7 @@ export class TailnetRun {
     const made = (await this.keys?.made()) ?? [];
     const newest = made.filter(({ key, expires }) => key.isNewest && (isPreview || expires));
     const keys = newest.map(({ key, resource }) => [key.class, resource.key] as const);
-    const memory = this.decision && "memory" in this.decision ? this.decision.memory : null;
+    const state = this.decision && "memory" in this.decision ? this.decision.memory : null;
     return {
       tailnet: {
         joinKeys: this.keys?.hosts() ?? [],
@@ -227,7 +227,7 @@ export class TailnetRun {
           generation: key.generation,
           ...{ id, expires },
         })),
-        policy: memory ?? previous.policy,
+        policy: state ?? previous.policy,
         dns: this.dns?.memory ?? null,
       },
       startKeys: pulumi.secret(pulumi.all(Object.fromEntries(keys))),

@@ -34,11 +34,11 @@ export interface TailnetSnapshot {
  * @param tags of the keys in this run
  */
 export function tailnetWarnings(
-  state: TailnetSnapshot,
+  snapshot: TailnetSnapshot,
   tasks: readonly Task[],
   tags: readonly string[],
 ): ReadonlySet<string> {
-  const { context, api, survey, decision } = state;
+  const { context, api, survey, decision } = snapshot;
   const { settings, plan, config } = context;
   const hosts = deployedHosts(plan);
   const ephemeral = Object.keys(settings.classes).filter(
@@ -59,8 +59,8 @@ export function tailnetWarnings(
       ? [`${survey.policy.why}; the tailnet is left unchanged`]
       : []),
     ...(api?.isClient ? clientWarnings(tags, ahead) : []),
-    ...dnsWarnings(state),
-    ...(api === null ? [] : goneWarnings(survey.goneKeys, state.asked)),
+    ...dnsWarnings(snapshot),
+    ...(api === null ? [] : goneWarnings(survey.goneKeys, snapshot.asked)),
     ...("value" in survey.devices
       ? [
           ...otherTailnetWarnings(facts, survey.devices.value),

@@ -58,7 +58,7 @@ async function run({ after, mode = "required", secret = OLD, hosts, voters, ...m
   const facts = more.seen ?? everybody(reporting({ mode }));
   features.revise(new Map(deployed.map(({ name }) => [name, facts[name] as never])));
   const tasks = deployed.map(({ name }) => {
-    const step = { spec: {}, work: { kind: facts[name] ? "in-order" : "waiting" } };
+    const step = { spec: {}, decision: { kind: facts[name] ? "in-order" : "waiting" } };
     return [name, { name, facts: facts[name], prepare: step, secrets: step }] as const;
   });
   const end = { tasks: new Map(tasks), results: new Map() } as never;

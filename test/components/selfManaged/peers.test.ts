@@ -133,10 +133,10 @@ describe("its folder", () => {
 
 describe("a move of the leader", () => {
   function move(facts: Facts, planned: string, isCurrent: boolean, isForwarded: boolean) {
-    const step = { spec: { state: "present" }, work: { kind: "needed" } };
+    const step = { spec: { state: "present" }, decision: { kind: "needed" } };
     const task = { name: "h2", facts, prepare: step, activate: step } as unknown as Task;
     const members = new Map([["studio", { isCurrent }]]);
-    return awaitingFolders([task], members, planned, isForwarded)[0]?.activate.work;
+    return awaitingFolders([task], members, planned, isForwarded)[0]?.activate.decision;
   }
 
   it("to it leaves the old leader running until its folder is installed", () => {

@@ -39,7 +39,7 @@ export function planQueueRestart(tasks: readonly Task[], start: RunStart): Queue
   });
   const isFree =
     matchesLimit(leader.name, config.limit) &&
-    [leader.prepare, leader.activate].every(({ work }) => work.kind !== "waiting");
+    [leader.prepare, leader.activate].every(({ decision }) => decision.kind !== "waiting");
   if (asking.length === 0 || !isFree) return { tasks, unknown, asking };
   const restarted = withRestart(leader, asking, now);
   return { tasks: tasks.map((task) => (task === leader ? restarted : task)), unknown, asking };
@@ -47,11 +47,11 @@ export function planQueueRestart(tasks: readonly Task[], start: RunStart): Queue
 
 function willRun({ name, activate, facts }: Task): boolean {
   if (activate.spec.state === "absent") return false;
-  return activate.work.kind === "needed" || isAlive(name, facts);
+  return activate.decision.kind === "needed" || isAlive(name, facts);
 }
 
 function withRestart(task: Task, hosts: readonly string[], nonce: string): Task {
-  const { spec, work } = task.activate;
+  const { spec, decision } = task.activate;
   if (!task.facts || spec.state === "absent") return task;
   // The note on refused hosts would advise a restart by hand.
   const refusedWork = task.facts.refusedWork.filter((name) => !hosts.includes(name));
@@ -59,13 +59,13 @@ function withRestart(task: Task, hosts: readonly string[], nonce: string): Task 
   // A restart for another reason keeps its place in the run.
   if (restarts(task)) return { ...task, facts };
   const drift = [
-    ...(work.kind === "needed" ? work.drift : []),
+    ...(decision.kind === "needed" ? decision.drift : []),
     { what: SERVICE_RESTART, want: "none", is: `needed for ${hostList(hosts, SHOWN_HOSTS)}` },
   ];
   return {
     ...task,
     facts,
-    activate: { spec: { ...spec, restart: true }, work: { kind: "needed", drift, nonce } },
+    activate: { spec: { ...spec, restart: true }, decision: { kind: "needed", drift, nonce } },
     keepsRunning: false,
     restartsFor: hosts,
   };
@@ -86,14 +86,14 @@ export function endQueueRestart(
   const [task, result] = [end.tasks.get(leader ?? ""), end.results.get(leader ?? "")];
   if (!task) return { unknown, notices: [] };
   const hosts = hostList(asking, SHOWN_HOSTS);
-  const isDone = isPreview ? result?.activateWork.kind === "needed" : isActivated(result);
+  const isDone = isPreview ? result?.activateDecision.kind === "needed" : isActivated(result);
   if (isDone && task.keepsRunning !== true) {
     const verb = isPreview ? "up restarts" : "up has restarted";
     const text = `${verb} the leader ${task.name} last, so that its queue gives work to ${hosts}`;
     return { unknown: {}, notices: task.restartsFor ? [text] : [] };
   }
   const hasCopy =
-    task.prepare.work.kind === "in-order" ||
+    task.prepare.decision.kind === "in-order" ||
     (result?.prepare.kind === "verdict" && result.prepare.verdict.ok);
   const text = `the leader ${task.name} gives no training to ${hosts} until a later up restarts it`;
   return {

@@ -34,13 +34,13 @@ export function onOwnMachines(tasks: readonly Task[], plan: FleetPlan): Task[] {
       return former === undefined ? task : { ...task, formerName: former };
     }
     const isHeld = conflict.kind === "held";
-    const work: CommandDecision = isHeld ? hold(conflict.why) : { kind: "in-order" };
+    const decision: CommandDecision = isHeld ? hold(conflict.why) : { kind: "in-order" };
     return {
       ...task,
-      prepare: { ...task.prepare, work },
-      secrets: task.secrets && { ...task.secrets, work },
-      ...(task.join ? { join: { ...task.join, work } } : {}),
-      activate: { ...task.activate, work },
+      prepare: { ...task.prepare, decision },
+      secrets: task.secrets && { ...task.secrets, decision },
+      ...(task.join ? { join: { ...task.join, decision } } : {}),
+      activate: { ...task.activate, decision },
       facts: undefined,
       target: undefined,
       together: undefined,
@@ -55,13 +55,13 @@ export function inSafeOrder(tasks: readonly Task[], change: SafeChange, start: R
     // Daemons that have to restart together lose their quorum anyway, and the run says so.
     if (task.together !== undefined) return task;
     if (change.waiting.includes(task.name) && !start.config.allowQuorumLoss) {
-      const work = hold(`the leader needs its vote, so it keeps the old voters; ${OVERRIDE}`);
-      return { ...task, activate: { ...task.activate, work } };
+      const decision = hold(`the leader needs its vote, so it keeps the old voters; ${OVERRIDE}`);
+      return { ...task, activate: { ...task.activate, decision } };
     }
     // A leader that cannot restart now goes on asking its old voters, so it keeps their addresses.
-    const { work } = task.activate;
+    const { decision } = task.activate;
     const isOld = !isSameList(leaderList(change.after), start.plan.voters.declared);
-    if (task.name === change.after.leader && isOld && work.kind === "waiting")
+    if (task.name === change.after.leader && isOld && decision.kind === "waiting")
       return holdTask(task, "it gets the new voters when it can restart");
     const voterStep = change.steps.get(task.name);
     const ordered = voterStep ? { ...task, voterStep } : task;

@@ -32,21 +32,21 @@ export function mayCutOff(spec: PrepareSpec): boolean {
 export async function confirmReachable(
   connector: Pick<Connector, "disarm">,
   host: Guarded,
-  ending: CommandResult,
+  result: CommandResult,
   guarded: boolean,
   retryTimeout = TIMEOUT_MS,
 ): Promise<CommandResult> {
-  if (ending.kind === "not run" || ending.kind === "left out") return ending;
-  if (ending.kind === "lost" && !guarded) return ending;
-  const names = ending.kind === "verdict" ? (ending.verdict.armed ?? []) : ["*"];
-  if (names.length === 0) return ending;
+  if (result.kind === "not run" || result.kind === "left out") return result;
+  if (result.kind === "lost" && !guarded) return result;
+  const names = result.kind === "verdict" ? (result.verdict.armed ?? []) : ["*"];
+  if (names.length === 0) return result;
   const stdin = JSON.stringify({ node: host.name, names });
   const failure = await connector.disarm(host.connection, stdin, retryTimeout);
-  if (failure === undefined) return ending;
+  if (failure === undefined) return result;
   const what = names[0] === "*" ? "what it may have changed" : names.join(" and ");
   const second = `the host reverts ${what}: ${failure}`;
-  if (ending.kind === "lost") return { kind: "lost", why: `${ending.why}; ${second}` };
-  const { error: first } = ending.verdict;
+  if (result.kind === "lost") return { kind: "lost", why: `${result.why}; ${second}` };
+  const { error: first } = result.verdict;
   const error = first === undefined ? second : `${first}; ${second}`;
-  return { kind: "verdict", verdict: { ...ending.verdict, ok: false, outcome: "failed", error } };
+  return { kind: "verdict", verdict: { ...result.verdict, ok: false, outcome: "failed", error } };
 }

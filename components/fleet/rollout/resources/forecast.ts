@@ -50,7 +50,10 @@ export class Forecast {
 /** How `prepare` is certain to fail; undefined if nothing is known to stop it. */
 export function prepareFailure(task: Task): Verdict | undefined {
   const { prepare, facts } = task;
-  if (prepare.work.kind !== "needed" || !prepare.work.drift.some(({ what }) => what === "source"))
+  if (
+    prepare.decision.kind !== "needed" ||
+    !prepare.decision.drift.some(({ what }) => what === "source")
+  )
     return undefined;
   const certain = (facts?.obstacles ?? []).filter(
     (obstacle) => !UNCERTAIN.test(obstacle) || facts?.lastRun?.error?.includes(obstacle),
@@ -62,7 +65,7 @@ export function prepareFailure(task: Task): Verdict | undefined {
 
 /** True in a preview where `up` would activate the host. */
 export function isPlanned(result: TaskResult | undefined): boolean {
-  return result?.activateWork.kind === "needed" && result.activate.kind === "not run";
+  return result?.activateDecision.kind === "needed" && result.activate.kind === "not run";
 }
 
 export function verdictOf({ name }: Task, phase: Verdict["phase"]): Verdict {

@@ -36,8 +36,8 @@ export class HostRun {
     this.host = host;
     for (const warning of task.warnings) this.log("warn", warning);
     const guarded = mayCutOff(task.prepare.spec);
-    const confirm = (ending: CommandResult) =>
-      confirmReachable(runner.connector, task, ending, guarded);
+    const confirm = (result: CommandResult) =>
+      confirmReachable(runner.connector, task, result, guarded);
     const before = Promise.all([
       host.prepare(task.prepare, confirm, task.logins),
       task.secrets ? host.secrets(task.secrets, confirm) : NOT_RUN,
@@ -74,12 +74,16 @@ export class HostRun {
   }
 
   /** Registers `activate` without running it. A host that has been deferred stays so. */
-  async postpone(work: CommandDecision, options?: ActivateOptions): Promise<void> {
+  async postpone(decision: CommandDecision, options?: ActivateOptions): Promise<void> {
     if (this.result !== undefined) return;
-    const { activateWork } = await this.register(work, options);
+    const { activateDecision } = await this.register(decision, options);
     progress.finish(this.name);
-    if (work !== this.task.activate.work && work.kind === "waiting" && activateWork !== LEFT_OUT)
-      this.log("warn", work.why);
+    if (
+      decision !== this.task.activate.decision &&
+      decision.kind === "waiting" &&
+      activateDecision !== LEFT_OUT
+    )
+      this.log("warn", decision.why);
   }
 
   /**
@@ -88,32 +92,32 @@ export class HostRun {
    */
   async activate(options: ActivateOptions, lateRefusal?: LateRefusal): Promise<CommandResult> {
     if (this.result === undefined)
-      return (await this.register(this.task.activate.work, options, lateRefusal)).activate;
+      return (await this.register(this.task.activate.decision, options, lateRefusal)).activate;
     const activate = await this.host.activateAgain(options);
     this.result = { ...this.result, activate };
     return activate;
   }
 
   private async register(
-    work: CommandDecision,
+    decision: CommandDecision,
     options?: ActivateOptions,
     lateRefusal?: LateRefusal,
   ): Promise<TaskResult> {
-    let decided = work;
+    let decided = decision;
     const whyNot = async (): Promise<string | undefined> => {
-      decided = (await lateRefusal?.()) ?? work;
+      decided = (await lateRefusal?.()) ?? decision;
       return decided.kind === "waiting" ? decided.why : undefined;
     };
-    const step = { spec: this.task.activate.spec, work };
+    const step = { spec: this.task.activate.spec, decision };
     const activate = await this.host.activate(step, options, whyNot);
     const isLeftOut =
       activate.kind === "left out" ||
       (await this.isLeftOut()) ||
-      (work.kind === "waiting" && (await this.host.isUntargeted()));
+      (decision.kind === "waiting" && (await this.host.isUntargeted()));
     this.result = {
       ...(await this.before),
       activate,
-      activateWork: isLeftOut ? LEFT_OUT : decided,
+      activateDecision: isLeftOut ? LEFT_OUT : decided,
     };
     return this.result;
   }
@@ -121,7 +125,7 @@ export class HostRun {
 
 type LateRefusal = () => Promise<CommandDecision | undefined>;
 
-export const isActing = ({ task }: HostRun): boolean => task.activate.work.kind === "needed";
+export const isActing = ({ task }: HostRun): boolean => task.activate.decision.kind === "needed";
 
 /** The acting hosts whose turn has not come. */
 export const pendingOf = (hosts: readonly HostRun[]): HostRun[] =>

@@ -21,9 +21,9 @@ export class PreviewRun extends HostRun {
   }
 
   override async activate(options: ActivateOptions): Promise<CommandResult> {
-    await this.postpone(this.task.activate.work, options);
+    await this.postpone(this.task.activate.decision, options);
     const { result } = this;
-    if (result?.activateWork.kind !== "needed") return result?.activate ?? { kind: "not run" };
+    if (result?.activateDecision.kind !== "needed") return result?.activate ?? { kind: "not run" };
     const activate = {
       kind: "verdict",
       verdict: this.forecast.activate(this.task, options),

@@ -45,7 +45,7 @@ export async function rollOut(
       "p2p:paths is off now: all daemons that had a forwarder restart at once, and for those seconds the voters have no quorum",
     );
   const idle = hosts.filter((host) => !isActing(host));
-  const settled = idle.map((host) => host.postpone(host.task.activate.work));
+  const settled = idle.map((host) => host.postpone(host.task.activate.decision));
   const waves = new Waves(hosts, forecast ? previewOptions(options, forecast) : options);
   await Promise.all([...settled, waves.run()]);
   return new Map(
@@ -222,16 +222,16 @@ class Waves {
   private async changeVoters(): Promise<void> {
     const position = ({ task }: HostRun): number => task.voterStep?.position ?? 0;
     const steps = this.hosts
-      .filter(({ task }) => task.voterStep && task.activate.work.kind !== "in-order")
+      .filter(({ task }) => task.voterStep && task.activate.decision.kind !== "in-order")
       .sort((a, b) => position(a) - position(b));
     for (const step of steps) {
       const isDue = isActing(step) && step.result === undefined;
       if (isDue ? (await this.turns.take(step, "voter")) === "done" : isActivated(step.result))
         continue;
-      const work = behind(step, `the change of voters waits for ${step.name}`);
+      const decision = behind(step, `the change of voters waits for ${step.name}`);
       const later = pendingOf(this.hosts).filter(({ task }) => task.voterStep);
       const others = this.named(this.ordinary().voter);
-      await Promise.all([...later, ...others].map((host) => host.postpone(work)));
+      await Promise.all([...later, ...others].map((host) => host.postpone(decision)));
       return;
     }
   }

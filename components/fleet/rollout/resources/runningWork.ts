@@ -30,7 +30,7 @@ export function keepRunningWork(tasks: readonly Task[], settings: RolloutSetting
     return host ? [{ includes, why: `${what} waits for the training on ${host.name}` }] : [];
   });
   return tasks.map((task) => {
-    if (task.activate.work.kind !== "needed") return task;
+    if (task.activate.decision.kind !== "needed") return task;
     const joint = stuck.find(({ includes }) => includes(task));
     const isTraining = training.includes(task);
     const isDeferred = joint !== undefined || (isTraining && settings.drainSeconds === 0);
@@ -50,8 +50,8 @@ export function keepRunningWork(tasks: readonly Task[], settings: RolloutSetting
 }
 
 function deferred(task: Task, why: string): Task {
-  const wait = <T extends { readonly work: CommandDecision }>(step: T): T =>
-    step.work.kind === "needed" ? { ...step, work: defer(why) } : step;
+  const wait = <T extends { readonly decision: CommandDecision }>(step: T): T =>
+    step.decision.kind === "needed" ? { ...step, decision: defer(why) } : step;
   const left = { ...task, activate: wait(task.activate) };
   // `prepare` removes the path forwarder, or writes `preferred_leader`, with which a daemon leads after its next crash.
   if (task.together !== "paths" && task.handover !== "to") return left;
@@ -72,11 +72,11 @@ function jobNotes(task: Task, { drainSeconds, endJobs }: RolloutSettings): strin
 }
 
 /** A worker reports a result once; only its forwarder would repeat that. */
-function leaderNotes(task: Task, all: readonly Task[]): string[] {
+function leaderNotes(task: Task, tasks: readonly Task[]): string[] {
   const { facts } = task;
-  const hasWorkers = all.length > 1 && task.activate.spec.state === "present";
+  const hasWorkers = tasks.length > 1 && task.activate.spec.state === "present";
   if (!restarts(task) || !hasWorkers || facts?.health?.role !== "leader" || facts.paths) return [];
-  const training = all.filter((one) => one !== task && trainingOf(one.facts).length > 0);
+  const training = tasks.filter((one) => one !== task && trainingOf(one.facts).length > 0);
   const names = training.map(({ name }) => name);
   const now = names.length > 0 ? ` (training now: ${hostList(names, SHOWN_HOSTS)})` : "";
   return [

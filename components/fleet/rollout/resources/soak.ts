@@ -31,7 +31,7 @@ export function canaryHosts(tasks: readonly Task[], options: RolloutOptions): Ca
     const restart = restartOf(task, options);
     const isOrdered = task.handover !== undefined || task.voterStep !== undefined;
     const isNew =
-      activate.work.kind !== "in-order" &&
+      activate.decision.kind !== "in-order" &&
       facts !== undefined &&
       bringsNewCode(activate.spec, facts);
     return {
@@ -50,7 +50,7 @@ export function canaryHosts(tasks: readonly Task[], options: RolloutOptions): Ca
 
 function obstacleOf({ name, activate }: Task, limit: readonly string[]): CanaryHost["obstacle"] {
   if (!matchesLimit(name, limit)) return { cause: "limited", why: "outside p2p:limit" };
-  return activate.work.kind === "waiting" ? activate.work : undefined;
+  return activate.decision.kind === "waiting" ? activate.decision : undefined;
 }
 
 /** Its daemon runs the wanted code, and has been up for as long as a soak takes. */

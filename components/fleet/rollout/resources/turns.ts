@@ -61,7 +61,7 @@ export class Turns {
     this.isFailover =
       !options.keepsQuorum &&
       tasks.some(
-        ({ handover, activate }) => handover === "to" && activate.work.kind === "needed",
+        ({ handover, activate }) => handover === "to" && activate.decision.kind === "needed",
       ) &&
       !tasks.some(({ handover, isCutOff }) => handover === "from" && !isCutOff);
     this.voters = new VoterWatch(
@@ -71,8 +71,8 @@ export class Turns {
   }
 
   /** Activates one host, or holds it. It does not wait for training unless it was deferred before. */
-  async take(host: HostRun, turn: Wave): Promise<ActivationResult> {
-    const refusal = await this.refusal(host, turn);
+  async take(host: HostRun, wave: Wave): Promise<ActivationResult> {
+    const refusal = await this.refusal(host, wave);
     if (refusal !== undefined) {
       await host.postpone(refusal);
       return refusal.kind === "waiting" && refusal.cause === "deferred" ? "deferred" : "held";
@@ -88,15 +88,15 @@ export class Turns {
     const checked = performance.now();
     // The step may wait in the engine's queue, while a voter goes down or another host fails.
     const lateRefusal = async (): Promise<CommandDecision | undefined> =>
-      this.stopRefusal(host, turn) ??
-      (performance.now() - checked > QUORUM_CHECK_MS ? this.quorumRefusal(host, turn) : undefined);
-    const ending = await progress.during(
-      { host: host.name, wave: WAVES[turn], what: drainSeconds > 0 ? "training to end" : soak },
+      this.stopRefusal(host, wave) ??
+      (performance.now() - checked > QUORUM_CHECK_MS ? this.quorumRefusal(host, wave) : undefined);
+    const result = await progress.during(
+      { host: host.name, wave: WAVES[wave], what: drainSeconds > 0 ? "training to end" : soak },
       host.activate({ soakSeconds, drainSeconds, endJobs, operator, runStart }, lateRefusal),
     );
-    const turned = await this.judge(host, turn, ending);
-    if (isTrial && turned === "done") this.recordTrial(host, ending);
-    if (turned === "failed") await this.recordFailure(host, turn, ending, isTrial);
+    const turned = await this.judge(host, wave, result);
+    if (isTrial && turned === "done") this.recordTrial(host, result);
+    if (turned === "failed") await this.recordFailure(host, wave, result, isTrial);
     if (turned === "deferred" && !this.drainEnds.has(host.name)) this.beginDrain(host);
     if (!this.isDraining(host)) progress.finish(host.name);
     return turned;
@@ -111,8 +111,8 @@ export class Turns {
 
   /** True while a deferred host is worth another turn. */
   isDraining(host: HostRun): boolean {
-    const ending = host.result?.activate;
-    const isDeferred = ending?.kind === "verdict" && ending.verdict.outcome === "deferred";
+    const result = host.result?.activate;
+    const isDeferred = result?.kind === "verdict" && result.verdict.outcome === "deferred";
     return isDeferred && this.stopped === undefined && this.drainLeft(host) > 0;
   }
 
@@ -128,39 +128,39 @@ export class Turns {
     if (drainSeconds > 0) host.log("info", `waiting up to ${drainSeconds} s for its training`);
   }
 
-  private async refusal(host: HostRun, turn: Wave): Promise<CommandDecision | undefined> {
+  private async refusal(host: HostRun, wave: Wave): Promise<CommandDecision | undefined> {
     const isUnsoaked = this.unsoaked.has(host.name);
     const unprepared = await host.whyUnprepared();
     if (await host.isLeftOut()) return LEFT_OUT;
-    const stop = this.stopRefusal(host, turn);
+    const stop = this.stopRefusal(host, wave);
     if (stop) return stop;
     if (unprepared) {
       // What cannot be built for the canary is probably wrong for all hosts.
-      if (unprepared.isFailure && isUnsoaked && turn === "canary" && !this.mayLose(host))
+      if (unprepared.isFailure && isUnsoaked && wave === "canary" && !this.mayLose(host))
         this.stopped = `canary ${host.name} failed`;
       return hold(unprepared.why);
     }
     if (isUnsoaked && this.withoutCanary) return this.withoutCanary;
-    return this.quorumRefusal(host, turn);
+    return this.quorumRefusal(host, wave);
   }
 
-  private stopRefusal({ name }: HostRun, turn: Wave): CommandDecision | undefined {
-    const isHeld = turn !== "paths" || this.unsoaked.has(name);
+  private stopRefusal({ name }: HostRun, wave: Wave): CommandDecision | undefined {
+    const isHeld = wave !== "paths" || this.unsoaked.has(name);
     return this.stopped !== undefined && isHeld ? hold(this.stopped) : undefined;
   }
 
-  private async quorumRefusal(host: HostRun, turn: Wave): Promise<CommandDecision | undefined> {
-    if (!this.takesVote(host, turn)) return undefined;
+  private async quorumRefusal(host: HostRun, wave: Wave): Promise<CommandDecision | undefined> {
+    if (!this.takesVote(host, wave)) return undefined;
     // Meanwhile another host may have failed.
-    const wait = { host: host.name, wave: WAVES[turn], what: "a spare vote" };
+    const wait = { host: host.name, wave: WAVES[wave], what: "a spare vote" };
     const why = (await progress.during(wait, this.whyNoQuorum(host))) ?? this.stopped;
     if (why !== undefined) this.drainEnds.delete(host.name);
     return why === undefined ? undefined : hold(why);
   }
 
-  private takesVote({ task }: HostRun, turn: Wave): boolean {
+  private takesVote({ task }: HostRun, wave: Wave): boolean {
     if (task.isCutOff) return false;
-    if (turn !== "canary" || task.together !== undefined) return turn === "voter";
+    if (wave !== "canary" || task.together !== undefined) return wave === "voter";
     const { isVoter, isAlive } = restartOf(task, this.options);
     return isVoter && isAlive;
   }
@@ -186,14 +186,14 @@ export class Turns {
     return reason && `restarted ${reason}, although the voters have no quorum meanwhile`;
   }
 
-  private async judge(host: HostRun, turn: Wave, ending: CommandResult): Promise<ActivationResult> {
-    if (failureOf(ending) !== undefined) return "failed";
-    if (ending.kind !== "verdict" || ending.verdict.outcome === "blocked") return "held";
-    if (ending.verdict.outcome === "deferred") return "deferred";
+  private async judge(host: HostRun, wave: Wave, result: CommandResult): Promise<ActivationResult> {
+    if (failureOf(result) !== undefined) return "failed";
+    if (result.kind !== "verdict" || result.verdict.outcome === "blocked") return "held";
+    if (result.verdict.outcome === "deferred") return "deferred";
     // A voter that was down before had no vote to lose, so there is nothing to wait for. Non-effective voters have no
     // known route, so no peer can count them.
-    if (!this.takesVote(host, turn) || !host.task.isVoter) return "done";
-    const wait = { host: host.name, wave: WAVES[turn], what: "its vote to count again" };
+    if (!this.takesVote(host, wave) || !host.task.isVoter) return "done";
+    const wait = { host: host.name, wave: WAVES[wave], what: "its vote to count again" };
     if (await progress.during(wait, this.voters.isCounted(host.name))) return "done";
     const seconds = this.options.voterReturnMilliseconds / 1000;
     host.log("error", `the other voters do not count it again after ${seconds} s`);
@@ -201,25 +201,25 @@ export class Turns {
   }
 
   /** A host does not soak if nothing turns out to be new there. It then proves nothing. */
-  private recordTrial({ name }: HostRun, ending: CommandResult): void {
-    const hasSoaked = ending.kind === "verdict" && ending.verdict.soaked !== undefined;
+  private recordTrial({ name }: HostRun, result: CommandResult): void {
+    const hasSoaked = result.kind === "verdict" && result.verdict.soaked !== undefined;
     if (hasSoaked || this.options.settings.soakSeconds === 0) this.unsoaked.clear();
     else this.unsoaked.delete(name);
   }
 
   private async recordFailure(
     host: HostRun,
-    turn: Wave,
-    ending: CommandResult,
+    wave: Wave,
+    result: CommandResult,
     isTrial: boolean,
   ): Promise<void> {
-    if (!isTrial && !INTERRUPTING.includes(turn)) return;
+    if (!isTrial && !INTERRUPTING.includes(wave)) return;
     // An old leader has stopped leading, whatever its services do, so the new one has to start.
     if (host.task.handover === "from" && isActivated(host.result)) return;
     // A lost session says nothing about the release.
-    if (ending.kind !== "lost" || !this.mayLose(host))
-      this.stopped ??= `${turn === "services" ? "a service on" : turn} ${host.name} failed`;
-    else if (this.takesVote(host, turn)) await this.awaitLostVoter(host);
+    if (result.kind !== "lost" || !this.mayLose(host))
+      this.stopped ??= `${wave === "services" ? "a service on" : wave} ${host.name} failed`;
+    else if (this.takesVote(host, wave)) await this.awaitLostVoter(host);
   }
 
   /** Counts a failed host. @returns whether `p2p:policy` lets the others go on */
@@ -232,8 +232,8 @@ export class Turns {
   /** Its agent may still be about to restart it. A command that does nothing waits for that agent's lock. */
   private async awaitLostVoter({ name, task }: HostRun): Promise<void> {
     const nothing = JSON.stringify({ node: name, names: [] });
-    const ending = await this.options.connector.runPhase(task.connection, "disarm", nothing);
-    const isBack = failureOf(ending) === undefined && (await this.voters.isCounted(name));
+    const result = await this.options.connector.runPhase(task.connection, "disarm", nothing);
+    const isBack = failureOf(result) === undefined && (await this.voters.isCounted(name));
     if (!isBack) this.voters.doubt(name);
   }
 }

@@ -11,14 +11,17 @@ export function waiting({ cause, why }: Extract<CanaryChoice, { kind: "wait" }>)
 
 /** A host that waits for a deferred one is deferred too. */
 export function behind({ task, result }: HostRun, why: string): CommandDecision {
-  const { work } = task.activate;
-  const cause = result ? obstacleOf(result).cause : work.kind === "waiting" && work.cause;
+  const { decision } = task.activate;
+  const cause = result ? obstacleOf(result).cause : decision.kind === "waiting" && decision.cause;
   return cause === "deferred" ? defer(why) : hold(why);
 }
 
 /** Why a host that has had its turn gets no other. */
-export function obstacleOf({ activate, activateWork }: TaskResult): { cause: string; why: string } {
-  if (activateWork.kind === "waiting") return activateWork;
+export function obstacleOf({ activate, activateDecision }: TaskResult): {
+  cause: string;
+  why: string;
+} {
+  if (activateDecision.kind === "waiting") return activateDecision;
   const cause = activate.kind === "verdict" ? activate.verdict.outcome : activate.kind;
   return { cause, why: cause === "lost" ? "its session was lost" : cause };
 }

@@ -28,14 +28,17 @@ export interface IdentityConditions {
 }
 
 /** @returns a sentence for each thing that the mode needs and the stack lacks */
-export function missingForIdentity(given: IdentityMode | null, has: IdentityConditions): string[] {
+export function missingForIdentity(
+  given: IdentityMode | null,
+  conditions: IdentityConditions,
+): string[] {
   if (given === null || given === "off") return [];
   const key = `p2p:identity ${given}`;
-  if (!has.hasIdentitySecret)
+  if (!conditions.hasIdentitySecret)
     return [`${key}: needs p2p:identitySecret, from which the nodes' certificates are derived`];
-  if (!has.hasPaths)
+  if (!conditions.hasPaths)
     return [`${key}: needs the path forwarders, which check it: set p2p:paths.enabled to true`];
-  return given === "both" && !has.hasFleetSecret
+  return given === "both" && !conditions.hasFleetSecret
     ? [`${key}: needs p2p:fleetSecret too; a fleet that never had one can start at required`]
     : [];
 }

@@ -5,10 +5,10 @@ import { type Facts } from "../../../../components/host/facts";
 import { daemon, stopped } from "./daemons";
 
 const NEEDED: CommandDecision = { kind: "needed", drift: [], nonce: "n" };
-const host = (name: string, facts: Facts | undefined, work: CommandDecision = NEEDED) => ({
+const host = (name: string, facts: Facts | undefined, decision: CommandDecision = NEEDED) => ({
   name,
   facts,
-  work,
+  decision,
   isLeaving: false,
 });
 const OLD = daemon("a", { leader: "a", flag: true });

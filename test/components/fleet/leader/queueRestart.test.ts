@@ -12,11 +12,11 @@ const NOW = Date.UTC(2026, 0, 1) / 1000;
 const NEEDED: CommandDecision = { kind: "needed", drift: [], nonce: "n" };
 const IN_ORDER: CommandDecision = { kind: "in-order" };
 
-const task = (name: string, work: CommandDecision, more: object = {}) =>
+const task = (name: string, decision: CommandDecision, more: object = {}) =>
   ({
     name,
-    prepare: { work: NEEDED },
-    activate: { spec: { state: "present" }, work },
+    prepare: { decision: NEEDED },
+    activate: { spec: { state: "present" }, decision },
     ...more,
   }) as Task;
 /** Its daemon has run for 600 s. */
@@ -71,7 +71,7 @@ describe("the leader's restart for new hosts", () => {
     expect(plan(tasks, stack).tasks[0]).toMatchObject({
       restartsFor: ["new"],
       keepsRunning: false,
-      activate: { spec: { restart: true }, work: { kind: "needed" } },
+      activate: { spec: { restart: true }, decision: { kind: "needed" } },
     });
   });
 
@@ -84,7 +84,7 @@ describe("the leader's restart for new hosts", () => {
     ["for a host that is switched off", [leader()], {}],
     ["for a host that cannot start", [leader(), task("new", hold("no key"))], {}],
     ["for a node that is not in the inventory", [leader({}, ["stranger"]), running], BOTH],
-    ["while its copy is held", [leader({ prepare: { work: hold("x") } }), starting], {}],
+    ["while its copy is held", [leader({ prepare: { decision: hold("x") } }), starting], {}],
     ["after a restart by hand", [leader(), running], { ...BOTH, unknownHosts: { new: NOW - 601 } }],
     [
       "beside a restart for another reason",
@@ -107,10 +107,10 @@ describe("the leader's restart for new hosts", () => {
     ["a failed copy", false, [verdict(false), NOT_RUN, hold("x")], { new: null }, WAITS],
   ])(
     "reports and remembers %s",
-    (_, isPreview, [prepare, activate, activateWork], unknown, text) => {
+    (_, isPreview, [prepare, activate, activateDecision], unknown, text) => {
       const restart = plan([leader(), starting]);
       const tasks = new Map(restart.tasks.map((one) => [one.name, one]));
-      const results = new Map([["hub", { prepare, activate, activateWork } as TaskResult]]);
+      const results = new Map([["hub", { prepare, activate, activateDecision } as TaskResult]]);
       expect(endQueueRestart(restart, "hub", { tasks, results }, isPreview)).toEqual({
         unknown,
         notices: [text],

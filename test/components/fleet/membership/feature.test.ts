@@ -54,7 +54,7 @@ async function preview(edit: Edit) {
     previous: { hosts: HEALTHY, voters: OLD, ...edit.previous },
     partial: new PartialRun(),
   } as unknown as RunStart;
-  const work = { kind: "needed", drift: [], nonce: "" };
+  const decision = { kind: "needed", drift: [], nonce: "" };
   const given = [...start.plan.hosts.values()]
     .filter(({ action }) => action === "deploy")
     .map(({ name }) => ({
@@ -62,8 +62,8 @@ async function preview(edit: Edit) {
       facts: dead.includes(name)
         ? undefined
         : { ...running(name, OLD, dead), installation: { nodes: [installed[name] ?? name] } },
-      prepare: { spec: { state: "present", files: [] }, work },
-      activate: { work },
+      prepare: { spec: { state: "present", files: [] }, decision },
+      activate: { decision },
       contents: new Map(),
     })) as unknown as Task[];
   const run = await membershipFeature(start);
@@ -77,7 +77,9 @@ async function preview(edit: Edit) {
   return {
     tasks,
     isHeld: isChangeHeld([run]),
-    held: tasks.filter(({ prepare }) => prepare.work.kind === "waiting").map(({ name }) => name),
+    held: tasks
+      .filter(({ prepare }) => prepare.decision.kind === "waiting")
+      .map(({ name }) => name),
     yellow: said("yellow"),
     notes: said("green"),
     outputs: { ...common, ...(await run.outputs?.(end, common as never)) },

@@ -9,16 +9,16 @@ type Entry = [name: string, state: "present" | "absent", machine: string, ...nod
 /** What becomes of each entry. */
 function decide(...entries: Entry[]): string[] {
   const tasks = entries.map(([name, state, machine, ...nodes]) => {
-    const step = { spec: { state }, work: { kind: "needed" } };
+    const step = { spec: { state }, decision: { kind: "needed" } };
     return { name, prepare: step, activate: step, facts: { installation: { machine, nodes } } };
   });
   const hosts = new Map(
     entries.map(([name, state]) => [name, { action: state === "present" ? "deploy" : "skip" }]),
   );
   return onOwnMachines(tasks as unknown as Task[], { hosts } as unknown as FleetPlan).map(
-    ({ activate: { work }, skipped, formerName }) => {
-      if (work.kind === "waiting") return work.why;
-      return [work.kind, skipped ?? formerName].filter(Boolean).join(": ");
+    ({ activate: { decision }, skipped, formerName }) => {
+      if (decision.kind === "waiting") return decision.why;
+      return [decision.kind, skipped ?? formerName].filter(Boolean).join(": ");
     },
   );
 }

@@ -14,8 +14,8 @@ const ended = (phase: string, more: object): CommandResult => {
 };
 
 describe("the notes on a host", () => {
-  const work = { kind: "in-order" } as const;
-  const step = { spec: renderAbsent("h1"), work };
+  const decision = { kind: "in-order" } as const;
+  const step = { spec: renderAbsent("h1"), decision };
   const task: Task = {
     ...{ name: "h1", connection: CONNECTION, isVoter: false, facts: undefined },
     ...{ prepare: step, secrets: undefined, activate: step, contents: new Map(), warnings: [] },
@@ -23,7 +23,7 @@ describe("the notes on a host", () => {
   const notes = (secrets: CommandResult) => {
     const waits = ["cloudflared waits for /etc/ringrift/tunnel-token", "competes: unit p2p"];
     const result: TaskResult = {
-      ...{ prepare: ended("prepare", { notes: waits }), secrets, activateWork: work },
+      ...{ prepare: ended("prepare", { notes: waits }), secrets, activateDecision: decision },
       ...{ join: { kind: "not run" }, activate: { kind: "not run" } },
     };
     const plan = { hosts: new Map([["h1", planOf({ name: "h1" })]]) } as unknown as FleetPlan;

@@ -65,17 +65,17 @@ function sealed(value: unknown): object {
 }
 
 /** @param last what the last command prints; the others succeed */
-async function stateOf(goal: HostGoal, work: CommandDecision, last = SUCCESS): Promise<number> {
+async function stateOf(goal: HostGoal, decision: CommandDecision, last = SUCCESS): Promise<number> {
   const printed = (name: string) => (name.endsWith("-activate") ? last : SUCCESS);
   const registered = await startMocks((name) => ({ stdout: printed(name) }));
   const task: Task = {
     name: goal.name,
     connection: { ...goal.target.connection, keyPath: keyFile },
     isVoter: goal.isVoter,
-    prepare: { spec: goal.prepare, work },
-    secrets: goal.secrets && { spec: goal.secrets, work },
-    ...(goal.join ? { join: { spec: goal.join, work, key: pulumi.output(AUTH_KEY) } } : {}),
-    activate: { spec: goal.activate, work },
+    prepare: { spec: goal.prepare, decision },
+    secrets: goal.secrets && { spec: goal.secrets, decision },
+    ...(goal.join ? { join: { spec: goal.join, decision, key: pulumi.output(AUTH_KEY) } } : {}),
+    activate: { spec: goal.activate, decision },
     facts: undefined,
     contents: goal.contents,
     warnings: [],

@@ -32,7 +32,9 @@ it("runs a prepare with passwords itself, also if the plugin is chosen", async (
   const host = new P2pHost("w1", CONNECTION, new HostParent("hosts"), runner);
   const spec = { state: "present", node: "w1", files: [], services: [] } as unknown as PrepareSpec;
   const login = { setting: "proxy", password: "planted" } as never;
-  await host.prepare({ spec, work: { kind: "needed", drift: [], nonce: "1" } }, undefined, [login]);
+  await host.prepare({ spec, decision: { kind: "needed", drift: [], nonce: "1" } }, undefined, [
+    login,
+  ]);
   expect(run.mock.calls).toEqual([[CONNECTION, "prepare", expect.stringContaining("planted")]]);
   expect(JSON.stringify(registered)).not.toMatch(/planted|"create"/);
 });

@@ -39,7 +39,7 @@ describe("a host without secrets", () => {
       typeof makeTask
     >[1];
     const task = corrected && makeTask(corrected, probe, { limit: [], takeover: false }, "now");
-    expect(task?.prepare.work).toEqual({
+    expect(task?.prepare.decision).toEqual({
       kind: "needed",
       drift: [{ what: OLD, want: "absent", is: "present" }],
       nonce: "now",

@@ -40,10 +40,10 @@ describe("D a daemon that others can reach", () => {
 
 describe("D the warning before a first join", () => {
   const drift = [{ what: "tailnet hostname", want: "h4", is: "mine" }];
-  const work = { kind: "needed" as const, drift, nonce: "n" };
+  const decision = { kind: "needed" as const, drift, nonce: "n" };
   const warned = (ours: boolean) => {
     const tailnet = { ours, joined: false, backend: "NeedsLogin" };
-    return joinWarnings(work, { tailnet } as Facts);
+    return joinWarnings(decision, { tailnet } as Facts);
   };
 
   it("says that the system runs its own tailscaled", () => {

@@ -14,7 +14,7 @@ const OPTIONS = { inventory: null, clusterToken: null };
 const plan = planOf({ name: "h1" });
 const [prepare, activate] = [renderPrepare(plan, OPTIONS), renderActivate(plan, OPTIONS)];
 const sound = factsInOrder(prepare, activate);
-const work = {
+const decision = {
   kind: "needed",
   drift: [{ what: "source", want: "b", is: "a" }],
   nonce: "",
@@ -23,15 +23,15 @@ const NOT_RUN = { kind: "not run" } as const;
 
 const task = (facts: Partial<Facts> = {}): Task => ({
   ...{ name: "h1", connection: CONNECTION, isVoter: true, secrets: undefined },
-  ...{ prepare: { spec: prepare, work }, activate: { spec: activate, work } },
+  ...{ prepare: { spec: prepare, decision }, activate: { spec: activate, decision } },
   ...{ facts: { ...sound, ...facts }, contents: new Map(), warnings: [] },
 });
 
-function endOf(host: Task, ending: CommandResult = NOT_RUN) {
-  const result = { prepare: NOT_RUN, secrets: NOT_RUN, join: NOT_RUN, activate: ending };
+function endOf(host: Task, result: CommandResult = NOT_RUN) {
+  const result = { prepare: NOT_RUN, secrets: NOT_RUN, join: NOT_RUN, activate: result };
   return {
     tasks: new Map([["h1", host]]),
-    results: new Map([["h1", { ...result, activateWork: work }]]),
+    results: new Map([["h1", { ...result, activateDecision: decision }]]),
     mayStillRun: () => false,
   };
 }
@@ -77,8 +77,8 @@ describe("the voters that are alive", () => {
     ["a rollback", failed({ steps, rollback: { to: "r", ok: true } }), 1],
     ["a rollback that failed", failed({ steps, rollback: { to: "r", ok: false } }), 0],
     ["a lost session", { kind: "lost", why: "cut" }, 0],
-  ])("are counted after %s", (_, ending, alive) => {
-    expect(votersAlive(voters("h1"), endOf(task(), ending))).toBe(alive);
+  ])("are counted after %s", (_, result, alive) => {
+    expect(votersAlive(voters("h1"), endOf(task(), result))).toBe(alive);
   });
 
   it("are those that its daemons hear, in a stack without the voters", () => {

@@ -15,13 +15,13 @@ const alive = (node: string) =>
     status: { alive: VOTERS, heard: { a: 1, b: 1, c: 1 } },
   }) as unknown as Facts;
 
-const host = (node: string, work: CommandDecision, more: Partial<Task> = {}): Task => ({
+const host = (node: string, decision: CommandDecision, more: Partial<Task> = {}): Task => ({
   name: node,
   connection: CONNECTION,
   isVoter: VOTERS.includes(node),
-  prepare: { spec: { state: "absent", node }, work: IN_ORDER },
+  prepare: { spec: { state: "absent", node }, decision: IN_ORDER },
   secrets: undefined,
-  activate: { spec: { state: "absent", node }, work },
+  activate: { spec: { state: "absent", node }, decision },
   facts: alive(node),
   contents: new Map(),
   warnings: [],
@@ -54,7 +54,7 @@ async function run({ failing = "", live = VOTERS } = {}) {
     probe: (names) =>
       Promise.resolve(new Map(names.map((one) => [one, live.includes(one) ? alive(one) : down]))),
   });
-  return results.get("a")?.activateWork;
+  return results.get("a")?.activateDecision;
 }
 
 quietly();

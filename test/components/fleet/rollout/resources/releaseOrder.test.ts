@@ -57,9 +57,9 @@ function host(name: string, found: Found = {}, more: Partial<Task> = {}): Task {
     name,
     connection: CONNECTION,
     isVoter: VOTERS.includes(name),
-    prepare: { spec: renderPrepare(planOf({ name }), render), work: NEEDED },
+    prepare: { spec: renderPrepare(planOf({ name }), render), decision: NEEDED },
     secrets: undefined,
-    activate: { spec: renderActivate(planOf({ name }), render), work: NEEDED },
+    activate: { spec: renderActivate(planOf({ name }), render), decision: NEEDED },
     facts: factsOf(name, found),
     contents: new Map(),
     warnings: [],
@@ -68,9 +68,9 @@ function host(name: string, found: Found = {}, more: Partial<Task> = {}): Task {
 }
 
 const voters = () => VOTERS.map((name) => host(name));
-const withWork = (task: Task, work: CommandDecision): Task => ({
+const withWork = (task: Task, decision: CommandDecision): Task => ({
   ...task,
-  activate: { ...task.activate, work },
+  activate: { ...task.activate, decision },
 });
 
 type Reply = "failed" | "service failed" | "lost" | "deferred" | "not soaked";
@@ -111,8 +111,8 @@ async function ship(
     ...more,
   };
   const results = await rollOut(keepRunningWork(tasks, options.settings), options);
-  const waiting = [...results].flatMap(([name, { activateWork: work }]) =>
-    work.kind === "waiting" ? [[name, work.why]] : [],
+  const waiting = [...results].flatMap(([name, { activateDecision: decision }]) =>
+    decision.kind === "waiting" ? [[name, decision.why]] : [],
   );
   return { order, waiting: Object.fromEntries(waiting) as Record<string, string> };
 }
@@ -336,7 +336,7 @@ describe("a change of voters", () => {
 describe("services", () => {
   const changing = (name: string): Task => {
     const { activate } = specsWith(planOf({ name }), { a: { command: "a", hosts: "all" } });
-    return host(name, {}, { activate: { spec: activate, work: NEEDED }, keepsRunning: true });
+    return host(name, {}, { activate: { spec: activate, decision: NEEDED }, keepsRunning: true });
   };
 
   it("change on one worker first, whose failure holds the others", async () => {

@@ -44,14 +44,14 @@ function facts(node: string, alive: readonly string[], isUp = true): Facts {
   } as unknown as Facts;
 }
 
-function task(name: string, work: CommandDecision, more: Partial<Task> = {}): Task {
+function task(name: string, decision: CommandDecision, more: Partial<Task> = {}): Task {
   return {
     name,
     connection: CONNECTION,
     isVoter: false,
-    prepare: { spec: spec(name), work },
+    prepare: { spec: spec(name), decision },
     secrets: undefined,
-    activate: { spec: spec(name), work },
+    activate: { spec: spec(name), decision },
     facts: undefined,
     contents: new Map(),
     warnings: [],
@@ -131,7 +131,9 @@ describe("rollOut", () => {
       cause: "limited",
       why: "skipped: left out by --target or --exclude",
     };
-    expect([...results].map(([name, { activateWork }]) => [name, activateWork]).sort()).toEqual([
+    expect(
+      [...results].map(([name, { activateDecision }]) => [name, activateDecision]).sort(),
+    ).toEqual([
       ["w1", NEEDED],
       ["w2", held],
       ["w3", held],
@@ -184,19 +186,19 @@ describe("rollOut", () => {
       options(),
     );
     expect(dialled().filter((name) => name.endsWith("activate"))).toEqual(["w1-activate"]);
-    expect(results.get("w2")?.activateWork).toEqual({
+    expect(results.get("w2")?.activateDecision).toEqual({
       kind: "waiting",
       cause: "held",
       why: "held: canary w1 failed",
     });
-    expect(results.get("v1")?.activateWork).toEqual(results.get("w2")?.activateWork);
+    expect(results.get("v1")?.activateDecision).toEqual(results.get("w2")?.activateDecision);
   });
 
   it("uses the next worker as canary when the first one's prepare failed, without a restart there", async () => {
     await startMocks(answers(["w1-prepare"]));
     const results = await rollOut([live("w1"), live("w2")], options());
     expect(dialled()).toEqual(["w1-prepare", "w2-prepare", "w2-activate"]);
-    expect(results.get("w1")?.activateWork).toEqual({
+    expect(results.get("w1")?.activateDecision).toEqual({
       kind: "waiting",
       cause: "held",
       why: "held: prepare failed",
@@ -217,7 +219,7 @@ describe("rollOut", () => {
     const results = await rollOut([live("w1"), live("w2"), task("d1", NEEDED)], options());
     const activated = dialled().filter((name) => name.endsWith("activate"));
     expect(activated).toEqual(["d1-activate", "w1-activate"]);
-    expect(results.get("w2")?.activateWork).toMatchObject({ why: "held: canary w1 failed" });
+    expect(results.get("w2")?.activateDecision).toMatchObject({ why: "held: canary w1 failed" });
   });
 
   it("holds a live voter whose restart would break the quorum", async () => {
@@ -233,7 +235,7 @@ describe("rollOut", () => {
       }),
     );
     expect(dialled()).toEqual(["v1-prepare", "v2-prepare"]);
-    expect(results.get("v1")?.activateWork).toMatchObject({
+    expect(results.get("v1")?.activateDecision).toMatchObject({
       kind: "waiting",
       cause: "held",
       why: expect.stringContaining("held: restarting voter v1 would leave 1 of 2 votes") as string,
@@ -266,7 +268,7 @@ describe("rollOut", () => {
       expect(step[method]).toHaveBeenCalled();
       expect(results.get("v1")).toMatchObject({
         activate: { kind: "not run" },
-        activateWork: { why: expect.stringContaining("would leave 1 of 2 votes") as string },
+        activateDecision: { why: expect.stringContaining("would leave 1 of 2 votes") as string },
       });
     },
   );
@@ -303,7 +305,7 @@ describe("rollOut", () => {
     );
     const results = await rollOut(voters, options({ probe: () => Promise.resolve(found) }));
     expect(dialled().filter((name) => name.endsWith("activate"))).toEqual(["v1-activate"]);
-    expect(results.get("v2")?.activateWork).toMatchObject({ why: "held: voter v1 failed" });
+    expect(results.get("v2")?.activateDecision).toMatchObject({ why: "held: voter v1 failed" });
   });
 
   it("ignores reports about a restarted voter from before its restart", async () => {
@@ -456,7 +458,7 @@ describe("rollOut", () => {
       secrets: { kind: "not run" },
       join: { kind: "not run" },
       activate: { kind: "not run" },
-      activateWork: IN_ORDER,
+      activateDecision: IN_ORDER,
     });
   });
 
@@ -469,7 +471,7 @@ describe("rollOut", () => {
         node: "w1",
         files: [{ path: "/etc/x", content: "planted", digest: "d", owner: "root" }],
       },
-      work: NEEDED,
+      decision: NEEDED,
     };
     const host = task("w1", NEEDED, { secrets });
     await rollOut([host], options());
@@ -516,7 +518,7 @@ describe("a move of the leader", () => {
     const tasks = move().map((task) => (task.handover === "to" ? { ...task, fetchData } : task));
     const results = await rollOut(tasks, options());
     expect(activations()).toEqual(["b", "c"]);
-    expect(results.get("a-new")?.activateWork).toMatchObject({
+    expect(results.get("a-new")?.activateDecision).toMatchObject({
       why: "held: the leader's data could not be copied to it: the disk is full",
     });
   });
@@ -525,7 +527,7 @@ describe("a move of the leader", () => {
     await startMocks(answers(["z-old-activate"]));
     const results = await rollOut(move(), options());
     expect(activations()).toEqual(["b", "z-old"]);
-    expect(results.get("a-new")?.activateWork).toMatchObject({
+    expect(results.get("a-new")?.activateDecision).toMatchObject({
       why: "held: the old leader z-old has to stop first",
     });
   });

@@ -23,9 +23,9 @@ const voter = (name: string, more: Partial<Task> = {}): Task => ({
   name,
   connection: CONNECTION,
   isVoter: true,
-  prepare: { spec: spec(name), work: IN_ORDER },
-  secrets: { spec: { node: name, files: [] }, work: NEEDED },
-  activate: { spec: spec(name), work: NEEDED },
+  prepare: { spec: spec(name), decision: IN_ORDER },
+  secrets: { spec: { node: name, files: [] }, decision: NEEDED },
+  activate: { spec: spec(name), decision: NEEDED },
   facts: alive(name),
   together: "token",
   contents: new Map(),
@@ -78,7 +78,7 @@ describe("a switch of the cluster token", () => {
     const results = await rollOut([voter("a"), voter("b"), voter("c")], options);
     expect(dialled()).toEqual(["a-secrets", "b-secrets", "c-secrets"]);
     expect(told.mock.calls.map(([text]) => text)).toEqual(["activate: boom"]);
-    expect([...results].map(([name, { activateWork }]) => [name, activateWork])).toEqual(
+    expect([...results].map(([name, { activateDecision }]) => [name, activateDecision])).toEqual(
       ["a", "b", "c"].map((name) => [
         name,
         {
@@ -104,7 +104,7 @@ describe("a switch of the cluster token", () => {
     const worker = voter("w", { isVoter: false, together: undefined });
     const results = await rollOut([voter("a"), voter("b"), worker], options);
     expect(dialled()).not.toContain("w-activate");
-    expect(results.get("w")?.activateWork).toEqual({
+    expect(results.get("w")?.activateDecision).toEqual({
       kind: "waiting",
       cause: "held",
       why: "held: token b failed",
