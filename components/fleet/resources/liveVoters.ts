@@ -28,10 +28,10 @@ export function votersAlive({ effective }: VoterPlan, end: End): number | undefi
 
 function runsAfter({ name, facts, activate }: Task, result: TaskResult | undefined): boolean {
   if (isPlanned(result) || isActivated(result)) return activate.spec.state === "present";
-  const ending = result?.activate;
-  if (ending?.kind === "lost") return false;
-  if (ending?.kind !== "verdict") return isAlive(name, facts);
-  const { rollback, steps } = ending.verdict;
+  const activation = result?.activate;
+  if (activation?.kind === "lost") return false;
+  if (activation?.kind !== "verdict") return isAlive(name, facts);
+  const { rollback, steps } = activation.verdict;
   const wasStopped = steps.some((step) => [SERVICE_RESTART, "service stop"].includes(step.name));
   return rollback?.ok ?? (!wasStopped && isAlive(name, facts));
 }

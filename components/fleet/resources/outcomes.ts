@@ -62,7 +62,7 @@ function endOf(
 ): Pick<Outcome, "kind" | "detail" | "summary" | "notes"> {
   if (task.skipped !== undefined) return { kind: "skipped", detail: task.skipped, notes: [] };
   const results = [result.prepare, result.secrets, result.join, result.activate];
-  const all = results.flatMap((ending) => (ending.kind === "verdict" ? [ending.verdict] : []));
+  const all = results.flatMap((one) => (one.kind === "verdict" ? [one.verdict] : []));
   const verdicts = all.filter(({ outcome }) => outcome !== "deferred");
   const asked = { prepare: task.prepare.spec, activate: task.activate.spec };
   const notes = [

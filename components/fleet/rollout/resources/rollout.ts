@@ -115,12 +115,12 @@ class Waves {
   }
 
   private wave(
-    turn: Wave,
+    wave: Wave,
     names: readonly string[],
     parallel: number,
   ): Promise<ActivationResult[]> {
     const limit = pLimit(parallel);
-    return Promise.all(this.named(names).map((host) => limit(() => this.turns.take(host, turn))));
+    return Promise.all(this.named(names).map((host) => limit(() => this.turns.take(host, wave))));
   }
 
   /** Daemons that keep running. Where services change, one host tries them before the others. */

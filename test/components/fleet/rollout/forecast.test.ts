@@ -27,8 +27,8 @@ const task = (facts: Partial<Facts> = {}): Task => ({
   ...{ facts: { ...sound, ...facts }, contents: new Map(), warnings: [] },
 });
 
-function endOf(host: Task, result: CommandResult = NOT_RUN) {
-  const result = { prepare: NOT_RUN, secrets: NOT_RUN, join: NOT_RUN, activate: result };
+function endOf(host: Task, activate: CommandResult = NOT_RUN) {
+  const result = { prepare: NOT_RUN, secrets: NOT_RUN, join: NOT_RUN, activate };
   return {
     tasks: new Map([["h1", host]]),
     results: new Map([["h1", { ...result, activateDecision: decision }]]),
