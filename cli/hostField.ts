@@ -6,7 +6,8 @@
 
 import { isDeepStrictEqual } from "node:util";
 import { isAlias, isMap, isScalar, isSeq, parseDocument } from "yaml";
-import { type HostField, insertion, removal, replacement } from "./hostLine";
+import { applyChanges, type Change } from "./yamlEdit/change";
+import { type HostField, insertion, removal, replacement } from "./yamlEdit/setKey";
 import {
   type Entry,
   type InventoryText,
@@ -26,11 +27,8 @@ export interface WantedValue {
 }
 
 /** An edit of the text, with its host. */
-export interface HostEdit {
+export interface HostEdit extends Change {
   readonly host: string;
-  readonly from: number;
-  readonly to: number;
-  readonly text: string;
 }
 
 export interface EditedHosts {
@@ -58,7 +56,7 @@ export function editHosts(
   const hosts = new Set(settled.map(({ host }) => host));
   for (const host of edits.keys()) if (!hosts.has(host)) refused.set(host, "unsafe");
   const sorted = [...settled].sort((a, b) => a.from - b.from);
-  return { text: apply(text, sorted), edits: sorted, refused };
+  return { text: applyChanges(text, sorted), edits: sorted, refused };
 }
 
 /** The value as text; null if the key is absent or empty. */
@@ -113,7 +111,7 @@ function straysOf(
   changes: readonly HostEdit[],
   expected: (host: string) => string | null,
 ): string[] | undefined {
-  const document = parseDocument(apply(text, changes), OPTIONS);
+  const document = parseDocument(applyChanges(text, changes), OPTIONS);
   if (document.errors.length > 0) return undefined;
   const { hosts: found = {}, ...others } = valuesOf(document);
   const { hosts: before = {}, ...same } = values;
@@ -181,11 +179,4 @@ function editFor(
       ? removal(file.text, old, entry as Mapping)
       : replacement(file.text, old, entry as Mapping, field, value);
   return change && { host, ...change };
-}
-
-/** From the end to the beginning, so that offsets stay valid. */
-function apply(text: string, edits: readonly HostEdit[]): string {
-  return [...edits]
-    .sort((a, b) => b.from - a.from)
-    .reduce((result, { from, to, text }) => result.slice(0, from) + text + result.slice(to), text);
 }

@@ -2,7 +2,8 @@
 
 import { isDeepStrictEqual } from "node:util";
 import { parseDocument } from "yaml";
-import { eolAt, indentOf, isJson, written } from "./hostLine";
+import { eolAt, eolOf } from "./yamlEdit/change";
+import { indentOf, isJson, written } from "./yamlEdit/setKey";
 import {
   type InventoryText,
   type Mapping,
@@ -41,7 +42,7 @@ function insert({ text, hosts }: InventoryText, added: ReadonlyMap<string, HostE
   if (indent === undefined) return undefined;
   // The range of a block ends after its line break.
   const newline = text[end - 1] === "\n" ? end - 1 : text.indexOf("\n", end);
-  const eol = newline < 0 && text.includes("\r\n") ? "\r\n" : eolAt(text, newline);
+  const eol = newline < 0 ? eolOf(text) : eolAt(text, newline);
   const lines = [...added].flatMap(([name, entry]) => [
     `${indent}${name}:`,
     ...Object.entries(entry).map(([key, value]) => `${indent}  ${key}: ${written(value, hosts)}`),

@@ -5,7 +5,7 @@ import { type Inventory, loadInventory } from "../../hosts/inventory";
 import { isPrivate } from "../../hosts/plan/addresses";
 import { type PlanOptions } from "../../hosts/plan/planFleet";
 import { editHosts } from "../hostField";
-import { type HostField } from "../hostLine";
+import { type HostField } from "../yamlEdit/setKey";
 import { firstVoters, withVoters } from "./voters";
 
 /** The usual place of the daemon's code. */

@@ -3,7 +3,7 @@
 import { isDeepStrictEqual } from "node:util";
 import { type Inventory } from "../../hosts/inventory";
 import { isRelayed } from "../../hosts/plan/addresses";
-import { eolAt } from "../hostLine";
+import { eolAt } from "../yamlEdit/change";
 import { pairOf, readInventoryText, startOf } from "../inventoryText";
 
 /**

@@ -4,8 +4,9 @@ import { isDeepStrictEqual } from "node:util";
 import { parseDocument } from "yaml";
 import { MACHINE_TYPES, type ProgramName, PROGRAMS } from "../../components/host/pinnedPrograms";
 import { isRecord, normalizeKey } from "../stack/projectFile";
+import { withValue } from "../yamlEdit/change";
+import { setPath } from "../yamlEdit/setPath";
 import { type Pin } from "./pins";
-import { setValue } from "./setValue";
 import { parseJson, PinError } from "./site";
 
 type Change = readonly [path: readonly string[], value: string | boolean];
@@ -61,7 +62,7 @@ export function writeSetting(
     const full = ["config", key, ...path];
     const [old, expected] = [valuesOf(edited), withValue(valuesOf(edited), full, wanted)];
     if (isDeepStrictEqual(old, expected)) continue;
-    edited = setValue(edited, full, wanted);
+    edited = setPath(edited, full, wanted);
     if (!isDeepStrictEqual(valuesOf(edited), expected)) return undefined;
   }
   return edited;
@@ -76,10 +77,4 @@ function changesOfJson(json: unknown, inside: readonly Change[]): Change[] {
 function relayChanges(value: unknown): Change[] {
   if (value === undefined || value === null) return [[["kind"], "nats"]];
   return ["off", "false", false].includes(value as string) ? [[["enabled"], false]] : [];
-}
-
-function withValue(values: unknown, [key, ...rest]: readonly string[], value: unknown): unknown {
-  if (key === undefined) return value;
-  const own = isRecord(values) ? values : {};
-  return { ...own, [key]: withValue(own[key], rest, value) };
 }

@@ -1,7 +1,7 @@
 /** Changes `tailscale_ip` in the inventory's text. */
 
 import { type EditedHosts, editHosts, type HostEdit } from "../hostField";
-import { type HostField } from "../hostLine";
+import { type HostField } from "../yamlEdit/setKey";
 import { editDiff } from "../../components/diff";
 import { type HostAddress } from "./match";
 

@@ -3,7 +3,7 @@
 import { PRICE_KEY } from "../../hosts/price";
 import { INSTANCE_ID_KEYS, SCOPE_KEY } from "../../hosts/providers";
 import { editHosts } from "../hostField";
-import { type HostField } from "../hostLine";
+import { type HostField } from "../yamlEdit/setKey";
 import { type HostChange } from "./decideInstances";
 
 const SSH = ["ssh_host", "ssh_port", "ssh_user", "ssh_key", "ssh_jump", "ssh_host_key"];

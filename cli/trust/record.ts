@@ -1,7 +1,7 @@
 /** Writes host keys into the inventory's text. */
 
 import { editHosts } from "../hostField";
-import { type HostField } from "../hostLine";
+import { type HostField } from "../yamlEdit/setKey";
 
 export interface KeyToRecord {
   /** `ssh-ed25519 AAAA…` */

@@ -1,7 +1,9 @@
-/** Adds, changes or removes one key of a host in the inventory's text. */
+/** Adds, changes or removes one key of a mapping in the inventory's text, in the style of the lines around it. */
 
-import { isScalar, type Pair, type Scalar } from "yaml";
-import { type Mapping, pairOf, rangeOf, startOf } from "./inventoryText";
+import { isDeepStrictEqual } from "node:util";
+import { isAlias, isMap, isScalar, type Pair, type Scalar } from "yaml";
+import { type Mapping, pairOf, rangeOf, readInventoryText, startOf } from "../inventoryText";
+import { applyChanges, type Change, eolAt, eolOf, withValue } from "./change";
 
 /** A key of hosts, such as `tailscale_ip`. */
 export interface HostField {
@@ -14,10 +16,46 @@ export interface HostField {
   readonly keepsQuotes?: boolean;
 }
 
-export interface Change {
-  readonly from: number;
-  readonly to: number;
-  readonly text: string;
+/** Sets a key at the top level or in a section, and returns undefined if anything else would change too. */
+export function setKey(
+  text: string,
+  section: string | undefined,
+  key: string,
+  value: string,
+): string | undefined {
+  const file = readInventoryText(text);
+  if (!file) return undefined;
+  const root = file.document.contents;
+  const map = section === undefined ? root : pairOf(root, section)?.value;
+  const change = isMap(map) ? changeIn(text, map as Mapping, key, value) : undefined;
+  if (!change) return undefined;
+  const edited = applyChanges(text, [change]);
+  const expected = withValue(file.values, section === undefined ? [key] : [section, key], value);
+  return isDeepStrictEqual(readInventoryText(edited)?.values, expected) ? edited : undefined;
+}
+
+function changeIn(text: string, map: Mapping, key: string, value: string): Change | undefined {
+  const field = { name: key, neighbours: [], shields: false, keepsQuotes: true };
+  // YAML readers would take some names for a number, a date or a boolean.
+  const needsQuotes = /^(\d|(true|false|yes|no|on|off|null)$)/i.test(value);
+  const old = pairOf(map, key);
+  const change = old
+    ? (isScalar(old.value) || isAlias(old.value)) && replacement(text, old, map, field, value)
+    : (insertion(text, map, field, value) ?? topLevelLine(text, map, key, value));
+  if (!change) return undefined;
+  const isBare = change.text.trimEnd().endsWith(value);
+  if (!needsQuotes || !isBare) return change;
+  const at = change.text.lastIndexOf(value);
+  const quoted = `${change.text.slice(0, at)}"${value}"${change.text.slice(at + value.length)}`;
+  return { ...change, text: quoted };
+}
+
+/** A line before the first key and the comments that belong to it, but below a file's opening comment. */
+function topLevelLine(text: string, map: Mapping, key: string, value: string): Change {
+  const start = startOf(map.items[0]?.key);
+  const attached = /(?<=\n\r?\n)(#[^\n]*\n)+$/.exec(text.slice(0, start))?.[0] ?? "";
+  const at = start - attached.length;
+  return { from: at, to: at, text: `${key}: ${written(value, map)}${eolOf(text)}` };
 }
 
 /** JSON is valid YAML, and stays JSON. */
@@ -113,8 +151,7 @@ function lineBelow(text: string, pair: Pair<unknown, unknown>, line: string): Ch
   // The range of a block ends after its line break.
   const newline = text[end - 1] === "\n" ? end - 1 : text.indexOf("\n", end);
   if (newline < 0) {
-    const eol = text.includes("\r\n") ? "\r\n" : "\n";
-    return { from: text.length, to: text.length, text: `${eol}${indent}${line}` };
+    return { from: text.length, to: text.length, text: `${eolOf(text)}${indent}${line}` };
   }
   const eol = eolAt(text, newline);
   return { from: newline + 1, to: newline + 1, text: `${indent}${line}${eol}` };
@@ -126,11 +163,6 @@ function lineAbove(text: string, pair: Pair<unknown, unknown>, line: string): Ch
   const at = startOf(pair.key) - indent.length;
   const eol = eolAt(text, at - 1);
   return { from: at, to: at, text: `${indent}${line}${eol}` };
-}
-
-/** The line ending at `newline`. */
-export function eolAt(text: string, newline: number): string {
-  return text[newline - 1] === "\r" ? "\r\n" : "\n";
 }
 
 /** Indentation of a key; undefined if it does not start its line. */

@@ -1,7 +1,8 @@
-/** Sets one value in a YAML text and leaves every other character alone, unlike printing the document again. Pure. */
+/** Sets a nested value in a stack's settings file, written as Pulumi reads it, and leaves all other text alone. */
 
 import { isCollection, isMap, isPair, isScalar, type Pair, parseDocument, stringify } from "yaml";
 import { type Mapping, pairOf, rangeOf, startOf } from "../inventoryText";
+import { eolOf } from "./change";
 
 /** Pulumi reads YAML 1.1, in which more plain texts are numbers. */
 const STYLE = { compat: "yaml-1.1", lineWidth: 0 } as const;
@@ -24,7 +25,7 @@ const nest = (path: readonly string[], value: unknown): unknown =>
  * Creates the mappings on the path, also in place of a scalar. The caller has to check the result, because an anchor
  * or a tag can give it another meaning.
  */
-export function setValue(text: string, path: readonly string[], value: string | boolean): string {
+export function setPath(text: string, path: readonly string[], value: string | boolean): string {
   const { contents } = parseDocument(text);
   if (!isMap(contents)) return insertLines(text, text.length, block(nest(path, value), 0));
   let map = contents as Mapping;
@@ -79,7 +80,7 @@ function indentOf(text: string, map: Mapping): number {
 
 /** Inserts after the line whose last character, or any other, is before `offset`. */
 function insertLines(text: string, offset: number, lines: readonly string[]): string {
-  const newline = text.includes("\r\n") ? "\r\n" : "\n";
+  const newline = eolOf(text);
   const added = lines.map((line) => line + newline).join("");
   const end = text.indexOf("\n", Math.max(0, offset - 1));
   if (end < 0) return text + (text === "" ? "" : newline) + added;
