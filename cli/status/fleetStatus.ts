@@ -188,49 +188,17 @@ export function judgeFleet(
   ]);
   for (const { name, selfManaged } of deployed) if (selfManaged) found.push([name, undefined]);
   const seen = new Map(found);
-  const isolated = isolatedNodes(seen);
-  const shared = sharedCheckouts(seen);
-  const limits = leaderLimits(seen.values());
+  const view: FleetView = {
+    voters,
+    seen,
+    isolated: isolatedNodes(seen),
+    shared: sharedCheckouts(seen),
+    limits: leaderLimits(seen.values()),
+  };
   const hosts = deployed.flatMap((host): HostStatus[] => {
     if (host.selfManaged) return [selfManagedStatus(host, seen)];
     const probe = probes.get(host.name);
-    if (!probe) return [];
-    const { name, provider, voter, port } = host;
-    const facts = "facts" in probe ? probe.facts : null;
-    const listens = facts ? boundOf(facts, port) : null;
-    const electorate = { self: name, voters: voters.effective, quorum: voters.quorum };
-    const paths = pathsOf(facts ?? undefined, electorate);
-    const work = judgeWork(facts, limits);
-    const state = stateOf(name, probe, work);
-    const fault = isolated.has(name) ? ALONE : facts && lacksStartFiles(facts) ? FRAGILE : null;
-    const shown = fault && state.state === "HEALTHY" ? withRemarks(fault, facts) : state;
-    const started = shown.state === "HEALTHY" ? facts?.service?.startedAt : undefined;
-    const since = started ? new Date(started * 1000).toISOString() : null;
-    const warnings = facts ? [...jobWarnings(host, facts), ...volumeWarnings(facts)] : [];
-    if (facts) warnings.unshift(...startWarnings(facts), ...diskWarnings(facts));
-    warnings.unshift(...shared.filter((names) => names.includes(name)).map(sharedCheckoutText));
-    if (facts) warnings.push(...uncheckedTorch(facts));
-    const tooNew = whyTooNew("it", facts?.writtenBy);
-    if (tooNew !== undefined) warnings.unshift(tooNew);
-    const gpu = gpuStatus(facts?.gpu);
-    if (gpu?.problem) warnings.unshift(`GPU: ${gpu.problem}`);
-    const drain = facts?.drain;
-    const own = shown === state ? "" : state.detail;
-    const remarks = [shown.detail, own, drain ? describeDrain(drain) : "", ...warnings];
-    const detail = remarks.filter((text) => text !== "").join("; ");
-    const status = { host: name, provider, voter, since, listens, paths, state: shown.state };
-    return [
-      {
-        ...status,
-        detail,
-        ...(facts?.writtenBy ? { writtenBy: facts.writtenBy } : {}),
-        ...(drain ? { drain } : {}),
-        ...(gpu ? { gpu } : {}),
-        ...(work ? { work } : {}),
-        ...(facts ? { ...hostRelease(facts), ...hostRound(facts) } : {}),
-        ...(!facts && isWitnessed(name, seen) ? { inMesh: true as const } : {}),
-      },
-    ];
+    return probe ? [probedStatus(host, probe, view)] : [];
   });
   const unprobed = selfManagedVoters(plan);
   const alive = voters.effective.filter((name) =>
@@ -248,6 +216,74 @@ export function judgeFleet(
     ...(failed.length > 0 ? { failedChecks: failed } : {}),
     ...judgeRound(hosts, seen, leader, options),
   };
+}
+
+/** What the probes of all hosts show together, and the status of one host depends on. */
+interface FleetView {
+  readonly voters: FleetPlan["voters"];
+  readonly seen: ReadonlyMap<string, Facts | undefined>;
+  readonly isolated: ReturnType<typeof isolatedNodes>;
+  readonly shared: ReturnType<typeof sharedCheckouts>;
+  readonly limits: ReturnType<typeof leaderLimits>;
+}
+
+function probedStatus(
+  host: DeployHostPlan,
+  probe: ProbeResult,
+  { voters, seen, isolated, shared, limits }: FleetView,
+): HostStatus {
+  const { name, provider, voter, port } = host;
+  const facts = "facts" in probe ? probe.facts : null;
+  const listens = facts ? boundOf(facts, port) : null;
+  const electorate = { self: name, voters: voters.effective, quorum: voters.quorum };
+  const paths = pathsOf(facts ?? undefined, electorate);
+  const work = judgeWork(facts, limits);
+  const state = stateOf(name, probe, work);
+  const fault = isolated.has(name) ? ALONE : facts && lacksStartFiles(facts) ? FRAGILE : null;
+  const shown = fault && state.state === "HEALTHY" ? withRemarks(fault, facts) : state;
+  const started = shown.state === "HEALTHY" ? facts?.service?.startedAt : undefined;
+  const since = started ? new Date(started * 1000).toISOString() : null;
+  const gpu = gpuStatus(facts?.gpu);
+  const warnings = [
+    ...(gpu?.problem ? [`GPU: ${gpu.problem}`] : []),
+    ...warningsOf(host, facts, shared),
+  ];
+  const drain = facts?.drain;
+  const own = shown === state ? "" : state.detail;
+  const remarks = [shown.detail, own, drain ? describeDrain(drain) : "", ...warnings];
+  const detail = remarks.filter((text) => text !== "").join("; ");
+  const status = { host: name, provider, voter, since, listens, paths, state: shown.state };
+  return {
+    ...status,
+    detail,
+    ...(facts?.writtenBy ? { writtenBy: facts.writtenBy } : {}),
+    ...(drain ? { drain } : {}),
+    ...(gpu ? { gpu } : {}),
+    ...(work ? { work } : {}),
+    ...(facts ? { ...hostRelease(facts), ...hostRound(facts) } : {}),
+    ...(!facts && isWitnessed(name, seen) ? { inMesh: true as const } : {}),
+  };
+}
+
+function warningsOf(
+  host: DeployHostPlan,
+  facts: Facts | null | undefined,
+  shared: FleetView["shared"],
+): string[] {
+  const tooNew = whyTooNew("it", facts?.writtenBy);
+  const first = [
+    ...(tooNew === undefined ? [] : [tooNew]),
+    ...shared.filter((names) => names.includes(host.name)).map(sharedCheckoutText),
+  ];
+  if (!facts) return first;
+  return [
+    ...first,
+    ...startWarnings(facts),
+    ...diskWarnings(facts),
+    ...jobWarnings(host, facts),
+    ...volumeWarnings(facts),
+    ...uncheckedTorch(facts),
+  ];
 }
 
 function selfManagedStatus(

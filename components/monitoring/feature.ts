@@ -23,6 +23,7 @@ import { joinParts } from "../host/hostPart";
 import { type Feature } from "../fleet/resources/feature";
 import { keyedSecret } from "../fleet/resources/secretText";
 import { selfManagedHosts } from "../../hosts/plan/selfManaged";
+import { type DeployHostPlan } from "../../hosts/plan/types";
 
 type Expiries = Readonly<Record<string, string>>;
 
@@ -51,9 +52,6 @@ export const monitoringFeature: Feature = async ({ config, plan }, before = []) 
   const targets = renderTargets(plan, reach);
   const expiries = Object.assign({}, ...before.map((feature) => feature.expiries)) as Expiries;
   const members = selfManagedHosts(plan);
-  // Self-managed nodes have no exporter: those of the voters and monitors report on them.
-  const witness: Readonly<Record<string, string>> =
-    members.length > 0 ? { SELF_MANAGED: members.map(({ name }) => name).join(",") } : {};
   const rulesOf = (self: string): string =>
     renderRules({
       self,
@@ -79,19 +77,29 @@ export const monitoringFeature: Feature = async ({ config, plan }, before = []) 
     part: (host) => {
       if (host.selfManaged) return undefined;
       const own = options.get(host.name);
-      const { user } = host.connection;
-      const entry: Record<string, string> = {
-        ...(host.gpus ? { GPUS: String(host.gpus) } : {}),
-        ...(host.jobSwitches ? { JOB_SWITCHES: JSON.stringify(host.jobSwitches) } : {}),
-      };
-      if (own === undefined)
-        return exporterPart(reach, { ...entry, ...(host.voter && witness) }, user);
-      const ofMonitor = { RUNBOOK: runbook, READS_QUEUE: "1" };
-      const exporter = exporterPart(reach, { ...entry, ...witness, ...ofMonitor }, user);
-      return joinParts([exporter, monitorPart(host, own)]);
+      const variables = exporterVariables(host, members, own !== undefined, runbook);
+      const exporter = exporterPart(reach, variables, host.connection.user);
+      return own === undefined ? exporter : joinParts([exporter, monitorPart(host, own)]);
     },
   };
 };
+
+/** Returns the variables that tell a host's exporter what to report. */
+function exporterVariables(
+  { gpus, jobSwitches, voter }: DeployHostPlan,
+  selfManaged: readonly { readonly name: string }[],
+  isMonitor: boolean,
+  runbook: string,
+): Record<string, string> {
+  // Self-managed nodes have no exporter: those of the voters and monitors report on them.
+  const isWitness = selfManaged.length > 0 && (voter || isMonitor);
+  return {
+    ...(gpus ? { GPUS: String(gpus) } : {}),
+    ...(jobSwitches ? { JOB_SWITCHES: JSON.stringify(jobSwitches) } : {}),
+    ...(isWitness ? { SELF_MANAGED: selfManaged.map(({ name }) => name).join(",") } : {}),
+    ...(isMonitor ? { RUNBOOK: runbook, READS_QUEUE: "1" } : {}),
+  };
+}
 
 /** Adds Alertmanager's configuration if it has a secret: as a plain file, every user of a monitor could read it. */
 async function withSecretConfig(

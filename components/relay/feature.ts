@@ -4,7 +4,7 @@ import { createHmac } from "node:crypto";
 import * as pulumi from "@pulumi/pulumi";
 import { hostPort } from "../../hosts/plan/addresses";
 import { brokerSources } from "../../hosts/plan/firewall";
-import { brokerName } from "../../hosts/plan/mailboxes";
+import { type Broker, brokerName } from "../../hosts/plan/mailboxes";
 import { type DeployHostPlan, type FleetPlan } from "../../hosts/plan/types";
 import { certificateOf, loginAt, passwordAt } from "./logins";
 import { certificateFileOf, type KeyedText, loginsPart, RELAY_LOGINS, serverPart } from "./part";
@@ -12,8 +12,8 @@ import { whyUnusableUrl } from "./url";
 import { keyGenerations } from "../identity/members";
 import { identityOf } from "../identity/feature";
 import { joinParts } from "../host/hostPart";
-import { brokerOf } from "../fleet/settings/features/relay";
-import { type Feature, type FeatureRun } from "../fleet/resources/feature";
+import { brokerOf, type RelaySettings } from "../fleet/settings/features/relay";
+import { type Feature, type FeatureRun, type RunStart } from "../fleet/resources/feature";
 import { replacesSecret } from "../fleet/resources/partialRun";
 import { type Task } from "../fleet/resources/task";
 import { textOf } from "../fleet/resources/secretText";
@@ -22,26 +22,38 @@ import { textOf } from "../fleet/resources/secretText";
 export class RelayError extends pulumi.RunError {}
 
 export const relayFeature: Feature = async (start, before = []): Promise<FeatureRun> => {
-  const { config, plan, previous, partial } = start;
-  const { relay: settings, paths, relayUrl, relaySecret } = config;
+  const { relay: settings, paths } = start.config;
   const broker = brokerOf(settings);
   if (settings === null || broker === null || paths === null) return {};
-  if (!broker.isOnRelays) {
-    const url = relayUrl ? (await textOf(relayUrl)).trim() : "";
-    const why = whyUnusableUrl(broker.kind, url);
-    if (why !== undefined) throw new RelayError(why);
-    const logins = keyed(url, JSON.stringify({ [brokerName(broker)]: { url } }));
-    const isReplaced = (task: Task): boolean => replacesSecret(task, RELAY_LOGINS);
-    return {
-      part: (host) => loginsPart(host, logins),
-      register: (tasks) =>
-        Promise.resolve(
-          partial.splits(tasks, isReplaced)
-            ? partial.holdAll("p2p:relayUrl changes", tasks)
-            : tasks,
-        ),
-    };
-  }
+  return broker.isOnRelays
+    ? brokersOnRelays(start, before, broker, settings)
+    : externalBroker(start, broker);
+};
+
+/** Gives every node the login of the user's own broker, which is `p2p:relayUrl`. */
+async function externalBroker({ config, partial }: RunStart, broker: Broker): Promise<FeatureRun> {
+  const url = config.relayUrl ? (await textOf(config.relayUrl)).trim() : "";
+  const why = whyUnusableUrl(broker.kind, url);
+  if (why !== undefined) throw new RelayError(why);
+  const logins = keyed(url, JSON.stringify({ [brokerName(broker)]: { url } }));
+  const isReplaced = (task: Task): boolean => replacesSecret(task, RELAY_LOGINS);
+  return {
+    part: (host) => loginsPart(host, logins),
+    register: (tasks) =>
+      Promise.resolve(
+        partial.splits(tasks, isReplaced) ? partial.holdAll("p2p:relayUrl changes", tasks) : tasks,
+      ),
+  };
+}
+
+/** Runs a broker on each relay, and gives every node its own login at each of them. */
+async function brokersOnRelays(
+  { config, plan, previous, partial }: RunStart,
+  before: readonly FeatureRun[],
+  broker: Broker,
+  settings: RelaySettings,
+): Promise<FeatureRun> {
+  const { relaySecret } = config;
   const secret = relaySecret ? (await textOf(relaySecret)).trim() : "";
   const deployed = [...plan.hosts.values()].filter((host) => host.action === "deploy");
   const relays = await Promise.all(
@@ -88,7 +100,7 @@ export const relayFeature: Feature = async (start, before = []): Promise<Feature
       return server ? joinParts([own, serverOn(server)]) : own;
     },
   };
-};
+}
 
 /** @throws RelayError where a node needs one, and there is none to which it could connect */
 function relaysOf(plan: FleetPlan, deployed: readonly DeployHostPlan[]): DeployHostPlan[] {

@@ -4,7 +4,13 @@ import { isGone } from "../../hosts/plan/action";
 import { isChangeHeld } from "../fleet/membership/feature";
 import { revocationsIn } from "../identity/resources/revoked";
 import { openAuthorities } from "../identity/resources/authorities";
-import { type Feature, type RunEnd } from "../fleet/resources/feature";
+import {
+  type CommonOutputs,
+  type Feature,
+  type FeatureRun,
+  type RunEnd,
+  type RunStart,
+} from "../fleet/resources/feature";
 import {
   deviceAddresses,
   deviceOutput,
@@ -22,38 +28,13 @@ import { deleteLeftDevices } from "./resources/devices";
 import { TailnetRun } from "./resources/run";
 
 export const tailnetFeature: Feature = async (start, before = []) => {
-  const { config, plan, part, previous, partial, now } = start;
-  // Hosts may leave a tailnet because it was turned off.
-  const finish = ({ tasks, results }: RunEnd) => deleteLeftDevices(tasks, results, config);
-  const { tailnet: settings } = config;
-  if (!settings) {
-    const leaves = ({ facts, prepare }: Task): boolean =>
-      config.state === "present" && facts !== undefined && isLeaving(prepare.spec, facts);
-    const register = (tasks: readonly Task[]) =>
-      Promise.resolve(
-        partial.splits(tasks, leaves) ? partial.holdAll("p2p:tailnet is turned off", tasks) : tasks,
-      );
-    return { register, finish };
-  }
-  const deviceTags = Object.fromEntries(
-    Object.entries(previous.devices).map(([host, device]) => [host, device?.tags ?? []]),
-  );
-  const { directory } = config.origin;
-  const context = {
-    config,
-    directory,
-    settings,
-    plan,
-    now,
-    previous: previous.tailnet,
-    deviceTags,
-    leftOut: partial.leftOut,
-  };
-  const tailnet = await TailnetRun.begin(context);
+  const { config, previous, partial } = start;
+  if (!config.tailnet) return withoutTailnet(start);
+  const tailnet = await beginTailnet(start, config.tailnet);
   let leftDevices: KnownDevices = {};
   return {
     async finish(end) {
-      await finish(end);
+      await deleteLeftDevices(end.tasks, end.results, config);
       leftDevices = await deleteAbandonedDevices(
         start,
         end,
@@ -78,24 +59,12 @@ export const tailnetFeature: Feature = async (start, before = []) => {
     addresses: (end) => ({ devices: deviceAddresses(devicesOf(end, previous.devices)) }),
     async outputs(end, { hosts, p2pDiscovery }) {
       const devices = devicesOf(end, previous.devices);
-      // A host that the run leaves alone keeps its device, unless it has left for good.
-      const kept = (name: string) =>
-        !(partial.leavesOut(name) && isGone(plan.hosts.get(name))) &&
-        (end.tasks.has(name) || (plan.hosts.has(name) && isGone(plan.hosts.get(name))))
-          ? undefined
-          : previous.devices[name];
       const withDevice = Object.entries(hosts).map(([name, host]) => [
         name,
-        { ...host, tailnet: devices[name] ?? kept(name) ?? null },
+        { ...host, tailnet: devices[name] ?? keptDevice(name, start, end) ?? null },
       ]);
       const outputs = await tailnet.outputs();
-      const hasIdentity = (await openAuthorities(start)).mode !== "off";
-      const sshHosts = hasIdentity ? hostsDialledOverTailnet(part, previous.tailnet.sshHosts) : [];
-      // While a run is held, dropped hosts stay in the outputs.
-      const dropped = previous.tailnet.sshHosts?.filter(
-        (name) => name in hosts && !plan.hosts.has(name),
-      );
-      sshHosts.push(...(dropped ?? []));
+      const sshHosts = await sshHostsOf(start, hosts);
       return {
         ...outputs,
         tailnet: {
@@ -109,6 +78,55 @@ export const tailnetFeature: Feature = async (start, before = []) => {
     },
   };
 };
+
+/** When `p2p:tailnet` is turned off, all hosts have to leave in the same run, and their devices are deleted. */
+function withoutTailnet({ config, partial }: RunStart): FeatureRun {
+  const leaves = ({ facts, prepare }: Task): boolean =>
+    config.state === "present" && facts !== undefined && isLeaving(prepare.spec, facts);
+  return {
+    register: (tasks) =>
+      Promise.resolve(
+        partial.splits(tasks, leaves) ? partial.holdAll("p2p:tailnet is turned off", tasks) : tasks,
+      ),
+    finish: ({ tasks, results }) => deleteLeftDevices(tasks, results, config),
+  };
+}
+
+function beginTailnet(
+  { config, plan, previous, partial, now }: RunStart,
+  settings: NonNullable<RunStart["config"]["tailnet"]>,
+): Promise<TailnetRun> {
+  const deviceTags = Object.fromEntries(
+    Object.entries(previous.devices).map(([host, device]) => [host, device?.tags ?? []]),
+  );
+  return TailnetRun.begin({
+    config,
+    directory: config.origin.directory,
+    settings,
+    plan,
+    now,
+    previous: previous.tailnet,
+    deviceTags,
+    leftOut: partial.leftOut,
+  });
+}
+
+/** A host that the run leaves alone keeps its device, unless it has left for good. */
+function keptDevice(name: string, { plan, previous, partial }: RunStart, { tasks }: RunEnd) {
+  const hasLeft = isGone(plan.hosts.get(name));
+  if (hasLeft && partial.leavesOut(name)) return previous.devices[name];
+  return tasks.has(name) || (plan.hosts.has(name) && hasLeft) ? undefined : previous.devices[name];
+}
+
+/** Returns the hosts that SSH reaches over the tailnet. They are recorded only if nodes have identities. */
+async function sshHostsOf(start: RunStart, hosts: CommonOutputs["hosts"]): Promise<string[]> {
+  const { plan, part, previous } = start;
+  const known = previous.tailnet.sshHosts;
+  const hasIdentity = (await openAuthorities(start)).mode !== "off";
+  // While a run is held, dropped hosts stay in the outputs.
+  const dropped = known?.filter((name) => name in hosts && !plan.hosts.has(name)) ?? [];
+  return [...(hasIdentity ? hostsDialledOverTailnet(part, known) : []), ...dropped];
+}
 
 /** Returns whether the host's daemon runs, and nothing listens on the port that it is to have. */
 function movesPort({ activate: { spec }, facts }: Task): boolean {
