@@ -1,4 +1,4 @@
-/** `new Fleet(name, args, opts)`; bin/program.d.ts has its public types. */
+/** Defines the component `new Fleet(name, args, opts)`. Its public types are in bin/program.d.ts. */
 
 import * as pulumi from "@pulumi/pulumi";
 import { FleetResource, RUN_FAILED } from "../fleet/resources/fleetResource";
@@ -43,13 +43,13 @@ export class Fleet extends FleetResource {
     });
   }
 
-  /** The stack's `p2p:` settings as arguments. */
+  /** Returns the stack's `p2p:` settings in the form of the constructor's arguments. */
   static stackSettings(): Arguments {
     requireSdkMembers();
     return stackArguments();
   }
 
-  /** Everything that the package's function returns; empty in a preview with unknown arguments. */
+  /** Resolves to all outputs of the run. They are empty in a preview whose arguments are not known yet. */
   get outputs(): Promise<Partial<FleetOutputs>> {
     return this.result().then((outputs) => outputs ?? {});
   }
@@ -62,7 +62,7 @@ export class Fleet extends FleetResource {
   }
 }
 
-/** Settings in the stack's file look as if they applied, and the CLI reads them. */
+/** Warns of `p2p:` settings in the stack's file that the component ignores, because they look as if they applied. */
 function warnOfIgnoredSettings(name: string, args: Arguments): void {
   const run = stackRun();
   if (run.names.size > 1) return;

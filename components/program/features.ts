@@ -1,4 +1,4 @@
-/** All features. A new one is a folder in components/, and an entry here. */
+/** Lists all features. A new feature needs a folder in components/ and an entry here. */
 
 import { copiesFeature } from "../copies/feature";
 import { drainFeature } from "../drain/feature";
@@ -28,7 +28,7 @@ import { tunnelsFeature } from "../tunnels/feature";
 import { urlCredentialsFeature } from "../urlCredentials/feature";
 import { watchdogFeature } from "../watchdog/feature";
 
-/** In the order of their calls, and of their files and services on a host. */
+/** The features are called in this order, which is also the order of their files and services on a host. */
 export const FEATURES: readonly Feature[] = [
   repairFeature,
   membershipFeature,

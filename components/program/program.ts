@@ -1,4 +1,4 @@
-/** The package's function: one fleet with the stack's `p2p:` settings. */
+/** Runs the package as a whole Pulumi program: one fleet, configured by the stack's `p2p:` settings. */
 
 import * as pulumi from "@pulumi/pulumi";
 import { hasOtherResources, PROGRAM_FLEET } from "../fleet/placement";
@@ -16,8 +16,8 @@ import { FEATURES } from "./features";
 const ALREADY_REPORTED = 32;
 
 /**
- * @param connector the way to the hosts; by default, SSH
- * @returns the stack's outputs
+ * Declares the stack's fleet, and returns the stack's outputs.
+ * @param connector reaches the hosts; the default uses SSH
  */
 export async function runProgram(connector?: Connector): Promise<CommonOutputs> {
   requireSdkMembers();
@@ -52,7 +52,7 @@ export async function runProgram(connector?: Connector): Promise<CommonOutputs> 
   }
 }
 
-/** Whether the providers work for nothing but this fleet, in the program and in the state. */
+/** Returns whether the fleet is all that the program and the state contain, so that providers work for nothing else. */
 async function isAlone(fleet: pulumi.Resource): Promise<boolean> {
   const resources = childrenOf(pulumi.runtime.getStackResource());
   const isOurs = (one: pulumi.Resource) => one === fleet || one instanceof pulumi.StackReference;

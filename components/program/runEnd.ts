@@ -4,12 +4,12 @@ import { setTimeout } from "node:timers/promises";
 import * as pulumi from "@pulumi/pulumi";
 import { type RunningProcess, runningProcesses } from "../processes";
 
-/** Longer than a provider's own retries, and than a few thousand deletions. */
+/** This limit is longer than a provider's own retries, and than a few thousand deletions take. */
 const MAX_END_SECONDS = 900;
-/** The engine is the program's grandparent, or further up if there is a wrapper. */
+/** The engine is looked for among this many ancestors: it is the program's grandparent, unless there is a wrapper. */
 const GENERATIONS = 4;
 
-/** If the engine were killed, the program would continue to make changes that are not in the state. */
+/** Exits when the parent process is gone. Otherwise the program would go on making changes that no state records. */
 export function endWithEngine(): void {
   const parent = process.ppid;
   const poll = (): void => {
@@ -50,7 +50,7 @@ async function endPlugins(seconds: number): Promise<void> {
   }
 }
 
-/** Plugins of the engine that runs a program. */
+/** Returns the process IDs of the plugins of the engine that runs the process `program`. */
 export function pluginsBeside(program: number, processes: readonly RunningProcess[]): number[] {
   let pid: number | undefined = program;
   for (let generation = 0; generation < GENERATIONS; generation++) {

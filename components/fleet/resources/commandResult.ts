@@ -1,4 +1,4 @@
-/** How a command ended, so that the program can decide what to register next. */
+/** Says how a command ended, so that the program can decide what to register next. */
 
 import * as pulumi from "@pulumi/pulumi";
 import { MAX_COMMAND_MS, type PhaseResult } from "../../host/connector";
@@ -13,7 +13,7 @@ export type CommandResult =
   | { readonly kind: "left out" }
   | PhaseResult;
 
-/** More than the API timeout of the providers (a minute). */
+/** The wait for the engine is longer than the providers' API timeout of one minute. */
 const MAX_ANSWER_MS = 120_000;
 const TICK_MS = 1000;
 
@@ -34,8 +34,8 @@ async function answerOf<T>(answer: Promise<T>, milliseconds: number): Promise<T 
 }
 
 /**
- * The value of an output, without its secret mark; undefined if it is unknown (in a preview), was lost with its
- * resource, or did not come in time.
+ * Returns the value of an output, also of a secret one. Returns undefined if the value is unknown (in a preview), was
+ * lost with its resource, or did not come in time.
  */
 export function valueOf<T>(
   output: pulumi.Output<T>,
@@ -46,13 +46,13 @@ export function valueOf<T>(
   return answerOf(known, milliseconds);
 }
 
-/** Outputs of a command that show whether the engine has recorded it. */
+/** These outputs of a command show whether the engine has recorded it. */
 export interface CommandOutputs {
   readonly stdin: pulumi.Output<string | undefined>;
   readonly stdout: pulumi.Output<string | undefined>;
 }
 
-/** What the engine did with a command. */
+/** Says what the engine did with a command. */
 export type Recorded =
   | { readonly kind: "recorded"; readonly stdout: string }
   | { readonly kind: "left out" }
@@ -78,7 +78,7 @@ export async function recordOf(
   return isLeftOut ? { kind: "left out" } : { kind: "recorded", stdout: said ?? "" };
 }
 
-/** The error of a command that failed; `blocked` and `deferred` do not count as failures. */
+/** Returns the error of a failed command, or undefined. `blocked` and `deferred` do not count as failures. */
 export function failureOf(result: CommandResult): string | undefined {
   if (result.kind === "lost") return result.why;
   if (result.kind !== "verdict") return undefined;

@@ -1,4 +1,4 @@
-/** A fleet's configuration as the program uses it; all mistakes are reported in one message. */
+/** Reads a fleet's settings and secrets for the program, and reports all mistakes in one message. */
 
 import * as pulumi from "@pulumi/pulumi";
 import { loginsInClear } from "../../host/urlCredentials";
@@ -14,30 +14,30 @@ type Secret = pulumi.Output<string> | undefined;
 
 export interface FleetConfig extends FleetSettings, Readonly<Record<SecretName, Secret>> {
   readonly clusterToken: Secret;
-  /** A ready-made key, for teams without access to the API. */
+  /** Teams without access to Tailscale's API give this ready-made auth key. */
   readonly tailnetAuthKey: Secret;
-  /** All tunnels' secrets are derived from this one; required with tunnels. */
+  /** All tunnels' secrets are derived from this one, so tunnels require it. */
   readonly cloudflareSecret: Secret;
   /** Path forwarders authenticate each other with it, unless `p2p:identity` is `required`. */
   readonly fleetSecret: Secret;
   /** The root and all nodes' keys are derived from it. It reaches no host. */
   readonly identitySecret: Secret;
-  /** JSON with `client_id` and `client_secret`: the service token for the entry of another stack's mesh. */
+  /** The Access service token for the entry of another stack's mesh, as JSON with `client_id` and `client_secret`. */
   readonly joinAccess: Secret;
-  /** Incoming webhooks for alerts. */
+  /** Alerts are posted to these incoming webhooks. */
   readonly slackWebhook: Secret;
   readonly discordWebhook: Secret;
   /** URL of a dead man's switch outside the fleet. */
   readonly watchdogUrl: Secret;
-  /** What logins at relays that the stack runs are derived from. */
+  /** The logins at the brokers that the stack runs are derived from this secret. */
   readonly relaySecret: Secret;
-  /** The user's own broker, with its login. */
+  /** The URL of the user's own broker, including its login. */
   readonly relayUrl: Secret;
   /** A secret that `p2p:monitoring.receiver` can read from a file. */
   readonly receiverSecret: Secret;
-  /** JSON: secret variables of the daemons, for all hosts or by host pattern. */
+  /** The daemons' secret variables as JSON, for all hosts or by host pattern. */
   readonly secretEnv: Secret;
-  /** Only in a stack without the voters: what the stack with them gives it. */
+  /** A stack without the voters gets these values from the stack that has them. Other stacks have none. */
   readonly fromVoters?: FromVoters;
   /** Where the settings come from. */
   readonly origin: ConfigSource;
@@ -47,11 +47,12 @@ export interface FleetConfig extends FleetSettings, Readonly<Record<SecretName, 
 const SECRET_IN_CLEAR =
   "has an encrypted value, which previews and the state would show in clear; move it to p2p:secretEnv";
 
-/** A mistake in the configuration; ends the program without a stack trace. */
+/** Reports a mistake in the configuration, and ends the program without a stack trace. */
 export class ConfigError extends pulumi.RunError {}
 
 /**
- * @param fromVoters in a stack without the voters
+ * Reads and checks the settings, and wraps the secrets as Pulumi secrets.
+ * @param fromVoters is given only in a stack without the voters
  * @throws ConfigError with every mistake at once
  */
 export function readConfig(own = stackSource(), fromVoters?: FromVoters): FleetConfig {

@@ -1,4 +1,4 @@
-/** The connection of a remote.Command. */
+/** Builds the `connection` input of a remote.Command. */
 
 import type * as command from "@pulumi/command";
 import { type Connection, type Jump } from "../../../hosts/plan/types";
@@ -7,21 +7,21 @@ import { agentFor } from "../../ssh/keyAgent";
 
 type ConnectionArgs = command.types.input.remote.ConnectionArgs;
 
-/** Time limit for one dial in seconds. Short, because the probe has just reached the host. */
+/** One dial may take this many seconds. The limit is short, because the probe has just reached the host. */
 const DIAL_SECONDS = 10;
-/** Retries after a failed dial. Few, because refused logins are retried too. */
+/** A failed dial is retried only this often, because the plugin also retries refused logins. */
 const DIAL_ERRORS = 2;
 
 function hop({ host, port, user, hostKey }: Connection | Jump) {
   return { host, port, user, ...(hostKey === null ? {} : { hostKey }) };
 }
 
-/** For previews and policies. It has no credentials, because the plugin does not dial. */
+/** Returns the connection that previews and policies see. It has no credentials, because the plugin does not dial. */
 export function connectionInputs(connection: Connection): ConnectionArgs {
   return { ...hop(connection), ...(connection.jump ? { proxy: hop(connection.jump) } : {}) };
 }
 
-/** For a command that the plugin runs. */
+/** Returns the connection, with an SSH agent for its key, for a command that the plugin runs itself. */
 export async function pluginConnection(connection: Connection): Promise<ConnectionArgs> {
   const { jump } = connection;
   return { ...(await dialled(connection)), ...(jump ? { proxy: await dialled(jump) } : {}) };

@@ -1,4 +1,4 @@
-/** The program's steps: inventory, probe, rollout, outputs. The decisions are made in other files. */
+/** Runs the program's steps: inventory, probe, rollout, outputs. The decisions are made in other files. */
 
 import * as pulumi from "@pulumi/pulumi";
 import { type FleetConfig } from "./config";
@@ -47,7 +47,7 @@ interface Found {
 
 /**
  * Makes one run, and returns the stack's outputs.
- * @param connector the way to the hosts; by default, SSH
+ * @param connector reaches the hosts; the default uses SSH
  */
 export function convergeFleet(
   config: FleetConfig,
@@ -91,7 +91,7 @@ async function beginRun(
   return { text, config, connector, plan, part, inventory, previous, partial, now };
 }
 
-/** Returns the addresses that the hosts outside the run had in the last one. Shared SSH gateways are none of them. */
+/** Returns the addresses that the hosts outside this run had in the last one, except shared SSH gateways. */
 function lastSources({ leftOut }: PartialRun, { sshHosts = {}, identity }: PreviousRun) {
   const logins = Object.values(sshHosts);
   const isOwn = (address = ""): boolean => logins.indexOf(address) === logins.lastIndexOf(address);
@@ -103,7 +103,7 @@ function lastSources({ leftOut }: PartialRun, { sshHosts = {}, identity }: Previ
   );
 }
 
-/** The options for all hosts' goals. */
+/** Collects the options from which the goals of all hosts are made. */
 async function goalOptions(start: RunStart, features: Features): Promise<GoalOptions> {
   const { config, plan, text, previous } = start;
   const token = await tokenOf(config);
@@ -123,7 +123,7 @@ async function goalOptions(start: RunStart, features: Features): Promise<GoalOpt
   };
 }
 
-/** Every host's goal, and what the probe found there. */
+/** Probes all hosts, and returns their goals, corrected by what the probe found. */
 async function probeFleetForGoals(start: RunStart, features: Features): Promise<Found> {
   const { config, plan, part, previous } = start;
   const options = features.extend(await goalOptions(start, features));
@@ -149,7 +149,7 @@ async function probeFleetForGoals(start: RunStart, features: Features): Promise<
   return { ...settled, probes };
 }
 
-/** The tasks of all hosts, with the agent staged where there is work. */
+/** Compares each host with its goal to get its task. An update also copies the agent to the hosts that have work. */
 async function makeTasks(
   { config, connector, plan, partial }: RunStart,
   features: Features,
@@ -163,7 +163,7 @@ async function makeTasks(
   return pulumi.runtime.isDryRun() ? registered : stageAll(registered, connector);
 }
 
-/** Daemons that have to change together could not reach those that the run leaves out. */
+/** Holds all tasks if daemons have to change together, but the run leaves some of them out: they would lose contact. */
 function withoutSplit(tasks: readonly Task[], partial: PartialRun): readonly Task[] {
   if (partial.splits(tasks, ({ together }) => together === "token"))
     return partial.holdAll("the daemons switch their cluster token together", tasks);
@@ -172,7 +172,10 @@ function withoutSplit(tasks: readonly Task[], partial: PartialRun): readonly Tas
   return tasks;
 }
 
-/** @param changing hosts that the run will change */
+/**
+ * Limits the heap if many hosts change, and advises in a preview how to save the state less often.
+ * @param changing the number of hosts that the run will change
+ */
 function prepareForMany(changing: number): void {
   if (changing >= MANY_HOSTS) keepHeapSmaller();
   // In an update it is too late for advice.
@@ -225,7 +228,7 @@ const NOT_PROBED: ProbeResult = {
   milliseconds: 0,
 };
 
-/** Reports errors and warnings of the file as diagnostics, equal ones once; `fleet check` shows all findings. */
+/** Logs the inventory's errors and warnings, equal ones only once. `fleet check` shows all findings. */
 function reportFindings({ findings }: Inventory, config: FleetConfig, plan: FleetPlan): void {
   const serious = findings.filter(({ severity }) => severity !== "info");
   for (const line of summarizeFindings(serious, config.inventory)) void pulumi.log.warn(line);

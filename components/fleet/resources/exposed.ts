@@ -1,4 +1,4 @@
-/** The daemons that others than the fleet can reach, by the plan and the probe of this run. Pure. */
+/** Finds the daemons that machines outside the fleet can reach, from the plan and the probe of this run. Pure. */
 
 import { isLoopback } from "../../../hosts/checkedInventory";
 import { type FleetPlan } from "../../../hosts/plan/types";
@@ -8,7 +8,10 @@ import { listenOf, notesOf } from "./warnings";
 const EVERYWHERE: ReadonlySet<string> = new Set(["0.0.0.0/0", "::/0"]);
 const NOTE = "exposed: ";
 
-/** @returns why, by host: all that a preview calls exposed, and those whose firewall lets everybody in */
+/**
+ * Returns the reason for each exposed host: those that a preview calls exposed, and those whose firewall is open.
+ * @returns why, by host: all that a preview calls exposed, and those whose firewall lets everybody in
+ */
 export function exposedHosts(
   plan: FleetPlan,
   tasks: ReadonlyMap<string, Pick<Task, "prepare" | "activate" | "facts">>,

@@ -1,4 +1,4 @@
-/** The interface of a feature (tailnet, tunnels, paths …): what it adds to a run. `Features` combines them. */
+/** Defines what a feature (tailnet, tunnels, paths …) can add to a run. `Features` combines all of them. */
 
 import { type FleetConfig } from "./config";
 import { type Inventory } from "../../../hosts/inventory";
@@ -15,13 +15,13 @@ import { type Task, type TaskResult } from "../rollout/resources/rollout";
 import { type GoalOptions } from "./goals";
 import { type Member } from "../member";
 
-/** What is known before any host is probed. */
+/** Holds what is known before any host is probed. */
 export interface RunStart {
   readonly config: FleetConfig;
-  /** The way to the hosts. */
+  /** Probes the hosts and runs commands on them. */
   readonly connector: Connector;
   readonly plan: FleetPlan;
-  /** The plan with this stack's hosts only; the same one without `p2p:shard`. */
+  /** The plan with this stack's hosts only. Without `p2p:shard` it equals `plan`. */
   readonly part: FleetPlan;
   readonly inventory: Inventory;
   /** The inventory's text. */
@@ -29,14 +29,14 @@ export interface RunStart {
   readonly previous: PreviousRun;
   /** The hosts that this run leaves out, and the changes that wait for them. */
   readonly partial: PartialRun;
-  /** ISO 8601. */
+  /** The time at which the run began, in ISO 8601. */
   readonly now: string;
 }
 
 /** The self-managed nodes of this stack by name. They have no task and no facts. */
 export type Members = ReadonlyMap<string, Member>;
 
-/** What is known after the rollout. */
+/** Holds what is known after the rollout. */
 export interface RunEnd {
   readonly tasks: ReadonlyMap<string, Task>;
   readonly results: ReadonlyMap<string, TaskResult>;
@@ -46,36 +46,39 @@ export interface RunEnd {
   mayStillRun(node: string): boolean;
 }
 
-/** Something about the whole fleet that the recap has to say. */
+/** A remark about the whole fleet, which the recap prints. */
 export interface Notice {
   /** The best light that the run can still get; a green notice is only a note. */
   readonly light: "green" | "yellow" | "red";
   readonly reason: string;
 }
 
-/** Outputs that every run has. */
+/** Every run has these outputs, whichever features are on. */
 export type CommonOutputs = Omit<FleetOutputs, "leftNumbers" | "tunnels" | "tailnet" | "startKeys">;
 
-/** A feature in one run. Its members are called in this order; all are optional. */
+/** Describes a feature's share in one run. All members are optional, and they are called in this order. */
 export interface FeatureRun {
-  /** When the feature's credentials expire (ISO 8601), by name; monitors send an alert before that. */
+  /** Says when each of the feature's credentials expires (ISO 8601), so that monitors can send an alert before. */
   readonly expiries?: Readonly<Record<string, string>>;
-  /** Long texts by digest that `part` refers to; they are staged with the agent. */
+  /** Holds the long texts that `part` refers to by digest. They are copied to the host together with the agent. */
   readonly staged?: ReadonlyMap<string, string>;
-  /** Files, services and environment for a host. @param machine undefined before a host is probed for the first time */
+  /**
+   * Returns the files, services and variables that the feature adds to a host.
+   * @param machine is undefined until the host has been probed once
+   */
   part?(host: DeployHostPlan, machine: Machine | undefined): HostPart | undefined;
   /** Changes the options from which all hosts' goals are made. */
   extend?(options: GoalOptions): GoalOptions;
-  /** Judges the nodes that are not probed by the facts of the others. */
+  /** Judges the self-managed nodes, which are not probed, by what the other hosts report about them. */
   members?(seen: ReadonlyMap<string, Facts | undefined>): Members;
   /**
-   * Called with the probe's facts, before they are compared with the goals.
+   * Receives the probe's facts before they are compared with the goals.
    * @returns true if `part` has other results now; `extend` and `part` are then called again
    */
   revise?(seen: ReadonlyMap<string, Facts | undefined>): boolean;
   /**
-   * Called when all hosts have been probed.
-   * @param seen facts by host; undefined if a host could not be probed
+   * Publishes what has to wait until all hosts have been probed, such as DNS names.
+   * @param seen has the facts by host, and undefined for a host that could not be probed
    */
   publish?(seen: ReadonlyMap<string, Facts | undefined>, members?: Members): Promise<void>;
   /**
@@ -86,21 +89,21 @@ export interface FeatureRun {
   /** Removes what only the last run needed. */
   finish?(end: RunEnd): Promise<void>;
   notices?(): readonly Notice[];
-  /** Further addresses of hosts, besides those of the inventory. */
+  /** Returns the addresses that hosts have besides those of the inventory. */
   addresses?(end: RunEnd): Partial<KnownAddresses>;
-  /** Additional or changed stack outputs, including state for the next run. */
+  /** Returns additional or changed stack outputs, including the state for the next run. */
   outputs?(end: RunEnd, outputs: CommonOutputs): Promise<Readonly<Record<string, unknown>>>;
 }
 
 /**
- * Called before any host is probed: plans, and reads the current state from the feature's API.
- * @param before the features that were called already
+ * Begins a feature's share in a run, before any host is probed: it plans, and reads the current state from its API.
+ * @param before the features that have begun already
  */
 export type Feature = (start: RunStart, before?: readonly FeatureRun[]) => Promise<FeatureRun>;
 
-/** All features of a run as one. */
+/** Calls each step of a run on all features, in their order. */
 export class Features {
-  /** Known from `register` on. */
+  /** `register` fills this in. */
   members: Members = new Map();
 
   private constructor(private readonly runs: readonly FeatureRun[]) {}
@@ -112,7 +115,7 @@ export class Features {
     return new Features(runs);
   }
 
-  /** Functions that are called for every host. */
+  /** Returns the staged texts of all features, and a function that collects their parts for one host. */
   forHosts() {
     const { runs } = this;
     return {
@@ -126,12 +129,18 @@ export class Features {
     return this.runs.reduce((extended, run) => run.extend?.(extended) ?? extended, options);
   }
 
-  /** @returns true if the goals have to be made again */
+  /**
+   * Gives every feature the probe's facts, and returns true if the goals have to be made again.
+   * @returns true if the goals have to be made again
+   */
   revise(seen: ReadonlyMap<string, Facts | undefined>): boolean {
     return this.runs.map((run) => run.revise?.(seen)).includes(true);
   }
 
-  /** @returns the tasks with what the features add to them */
+  /**
+   * Lets the features register their resources, and returns the tasks with what they have added.
+   * @returns the tasks with what the features add to them
+   */
   async register(tasks: readonly Task[]): Promise<readonly Task[]> {
     const seen = new Map(tasks.map(({ name, facts }) => [name, facts]));
     this.members = new Map(this.runs.flatMap((run) => [...(run.members?.(seen) ?? [])]));

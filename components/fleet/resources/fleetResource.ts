@@ -1,4 +1,4 @@
-/** A fleet's resource: the parent of all others, and where its state is kept from one run to the next. */
+/** Declares the fleet's component resource. It is the parent of all others, and keeps the state between runs. */
 
 import * as pulumi from "@pulumi/pulumi";
 import { readFleetConfig } from "../shard/resources/fromVoters";
@@ -27,16 +27,16 @@ import { registerProviders, registerUnchanged } from "./unchanged";
 export interface FleetRequest {
   readonly source: () => Promise<ConfigSource | UnknownArguments>;
   readonly features: readonly Feature[];
-  /** The package's function makes it. */
+  /** True if the package's function has made this fleet, and false for `new Fleet`. */
   readonly isProgram: boolean;
-  /** The way to the hosts. @default SSH */
+  /** Reaches the hosts. @default SSH */
   readonly connector?: Connector;
 }
 
-/** What is decided before the component is registered. */
+/** Holds what is decided before the component is registered. */
 interface Prepared {
   readonly placement: Placement;
-  /** undefined in a preview with unknown arguments. */
+  /** This is undefined in a preview whose arguments are not known yet. */
   readonly work?: { readonly config: FleetConfig; readonly planned: Planned };
 }
 
@@ -46,14 +46,14 @@ const NO_RECORD =
   "the stack has resources of this fleet, but no record of a finished run: since when hosts are unreachable, and which hosts have left the inventory, is not known. That is expected after a first run that was interrupted";
 
 export class FleetResource extends pulumi.ComponentResource {
-  /** The run's outputs; undefined in a preview with unknown arguments. */
+  /** Resolves to the run's outputs, or to undefined in a preview whose arguments are not known yet. */
   readonly #result: Promise<CommonOutputs | undefined>;
 
   constructor(name: string, request: FleetRequest, opts: pulumi.ComponentResourceOptions = {}) {
     requireSdkMembers();
     const names = declare(name, request, opts);
     const prepared = prepare(names, request);
-    /** The URNs in the state of resources that move, by `pathInFleet`. */
+    /** Maps `pathInFleet` of each resource that moves to its URN in the state. */
     const moved = new Map<string, string>();
     const formerUrn = prepared.then(
       ({ placement }) => placement.urn ?? NO_ALIAS,
@@ -81,7 +81,7 @@ export class FleetResource extends pulumi.ComponentResource {
       .finally(() => setImmediate(release));
   }
 
-  /** Not a property, because exporting a resource exports all of those. */
+  /** Returns the run's outputs. This is a method, because exporting a resource would export all of its properties. */
   result(): Promise<CommonOutputs | undefined> {
     return this.#result;
   }
@@ -138,7 +138,10 @@ export class FleetResource extends pulumi.ComponentResource {
 
 const NO_ALIAS: pulumi.Alias = {};
 
-/** @returns the fleet's name, and its former ones */
+/**
+ * Checks the fleet's name and records it for this run. Returns the name, followed by the former names.
+ * @returns the fleet's name, and its former ones
+ */
 function declare(
   name: string,
   { isProgram }: FleetRequest,
@@ -214,8 +217,8 @@ async function readWork(
 }
 
 /**
- * Gives each resource its own alias. Those that children inherit would not do after an interrupted run, in which a
- * component has moved and its children have not.
+ * Gives each moved resource its own alias. Aliases that children inherit are not enough after an interrupted run, in
+ * which a component has moved and its children have not.
  */
 function aliasing(moved: ReadonlyMap<string, string>): pulumi.ResourceTransformation {
   return ({ type, name, props, opts }) => {
@@ -227,14 +230,14 @@ function aliasing(moved: ReadonlyMap<string, string>): pulumi.ResourceTransforma
   };
 }
 
-/** Without the secret outputs, which are the only ones of the SDK's type. */
+/** Returns the outputs without the secret ones, which are the only values of type `pulumi.Output`. */
 function plain(outputs: CommonOutputs): Outputs {
   return Object.fromEntries(
     Object.entries(outputs).filter(([, value]) => !pulumi.Output.isInstance(value)),
   );
 }
 
-/** The SDK inspects every error that ends a program, which takes Node 20 half a minute for some stack traces. */
+/** Drops an error's stack: the SDK inspects it when the program ends, which can take Node 20 half a minute. */
 function withoutStack(error: unknown): pulumi.RunError {
   const bare = pulumi.RunError.isInstance(error)
     ? error

@@ -1,4 +1,4 @@
-/** The cluster token in a run: which token each daemon has to require, and the messages about it. */
+/** Decides which cluster token each daemon has to require in a run, and warns of what a change means. */
 
 import * as pulumi from "@pulumi/pulumi";
 import { ConfigError, type FleetConfig } from "./config";
@@ -16,7 +16,7 @@ import { type HostGoal, type GoalOptions, withTokens } from "./goals";
 import { listenOf } from "./warnings";
 
 /**
- * The fleet's token; null: there is none.
+ * Returns the fleet's cluster token with its digest, or null if none is set.
  * @throws ConfigError if it cannot be sent in a header; the message does not contain the token
  */
 export async function tokenOf({ clusterToken }: Pick<FleetConfig, "clusterToken">) {
@@ -27,10 +27,10 @@ export async function tokenOf({ clusterToken }: Pick<FleetConfig, "clusterToken"
   throw new ConfigError(`p2p:clusterToken: ${mistake}. Make one with openssl rand -hex 32`);
 }
 
-/** Longer ones do not fit into the headers; shorter ones are easily guessed. */
+/** Shorter tokens are easily guessed, and longer ones do not fit into the headers. */
 const [MIN_LENGTH, MAX_LENGTH] = [8, 4096];
 
-/** The daemon compares it with a header's value, which has no leading or trailing blanks. */
+/** Returns why a token cannot be used. It travels as a header's value, which has no leading or trailing blanks. */
 export function mistakeOf(token: string): string | undefined {
   if (token.trim() === "") return "it is blank";
   if (/^\s|\s$/.test(token)) return "it has a blank or a line break before or after it";
@@ -45,11 +45,11 @@ export interface SettledToken {
   readonly goals: readonly HostGoal[];
   /** Whether daemons that will require another token restart together. */
   readonly atOnce: boolean;
-  /** Hosts that delay the change for all. */
+  /** These hosts lack the token, so no daemon may require it yet. */
   readonly missing: readonly string[];
 }
 
-/** Note in the report for such a host. */
+/** The report has this note for each host in `missing`. */
 export const TOKEN_MISSING =
   "this host does not have the cluster token yet, so p2p:requireAuth waits for it";
 
@@ -76,7 +76,7 @@ export function settleToken(
   };
 }
 
-/** Messages before the token is switched. */
+/** Returns the warnings about a change of the token: who delays it, and why daemons restart together. */
 export function tokenNotes(
   { change, missing, withoutForwarder }: TokenDecision,
   { paths }: Pick<FleetConfig, "paths">,
@@ -100,7 +100,7 @@ export function tokenNotes(
   ];
 }
 
-/** For every deployed host: whether it can have the fleet's token, and which one it requires now. */
+/** Returns for every deployed host whether it can have the fleet's token, and which token it requires now. */
 export function tokenHolders(
   goals: readonly HostGoal[],
   probes: ReadonlyMap<string, ProbeResult>,
@@ -123,7 +123,7 @@ export function tokenHolders(
     });
 }
 
-/** Its daemon is reached only through a forwarder that adds the token, before the run and after it. */
+/** Returns whether the daemon is reached only through a forwarder that adds the token, before and after the run. */
 function addsToken(spec: ActivateSpec, { paths, listening }: Facts): boolean {
   if (spec.state !== "present" || paths?.lendsToken !== true) return false;
   const open = listening.filter(({ port }) => port === spec.health.port);

@@ -1,4 +1,4 @@
-/** The wanted state of every host, from the plan and what the features add. */
+/** Builds the wanted state of every host from the plan and from what the features add. */
 
 import { factsOf } from "../commandDecision";
 import { type DeployHostPlan, type FleetPlan, type HostPlan } from "../../../hosts/plan/types";
@@ -29,40 +29,40 @@ export interface HostGoal {
   readonly prepare: PrepareSpec;
   readonly activate: ActivateSpec;
   readonly secrets: SecretsSpec | undefined;
-  /** undefined: no tailnet, or the host is leaving. */
+  /** This is undefined if the fleet has no tailnet, or the host is leaving. */
   readonly join?: JoinSpec;
-  /** Texts by digest that have to be staged with the agent. */
+  /** These texts, by digest, have to be copied to the host together with the agent. */
   readonly contents: ReadonlyMap<string, string>;
-  /** What the host does not get in this run, and why. @default nothing */
+  /** Says what the host does not get in this run, and why. @default nothing */
   readonly waits?: string;
 }
 
 export interface GoalOptions {
   readonly config: FleetConfig;
-  /** Text of the daemon's copy of the inventory; null: no copy. */
+  /** The text of the daemon's copy of the inventory, or null if it gets no copy. */
   readonly inventory: string | null;
   readonly token: { readonly text: string; readonly digest: string } | null;
-  /** Digest of the token that a host's daemon requires; null: none. @default none */
+  /** Returns the digest of the token that a host's daemon requires, or null if it requires none. @default none */
   readonly requiredToken?: (node: string) => string | null;
   /** Long texts by digest that parts of hosts refer to. @default none */
   readonly staged?: ReadonlyMap<string, string>;
-  /** What features add to a host. @default nothing */
+  /** Returns what the features add to a host. @default nothing */
   readonly parts?: (host: DeployHostPlan, machine: Machine | undefined) => readonly HostPart[];
-  /** What the last run found on a host, which is taken until it is probed. @default the plan's guess */
+  /** What the last run found on each host. It is assumed until the host is probed. @default the plan's guess */
   readonly machines?: Readonly<Record<string, Machine>>;
-  /** A host's plan, corrected by what was found there. @default the plan as it is */
+  /** Returns a host's plan, corrected by what was found there. @default the plan as it is */
   readonly correctPlan?: (host: DeployHostPlan, machine: Machine | undefined) => DeployHostPlan;
-  /** The wanted state of the host's device. @default no tailnet */
+  /** Returns the wanted state of the host's device in the tailnet. @default no tailnet */
   readonly join?: (host: DeployHostPlan) => JoinSpec;
-  /** Why a host does not get a part in this run. @default nothing */
+  /** Returns why a host does not get a part in this run. @default nothing */
   readonly waits?: (node: string) => string | undefined;
-  /** @default each host's own */
+  /** Returns the proxy through which a host reaches the internet. @default each host's own */
   readonly proxy?: (host: DeployHostPlan) => ProxyRequest | undefined;
-  /** Who may reach a host's daemon. @default no rules of ours */
+  /** Returns who may reach a host's daemon. @default no rules of ours */
   readonly firewall?: (host: DeployHostPlan) => FirewallSpec | null;
 }
 
-/** Goals of all hosts that are deployed or leaving; the others, and self-managed ones, are not changed. */
+/** Returns the goals of all hosts that are deployed or leaving. Other hosts, and self-managed ones, get none. */
 export function makeGoals(plan: FleetPlan, options: GoalOptions): HostGoal[] {
   return [...plan.hosts.values()].flatMap((host) => {
     if (host.action === "deploy" && host.selfManaged) return [];
@@ -74,13 +74,13 @@ export function makeGoals(plan: FleetPlan, options: GoalOptions): HostGoal[] {
   });
 }
 
-/** Retired hosts without a pinned key were never deployed, so they are not contacted. */
+/** Returns whether a host is to be uninstalled. One without a pinned key was never deployed, so it is not contacted. */
 function isTakenDown(host: HostPlan): boolean {
   return host.action !== "deploy" && host.leaving && typeof host.connection?.hostKey === "string";
 }
 
 /**
- * The goal for a host whose supervisor differs from the plan's guess (a container that runs its own supervisord);
+ * Returns a new goal if the facts contradict the plan's guess, as in a container that runs its own supervisord. Returns
  * undefined if the guess was right.
  */
 export function correctedGoal(
@@ -96,7 +96,10 @@ export function correctedGoal(
   return specOf(corrected) === specOf(goal) ? undefined : corrected;
 }
 
-/** @param facts left out before the probe */
+/**
+ * Returns the goal of a host that is to run the daemon.
+ * @param facts defaults to what the last run found, for use before the probe
+ */
 export function presentGoal(
   planned: DeployHostPlan,
   {
@@ -178,7 +181,7 @@ function absentGoal(host: HostPlan, connection: ProbeTarget["connection"]): Host
   };
 }
 
-/** The same goals with other options, such as other required tokens. */
+/** Makes the goals again with other options, such as other required tokens. */
 export function withTokens(
   goals: readonly HostGoal[],
   plan: FleetPlan,

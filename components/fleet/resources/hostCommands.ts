@@ -23,27 +23,27 @@ export interface Runner {
 }
 
 export interface Call {
-  /** Of its resource. */
+  /** The name of the command's resource. */
   readonly name: string;
   readonly phase: Phase;
   readonly stdin: pulumi.Input<string>;
   readonly isByPlugin: boolean;
-  /** Where its messages are shown. */
+  /** Returns the resource beside which Pulumi shows the command's messages. */
   readonly row: () => pulumi.Resource;
-  /** What the program sends beside `stdin`. */
+  /** The program sends these values to the agent beside `stdin`, so they stay out of the state. */
   readonly extra?: object;
-  /** Asked when the step begins; with an answer, the command does not run. */
+  /** Is called when the step begins. If it returns a reason, the command does not run. */
   readonly whyNot?: () => Promise<string | undefined>;
-  /** Follows the command at once, and may change its result. */
+  /** Is called right after the command, and may change its result. */
   readonly confirm?: (result: CommandResult) => Promise<CommandResult>;
 }
 
 const NOT_RUN: CommandResult = { kind: "not run" };
 
 export class HostCommands {
-  /** How the latest command ended. */
+  /** Resolves to the result of the latest command. */
   private previous: Promise<CommandResult> = Promise.resolve(NOT_RUN);
-  /** A command was lost, so no later one runs. */
+  /** True once a command was lost. No later command runs then. */
   private isLost = false;
 
   constructor(
@@ -52,7 +52,10 @@ export class HostCommands {
     private readonly connector: Runner["connector"],
   ) {}
 
-  /** @param register makes the command's resource, which has to depend on that of the previous command */
+  /**
+   * Registers a command, and runs it after the previous one, during its resource's step.
+   * @param register makes the command's resource, which has to depend on that of the previous command
+   */
   run(call: Call, register: () => CommandOutputs): Promise<CommandResult> {
     const begun = steps().expect(call.name);
     const recorded = recordOf(register(), call.stdin);
@@ -70,7 +73,7 @@ export class HostCommands {
     return this.previous;
   }
 
-  /** Runs a command again, after its step. */
+  /** Sends a command to the host and reports its result. It can also be used after the command's step has ended. */
   async repeat(call: Call): Promise<CommandResult> {
     return this.finish(call, await this.send(call));
   }
@@ -97,7 +100,10 @@ export class HostCommands {
     }
   }
 
-  /** The engine has left the command out, or has recorded it without the hook: under mocks, or if a transform replaced that. */
+  /**
+   * Handles a command whose hook was never called: the engine has left it out, or has recorded it without the hook, as
+   * it does under mocks or when a transform has replaced the hook.
+   */
   private async withoutStep(call: Call, recorded: Recorded): Promise<CommandResult> {
     if (this.isLost) return NOT_RUN;
     if (recorded.kind === "left out") return recorded;

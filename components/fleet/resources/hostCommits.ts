@@ -7,7 +7,10 @@ import { type Outcome } from "../report/outcome";
 import { type RunEnd } from "./feature";
 import { isActivated, restarts } from "./task";
 
-/** @param endsTraining `p2p:rollout.endJobs` */
+/**
+ * Returns the commit that each host runs after the run, and whether a planned change restarts its daemon.
+ * @param endsTraining the value of `p2p:rollout.endJobs`
+ */
 export function hostCommits(
   { tasks, results }: RunEnd,
   outcomes: readonly Outcome[],

@@ -10,7 +10,7 @@ import { type Failover, type FleetPlan } from "../../../hosts/plan/types";
 import { planOptionsOf } from "../settings/planOptions";
 import { type FleetConfig } from "./config";
 
-/** Ends the program without a stack trace, with every error of the file at once. */
+/** Reports all errors of the inventory at once, and ends the program without a stack trace. */
 export class InventoryRunError extends pulumi.RunError {}
 
 export interface Planned {
@@ -20,7 +20,10 @@ export interface Planned {
   readonly plan: FleetPlan;
 }
 
-/** @throws InventoryRunError if there is no plan */
+/**
+ * Reads the inventory and plans the fleet.
+ * @throws InventoryRunError if the inventory has errors
+ */
 export function planInventory(config: FleetConfig): Planned {
   const { directory, inventoryText } = config.origin;
   const text = inventoryText ?? readInventoryFile(directory, config.inventory);
@@ -30,7 +33,7 @@ export function planInventory(config: FleetConfig): Planned {
   throw new InventoryRunError(errors.map(formatFinding).join("\n"));
 }
 
-/** The same inventory, planned with the failover that the stack remembers. */
+/** Plans the same inventory again, with the failover that the stack remembers. */
 export function withFailover(
   planned: Planned,
   config: FleetConfig,

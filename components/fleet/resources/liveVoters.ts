@@ -1,4 +1,4 @@
-/** The voters after a run, or after the run that a preview predicts. Pure. */
+/** Counts the voters that are alive after a run, or after the run that a preview predicts. Pure. */
 
 import { type VoterPlan } from "../../../hosts/plan/types";
 import { SERVICE_RESTART } from "../../host/restart";
@@ -11,7 +11,7 @@ import { type Light } from "../report/policy";
 type End = Pick<RunEnd, "tasks" | "results" | "members">;
 
 /**
- * As in `fleet status`, a voter that cannot be probed does not count.
+ * Counts the live voters. As in `fleet status`, a voter that cannot be probed does not count.
  * @returns undefined if the voters belong to another stack, and no daemon of this one can tell
  */
 export function votersAlive({ effective }: VoterPlan, end: End): number | undefined {
@@ -37,8 +37,9 @@ function runsAfter({ name, facts, activate }: Task, result: TaskResult | undefin
 }
 
 /**
- * A fleet without a quorum is not green. It is not red for that alone: `p2p:policy` says which runs fail.
- * @param light without this reason; if it is not green, its reasons name the missing voters already
+ * Returns why a fleet without a quorum is not green. That alone does not make it red: `p2p:policy` says which runs
+ * fail.
+ * @param light the run's light so far; if it is not green, its reasons name the missing voters already
  */
 export function whyNoQuorum(
   { effective, quorum }: VoterPlan,

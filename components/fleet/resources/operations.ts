@@ -1,4 +1,4 @@
-/** A fleet in runs other than a plain preview or update: with an update plan, and in `refresh` and `destroy`. */
+/** Adapts inputs and outputs to the runs that are no plain preview or update: update plans, `refresh` and `destroy`. */
 
 import * as pulumi from "@pulumi/pulumi";
 import { type CommandDecision } from "../commandDecision";
@@ -9,7 +9,7 @@ import { type FleetOutputs, planOutputs } from "./outputs";
 import { unknownValue } from "./sdk";
 import { engineCommand } from "./stackRun";
 
-/** `planned` ones follow from the inventory and the probe; the others depend on how the run goes. */
+/** A `planned` output follows from the inventory and the probe, while a `result` depends on how the run goes. */
 const OUTPUTS: Record<keyof FleetOutputs | "shared" | "repair", "planned" | "result" | "secret"> = {
   peers: "planned",
   seeds: "planned",
@@ -48,12 +48,12 @@ const kindOf = (key: string) => OUTPUTS[key as keyof typeof OUTPUTS] as string |
 const isMakingPlan = (): boolean => pulumi.runtime.isDryRun() && engineCommand().usesPlan;
 
 /**
- * An unknown value as the protocol writes it. The SDK sends an unknown secret as not secret, and the engine takes the
- * secret of the update for a violation of the plan; this text can be inside a secret.
+ * The engine's protocol writes an unknown value as this text, which can be put inside a secret. The SDK would send an
+ * unknown secret as not secret, and the engine would take the secret of the update for a violation of the plan.
  */
 const UNKNOWN_TEXT = pulumi.runtime.unknownValue;
 
-/** A plan also binds outputs. In the preview that makes one, the results of the run are therefore unknown. */
+/** Makes the run's results unknown in a preview that saves a plan, because a plan also binds outputs. */
 export function outputsForPlan<Given extends object>(outputs: Given): Given {
   if (!isMakingPlan()) return outputs;
   const entries = Object.entries(outputs).map(([key, value]: [string, unknown]) => {
@@ -66,7 +66,7 @@ export function outputsForPlan<Given extends object>(outputs: Given): Given {
   return Object.fromEntries(entries) as Given;
 }
 
-/** Keeps the keys of an object, because programs take single entries. */
+/** Makes a secret's value unknown. An object keeps its keys, because programs read single entries. */
 function unknownSecret(secret: pulumi.Output<unknown>): pulumi.Output<unknown> {
   const blank = (value: unknown) =>
     typeof value === "object" && value !== null
@@ -76,7 +76,8 @@ function unknownSecret(secret: pulumi.Output<unknown>): pulumi.Output<unknown> {
 }
 
 /**
- * A command's input. In a plan it is unknown if `up` will decide it from another probe, or has to create its auth key.
+ * Returns a command's input. In a saved plan it is unknown if `up` will decide it from another probe, or has to create
+ * its auth key.
  * @param stdin a text, or a secret
  */
 export function inputForPlan(
@@ -91,14 +92,14 @@ export function inputForPlan(
   return pulumi.secret(text.then((known) => (isUnknown ? undefined : known) ?? UNKNOWN_TEXT));
 }
 
-/** Whether inputs are those of an update. Other previews show more of the drift than the state should keep. */
+/** Returns whether this run's inputs will be stored. Other previews show more drift than the state should keep. */
 export function hasStoredInputs(): boolean {
   return !pulumi.runtime.isDryRun() || engineCommand().usesPlan;
 }
 
 /**
- * The outputs of a run that changes nothing.
- * @param last of the fleet's last run
+ * Returns the outputs of a run that changes nothing, such as a refresh.
+ * @param last the outputs of the fleet's last run
  * @param ofStack the stack's outputs, the only place that has the secret ones
  * @param planned gives the addresses before a first run has finished, because programs build on them
  */

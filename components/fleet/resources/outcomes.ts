@@ -13,7 +13,8 @@ import { notesOf } from "./warnings";
 import { type Member } from "../member";
 
 /**
- * @param notesFor additional notes on a host
+ * Returns one outcome for each host of the plan.
+ * @param notesFor returns additional notes on a host
  */
 export function outcomesOf(
   plan: FleetPlan,
@@ -137,7 +138,7 @@ function scopeOf({ activate, facts }: Task): HostChange["scope"] {
   return facts?.release.current === null ? "first" : "update";
 }
 
-/** True for a service that `prepare` left to the secrets phase, which has started it since. */
+/** Returns whether a note is outdated: it says that a service waits for a secret, which has been written since. */
 function isOver(note: string, { secrets }: TaskResult): boolean {
   return secrets.kind === "verdict" && secrets.verdict.ok && / waits for \//.test(note);
 }
@@ -148,7 +149,7 @@ function withoutPaths(name: string, { prepare: { spec } }: Task): string {
   return name.replace(`${spec.aiServicePath}/`, "<ai-service>/");
 }
 
-/** The changes that `up` would make; the resources' diff has the old and new values. */
+/** Lists the names of what `up` would change. The resources' diff has the old and new values. */
 function driftOf(decisions: readonly CommandDecision[], task: Task): string {
   const drift = decisions.flatMap((decision) => (decision.kind === "needed" ? decision.drift : []));
   return [...new Set(drift.map(({ what }) => withoutPaths(what, task)))].join(", ");

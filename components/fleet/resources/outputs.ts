@@ -1,4 +1,7 @@
-/** The stack's outputs. Those for the orchestrator come from the plan alone, so they are complete even if hosts fail. */
+/**
+ * Defines the stack's outputs. Those for the orchestrator come from the plan alone, so they are complete even if hosts
+ * fail.
+ */
 
 import type * as pulumi from "@pulumi/pulumi";
 import { hostPort, peerAddress } from "../../../hosts/plan/addresses";
@@ -28,23 +31,23 @@ export interface HostOutput {
   readonly detail: string;
   /** Digest of the release that was last seen healthy; null where unknown. */
   readonly release: string | null;
-  /** What was last found there, for the next run; null where nothing ever was. */
+  /** What the last probe found on the host, kept for the next run. It is null if the host was never probed. */
   readonly machine: Machine | null;
   /** Whether our daemon was installed there, and the host has not left; omitted for a healthy host. */
   readonly deployed?: boolean;
-  /** Only of a self-managed host. */
+  /** Only a self-managed host has a folder. */
   readonly folder?: FolderOutput;
   /** The device in the tailnet; omitted without a tailnet. */
   readonly tailnet?: DeviceOutput | null;
 }
 
-/** The device of a host as an output. */
+/** Describes a host's device in the tailnet. */
 export interface DeviceOutput {
   /** MagicDNS name. */
   readonly name: string | null;
   readonly addresses: readonly string[];
   readonly tags: readonly string[];
-  /** null: the key does not expire, as for every tagged device. */
+  /** This is null if the key does not expire, as for every tagged device. */
   readonly keyExpiry: string | null;
 }
 
@@ -56,7 +59,7 @@ export interface DiscoveryNode {
   readonly direct: string | null;
   /** Port of `direct` that is mapped to the forwarder; null if it is the same port. */
   readonly direct_port: number | null;
-  /** The node's own order of paths; null: the fleet's. */
+  /** The node's own order of paths, or null if it uses the fleet's. */
   readonly methods: readonly string[] | null;
   /** Paths to the node, in the order in which they are tried. */
   readonly paths: readonly Route[];
@@ -66,7 +69,7 @@ export interface DiscoveryNode {
 export interface FleetOutputs {
   /** Addresses that a new node gives as `--peers`: effective voters and relays. */
   readonly peers: readonly string[];
-  /** Addresses tried first: effective voters. */
+  /** A new node tries these addresses first. They are those of the effective voters. */
   readonly seeds: readonly string[];
   /** Declared voters (RINGRIFT_P2P_VOTERS). */
   readonly voters: readonly string[];
@@ -79,7 +82,7 @@ export interface FleetOutputs {
   readonly hosts: Readonly<Record<string, HostOutput>>;
   /** Text of node.conf by host. */
   readonly nodeConf: Readonly<Record<string, string>>;
-  /** In the shape of the inventory's `p2p_discovery`. */
+  /** Has the same shape as the inventory's `p2p_discovery`. */
   readonly p2pDiscovery: {
     readonly methods: readonly string[];
     readonly cloudflare_endpoint: string | null;
@@ -94,7 +97,7 @@ export interface FleetOutputs {
   readonly identity?: IdentityState;
   /** The version of the last run, and the format of what it has stored; left out before 0.4.0. */
   readonly writtenBy?: WrittenBy;
-  /** Left out where it is 1. */
+  /** This is left out in a stack whose state has format 1. */
   readonly stateFormat?: 2;
   /** Why others than the fleet can reach a daemon, by host. The policy pack reads it. */
   readonly exposed?: Readonly<Record<string, string>>;
@@ -116,7 +119,7 @@ export interface FleetOutputs {
   }[];
   /** Hosts that could not be probed, and since when. */
   readonly debt: Readonly<Record<string, Debt>>;
-  /** What happened, and what to do about it. */
+  /** Says what happened in the run, and what to do about it. */
   readonly recap: Recap;
   /** Our objects at Cloudflare, for the next run; left out where there are no tunnels. */
   readonly tunnels?: TunnelState;
@@ -156,7 +159,10 @@ type PlanOutputs = Omit<
   | "stateFormat"
 >;
 
-/** @param known tunnels, existing or new ones, and devices */
+/**
+ * Returns the outputs that follow from the plan alone.
+ * @param known has the addresses of tunnels, existing or new, and of tailnet devices
+ */
 export function planOutputs(
   plan: FleetPlan,
   { fleet }: Pick<Inventory, "fleet">,
@@ -187,7 +193,10 @@ export function planOutputs(
   };
 }
 
-/** Addresses of a new node, which will be on the tailnet, or have a forwarder, like the others. */
+/**
+ * Returns the address at which a new node reaches this host, if it joins the tailnet or has a forwarder like the
+ * others.
+ */
 function address(name: string, plan: FleetPlan): string[] {
   const host = plan.hosts.get(name);
   if (host?.action !== "deploy") return [];
@@ -199,7 +208,8 @@ function address(name: string, plan: FleetPlan): string[] {
 }
 
 /**
- * @param previous the last run's output, for a host that could not be probed
+ * Returns the output for a host's tailnet device, or null if it has none.
+ * @param previous the last run's output, which is kept if the host could not be probed
  */
 export function deviceOutput(
   found: (DeviceOutput & Partial<Pick<TailnetFact, "backend">>) | null | undefined,
@@ -212,8 +222,8 @@ export function deviceOutput(
 }
 
 /**
- * The plan's discovery data with the devices that were found. Addresses stay those of the file (`fleet sync tailscale`
- * updates them).
+ * Adds the devices that were found to the discovery data. The addresses stay those of the inventory, which `fleet sync
+ * tailscale` updates.
  */
 export function withDevices(
   discovery: FleetOutputs["p2pDiscovery"],
@@ -229,7 +239,7 @@ export function withDevices(
   };
 }
 
-/** The tailnet address of each device; IPv4 first, as tailscale lists them. */
+/** Returns the first tailnet address of each device. Tailscale lists IPv4 first. */
 export function deviceAddresses(
   devices: Readonly<Record<string, DeviceOutput | null>>,
 ): Record<string, string> {
@@ -258,7 +268,7 @@ function discoveryNode(
   };
 }
 
-/** node.conf of every deployed host. */
+/** Renders node.conf for every deployed host. */
 function nodeConfs(plan: FleetPlan): Record<string, string> {
   return Object.fromEntries(
     [...plan.hosts.values()].flatMap((host) =>

@@ -4,7 +4,10 @@ import { getStack, log } from "@pulumi/pulumi";
 import { formatFinding } from "../../../hosts/finding";
 import { outsideConfigOf } from "../settings/outsideConfig";
 
-/** @param folder of Pulumi.yaml */
+/**
+ * Logs a warning for each such setting of the current stack.
+ * @param folder the folder that has Pulumi.yaml
+ */
 export function warnOfOutsideConfig(folder: string): void {
   for (const finding of outsideConfigOf(folder, getStack()))
     void log.warn(`${formatFinding(finding)}; ${finding.hint}`);

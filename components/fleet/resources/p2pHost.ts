@@ -37,13 +37,16 @@ export class HostParent extends pulumi.ComponentResource {
   }
 }
 
-/** The desired state, and whether there is work to do now. */
+/** Pairs the desired state of one phase with the decision whether its command has to run. */
 export interface Step<Spec> {
   readonly spec: Spec;
   readonly decision: CommandDecision;
 }
 
-/** What belongs to one run. The program sends it beside the spec, so it is neither in the state nor in a diff. */
+/**
+ * These options belong to one run. The program sends them beside the spec, so they are neither in the state nor in a
+ * diff.
+ */
 export type ActivateOptions = Pick<
   ActivatePresent,
   "soakSeconds" | "drainSeconds" | "endJobs" | "operator" | "runStart"
@@ -59,13 +62,13 @@ export type ActivateOptions = Pick<
  *
  * @example
  * const host = new P2pHost("gpu-7", connection, new HostParent("hosts"), { connector });
- * host.prepare({ spec, work: { kind: "needed", drift, nonce } });
+ * host.prepare({ spec, decision: { kind: "needed", drift, nonce } });
  */
 export class P2pHost {
   private last: pulumi.Resource[] = [];
   private readonly calls: Call[] = [];
   private readonly commands: HostCommands;
-  /** The latest `activate`. */
+  /** The latest call of `activate`, which `activateAgain` repeats. */
   private activation: Call | undefined;
 
   constructor(
@@ -73,13 +76,13 @@ export class P2pHost {
     private readonly connection: Connection,
     private readonly parent: HostParent,
     private readonly runner: Runner,
-    /** The inputs in the state may have passwords: they are replaced, and no diff shows them. */
+    /** True if the inputs in the state may have passwords. They are then replaced, and no diff shows them. */
     private readonly replacesInputs = false,
   ) {
     this.commands = new HostCommands(name, connection, runner.connector);
   }
 
-  /** Shows messages beside the host's name, also where no component has it. */
+  /** Returns a resource for log messages, so that Pulumi shows them beside the host's name. */
   get messages(): pulumi.Resource {
     const { prefix, parent } = this.parent.scope;
     return rowOf(prefix + this.name, COMPONENT, parent);
@@ -101,7 +104,7 @@ export class P2pHost {
     return this.run({ ...this.call("prepare", stdin), confirm, ...secret }, decision);
   }
 
-  /** Writes files of mode 0600. */
+  /** Writes the host's secret files, with mode 0600. */
   secrets(
     { spec, decision }: Step<SecretsSpec>,
     confirm?: Call["confirm"],
@@ -113,8 +116,8 @@ export class P2pHost {
   }
 
   /**
-   * Logs in to the tailnet.
-   * @param key null if none is needed
+   * Logs the host in to the tailnet.
+   * @param key the auth key, or null if none is needed
    */
   join(
     { spec, decision }: Step<JoinSpec>,
@@ -151,8 +154,8 @@ export class P2pHost {
   }
 
   /**
-   * Whether `--target` or `--exclude` leaves the whole host out. The engine shows that only for a command that would
-   * change, so for a host that waits it is read from the command line.
+   * Returns whether `--target` or `--exclude` leaves the whole host out. The engine shows that only for a command that
+   * would change, so for a host that waits it is read from the command line.
    */
   async isUntargeted(): Promise<boolean> {
     const urns = this.calls.map(({ row }) => valueOf(row().urn));
@@ -205,12 +208,15 @@ export class P2pHost {
   }
 }
 
-/** For log messages. One about the resource itself would wait for the end of its step, and hold up all others. */
+/**
+ * Returns a stand-in that has only the resource's URN, for log messages. A message about the resource itself would wait
+ * for the end of its step, and hold up all others.
+ */
 function rowOf(name: string, type: string, parent: pulumi.Resource | undefined): pulumi.Resource {
   return { urn: pulumi.createUrn(name, type, parent) } as pulumi.Resource;
 }
 
-/** JSON with the desired state first, then why the command runs or waits. */
+/** Returns a command's input as JSON: the desired state first, then why the command runs or waits. */
 function stdinOf(spec: object, decision: CommandDecision): string {
   switch (decision.kind) {
     case "in-order":

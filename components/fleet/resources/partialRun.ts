@@ -1,6 +1,6 @@
 /**
- * A run on some of the hosts, by `P2P_LIMIT`, `--target` or `--exclude`. A host outside it must lose nothing, so features
- * postpone what they cannot do for some hosts alone, and the recap names it.
+ * Handles a run on some of the hosts, by `P2P_LIMIT`, `--target` or `--exclude`. A host outside it must lose nothing,
+ * so features postpone what they cannot do for some hosts alone, and the recap names it.
  */
 
 import * as pulumi from "@pulumi/pulumi";
@@ -36,7 +36,10 @@ export class PartialRun {
     return this.leftOut.includes(host);
   }
 
-  /** @param type with the types of its parents below the fleet's component */
+  /**
+   * Returns true unless the engine is known to include this resource in the run.
+   * @param type includes the types of its parents below the fleet's component
+   */
   maySkip(type: string, name: string): boolean {
     return this.test(type, name) !== false;
   }
@@ -71,7 +74,10 @@ interface Hosts {
   readonly last: Readonly<Record<string, LastHost>>;
 }
 
-/** @returns the run, and `p2p:limit` without the hosts that the engine leaves out */
+/**
+ * Finds the hosts that this run leaves out. Also returns `p2p:limit` without the hosts that the engine leaves out.
+ * @returns the run, and `p2p:limit` without the hosts that the engine leaves out
+ */
 export async function findPartialRun(
   { limit, scope }: { readonly limit: readonly string[]; readonly scope: Scope },
   { planned, last }: Hosts,

@@ -1,4 +1,4 @@
-/** What a preview's recap says about the fleet as `up` would leave it. */
+/** Predicts, for a preview's recap, the state in which `up` would leave the fleet. */
 
 import { hasFailedBefore } from "../../host/restart";
 import { judgeLeader, type LeaderVerdict } from "../leader/resources/recap";
@@ -9,7 +9,9 @@ import { type Task } from "./task";
 
 const SHOWN_HOSTS = 3;
 
-/** The text describes the present state and its change; the colour is that of the state after the run. */
+/**
+ * Judges the leader for a preview: the text describes the present state, and the light is that of the state after `up`.
+ */
 export async function predictLeader(start: RunStart, end: RunEnd): Promise<LeaderVerdict> {
   const [found, left] = [new Map(end.tasks), new Map(end.tasks)];
   const results = new Map(end.results);
@@ -26,7 +28,7 @@ export async function predictLeader(start: RunStart, end: RunEnd): Promise<Leade
   return { leader, reason };
 }
 
-/** Only trying shows whether the cause is gone. The preview lists all restarts that would follow a success. */
+/** Warns if the preview plans a release that has failed before. Only a run can show whether the cause is gone. */
 export function retryNotices({ tasks, results }: RunEnd): Notice[] {
   const isRetried = ({ name, activate, facts }: Task): boolean =>
     isPlanned(results.get(name)) && facts !== undefined && hasFailedBefore(activate.spec, facts);

@@ -1,4 +1,4 @@
-/** What a run takes from the outputs of the last finished one. */
+/** Reads what a run needs from the outputs of the last finished one. */
 
 import { type Outputs } from "../record";
 import { type Debt } from "../report/outcome";
@@ -12,25 +12,25 @@ import { type DeviceOutput, type HostOutput, type VoterOutputs } from "./outputs
 import { type TunnelState } from "../state/tunnels";
 
 /**
- * What the stack's state looks like: 1 has a component for each host, 2 one for all of them, which makes runs faster. A
- * stack keeps its format, because a preview would list the other components as deleted.
+ * In format 1 the state has a component for each host. In format 2 it has one for all of them, which makes runs faster.
+ * A stack keeps its format, because a preview would list the other components as deleted.
  */
 export type StateFormat = 1 | 2;
 
-/** What all stacks of a fleet take from the one with the voters. */
+/** All stacks of a fleet take this state from the stack with the voters. */
 export interface FleetState extends KnownNumbers {
-  /** undefined until the stack has had a leader. */
+  /** This is undefined until the stack has had a leader. */
   readonly leader?: LeaderState;
   /** The voters that were applied last; undefined before the first run. */
   readonly voters?: readonly string[];
-  /** undefined with `p2p:identity: off`. */
+  /** This is undefined with `p2p:identity: off`. */
   readonly identity?: IdentityState;
 }
 
 export interface PreviousRun extends FleetState {
   /** Every host of this stack; older versions wrote fewer fields. */
   readonly hosts: Readonly<Record<string, HostOutput>>;
-  /** undefined before the first run. */
+  /** This is undefined before the first run. */
   readonly voterOutputs?: VoterOutputs;
   readonly debt: Readonly<Record<string, Debt>>;
   /** Digest of the release that was last seen healthy, by host. */
@@ -42,20 +42,21 @@ export interface PreviousRun extends FleetState {
   /** Our objects at Cloudflare; null without tunnels. */
   readonly tunnels: TunnelState | null;
   readonly stateFormat: StateFormat;
-  /** undefined if the stack has never admitted guests. */
+  /** This is undefined if the stack has never admitted guests. */
   readonly guests?: GuestsOutput;
   /** `ssh_host` by host; undefined in the outputs of an older version. */
   readonly sshHosts?: Readonly<Record<string, string>>;
-  /** The logins in addresses are out of the state, or it has no hosts yet. */
+  /** True if the state has no logins inside addresses: they were taken out, or it has no hosts yet. */
   readonly hidesLogins?: boolean;
-  /** It had rules for copies, or has said what is missing without them. */
+  /** True if the last run had rules for copies, or has already said what is missing without them. */
   readonly knowsCopies?: boolean;
   /** Hosts whose daemons had no access to providers; undefined if the run withheld nothing. */
   readonly withoutProviders?: readonly string[];
 }
 
 /**
- * Empty on the first run. Only these parts are exported again, because the outputs would otherwise grow with each run.
+ * Picks what the next run needs from the last outputs, which are empty on the first run. Only these parts are exported
+ * again, because the outputs would otherwise grow with each run.
  */
 export function previousRun(outputs: Outputs): PreviousRun {
   const { debt, hosts, tailnet, tunnels, stateFormat, privateAddresses, guests } = outputs;
@@ -95,7 +96,7 @@ function lastVoterOutputs(outputs: Outputs): VoterOutputs | undefined {
   return { voters, quorum, peers, seeds, nodeConf, entry } as VoterOutputs;
 }
 
-/** Node numbers, the leader, the voters and the identities in the outputs of a stack's last run. */
+/** Reads the node numbers, the leader, the voters and the identities from the outputs of a stack's last run. */
 export function knownNumbers(outputs: Outputs): FleetState {
   const {
     p2pDiscovery: discovery,

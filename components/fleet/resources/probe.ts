@@ -1,4 +1,4 @@
-/** Probes the fleet, and once more those hosts of which something else has to be known than was assumed. */
+/** Probes the fleet, and probes a host once more if its facts change what has to be asked. */
 
 import { isDeepStrictEqual } from "node:util";
 import { type RunStart } from "./feature";
@@ -19,7 +19,7 @@ async function probe(
   );
 }
 
-/** The right goals, also where the service manager or the network differs from the inventory's. */
+/** Probes the hosts, and corrects the goal of each whose service manager or network differs from the inventory's. */
 export async function probeHosts(
   guesses: readonly HostGoal[],
   start: RunStart,
@@ -45,10 +45,7 @@ export async function probeHosts(
   };
 }
 
-/**
- * Probes some of the hosts again during the run.
- * @returns facts of those that answered
- */
+/** Returns a function that probes some hosts again during the run, and gives the facts of those that answered. */
 export function probeAgain(goals: readonly HostGoal[], start: RunStart): ProbeAgain {
   return async (names: readonly string[]): Promise<ReadonlyMap<string, Facts>> => {
     const found = await probe(

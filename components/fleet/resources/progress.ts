@@ -6,7 +6,7 @@ import { groupBy } from "../report/groupBy";
 import { type Progress, PROGRESS_VARIABLE } from "../report/progress";
 import { type RunningCommand } from "../report/stepNotes";
 
-/** Events of many hosts are written together. */
+/** The file is written this long after an event, so that the events of many hosts are written together. */
 const WRITE_MILLISECONDS = 100;
 
 interface Wait {
@@ -23,13 +23,13 @@ class RunProgress {
   private running: Iterable<RunningCommand> = [];
   private timer: NodeJS.Timeout | undefined;
 
-  /** A step of the run, shown while no host has its turn in a wave. */
+  /** Begins a step of the run. It is shown while no host has its turn in a wave. */
   begin(wave: string, waits: Progress["waits"] = []): void {
     this.step = { wave, waits };
     this.changed();
   }
 
-  /** The hosts that the run changes. */
+  /** Sets the hosts that the run changes, which the line counts. */
   expect(hosts: readonly string[]): void {
     this.changing = new Set(hosts);
     this.finished.clear();
@@ -49,7 +49,7 @@ class RunProgress {
     }
   }
 
-  /** For what `fleet up` says after Ctrl-C. */
+  /** Records the running commands, which `fleet up` lists after Ctrl-C. */
   setRunning(commands: Iterable<RunningCommand>): void {
     this.running = commands;
     this.changed();
@@ -108,5 +108,5 @@ function progressFile(): string | undefined {
   return (!pulumi.runtime.isDryRun() && process.env[PROGRESS_VARIABLE]) || undefined;
 }
 
-/** Does nothing visible unless `fleet up` has asked for it. */
+/** Records the progress of this process. It writes nothing unless `fleet up` has asked for it. */
 export const progress = new RunProgress();

@@ -6,10 +6,10 @@ import { renderText } from "../report/text";
 import { type Scope } from "./scope";
 import { stackRun } from "./stackRun";
 
-/** Columns. Pulumi indents the text, and the program does not know the terminal's width. */
+/** The recap has this fixed number of columns, because the program does not know the terminal's width. */
 const WIDTH = 96;
 
-/** Writes the recap to the file that `fleet up` has set, else to the diagnostics. The file holds one fleet's. */
+/** Writes the recap to the file that `fleet up` has named. Without one, or with several fleets, it is logged. */
 export function writeRecap(recap: RunRecap, { parent }: Scope): void {
   const file = process.env[recapVariable(pulumi.runtime.isDryRun() ? "preview" : "up")];
   const isOnly = stackRun().names.size <= 1;

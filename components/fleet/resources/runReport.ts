@@ -1,4 +1,4 @@
-/** The result of a run: the outcome of every host, the recap and the stack's outputs. */
+/** Turns the results of a run into every host's outcome, the recap and the stack's outputs. */
 
 import * as pulumi from "@pulumi/pulumi";
 import { checkFleet } from "../checks/resources";
@@ -44,6 +44,7 @@ export interface FleetEnd extends RunEnd {
 }
 
 /**
+ * Collects the tasks, results and outcomes of a finished rollout.
  * @param missing hosts that do not have the cluster token yet
  */
 export function endOfRun(
@@ -78,7 +79,7 @@ function outcomesOfRun(
   return withIsolated(ended, isolatedNodes(seen));
 }
 
-/** Prints the recap. @returns the stack's outputs */
+/** Checks the fleet, prints the recap, and returns the stack's outputs. */
 export async function report(
   start: RunStart,
   features: Features,
@@ -147,8 +148,8 @@ function trialsOf({ tasks, results }: RunEnd): Trial[] {
 }
 
 /**
- * Fails a run that is beyond the policy.
- * @param alive voters after the run; undefined if that is unknown
+ * Decides the run's light, and fails an update that is red.
+ * @param alive the number of live voters after the run; undefined if that is unknown
  */
 function judgeRun(
   outcomes: readonly Outcome[],
@@ -173,7 +174,7 @@ function judgeRun(
   return judgement;
 }
 
-/** Whether our software may still run on a leaving host, because no probe has found it clean yet. */
+/** Returns a test for whether our software may still run on a leaving host, because no probe has found it clean. */
 function mayHold(plan: FleetPlan, { state }: FleetConfig, outcomes: readonly Outcome[]) {
   const kinds = new Map(outcomes.map(({ host, kind }) => [host, kind]));
   return (node: string): boolean => {

@@ -1,4 +1,4 @@
-/** A fleet's place in its stack, which its resources need. */
+/** Describes a fleet's place in its stack, which its resources need for their names and parents. */
 
 import * as pulumi from "@pulumi/pulumi";
 import { valueOf } from "./commandResult";
@@ -8,20 +8,20 @@ import { textOf } from "./secretText";
 export interface Scope {
   /** The fleet's component, from which resources inherit providers and other options. */
   readonly parent?: pulumi.Resource;
-  /** Start of all resources' names, so that a stack can have several fleets. */
+  /** All resources' names begin with this, so that a stack can have several fleets. */
   readonly prefix: string;
   /** The outputs of the fleet's last finished run; empty before the first. */
   readonly lastOutputs: Outputs;
-  /** For the inputs of resources that have work in this run. */
+  /** Resources that have work in this run get this value among their inputs, so that the engine sees a change. */
   readonly nonce: string;
 }
 
-/** Directly below the stack, without a history. */
+/** This scope is directly below the stack, and has no earlier run. */
 export const TOP_LEVEL: Scope = { prefix: "", lastOutputs: {}, nonce: "0" };
 
 /**
- * The settings of the provider that the fleet's resources use, so that the program's own requests go to the same account:
- * those of the provider in the fleet's options, else those in the stack's configuration.
+ * Reads the settings of the provider that the fleet's resources use, so that the program's own requests go to the same
+ * account. They come from the provider in the fleet's options, or else from the stack's configuration.
  */
 export async function providerSettings<Key extends string>(
   { parent }: Scope,

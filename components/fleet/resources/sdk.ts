@@ -25,7 +25,7 @@ const sdk = pulumi as unknown as {
 const inlineStorage = () =>
   (globalThis as { asyncLocalStorage?: AsyncLocalStorage<unknown> }).asyncLocalStorage;
 
-/** The connection to the engine, which only in an inline program is this run's own. */
+/** Returns the connection to the engine in an inline program. Only there does it belong to this run alone. */
 const inlineMonitor = () =>
   (isInline() ? pulumi.runtime.getMonitor() : undefined) as
     { signalAndWaitForShutdown(request: unknown, done: (error: null) => void): void } | undefined;
@@ -34,7 +34,7 @@ export function internalsOf<T>(output: pulumi.Output<T>): OutputInternals<T> {
   return output as unknown as OutputInternals<T>;
 }
 
-/** The marker for a value that a preview does not know. */
+/** Returns the SDK's marker for a value that a preview does not know. */
 export function unknownValue(): unknown {
   return sdk.unknown;
 }
@@ -43,12 +43,15 @@ export function isConfigSecret(key: string): boolean {
   return sdk.runtime.isConfigSecret(key);
 }
 
-/** Whether this is an inline program of the Automation API, whose process does other things too. */
+/** Returns whether this is an inline program of the Automation API, whose process does other things too. */
 export function isInline(): boolean {
   return inlineStorage()?.getStore() !== undefined;
 }
 
-/** The SDK sets this member with the first child, so it cannot be required. Callers have to be safe with an empty list. */
+/**
+ * Returns a resource's children. The SDK sets this member only with the first child, so its presence cannot be checked,
+ * and callers have to be safe with an empty list.
+ */
 export function childrenOf(parent: pulumi.Resource | undefined): pulumi.Resource[] {
   const internals = parent as { __childResources?: Set<pulumi.Resource> } | undefined;
   return [...(internals?.__childResources ?? [])];
@@ -63,7 +66,7 @@ export function preventDeletions(): void {
   if (monitor) monitor.signalAndWaitForShutdown = (_, done) => done(null);
 }
 
-/** The members that this version lacks, by name. */
+/** Returns the names of the members that the installed SDK lacks. */
 function missingMembers(): string[] {
   const isFunction = (value: unknown): boolean => typeof value === "function";
   // An output answers any other name with another output, which is neither a function nor a promise.
@@ -84,7 +87,7 @@ function missingMembers(): string[] {
 }
 
 /**
- * Call it synchronously from the user's program: the SDK deletes nothing after a program that throws.
+ * Checks the SDK. Call it synchronously from the user's program: the SDK deletes nothing after a program that throws.
  * @throws RunError if the SDK lacks a member
  */
 export function requireSdkMembers(): void {
@@ -98,7 +101,7 @@ export function requireSdkMembers(): void {
   );
 }
 
-/** @returns undefined for the version that the tests run with */
+/** Returns a warning, unless the SDK has the version that the tests run with. */
 export function untestedSdkWarning(version: string = installedVersion): string | undefined {
   if (version === TESTED_VERSION) return undefined;
   return `p2p-fleet is tested with @pulumi/pulumi ${TESTED_VERSION}, and this program runs with ${version}; if the run misbehaves, install ${TESTED_VERSION}`;

@@ -1,4 +1,4 @@
-/** Plain text of secret settings, for decisions that need it. */
+/** Reads the plain text of secret settings, for the decisions that need it. */
 
 import { createHmac } from "node:crypto";
 import * as pulumi from "@pulumi/pulumi";
@@ -10,7 +10,7 @@ export function textOf(secret: pulumi.Output<string>): Promise<string> {
 }
 
 /**
- * The secret's text, and a digest that is keyed with the secret itself: it can be compared, but reveals nothing.
+ * Returns the secret's text, and a digest that is keyed with the secret itself, so that it reveals nothing.
  * @param purpose gives digests of the same text for different uses different values
  */
 export async function keyedSecret(

@@ -8,12 +8,12 @@ function setFlags(...flags: readonly string[]): void {
   if (stackRun().callsFunction && !isInline()) for (const flag of flags) setFlagsFromString(flag);
 }
 
-/** As bin/runtime/smallHeap.js does for the other programs. */
+/** Slows the growth of the heap, as bin/runtime/smallHeap.js does for the other programs. */
 export function keepHeapSmall(): void {
   setFlags("--semi-space-growth-factor=1", "--heap-growing-percent=40");
 }
 
-/** V8 collects garbage still more often. That takes processor time, so it is for runs that change many hosts. */
+/** Makes V8 collect garbage still more often. That takes processor time, so only runs that change many hosts do it. */
 export function keepHeapSmaller(): void {
   setFlags("--optimize-for-size", "--heap-growing-percent=25");
 }

@@ -1,4 +1,4 @@
-/** Where a fleet's settings come from: the stack's configuration, or the arguments of `new Fleet`. */
+/** Reads a fleet's settings from the stack's configuration, or from the arguments of `new Fleet`. */
 
 import { isAbsolute, resolve } from "node:path";
 import * as pulumi from "@pulumi/pulumi";
@@ -11,7 +11,7 @@ import { internalsOf, isConfigSecret } from "./sdk";
 export interface ConfigSource extends SettingsSource {
   /** True if the setting, or a value in it, is a secret for Pulumi. */
   isEncrypted(name: string): boolean;
-  /** Where relative paths start. */
+  /** Relative paths start in this folder. */
   readonly directory: string;
   /** The inventory as YAML, if it is not a file. */
   readonly inventoryText?: string;
@@ -19,13 +19,13 @@ export interface ConfigSource extends SettingsSource {
 
 export type Arguments = Readonly<Record<string, unknown>>;
 
-/** The folder of Pulumi.yaml, wherever `main` is. The SDK does not know it in an inline program, or without an engine. */
+/** Returns the folder of Pulumi.yaml, or the working directory if the SDK does not know it, as in an inline program. */
 function projectDirectory(): string {
   const folder = pulumi.getRootDirectory();
   return isAbsolute(folder) ? folder : process.cwd();
 }
 
-/** The stack's `p2p:` settings. */
+/** Returns a source for the stack's `p2p:` settings. */
 export function stackSource(): ConfigSource {
   const all = pulumi.runtime.allConfig();
   const names = Object.keys(all).flatMap((key) => (key.startsWith("p2p:") ? key.slice(4) : []));
@@ -37,14 +37,14 @@ export function stackSource(): ConfigSource {
   };
 }
 
-/** The same, with a warning for each `p2p:` setting in the stack's file that Pulumi ignores. */
+/** Returns `stackSource()`, and warns of each `p2p:` setting in the stack's file that Pulumi ignores. */
 export function checkedStackSource(): ConfigSource {
   const folder = pulumi.getRootDirectory();
   if (isAbsolute(folder)) warnOfOutsideConfig(folder);
   return stackSource();
 }
 
-/** The stack's `p2p:` settings as arguments. */
+/** Returns the stack's `p2p:` settings as arguments for `new Fleet`. */
 export function stackArguments(): Arguments {
   const source = checkedStackSource();
   const entries = source.names.map((name) => {
@@ -66,7 +66,7 @@ function parsed(text: string): unknown {
 
 const isSecretSetting = (name: string): boolean => (SECRETS as string[]).includes(name);
 
-/** The value of an input, with those of all outputs in it. */
+/** Waits for an input and all outputs inside it. Returns its value, and whether that is known and secret. */
 export async function resolveInput(input: unknown) {
   const output = internalsOf<unknown>(pulumi.output(input));
   const [isKnown, isSecret, value] = await Promise.all([
@@ -77,7 +77,7 @@ export async function resolveInput(input: unknown) {
   return { isKnown, isSecret, value };
 }
 
-/** Arguments that depend on resources which do not exist yet. */
+/** Names the arguments that depend on resources which do not exist yet. */
 export interface UnknownArguments {
   readonly unknown: readonly string[];
 }
@@ -85,7 +85,7 @@ export interface UnknownArguments {
 const SECRET_INVENTORY =
   "inventory: has a secret value, which previews and the state would show in clear; if that is intended, wrap it in pulumi.unsecret";
 
-/** Waits for the outputs among the arguments. */
+/** Returns a source for the arguments of `new Fleet`, once the outputs among them have resolved. */
 export async function argumentSource(args: Arguments): Promise<ConfigSource | UnknownArguments> {
   const resolved = await Promise.all(
     Object.entries(args).map(async ([name, input]) => ({ name, ...(await resolveInput(input)) })),

@@ -1,4 +1,4 @@
-/** What all fleets of one preview or update share. One process may run several, one after the other or at once. */
+/** Holds what all fleets of one preview or update share. One process may make several runs, in turn or at once. */
 
 import { createHash } from "node:crypto";
 import { existsSync, readFileSync } from "node:fs";
@@ -17,10 +17,10 @@ import { type StackState } from "../placement";
 import { isInline } from "./sdk";
 
 interface StackRun {
-  /** The names of each fleet of the program: its present one first. */
+  /** Each fleet of the program has an entry: its present name, then its former ones. */
   readonly fleets: Promise<readonly string[]>[];
   readonly names: Set<string>;
-  /** The name of the fleet that has each prefix. */
+  /** Maps each prefix to the name of the fleet that has it. */
   readonly prefixes: Map<string, string>;
   readonly references: Map<string, pulumi.StackReference>;
   callsFunction: boolean;
@@ -29,7 +29,7 @@ interface StackRun {
   command?: EngineCommand;
 }
 
-/** By the stack's resource, so that an entry ends with its run. Mocks have none, but a monitor for each run. */
+/** The key is the stack's resource, so that an entry ends with its run. Under mocks, the key is the run's monitor. */
 const runs = new WeakMap<object, StackRun>();
 
 export function stackRun(): StackRun {
@@ -46,12 +46,15 @@ export function stackRun(): StackRun {
   return run;
 }
 
-/** @param stack of this project */
+/** Returns `organization/project/stack` for a stack of this project. */
 export function fullStackName(stack = pulumi.getStack()): string {
   return `${pulumi.getOrganization()}/${pulumi.getProject()}/${stack}`;
 }
 
-/** Has no parent, because the engine ignores the aliases of a resource that is only read. */
+/**
+ * Returns the run's one reference to a stack. It has no parent, because the engine ignores the aliases of a resource
+ * that is only read.
+ */
 export function referenceTo(stack: string): pulumi.StackReference {
   const { references } = stackRun();
   const reference = references.get(stack) ?? new pulumi.StackReference(fullStackName(stack));
@@ -59,7 +62,7 @@ export function referenceTo(stack: string): pulumi.StackReference {
   return reference;
 }
 
-/** The stack's state before this run. */
+/** Returns the stack's state from before this run. It is read only once. */
 export function stackState(): Promise<StackState> {
   return (stackRun().state ??= readState());
 }
@@ -85,7 +88,10 @@ function digestOf(value: unknown): string {
     .digest("base64");
 }
 
-/** @throws RunError if an inline program cannot tell which of several engines is its own */
+/**
+ * Returns what the engine's command line asks for, such as targets or an update plan.
+ * @throws RunError if an inline program cannot tell which of several engines is its own
+ */
 export function engineCommand(): EngineCommand {
   return (stackRun().command ??= findEngineCommand());
 }
@@ -123,7 +129,7 @@ export function logError(text: string, resource?: pulumi.Resource): void {
   void pulumi.log[isInline() ? "warn" : "error"](text, resource);
 }
 
-/** The run goes on and saves its outputs, but the engine deletes nothing, and reports a failure. */
+/** Marks the run as failed. It goes on and saves its outputs, but the engine deletes nothing, and reports a failure. */
 export function failRun(): void {
   stackRun().hasFailed = true;
 }

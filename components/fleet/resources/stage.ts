@@ -11,16 +11,16 @@ import { type Connector } from "../../host/connector";
 import { briefStageScript, packContent, stageScript } from "../../host/remoteText";
 import { type Task } from "./task";
 
-/** Milliseconds. Generous, because a host without Python gets Python first. */
+/** Copying may take this many milliseconds. A host without Python gets longer, because Python is installed first. */
 const STAGE_DEADLINE = 60_000;
 export const STAGE_DEADLINE_WITHOUT_PYTHON = 320_000;
 
-/** Whether a run changes the host. */
+/** Returns whether any of the host's commands has to run. */
 export function hasWork({ prepare, secrets, join, activate }: Task): boolean {
   return [prepare, secrets, join, activate].some((step) => step?.decision.kind === "needed");
 }
 
-/** True when one of the host's commands needs the agent and the probe did not find it there. */
+/** Returns whether one of the host's commands needs the agent, and the probe did not find it there. */
 function needsAgent(task: Task): boolean {
   return hasWork(task) && (task.facts?.installedAgent !== packAgent().digest || isDowngrade(task));
 }
@@ -29,7 +29,7 @@ function isDowngrade({ facts }: Task): boolean {
   return allowsDowngrade() && (facts?.writtenBy?.format ?? 0) > FORMAT;
 }
 
-/** Contents by digest that the host's commands will need in this run. */
+/** Returns the texts, by digest, that the host's commands will need in this run. */
 export function missingContents(task: Task): ReadonlyMap<string, string> {
   const { prepare, secrets, join, activate, contents, facts } = task;
   const details = [
@@ -50,7 +50,9 @@ export function missingContents(task: Task): ReadonlyMap<string, string> {
   ]);
 }
 
-/** @returns the tasks; if the agent could not be copied to a host, its work waits for the next run */
+/**
+ * Copies what each host's commands need, and returns the tasks. If that fails, the host's work waits for the next run.
+ */
 export async function stageAll(tasks: readonly Task[], connector: Connector): Promise<Task[]> {
   const packed = new Map<string, string>();
   const pack = (digest: string, text: string): string => {

@@ -1,7 +1,6 @@
 /**
- * The engine's steps for hosts' commands. A resource hook tells the program when a step begins, and keeps it open until
- * the command has ended (docs/decisions/0036-the-program-runs-commands.md).
- *
+ * Follows the engine's steps for hosts' commands. A resource hook tells the program when a step begins, and keeps it
+ * open until the command has ended (docs/decisions/0036-the-program-runs-commands.md).
  * An open step occupies one of the engine's slots, perhaps the only one. So whatever runs in it must not wait for the
  * engine or for another host's command, and not for a log message either, which may be queued behind a resource.
  */
@@ -27,7 +26,9 @@ export interface OpenStep {
 }
 
 export class Steps {
-  /** For every command's options. Mocks have no engine, and cannot register a hook. */
+  /**
+   * Every command has these hooks in its options. Mocks have none, because there is no engine to register a hook with.
+   */
   readonly hooks: pulumi.ResourceHookBinding | undefined;
   private readonly expected = new Map<string, (step: OpenStep) => void>();
   private readonly running = new Set<RunningCommand>();
@@ -42,7 +43,7 @@ export class Steps {
   }
 
   /**
-   * Call it before the resource is registered.
+   * Waits for the engine to begin a resource's step. Call it before the resource is registered.
    * @returns never settles if the engine has no step for the resource
    */
   expect(resourceName: string): Promise<OpenStep> {
@@ -78,7 +79,7 @@ export class Steps {
     }
   }
 
-  /** Whether other resources may be waiting for a slot that a command has. */
+  /** True if a command occupies one of the engine's slots, for which other resources may be waiting. */
   get isBusy(): boolean {
     return this.occupied > 0;
   }
@@ -109,14 +110,16 @@ export class Steps {
 
 const ofRun = new WeakMap<object, Steps>();
 
-/** All fleets of a run share the engine's slots, and the hook's name. */
+/**
+ * Returns the run's `Steps`. All fleets of a run share it, because they share the engine's slots and the hook's name.
+ */
 export function steps(): Steps {
   const known = ofRun.get(stackRun()) ?? new Steps();
   ofRun.set(stackRun(), known);
   return known;
 }
 
-/** The same, without registering the hook. */
+/** Returns the run's `Steps` if it exists already, and registers no hook. */
 export function stepsIfAny(): Steps | undefined {
   return ofRun.get(stackRun());
 }

@@ -1,4 +1,4 @@
-/** What a run does on one host, and how it ended. */
+/** Defines a task, which is what a run does on one host, and its result. */
 
 import type * as pulumi from "@pulumi/pulumi";
 import { type CommandDecision } from "../commandDecision";
@@ -12,60 +12,73 @@ import { type ProbeAgain, type ProbeTarget } from "../../host/probe/types";
 import { type CommandResult } from "./commandResult";
 import { type Step } from "./p2pHost";
 
-/** One host with all decisions about it. */
+/** Holds all decisions about one host. */
 export interface Task {
   readonly name: string;
   readonly connection: Connection;
   readonly isVoter: boolean;
   readonly prepare: Step<PrepareSpec>;
   readonly secrets: Step<SecretsSpec> | undefined;
-  /** undefined: no tailnet, or the host is leaving. */
+  /** This is undefined if the fleet has no tailnet, or the host is leaving. */
   readonly join?: Step<JoinSpec> & { readonly key: pulumi.Output<string> | null };
   readonly activate: Step<ActivateSpec>;
   /**
-   * Its daemon runs and has to change together with all others, because it will require another token or lose the
-   * forwarder that connects it: changed and unchanged daemons could not reach each other.
+   * Is set if the daemon has to restart together with all others, because it will require another token or lose the
+   * forwarder that connects it. Changed and unchanged daemons could not reach each other.
    */
   readonly together?: "token" | "paths";
-  /** Its part in a move of the leader: `from` has to stop leading before `to` starts. @default none */
+  /** The host's part in a move of the leader: `from` has to stop leading before `to` starts. @default none */
   readonly handover?: "from" | "to";
-  /** A failover replaces it, and no other node hears it: its daemon has no vote to lose or to get back. @default false */
+  /**
+   * True if a failover replaces the host, and no other node hears it, so that it has no vote to lose or regain.
+   * @default false
+   */
   readonly isCutOff?: boolean;
-  /** Its daemon is down, and unattended runs have started it as often as they may. @default false */
+  /** True if the daemon is down, and unattended runs have started it as often as they may. @default false */
   readonly isGivenUp?: boolean;
-  /** Copies the data of a leader that still runs to this new one; resolves with the reason if it cannot. @default none */
+  /**
+   * Copies the data of a leader that still runs to this new one. It resolves with the reason if it cannot. @default
+   * none
+   */
   readonly fetchData?: (probe: ProbeAgain) => Promise<string | undefined>;
-  /** It leads, and restarts only so that its queue knows these hosts: after all others. @default none */
+  /**
+   * Is set on a leader that restarts only so that its queue knows these hosts. It restarts after all others. @default
+   * none
+   */
   readonly restartsFor?: readonly string[];
-  /** Why it restarts even though the voters have no quorum meanwhile. @default it waits for a spare vote */
+  /**
+   * Says why the daemon restarts even though the voters have no quorum meanwhile. @default it waits for a spare vote
+   */
   readonly interruptsQuorum?: string;
-  /** Its place in a change of voters. @default none */
+  /** The host's place in a change of voters. @default none */
   readonly voterStep?: VoterStep;
-  /** How the host is probed again after the run. @default it is not */
+  /** Says how to probe the host again after the run. @default it is not */
   readonly target?: ProbeTarget;
   /** The probe's facts; undefined if the host could not be probed. */
   readonly facts: Facts | undefined;
-  /** The name that its machine was installed under. @default its own */
+  /** The name under which the host's machine was installed. @default its own */
   readonly formerName?: string;
-  /** Why nothing is done for this entry, whose machine is another one's. @default it is its own */
+  /** Says why nothing is done for this entry: its machine belongs to another one. @default it is its own */
   readonly skipped?: string;
-  /** Its daemon runs, and `activate` only changes files beside it. @default false */
+  /** True if the daemon keeps running, because `activate` only changes files beside it. @default false */
   readonly keepsRunning?: boolean;
-  /** Texts by digest that `prepare` needs, staged with the agent, because its input only has their digests. */
+  /** `prepare` needs these texts. They are copied with the agent, because its input has only their digests. */
   readonly contents: ReadonlyMap<string, string>;
-  /** What the host does not get in this run, and why; everything else is applied. @default nothing */
+  /** Says what the host does not get in this run, and why. Everything else is applied. @default nothing */
   readonly waits?: string;
-  /** Secret: sent with `prepare`, and in no resource. @default none */
+  /** These logins are secret: they are sent with `prepare`, and are in no resource. @default none */
   readonly logins?: readonly SettingLogin[];
-  /** The inputs in the state may have passwords: they are replaced also where there is no work. @default false */
+  /**
+   * True if the inputs in the state may have passwords. They are then replaced even if there is no work. @default false
+   */
   readonly replacesInputs?: boolean;
   /** Warnings for the user, shown beside the host's name. */
   readonly warnings: readonly string[];
-  /** What `up` would interrupt or undo here, for the recap of a preview. @default nothing */
+  /** Says what `up` would interrupt or undo on this host, for the recap of a preview. @default nothing */
   readonly plannedNotes?: readonly string[];
 }
 
-/** How a host's commands ended; `activate` may have been postponed. */
+/** Holds the results of a host's commands. `activateDecision` says whether the rollout has postponed `activate`. */
 export interface TaskResult {
   readonly prepare: CommandResult;
   readonly secrets: CommandResult;
@@ -74,19 +87,19 @@ export interface TaskResult {
   readonly activateDecision: CommandDecision;
 }
 
-/** True when the host runs the wanted release because of this run. */
+/** Returns whether the host runs the wanted release because of this run. */
 export function isActivated(result: TaskResult | undefined): boolean {
   if (result?.activate.kind !== "verdict") return false;
   const { ok, outcome, switched = false } = result.activate.verdict;
   return switched || (ok && outcome !== "deferred");
 }
 
-/** Whether the run starts or restarts the host's daemon. */
+/** Returns whether the run starts or restarts the host's daemon. */
 export function restarts({ activate, keepsRunning }: Task): boolean {
   return activate.decision.kind === "needed" && keepsRunning !== true;
 }
 
-/** @param decision replaces that of every command that would run */
+/** Returns the task with `decision` in place of the decision of every command that would run. */
 export function postponeTask(task: Task, decision: CommandDecision): Task {
   const held = <T extends { readonly decision: CommandDecision }>(step: T): T =>
     step.decision.kind === "needed" ? { ...step, decision } : step;

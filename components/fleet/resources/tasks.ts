@@ -1,4 +1,4 @@
-/** Compares every host with its goal, which makes its task. */
+/** Makes each host's task by comparing its facts with its goal. */
 
 import { matchesLimit } from "../limit";
 import { allowsDowngrade, DOWNGRADE_VARIABLE, whyTooNew } from "../../version";
@@ -25,9 +25,9 @@ import { joinWarnings, warningsOf } from "./warnings";
 import { type HostGoal } from "./goals";
 
 /**
- * Compares a goal with the probe's result.
- * @param nonce for the commands that have work
- * @param atOnce daemons that will require another token change together
+ * Compares a goal with the probe's result, and decides which commands have to run.
+ * @param nonce goes into the input of each command that has work
+ * @param atOnce true if daemons that will require another token restart together
  */
 export function makeTask(
   goal: HostGoal,
@@ -79,14 +79,14 @@ export function makeTask(
   };
 }
 
-/** Names the restart of a daemon that runs; one that is down is reported as such. */
+/** Returns the restart of a running daemon as drift. A daemon that is down has drift of its own. */
 function restartDrift({ activate }: HostGoal, { service }: Facts): Drift[] {
   return activate.state === "present" && service?.state === "running"
     ? [{ what: SERVICE_RESTART, want: "none", is: "needed" }]
     : [];
 }
 
-/** Why a reachable host is not changed at all; undefined if it is. */
+/** Returns why a reachable host must not be changed at all, or undefined if it may be. */
 function whyNotHere({ prepare, target }: HostGoal, facts: Facts): string | undefined {
   const tooNew = whyTooNew("it", facts.writtenBy);
   if (tooNew !== undefined && !allowsDowngrade())
@@ -98,7 +98,7 @@ function tokenOf(spec: ActivateSpec): string | null {
   return spec.state === "present" ? requiredToken(spec.release) : null;
 }
 
-/** Changes that a running daemon can only make together with all others; undefined: none. */
+/** Returns the change that this running daemon can only make together with all others, if there is one. */
 function togetherWith(
   { prepare, activate }: HostGoal,
   facts: Facts | undefined,
@@ -125,7 +125,7 @@ function decideJoin(
   return why === undefined ? decision : hold(`tailnet: ${why}`);
 }
 
-/** Another process holds the port, so `activate` would fail, unless we may take over. */
+/** Returns a decision to wait if another process holds the port, and `p2p:takeover` does not allow ending it. */
 function isBlocked(facts: Facts | undefined, takeover: boolean): CommandDecision | undefined {
   const owner = facts?.port.find((candidate) => !candidate.ours);
   if (!owner || takeover) return undefined;

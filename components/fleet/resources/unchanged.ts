@@ -1,4 +1,4 @@
-/** For runs that do not plan a fleet: a preview with unknown arguments, `refresh` and `destroy`. */
+/** Registers resources in runs that do not plan a fleet: a preview with unknown arguments, `refresh` and `destroy`. */
 
 import * as pulumi from "@pulumi/pulumi";
 import { pathInFleet, type StackState } from "../placement";
@@ -6,7 +6,7 @@ import { nameInUrn } from "../record";
 
 class Unchanged extends pulumi.CustomResource {}
 
-/** The version chooses the default provider. */
+/** Returns the version of each provider's package, by which the engine chooses the default provider. */
 async function providerVersions(): Promise<Readonly<Record<string, string>>> {
   return {
     command: (await import("@pulumi/command/package.json")).version,

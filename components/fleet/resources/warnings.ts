@@ -1,4 +1,4 @@
-/** Warnings and notes about a host. Pure. */
+/** Words the warnings and notes about a host. Pure. */
 
 import { type CommandDecision } from "../commandDecision";
 import { refusalOf } from "../report/work";
@@ -15,13 +15,12 @@ import { proxyNotes } from "../../host/notes/proxy";
 import { loopNotes } from "../../host/notes/loop";
 import { tailnetNotes } from "../../host/join";
 
-/** The specs for a host. */
 export interface HostSpecs {
   readonly prepare: PrepareSpec;
   readonly activate: ActivateSpec;
 }
 
-/** Why work on a host waits, and what a takeover would do there. The other notes are only in the recap. */
+/** Returns why work on a host waits, and what a takeover would do there. The other notes are only in the recap. */
 export function warningsOf(
   decisions: readonly CommandDecision[],
   specs: HostSpecs,
@@ -40,7 +39,7 @@ export function warningsOf(
   return [...new Set([...waiting, ...takeover])];
 }
 
-/** Notes about a host that is up to date. */
+/** Returns the recap's notes about a host: what is worth knowing, but is no drift. */
 export function notesOf(specs: HostSpecs, facts: Facts | undefined): string[] {
   if (!facts) return [];
   const { service, competitors } = facts;
@@ -68,7 +67,7 @@ function dependentsNote({ id, dependents = [] }: Competitor): string[] {
   return [`units that depend on ${id} keep running after a takeover: ${dependents.join(", ")}`];
 }
 
-/** With a takeover, the differences are what `up` will change. */
+/** Describes a daemon that something else manages. A takeover gets no note, because the drift shows its changes. */
 function oldDaemonNotes({ activate }: HostSpecs, { oldDaemon }: Facts): string[] {
   if (oldDaemon === null || activate.state !== "present" || activate.takeover) return [];
   return [oldDaemonNote(activate, oldDaemon)];
@@ -109,7 +108,7 @@ function firewallNotes({ prepare, activate }: HostSpecs, { firewall }: Facts): s
     : [`exposed: port ${port} listens on ${listen}, and this container may not have a firewall`];
 }
 
-/** The diff of `join` is secret as a whole, so its changes are listed here. */
+/** Returns the warnings about a host's tailnet. They list the changes of `join`, whose diff is secret as a whole. */
 export function joinWarnings(decision: CommandDecision, facts: Facts): string[] {
   const { tailnet } = facts;
   // A first join overwrites no settings, except those of a tailscaled that the system installed.
@@ -122,7 +121,7 @@ export function joinWarnings(decision: CommandDecision, facts: Facts): string[] 
   ];
 }
 
-/** The address that the daemon listens on. */
+/** Returns the address that the daemon listens on. */
 export function listenOf({ release }: Pick<ActivatePresent, "release">): string {
   const { argv } = release.launch;
   return argv[argv.indexOf("--host") + 1] ?? "";

@@ -1,4 +1,4 @@
-/** `p2p:probe: off`: replaces the probe's results with the last run's outcomes. */
+/** Replaces the probe's results with the last run's outcomes, for `p2p:probe: off`. */
 
 import { type ProbeResult } from "../../host/probe/types";
 import { NOT_PROBED } from "../report/report";
@@ -6,8 +6,8 @@ import { type PreviousRun } from "./previousRun";
 import { type HostGoal } from "./goals";
 
 /**
- * A host whose release was healthy in the last run counts as up to date; every other one as unreachable, so that
- * nothing is changed on a guess.
+ * Reports every host as unreachable, so that nothing is changed on a guess. The reason says whether the wanted release
+ * was healthy there in the last run.
  */
 export function resultsWithoutProbe(
   goals: readonly HostGoal[],

@@ -16,7 +16,7 @@ import { STAGE_DEADLINE_WITHOUT_PYTHON } from "./stage";
 
 type Probes = ReadonlyMap<string, ProbeResult>;
 
-/** @returns the probes, with new results for the hosts that had no Python */
+/** Installs Python on the hosts that lack it, and returns the probes with new results for these hosts. */
 export async function withPython(
   goals: readonly HostGoal[],
   probes: Probes,

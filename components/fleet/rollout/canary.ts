@@ -1,21 +1,21 @@
-/** Which host tries new code, packages or a new interpreter before all others. Pure. */
+/** Chooses the host that tries new code, packages or a new interpreter before all others. Pure. */
 
-/** Hosts that can be lost most easily come first. */
+/** The canary is chosen in this order: the hosts whose loss does the least harm come first. */
 const ROLES = ["worker", "voter", "leader"] as const;
 
 export interface CanaryHost {
   readonly name: string;
   readonly role: (typeof ROLES)[number];
-  /** It would get code that has not been soaked anywhere. */
+  /** True if the host would get code that has not been soaked anywhere. */
   readonly isUnsoaked: boolean;
   /** The release has failed here before. */
   readonly hasFailed: boolean;
   readonly isProbed: boolean;
   readonly isAlive: boolean;
   readonly isTraining: boolean;
-  /** Its place in the run is fixed, by a move of the leader or a change of voters. */
+  /** True if a move of the leader or a change of voters fixes the host's place in the run. */
   readonly isOrdered: boolean;
-  /** Why it cannot be restarted in this run; undefined if it can. */
+  /** Says why the host cannot be restarted in this run. It is undefined if it can. */
   readonly obstacle?: { readonly cause: string; readonly why: string };
 }
 
@@ -26,7 +26,10 @@ export type CanaryChoice =
   /** Hosts with unsoaked code have to wait; `deferred` if only training is in the way. */
   | { readonly kind: "wait"; readonly cause: "held" | "deferred"; readonly why: string };
 
-/** @param hasOtherWorkers other stacks of the fleet have workers */
+/**
+ * Chooses the canary, or says why hosts with new code have to wait.
+ * @param hasOtherWorkers true if other stacks of the fleet have workers
+ */
 export function chooseCanary(hosts: readonly CanaryHost[], hasOtherWorkers = false): CanaryChoice {
   const unsoaked = hosts.filter(({ isUnsoaked }) => isUnsoaked);
   if (unsoaked.every(({ obstacle }) => obstacle !== undefined)) return { kind: "none" };
@@ -50,7 +53,9 @@ export function chooseCanary(hosts: readonly CanaryHost[], hasOtherWorkers = fal
   return ready.length > 0 ? { kind: "none" } : waitFor(peers);
 }
 
-/** Where the release has failed already, another failure costs no further host. */
+/**
+ * Prefers hosts without training, then those where the release has failed already: another failure there costs nothing.
+ */
 function byPreference(a: CanaryHost, b: CanaryHost): number {
   return (
     Number(a.isTraining) - Number(b.isTraining) ||

@@ -5,7 +5,7 @@ import { Tunnel, type TunnelArgs } from "./tunnel";
  *
  * @example
  * const tunnel = new NodeTunnel("gpu-7", { hostname: "gpu-7.example.com", … });
- * await tunnel.publish([access]);
+ * tunnel.publish(accessApplication, registration);
  */
 export class NodeTunnel extends Tunnel {
   constructor(node: string, args: TunnelArgs) {

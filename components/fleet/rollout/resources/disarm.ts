@@ -1,5 +1,5 @@
 /**
- * After a command that may have cut off the controller: connects again, and stops the host's timer, which would
+ * Connects again after a command that may have cut off the controller, and stops the host's timer, which would
  * otherwise undo the change.
  */
 
@@ -16,7 +16,7 @@ export interface Guarded {
   readonly connection: Connection;
 }
 
-/** True if the command may have started a timer although its result was lost. */
+/** Returns whether `prepare` may start the timer, which matters if its result is lost. */
 export function mayCutOff(spec: PrepareSpec): boolean {
   return (
     spec.state === "present" &&
@@ -25,9 +25,10 @@ export function mayCutOff(spec: PrepareSpec): boolean {
 }
 
 /**
+ * Stops the host's timer over a new connection, which proves that the host is still reachable.
  * @param guarded false if no timer can be running, so that a lost command needs no new connection
  * @param retryTimeout milliseconds
- * @returns the unchanged ending after a successful connection, else a failure that says what the host undoes
+ * @returns the unchanged result after a successful connection, else a failure that says what the host undoes
  */
 export async function confirmReachable(
   connector: Pick<Connector, "disarm">,

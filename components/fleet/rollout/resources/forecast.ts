@@ -1,6 +1,6 @@
 /**
- * What the hosts would answer in a rollout, from the probe's facts. A preview runs the rollout against these answers.
- * A command succeeds unless the facts show that it cannot. Pure.
+ * Predicts from the probe's facts what the hosts would answer in a rollout. A preview runs the rollout against these
+ * answers. A command succeeds unless the facts show that it cannot. Pure.
  */
 
 import { type Facts } from "../../../host/facts";
@@ -11,12 +11,12 @@ import { isAlive, isWitnessed } from "../../quorum";
 import { type ActivateOptions } from "../../resources/p2pHost";
 import { type Task, type TaskResult } from "../../resources/task";
 
-/** Obstacles that may vanish once `prepare` has asked the repository (payload/agent/source/). */
+/** Matches the obstacles that may vanish once `prepare` has asked the repository (payload/agent/source/). */
 const UNCERTAIN = /^if \w+ changes files there: | has the local commit /;
 
 export class Forecast {
   private readonly facts: Map<string, Facts>;
-  /** Nodes that a restarted daemon will meet, besides the probed ones. */
+  /** A restarted daemon will meet these self-managed voters, besides the probed hosts. */
   private readonly witnessed: readonly string[];
 
   /** @param selfManaged voters that cannot be probed */
@@ -25,7 +25,7 @@ export class Forecast {
     this.witnessed = selfManaged.filter((name) => isWitnessed(name, this.facts));
   }
 
-  /** The hosts after the activations so far. Daemons that run are assumed to reach each other. */
+  /** Returns the hosts' facts after the activations so far. Daemons that run are assumed to reach each other. */
   probe(names: readonly string[]): Map<string, Facts> {
     const alive = names.filter((name) => isAlive(name, this.facts.get(name)));
     return new Map(
@@ -47,7 +47,7 @@ export class Forecast {
   }
 }
 
-/** How `prepare` is certain to fail; undefined if nothing is known to stop it. */
+/** Returns the verdict with which `prepare` is certain to fail, or undefined if nothing is known to stop it. */
 export function prepareFailure(task: Task): Verdict | undefined {
   const { prepare, facts } = task;
   if (
@@ -63,7 +63,7 @@ export function prepareFailure(task: Task): Verdict | undefined {
   return { ...verdictOf(task, "prepare"), ok: false, outcome: "failed", error };
 }
 
-/** True in a preview where `up` would activate the host. */
+/** Returns whether this is a preview's result for a host that `up` would activate. */
 export function isPlanned(result: TaskResult | undefined): boolean {
   return result?.activateDecision.kind === "needed" && result.activate.kind === "not run";
 }
@@ -73,7 +73,7 @@ export function verdictOf({ name }: Task, phase: Verdict["phase"]): Verdict {
 }
 
 /**
- * A host whose daemon has just started on the wanted release, or was removed.
+ * Returns the facts of a host whose daemon has just started on the wanted release, or was removed.
  * @param peers nodes that the daemon meets
  */
 export function afterRestart(
@@ -102,7 +102,7 @@ export function afterRestart(
   };
 }
 
-/** The daemon has exchanged heartbeats with these nodes, however young it is. */
+/** Returns the facts of a daemon that has exchanged heartbeats with these nodes, however recently it has started. */
 function meeting(facts: Facts, nodes: readonly string[]): Facts {
   const { health, status } = facts;
   if (!health || !status) return facts;

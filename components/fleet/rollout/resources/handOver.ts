@@ -1,4 +1,4 @@
-/** The step of a rollout that moves the leader. */
+/** Moves the leader, as one step of a rollout. */
 
 import { trainingOf } from "../../../host/facts/jobs";
 import { defer, hold } from "../../commandDecision";
@@ -10,7 +10,7 @@ import { type RolloutOptions } from "./rolloutOptions";
 import { type Turns } from "./turns";
 import { behind } from "./waiting";
 
-/** The old leader stops only if the new one is ready; the new one starts only after that. */
+/** Restarts the old leader only if the new one is ready, and starts the new one only after that. */
 export async function handOver(
   hosts: readonly HostRun[],
   turns: Turns,
@@ -34,7 +34,7 @@ export async function handOver(
   else await next.postpone(behind(stuck, oldLeaderStays(stuck.name)));
 }
 
-/** While the old leader still leads. If that fails, both are held. */
+/** Copies the data to the new leader while the old one still leads. If that fails, it holds both and returns false. */
 async function fetchData(
   next: HostRun,
   old: readonly HostRun[],
@@ -50,7 +50,10 @@ async function fetchData(
   return false;
 }
 
-/** Training may have begun since the probe. A new leader that is deferred too late would leave the fleet without one. */
+/**
+ * Probes the new leader for training that has begun since the first probe. If it were deferred only after the old one
+ * has stopped, the fleet would have no leader.
+ */
 async function isTraining(
   { name }: HostRun,
   { settings, probe }: RolloutOptions,

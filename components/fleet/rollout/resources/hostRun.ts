@@ -1,4 +1,4 @@
-/** One host in a rollout: its registered commands, and how they ended. */
+/** Registers one host's commands in a rollout, and keeps their results. */
 
 import * as pulumi from "@pulumi/pulumi";
 import { type CommandResult, failureOf } from "../../resources/commandResult";
@@ -10,7 +10,7 @@ import { progress } from "../../resources/progress";
 import { type Task, type TaskResult } from "../../resources/task";
 import { logError } from "../../resources/stackRun";
 
-/** The operator has asked for other hosts, so this is no failure. */
+/** A host that the operator has left out gets this decision, which is no failure. */
 export const LEFT_OUT = {
   kind: "waiting",
   cause: "limited",
@@ -20,10 +20,10 @@ export const LEFT_OUT = {
 const NOT_RUN: CommandResult = { kind: "not run" };
 
 export class HostRun {
-  /** Undefined until its `activate` has ended, or was postponed. */
+  /** This is undefined until the host's `activate` has ended, or was postponed. */
   result: TaskResult | undefined;
   private readonly host: P2pHost;
-  /** These have to succeed before the daemon is restarted. */
+  /** These commands have to succeed before the daemon is restarted. */
   private readonly before: Promise<Pick<TaskResult, "prepare" | "secrets" | "join">>;
 
   /** Registers every command but `activate`. */
@@ -56,7 +56,7 @@ export class HostRun {
     else void pulumi.log[level](text, this.host.messages);
   }
 
-  /** Why the commands before `activate` do not allow it; undefined if they do. */
+  /** Returns why the results of the earlier commands do not allow `activate`, or undefined if they do. */
   async whyUnprepared(): Promise<{ why: string; isFailure: boolean } | undefined> {
     const { prepare, secrets, join } = await this.before;
     if (await this.isLeftOut())
@@ -68,7 +68,7 @@ export class HostRun {
     return undefined;
   }
 
-  /** Whether `--target` has excluded one of the commands before `activate`. */
+  /** Returns whether `--target` has excluded one of the commands before `activate`. */
   async isLeftOut(): Promise<boolean> {
     return Object.values(await this.before).some(({ kind }) => kind === "left out");
   }
@@ -87,8 +87,8 @@ export class HostRun {
   }
 
   /**
-   * Runs `activate`; again, if the host was deferred.
-   * @param lateRefusal asked when the engine begins the step, which may be long after this call
+   * Runs `activate`, or repeats it if the host was deferred.
+   * @param lateRefusal is called when the engine begins the step, which may be long after this call
    */
   async activate(options: ActivateOptions, lateRefusal?: LateRefusal): Promise<CommandResult> {
     if (this.result === undefined)
@@ -127,6 +127,6 @@ type LateRefusal = () => Promise<CommandDecision | undefined>;
 
 export const isActing = ({ task }: HostRun): boolean => task.activate.decision.kind === "needed";
 
-/** The acting hosts whose turn has not come. */
+/** Returns the hosts that have to be activated and have not had their turn. */
 export const pendingOf = (hosts: readonly HostRun[]): HostRun[] =>
   hosts.filter((host) => isActing(host) && host.result === undefined);

@@ -1,4 +1,4 @@
-/** One host in a preview: it registers what `up` would register, and its commands end as forecast. */
+/** Takes a host's place in a preview: it registers what `up` would register, and its commands end as forecast. */
 
 import { type CommandResult } from "../../resources/commandResult";
 import { type ActivateOptions } from "../../resources/p2pHost";
@@ -32,7 +32,7 @@ export class PreviewRun extends HostRun {
     return activate;
   }
 
-  /** For the recap: only what goes wrong or waits has a verdict, because nothing has been done. */
+  /** Returns the result for the recap. Only what fails or waits has a verdict in it, because nothing has been done. */
   get planned(): TaskResult | undefined {
     const { result } = this;
     if (!result) return undefined;
@@ -46,7 +46,7 @@ export class PreviewRun extends HostRun {
   }
 }
 
-/** No host changes in a preview, so no wait would end otherwise than it begins. */
+/** Returns the options for a preview, which never waits: no host changes in it, so waiting could change nothing. */
 export function previewOptions(options: RolloutOptions, forecast: Forecast): RolloutOptions {
   return {
     ...options,

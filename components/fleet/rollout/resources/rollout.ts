@@ -23,7 +23,7 @@ export { type RolloutOptions } from "./rolloutOptions";
 export { type Task, type TaskResult } from "../../resources/task";
 
 /**
- * A preview makes the same decisions as `up`, on a forecast of the hosts' answers.
+ * Runs all tasks. A preview makes the same decisions as `up`, on a forecast of the hosts' answers.
  * @returns the results of all tasks, including postponed ones
  */
 export async function rollOut(
@@ -60,7 +60,7 @@ class Waves {
   private readonly turns: Turns;
   private readonly acting: ReadonlyMap<string, HostRun>;
   private readonly candidates: readonly CanaryHost[];
-  /** A daemon that ran has been restarted, and is healthy. */
+  /** True once a canary has been restarted, and is healthy. */
   private hasRestarted = false;
 
   constructor(
@@ -104,7 +104,7 @@ class Waves {
     return names.flatMap((name) => this.acting.get(name) ?? []);
   }
 
-  /** The order of pending hosts that have no place of their own in the run. */
+  /** Sorts into waves the pending hosts whose place is not fixed by a change of the leader or the voters. */
   private ordinary(fits: (name: string) => boolean = () => true) {
     const tasks = pendingOf(this.hosts).map(({ task }) => task);
     return orderRestarts(
@@ -123,7 +123,7 @@ class Waves {
     return Promise.all(this.named(names).map((host) => limit(() => this.turns.take(host, wave))));
   }
 
-  /** Daemons that keep running. Where services change, one host tries them before the others. */
+  /** Activates hosts whose daemons keep running. Where services change, one host tries them before the others. */
   private async withoutRestart(names: readonly string[]): Promise<void> {
     const { maxParallel } = this.options;
     const changing = this.named(names)
@@ -139,7 +139,7 @@ class Waves {
     await this.wave("services", changing.slice(1), maxParallel);
   }
 
-  /** A host that waits for its training takes no place in the wave. */
+  /** Restarts the workers. One that waits for its training does not count against `maxParallel`. */
   private async workerWave(names: readonly string[]): Promise<void> {
     const limit = pLimit(this.options.maxParallel);
     const draining = this.draining().filter((host) => this.turns.turnOf(host) !== "voter");
@@ -151,7 +151,7 @@ class Waves {
     );
   }
 
-  /** Deferred hosts that are still waited for. Those that change together with others are not. */
+  /** Returns the deferred hosts whose training is still waited for, except those that change together with others. */
   private draining(): HostRun[] {
     return [...this.acting.values()].filter((host) => {
       const { together, handover, voterStep } = host.task;
@@ -159,7 +159,7 @@ class Waves {
     });
   }
 
-  /** They take turns, because each may restart at any moment of its wait. */
+  /** Waits for the voters' training. They take turns, because each may restart at any moment of its wait. */
   private async drainVoters(): Promise<void> {
     const voters = () => this.draining().filter((host) => this.turns.turnOf(host) === "voter");
     while (voters().length > 0) for (const host of voters()) await this.turns.take(host, "voter");
@@ -194,9 +194,10 @@ class Waves {
   }
 
   /**
-   * Changes that all daemons make at once, voters too, because waves would split the mesh while they last. A daemon that
-   * requires a token refuses requests without it, so none restarts before every host has the file. Without forwarders, a
-   * daemon that still listens on the loopback is isolated, so there a failure does not stop the other restarts.
+   * Makes the changes that all daemons make at once, voters too, because waves would split the mesh while they last. A
+   * daemon that requires a token refuses requests without it, so none restarts before every host has the file. Without
+   * forwarders, a daemon that still listens on the loopback is isolated, so there a failure does not stop the other
+   * restarts.
    */
   private async changeTogether(): Promise<void> {
     const { turns } = this;
@@ -218,7 +219,7 @@ class Waves {
       await Promise.all(members(change).map((host) => turns.take(host, change)));
   }
 
-  /** The restarts of a change of voters, in their order. After one that is not done, all other voters wait. */
+  /** Makes the restarts of a change of voters, in their order. After one that is not done, all other voters wait. */
   private async changeVoters(): Promise<void> {
     const position = ({ task }: HostRun): number => task.voterStep?.position ?? 0;
     const steps = this.hosts
@@ -236,7 +237,7 @@ class Waves {
     }
   }
 
-  /** A leader that restarts only for new hosts does so last, and not if none of them has started. */
+  /** Restarts a leader that has to learn of new hosts. It comes last, and is skipped if none of them has started. */
   private async restartLeader(): Promise<void> {
     const leader = pendingOf(this.hosts).find(({ task }) => task.restartsFor);
     if (!leader) return;

@@ -10,15 +10,15 @@ export interface RolloutOptions extends VoterWatchOptions, Runner {
   readonly scope?: Scope;
   readonly maxParallel: number;
   readonly settings: RolloutSettings;
-  /** How many hosts may be lost before the others are held. @default none */
+  /** Says how many hosts may be lost before the others are held. @default none */
   readonly policy?: FleetPolicy;
-  /** `p2p:limit`. @default every host */
+  /** The patterns of `p2p:limit`. @default every host */
   readonly limit?: readonly string[];
   /** The planned leader. @default only the one that reports itself */
   readonly leader?: string | null;
-  /** Other stacks of the fleet have workers. @default false */
+  /** True if other stacks of the fleet have workers. @default false */
   readonly hasOtherWorkers?: boolean;
-  /** Not even the replacement of a dead leader may interrupt the quorum. @default false */
+  /** True if not even the replacement of a dead leader may interrupt the quorum. @default false */
   readonly keepsQuorum?: boolean;
   /** Who started the run. @default unknown */
   readonly operator?: string;
@@ -27,8 +27,8 @@ export interface RolloutOptions extends VoterWatchOptions, Runner {
   /** @default the newest */
   readonly stateFormat?: StateFormat;
   /**
-   * Voters of the file. One that the plan calls unreachable may still be connected by a path that this run removes, so
-   * it is never restarted together with another.
+   * The inventory's voters. One that the plan calls unreachable may still be connected by a path that this run removes,
+   * so it is never restarted together with another.
    * @default the effective ones
    */
   readonly declared?: readonly string[];

@@ -1,4 +1,4 @@
-/** What a run does about the jobs that its restarts would end, and what it says about them. Pure. */
+/** Decides what a run does about the jobs that its restarts would end, and what it says about them. Pure. */
 
 import { describeJobs, interruptedJobs, trainingOf } from "../../../host/facts/jobs";
 import { undoesRollback } from "../../../host/restart";
@@ -7,13 +7,13 @@ import { type RolloutSettings } from "../../settings/rollout";
 import { defer, type CommandDecision } from "../../commandDecision";
 import { restarts, type Task } from "../../resources/task";
 
-/** Without the job's age, so that the next run has the same outputs. */
+/** This reason leaves out the job's age, so that the next run has the same outputs. */
 export const TRAINING =
   "training runs here; a later up updates it, or P2P_END_JOBS=true ends the job";
 
 const SHOWN_HOSTS = 6;
 
-/** Changes that several hosts have to make together. Half of one would split the fleet. */
+/** Several hosts have to make each of these changes together, because half of one would split the fleet. */
 const JOINT_CHANGES: readonly { what: string; includes: (task: Task) => boolean }[] = [
   { what: "the switch of the cluster token", includes: ({ together }) => together === "token" },
   { what: "turning p2p:paths off", includes: ({ together }) => together === "paths" },
@@ -71,7 +71,7 @@ function jobNotes(task: Task, { drainSeconds, endJobs }: RolloutSettings): strin
   ];
 }
 
-/** A worker reports a result once; only its forwarder would repeat that. */
+/** Warns that a restarting leader misses results: a worker reports each only once, unless a forwarder repeats it. */
 function leaderNotes(task: Task, tasks: readonly Task[]): string[] {
   const { facts } = task;
   const hasWorkers = tasks.length > 1 && task.activate.spec.state === "present";

@@ -1,4 +1,4 @@
-/** Which hosts would get code that no host has soaked, from their tasks. Pure. */
+/** Finds the hosts that would get code which no host has soaked, from their tasks. Pure. */
 
 import { trainingOf } from "../../../host/facts/jobs";
 import { bringsNewCode, hasFailedBefore, runsWantedCode } from "../../../host/restart";
@@ -53,13 +53,13 @@ function obstacleOf({ name, activate }: Task, limit: readonly string[]): CanaryH
   return activate.decision.kind === "waiting" ? activate.decision : undefined;
 }
 
-/** Its daemon runs the wanted code, and has been up for as long as a soak takes. */
+/** Returns whether the host's daemon runs the wanted code, and has been up for as long as a soak takes. */
 function hasSoaked({ name, facts, activate }: Task, seconds: number): boolean {
   if (!facts || !isAlive(name, facts)) return false;
   return runsWantedCode(activate.spec, facts) && (facts.health?.uptimeSeconds ?? 0) >= seconds;
 }
 
-/** Hosts for which this is equal can prove a release for each other. */
+/** Returns a key for the host's commit, interpreter and packages. Hosts with equal keys can soak for each other. */
 function codeOf({ prepare: { spec } }: Task): string {
   if (spec.state === "absent") return "";
   const { interpreter, requirements } = spec.python;

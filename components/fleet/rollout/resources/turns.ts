@@ -1,4 +1,6 @@
-/** One host's turn in a rollout: whether it may restart now, and what its ending means for the others. */
+/**
+ * Gives each host its turn in a rollout: decides whether it may restart now, and what its result means for the others.
+ */
 
 import { type CommandResult, failureOf } from "../../resources/commandResult";
 import { whyNotStep } from "../../membership/voterStep";
@@ -12,13 +14,13 @@ import { restartOf } from "./soak";
 import { type RolloutOptions } from "./rolloutOptions";
 import { isActivated, type Task } from "../../resources/task";
 
-/** How a host's turn ended. */
+/** Says how a host's turn ended. */
 export type ActivationResult = "done" | "failed" | "held" | "deferred";
 
-/** A failure on such a turn holds the hosts after it. A daemon that was down may have reasons of its own. */
+/** A failure in these waves holds the later hosts. A daemon that was down may fail for reasons of its own. */
 const INTERRUPTING: readonly Wave[] = ["canary", "services", "voter", "worker", "token"];
 
-/** What the progress line calls each wave. */
+/** The progress line has these names for the waves. */
 const WAVES: Readonly<Record<Wave, string>> = {
   starting: "first starts",
   running: "no restart",
@@ -31,27 +33,27 @@ const WAVES: Readonly<Record<Wave, string>> = {
 };
 
 /**
- * The longest that one command waits for training. The quorum is checked before each, and a host whose controller is
- * gone does not restart hours later.
+ * One command waits at most this long for training. The quorum is checked before each command, and a host whose
+ * controller is gone does not restart hours later.
  */
 const SLICE_SECONDS = 60;
 
-/** How long a check of the quorum is good for, in milliseconds. */
+/** A check of the quorum stays valid for this many milliseconds. */
 const QUORUM_CHECK_MS = 1000;
 
 export class Turns {
-  /** Why every host whose turn has not come is held. */
+  /** Once this reason is set, every host whose turn has not come is held. */
   stopped: string | undefined;
-  /** Hosts that would get code which no host has soaked. Empty once one has. */
+  /** These hosts would get code that no host has soaked. The set is emptied once one has. */
   readonly unsoaked = new Set<string>();
-  /** What becomes of those hosts, if the run has no canary. */
+  /** The hosts in `unsoaked` get this decision if the run has no canary. */
   withoutCanary: CommandDecision | undefined;
 
   private readonly voters: VoterWatch;
-  /** The run replaces a leader that is down. */
+  /** True if the run replaces a leader that is down. */
   private readonly isFailover: boolean;
   private readonly lost = { voters: 0, workers: 0 };
-  /** When the wait for a host's training ends, by `performance.now()`. */
+  /** Says for each host when the wait for its training ends, by `performance.now()`. */
   private readonly drainEnds = new Map<string, number>();
 
   constructor(
@@ -102,14 +104,14 @@ export class Turns {
     return turned;
   }
 
-  /** The wave of a host that has no special turn. */
+  /** Returns the wave of a host that has no special place in the run. */
   turnOf({ task }: HostRun): Wave {
     const { isAlive, isVoter } = restartOf(task, this.options);
     if (!isAlive) return "starting";
     return isVoter ? "voter" : "worker";
   }
 
-  /** True while a deferred host is worth another turn. */
+  /** Returns whether a deferred host gets another turn, because the wait for its training has not ended. */
   isDraining(host: HostRun): boolean {
     const result = host.result?.activate;
     const isDeferred = result?.kind === "verdict" && result.verdict.outcome === "deferred";
@@ -200,7 +202,7 @@ export class Turns {
     return "failed";
   }
 
-  /** A host does not soak if nothing turns out to be new there. It then proves nothing. */
+  /** Records that the canary has proved the code. A host on which nothing was new does not soak, and proves nothing. */
   private recordTrial({ name }: HostRun, result: CommandResult): void {
     const hasSoaked = result.kind === "verdict" && result.verdict.soaked !== undefined;
     if (hasSoaked || this.options.settings.soakSeconds === 0) this.unsoaked.clear();
@@ -222,14 +224,17 @@ export class Turns {
     else if (this.takesVote(host, wave)) await this.awaitLostVoter(host);
   }
 
-  /** Counts a failed host. @returns whether `p2p:policy` lets the others go on */
+  /** Counts a failed host, and returns whether `p2p:policy` lets the others go on. */
   private mayLose({ task }: HostRun): boolean {
     const role = task.isVoter ? "voters" : "workers";
     const total = this.tasks.filter(({ isVoter }) => isVoter === task.isVoter).length;
     return ++this.lost[role] <= allowed(this.options.policy?.[role].maxFailed ?? 0, total);
   }
 
-  /** Its agent may still be about to restart it. A command that does nothing waits for that agent's lock. */
+  /**
+   * Waits for a voter whose session was lost, because its agent may still restart it. The empty command waits for that
+   * agent's lock.
+   */
   private async awaitLostVoter({ name, task }: HostRun): Promise<void> {
     const nothing = JSON.stringify({ node: name, names: [] });
     const result = await this.options.connector.runPhase(task.connection, "disarm", nothing);

@@ -1,4 +1,4 @@
-/** Whether a host that waits for another is held or deferred. Pure. */
+/** Decides whether a host that waits for another is held or deferred. Pure. */
 
 import { type CommandDecision, defer, hold } from "../../commandDecision";
 import { type TaskResult } from "../../resources/task";
@@ -9,14 +9,14 @@ export function waiting({ cause, why }: Extract<CanaryChoice, { kind: "wait" }>)
   return cause === "deferred" ? defer(why) : hold(why);
 }
 
-/** A host that waits for a deferred one is deferred too. */
+/** Returns the decision for a host that waits for this one: deferred if this one is deferred, and otherwise held. */
 export function behind({ task, result }: HostRun, why: string): CommandDecision {
   const { decision } = task.activate;
   const cause = result ? obstacleOf(result).cause : decision.kind === "waiting" && decision.cause;
   return cause === "deferred" ? defer(why) : hold(why);
 }
 
-/** Why a host that has had its turn gets no other. */
+/** Returns why a host that has had its turn gets no other. */
 export function obstacleOf({ activate, activateDecision }: TaskResult): {
   cause: string;
   why: string;
