@@ -8,15 +8,18 @@ import { START_FILE, startFile } from "./shell";
 const BOOT = "agent/boot.py";
 
 export interface PackedAgent {
-  /** 16 hex digits over all modules; the name of the directory it is installed in. */
+  /** 16 hex digits over all modules. The agent is installed in a directory of this name. */
   readonly digest: string;
-  /** base64 of zlib of boot.py, a zero character, and JSON `[[path, source], …]` of the others and of the start file. */
+  /**
+   * The agent, compressed with zlib and encoded as base64. It holds boot.py, a zero character, and then the other
+   * modules and the start file as JSON: `[[path, source], …]`.
+   */
   readonly packed: string;
 }
 
 let cached: PackedAgent | undefined;
 
-/** Reads and packs the agent; once per process. */
+/** Reads and packs the agent, once per process. */
 export function packAgent(): PackedAgent {
   if (cached) return cached;
   const files = new Map(
@@ -34,7 +37,7 @@ function withVersion(path: string, source: string): string {
   return source.replace(/^(OWN\b.* = ).*$/m, `$1${JSON.stringify(THIS_VERSION)}`);
 }
 
-/** Folder of the installed agent. */
+/** Returns the folder of the installed agent on a host. */
 export function agentDir(digest = packAgent().digest): string {
   return `${BASE}/agent/${digest}`;
 }

@@ -1,6 +1,6 @@
 /**
- * The form in which a command has its spec as input: what a person compares in a preview, and what policies read.
- * Pulumi's state keeps inputs twice for each host, so the whole spec is staged with the agent. Secrets are only there.
+ * Shortens a spec to the input of its command: what a person compares in a preview, and what policies read. Pulumi's
+ * state keeps inputs twice for each host, so the whole spec, with its secrets, is copied with the agent instead.
  */
 
 import { sha256, shortened } from "./digest";
@@ -16,10 +16,10 @@ import {
 } from "./spec";
 import { type JoinSpec } from "./join";
 
-/** Longer lists keep only their ranges. */
+/** A firewall's list with more addresses than this is shortened to its ranges. */
 const MAX_ADDRESSES = 20;
 
-/** JSON, staged under the beginning of its digest. */
+/** Holds a whole spec as JSON, which is staged on the host under the beginning of its digest. */
 export interface Details {
   readonly digest: string;
   readonly text: string;
@@ -27,7 +27,7 @@ export interface Details {
 
 export interface Brief {
   readonly spec: object;
-  /** The whole spec; null: `spec` is the whole. */
+  /** The whole spec, or null if `spec` was not shortened. */
   readonly details: Details | null;
 }
 
@@ -38,7 +38,9 @@ export function briefOf(spec: PrepareSpec | SecretsSpec | ActivateSpec): Brief {
   return { spec: { ...shortForm(spec), details: details.digest }, details };
 }
 
-/** The options of one run are not staged, so that they can be decided when the host's turn comes. */
+/**
+ * Shortens the spec of `activate`. The run's options are not staged, so that they can be decided in the host's turn.
+ */
 function briefActivate(spec: ActivatePresent): Brief {
   const { soakSeconds, drainSeconds, endJobs, operator, runStart, ...lasting } = spec;
   const details = detailsOf(lasting);
@@ -47,7 +49,10 @@ function briefActivate(spec: ActivatePresent): Brief {
   return { spec: { ...shortActivate(lasting), ...given, details: details.digest }, details };
 }
 
-/** @param nonce makes the command run again although the same is wanted */
+/**
+ * Returns the spec of `join` as it is staged.
+ * @param nonce makes the command run again although the same is wanted
+ */
 export function joinDetails(spec: JoinSpec, nonce: string): Details {
   return detailsOf({ ...spec, nonce });
 }
@@ -79,7 +84,7 @@ function shortActivate({ state, node, digest, release, takeover }: ActivatePrese
   return { state, node, digest, release: { ...rest, ...short }, takeover };
 }
 
-/** Lists stay, also empty ones. */
+/** Drops the keys whose value is null or `{}`. Lists stay, also empty ones. */
 function withoutEmpty<T extends object>(value: T): T {
   const items = Object.entries(value).filter(
     ([, item]) => !["null", "{}"].includes(JSON.stringify(item)),
@@ -101,7 +106,7 @@ function shortPrepare(spec: PreparePresent) {
   };
 }
 
-/** The digest stands for the rest. */
+/** Keeps what a person compares of a service. Its digest stands for the rest. */
 function shortService({ name, argv, environment, digest }: RenderedService) {
   return withoutEmpty({ name, argv: argv.slice(1), environment, digest });
 }
@@ -111,7 +116,7 @@ function shortFirewall({ ports, interfaces, reserved, ...sources }: FirewallSpec
   return { ports, interfaces, ...shortSources(sources), ...(others ? { reserved: others } : {}) };
 }
 
-/** `more`: how many addresses are left out. */
+/** Shortens a long list of sources to its ranges. `more` then counts the addresses that are left out. */
 function shortSources({ ipv4, ipv6 }: Pick<FirewallSpec, "ipv4" | "ipv6">) {
   const all = ipv4.length + ipv6.length;
   if (all <= MAX_ADDRESSES) return { ipv4, ipv6 };

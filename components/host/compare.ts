@@ -33,7 +33,7 @@ export { type Drift } from "./drift";
 const LOCAL_CHANGES =
   "has local changes, which are kept; they hold the host only if the new commit touches their paths";
 
-/** The facts that a probe has to collect so that they can be compared with the specs. */
+/** Returns the request for the facts that a probe has to collect, so that they can be compared with the specs. */
 export function factsRequest(
   prepare: PrepareSpec,
   activate: ActivateSpec,
@@ -94,7 +94,7 @@ export function factsRequest(
   };
 }
 
-/** Drift of what `prepare` manages; empty when it has nothing to do. */
+/** Returns the drift of what `prepare` manages. It is empty if `prepare` has nothing to do. */
 export function comparePrepare(spec: PrepareSpec, facts: Facts): Drift[] {
   if (spec.state === "absent") return compareAbsent(facts);
   const drift: Drift[] = [];
@@ -141,7 +141,9 @@ export function comparePrepare(spec: PrepareSpec, facts: Facts): Drift[] {
   return drift;
 }
 
-/** Drift of what `activate` manages; empty when the wanted release runs, is healthy and starts at boot. */
+/**
+ * Returns the drift of what `activate` manages. It is empty if the wanted release runs, is healthy and starts at boot.
+ */
 export function compareActivate(spec: ActivateSpec, facts: Facts): Drift[] {
   if (spec.state === "absent") return compareAbsent(facts);
   const { release } = spec;
@@ -182,12 +184,12 @@ export function compareActivate(spec: ActivateSpec, facts: Facts): Drift[] {
   return drift;
 }
 
-/** An unfinished switch may still be undone, and then has to be prepared again. */
+/** Reports an unfinished switch as drift, because it may still be undone, and then has to be prepared again. */
 function compareSwitch({ release }: Facts): Drift[] {
   return release.unfinished ? [{ what: "switch", want: "finished", is: "unfinished" }] : [];
 }
 
-/** Manual edits of a release's files. */
+/** Describes the manual edits of a release's files. */
 function edits({ release }: ActivatePresent, facts: Facts): Pick<Drift, "detail"> {
   const { altered, text } = facts.release;
   const lines = altered.map(({ what, is, detail }) => detail ?? `${what}: ${is}`);
@@ -198,8 +200,9 @@ function edits({ release }: ActivatePresent, facts: Facts): Pick<Drift, "detail"
 }
 
 /**
- * Drift of secret files; empty when all are unchanged and have the wanted content.
- * @param required digest of the token that the host's release is to require: one of an earlier run may have to stay
+ * Returns the drift of the secret files. It is empty if all have the wanted content, mode and owner.
+ * @param required the digest of the token that the host's release is to require, whose file has to stay even if it is
+ * from an earlier run
  */
 export function compareSecrets(
   spec: SecretsSpec,
@@ -234,7 +237,7 @@ function compareAbsent(facts: Facts): Drift[] {
   return facts.traces.map((path) => ({ what: path, want: "absent", is: "present" }));
 }
 
-/** True for a file that we must not overwrite: it is not ours, or it was edited since we wrote it. */
+/** Returns whether we must not overwrite a file, because it is not ours, or was edited since we wrote it. */
 export function isYielded(file: ManagedFile, found: FileFact | undefined): boolean {
   if (file.yields !== true || found === undefined || found.digest === file.digest) return false;
   return found.digest === null || found.digest !== found.madeFrom;
@@ -270,7 +273,7 @@ function difference(file: ManagedFile, found: FileFact): Pick<Drift, "is" | "det
   return { is: `edited: ${digest}`, ...(detail === undefined ? {} : { detail }) };
 }
 
-/** Drift of the daemon's service and answers. There is some whenever `stateOf` does not say HEALTHY. */
+/** Returns the drift of the daemon's service and answers. There is some whenever `stateOf` does not say HEALTHY. */
 export function compareDaemon(node: string, facts: Facts): Drift[] {
   return [...compareService(facts), ...compareHealth(node, facts)];
 }

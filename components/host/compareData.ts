@@ -1,4 +1,4 @@
-/** Drift of what moves games and models: the doubled folder, and transfers. */
+/** Finds the drift of what moves games and models: the doubled `ai-service` folder, and transfers. */
 
 import { asDrift } from "./compareParts";
 import { type Drift } from "./drift";

@@ -6,7 +6,7 @@ import { lineDiff } from "../diff";
 import { type FirewallSpec, type PreparePresent, type RenderedService } from "./spec";
 import { sourceFor } from "./toolSource";
 
-/** Drift of tools: missing, of another version, changed, or no longer wanted. */
+/** Returns the drift of tools that are missing, of another version, changed, or no longer wanted. */
 export function compareTools({ tools }: Pick<PreparePresent, "tools">, facts: Facts): Drift[] {
   const wanted = tools.flatMap(({ name, version, sources, wheel }): Drift[] => {
     const found = facts.tools[name];
@@ -22,7 +22,7 @@ export function compareTools({ tools }: Pick<PreparePresent, "tools">, facts: Fa
   return [...wanted, ...unwanted(Object.keys(facts.tools), tools, () => "installed")];
 }
 
-/** Drift of support services: outdated, not ready, not started at boot, or no longer wanted. */
+/** Returns the drift of support services that are outdated, not ready, not started at boot, or no longer wanted. */
 export function compareSupport(
   { services }: Pick<PreparePresent, "services">,
   facts: Facts,
@@ -43,7 +43,7 @@ export function compareSupport(
   return [...wanted, ...rest.map((item) => ({ ...item, what: `service ${item.what}` }))];
 }
 
-/** Drift of a service's files, and of what it was started from. */
+/** Returns the drift of a service's files, and of what it was started from. */
 export function compareInstalled(
   what: string,
   service: RenderedService,
@@ -62,7 +62,7 @@ export function compareInstalled(
   return drift;
 }
 
-/** Drop-ins and edits that change the service, and a file that systemd has not loaded yet. */
+/** Reports drop-ins and edits that change a service, and a file that systemd has not loaded yet. */
 export function compareUnit(
   what: string,
   { alterations, stale }: Pick<SupportFact, "alterations" | "stale">,
@@ -82,7 +82,7 @@ function editedText(what: string, { service }: RenderedService, { file }: Suppor
   return { what: `${what} file`, want: "present", is: file ? "edited" : "absent", ...detail };
 }
 
-/** Drift of our firewall rules: changed, outdated, not loaded at boot, or no longer wanted. */
+/** Returns the drift of our firewall rules, if they are changed, outdated, not loaded at boot, or no longer wanted. */
 export function compareFirewall(
   { firewall: wanted }: Pick<PreparePresent, "firewall">,
   { firewall: found }: Facts,
@@ -102,7 +102,7 @@ export function compareFirewall(
   return found.boot ? [] : [{ what: "firewall at boot", want: "applied", is: "not applied" }];
 }
 
-/** Addresses that are named; the state keeps the text, and every host has those of all others. */
+/** Drift names at most this many addresses, because the state keeps the text, and each host has those of all others. */
 const NAMED = 10;
 
 function describeOpenings({ ports, interfaces, ipv4, ipv6 }: FirewallSpec): string {
@@ -111,7 +111,7 @@ function describeOpenings({ ports, interfaces, ipv4, ipv6 }: FirewallSpec): stri
   return `ports ${ports.join(", ")} open to ${[...interfaces, ...told].join(", ")} alone`;
 }
 
-/** Installed items that are no longer wanted. */
+/** Returns drift for each installed item that is no longer wanted. */
 function unwanted(
   found: readonly string[],
   wanted: readonly { readonly name: string }[],
@@ -122,7 +122,7 @@ function unwanted(
     .map((name) => ({ what: name, want: "absent", is: is(name) }));
 }
 
-/** Every command records its version, so a first installation needs no mention of it. */
+/** Reports a host that another version has changed last. A first installation gets no such drift. */
 export function compareVersion({ writtenBy, release }: Facts): Drift[] {
   if (writtenBy === undefined || (writtenBy === null && release.current === null)) return [];
   if (writtenBy?.version === VERSION && writtenBy.format === FORMAT) return [];

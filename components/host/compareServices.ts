@@ -1,4 +1,4 @@
-/** How the team's services on a host differ from those of the wanted release. Pure. */
+/** Compares the team's services on a host with those of the wanted release. Pure. */
 
 import { compareInstalled } from "./compareParts";
 import { sha256 } from "./digest";
@@ -31,7 +31,7 @@ function compareService(service: ReleasedService, facts: Facts): Drift[] {
   return compareInstalled(what, service, found.installed, facts);
 }
 
-/** True where a new release starts or restarts a service. */
+/** Returns whether a new release starts or restarts one of the team's services. */
 export function changesServices(spec: ActivateSpec, facts: Facts | undefined): boolean {
   if (spec.state === "absent" || !facts || facts.release.current === spec.digest) return false;
   return (spec.release.services ?? []).some(({ name, digest, service }) => {

@@ -1,6 +1,6 @@
 /**
- * The one way to reach hosts. The program and the commands are given a connector: sshConnector.ts logs in to real hosts,
- * and the tests have simulated ones. No method rejects because of a host, unless it says so.
+ * Defines the one way to reach hosts. The program and the commands are given a connector: sshConnector.ts logs in to
+ * real hosts, and the tests have simulated ones. No method rejects because of a host, unless it says so.
  */
 
 import { type Duplex } from "node:stream";
@@ -18,7 +18,7 @@ export type { RemoteExit, RemoteRun, RunResult, ScanResult, Stream };
 export interface Connector {
   /** Collects each host's facts, and changes nothing. The results have the order of the targets. */
   probe(targets: readonly ProbeTarget[], options?: ProbeOptions): Promise<Map<string, ProbeResult>>;
-  /** Copies the agent, or contents for it, to a host. @returns why that failed */
+  /** Copies the agent, or contents for it, to a host. Returns the reason if that failed. */
   stage(connection: Connection, script: TimedScript): Promise<string | undefined>;
   /** Runs a phase of the staged agent. */
   runPhase(connection: Connection, phase: Phase, stdin: string): Promise<PhaseResult>;
@@ -41,7 +41,7 @@ export interface Connector {
 }
 
 export interface TimedScript extends RemoteScript {
-  /** Milliseconds from the dial to the last byte. */
+  /** The script may take this many milliseconds, from the dial to the last byte. */
   readonly deadline: number;
 }
 

@@ -1,8 +1,8 @@
-/** One difference between what is wanted on a host and what a probe found there. */
+/** Describes one difference between what is wanted on a host and what a probe found there. */
 export interface Drift {
   readonly what: string;
   readonly want: string;
   readonly is: string;
-  /** Lines of an edited file: `-` what is there, `+` what will be there. */
+  /** The changed lines of an edited file: `-` marks what is there, and `+` what will be there. */
   readonly detail?: string;
 }

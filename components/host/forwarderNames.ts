@@ -1,4 +1,4 @@
-/** The path forwarder's service and files on a host, which other programs there use too. */
+/** Names the path forwarder's service and files on a host, which other programs there use too. */
 
 import { BASE } from "./names";
 
@@ -12,5 +12,8 @@ export const NODES = `${FORWARDER_FOLDER}/nodes.json`;
 
 export const FLEET_SECRET = "/etc/ringrift/fleet-secret";
 
-/** Certificates and keys of the direct path, one for each line of the secret; found beside it by the forwarder. */
+/**
+ * Has the direct path's certificates and keys, one for each line of the secret. The forwarder finds it beside the
+ * secret.
+ */
 export const FLEET_CERTIFICATES = `${FLEET_SECRET}.pem`;

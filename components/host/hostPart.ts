@@ -1,10 +1,9 @@
 import { sha256 } from "./digest";
 import { type HostPart, type ManagedFile } from "./spec";
 
-/** Module → requirement: without it the daemon silently ignores its SOCKS proxy. */
+/** Maps the module to its requirement. Without this module the daemon silently ignores its SOCKS proxy. */
 export const SOCKS_CLIENT: Readonly<Record<string, string>> = { aiohttp_socks: "aiohttp-socks" };
 
-/** A part that adds nothing. */
 export const EMPTY_PART: HostPart = {
   tools: [],
   files: [],
@@ -14,12 +13,12 @@ export const EMPTY_PART: HostPart = {
   environment: {},
 };
 
-/** A file whose text is part of the host's spec. */
+/** Describes a file whose text is part of the host's spec. */
 export function plain(path: string, text: string, owner: string): ManagedFile {
   return { path, text, digest: sha256(text), mode: "0644", owner };
 }
 
-/** A file whose text is sent separately, by its digest. */
+/** Describes a file whose text is sent separately, and which the spec names by its digest. */
 export function staged(path: string, text: string): ManagedFile {
   return { path, staged: true, digest: sha256(text), mode: "0644", owner: "root" };
 }

@@ -1,9 +1,11 @@
-/** Lines of sh that install Python, without which the agent cannot. They follow `elevated`. */
+/**
+ * Writes the lines of sh that install Python, which the agent needs in order to run. They follow those of `elevated`.
+ */
 
 import { type SettingLogin } from "./urlCredentials";
 import { lastWords } from "./shell";
 
-/** python3-minimal lacks these modules. */
+/** Tests for a whole Python by importing modules that python3-minimal lacks. */
 export const HAS_PYTHON = `"$@" python3 -Xutf8 -ISBc "import json,shutil" </dev/null >/dev/null 2>&1`;
 
 const UNATTENDED = "DEBIAN_FRONTEND=noninteractive NEEDRESTART_SUSPEND=1 NEEDRESTART_MODE=l";
@@ -15,7 +17,9 @@ const APT = [
 ].join(" ");
 const INSTALL = `${APT} install -y --no-install-recommends --no-remove`;
 
-/** The first line of `$said` that names a cause, without what JSON would have to escape or a login. */
+/**
+ * Prints the first line of `$said` that names a cause, without a login or characters that JSON would have to escape.
+ */
 const CAUSE = [
   `printf "%s\\n" "$said"`,
   `sed -n -E -e "/^dpkg: .*error/{N;p;q;}" -e "/^(E|Error|ERROR):|Depends:|cannot be downloaded/{p;q;}"`,
@@ -25,7 +29,7 @@ const CAUSE = [
   `cut -c1-300`,
 ].join(" | ");
 
-/** Like `apt_options` in payload/agent/system/packages.py. */
+/** Makes apt use the mirror, as `apt_options` in payload/agent/system/packages.py does. */
 const USE_MIRROR = [
   `case $mirror in "deb "*) ;; *) mirror="deb $mirror $(. /etc/os-release; echo "\${VERSION_CODENAME:-stable}") main";; esac`,
   `folder=$("$@" mktemp -d)`,
@@ -34,7 +38,10 @@ const USE_MIRROR = [
   `sources="-o Dir::Etc::sourcelist=$folder/mirror.list -o Dir::Etc::sourceparts=- -o Dir::State::lists=$folder/lists"`,
 ];
 
-/** @param hasMirror a line of stdin has `p2p:aptMirror`, whose password a command line would show */
+/**
+ * Returns the lines that install Python if it is missing.
+ * @param hasMirror true if a line of stdin has `p2p:aptMirror`, whose password a command line would show
+ */
 export function installPython(hasMirror: boolean): readonly string[] {
   const withApt = [
     ...(hasMirror ? USE_MIRROR : []),
@@ -66,7 +73,10 @@ export function installPython(hasMirror: boolean): readonly string[] {
   ];
 }
 
-/** The mirror with its login, which apt decodes twice. Like `in_apt_source` in payload/agent/system/logins.py. */
+/**
+ * Returns the mirror with its login, which apt decodes twice. `in_apt_source` in payload/agent/system/logins.py does
+ * the same.
+ */
 export function mirrorWithLogin(
   mirror: string | null,
   logins: readonly SettingLogin[] = [],

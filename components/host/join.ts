@@ -1,4 +1,4 @@
-/** The wanted state of a device in the tailnet, and how a probe's facts differ from it. */
+/** Defines the wanted state of a device in the tailnet, and compares a probe's facts with it. */
 
 import { isTailnetIPv4, isTailnetIPv6 } from "../../hosts/fields";
 import { type Connection } from "../../hosts/plan/types";
@@ -7,21 +7,21 @@ import { type Facts } from "./facts";
 import { TAILSCALED } from "./names";
 import { type PrepareSpec } from "./spec";
 
-/** Input of `join`, besides the key. */
+/** `join` gets this as its input, besides the auth key. */
 export interface JoinSpec {
   readonly node: string;
   /** The device's name. */
   readonly hostname: string;
-  /** Sorted. */
+  /** The device's tags, sorted. */
   readonly tags: readonly string[];
-  /** null: Tailscale's own. */
+  /** This is null for Tailscale's own server. */
   readonly loginServer: string | null;
   readonly acceptDns: boolean;
 }
 
 const LOGGED_OUT: readonly string[] = ["NeedsLogin", "NoState"];
 
-/** Drift of `join`; empty when the device is in the tailnet with the wanted settings. */
+/** Returns the drift of `join`. It is empty if the device is in the tailnet with the wanted settings. */
 export function compareJoin(spec: JoinSpec, { tailnet }: Facts): Drift[] {
   const drift = (what: string, want: string, is: string): Drift => ({
     what: `tailnet ${what}`,
@@ -62,7 +62,7 @@ export function compareJoin(spec: JoinSpec, { tailnet }: Facts): Drift[] {
 
 type TailnetFact = NonNullable<Facts["tailnet"]>;
 
-/** True where only a new login of a device that is in the tailnet can fix the difference. */
+/** Returns whether the device's tags or login server differ, which only a new login can fix. */
 function isAnotherLogin(spec: JoinSpec, tailnet: TailnetFact): boolean {
   const server = spec.loginServer;
   return (
@@ -71,14 +71,14 @@ function isAnotherLogin(spec: JoinSpec, tailnet: TailnetFact): boolean {
   );
 }
 
-/** True where the join needs an auth key. */
+/** Returns whether the join needs an auth key. */
 export function needsKey(spec: JoinSpec, { tailnet }: Facts): boolean {
   if (!tailnet?.backend) return true;
   if (LOGGED_OUT.includes(tailnet.backend)) return true;
   return tailnet.backend !== "Stopped" && isAnotherLogin(spec, tailnet);
 }
 
-/** True for a host that we joined and that no longer belongs to our tailnet. */
+/** Returns whether we have joined the host to our tailnet, and it no longer belongs there. */
 export function isLeaving(spec: PrepareSpec, { tailnet }: Facts): boolean {
   if (!tailnet?.joined) return false;
   // The system's own tailscaled is only logged out if we logged it in, and only when the host leaves.
@@ -86,7 +86,7 @@ export function isLeaving(spec: PrepareSpec, { tailnet }: Facts): boolean {
   return spec.state === "absent" || !spec.services.some(({ name }) => name === TAILSCALED);
 }
 
-/** Drift for the logout of a host that stays in the fleet without a tailnet. */
+/** Returns the logout as drift, for a host that stays in the fleet without a tailnet. */
 export function compareLeaving(spec: PrepareSpec, facts: Facts): Drift[] {
   const { tailnet } = facts;
   if (!tailnet || spec.state === "absent" || !isLeaving(spec, facts)) return [];
@@ -94,14 +94,14 @@ export function compareLeaving(spec: PrepareSpec, facts: Facts): Drift[] {
   return [{ what: "tailnet login", want: "none", is }];
 }
 
-/** True where the controller connects to the host's tailnet address or name. */
+/** Returns whether the controller connects to the host's tailnet address or name. */
 export function isOverTailnet({ host }: Connection, { tailnet }: Facts): boolean {
   const names = [tailnet?.name, ...(tailnet?.addresses ?? [])].map((name) => name?.toLowerCase());
   const dialled = host.toLowerCase().replace(/\.$/, "");
   return names.includes(dialled) || isTailnetIPv4(host) || isTailnetIPv6(host);
 }
 
-/** Warning before a restart of tailscaled on a host that is reached over it. */
+/** Warns of a restart of tailscaled on a host that is reached through it. */
 export function restartWarnings(
   drift: readonly Drift[],
   connection: Connection,
@@ -114,10 +114,10 @@ export function restartWarnings(
   ];
 }
 
-/** Drift of `prepare` that causes a restart of tailscaled. */
+/** Matches the drift of `prepare` that restarts tailscaled. */
 const RESTARTING = /^(tailscaled?|service tailscaled.*)$/;
 
-/** Why a host that has to leave the tailnet, or needs a new device there, cannot be changed from here. */
+/** Returns why a host that is reached over the tailnet cannot be changed: it has to leave it, or needs a new device. */
 export function leavingHold(
   spec: PrepareSpec,
   connection: Connection,
@@ -130,7 +130,7 @@ export function leavingHold(
   return "tailnet: the logout would cut the tailnet address it is reached by; give it another ssh_host for that run";
 }
 
-/** Why the join cannot run: the login is not ours, or it would cut our own connection. */
+/** Returns why the join cannot run: the login is not ours, or it would cut our own connection. */
 export function joinHold(
   spec: JoinSpec,
   facts: Facts,
@@ -148,13 +148,13 @@ export function joinHold(
   return undefined;
 }
 
-/** Tailscale adds a number to a name that is already in use: `gpu-7-1`. */
+/** Returns whether the tailnet has another name for the device. Tailscale adds a number to one in use: `gpu-7-1`. */
 function isRenamed({ backend, name, hostname }: TailnetFact): boolean {
   const label = name?.split(".")[0]?.toLowerCase();
   return backend === "Running" && Boolean(label && hostname) && label !== hostname?.toLowerCase();
 }
 
-/** Notes about a device that needs no change. */
+/** Returns the notes about a device that are no drift. */
 export function tailnetNotes({ tailnet }: Facts): string[] {
   if (!tailnet) return [];
   return [

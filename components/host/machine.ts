@@ -1,23 +1,23 @@
 import { type Facts, type TailnetFact } from "./facts";
 
 /**
- * What decides a host's wanted state beside the inventory. Facts of this run are one; what the last run found is taken
- * until a host has answered, so that it need not be looked at twice.
+ * Holds the facts that decide a host's wanted state besides the inventory. Until a host has answered, those of the last
+ * run are assumed, so that it need not be probed twice.
  */
 export type Machine = Pick<Facts, "init" | "tun" | "tailnetFolder" | "hasRentingKey"> & {
   readonly tailnet: Pick<TailnetFact, "ours" | "backend"> | null;
 };
 
-/** A tailscaled that somebody else installed. */
+/** Stands for a tailscaled that somebody else installed. */
 export const FOREIGN_TAILSCALED = { ours: false, backend: "Running" } as const;
 
-/** True for a tailscaled that was installed by the system; it is used unchanged. */
+/** Returns whether the system has installed the host's tailscaled. Such a one is used unchanged. */
 export function isForeign(machine: Machine | undefined): boolean {
   const tailnet = machine?.tailnet ?? null;
   return tailnet !== null && !tailnet.ours && tailnet.backend !== null;
 }
 
-/** Only what a later run needs, and nothing that an `up` changes, so that a second run makes no difference. */
+/** Picks the facts that a later run needs. None of them is changed by `up`, so a second run makes no difference. */
 export function machineOf(facts: Facts): Machine {
   const { init, tun, tailnetFolder } = facts;
   const tailnet = isForeign(facts) ? FOREIGN_TAILSCALED : null;

@@ -1,12 +1,12 @@
-/** Names and paths on a host. The agent's `paths.py` has the same ones; a test compares them. */
+/** Defines the names and paths on a host. The agent's `paths.py` has the same ones, and a test compares them. */
 
-/** First line of files that a run writes. */
+/** Files that a run writes begin with this line. */
 export const MANAGED = "# Managed by p2p-fleet: edits are overwritten by the next run.";
 
-/** Our files, except configuration and logs. */
+/** This folder has all our files, except configuration and logs. */
 export const BASE = "/opt/ringrift-p2p";
 export const LOG_DIR = "/var/log/ringrift-p2p";
-/** What each phase did on the host. */
+/** This log says what each phase did on the host. */
 export const AGENT_LOG = `${LOG_DIR}/agent.log`;
 
 /**
@@ -19,38 +19,41 @@ export const LAUNCHD_LABEL = "com.ringrift.p2p-node";
 
 export const NODE_CONF = "/etc/ringrift/node.conf";
 export const NODE_ID = "/etc/ringrift/node-id";
-/** Beginning of every token file's path. */
+/** The path of every token's file begins with this. */
 export const CLUSTER_TOKEN = "/etc/ringrift/cluster-token-";
-/** Each token has its own file, so that a daemon that restarts during a rotation still finds its token. */
+/** Returns a token's file. Each has its own, so that a daemon that restarts during a rotation still finds its token. */
 export function clusterTokenPath(digest: string): string {
   return `${CLUSTER_TOKEN}${digest.replace(/[^0-9a-z]/g, "").slice(0, 8)}`;
 }
 
-/** Beginning of the path of every file with secret variables (`p2p:secretEnv`). */
+/** The path of every file with secret variables (`p2p:secretEnv`) begins with this. */
 export const SECRET_ENV = "/etc/ringrift/secret-env-";
-/** Each set of variables has its own file, so that a rollback finds the one of its release. */
+/** Returns the file of a set of variables. Each has its own, so that a rollback finds the one of its release. */
 export function secretEnvPath(digest: string): string {
   return `${SECRET_ENV}${digest.slice(0, 8)}`;
 }
 
-/** Folder of the current release. */
+/** This file describes the current release. */
 export const RELEASE_FILE = `${BASE}/current/release.json`;
-/** The venv whose interpreter runs the daemon. */
+/** This interpreter runs the daemon. */
 export const VENV_PYTHON = `${BASE}/venv/bin/python`;
-/** First on the PATH of a daemon with a forwarder: its `tailscale` always fails, so that the daemon does not use the tailnet. */
+/**
+ * This folder is first on the PATH of a daemon with a forwarder. Its `tailscale` always fails, so that the daemon does
+ * not use the tailnet.
+ */
 export const NO_TAILSCALE = `${BASE}/no-tailscale`;
-/** What the supervisor starts: reads `release.json` beside it and execs the daemon. */
+/** The supervisor starts this script, which reads `release.json` beside it and execs the daemon. */
 export const LAUNCHER = `${BASE}/current/run`;
 
-/** Tool and support service. */
+/** Both the tool and its support service have this name. */
 export const TAILSCALED = "tailscaled";
 
-/** Link to the installed version of a tool. */
+/** Returns the link to the installed version of a tool. */
 export function toolPath(name: string): string {
   return `${BASE}/bin/${name}`;
 }
 
-/** Unit or program of a support service. */
+/** Returns the name of a support service's unit or program. */
 export function supportName(name: string): string {
   return `ringrift-p2p-${name}`;
 }

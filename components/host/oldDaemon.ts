@@ -1,10 +1,10 @@
-/** A daemon that others set up: how its settings differ from ours, to show what a takeover changes. */
+/** Compares a daemon that others have set up with ours, to show what a takeover changes. */
 
 import { type Drift } from "./drift";
 import { type OldDaemon } from "./facts";
 import { type ActivatePresent } from "./spec";
 
-/** Settings that it was started without have the daemon's defaults, and are not compared. */
+/** Returns the settings that differ. Those that the old daemon was started without are not compared. */
 export function compareOldDaemon({ release }: ActivatePresent, old: OldDaemon): Drift[] {
   const { argv, environment, workingDirectory } = release.launch;
   const theirs = { user: old.user, folder: old.folder, ...old.told };
@@ -20,7 +20,7 @@ export function compareOldDaemon({ release }: ActivatePresent, old: OldDaemon): 
   });
 }
 
-/** Note about a daemon that we may not take over. */
+/** Returns the note about a daemon that we may not take over. */
 export function oldDaemonNote(spec: ActivatePresent, old: OldDaemon): string {
   const changes = compareOldDaemon(spec, old).map(
     ({ what, want, is }) => `${what.replace("daemon ", "")} becomes ${want} (now ${is})`,
@@ -31,7 +31,7 @@ export function oldDaemonNote(spec: ActivatePresent, old: OldDaemon): string {
   ].join("; ");
 }
 
-/** Lists in any order, addresses with or without http://, folders with or without a last slash. */
+/** Normalizes a value, so that the order of a list, `http://` and a last slash make no difference. */
 function plain(value: string): string {
   const parts = value.split(",").map((part) => part.trim().replace(/^http:\/\/|\/$/g, ""));
   return parts.sort().join(",");

@@ -2,7 +2,9 @@
 
 import { IMPORT_HOOK, packPython } from "./packPython";
 
-/** Installs the import hook and starts the program. The sources follow, one JSON text per line. */
+/**
+ * Returns the code that installs the import hook and starts the program. The sources follow it, one JSON text per line.
+ */
 function header(title: string, entry: string): string {
   return `"""${title} as one file. Managed by p2p-fleet: edits are overwritten by the next run."""
 import json, sys
@@ -18,8 +20,8 @@ main(sys.argv[1:])
 }
 
 /**
+ * Returns a function that gives the packed file's text. It packs only once per process.
  * @param entry the module whose `main` gets the arguments, such as `forwarder.main`
- * @returns a function that gives the file's text; it packs once per process
  */
 export function onePythonFile(title: string, entry: string): () => string {
   let text: string | undefined;

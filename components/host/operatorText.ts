@@ -1,18 +1,22 @@
-/** Commands that `fleet exec`, `fleet ssh` and `fleet logs` run on hosts, with sh, so that any login shell works. */
+/**
+ * Writes the commands that `fleet exec`, `fleet ssh` and `fleet logs` run on hosts. They use sh, so any login shell
+ * works.
+ */
 
 import { installedName } from "./serviceNames";
 import { BASE, LOG_DIR, SERVICE, supportName, UNIT_PATH } from "./names";
 import { readSource } from "./sources";
 import { SUDO } from "./shell";
 
-/** One word for any login shell. */
+/** Quotes a text as one word for any login shell. */
 function quoted(text: string): string {
   return `'${text.replaceAll("'", `'\\''`)}'`;
 }
 
 /**
- * A command that ends with its connection. Without a terminal, sshd does not stop a login's processes when the client
- * disconnects. So the command runs in its own process group, which is stopped once the login's sshd has ended.
+ * Wraps a command so that it ends with its connection. Without a terminal, sshd does not stop a login's processes when
+ * the client disconnects. So the command runs in its own process group, which is stopped once the login's sshd has
+ * ended.
  * @param command for the login shell, as ssh takes it
  */
 export function boundToLogin(command: string): string {
@@ -38,10 +42,11 @@ export function boundToLogin(command: string): string {
 }
 
 /**
- * Prints the newest log lines of the daemon and its support services: the journal where there are units, else the log files.
- * @param lines at most, per source
- * @param follows go on with new lines as they come
- * @param service only this one of the team; its name has to be valid
+ * Returns a command that prints the newest log lines of the daemon and its support services, from the journal or the
+ * log files.
+ * @param lines the most lines for each source
+ * @param follows true to go on with new lines as they come
+ * @param service limits the output to this service of the team; its name has to be valid
  */
 export function logsText(lines: number, follows: boolean, service?: string): string {
   const name = service === undefined ? "*" : installedName(service);
@@ -59,7 +64,10 @@ export function logsText(lines: number, follows: boolean, service?: string): str
   return `exec sh -c ${quoted(script.join("; "))}`;
 }
 
-/** Makes new SSH host keys, and prints their public halves; the old ones come back unless `keepHostKeysText` is run. */
+/**
+ * Returns a command that makes new SSH host keys and prints their public halves. The old ones come back unless the
+ * command of `keepHostKeysText` follows.
+ */
 export function renewHostKeysText(): string {
   return asRoot(readSource("components/host/templates/renew-host-keys.sh"));
 }

@@ -2,13 +2,13 @@
 
 import { listPythonFiles, readSource } from "./sources";
 
-/** Loads the other files on a host. */
+/** This module loads the other files on a host. */
 export const IMPORT_HOOK = "import_hook.py";
 
-/** `import a.b, c` and `from a.b import c, d`, also inside a function or with parentheses. */
+/** Matches `import a.b, c` and `from a.b import c, d`, also inside a function or with parentheses. */
 const IMPORT = /^[ \t]*(?:from ([\w.]+) )?import (\([^)]*\)|.*)/gm;
 
-/** Dotted names that a source imports. Those after `from … import` may be modules or their members. */
+/** Returns the dotted names that a source imports. Those after `from … import` may be modules or their members. */
 export function importedNames(source: string): string[] {
   return [...source.matchAll(IMPORT)].flatMap(([, from, list = ""]) =>
     list
@@ -19,7 +19,7 @@ export function importedNames(source: string): string[] {
   );
 }
 
-/** The files that Python would run to import a name, if they exist: its packages and its module. */
+/** Returns the files that Python would run to import a name, if they exist: its packages and its module. */
 function candidatesFor(name: string): string[] {
   return name.split(".").flatMap((_, index, words) => {
     const stem = words.slice(0, index + 1).join("/");
@@ -28,6 +28,7 @@ function candidatesFor(name: string): string[] {
 }
 
 /**
+ * Collects a program's sources.
  * @param entry a module, such as `forwarder.main`
  * @returns `[path below payload/, source]` of all that it needs and of the import hook, sorted by path
  */

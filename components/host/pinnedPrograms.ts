@@ -1,4 +1,4 @@
-/** The programs that hosts download by version and checksum: where they are set, and where their vendors put them. */
+/** Lists the programs that hosts download by version and checksum, with their settings and their vendors' addresses. */
 
 export const MACHINES = { x86_64: "amd64", aarch64: "arm64" } as const;
 export type MachineType = keyof typeof MACHINES;
@@ -10,9 +10,9 @@ export const GITHUB_SITE = "https://github.com";
 export interface PinnedProgram {
   /** Path below `p2p:` of the mapping with `version` and `sha256`. */
   readonly setting: readonly [string, ...string[]];
-  /** The file's name. @param arch the vendor's name for a machine type */
+  /** Returns the name of the file to download. `arch` is the vendor's name for a machine type. */
   readonly file: (version: string, arch: string) => string;
-  /** null: at pkgs.tailscale.com. */
+  /** This is null for a program at pkgs.tailscale.com. */
   readonly github: {
     readonly repository: string;
     readonly tagPrefix: string;
@@ -56,18 +56,19 @@ export const PROGRAMS: Readonly<Record<ProgramName, PinnedProgram>> = {
   },
 };
 
-/** Such as `p2p:relay.nats`. */
+/** Returns the name of the setting that pins a program, such as `p2p:relay.nats`. */
 export const settingOf = (name: ProgramName): string => `p2p:${PROGRAMS[name].setting.join(".")}`;
 
-/** The folder of a release's files, below the vendor's site or a mirror. */
+/** Returns the folder of a release's files, below the vendor's site or a mirror. */
 export function releaseFolder(name: ProgramName, version: string): string {
   const { github } = PROGRAMS[name];
   return github ? `${github.repository}/releases/download/${github.tagPrefix}${version}` : "stable";
 }
 
 /**
+ * Returns the address from which a host downloads a program.
  * @param arch the vendor's name for a machine type
- * @param mirror null: the vendor's site
+ * @param mirror null for the vendor's site
  */
 export function downloadUrl(
   name: ProgramName,
@@ -80,14 +81,14 @@ export function downloadUrl(
   return `${site}/${releaseFolder(name, version)}/${file(version, arch)}`;
 }
 
-/** The program that a name of its own, or of one of its executables, stands for. */
+/** Finds a program by its own name, or by that of one of its executables. */
 export function programOf(word: string): ProgramName | undefined {
   const name = word === "tailscaled" ? "tailscale" : word === "nats-server" ? "nats" : word;
   return PROGRAM_NAMES.find((known) => known === name);
 }
 
 /**
- * The program whose pin a setting is, or is a part of.
+ * Finds the program that a setting pins, wholly or in part.
  * @param key such as `p2p:tailnet.sha256.x86_64`
  */
 export function programPinnedBy(key: string): ProgramName | undefined {

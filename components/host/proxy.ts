@@ -1,21 +1,21 @@
-/** Which proxy a host is told to use. The host finds its own system-wide one. Pure. */
+/** Decides which proxy a host is told to use. The host finds its own system-wide one. Pure. */
 
 import { encodeLogin, type Login, splitLogins } from "../../hosts/logins";
 import { type DeployHostPlan, type FleetPlan } from "../../hosts/plan/types";
 import { readProxy } from "../../hosts/proxy";
 
-/** Read by payload/agent/network/proxy.py. */
+/** payload/agent/network/proxy.py reads this. */
 export interface ProxySpec {
   /** `system`, `none`, or an address without its login. */
   readonly use: string;
   /** Where `use` comes from, for messages. */
   readonly setting: string;
   readonly noProxy: readonly string[];
-  /** Further exceptions for downloads only, so that a new host restarts no service. @default none */
+  /** Only downloads bypass the proxy for these addresses, so that a new host restarts no service. @default none */
   readonly fleet?: readonly string[];
 }
 
-/** What a probe compares with. It is secret, and in no resource. */
+/** A probe compares the host's proxy with this. It is secret, and in no resource. */
 export interface ProxyRequest extends ProxySpec {
   readonly login?: Login;
 }
@@ -23,11 +23,11 @@ export interface ProxyRequest extends ProxySpec {
 export interface FleetProxy {
   readonly proxy: string | null;
   readonly noProxy: readonly string[];
-  /** Of `p2p:proxyLogins` and `p2p:proxy`. */
+  /** The logins of `p2p:proxyLogins` and `p2p:proxy`. */
   readonly logins: readonly Login[];
 }
 
-/** @returns undefined if nothing differs from the default */
+/** Returns a host's proxy with its login, or undefined if nothing differs from the default. */
 export function proxyOf(
   host: Pick<DeployHostPlan, "proxy">,
   { proxy, noProxy, logins }: FleetProxy,
@@ -39,7 +39,7 @@ export function proxyOf(
   return { use, setting, noProxy, ...(login ? { login } : {}) };
 }
 
-/** @returns undefined unless every word is a proxy's address with a login */
+/** Parses `p2p:proxyLogins`. Returns undefined unless every word is a proxy's address with a login. */
 export function readProxyLogins(text: string): Login[] | undefined {
   const words = text.split(/\s+/).filter(Boolean);
   const logins = words.flatMap((word) => splitLogins(encodeLogin(word)).logins);
@@ -47,7 +47,7 @@ export function readProxyLogins(text: string): Login[] | undefined {
   return isValid && logins.length === words.length ? logins : undefined;
 }
 
-/** Names and addresses of the fleet's machines. Those of the tailnet bypass every proxy anyway. */
+/** Returns the names and addresses of the fleet's machines. Those of the tailnet bypass every proxy anyway. */
 export function fleetAddresses({ hosts }: Pick<FleetPlan, "hosts">): string[] {
   const all = [...hosts.values()].flatMap((host) =>
     host.action === "deploy" ? [host.connection.host, host.addresses.direct ?? []].flat() : [],

@@ -1,4 +1,4 @@
-/** The proxy for a host that has no Python yet, and so no agent to set it. */
+/** Sets the proxy for a host that has no Python yet, and so no agent to set it. */
 
 import { type RemoteScript } from "./remoteText";
 import { type ProxyRequest } from "./proxy";
@@ -6,12 +6,15 @@ import { type ProxyRequest } from "./proxy";
 /** Becomes root first, because sudo drops variables. The first line of stdin is run there, so it is on no command line. */
 const RUN_FIRST_LINE = `exec sh -c 'set --; [ "$(id -u)" = 0 ] || ! sudo -n true 2>/dev/null || set -- sudo -n; exec "$@" sh -c "read -r line; eval \\"\\$line\\""'`;
 
-/** A simpler form of payload/agent/network/system_proxy.py. */
+/** Reads the system's proxy variables, as a simpler form of payload/agent/network/system_proxy.py. */
 const FROM_FILES = String.raw`for one in $(sed -n -E "s/^(export +)?((https?|no)_proxy)=[\"']?([^\"' \$][^\"' ]*).*/\2=\4/p" /etc/profile.d/*.sh /etc/environment 2>/dev/null); do export "$one"; done`;
 
 const quoted = (text: string): string => `'${text.replaceAll("'", `'\\''`)}'`;
 
-/** @param fleet addresses of the fleet's hosts */
+/**
+ * Wraps a script so that it runs with the proxy's variables.
+ * @param fleet the addresses of the fleet's hosts, which bypass the proxy
+ */
 export function withProxy(
   script: RemoteScript,
   proxy: ProxyRequest | undefined,

@@ -6,11 +6,11 @@ import { echo, elevated, limited, orLastWords, PYTHON, START_FILE, SUDO } from "
 import { type FactsRequest } from "./spec";
 
 /**
- * The texts that a host's login shell gets. Whatever that shell is, sh does the work. The scripts hold no single quote,
- * which is all the quoting that is needed, and are one line: csh ends a quoted text where the line ends.
+ * Writes the commands that a host's login shell gets. Whatever that shell is, sh does the work. The scripts have no
+ * single quote, so they need no other quoting, and each is one line, because csh ends a quoted text with the line.
  */
 
-/** A phase that the staged agent runs. `disarm` is how the controller stops a dead-man timer. */
+/** Names a phase that the staged agent runs. With `disarm` the controller stops a dead-man timer. */
 export type Phase =
   "prepare" | "secrets" | "join" | "activate" | "disarm" | "rollback" | "restart" | "drain";
 
@@ -20,10 +20,15 @@ export interface RemoteScript {
   readonly stdin: string;
 }
 
-/** An empty line on stderr as a sign of life: a busy host takes seconds to start Python, which then sends one every second (boot.py). */
+/**
+ * Prints an empty line on stderr as a sign of life: a busy host takes seconds to start Python, which then sends one
+ * every second (boot.py).
+ */
 const ALIVE = "print(file=sys.stderr,flush=True)";
 
-/** Unpacks the agent, `p`, and runs boot.py, its first part. Neither base64 nor json: they take longer to load than to do this. */
+/**
+ * Unpacks the agent in `p`, and runs its first part, boot.py. It avoids base64 and json, which take too long to load.
+ */
 const START =
   "import binascii,zlib;s=zlib.decompress(binascii.a2b_base64(p)).decode();exec(s.split(chr(0))[0])";
 
@@ -31,12 +36,12 @@ const START =
 const FROM_MEMORY = `import sys;${ALIVE};p=sys.stdin.readline().strip();${START}`;
 
 /**
- * The same from a file, the second argument; exits with 75 unless it ends like the third. That end is the checksum of the
- * whole, which unpacking compares.
+ * Runs the agent from the file in the second argument, and exits with 75 unless that file ends like the third. That end
+ * is the checksum of the whole, which unpacking compares.
  */
 const FROM_FILE = `import sys;${ALIVE};p=open(sys.argv[2]).read();p.endswith(sys.argv[3]) or sys.exit(75);${START}`;
 
-/** For a look, which needs nothing but Python's own library: no start-up files of packages on the host are run. */
+/** A probe needs only Python's own library, so it runs no start-up files of the host's packages. */
 const PYTHON_ALONE = `${PYTHON} -S`;
 
 export function throughSh(lines: readonly string[]): string {
@@ -45,17 +50,17 @@ export function throughSh(lines: readonly string[]): string {
   return `exec sh -c '${script}'`;
 }
 
-/** zlib and base64 of a staged content. */
+/** Compresses a staged content with zlib, and encodes it as base64. */
 export function packContent(text: string): string {
   return deflateSync(text, { level: 9 }).toString("base64");
 }
 
 /**
- * Brings the agent, and Python where there is none, outside of any state: it is the same for every host
- * and far larger than what is said to one. Content-addressed and idempotent; `prepare`, `secrets` and
- * `activate` run what it installed. Only for hosts that are about to be changed: it writes.
- * @param contents digest → packed content of the files that are `staged`
- * @param aptMirror `p2p:aptMirror`, for Python
+ * Returns the script that installs the agent, and Python if there is none. This happens outside Pulumi's state, because
+ * the agent is the same for every host and far larger than a spec. The script is idempotent, but it writes, so it is
+ * only for hosts that are about to be changed.
+ * @param contents the packed content of each `staged` file, by digest
+ * @param aptMirror `p2p:aptMirror`, for installing Python
  * @param allowDowngrade a host of a newer format gets this version's, instead of refusing
  */
 export function stageScript(
@@ -75,23 +80,26 @@ export function stageScript(
   return { command, stdin: `${mirror}${packed}\n${JSON.stringify(request)}\n` };
 }
 
-/** The same on a host that has this very agent, which then is neither sent nor compiled again. */
+/** Returns the script that stages contents on a host which has this very agent, so that it is not sent again. */
 export function briefStageScript(contents: Readonly<Record<string, string>>): RemoteScript {
   const request = { digest: packAgent().digest, contents };
   return { command: phaseText("stage"), stdin: `${JSON.stringify(request)}\n` };
 }
 
-/** Text of a command that runs the staged agent; its spec comes as JSON on stdin. Short, because the state has it twice. */
+/**
+ * Returns the command that runs a phase, whose spec comes as JSON on stdin. It is short, because the state has it
+ * twice.
+ */
 export function phaseText(phase: Phase | "stage"): string {
   const orElse = echo({ phase, ok: false, error: "the agent was not staged" });
   // The file ends with code 0 whenever it could be read.
   return throughSh([`sh ${agentDir()}/${START_FILE} ${phase}||${orElse}`]);
 }
 
-/** The same in sh. */
+/** Prints an empty line on stderr as a sign of life, like `ALIVE`, but in sh. */
 const SIGN_OF_LIFE = "echo >&2";
 
-/** Uses sudo where it needs no password. */
+/** Returns the lines that put a time limit into "$@", and sudo if that needs no password. */
 function asRoot(seconds: number): readonly string[] {
   return [
     `set --`,
@@ -102,8 +110,8 @@ function asRoot(seconds: number): readonly string[] {
 }
 
 /**
- * What a probe runs: the agent's `facts` phase from memory. Nothing is written on the host.
- * @param seconds after which the host itself ends it
+ * Returns the probe's script, which runs the agent's `facts` phase from memory and writes nothing on the host.
+ * @param seconds the time after which the host itself ends it
  */
 export function probeScript(request: FactsRequest, seconds = 20): RemoteScript {
   const command = throughSh([
@@ -119,8 +127,7 @@ export function probeScript(request: FactsRequest, seconds = 20): RemoteScript {
 }
 
 /**
- * The same on a host that has this very agent, which then need not be sent: 60 KB for each of many hosts. Gives no facts
- * where it has not.
+ * Returns the probe's script for a host that has this very agent, which saves sending 60 KB. Other hosts give no facts.
  */
 export function briefProbeScript(request: FactsRequest, seconds = 20): RemoteScript {
   const file = `${agentDir()}/packed`;
@@ -133,7 +140,7 @@ export function briefProbeScript(request: FactsRequest, seconds = 20): RemoteScr
   return { command, stdin: `${JSON.stringify(request)}\n` };
 }
 
-/** Facts of a host without Python; sh expands the variables. */
+/** Returns the facts of a host without Python, with variables that sh expands. */
 function factsWithoutPython(node: string): Facts {
   return {
     at: "$(date -u +%Y-%m-%dT%H:%M:%SZ)",
@@ -157,7 +164,7 @@ function factsWithoutPython(node: string): Facts {
   };
 }
 
-/** The commands of a run, for a machine that installs itself from a bundle or a folder. */
+/** Returns the commands of a run, for a machine that installs itself from a bundle or a folder. */
 export function installCommands(): Record<string, string> {
   return {
     stage: stageScript().command,

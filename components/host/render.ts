@@ -50,11 +50,11 @@ export interface RenderOptions {
   readonly requirements?: Requirements | null;
   /** @default null: the host's own package sources */
   readonly aptMirror?: string | null;
-  /** `p2p:source`; the daemon also gets the commit, so a new one means a restart. @default null */
+  /** The value of `p2p:source`. The daemon also gets the commit, so a new one means a restart. @default null */
   readonly source?: { readonly repository: string; readonly commit: string } | null;
   /** `p2p:takeover`. @default false */
   readonly takeover?: boolean;
-  /** Seconds. @default 120 */
+  /** The daemon has to be healthy within this time. @default 120 */
   readonly deadlineSeconds?: number;
   /** What features add to the host. @default [] */
   readonly parts?: readonly HostPart[];
@@ -64,7 +64,7 @@ export interface RenderOptions {
 
 const SYSTEM_PATH = "/usr/local/sbin:/usr/local/bin:/usr/sbin:/usr/bin:/sbin:/bin";
 
-/** Module → requirement. pydantic is needed too, although the daemon's own check does not test it. */
+/** Maps modules to their requirements. pydantic is needed too, although the daemon's own check does not test it. */
 const REQUIRED: Readonly<Record<string, string>> = {
   psutil: "psutil",
   yaml: "PyYAML",
@@ -72,7 +72,7 @@ const REQUIRED: Readonly<Record<string, string>> = {
   pydantic: "pydantic>=2",
 };
 
-/** What does not restart the daemon: packages, the venv, its inventory, the checkout, support services. */
+/** Returns the spec of what needs no restart: packages, the venv, the inventory, the checkout and support services. */
 export function renderPrepare(plan: DeployHostPlan, options: RenderOptions): PreparePresent {
   const manager = managerOf(plan, options);
   const own: Readonly<Record<string, string>> =
@@ -136,7 +136,7 @@ function voterFiles(plan: DeployHostPlan): ManagedFile[] {
   return [{ ...file, yields: true }];
 }
 
-/** With a forwarder, the daemon must not find the tailnet: it would bypass the forwarder and dial closed ports. */
+/** Hides `tailscale` from a daemon with a forwarder, which would otherwise bypass it and dial closed ports. */
 function shadowFiles({ forwarded }: DeployHostPlan): ManagedFile[] {
   if (!forwarded) return [];
   const text = `#!/bin/sh\n${MANAGED}\necho "the daemon reaches its peers through the path forwarder" >&2\nexit 1\n`;
@@ -148,8 +148,8 @@ export function startScriptOf(plan: DeployHostPlan, manager: ServiceManager): st
 }
 
 /**
- * The plan guesses the supervisor from the file; where that one cannot run the daemon, what really runs
- * the host does. `own` works in every container, so it is never overruled there.
+ * Chooses the service manager. The plan guesses it from the inventory; if that one cannot run the daemon, the one that
+ * the probe found is used. `own` works in every container, so it is never overruled there.
  */
 export function managerOf(plan: DeployHostPlan, options: RenderOptions): ServiceManager {
   const init = options.init ?? null;
@@ -158,7 +158,7 @@ export function managerOf(plan: DeployHostPlan, options: RenderOptions): Service
   return plan.supervisor === "own" || init === "none" ? "own" : init;
 }
 
-/** The release and how its health is judged. A difference here means one restart. */
+/** Returns the spec of `activate`: the release, and how its health is judged. */
 export function renderActivate(plan: DeployHostPlan, options: RenderOptions): ActivatePresent {
   const release = renderRelease(plan, options);
   return {
@@ -175,13 +175,13 @@ export function renderActivate(plan: DeployHostPlan, options: RenderOptions): Ac
   };
 }
 
-/** Spec of a host on which nothing of ours is to stay, for `prepare` and `activate` alike. */
+/** Returns the spec, for `prepare` and `activate` alike, of a host on which nothing of ours is to stay. */
 export function renderAbsent(node: string): Absent {
   return { state: "absent", node };
 }
 
 /**
- * The secret files of a host: the fleet's token, where there is one, and what its parts bring; there may be none.
+ * Returns a host's secret files: the fleet's token, if there is one, and those of its parts. There may be none.
  * @param token its digest is keyed, the same that `RenderOptions.clusterToken` carries
  */
 export function renderSecrets(
@@ -199,7 +199,7 @@ export function renderSecrets(
   return { node: plan.name, files };
 }
 
-/** Keyed digest of the cluster token that a release requires; null: none. */
+/** Returns the keyed digest of the cluster token that a release requires, or null if it requires none. */
 export function requiredToken({ secrets }: Release): string | null {
   const digests = Object.entries(secrets).filter(
     ([path, digest]) => path === clusterTokenPath(digest),
@@ -207,7 +207,7 @@ export function requiredToken({ secrets }: Release): string | null {
   return digests[0]?.[1] ?? null;
 }
 
-/** Digest of everything that needs a restart when it changes. */
+/** Returns the digest that identifies a release. `startDigest` decides whether a change restarts the daemon. */
 export function releaseDigest(release: Release): string {
   return shortDigest(release);
 }
@@ -235,7 +235,7 @@ function renderRelease(plan: DeployHostPlan, options: RenderOptions): Release {
   return withServices(release, part.teamServices ?? []);
 }
 
-/** Keyed digests, by path, of the files whose variables the launcher adds to the daemon's environment. */
+/** Returns the keyed digests, by path, of the files whose variables the launcher adds to the daemon's environment. */
 function secretVariables({ secrets }: HostPart): Record<string, string> {
   const files = secrets.filter(({ path }) => path.startsWith(SECRET_ENV));
   return Object.fromEntries(files.map(({ path, digest }) => [path, digest]));
@@ -291,7 +291,7 @@ function renderLaunch(plan: DeployHostPlan, options: RenderOptions): Launch {
   };
 }
 
-/** An address that the host itself can dial when the daemon listens on `listen`. */
+/** Returns an address that the host itself can dial when the daemon listens on `listen`. */
 export function reachableFromItself(listen: string): string {
   if (listen === "0.0.0.0") return "127.0.0.1";
   return listen === "::" ? "::1" : listen;

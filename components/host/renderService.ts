@@ -24,19 +24,19 @@ const SUPPORT_TEMPLATES: Record<ServiceManager, string> = {
   launchd: "components/host/templates/support.plist",
 };
 
-/** The services by which a host is reached are killed last for lack of memory; host/oom.py has the same. */
+/** The services by which a host is reached are killed last for lack of memory; payload/agent/services/oom.py has the same. */
 const PROTECTED = ["forwarder", "tailscaled"];
 const PROTECTION = "OOMScoreAdjust=-900";
 
-/** Valid names of units and supervisord sections. */
+/** Matches the names that are valid for units and supervisord sections. */
 const SERVICE_NAME = /^[a-z][a-z0-9-]{0,40}$/;
 
-/** Portable login name (useradd's rule); it is the only value that enters a unit's text. */
+/** Matches a portable login name, by useradd's rule. It is the only value that enters a unit's text. */
 const LOGIN_NAME = /^[A-Za-z_][A-Za-z0-9_.-]{0,31}$/;
 
 /**
- * The unit, program or job. Everything that comes from the inventory stays out of it: the launcher reads
- * that as JSON, so no quoting rule of any manager can turn a value into something else.
+ * Renders the daemon's unit, program or job. Everything that comes from the inventory stays out of it: the launcher
+ * reads that as JSON, so no quoting rule of any manager can turn a value into something else.
  * @throws when `user` is not a portable login name
  */
 export function renderService(manager: ServiceManager, user: string, limits?: Limits): string {
@@ -50,7 +50,7 @@ export function withUnitLines(text: string, lines: readonly string[]): string {
 }
 
 /**
- * A support service of a host's parts with its unit or program and the digest whose change restarts it.
+ * Adds to a support service its unit or program, and the digest whose change restarts it.
  * @throws if its name or user is not valid in a unit, or if it needs a tool or file that no part has
  */
 export function renderSupport(

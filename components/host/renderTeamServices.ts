@@ -1,4 +1,4 @@
-/** The team's services in a release: their units, and the runner that these start. Pure. */
+/** Adds the team's services to a release: their units, and the runner that these start. Pure. */
 
 import { shortDigest } from "./digest";
 import { plain } from "./hostPart";
@@ -42,7 +42,7 @@ function renderTeamService(service: TeamService, release: Release): ReleasedServ
   };
 }
 
-/** A support service starts before the daemon. */
+/** Rewrites a support service's unit or program, which starts before the daemon, so that it starts after it. */
 function afterDaemon(unit: string): string {
   return unit.replace(/^Before=/m, "After=").replace(/^;.*\npriority=\d+$/m, "priority=1000");
 }

@@ -1,19 +1,19 @@
-/** Whether a run restarts a daemon that is running, and what it would start instead. */
+/** Decides whether a run restarts a running daemon, and what it would start instead. */
 
 import { compareVenv } from "./compareJobs";
 import { sha256, shortDigest } from "./digest";
 import { type Facts } from "./facts";
 import { type ActivateSpec, type Release } from "./spec";
 
-/** What preview and recap call it; also the name of the agent's step. */
+/** Previews and recaps call a restart by this name, and so does the agent's step. */
 export const SERVICE_RESTART = "service restart";
 
-/** It only matters when the daemon starts. */
+/** This flag matters only while the daemon starts, so adding it needs no restart. */
 const NEWER_FLAG = "--ignore-supervisor";
 
 /**
- * Releases with the same digest start the daemon in the same way. The agent has the same rule: `start_of` in
- * host/release.py.
+ * Returns a digest that is equal for releases which start the daemon in the same way. The agent has the same rule:
+ * `start_of` in payload/agent/release/release.py.
  */
 export function startDigest(release: Release): string {
   const argv = release.launch.argv.filter((word) => word !== NEWER_FLAG);
@@ -22,8 +22,8 @@ export function startDigest(release: Release): string {
 }
 
 /**
- * True unless the host is certain to keep its daemon running when it switches to this release. The agent has the same
- * rule: `needs_restart` in payload/agent/phases/activate.py.
+ * Returns true unless the host is certain to keep its daemon running when it switches to this release. The agent has
+ * the same rule: `needs_restart` in payload/agent/phases/activate.py.
  */
 export function restartsDaemon(spec: ActivateSpec, facts: Facts): boolean {
   if (spec.state === "absent") return true;
@@ -39,7 +39,7 @@ export function restartsDaemon(spec: ActivateSpec, facts: Facts): boolean {
   return !isUp || !isAsInstalled || !starts.includes(startDigest(spec.release));
 }
 
-/** Edits that were made after the daemon's start are undone without a restart. */
+/** Returns whether the daemon may have been started from an edited unit. Later edits are undone without a restart. */
 function runsOnEdits(wanted: Release, { service, files }: Facts): boolean {
   if (!service) return false;
   // A daemon that has outlived its supervisord.
@@ -49,12 +49,12 @@ function runsOnEdits(wanted: Release, { service, files }: Facts): boolean {
   return isEdited && service.startedEdited !== false;
 }
 
-/** The commit of `p2p:source`; null where the checkout is not managed. */
+/** Returns the commit of `p2p:source`, or null if the checkout is not managed. */
 export function commitOf({ launch }: Release): string | null {
   return launch.environment["RINGRIFT_BUILD_VERSION"] ?? null;
 }
 
-/** True where the host would get another commit, packages or interpreter than it was last healthy on. */
+/** Returns whether the host would get another commit, packages or interpreter than it was last healthy on. */
 function switchesCode(wanted: Release, facts: Facts): boolean {
   const commit = commitOf(wanted);
   const present = [facts.source?.commit, facts.release.goodCommit];
@@ -65,13 +65,13 @@ function switchesCode(wanted: Release, facts: Facts): boolean {
   );
 }
 
-/** True where a host that has had a healthy release would get new code, packages or a new interpreter. */
+/** Returns whether a host that has had a healthy release would get new code, packages or a new interpreter. */
 export function bringsNewCode(spec: ActivateSpec, facts: Facts): boolean {
   if (spec.state === "absent" || facts.release.good === null) return false;
   return switchesCode(spec.release, facts);
 }
 
-/** True where the host is healthy on the wanted code, packages and interpreter, and their switch is confirmed. */
+/** Returns whether the host is healthy on the wanted code, packages and interpreter, and their switch is confirmed. */
 export function runsWantedCode(spec: ActivateSpec, facts: Facts): boolean {
   if (spec.state === "absent") return false;
   const { release, service, health } = facts;
@@ -80,12 +80,12 @@ export function runsWantedCode(spec: ActivateSpec, facts: Facts): boolean {
   return isUp && isConfirmed && !switchesCode(spec.release, facts);
 }
 
-/** True where this release, or its commit, has failed on the host and was not healthy there since. */
+/** Returns whether this release, or its commit, has failed on the host and was not healthy there since. */
 export function hasFailedBefore(spec: ActivateSpec, facts: Facts): boolean {
   return (facts.release.failed ?? []).some((failed) => returnsTo(failed, spec, facts));
 }
 
-/** True where `up` would bring back what `fleet rollback` has left. */
+/** Returns whether `up` would bring back the release that `fleet rollback` has left. */
 export function undoesRollback(spec: ActivateSpec, facts: Facts): boolean {
   const left = facts.release.rolledBackFrom;
   return !!left && returnsTo(left, spec, facts);

@@ -12,10 +12,10 @@ import { parseVerdict } from "./verdict";
 const DIALS = 3;
 const REDIAL_PAUSE_MS = 1000;
 
-/** The command may have begun, or another dial would end the same way and count against us at sshd. */
+/** These failures are not retried: the command may have begun, or sshd would refuse again and count it against us. */
 const FINAL: readonly string[] = ["no-answer", "untrusted", "login-refused", "host-key-changed"];
 
-/** Never rejects. */
+/** Runs a phase, and dials again if the command cannot have begun. It never rejects. */
 export async function runPhase(
   connection: Connection,
   phase: Phase,

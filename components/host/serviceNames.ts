@@ -1,6 +1,9 @@
-/** The names of the team's services. */
+/** Defines the names of the team's services. */
 
-/** On a host, so that a name never collides with a support service; host/service_record.py has the same. */
+/**
+ * A name has this prefix on a host, so that it never collides with a support service; payload/agent/services/service_record.py has the
+ * same.
+ */
 const PREFIX = "team-";
 
 export const NAME_RULE =
@@ -8,7 +11,7 @@ export const NAME_RULE =
 
 export const isServiceName = (name: string): boolean => /^[a-z][a-z0-9-]{0,31}$/.test(name);
 
-/** Of its folder and log, and the end of its unit's name. */
+/** Returns the name of a service's folder and log, which is also the end of its unit's name. */
 export const installedName = (name: string): string => PREFIX + name;
 
 export const teamName = (installed: string): string => installed.slice(PREFIX.length);

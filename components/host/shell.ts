@@ -1,29 +1,34 @@
-/** Lines of sh that several of the hosts' scripts share. */
+/** Holds the lines of sh that several of the hosts' scripts share. */
 
-/** The login's locale may have another encoding than our input and output. */
+/** Python is told to use UTF-8, because the login's locale may have another encoding than our input and output. */
 export const PYTHON = "python3 -Xutf8";
 
-/** Without `secure_path`, sudo looks for programs in the login's PATH, whose folders the daemon's user may write. */
+/**
+ * Calls sudo with a fixed PATH. Without `secure_path` it would use the login's, which the daemon's user may write to.
+ */
 export const SUDO =
   'env PATH=/usr/local/sbin:/usr/local/bin:/usr/sbin:/usr/bin:/sbin:/bin "$(command -v sudo || echo sudo)" -n';
 
-/** Seconds after which the host itself ends a command. */
+/** The host itself ends a command after this many seconds. */
 export const COMMAND_SECONDS = 900;
 
-/** JSON inside `echo "…"`, where sh expands `$…`. */
+/** Returns a line that prints a value as JSON, in which sh expands `$…`. */
 export function echo(value: unknown): string {
   return `echo "${JSON.stringify(value).replaceAll('"', '\\"')}"`;
 }
 
 /**
- * Prints a verdict where the agent cannot; only after `elevated`, which defines it for its phase.
+ * Returns a line that prints a failed verdict where the agent cannot. It has to follow the lines of `elevated`.
  * @param error text without a double quote; sh expands `$…`
  */
 export function lastWords(error: string): string {
   return `last_words "${error}"`;
 }
 
-/** Puts `sudo -n` and `timeout` into "$@", before a command; ends with a verdict where the login has neither root nor sudo. */
+/**
+ * Returns lines that put `sudo -n` and `timeout` into "$@", or end with a verdict if the login has neither root nor
+ * sudo.
+ */
 export function elevated(phase: string, seconds: number): readonly string[] {
   return [
     `last_words() { ${echo({ phase, ok: false, error: "$1" })}; }`,
@@ -44,12 +49,11 @@ export function orLastWords(): string {
   return `r=$?; [ $r = 0 ] || ${lastWords("the agent ended with code $r (124: out of time)")}`;
 }
 
-/** Name of the file below. */
 export const START_FILE = "start.sh";
 
 /**
- * A file beside the staged agent that runs one phase, its argument. Commands only name it, because Pulumi's state has
- * their text twice for each.
+ * Returns the script beside the staged agent that runs the phase in its argument. Commands only name this file, because
+ * Pulumi's state has each command's text twice.
  */
 export function startFile(): string {
   const lines = [

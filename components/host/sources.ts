@@ -3,7 +3,7 @@ import { dirname, join } from "node:path";
 
 const LANDMARK = "payload/agent/main.py";
 
-/** The package's folder, also from a bundle, which is in another folder of it. */
+/** Finds the package's folder. This also works from a bundle, which is in another folder of the package. */
 function packageDir(): string {
   for (let dir = __dirname; dir !== dirname(dir); dir = dirname(dir)) {
     if (existsSync(join(dir, LANDMARK))) return dir;
@@ -11,12 +11,12 @@ function packageDir(): string {
   throw new Error(`${LANDMARK} was not found above ${__dirname}`);
 }
 
-/** Text of a file of the package, such as `components/host/templates/unit.service`. */
+/** Reads a file of the package, such as `components/host/templates/unit.service`. */
 export function readSource(path: string): string {
   return readFileSync(join(packageDir(), path), "utf8");
 }
 
-/** The Python files in and below a folder of the package, sorted and relative to that folder. */
+/** Lists the Python files in and below a folder of the package, sorted and relative to that folder. */
 export function listPythonFiles(folder: string): string[] {
   const paths = readdirSync(join(packageDir(), folder), { recursive: true, encoding: "utf8" });
   return paths.filter((path) => path.endsWith(".py")).sort();

@@ -1,11 +1,11 @@
 /**
- * What a host is sent: the JSON on the commands' stdin. Desired state only; `prepare` and `activate`
- * carry no secret, because their difference is read by a person in preview.
+ * Defines what a host is sent: the JSON on the commands' stdin. It describes only the desired state. `prepare` and
+ * `activate` carry no secret, because a person reads their difference in a preview.
  */
 
 import { type ProxyRequest, type ProxySpec } from "./proxy";
 
-/** The text itself, or staged with the agent where many hosts share a long text (the inventory). */
+/** A file's text is in the spec, or is staged with the agent if many hosts share a long text, such as the inventory. */
 export type FileContent = { readonly text: string } | { readonly staged: true };
 
 export type ManagedFile = FileContent & {
@@ -17,7 +17,9 @@ export type ManagedFile = FileContent & {
   readonly mode: string;
   /** Login name of the owner; `root` unless the daemon has to own the file. */
   readonly owner: string;
-  /** Keep a file at this path that is not ours or was edited. Only for staged contents. @default false */
+  /**
+   * True to keep a file at this path that is not ours or was edited. Only staged contents can have this. @default false
+   */
   readonly yields?: true;
 };
 
@@ -35,16 +37,19 @@ export interface PythonSpec {
   readonly interpreter: string;
   /** Module to import → requirement to install when the import fails. The daemon cannot run without them. `>=` gives a minimum version. */
   readonly required: Readonly<Record<string, string>>;
-  /** The same for optional packages; a failure is only reported. */
+  /** Like `required`, but for optional packages, whose failure is only reported. */
   readonly wanted: Readonly<Record<string, string>>;
   readonly index: PackageIndex;
   /** Login name the daemon runs as: packages in that user's home count too. */
   readonly user: string;
   /** The team's own packages. @default none */
   readonly requirements?: Requirements;
-  /** The inventory says that it is a container; so is every host without systemd. @default false */
+  /**
+   * True if the inventory says that the host is a container. Every host without systemd counts as one too. @default
+   * false
+   */
   readonly container?: boolean;
-  /** Report it if there is no torch. @default false */
+  /** True to report a missing torch. @default false */
   readonly trains?: boolean;
 }
 
@@ -57,43 +62,45 @@ export interface SourceSpec {
   readonly owner: string;
 }
 
-/** Source of one build of a tool. */
+/** Says where one build of a tool is downloaded. */
 export interface ToolSource {
-  /** At the vendor, or below `p2p:mirror`. */
+  /** The address at the vendor's site, or below `p2p:mirror`. */
   readonly url: string;
   /** sha256 of what the URL gives, hex. */
   readonly sha256: string;
-  /** Path of the binary inside a .tgz; null: what the URL gives is the binary. */
+  /** The path of the binary inside a .tgz, or null if the download is the binary itself. */
   readonly member: string | null;
 }
 
 /**
- * Debian packages from which a tool is unpacked: they are not installed, so no service of theirs starts. `url` is `apt:` with
- * the first one, `sha256` that of their names and versions, because apt checks what they contain.
+ * Names Debian packages from which a tool is unpacked. They are not installed, so no service of theirs starts. `url` is
+ * `apt:` with the first one, and `sha256` is that of their names and versions, because apt checks what they contain.
  */
 export interface PackagesSource extends ToolSource {
-  /** `NAME=VERSION`, as apt-get takes it; what they need comes along where the host lacks it. */
+  /** Each is `NAME=VERSION`, as apt-get takes it. Dependencies that the host lacks are unpacked too. */
   readonly packages: readonly string[];
-  /** Like `aptMirror` below. */
+  /** Has the same meaning as `PreparePresent.aptMirror`. */
   readonly mirror: string | null;
-  /** Path of the binary in them; all of them are below `root` beside the tool. */
+  /** The path of the binary in the packages, which are all unpacked below `root` beside the tool. */
   readonly member: string;
 }
 
-/** A pinned binary: `tools/<name>-<version>/<name>` below the base directory, linked from `bin/<name>`. */
+/**
+ * Describes a pinned binary. It is `tools/<name>-<version>/<name>` below the base directory, linked from `bin/<name>`.
+ */
 export interface Tool {
   readonly name: string;
   readonly version: string;
-  /** By machine type (`uname -m`), without types whose checksum is not configured. */
+  /** Has a source for each machine type (`uname -m`) whose checksum is configured. */
   readonly sources: { readonly x86_64?: ToolSource; readonly aarch64?: ToolSource };
   /** In place of `sources`: a pure Python wheel from the host's package index, for any machine type. */
   readonly wheel?: { readonly requirement: string; readonly sha256: string };
 }
 
-/** Readiness check: the URL answers 200, or the program exits with 0. */
+/** A service is ready when the URL answers 200, or the program exits with 0. */
 export type Readiness = { readonly url: string } | { readonly argv: readonly string[] };
 
-/** A support service, started before the daemon; its unit or program is `ringrift-p2p-<name>`. */
+/** Describes a support service, which starts before the daemon. Its unit or program is `ringrift-p2p-<name>`. */
 export interface SupportService {
   /** Lower case letters, digits and hyphens, such as `tailscaled`; not `node`, which is the daemon's. */
   readonly name: string;
@@ -111,7 +118,7 @@ export interface SupportService {
    * is missing or older; the secrets phase starts it then.
    */
   readonly secrets: Readonly<Record<string, string>>;
-  /** null: ready as soon as it runs. */
+  /** This is null if the service is ready as soon as it runs. */
   readonly ready: Readiness | null;
   /** Seconds in which it must be ready after a start. */
   readonly readySeconds: number;
@@ -121,30 +128,32 @@ export interface SupportService {
   readonly restartSeconds?: number;
 }
 
-/** A support service as it is installed on a host. */
+/** Describes a support service as it is installed on a host. */
 export interface RenderedService extends Omit<SupportService, "restartSeconds"> {
-  /** Of everything that needs a restart when it changes. */
+  /** The digest of everything whose change restarts the service. */
   readonly digest: string;
   /** Text of the unit or program. */
   readonly service: string;
 }
 
-/** An entry of `p2p:services` on one host. */
+/** Describes an entry of `p2p:services` on one host. */
 export interface TeamService {
   readonly name: string;
   readonly program: TeamProgram;
-  /** In systemd's notation; null: no limit. */
+  /** The memory limit in systemd's notation, or null for none. */
   readonly memory: string | null;
   /** It counts as started when it has run for this long. */
   readonly startSeconds: number;
 }
 
-/** What the runner starts, in the daemon's folder. */
+/** Describes the program that the runner starts, in the daemon's folder. */
 export interface TeamProgram {
   readonly argv: readonly string[];
-  /** Added to the daemon's. */
+  /** These variables are added to the daemon's. */
   readonly environment: Readonly<Record<string, string>>;
-  /** Only for a service of the leader: the arguments of `leader_start.successor`; empty without a forwarder. */
+  /**
+   * Only a service of the leader has these arguments of `leader_start.successor`. They are empty without a forwarder.
+   */
   readonly leader?: readonly string[];
   /** Variables that the runner sets only if the checkout lacks this fault. All other variables override them. */
   readonly unlessFault?: {
@@ -155,23 +164,23 @@ export interface TeamProgram {
   };
 }
 
-/** A team's service as it is installed: a support service that runs the runner. */
+/** Describes a team's service as it is installed: a support service that runs the runner. */
 export interface ReleasedService extends RenderedService {
   readonly program: TeamProgram;
 }
 
-/** What one feature adds to a host. */
+/** Holds what one feature adds to a host. */
 export interface HostPart {
   readonly tools: readonly Tool[];
   /** Plain files, written by `prepare`. */
   readonly files: readonly ManagedFile[];
-  /** Started in this order, before the daemon. */
+  /** These services are started in this order, before the daemon. */
   readonly services: readonly SupportService[];
   /** Files of mode 0600, written by the secrets phase. */
   readonly secrets: readonly SecretFile[];
-  /** Module → requirement, for the daemon's venv; a failure is only reported. */
+  /** Maps modules to requirements for the daemon's venv. A failure to install one is only reported. */
   readonly pythonWanted: Readonly<Record<string, string>>;
-  /** Added to the daemon's environment; a change restarts the daemon. */
+  /** These variables are added to the daemon's environment, so a change restarts the daemon. */
   readonly environment: Readonly<Record<string, string>>;
   /** Folders that come first on the daemon's `PATH`. */
   readonly path?: readonly string[];
@@ -181,28 +190,28 @@ export interface HostPart {
   readonly transfers?: TransfersSpec;
   /** Ports that the host's firewall opens to some addresses only. */
   readonly reserved?: readonly ReservedPort[];
-  /** For the daemon with its jobs; a change restarts it where systemd runs it. */
+  /** Limits the daemon together with its jobs. A change restarts it if systemd runs it. */
   readonly limits?: Limits;
-  /** Part of the release, but a change of them restarts no daemon. */
+  /** These services are part of the release, but a change of them restarts no daemon. */
   readonly teamServices?: readonly TeamService[];
   /** Ports that the host's firewall covers like the daemon's. */
   readonly ports?: readonly number[];
 }
 
-/** null: no limit of ours. */
+/** A limit that is null is not set by us. */
 export interface Limits {
-  /** In systemd's notation: `48G`, `90%`. */
+  /** The limit in systemd's notation, such as `48G` or `90%`. */
   readonly memory: string | null;
   readonly processes: number | null;
 }
 
-/** Read-only access for other nodes' rsync calls, through the path forwarder. */
+/** Gives other nodes' rsync calls read-only access, through the path forwarder. */
 export interface TransfersSpec {
-  /** Absolute paths. */
+  /** The absolute paths of the folders that they may read. */
   readonly folders: readonly string[];
   /** What `~` stands for. */
   readonly home: string;
-  /** The folder into which the daemon fetches training data; it does not make it. */
+  /** The daemon fetches training data into this folder, but does not create it. */
   readonly inbox: string;
 }
 
@@ -213,7 +222,10 @@ export interface ReservedPort {
   readonly ipv6: readonly string[];
 }
 
-/** Who may reach the daemon's ports; all other packets are dropped. The host translates it for nftables or iptables. */
+/**
+ * Says who may reach the daemon's ports; all other packets are dropped. The host translates it for nftables or
+ * iptables.
+ */
 export interface FirewallSpec {
   /** TCP ports that are closed to all others, sorted. */
   readonly ports: readonly number[];
@@ -227,7 +239,7 @@ export interface FirewallSpec {
   readonly reserved?: readonly ReservedPort[];
 }
 
-/** Everything that does not restart the daemon. */
+/** Describes everything on a host that can change without a restart of the daemon. */
 export interface PreparePresent {
   readonly state: "present";
   readonly node: string;
@@ -239,16 +251,16 @@ export interface PreparePresent {
    */
   readonly aptMirror: string | null;
   readonly files: readonly ManagedFile[];
-  /** Fetched here, and checked out by `activate`; null leaves the checkout alone. */
+  /** `prepare` fetches the commit, and `activate` checks it out. With null the checkout is left alone. */
   readonly source: SourceSpec | null;
   readonly tools: readonly Tool[];
   /** Supervisor of the support services and the daemon. */
   readonly manager: ServiceManager;
-  /** Script that this provider's containers run at their start; made where our supervisord needs it. */
+  /** The provider's containers run this script at their start. It is created if our supervisord needs it. */
   readonly startScript: string | null;
-  /** In the order of their start; other support services are removed. */
+  /** The support services, in the order of their start. All others are removed. */
   readonly services: readonly RenderedService[];
-  /** null: no rule of ours. */
+  /** This is null if we set no rules. */
   readonly firewall: FirewallSpec | null;
   /** @default none */
   readonly transfers?: TransfersSpec;
@@ -258,7 +270,7 @@ export interface PreparePresent {
   readonly dropsSecrets?: boolean;
 }
 
-/** Removes everything of ours. `prepare` does nothing then; `activate` removes it. */
+/** Asks for everything of ours to be removed. `prepare` does nothing then, and `activate` removes it. */
 export interface Absent {
   readonly state: "absent";
   readonly node: string;
@@ -268,18 +280,18 @@ export type PrepareSpec = PreparePresent | Absent;
 
 export type ServiceManager = "systemd" | "supervisord" | "launchd" | "own";
 
-/** The daemon's process, which `current/run` execs. */
+/** Describes the daemon's process, which `current/run` execs. */
 export interface Launch {
   readonly argv: readonly string[];
   readonly workingDirectory: string;
   readonly environment: Readonly<Record<string, string>>;
 }
 
-/** Content of a release: same content, same digest, no restart. */
+/** Holds the content of a release. The same content has the same digest, and causes no restart. */
 export interface Release {
   readonly manager: ServiceManager;
   readonly user: string;
-  /** Script that this provider's containers run at their start; made where our supervisord needs it. */
+  /** The provider's containers run this script at their start. It is created if our supervisord needs it. */
   readonly startScript: string | null;
   readonly launch: Launch;
   /** Text of the unit, program or job. */
@@ -288,7 +300,7 @@ export interface Release {
   readonly files: readonly ManagedFile[];
   /** Keyed digests of secret files that the daemon reads at its start: a new one means a restart. */
   readonly secrets: Readonly<Record<string, string>>;
-  /** Absent where there are none, so that such a release keeps its digest. */
+  /** This is absent if there are no services, so that such a release keeps its digest. */
   readonly services?: readonly ReleasedService[];
 }
 
@@ -321,7 +333,7 @@ export interface ActivatePresent {
   readonly runStart?: string;
 }
 
-/** Input of the phases `rollback` and `restart`. */
+/** The phases `rollback` and `restart` get this as their input. */
 export type RestartRequest = Pick<
   ActivatePresent,
   "node" | "health" | "operator" | "drainSeconds" | "endJobs"
@@ -343,7 +355,7 @@ export interface SecretsSpec {
   readonly files: readonly SecretFile[];
 }
 
-/** The facts that a probe asks for; made from the specs by `factsRequest`. */
+/** Says which facts a probe asks for. `factsRequest` makes it from the specs. */
 export interface FactsRequest {
   readonly node: string;
   /** Digest of the controller's agent. */

@@ -1,4 +1,4 @@
-/** The connector for real hosts. Nothing else outside components/ssh/ logs in to one. */
+/** Implements the connector for real hosts. Nothing else outside components/ssh/ logs in to one. */
 
 import { type Duplex } from "node:stream";
 import { setTimeout as sleep } from "node:timers/promises";
@@ -24,7 +24,10 @@ export { reportWaitsTo } from "../ssh/rateLimit";
 /** The time limit for one new login, and the pause before the next one, in milliseconds. */
 const [DIAL_MS, PAUSE_MS] = [15_000, 2000];
 
-/** @param parallel how many commands run at the same time */
+/**
+ * Returns a connector that uses SSH.
+ * @param parallel how many commands run at the same time
+ */
 export function sshConnector(parallel?: number): Connector {
   const dials = makeDialContext(parallel);
   return {
@@ -63,7 +66,7 @@ function errorIn(output: string, fallback: string): string | undefined {
   return verdict.value.ok ? undefined : (verdict.value.error ?? fallback);
 }
 
-/** Shares no limits with other commands, because the timer runs while it would wait for them. */
+/** Stops the host's timers over a new login. It waits for no concurrency limit, because the timers keep running. */
 async function disarm(
   connection: Connection,
   stdin: string,

@@ -4,7 +4,7 @@ import { type Facts } from "./facts";
 import { programOf, settingOf } from "./pinnedPrograms";
 import { type PrepareSpec, type Tool, type ToolSource } from "./spec";
 
-/** The configuration's name for a machine type; undefined for one that no vendor supports. */
+/** Returns the settings' name for a machine type, or undefined for one that no vendor supports. */
 function machineOf(arch: string): keyof Tool["sources"] | undefined {
   if (arch === "x86_64" || arch === "amd64") return "x86_64";
   return arch === "aarch64" || arch === "arm64" ? "aarch64" : undefined;
@@ -15,7 +15,7 @@ export function sourceFor(arch: string, sources: Tool["sources"]): ToolSource | 
   return machine && sources[machine];
 }
 
-/** Why a tool is not available for a host; undefined where all are. Such a host is not changed at all. */
+/** Returns why a tool is not available for a host, or undefined if all are. Such a host is not changed at all. */
 export function whyNoTool(spec: PrepareSpec, { arch }: Pick<Facts, "arch">): string | undefined {
   if (spec.state === "absent") return undefined;
   const tool = spec.tools.find(({ sources, wheel }) => !wheel && !sourceFor(arch, sources));

@@ -1,11 +1,11 @@
-/** `p2p:limits` in the daemon's unit, and what a host cannot enforce of it. Pure. */
+/** Writes `p2p:limits` into the daemon's unit, and finds the limits that a host cannot enforce. Pure. */
 
 import { type Facts } from "./facts";
 import { type Limits } from "./spec";
 
 const KEYS = ["memory", "processes"] as const;
 
-/** Lines of the `[Service]` section; none without limits, so that the unit stays the same. */
+/** Returns the lines for the `[Service]` section. There are none without limits, so that the unit stays the same. */
 export function unitLines({ memory, processes }: Limits): string[] {
   return [
     // Otherwise jobs at the limit would fill the swap space, and stall the machine.
@@ -14,7 +14,7 @@ export function unitLines({ memory, processes }: Limits): string[] {
   ];
 }
 
-/** Hosts that do not enforce a limit, by the sentence that says why. */
+/** Returns the hosts that do not enforce a limit, grouped by the sentence that says why. */
 export function unenforced(
   limits: Limits,
   seen: ReadonlyMap<string, Pick<Facts, "init" | "upkeep"> | undefined>,

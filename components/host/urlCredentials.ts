@@ -4,7 +4,7 @@ import { encodeLogin, type Login, splitLogins } from "../../hosts/logins";
 import { type PackageIndex, type Requirements } from "./spec";
 
 export interface SettingLogin extends Login {
-  /** Below `p2p:`, such as `source.repository`; payload/agent/system/logins.py knows these names. */
+  /** The setting's name below `p2p:`, such as `source.repository`. payload/agent/system/logins.py knows these names. */
   readonly setting: string;
 }
 
@@ -27,7 +27,7 @@ export const ADDRESS_SETTINGS: readonly string[] = [
   "proxy",
 ] satisfies (keyof Addresses)[];
 
-/** @returns the addresses without logins; `logins` is left out if there are none */
+/** Returns the addresses without their logins, and the logins in `logins`, which is left out if there are none. */
 export function separateLogins(
   given: Addresses,
 ): Addresses & { readonly logins?: readonly SettingLogin[] } {
@@ -54,7 +54,7 @@ export function separateLogins(
   return logins.length === 0 ? addresses : { ...addresses, logins };
 }
 
-/** A warning for each setting that has a login and is readable in the repository. */
+/** Returns a warning for each setting that has a login and is readable in the repository. */
 export function loginsInClear(
   logins: readonly SettingLogin[] | undefined,
   isEncrypted: (name: string) => boolean,

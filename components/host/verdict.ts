@@ -9,13 +9,16 @@ const wholeStep = z.object({
 });
 export type Step = z.infer<typeof wholeStep>;
 
-/** Of a change there is only the name; the host's log has the rest. */
+/** A step that has changed something is reported by its name alone. The host's log has the rest. */
 const step = z.union([
   text(120).transform((name): Step => ({ name, status: "changed" })),
   wholeStep,
 ]);
 
-/** Result of one command on one host: the line that it prints. Where the agent cannot start, sh prints a line with `phase`, `ok` and `error` alone. */
+/**
+ * Describes the line that a command prints as its result on one host. Where the agent cannot start, sh prints a line
+ * with `phase`, `ok` and `error` alone.
+ */
 export const verdictSchema = z
   .object({
     phase: z.enum([
@@ -34,11 +37,11 @@ export const verdictSchema = z
     node: text(128).default(""),
     /** Everything required succeeded. Optional steps may have failed: see the steps. */
     ok: z.boolean(),
-    /** How it ended, if not only as `ok` says; `blocked` means that another process holds the port, and nothing was changed. */
+    /** Says how the command ended. `blocked` means that another process holds the port, and nothing was changed. */
     outcome: z.enum(["ok", "failed", "blocked", "deferred", "rolled-back", "absent"]).optional(),
     steps: list(step, 80).default([]),
     error: text(1200).optional(),
-    /** Set after a rollback: to which release, its commit if that is another one, and whether it became healthy. */
+    /** Is set after a rollback: to which release, its commit if that is another one, and whether it became healthy. */
     rollback: z
       .object({
         to: text(64),
@@ -47,7 +50,7 @@ export const verdictSchema = z
         error: text(1200).optional(),
       })
       .optional(),
-    /** Notes although nothing failed: `not started at boot`, competitors. */
+    /** Has remarks that are no failures, such as `not started at boot`, or competitors. */
     notes: list(text(400), 40).default([]),
     /** Dead-man timers, which undo a change unless the controller opens a new connection in time. */
     armed: list(text(64), 8).optional(),

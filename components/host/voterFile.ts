@@ -1,6 +1,6 @@
 /**
- * The daemon's own `config/cluster.yaml`: the only addresses at which its leader asks the voters for the lease. They need
- * not be tailnet addresses. The daemon reads the file again when it changes.
+ * Renders the daemon's own `config/cluster.yaml`, which has the only addresses at which its leader asks the voters for
+ * the lease. They need not be tailnet addresses. The daemon reads the file again when it changes.
  */
 
 import { type DeployHostPlan } from "../../hosts/plan/types";
@@ -13,7 +13,7 @@ export function voterFilePath({ aiServicePath }: Pick<DeployHostPlan, "aiService
   return `${aiServicePath}/config/cluster.yaml`;
 }
 
-/** @returns null where there is no other voter to ask */
+/** Returns the file's text, or null if there is no other voter to ask. */
 export function renderVoterFile({ voterHosts }: Pick<DeployHostPlan, "voterHosts">): string | null {
   const voters = Object.entries(voterHosts).sort(([a], [b]) => (a < b ? -1 : 1));
   if (voters.length === 0) return null;

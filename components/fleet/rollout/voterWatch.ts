@@ -7,7 +7,7 @@ import { type VoterStep } from "../membership/voterStep";
 
 export interface VoterWatchOptions {
   readonly allowQuorumLoss: boolean;
-  /** floor(declared / 2) + 1 */
+  /** The number of votes that make a majority: floor(declared / 2) + 1. */
   readonly quorum: number;
   readonly voterReturnMilliseconds: number;
   /** Voters that cannot be probed, and are judged by what the others see. @default none */
@@ -17,7 +17,7 @@ export interface VoterWatchOptions {
 }
 
 const POLL_MS = 1000;
-/** How long a voter may be silent before it counts as down. */
+/** A voter may be silent for this long before it counts as down. */
 const TIMEOUT_MS = 30_000;
 
 export class VoterWatch {
@@ -32,7 +32,8 @@ export class VoterWatch {
   private readonly doubted = new Set<string>();
 
   /**
-   * @param voters with the probe's facts; undefined if there are none
+   * Begins to watch the voters.
+   * @param voters each with the probe's facts, which are undefined if it was not reached
    */
   constructor(
     voters: readonly { readonly name: string; readonly facts: Facts | undefined }[],
@@ -79,7 +80,7 @@ export class VoterWatch {
     }
   }
 
-  /** The same step for the voters that can be probed, with the votes of self-managed ones that are up already counted. */
+  /** Returns the step for the voters that can be probed, with the votes of live self-managed ones already counted. */
   async withoutSelfManaged(step: VoterStep): Promise<VoterStep> {
     const unprobed = step.granting.filter((name) => this.selfManaged.includes(name));
     if (unprobed.length === 0) return step;

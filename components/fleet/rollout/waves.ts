@@ -1,28 +1,30 @@
-/** The order in which hosts are restarted: never two live voters together. */
+/** Decides the order in which hosts are restarted: never two live voters together. */
 
 export interface Restart {
   readonly name: string;
   readonly isVoter: boolean;
-  /** Its daemon runs, or may run, so that a restart interrupts it. */
+  /** True if the daemon runs, or may run, so that a restart interrupts it. */
   readonly isAlive: boolean;
-  /** Only files beside the daemon change. */
+  /** True if only files beside the daemon change. */
   readonly keepsRunning: boolean;
   /** @default false */
   readonly isLeader?: boolean;
 }
 
-/** Why a host's turn comes when it does; named where its failure holds the others. */
+/** Says why a host's turn comes when it does. Messages name the wave if a failure in it holds the other hosts. */
 export type Wave =
   "canary" | "starting" | "running" | "services" | "voter" | "worker" | "token" | "paths";
 
 export interface Restarts {
-  /** All at once and first: starting a daemon that is down interrupts nothing and takes no vote away. */
+  /**
+   * These daemons are down. They start first and all at once, because that interrupts nothing and takes no vote away.
+   */
   readonly starting: readonly string[];
   /** Their daemons keep running, so no vote is at risk. */
   readonly running: readonly string[];
-  /** Live ones, one at a time, the leader last. */
+  /** Live voters restart one at a time, the leader last. */
   readonly voter: readonly string[];
-  /** Live ones, beside the voters, some at a time. */
+  /** Live workers restart some at a time, while the voters do. */
   readonly worker: readonly string[];
 }
 

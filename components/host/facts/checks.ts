@@ -1,9 +1,9 @@
-/** What a host's forwarder and Prometheus report about the requests that they have sent. */
+/** Describes what a host's forwarder and Prometheus report about the requests that they have sent. */
 
 import * as z from "zod";
 import { count, list, record, text } from "../../untrusted";
 
-/** `untried`: no request has succeeded or failed yet. */
+/** Describes requests that have not succeeded. `untried` means that none has failed yet either. */
 const attempt = z.object({ state: z.enum(["fails", "untried"]), reason: text(300) });
 const problem = attempt.extend({ peers: list(text(128), 600) });
 
@@ -11,16 +11,16 @@ const problem = attempt.extend({ peers: list(text(128), 600) });
 const silent = z.object({ silent: attempt });
 
 const forwarder = z.object({
-  /** The nodes that it checks; null: all. */
+  /** The nodes that the forwarder checks, or null if it checks all. */
   peers: list(text(128), 64).nullable(),
   /** Its host has a public address, so the others' firewalls admit it. */
   hasAddress: z.boolean(),
-  /** By path: the number of nodes that it has reached. */
+  /** Counts for each path the nodes that the forwarder has reached over it. */
   working: record(count, 64),
   problems: list(problem.extend({ path: text(160) }), 24),
   /** There are more problems than listed. */
   isCut: z.boolean(),
-  /** Every relay of the fleet; null: connected, else why not. */
+  /** Has null for each relay of the fleet that is connected, and the reason for each that is not. */
   relays: record(text(300).nullable(), 64),
 });
 
@@ -30,7 +30,7 @@ const monitor = z.object({
   alertmanager: attempt.nullable(),
 });
 
-/** null: the host has no such service. */
+/** A report is null if the host has no such service. */
 export const checksFact = z
   .object({
     forwarder: z.union([silent, forwarder]).nullable(),

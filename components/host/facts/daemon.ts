@@ -1,12 +1,12 @@
 import * as z from "zod";
 import { count, list, record, text } from "../../untrusted";
 
-/** What the daemon reports in `/health`, and in `/status` below it. */
+/** Describes what the daemon reports in `/health`. `daemonStatus` below describes `/status`. */
 export const health = z.object({
   /** HTTP status, 0 when nothing answered. */
   status: count,
   nodeId: text(128).nullable(),
-  /** As the daemon reports it; `false` means busy, not down. */
+  /** This is the daemon's own word: `false` means that it is busy, not that it is down. */
   healthy: z.boolean().nullable(),
   role: text(32).nullable(),
   leaderId: text(128).nullable(),
@@ -19,21 +19,21 @@ export const daemonStatus = z.object({
   nodeId: text(128).nullable(),
   role: text(32).nullable(),
   leaderId: text(128).nullable(),
-  /** The leader that it really uses: itself if `preferred_leader` names it. */
+  /** The leader that the daemon really uses, which is itself if `preferred_leader` names it. */
   effectiveLeaderId: text(128).nullable().optional(),
   version: text(128).nullable(),
   alivePeers: count.nullable(),
   voters: list(text(128), 256),
   /** The daemon's count of voters it believes alive. */
   votersAlive: count.nullable(),
-  /** Node ids it believes alive, itself not among them. */
+  /** The IDs of the other nodes that the daemon believes alive. */
   alive: list(text(128), 1024),
   /** Seconds since it last exchanged a heartbeat with a voter, or its leader, that it believes alive. */
   heard: record(z.number().nonnegative(), 256),
   error: text(300).nullable(),
 });
 
-/** A daemon on the port that we did not start. */
+/** Describes a daemon on our port that we did not start. */
 export const oldDaemon = z.object({
   /** Its systemd unit; null where it has none. */
   manager: text(128).nullable(),

@@ -1,9 +1,9 @@
 import * as z from "zod";
 import { text } from "../../untrusted";
 
-/** An operator's drain (`fleet drain`). */
+/** Describes an operator's drain (`fleet drain`). */
 const drain = z.object({
-  /** ISO 8601. Like `operator`, null if the record cannot be read. */
+  /** When the drain began, in ISO 8601. Like `operator`, it is null if the record cannot be read. */
   since: text(40).nullable(),
   operator: text(128).nullable(),
   /** Only a forwarder that is `enforcing` keeps work away; an `outdated` one knows no drains. */

@@ -1,24 +1,24 @@
-/** Whether a host has the working GPUs that its entry lists. Pure. */
+/** Judges whether a host has the working GPUs that its entry lists. Pure. */
 
 import * as z from "zod";
 import { count, text } from "../../untrusted";
 
-/** What payload/agent/facts/gpu.py reports; absent where the probe did not ask. */
+/** Describes what payload/agent/facts/gpu.py reports. It is absent if the probe did not ask. */
 export const gpuFact = z
   .object({
     expected: count,
-    /** null: nvidia-smi gave no list. */
+    /** This is null if nvidia-smi gave no list. */
     found: count.nullable(),
     error: text(300).nullable(),
   })
   .optional();
 
-/** What a run has found out about the torch in use. Absent without a torch or a working driver. */
+/** Describes what a run has found out about the torch in use. It is absent without a torch or a working driver. */
 export const torchFact = z
   .object({
-    /** false: not for this venv and driver. */
+    /** False if torch has not been checked with this venv and driver. */
     isChecked: z.boolean(),
-    /** Why it cannot use the GPU, with the remedy. */
+    /** Says why torch cannot use the GPU, with the remedy. */
     problem: text(400).nullable(),
   })
   .nullish();
@@ -28,7 +28,7 @@ type GpuFact = z.infer<typeof gpuFact>;
 export interface GpuStatus {
   readonly expected: number;
   readonly found: number | null;
-  /** null: all of them work. */
+  /** This is null if all GPUs work. */
   readonly problem: string | null;
 }
 
@@ -42,7 +42,7 @@ export function gpuStatus(fact: GpuFact): GpuStatus | undefined {
 export const GPU_REMEDY =
   "reboot the host or repair its driver, replace a rental, or correct gpu in the inventory";
 
-/** For the recap; empty if nothing is wrong. */
+/** Returns the recap's note about a GPU problem, or none if nothing is wrong. */
 export function gpuNotes(fact: GpuFact): string[] {
   const problem = gpuStatus(fact)?.problem;
   return problem ? [`GPU: ${problem}; ${GPU_REMEDY}`] : [];

@@ -1,4 +1,4 @@
-/** The watchdog's record on a host. */
+/** Describes the watchdog's record on a host. */
 
 import * as z from "zod";
 import { count, list } from "../../untrusted";
@@ -14,7 +14,7 @@ const restart = z.object({
 
 export type HangRestart = z.infer<typeof restart>;
 
-/** The last restarts, oldest first. A damaged record counts as none. */
+/** Lists the watchdog's last restarts, oldest first. A damaged record counts as none. */
 export const hangFact = z
   .object({ restarts: list(restart, 10) })
   .nullable()

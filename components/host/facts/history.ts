@@ -4,22 +4,22 @@ import { list, text } from "../../untrusted";
 const entry = z.object({
   at: text(40),
   digest: text(64),
-  /** null: `p2p:source` was not set. */
+  /** This is null if `p2p:source` was not set. */
   commit: text(64).nullable(),
   operator: text(128).nullable(),
-  /** Names the run of `up`, the same on all of its hosts: its start, or else its nonce. */
+  /** Identifies the run of `up`, the same on all of its hosts. It is the run's start, or else its nonce. */
   run: text(64).nullish(),
-  /** Of p2p-fleet; left out before 0.4.0. */
+  /** The version of p2p-fleet. It is left out before 0.4.0. */
   version: text(40).optional(),
   action: z.enum(["up", "rollback"]),
-  /** Only who leads has changed, which is no release that a rollback could undo. */
+  /** True if only the leader has changed, which is no release that a rollback could undo. */
   leadershipOnly: z.boolean().optional(),
   /** `rolled-back`: it failed, and the release before is healthy again. `interrupted`: undone after a crash. */
   outcome: z.enum(["ok", "failed", "rolled-back", "interrupted", "deferred"]),
   error: text(200).nullable(),
 });
 
-/** The last releases of a host, the newest first. A damaged record does not hide the other facts. */
+/** Lists the last releases of a host, the newest first. A damaged record does not hide the other facts. */
 export const historyFact = list(entry, 10).catch([]).optional();
 
 export type HistoryEntry = z.infer<typeof entry>;

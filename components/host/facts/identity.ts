@@ -1,4 +1,4 @@
-/** What a forwarder reports about its identity. */
+/** Describes what a forwarder reports about its identity. */
 
 import * as z from "zod";
 import { count, list, text } from "../../untrusted";
@@ -9,7 +9,7 @@ export const identityFact = z.object({
   ready: z.boolean(),
   problem: text(300).nullable().default(null),
   fingerprint: text(64).nullable().default(null),
-  /** Of the list of nodes in use. */
+  /** The serial of the list of nodes that the forwarder uses. */
   serial: count.nullable().default(null),
   /** Peers with which it has used the old protocol lately. */
   plain: list(text(128), 64).default([]),

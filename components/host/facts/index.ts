@@ -19,7 +19,7 @@ import { count, lines, list, record, text } from "../../untrusted";
 
 export { tailnetFact };
 
-/** What a probe found on a host. The host is not trusted, so the size of every field is limited. */
+/** Describes what a probe found on a host. The host is not trusted, so the size of every field is limited. */
 
 const competitor = z.object({
   kind: z.enum(["unit", "cron", "starter", "process", "program", "launchd"]),
@@ -34,28 +34,28 @@ const portOwner = z.object({
   pid: count.nullable(),
   /** True when the process belongs to our service. */
   ours: z.boolean(),
-  /** Unit, container or command, to name who it is. */
+  /** Names the owner by its unit, container or command. */
   name: text(200),
 });
 
 const version = z.object({ digest: text(64), commit: text(64).nullable() });
 
-/** What jobs run on. */
+/** Describes the environment that jobs run in. */
 const jobs = z.object({
   /** How the venv in use differs from the wanted one. */
   changes: list(alteration.extend({ want: text(300), is: text(300) }), 32),
   /** A new venv was built, and the daemon has not been restarted on it. */
   isPending: z.boolean(),
-  /** Set where a logout would make logind delete the shared memory of jobs. */
+  /** Is set if a logout would make logind delete the shared memory of jobs. */
   linger: alteration.nullable(),
-  /** null: not checked, or `prepare` is going to make a new venv and will report it. */
+  /** This is null if it was not checked, or if `prepare` is going to make a new venv and will report it. */
   hasTorch: z.boolean().nullable(),
 });
 
 const installation = z.object({
-  /** Whose it is: the release's node, then that of the last run. Empty on a copied disk. */
+  /** Names the installation's owner: the release's node, then that of the last run. It is empty on a copied disk. */
   nodes: list(text(128), 2),
-  /** Equal for two logins to one running machine or container. */
+  /** This value is equal for two logins to the same running machine or container. */
   machine: text(64).nullable(),
   /** `folder` and `disk` are equal where two hosts have one checkout. */
   checkout: z.object({ folder: text(64), disk: text(64), isRemote: z.boolean() }).nullable(),
@@ -68,7 +68,9 @@ export const factsSchema = z.object({
   node: text(128),
   /** Digest of the agent that collected the facts: the controller's. */
   agent: text(64).nullable(),
-  /** Root, directly or by sudo; without it, owners of ports and files of mode 0600 are not visible. */
+  /**
+   * True if the probe ran as root, directly or by sudo. Otherwise owners of ports and files of mode 0600 are hidden.
+   */
   elevated: z.boolean(),
   user: text(64),
   hostname: text(253),
@@ -89,7 +91,7 @@ export const factsSchema = z.object({
   disk: list(z.object({ path: text(300), freeBytes: count, totalBytes: count }), 8),
   /** Digest of the installed agent, if it is complete. */
   installedAgent: text(64).nullable(),
-  /** The version that has last changed it; null: none has recorded itself. */
+  /** The version of p2p-fleet that has last changed the host, or null if none has recorded itself. */
   writtenBy: writtenBySchema.nullish().catch(null),
   lastRun: z
     .object({
@@ -110,19 +112,22 @@ export const factsSchema = z.object({
     altered: list(alteration, 8).default([]),
     /** Text of release.json where it was changed. */
     text: lines(16384).nullable().default(null),
-    /** Keyed digest of the cluster token that it requires; null: none. */
+    /** The keyed digest of the cluster token that the current release requires, or null if it requires none. */
     requires: text(128).nullable(),
-    /** The process was started from it; null when unknown. */
+    /** True if the daemon's process was started from the current release, and null if that is unknown. */
     runs: z.boolean().nullable().default(null),
-    /** `startDigest` of it; null: there is none, or it was changed. */
+    /** The `startDigest` of the current release, or null if there is none, or it was changed. */
     starts: text(64).nullable().default(null),
-    /** The same without `P2P_FLEET_LEADER`, whose removal needs no restart. */
+    /** Like `starts`, but without `P2P_FLEET_LEADER`, whose removal needs no restart. */
     startsWithoutLeader: text(64).nullish(),
     /** The commit of `p2p:source` that `good` was healthy on. */
     goodCommit: text(64).nullish(),
-    /** Where `fleet rollback` goes. `at`: when it was replaced; `otherPackages`: it has a venv of its own. */
+    /**
+     * `fleet rollback` returns to this release. `at` is when it was replaced; `otherPackages` means that it has its own
+     * venv.
+     */
     previous: version.extend({ at: text(40).nullable(), otherPackages: z.boolean() }).nullish(),
-    /** What `fleet rollback` has left, until the next release. */
+    /** `fleet rollback` has left this release. It is remembered until the next one. */
     rolledBackFrom: version.extend({ at: text(40) }).nullish(),
     /** Releases that failed here and were not healthy since, with their commit if that was new. */
     failed: list(version, 8).optional(),
@@ -130,7 +135,10 @@ export const factsSchema = z.object({
     unfinished: z.boolean().optional(),
   }),
   files: record(fileFact, 64),
-  /** Keyed digest as given when the file was written; null when it has been changed since. */
+  /**
+   * Has each secret file's keyed digest as it was given when the file was written, or null if the file has changed
+   * since.
+   */
   secrets: record(z.object({ digest: text(128).nullable(), mode: text(4), owner: text(64) }), 32),
   service: service.nullable(),
   port: list(portOwner, 8),
@@ -141,34 +149,36 @@ export const factsSchema = z.object({
   source: z.object({ commit: text(64), dirty: z.boolean() }).nullable(),
   /** IDs of the known faults of the team's code that the checkout has; left out where none was looked for. */
   codeFaults: codeFaultsFact.optional(),
-  /** What would keep the wanted commit from the checkout, each with its remedy. */
+  /** Lists what would keep the wanted commit from being checked out, each with its remedy. */
   obstacles: list(text(600), 8).optional(),
   competitors: list(competitor, 64),
   oldDaemon: oldDaemon.nullable().default(null),
-  /** null: not checked, or there is no tailscale. */
+  /** This is null if the probe did not ask, or the host has no tailscale. */
   tailnet: tailnetFact.nullable().default(null),
-  /** null: no path forwarder. */
+  /** This is null if the host has no path forwarder. */
   paths: pathsFact.nullable().default(null),
-  /** By name: what is in `bin`. */
+  /** Has the tools in `bin`, by name. */
   tools: record(tool, 16),
-  /** By name without `ringrift-p2p-`: every support service of ours on the host, wanted or not. */
+  /** Has every support service of ours on the host, wanted or not, by its name without `ringrift-p2p-`. */
   services: record(support, 16),
-  /** By the team's name: the services of the current release, and others that are still installed. */
+  /**
+   * Has the team's services of the current release, and others that are still installed, by the team's name for them.
+   */
   teamServices: teamServicesFact,
   /** Training loops that the team runs itself. */
   ownLoops: ownLoopsFact,
-  /** null where there is no rule of ours, and none is wanted. */
+  /** This is null if the host has no rule of ours, and none is wanted. */
   firewall: firewall.nullable(),
   listening: list(z.object({ address: text(64), port: count }), 256),
   /** Everything of ours on the host, which has to be removed when it leaves. */
   traces: list(text(300), 64),
-  /** SSH host keys of a container with a persistent volume: where they are kept, and why they would not be restored. */
+  /** Says where a container with a persistent volume keeps its SSH host keys, and why they would not be restored. */
   hostKeys: z
     .object({ folder: text(300), fault: text(200).nullable(), exposed: z.boolean().optional() })
     .nullable(),
-  /** Where needrestart is installed, and would restart services of ours. */
+  /** Is set if needrestart is installed, and would restart services of ours. */
   needrestart: alteration.nullable().default(null),
-  /** `<ai-service>/ai-service`, with the number of files in it; null: it leads to the true folders. */
+  /** Counts the files in the doubled folder `<ai-service>/ai-service`. It is null if that links to the true folders. */
   doubled: z.object({ files: count }).nullable().default(null),
   transfers: transfersFact,
   history: historyFact,
@@ -201,7 +211,7 @@ export const factsSchema = z.object({
 
 export type Facts = z.infer<typeof factsSchema>;
 
-/** Facts of a host on which nothing of ours is installed or running. */
+/** A host on which nothing of ours is installed or running has these facts. */
 export const NOTHING_FOUND = {
   runner: null,
   missing: {},

@@ -1,4 +1,4 @@
-/** The job processes that a probe finds on a host (payload/agent/release/running_jobs.py). */
+/** Describes the job processes that a probe finds on a host (payload/agent/release/running_jobs.py). */
 
 import * as z from "zod";
 import { count, list, text } from "../../untrusted";
@@ -8,7 +8,7 @@ const job = z.object({
   kind: z.enum(["training", "selfplay", "other"]),
   /** Its script or module, without arguments. */
   program: text(80),
-  /** ISO 8601. */
+  /** When the process started, in ISO 8601. */
   startedAt: text(32),
   ageSeconds: count,
   /** A running daemon has started it. */
@@ -27,17 +27,17 @@ interface JobFacts {
 
 const SHOWN_JOBS = 4;
 
-/** The jobs that a restart of the daemon would end. */
+/** Returns the jobs that a restart of the daemon would end. */
 export function interruptedJobs(facts: JobFacts | undefined): RunningJob[] {
   return (facts?.runningJobs ?? []).filter(({ endsWithDaemon }) => endsWithDaemon);
 }
 
-/** The training that a restart of the daemon would end. */
+/** Returns the training jobs that a restart of the daemon would end. */
 export function trainingOf(facts: JobFacts | undefined): RunningJob[] {
   return interruptedJobs(facts).filter(({ kind }) => kind === "training");
 }
 
-/** `training app.training.train (pid 812, 3 h 5 min), selfplay …` */
+/** Lists jobs for a message, such as `training app.training.train (pid 812, 3 h 5 min), selfplay …`. */
 export function describeJobs(jobs: readonly RunningJob[]): string {
   const shown = jobs.slice(0, SHOWN_JOBS).map(({ kind, program, pid, ageSeconds }) => {
     return `${kind === "other" ? "" : `${kind} `}${program} (pid ${pid}, ${age(ageSeconds)})`;

@@ -1,4 +1,4 @@
-/** Facts about the firewall, the tailnet and the paths. */
+/** Describes the facts about the firewall, the tailnet and the paths. */
 
 import * as z from "zod";
 import { identityFact } from "./identity";
@@ -8,11 +8,11 @@ export const firewall = z.object({
   /** The agent may change the firewall here. */
   able: z.boolean(),
   backend: z.enum(["nft", "iptables"]).nullable(),
-  /** Our rules in the kernel: as applied, changed, or missing. */
+  /** Says whether our rules in the kernel are as they were applied, changed, or missing. */
   state: z.enum(["intact", "edited", "absent"]),
-  /** Of the spec that was applied last. */
+  /** The digest of the spec that was applied last. */
   digest: text(64).nullable(),
-  /** They are loaded at boot. */
+  /** True if our rules are loaded at boot. */
   boot: z.boolean(),
   /** Changed lines, as `-is` and `+want`. */
   edits: lines(16384).nullable(),
@@ -20,11 +20,11 @@ export const firewall = z.object({
   managers: list(text(32), 8),
 });
 
-/** tailscaled's status. */
+/** Describes tailscaled's status. */
 export const tailnetFact = z.object({
-  /** Ours, not one that the system runs by itself. */
+  /** True for our own tailscaled, and false for one that the system runs by itself. */
   ours: z.boolean(),
-  /** Joined by us, according to the host's records. */
+  /** True if the host's records say that we have joined it to the tailnet. */
   joined: z.boolean(),
   /** We logged it in. */
   loggedIn: z.boolean().default(false),
@@ -36,11 +36,11 @@ export const tailnetFact = z.object({
   name: text(253).nullable(),
   hostname: text(253).nullable(),
   addresses: list(text(64), 8),
-  /** Sorted. */
+  /** The device's tags, sorted. */
   tags: list(text(128), 32),
   /** When the device's node key expires; null for tagged devices. */
   keyExpiry: text(40).nullable(),
-  /** False: userspace networking. */
+  /** False if tailscaled uses userspace networking. */
   tun: z.boolean().nullable(),
   online: z.boolean().nullable(),
   loginServer: text(300).nullable(),
@@ -49,9 +49,9 @@ export const tailnetFact = z.object({
   error: text(600).nullable(),
 });
 
-/** The path forwarder's report. */
+/** Describes the path forwarder's report. */
 export const pathsFact = z.object({
-  /** For voters and relays: the path in use, the paths that work, and why the others do not. */
+  /** Has for each voter and relay the path in use, the paths that work, and why the others do not. */
   watched: record(
     z.object({
       // The path over a relay has the relay's name, which may be as long as a node's.
@@ -74,7 +74,7 @@ export const pathsFact = z.object({
   troubles: list(text(600), 8).default([]),
   /** It adds the cluster token to requests that it forwards to this host's daemon. */
   lendsToken: z.boolean().default(false),
-  /** Relays over which others reach this node; null: connected, else why not. */
+  /** Has the relays over which others reach this node: null for one that is connected, and otherwise the reason. */
   relays: record(text(300).nullable(), 8).default({}),
   /** Results of this node's jobs that the leader has not taken; absent where there are none. */
   results: z
@@ -94,17 +94,17 @@ export const pathsFact = z.object({
       ),
     })
     .optional(),
-  /** When it last heard of a living daemon on the leader; absent on the leader itself. */
+  /** Says when the forwarder last heard of a living daemon on the leader. It is absent on the leader itself. */
   absence: z
     .object({
       leader: text(128),
-      /** Only the time in which the forwarder was listening. */
+      /** Counts only the time in which the forwarder was listening. */
       missedSeconds: count,
-      /** null: never. */
+      /** This is null if the forwarder has never heard of it. */
       heardSecondsAgo: count.nullable(),
     })
     .optional(),
-  /** Absent with `p2p:identity: off`. */
+  /** This is absent with `p2p:identity: off`. */
   identity: identityFact.optional(),
   error: text(300).nullable(),
 });

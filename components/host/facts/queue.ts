@@ -1,4 +1,4 @@
-/** What payload/agent/facts/job_queue.py reports. It is also the key `queue` of `fleet status --json`. */
+/** Describes what payload/agent/facts/job_queue.py reports. It is also the key `queue` of `fleet status --json`. */
 
 import * as z from "zod";
 import { count, list, text } from "../../untrusted";
@@ -19,7 +19,7 @@ const nodeRow = z.object({
   lastError,
 });
 
-/** Stands for all jobs that the node has claimed together with this one. */
+/** One claim stands for all jobs that the node has claimed together with this one. */
 const claim = z.object({
   node: text(64),
   type: text(32),
@@ -37,20 +37,20 @@ const summary = z.object({
   ...counts,
   /** Failures in the window since the last completed job. */
   failedInARow: count,
-  /** Of the last completed job, and of the oldest pending one. */
+  /** The age of the last completed job. The next field has that of the oldest pending one. */
   completedAgeSeconds: count.nullable(),
   pendingAgeSeconds: count.nullable(),
-  /** Since the daemon last got a training job, and since an evaluation was last completed. */
+  /** The time since the daemon last got a training job. The next field has that since the last completed evaluation. */
   trainingQueuedAgeSeconds: count.nullable().optional(),
   evaluationAgeSeconds: count.nullable().optional(),
   /** Pending jobs in the queue's file that the running daemon has not read. They count nowhere else. */
   unread: list(z.object({ type: text(32), pending: count }), 16).optional(),
   lastError,
   types: list(typeRow, 16),
-  /** The worst first. */
+  /** The nodes are sorted with the worst first. */
   nodes: list(nodeRow, 4000),
   nodesOmitted: count,
-  /** The oldest first. */
+  /** The claims are sorted with the oldest first. */
   claims: list(claim, 1000),
 });
 

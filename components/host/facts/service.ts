@@ -1,4 +1,4 @@
-/** Facts about files, tools and services. */
+/** Describes the facts about files, tools and services. */
 
 import * as z from "zod";
 import { count, lines, list, text } from "../../untrusted";
@@ -8,15 +8,15 @@ export const fileFact = z.object({
   digest: text(64).nullable(),
   mode: text(4),
   owner: text(64),
-  /** Present where the content differs from the wanted one, to show manual edits. */
+  /** The file's text is reported only if it differs from the wanted one, to show manual edits. */
   text: lines(8192).optional(),
-  /** For staged contents that differ: the digest of the content that we last made the file from… */
+  /** If a staged file differs, this is the digest of the content that we last made it from. */
   madeFrom: text(64).optional(),
-  /** …and the edits since. */
+  /** These lines of a staged file were edited since we made it. */
   edits: lines(16384).optional(),
 });
 
-/** A difference that the host finds by itself, as a `Drift`. */
+/** Describes a difference that the host finds by itself, in the shape of a `Drift`. */
 export const alteration = z.object({
   what: text(300),
   want: text(64),
@@ -24,13 +24,13 @@ export const alteration = z.object({
   detail: lines(16384).optional(),
 });
 
-/** What the service manager reports about a service. */
+/** Describes what the service manager reports about a service. */
 const managed = z.object({
   state: z.enum(["running", "starting", "restarting", "failed", "stopped", "absent"]),
-  /** Started at boot; null when unknown. */
+  /** True if the service is started at boot, and null if that is unknown. */
   enabled: z.boolean().nullable(),
   pid: count.nullable(),
-  /** Seconds since 1970. */
+  /** When the service started, in seconds since 1970. */
   startedAt: z.number().nullable(),
   restarts: count,
   /** The service manager's message: `failed (Result: exit-code, status 1)`. */
@@ -63,9 +63,9 @@ export const tool = z.object({
 export const support = managed.extend({
   /** `RenderedService.digest` of its last start; null when it was never started, or was edited since. */
   digest: text(64).nullable(),
-  /** Unit or program. */
+  /** The file of the service's unit or program. */
   file: fileFact.nullable(),
-  /** null: not checked, because it does not run or has no readiness check. */
+  /** This is null if it was not checked, because the service does not run or has no readiness check. */
   ready: z.boolean().nullable(),
   /** Why it is not ready, or the last error of its log. */
   lastError: text(600).nullable(),

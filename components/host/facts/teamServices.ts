@@ -1,22 +1,22 @@
-/** What a probe reports about the team's services, and about training loops that are not among them. */
+/** Describes what a probe reports about the team's services, and about training loops that are not among them. */
 
 import * as z from "zod";
 import { support } from "./service";
 import { count, list, record, text } from "../../untrusted";
 
 const teamService = z.object({
-  /** `standby`: a service of the leader after a step-down. */
+  /** A service of the leader is in `standby` after its host has stepped down. */
   condition: z.enum(["running", "standby", "crashed", "stopped", "absent"]),
   /** The last error, or why it does not run. */
   why: text(600).nullable(),
-  /** In the last ten minutes. */
+  /** Counts the program's exits in the last ten minutes. */
   exits: count,
   /** When the program started, in seconds since 1970. */
   since: z.number().nullable(),
   leaderOnly: z.boolean(),
   /** The host's current release has it. */
   wanted: z.boolean(),
-  /** Its runner, as for a support service. */
+  /** The facts about the service's runner, in the same form as for a support service. */
   installed: support.nullable(),
 });
 
@@ -26,7 +26,7 @@ const ownLoop = z.object({
   kind: z.enum(["unit", "cron", "starter", "program", "launchd", "process"]),
   /** Unit name, file path or process ID. */
   id: text(300),
-  /** Those that are about restarts, and only switches and numbers. */
+  /** Has only the loop's variables that are about restarts, and only switches and numbers. */
   variables: record(text(16), 64),
 });
 

@@ -1,4 +1,4 @@
-/** What payload/agent/network/transfers.py and copy_status.py report. */
+/** Describes what payload/agent/network/transfers.py and copy_status.py report. */
 
 import * as z from "zod";
 import { alteration } from "./service";
@@ -20,21 +20,21 @@ const copyProblem = z.object({
 
 const copyRule = z.object({
   name: text(64),
-  /** What the sources had at the last look, and this host lacks. */
+  /** Counts the files that the sources had at the last look, and this host lacks. */
   behindFiles: count,
   behindBytes: count,
-  /** Since the oldest of these became due; 0 if there is none. */
+  /** The time since the oldest of these files became due, or 0 if there is none. */
   behindSeconds: count,
   /** Games that the copier leaves to the daemon's own sync for now. They are not behind. */
   deferredFiles: count.optional(),
-  /** Since a source last answered; null if none has yet. */
+  /** The time since a source last answered, or null if none has yet. */
   checkedSeconds: count.nullable(),
-  /** Since the copier's start. */
+  /** Counts the files copied since the copier's start. */
   copiedFiles: count,
   copiedBytes: count,
   /** The number of sources with a problem that persists. */
   failingSources: count,
-  /** One for each source, the oldest first. */
+  /** Has one problem for each source, the oldest first. */
   problems: list(copyProblem, 5),
 });
 
@@ -42,7 +42,7 @@ const standbyCopy = z.object({
   /** The leader and the term of the last complete pass; null before the first. */
   source: text(128).nullable(),
   term: count.nullable(),
-  /** Since that pass began, by the standby's clock; null without one, or if that clock was set back. */
+  /** The time since that pass began, by the standby's clock. It is null without one, or if that clock was set back. */
   ageSeconds: count.nullable(),
   /** `p2p:standby.maxAge`. */
   maxAgeSeconds: count,
@@ -57,7 +57,7 @@ const copiesFact = z.object({
   /** False if the copier has not written its status for a minute; the figures are then old. */
   running: z.boolean(),
   rules: list(copyRule, 40),
-  /** Only on the standby; it is also right while the copier is not running. */
+  /** Only the standby has this. It is also right while the copier is not running. */
   standby: standbyCopy.optional(),
 });
 
@@ -65,13 +65,13 @@ export type CopiesFact = z.infer<typeof copiesFact>;
 
 export const transfersFact = z
   .object({
-    /** The list of folders that other nodes may read. */
+    /** Says whether the list of folders that other nodes may read is the wanted one. */
     access: z.enum(["absent", "current", "other"]),
     rsync: z.boolean(),
     inbox: z.boolean(),
     /** How our file in ssh_config.d differs. */
     guard: alteration.nullable(),
-    /** Only on a host that receives copies. */
+    /** Only a host that receives copies has this. */
     copies: copiesFact.optional().catch(undefined),
   })
   .default(NO_TRANSFERS);

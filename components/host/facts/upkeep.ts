@@ -1,7 +1,9 @@
 import * as z from "zod";
 import { list, text } from "../../untrusted";
 
-/** What `prepare` repairs or checks without a restart, and the keys of `p2p:limits` that the host can enforce. */
+/**
+ * Describes what `prepare` repairs or checks without a restart, and the keys of `p2p:limits` that the host can enforce.
+ */
 export const upkeepFact = z
   .object({
     changes: list(z.object({ what: text(300), want: text(300), is: text(300) }), 32),

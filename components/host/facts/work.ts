@@ -1,4 +1,6 @@
-/** What payload/agent/facts/workload.py reports; absent where the probe did not ask, or no daemon answers. */
+/**
+ * Describes what payload/agent/facts/workload.py reports. It is absent if the probe did not ask, or no daemon answers.
+ */
 
 import * as z from "zod";
 import { count } from "../../untrusted";
@@ -25,9 +27,9 @@ export const workFact = z
     copiedCandidateAgeSeconds: count.nullable().optional(),
     seesGpu: z.boolean().nullable().optional(),
     claimProcesses: count.optional(),
-    /** From the leader, and from the hosts that were asked to read a self-managed leader's. */
+    /** The leader reports its queue. So do the hosts that were asked to read a self-managed leader's. */
     queue: queueFact.optional(),
-    /** This daemon's own. */
+    /** The limits that this daemon itself is configured with. */
     limits: z.object({ diskPercent: count, memoryPercent: count, minMemoryGb: count }),
     /** The kinds of jobs that it is meant to run. */
     expected: z.object({ selfplay: z.boolean(), training: z.boolean() }),

@@ -1,11 +1,11 @@
 import { type DeployHostPlan } from "../../../hosts/plan/types";
 import { type Facts } from "../facts";
 
-/** `prepare` reports the same text about a venv that it has just built: host/runtime.py. */
+/** `prepare` reports the same text about a venv that it has just built: payload/agent/python/runtime.py. */
 export const NO_TORCH =
   "has a GPU and training enabled, but its Python has no torch: add it to p2p:requirements, or set venv_activate";
 
-/** Why jobs will fail on a host whose daemon is healthy. These are notes, not failures. */
+/** Returns why jobs will fail on a host whose daemon is healthy. These are notes, not failures. */
 export function jobWarnings(host: Pick<DeployHostPlan, "trains">, facts: Facts): string[] {
   const lacksTorch = host.trains === true && facts.jobs.hasTorch === false;
   // Of a venv that is going to be replaced, `prepare` reports the new one's.
@@ -13,7 +13,7 @@ export function jobWarnings(host: Pick<DeployHostPlan, "trains">, facts: Facts):
   return [...(lacksTorch ? [NO_TORCH] : []), ...(problem ? [problem] : [])];
 }
 
-/** For status; a run makes the check instead. */
+/** Warns in `fleet status` that torch is unchecked. A run makes the check instead. */
 export function uncheckedTorch({ torch }: Pick<Facts, "torch">): string[] {
   return torch?.isChecked === false ? ["torch was not checked with this GPU driver: run up"] : [];
 }

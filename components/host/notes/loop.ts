@@ -1,18 +1,18 @@
-/** What a training loop would do without its protective variables, and loops that the team runs itself. Pure. */
+/** Warns of training loops that the team runs itself, and of what they do without their protective variables. Pure. */
 
 import { type Facts } from "../facts";
 import { type ReleasedService } from "../spec";
 import { teamName } from "../serviceNames";
 import { LOOP_GUARDS } from "../../ringrift/loopGuards";
 
-/** host/old_loops.py has the same. */
+/** payload/agent/takeover/old_loops.py has the same. */
 const LOOP = /(?<![\w.-])(master_loop\.py|scripts\.master_loop)(?![\w.-])/;
 
 type Variables = Readonly<Record<string, string>>;
 
 export const isLoop = (argv: readonly string[]): boolean => argv.some((word) => LOOP.test(word));
 
-/** Whether a value works like the recommended one, as the loop reads it. */
+/** Returns whether a value works like the recommended one, as the loop reads it. */
 function protects(name: string, value: string | undefined): boolean {
   if (value === undefined) return false;
   // An empty value leaves these switches on.
@@ -23,7 +23,7 @@ function protects(name: string, value: string | undefined): boolean {
   return /^\d+$/.test(value) && Number(value) >= least;
 }
 
-/** Such as `may replace the daemon; set A=1`; undefined if the loop has all variables. */
+/** Returns a warning such as `may replace the daemon; set A=1`, or undefined if the loop has all variables. */
 export function loopDanger(variables: Variables): string | undefined {
   const open = Object.entries(LOOP_GUARDS).flatMap(([danger, guards]) => {
     const lacking = Object.entries(guards).filter(([name]) => !protects(name, variables[name]));
@@ -36,7 +36,10 @@ export function loopDanger(variables: Variables): string | undefined {
   return `may ${open.map(({ danger }) => danger).join(", ")}; set ${settings.join(" ")}`;
 }
 
-/** @param services those that the host is to run */
+/**
+ * Returns the notes about each training loop that runs outside `p2p:services`.
+ * @param services those that the host is to run
+ */
 export function loopNotes(
   { ownLoops = [] }: Pick<Facts, "ownLoops">,
   services: readonly ReleasedService[] = [],

@@ -2,7 +2,7 @@ import { type Facts } from "../facts";
 import { isForeign } from "../machine";
 import { type PrepareSpec } from "../spec";
 
-/** What cannot use the host's proxy. */
+/** Returns a note for each service that cannot use the host's proxy. */
 export function proxyNotes(prepare: PrepareSpec, facts: Facts): string[] {
   const url = facts.proxy?.url;
   if (!url || prepare.state !== "present") return [];

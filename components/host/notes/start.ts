@@ -7,13 +7,19 @@ function changedFiles({ upkeep }: Pick<Facts, "upkeep">): string[] {
 
 const GONE = / is gone( \(and \d+ more\))?$/;
 
-/** A file of the next start is gone, or `up` has failed on changed ones. Most other changes are sound updates. */
+/**
+ * Returns whether a file that the next start needs is gone, or `up` has failed on changed ones. Most other changes are
+ * sound updates.
+ */
 export function lacksStartFiles(facts: Pick<Facts, "upkeep" | "lastRun">): boolean {
   const hasFailed = facts.lastRun?.phase === "prepare" && !facts.lastRun.ok;
   return changedFiles(facts).some((text) => hasFailed || GONE.test(text));
 }
 
-/** Why a running daemon might not come back after a crash. The texts are those of host/built_on.py and host/handover.py. */
+/**
+ * Returns why a running daemon might not come back after a crash. The texts are those of payload/agent/release/built_on.py and
+ * payload/agent/services/handover.py.
+ */
 export function startWarnings({ upkeep, service }: Pick<Facts, "upkeep" | "service">): string[] {
   const texts = changedFiles({ upkeep });
   const changed = texts.find((text) => GONE.test(text)) ?? texts[0];

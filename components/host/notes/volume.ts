@@ -1,6 +1,6 @@
 import { type Facts } from "../facts";
 
-/** `prepare` reports the same text when it first keeps the keys: payload/agent/system/host_keys.py. */
+/** Warns of a volume that ignores file modes. `prepare` has the same text, in payload/agent/system/host_keys.py. */
 export function volumeWarnings({ hostKeys }: Pick<Facts, "hostKeys">): string[] {
   if (!hostKeys?.exposed) return [];
   return [

@@ -116,7 +116,7 @@ function shortcoming(
   return facts.error;
 }
 
-/** The script's error, or else its last line, explains more than the JSON error. */
+/** Returns why the script gave no facts. Its error, or else its last line, explains more than the JSON error. */
 function whyNot({ code, stderr }: RemoteResult, parseError: string): string {
   const last = errorLine(stderr) ?? clean(stderr).trim().split("\n").at(-1)?.slice(0, 200);
   if (code === 124 || code === 137) return "it ran out of time on the host";

@@ -1,4 +1,4 @@
-/** What a probe is asked, and what it answers. */
+/** Defines what a probe is asked, and what it answers. */
 
 import { type Connection } from "../../../hosts/plan/types";
 import { type Facts } from "../facts";
@@ -15,7 +15,7 @@ export interface ProbeTarget {
 export type ProbeResult =
   /** All facts are known. */
   | { readonly class: "ready"; readonly facts: Facts; readonly milliseconds: number }
-  /** Logged in, but changes are not possible, for example without root; with facts if there are any. */
+  /** The login worked, but changes are not possible, for example without root. There may be facts. */
   | {
       readonly class: "degraded";
       readonly facts: Facts | null;
@@ -34,9 +34,9 @@ export type ProbeResult =
     };
 
 export interface ProbeOptions extends TimeLimits {
-  /** Concurrent scripts. @default 64 */
+  /** At most this many scripts run at the same time. @default 64 */
   readonly parallel?: number;
-  /** Called after each host, for progress. */
+  /** Is called after each host, to show progress. */
   readonly onResult?: (name: string, result: ProbeResult) => void;
 }
 
