@@ -1,4 +1,4 @@
-/** `fleet check`: every finding of the inventory. */
+/** `fleet check` prints every finding of the inventory. */
 
 import { Command } from "commander";
 import { type Finding, type Severity } from "../hosts/finding";
@@ -74,7 +74,7 @@ export function countFindings({ plan, findings }: Inventory): CheckSummary {
   };
 }
 
-/** Errors, warnings and notes, in this order, and a summary. */
+/** Renders the errors, warnings and notes, in this order, and a summary. */
 export function renderCheck(
   { findings }: Pick<Inventory, "findings">,
   summary: CheckSummary,

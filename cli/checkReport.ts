@@ -1,4 +1,4 @@
-/** The findings of an inventory as text: errors first, equal findings of several hosts merged. */
+/** Renders an inventory's findings as text: errors first, and equal findings of several hosts merged. */
 
 import { type Finding, formatFinding, type Severity } from "../hosts/finding";
 import { type FindingGroup, groupFindings, hostOf } from "../hosts/findingGroups";
@@ -24,7 +24,9 @@ export function renderFindings(findings: readonly Finding[], width: number): str
   });
 }
 
-/** Errors are merged only if they are the same. Warnings of one kind may differ in numbers and quoted texts. */
+/**
+ * Returns the key by which findings are merged. Errors have to be equal; others may differ in numbers and quoted texts.
+ */
 function kindOf({ code, path, message, severity }: Finding): string {
   const key = /\.\w+$/.exec(path.replace(/^hosts(\.[\w-]+|\["(?:[^"\\]|\\.)*"\])/, ""))?.[0] ?? "";
   const shown =
@@ -47,7 +49,7 @@ function renderGroup(group: FindingGroup, width: number): string[] {
   ];
 }
 
-/** One command covers all hosts; other hints are those of the first host. */
+/** Returns the first host's hint, or `fleet trust --all` if several hosts have to be trusted. */
 function hintOf({ finding, hosts }: FindingGroup): string | null {
   const own = `fleet trust ${hostOf(finding)}`;
   return hosts.length > 1 && finding.hint?.startsWith(own)

@@ -1,4 +1,4 @@
-/** A yes-or-no question on the terminal. */
+/** Asks a yes-or-no question on the terminal. */
 
 import { openSync } from "node:fs";
 import { createInterface } from "node:readline/promises";
@@ -8,7 +8,7 @@ export function canAsk(input: NodeJS.ReadStream = process.stdin): boolean {
   return input.isTTY && process.stderr.isTTY;
 }
 
-/** The terminal, for a command whose standard input is data; undefined without one. */
+/** Opens the terminal for a command whose standard input is data. Returns undefined if there is none. */
 export function openTerminal(): ReadStream | undefined {
   if (!process.stderr.isTTY) return undefined;
   try {
@@ -18,7 +18,7 @@ export function openTerminal(): ReadStream | undefined {
   }
 }
 
-/** Anything but yes is no, also Ctrl-C and Ctrl-D. */
+/** Asks the question. Anything but yes counts as no, also Ctrl-C and Ctrl-D. */
 export async function confirm(
   question: string,
   input: NodeJS.ReadStream = process.stdin,

@@ -1,4 +1,4 @@
-/** `fleet preview` and `fleet up`: run Pulumi's commands, and print the recap last. */
+/** `fleet preview` and `fleet up` run Pulumi's commands, and print the recap last. */
 
 import { Command, Option } from "commander";
 import { notes } from "./helpText";

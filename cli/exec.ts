@@ -1,4 +1,4 @@
-/** `fleet exec`: one command on many hosts at once. */
+/** `fleet exec` runs one command on many hosts at once. */
 
 import { Command } from "commander";
 import { splitPatterns } from "../components/fleet/limit";

@@ -1,4 +1,4 @@
-/** Text after the options in a command's help, wrapped to the terminal's width. */
+/** Writes the text after the options in a command's help, wrapped to the terminal's width. */
 
 import { type AddHelpTextContext } from "commander";
 
@@ -8,7 +8,7 @@ function widthOf({ command }: AddHelpTextContext): number {
   return command.configureOutput().getOutHelpWidth?.() ?? 80;
 }
 
-/** @param paragraphs each begins on a line of its own and is wrapped */
+/** Returns help text in which each paragraph begins on a line of its own. */
 export function notes(...paragraphs: readonly string[]): HelpText {
   return (context) => {
     const help = context.command.createHelp();
@@ -16,7 +16,7 @@ export function notes(...paragraphs: readonly string[]): HelpText {
   };
 }
 
-/** @param terms term → meaning, as commander shows options */
+/** Returns help text that lists terms and their meanings, laid out as commander shows options. */
 export function glossary(title: string, terms: Readonly<Record<string, string>>): HelpText {
   return (context) => {
     const help = context.command.createHelp();

@@ -22,7 +22,7 @@ import {
 export interface WantedValue {
   /** null removes the key. */
   readonly value: string | null;
-  /** Replace a different value. */
+  /** True to replace a different value. Otherwise a host that has one is refused. */
   readonly replace: boolean;
 }
 
@@ -33,7 +33,7 @@ export interface HostEdit extends Change {
 
 export interface EditedHosts {
   readonly text: string;
-  /** In the order of the text. */
+  /** The edits, in the order of the text. */
   readonly edits: readonly HostEdit[];
   /** `occupied`: there is another value. `unsafe`: the entry has a form that should be edited by hand. */
   readonly refused: ReadonlyMap<string, "occupied" | "unsafe">;
@@ -59,7 +59,7 @@ export function editHosts(
   return { text: applyChanges(text, sorted), edits: sorted, refused };
 }
 
-/** The value as text; null if the key is absent or empty. */
+/** Returns the value as text, or null if the key is absent or empty. */
 function plain(value: unknown): string | null {
   return typeof value !== "string" || /^(|~|null|Null|NULL)$/.test(value) ? null : value;
 }
@@ -104,7 +104,7 @@ function valueOf({ values }: InventoryText, { name }: HostField, host: string): 
   return plain(values.hosts?.[host]?.[name]);
 }
 
-/** Hosts that would get an unexpected value; undefined if other parts of the file would change. */
+/** Returns the hosts that would get an unexpected value, or undefined if other parts of the file would change. */
 function straysOf(
   { text, values }: InventoryText,
   { name }: HostField,
@@ -126,7 +126,8 @@ function straysOf(
 }
 
 /**
- * Edits that give hosts their present value explicitly, because an anchor that they merge gets a new one; all or none.
+ * Returns edits that write out the present value of hosts which would inherit a new one through an anchor. It returns
+ * none unless that is possible for all of them.
  */
 function shieldsFor(
   file: InventoryText,
@@ -144,7 +145,7 @@ function shieldsFor(
   return shields.length === strays.length ? shields : [];
 }
 
-/** Hosts that this entry aliases or merges. */
+/** Returns the hosts whose entries this host's entry aliases or merges. */
 function sourcesOf({ document, hosts }: InventoryText, host: string): string[] {
   const names = new Map(hosts.items.map(({ key, value }) => [value, nameOf(key)]));
   const found = new Set<unknown>();

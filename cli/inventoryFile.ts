@@ -14,12 +14,15 @@ import { UsageError } from "./usageError";
 export const DEFAULT_INVENTORY = "distributed_hosts.yaml";
 export const INVENTORY_ARGUMENT = `inventory; - reads standard input (default: the stack's, or ${DEFAULT_INVENTORY})`;
 
-/** @throws UsageError when there is no such file, or it cannot be read */
+/**
+ * Reads an inventory.
+ * @throws UsageError when there is no such file, or it cannot be read
+ */
 export function readInventory(file: string): string {
   return readText(file, decodeInventory);
 }
 
-/** Like readInventory, but also accepts UTF-16, for files of other programs. */
+/** Reads a file of another program, which unlike an inventory may also be UTF-16. */
 export function readForeignText(file: string): string {
   return readText(file, decodeForeignText);
 }
@@ -41,7 +44,7 @@ function readText(file: string, decode: (bytes: Buffer) => string): string {
   }
 }
 
-/** The file's content, up to one byte more than an inventory may have, so that a longer one is refused. */
+/** Reads up to one byte more than an inventory may have, so that a longer one is refused. */
 function readBounded(descriptor: number): Buffer {
   const bytes = Buffer.alloc(MAX_BYTES + 1);
   let length = 0;
@@ -57,7 +60,7 @@ export function printErrors(findings: readonly Finding[], file: string): void {
   if (errors > 0) process.stderr.write(`${many} in ${file}: fleet check ${file} lists them\n`);
 }
 
-/** Fleet and plan of an inventory. If it is unusable, prints its errors, sets exit code 1, and returns undefined. */
+/** Checks and plans an inventory. If it is unusable, prints its errors, sets exit code 1, and returns undefined. */
 export function planOrErrors(
   text: string,
   file: string,

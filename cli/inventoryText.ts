@@ -1,4 +1,4 @@
-/** The inventory as text and as a document: positions of its parts, and notation of values. */
+/** Parses the inventory for editing, and finds the positions of its parts in the text. */
 
 import { isMap, isScalar, type Pair, parseDocument, type YAMLMap } from "yaml";
 
@@ -23,7 +23,7 @@ export function readInventoryText(text: string): InventoryText | undefined {
   return { text, document, hosts: hosts as Mapping, values: valuesOf(document) };
 }
 
-/** The values with every alias resolved, so that hosts share nothing. */
+/** Returns the document's values with every alias resolved, so that hosts share nothing. */
 export function valuesOf(document: InventoryText["document"]): Values {
   return JSON.parse(JSON.stringify(document.toJS({ maxAliasCount: -1 }))) as Values;
 }

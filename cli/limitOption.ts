@@ -1,4 +1,4 @@
-/** `--limit`, which is `P2P_LIMIT` as an option. */
+/** Defines `--limit`, which is `P2P_LIMIT` as an option. */
 
 import { InvalidArgumentError, Option } from "commander";
 import { splitPatterns } from "../components/fleet/limit";

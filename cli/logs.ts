@@ -1,4 +1,4 @@
-/** `fleet logs`: prints the logs of hosts' daemons. */
+/** `fleet logs` prints the logs of hosts' daemons. */
 
 import { Command } from "commander";
 import { splitPatterns } from "../components/fleet/limit";

@@ -1,4 +1,4 @@
-/** The `fleet` command. Subcommands load their modules only when they run, so that `check` starts fast. */
+/** Defines the `fleet` command. Subcommands load their modules only when they run, so that `check` starts fast. */
 
 import { Command, CommanderError } from "commander";
 import { whyUnreadable } from "../hosts/unreadable";
@@ -34,7 +34,7 @@ import { whyCommand } from "./why/command";
 
 const WRONG_USAGE = 2;
 
-/** A command is listed in the help under the group above it. */
+/** Builds the command. The help lists each subcommand under the group above it. */
 export function fleetCommand(): Command {
   const program = new Command("fleet")
     .description("Deploys a P2P compute fleet and shows its state.")
@@ -87,7 +87,7 @@ export function fleetCommand(): Command {
   return program;
 }
 
-/** Settings that commander does not pass to subcommands added later. */
+/** Applies to all subcommands the settings that commander does not pass on to those added later. */
 function prepare(command: Command): void {
   command.exitOverride().showHelpAfterError("(--help shows the usage)");
   command.commands.forEach(prepare);
@@ -111,7 +111,7 @@ async function main(): Promise<void> {
   }
 }
 
-/** An error of the system, such as a full disk, not of the program. */
+/** Returns whether an error comes from the system, such as a full disk, and not from the program. */
 function isSystemError(error: unknown): error is NodeJS.ErrnoException {
   return error instanceof Error && "syscall" in error && "code" in error;
 }

@@ -16,7 +16,7 @@ import {
 /** Keys and values of a new host, in order. */
 export type HostEntry = Readonly<Record<string, string>>;
 
-/** @returns undefined if the file has a form that should be edited by hand */
+/** Returns the text with the new hosts, or undefined if the file has a form that should be edited by hand. */
 export function addHosts(text: string, added: ReadonlyMap<string, HostEntry>): string | undefined {
   if (added.size === 0) return text;
   const file = readInventoryText(text);
@@ -63,7 +63,7 @@ function renderFlow(name: string, entry: HostEntry, hosts: Mapping): string {
   return `${label(name)}: {${values.join(", ")}}`;
 }
 
-/** Only the entries, for copying. */
+/** Renders only the new entries, for the user to copy. */
 export function renderHosts(added: ReadonlyMap<string, HostEntry>): string {
   const empty = parseDocument("{}").contents as unknown as Mapping;
   return [...added]

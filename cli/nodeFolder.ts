@@ -1,4 +1,4 @@
-/** `fleet outputs --format node`: writes the folder from which a self-managed node is installed. */
+/** `fleet outputs --format node` writes the folder from which a self-managed node is installed. */
 
 import {
   chmodSync,
@@ -27,7 +27,10 @@ export interface NodeFolderOptions extends OutputSource {
   readonly out?: string;
 }
 
-/** @returns the folder's path, as a line @throws UsageError */
+/**
+ * Writes the folder, and returns its path as a line.
+ * @throws UsageError
+ */
 export function writeNodeFolder(options: NodeFolderOptions): string {
   const { host } = options;
   if (host === undefined) throw new UsageError("--format node needs --host NAME");
@@ -84,7 +87,10 @@ function writeFolder(path: string, { files }: NodeFolder): void {
 
 const manifest = z.object({ checksums: z.record(z.string().refine(isInside), z.string()) });
 
-/** The files that this command wrote into the folder before. @throws UsageError if it is somebody else's */
+/**
+ * Returns the files that this command wrote into the folder before.
+ * @throws UsageError if the folder is somebody else's
+ */
 function formerFiles(path: string): string[] {
   if (!existsSync(path) || readdirSync(path).length === 0) return [];
   try {

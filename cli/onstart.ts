@@ -1,6 +1,6 @@
 /**
- * `fleet outputs --format onstart` and `onstart-env`: start script and variables with which a rented machine joins by
- * itself.
+ * `fleet outputs --format onstart` and `onstart-env` print the script and variables with which a rented machine joins
+ * by itself.
  */
 
 import * as z from "zod";
@@ -27,8 +27,8 @@ interface OnstartOptions {
 }
 
 /**
- * If the provider sets variables and the fleet has no identities, the script depends only on the settings, so it is
- * available before the first run.
+ * Returns the start script. If the provider sets variables and the fleet has no identities, the script depends only on
+ * the settings, so it is available before the first run.
  * @throws UsageError
  */
 export function startScript(options: OnstartOptions): string {
@@ -56,7 +56,7 @@ export function startScript(options: OnstartOptions): string {
 }
 
 /**
- * The script's variables as `NAME=value` lines. They are secrets.
+ * Returns the script's variables, which are secrets, as `NAME=value` lines.
  * @throws UsageError if the stack has no key for the provider
  */
 export function startVariables(options: OnstartOptions): string {
@@ -72,13 +72,13 @@ export function startVariables(options: OnstartOptions): string {
   return found.map(([name, key]) => `${name}=${key}\n`).join("");
 }
 
-/** The script names the mirror, so an encrypted one has to be read. */
+/** Reads the settings, also with their secrets if `p2p:mirror` is encrypted, because the script names the mirror. */
 function configOf(stack: string | undefined, withSecrets: boolean): StackConfig {
   const config = readStackConfig(stack, withSecrets);
   return config.get("p2p:mirror") === "[secret]" ? readStackConfig(stack, true) : config;
 }
 
-/** The login with which the script downloads tailscale; empty if it needs none. */
+/** Returns the variable with the login for downloading tailscale, or none if the mirror needs no login. */
 function mirrorVariable({ tailnet, logins }: FleetSettings): Record<string, string> {
   const login = logins?.find(({ setting }) => setting === "mirror");
   if (!login || tailnet === null) return {};
@@ -88,7 +88,10 @@ function mirrorVariable({ tailnet, logins }: FleetSettings): Record<string, stri
 const keys = z.record(z.string(), z.string()).default({});
 const schema = z.looseObject({ nodeKeys: keys, startKeys: keys });
 
-/** @throws UsageError if there are none */
+/**
+ * Returns the provider's keys as variables.
+ * @throws UsageError if there are none
+ */
 function variables(provider: StartProvider, stack: string | undefined): Record<string, string> {
   const outputs = schema.safeParse(readFleetOutputs(stack, true));
   if (!outputs.success) throw new UsageError("the stack's outputs have no keys of this program");
@@ -109,7 +112,7 @@ function variables(provider: StartProvider, stack: string | undefined): Record<s
 const withClient = z.looseObject({ guests: z.looseObject({ client: z.string() }) });
 
 /**
- * SHA-256 of the join client that the voters serve.
+ * Returns the SHA-256 of the join client that the voters serve.
  * @throws UsageError if no run has given them one
  */
 function joinClient(stack: string | undefined): string {
@@ -121,7 +124,7 @@ function joinClient(stack: string | undefined): string {
   );
 }
 
-/** The secret that start keys are derived from. */
+/** Returns the secret that start keys are derived from. */
 function keySecret(config: StackConfig, hasIdentities: boolean): string | undefined {
   return hasIdentities
     ? joinSecretOf(config.get(IDENTITY_SECRET) ?? "")

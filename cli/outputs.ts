@@ -1,4 +1,4 @@
-/** `fleet outputs`: prints the stack's outputs in the orchestrator's formats. */
+/** `fleet outputs` prints the stack's outputs in the orchestrator's formats. */
 
 import { Command, Option } from "commander";
 import { stringify } from "yaml";
@@ -28,7 +28,7 @@ export const FORMATS = [
 ] as const;
 export type Format = (typeof FORMATS)[number];
 
-/** Formats for rented machines; they need more than the common outputs. */
+/** These formats are for rented machines, and need more than the common outputs. */
 const ONSTART = { onstart: startScript, "onstart-env": startVariables } as const;
 type OnstartFormat = keyof typeof ONSTART;
 
@@ -82,7 +82,11 @@ export function outputsCommand(): Command {
     });
 }
 
-/** @param host only for `node-conf` @throws UsageError for a host without node.conf */
+/**
+ * Renders the outputs in one format.
+ * @param host only for `node-conf`
+ * @throws UsageError for a host without node.conf
+ */
 export function renderOutputs(outputs: StackOutputs, format: Format, host?: string): string {
   switch (format) {
     case "json":
@@ -107,7 +111,7 @@ export function renderOutputs(outputs: StackOutputs, format: Format, host?: stri
 }
 
 /**
- * The last run's recap.
+ * Returns the last run's recap.
  * @throws UsageError if the outputs come from an older version
  */
 function recapOf({ recap }: StackOutputs): Recap {
@@ -126,7 +130,7 @@ function renderNodeConfs(files: Readonly<Record<string, string>>, host?: string)
   return text;
 }
 
-/** Values that are the same for every node; the others are in each host's node.conf. */
+/** Returns the variables that are the same for every node. The others are in each host's node.conf. */
 function fleetEnvironment({ seeds, voters, quorum }: StackOutputs): Record<string, string> {
   return {
     RINGRIFT_P2P_BOOTSTRAP_SEEDS: seeds.join(","),
@@ -136,7 +140,7 @@ function fleetEnvironment({ seeds, voters, quorum }: StackOutputs): Record<strin
   };
 }
 
-/** The inventory's own keys, and the computed ones `p2p_loopback` and `p2p_paths`, which it need not contain. */
+/** Returns the inventory's own keys, and the computed `p2p_loopback` and `p2p_paths`, which it need not contain. */
 function discoveryYaml({ p2pDiscovery }: StackOutputs): unknown {
   const { methods, cloudflare_endpoint, nodes } = p2pDiscovery;
   return {

@@ -1,9 +1,9 @@
 /**
- * Pending creations of a killed run. The real CLI keeps them in the state and prints a warning at every later `up`,
- * although the program finds such objects and adopts or recreates them.
+ * Clears the pending creations of a killed run. The real CLI keeps them in the state and prints a warning at every
+ * later `up`, although the program finds such objects and adopts or recreates them.
  */
 
-/** The used part of `pulumi stack export`. */
+/** This is the part of `pulumi stack export` that is read here. */
 interface StackState {
   readonly deployment?: {
     readonly resources?: readonly { readonly urn: string; readonly type: string }[];
@@ -14,13 +14,13 @@ interface StackState {
   };
 }
 
-/** Whether this program has created the resource; a team's own project may contain others. */
+/** Returns whether this program has created the resource. A team's own project may contain others. */
 const isOurs = (urn: string): boolean => /(::|\$)p2p:components:/.test(urn);
 
 type Pulumi = (...args: string[]) => string | Promise<string>;
 
 /**
- * Removes them after a successful `up`, with a message on standard error.
+ * Removes the pending creations after a successful `up`, with a message on standard error.
  * @param pulumi runs a Pulumi command on the stack and returns its output; throws if the command fails
  */
 export async function clearPendingCreates(pulumi: Pulumi): Promise<void> {
@@ -52,7 +52,7 @@ function say(...lines: readonly string[]): void {
   process.stderr.write(lines.map((line) => `${line}\n`).join(""));
 }
 
-/** Pending creations in the state, and the URN of the stack itself. */
+/** Returns the pending creations in the state, and the URN of the stack itself. */
 async function pendingCreates(pulumi: Pulumi): Promise<{ urns: string[]; stack?: string }> {
   let state: StackState;
   try {

@@ -1,4 +1,4 @@
-/** `fleet plan`: shows what will be done with every host, and why. */
+/** `fleet plan` shows what will be done with every host, and why. */
 
 import { Command } from "commander";
 import { formatFinding } from "../hosts/finding";
@@ -74,7 +74,7 @@ export function planCommand(): Command {
     });
 }
 
-/** Which stack this is of, and what the others have. */
+/** Says which stack this plan is of, and how many hosts each stack has. */
 function renderDivision(division: Division | undefined): string {
   if (!division) return "";
   const { stack, voters, stacks } = division;
@@ -82,7 +82,9 @@ function renderDivision(division: Division | undefined): string {
   return `stack        ${stack}; the voters are in ${voters}; hosts: ${counts.join(", ")}\n`;
 }
 
-/** Provider, supervisor, transport and listen address: on a narrow terminal they are put into the last column. */
+/**
+ * On a narrow terminal, the columns for provider, supervisor, transport and listen address are folded into the last.
+ */
 const FOLDED = [1, 3, 4, 5];
 
 export function renderPlan(plan: FleetPlan, width: number): string {
@@ -116,7 +118,7 @@ export function renderPlan(plan: FleetPlan, width: number): string {
   return lines.join("\n") + "\n";
 }
 
-/** Nodes that depend on a relay, with the relays that serve them. */
+/** Lists the nodes that depend on a relay, with the relays that serve them. */
 function renderRelayed({ hosts }: FleetPlan, width: number): string[] {
   const relayed = [...hosts.values()].flatMap((host) => {
     if (host.action !== "deploy" || !(host.relay || host.mailboxes.length > 0)) return [];
@@ -126,7 +128,10 @@ function renderRelayed({ hosts }: FleetPlan, width: number): string[] {
   return relayed.length === 0 ? [] : [renderList("  used by    ", describeRelayed(relayed), width)];
 }
 
-/** With forwarders: number, address, and paths of each node, in the order in which they are tried. */
+/**
+ * Lists each node that has a forwarder with its number, its address, and its paths in the order in which they are
+ * tried.
+ */
 function renderNodes({ hosts, methods }: FleetPlan, width: number): string[] {
   const nodes = [...hosts.values()].flatMap((host) =>
     host.action === "deploy" && host.forwarded ? [host] : [],
@@ -147,7 +152,7 @@ function renderNodes({ hosts, methods }: FleetPlan, width: number): string[] {
   ];
 }
 
-/** The relays' names if the path forwarders use them; otherwise the daemon may use any relay. */
+/** Names a host's relay path, with the relays if the forwarders use them. Otherwise the daemon may use any relay. */
 function relayOf({ relay, mailboxes }: DeployHostPlan): string[] {
   if (mailboxes.length > 0) return [`relay (${mailboxes.join(", ")})`];
   return relay ? ["relay"] : [];

@@ -1,4 +1,4 @@
-/** The stable JSON of `fleet plan --json` (docs/reference/json.md): every host has the same keys. */
+/** Builds the stable JSON of `fleet plan --json` (docs/reference/json.md), in which every host has the same keys. */
 
 import { type Division } from "../components/fleet/shard/parts";
 import { NO_ADDRESSES } from "../hosts/plan/addresses";
@@ -58,7 +58,7 @@ function hostJson(host: HostPlan): object {
   };
 }
 
-/** Keys without a value for a host that is not deployed. */
+/** A host that is not deployed has these empty values. */
 const IDLE = {
   supervisor: null,
   transport: null,
@@ -98,7 +98,7 @@ const IDLE = {
   environment: null,
 } as const;
 
-/** Only where `p2p:shard` divides the fleet; `hosts` of the plan are then this stack's. */
+/** Returns the key `shard`, which exists only if `p2p:shard` divides the fleet. `hosts` then has only this stack's. */
 export function shardJson({ stack, voters, stacks }: Division): Record<string, unknown> {
   return { stack, voters, stacks };
 }

@@ -1,4 +1,4 @@
-/** The part of `fleet plan` that shows the result of `p2p:ringrift`, with the origin of each value. */
+/** Shows in `fleet plan` the result of `p2p:ringrift`, with the origin of each value. */
 
 import { type FleetSettings } from "../components/fleet/settings/fleetSettings";
 import { type PresetValue } from "../components/fleet/settings/preset";
@@ -7,7 +7,7 @@ import { escapeControls } from "../hosts/finding";
 import { maskLogins } from "../hosts/logins";
 import { renderList } from "./table";
 
-/** It has no key without the setting, so that the plan of such a stack keeps its format. */
+/** Returns the key `ringrift`, or none without the setting, so that the plan of such a stack keeps its format. */
 export function presetJson({ ringrift, presetOrigins = [] }: FleetSettings): object {
   if (ringrift === null) return {};
   const values = presetOrigins.map(({ path, value, from }) => {

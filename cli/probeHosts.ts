@@ -14,7 +14,7 @@ export interface ProbedHosts {
   readonly corrected: readonly DeployHostPlan[];
 }
 
-/** `onResult` is called once for each host, with its final result. */
+/** Probes the hosts, and calls `onResult` once for each, with its final result. */
 export async function probeHosts(
   hosts: readonly DeployHostPlan[],
   requestOf: (host: DeployHostPlan) => FactsRequest,
@@ -39,7 +39,7 @@ export async function probeHosts(
   return { probes: new Map([...first, ...second]), corrected };
 }
 
-/** @returns undefined if the plan's guess was right */
+/** Returns the host's plan with the supervisor that the probe found, or undefined if the plan's guess was right. */
 function withRealSupervisor(host: DeployHostPlan, probe: ProbeResult): DeployHostPlan | undefined {
   const init = factsOf(probe)?.init;
   const supervisor = managerOf(host, { init, inventory: null, clusterToken: null });

@@ -1,4 +1,4 @@
-/** Progress of probing many hosts, on standard error. */
+/** Shows the progress of probing many hosts, on standard error. */
 
 /** After this time the progress is shown. */
 const DELAY_MILLISECONDS = 2000;
@@ -10,13 +10,12 @@ export interface ProbeProgress {
   end(): void;
 }
 
-/** Words for the progress text. */
 interface Words {
   readonly done: string;
   readonly doing: string;
 }
 
-/** A counter on a terminal; elsewhere one plain line if it takes longer than two seconds. */
+/** Shows a counter on a terminal. Elsewhere it prints one plain line if the work takes longer than two seconds. */
 export function probeProgress(
   total: number,
   stream: NodeJS.WriteStream = process.stderr,

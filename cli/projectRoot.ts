@@ -1,7 +1,7 @@
 import { existsSync } from "node:fs";
 import { dirname, join } from "node:path";
 
-/** The folder of this checkout or installed package. Works from the sources and from bundles. */
+/** Returns the folder of this checkout or installed package. It works from the sources and from bundles. */
 export function projectRoot(): string {
   let dir = __dirname;
   while (!existsSync(join(dir, "package.json"))) {

@@ -30,6 +30,7 @@ export interface ProgramRun {
 export const PULUMI_EXIT_CODE = "FLEET_PULUMI_EXIT_CODE";
 
 /**
+ * Runs Pulumi, and returns its exit code with the recap as text.
  * @param args `up` or `preview`, with arguments; `--details` is ours, and Pulumi gets the others
  * @param retry commands for the recap's advice
  * @param run starts Pulumi with these arguments and additional environment variables
@@ -62,7 +63,7 @@ export async function recapLast(
   };
 }
 
-/** The recap with which `up` ends. If Pulumi failed, it is red or there is none. */
+/** Chooses the recap with which `up` ends. If Pulumi failed, it is red or there is none. */
 function recapOfUp(code: number, { preview, up }: Recaps): RunRecap | undefined {
   const last = up ?? preview;
   if (code === 0 || last === undefined || last.light === "red") return last;
@@ -84,7 +85,10 @@ export async function recapOf(
   return { code, recap: recaps[kind] ?? null };
 }
 
-/** `pulumi up` runs the program twice, for its preview and for the update. Each writes its own file. */
+/**
+ * Collects the recaps. `pulumi up` runs the program twice, for its preview and for the update, and each writes its own
+ * file.
+ */
 async function recapsOf(
   kinds: readonly RunKind[],
   run: (environment: Record<string, string>) => Promise<number>,

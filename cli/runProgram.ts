@@ -17,7 +17,7 @@ import { showsProgress, withProgress } from "./upProgress";
 const SMALLER_HEAP = { GOGC: "25" };
 
 export interface RunOptions {
-  /** false if the caller prints a recap of its own. @default true */
+  /** False if the caller prints a recap of its own. @default true */
   readonly showsRecap?: boolean;
   /** Gets Pulumi's output, which is then not shown. */
   readonly collect?: (text: Buffer) => void;
@@ -33,7 +33,10 @@ interface Place {
   readonly added: readonly string[];
 }
 
-/** @param args Pulumi's arguments, and `--details` */
+/**
+ * Runs `pulumi up` or `pulumi preview`.
+ * @param args Pulumi's arguments, and `--details`
+ */
 export async function runProgram(
   verb: "up" | "preview",
   args: readonly string[],

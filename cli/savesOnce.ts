@@ -1,4 +1,7 @@
-/** Whether `fleet up` has the Pulumi CLI save the state once, at the end, instead of before and after each change. */
+/**
+ * Decides whether `fleet up` has the Pulumi CLI save the state once, at the end, instead of before and after each
+ * change.
+ */
 
 import { existsSync, readFileSync } from "node:fs";
 import { dirname, join } from "node:path";
@@ -11,7 +14,8 @@ import { findProjectFile, isRecord, parseYaml } from "./stack/projectFile";
 import { loadStackContext } from "./stack/settings";
 
 /**
- * Only for our program: after a killed run, the next one finds what that had made. What a team adds to the program could be lost.
+ * Returns true for a large fleet whose program is ours alone. After a killed run, our next one finds what that had
+ * made, but what a team adds to the program could be lost.
  * @param stack as given on the command line
  */
 export function savesOnce(stack: string | undefined): boolean {

@@ -1,4 +1,4 @@
-/** What commands that log in say about self-managed hosts. */
+/** Words what the commands that log in say about self-managed hosts. */
 
 import { matchesLimit } from "../components/fleet/limit";
 import { type CheckedInventory, isManaged } from "../hosts/checkedInventory";

@@ -1,4 +1,4 @@
-/** `fleet ssh`: logs in to a host with the settings of its inventory entry. */
+/** `fleet ssh` logs in to a host with the settings of its inventory entry. */
 
 import { Command } from "commander";
 import { notes } from "./helpText";

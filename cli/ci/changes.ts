@@ -1,4 +1,4 @@
-/** What a preview would change, in words, for a comment. */
+/** Describes in words what a preview would change, for a pull request's comment. */
 
 import { groupBy } from "../../components/fleet/report/groupBy";
 import { hostList } from "../../components/fleet/report/hostList";
@@ -10,12 +10,12 @@ import { type Change, specChanges, type WrittenSpec } from "./specChanges";
 const SIGNATURE_KEY = "4dabf18193072939515e22adb298388d";
 
 const HOSTS = 12;
-/** Hosts or resources with changes of their own. */
+/** The comment lists at most this many hosts or resources with changes of their own. */
 const GROUPS = 15;
-/** Lines of one of them. */
+/** Each of them gets at most this many lines. */
 const LINES = 16;
 const WIDTH = 160;
-/** Hosts that are read one by one, although their changes are similar. */
+/** With more different hosts than this, those whose changes are merely similar are merged too. */
 const APART = 3;
 
 interface Group {
@@ -23,7 +23,7 @@ interface Group {
   readonly changes: readonly Change[];
 }
 
-/** Lines of text; empty where nothing changes. */
+/** Returns the changes as lines of text, or an empty text if nothing changes. */
 export function describeChanges(steps: readonly PlannedStep[]): string {
   const hosts = groupBy(steps.filter(isOfHost), hostOf, ([first], phases) => ({
     title: hostOf(first),
@@ -41,7 +41,9 @@ export function describeChanges(steps: readonly PlannedStep[]): string {
   ].join("\n");
 }
 
-/** Hosts with the same changes, and with many hosts those whose changes differ only in addresses and numbers. */
+/**
+ * Merges hosts with the same changes. Among many hosts it also merges those that differ only in addresses and numbers.
+ */
 function sameHosts(hosts: readonly Group[]): Group[] {
   const titles = (members: readonly Group[]) =>
     hostList(members.map(({ title }) => title).sort(), HOSTS);
@@ -80,7 +82,7 @@ function groupLines({ title, changes }: Group): string[] {
   );
 }
 
-/** A host has a command for each phase. */
+/** Matches the end of the name of a host's command. A host has one for each phase. */
 const PHASE = /-(prepare|secrets|join|activate)$/;
 
 const isOfHost = ({ type, urn, name }: PlannedStep): boolean =>
@@ -97,7 +99,7 @@ function phaseChanges({ name, before, after }: PlannedStep): readonly Change[] {
   return wanted === undefined ? [] : specChanges(specIn(before["stdin"]), wanted);
 }
 
-/** Undefined for a text that is not known yet. */
+/** Parses a command's input, or returns undefined if it is not known yet. */
 function specIn(stdin: unknown): WrittenSpec | undefined {
   const isKnown = typeof stdin === "string" && stdin.startsWith("{");
   return isKnown ? (JSON.parse(stdin) as WrittenSpec) : undefined;

@@ -1,4 +1,4 @@
-/** `fleet ci`: the steps of a pipeline, so that its YAML contains no logic. */
+/** `fleet ci` has the steps of a pipeline, so that the pipeline's YAML contains no logic. */
 
 import { Command } from "commander";
 import { type GuardOptions } from "./guard";

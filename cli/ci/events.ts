@@ -1,4 +1,4 @@
-/** The engine's own record of a preview, which has every resource with its inputs of before and after. */
+/** Reads the engine's event log of a preview, which has every resource with its old and new inputs. */
 
 import { createReadStream, existsSync } from "node:fs";
 import { createInterface } from "node:readline";
@@ -33,13 +33,13 @@ interface EngineEvent {
 /** A replacement is three steps; the one named `replace` stands for all. */
 const CHANGES: readonly string[] = ["create", "update", "delete", "replace"];
 
-/** What Pulumi has to be given for the record. The flag is hidden without the variable; Pulumi's Automation API uses both. */
+/** Returns the flag and the variable that make Pulumi write the event log, as its Automation API uses them. */
 export const recordTo = (file: string) => ({
   args: ["--event-log", file],
   environment: { PULUMI_DEBUG_COMMANDS: "true" },
 });
 
-/** @returns none where there is no record; a line that was cut off is left out */
+/** Returns the log's changing steps, or none if there is no log. A line that was cut off is left out. */
 export async function readSteps(file: string): Promise<PlannedStep[]> {
   if (!existsSync(file)) return [];
   const steps: PlannedStep[] = [];

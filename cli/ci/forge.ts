@@ -1,23 +1,23 @@
-/** GitHub or GitLab, where previews are posted as comments and issues over the REST API. */
+/** Defines a forge, which is GitHub or GitLab. Previews are posted there as comments and issues, over the REST API. */
 
 import type * as z from "zod";
 import { sendRequest } from "../../components/http";
 import { serviceReason, whyNoAnswer } from "../../components/httpErrors";
 
-/** What a forge knows about the job that is about to deploy. */
+/** Holds what a forge knows about the job that is about to deploy. */
 export interface Deployment {
   readonly commit: string;
-  /** Undefined for a tag or a pull request. */
+  /** This is undefined for a tag or a pull request. */
   readonly branch: string | undefined;
   /** A person has started this run or job. */
   readonly isManual: boolean;
-  /** How a person starts a deployment by hand. */
+  /** Tells a person how to start a deployment by hand. */
   readonly howToStart: string;
-  /** The commit that a branch points to now. */
+  /** Returns the commit that a branch points to now. */
   headOf(branch: string): Promise<string>;
-  /** Who has confirmed this run, in words; undefined if nobody has. */
+  /** Says in words who has confirmed this run, or returns undefined if nobody has. */
   confirmation(environment: string | undefined): Promise<string | undefined>;
-  /** True if the forge holds a job of this environment until a person approves it. */
+  /** Returns whether the forge holds a job of this environment until a person approves it. */
   hasReviewers(environment: string): Promise<boolean>;
 }
 
@@ -27,13 +27,13 @@ export interface Forge {
   readonly request: number | undefined;
   /** The commit of a job for a push or a manual start; undefined if it runs for another reason. */
   readonly pushed: string | undefined;
-  /** Number of the request that merged a commit. */
+  /** Returns the number of the request that merged a commit. */
   requestOf(commit: string): Promise<number | undefined>;
-  /** Text of the comment with this marker. */
+  /** Returns the text of the comment with this marker. */
   commentIn(request: number, marker: string): Promise<string | undefined>;
   /** Replaces the comment with this marker, or creates it. */
   comment(request: number, marker: string, body: string): Promise<"edited" | "made">;
-  /** Number of the open issue with this marker. */
+  /** Returns the number of the open issue with this marker. */
   openIssue(marker: string): Promise<number | undefined>;
   createIssue(title: string, body: string): Promise<void>;
   updateIssue(issue: number, title: string, body: string): Promise<void>;
@@ -42,7 +42,7 @@ export interface Forge {
 
 /** A request to the forge failed. */
 export class ForgeError extends Error {
-  /** @param status of the response, if there was one */
+  /** Takes the HTTP status too, if there was a response. */
   constructor(
     message: string,
     readonly status?: number,
@@ -56,11 +56,11 @@ export interface Api {
   /** API address of the repository or project. */
   readonly url: string;
   readonly headers: Readonly<Record<string, string>>;
-  /** Hint about missing permissions, for refused requests. */
+  /** This hint about missing permissions is added when a request is refused. */
   readonly needs: string;
 }
 
-/** Largest page, on both. */
+/** This is the largest page that GitHub and GitLab give. */
 const PAGE = 100;
 /** Time limit for one response, in milliseconds. */
 const TIMEOUT = 30_000;
@@ -104,7 +104,7 @@ export async function askFor<Value>(
   return data;
 }
 
-/** The first match on any page. */
+/** Goes through the pages of a list, and returns the first entry that fits. */
 export async function findFirst<Entry>(
   api: Api,
   path: string,

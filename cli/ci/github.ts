@@ -70,7 +70,7 @@ export class GitHub implements Forge {
 const isMarked = ({ body }: Entry, marker: string): boolean => body?.startsWith(marker) === true;
 
 /**
- * For a job of GitHub Actions; undefined elsewhere.
+ * Returns the forge in a job of GitHub Actions, and undefined elsewhere.
  * @throws UsageError if the token is missing
  */
 export function gitHubOf(env: NodeJS.ProcessEnv): GitHub | undefined {
@@ -108,7 +108,7 @@ interface Event {
   readonly sender?: Sender;
 }
 
-/** @param file JSON of the event that started the job */
+/** Reads the event that started the job from its JSON file. */
 function readEvent(file: string | undefined): Event {
   return file ? (JSON.parse(readFileSync(file, "utf8")) as Event) : {};
 }

@@ -1,4 +1,4 @@
-/** Approvals, manual starts and branches on GitHub. */
+/** Asks GitHub about approvals, manual starts and branches. */
 
 import * as z from "zod";
 import { type Api, askFor, type Deployment, ForgeError } from "./forge";

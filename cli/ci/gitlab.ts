@@ -68,7 +68,7 @@ export class GitLab implements Forge {
 }
 
 /**
- * For a job of GitLab's CI; undefined elsewhere.
+ * Returns the forge in a job of GitLab's CI, and undefined elsewhere.
  * @throws UsageError if the token is missing
  */
 export function gitLabOf(env: NodeJS.ProcessEnv): GitLab | undefined {
@@ -96,7 +96,7 @@ export function gitLabOf(env: NodeJS.ProcessEnv): GitLab | undefined {
 
 const BRANCH = z.object({ commit: z.object({ id: z.string() }) });
 
-/** Every plan has manual jobs, so GitLab's deployment approvals are not asked for. */
+/** Takes only a manual start as confirmation. Every GitLab plan has manual jobs, so approvals are not asked for. */
 function gitLabDeployment(api: Api, env: NodeJS.ProcessEnv): Deployment {
   const isManual = env["CI_JOB_MANUAL"] === "true";
   return {

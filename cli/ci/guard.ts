@@ -8,7 +8,7 @@ import { forgeOf } from "./forgeOf";
 export interface GuardOptions {
   /** The environment whose approval counts as a confirmation. */
   readonly environment?: string;
-  /** The commit that the person meant; may be abbreviated. Empty: any. */
+  /** The commit that the person meant, which may be abbreviated. If it is empty, any commit is accepted. */
   readonly commit?: string;
 }
 
@@ -17,7 +17,7 @@ export interface Verdict {
   readonly reason: string;
 }
 
-/** `fleet ci guard` @returns the exit code */
+/** Runs `fleet ci guard`, and returns the exit code. */
 export async function guardInCi(options: GuardOptions): Promise<number> {
   const deployment = forgeOf(process.env)?.deployment;
   if (deployment === undefined)
@@ -33,7 +33,7 @@ export async function guardInCi(options: GuardOptions): Promise<number> {
   return allowed ? 0 : 1;
 }
 
-/** Refuses whatever the forge cannot confirm. */
+/** Decides whether the job may deploy. Whatever the forge cannot confirm is refused. */
 export async function judgeDeployment(
   deployment: Deployment,
   { environment, commit: meant = "" }: GuardOptions,
@@ -63,7 +63,7 @@ export async function judgeDeployment(
 }
 
 /**
- * After the preview of a push: whether `up` can wait for an approval, or has to be started by hand.
+ * Finds out, after the preview of a push, whether `up` can wait for an approval or has to be started by hand.
  * @returns `text` for the job's summary
  */
 export async function nextStep(

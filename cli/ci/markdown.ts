@@ -1,4 +1,4 @@
-/** The result of a preview, also of a failed one, as Markdown for a comment or an issue. */
+/** Renders the result of a preview, also of a failed one, as Markdown for a comment or an issue. */
 
 import { renderMarkdown } from "../../components/fleet/report/markdown";
 import { fenced, harmlessLines } from "../../components/fleet/report/markdownText";
@@ -7,7 +7,7 @@ import { hiddenReview } from "./review";
 
 export interface PreviewResult {
   readonly stack: string;
-  /** Pulumi's exit code; 7: changes, with --expect-no-changes. */
+  /** Pulumi's exit code. With --expect-no-changes, 7 means that there are changes. */
   readonly code: number;
   /** Null if the program did not finish. */
   readonly recap: Recap | null;
@@ -17,9 +17,9 @@ export interface PreviewResult {
   readonly changes: string;
 }
 
-/** Differences of a preview after the merge from the reviewed one. */
+/** Says how a preview after the merge differs from the reviewed one. */
 export interface Since {
-  /** One sentence. */
+  /** The summary is one sentence. */
   readonly summary: string;
   readonly differences: readonly string[];
 }
@@ -27,7 +27,7 @@ export interface Since {
 /** GitHub's limit for a comment is 65,536 characters, and it counts some twice. */
 const MAX_COMMENT_LENGTH = 60_000;
 
-/** A section of Pulumi's summary, such as policies or resources: a line, and indented ones below it. */
+/** Returns the indented lines of a section of Pulumi's summary, such as `Policies` or `Resources`. */
 const block = (output: string, title: string): string[] => {
   const found = new RegExp(`^${title}:\\n((?:[ \\t]+\\S.*(?:\\n|$)|\\n(?=[ \\t]))+)`, "m").exec(
     output,
@@ -35,7 +35,7 @@ const block = (output: string, title: string): string[] => {
   return (found?.[1] ?? "").split("\n").filter((line) => line.trim() !== "");
 };
 
-/** True if anything except the stack itself would be created, changed or deleted. */
+/** Returns whether anything except the stack itself would be created, changed or deleted. */
 function hasChanges({ code, output }: PreviewResult): boolean {
   const counts = block(output, "Resources").filter((line) => /^\s*[-+~=]+\s*\d+ /.test(line));
   return code === 7 || counts.length > 0;
@@ -57,12 +57,12 @@ export function headline(result: PreviewResult): string {
   return failed ? `preview failed, ${change}` : change;
 }
 
-/** A hidden line that identifies the comment. */
+/** Returns the hidden line by which a later job finds the comment again. */
 export function marker(kind: "check" | "preview" | "drift", stack: string): string {
   return `<!-- fleet:${kind}:${stack.replace(/[^\w./-]/g, "_")} -->`;
 }
 
-/** The whole text, within GitHub's limit; the beginning of the output is cut if necessary. */
+/** Renders the whole text within GitHub's limit. The beginning of the output is cut if necessary. */
 export function renderPreview(
   kind: "preview" | "drift",
   result: PreviewResult,
@@ -104,7 +104,7 @@ function renderSince({ summary, differences }: Since): string[] {
   return [`**${summary}**`, "", ...shown];
 }
 
-/** Results of `fleet check` and `fleet plan`, which need no secrets, for pull requests of forks. */
+/** Renders the results of `fleet check` and `fleet plan`, which need no secrets, for pull requests of forks. */
 export function renderCheck(stack: string, findings: string, plan: string): string {
   const lines = findings.trimEnd().split("\n");
   const summary = lines.pop() ?? "";
@@ -128,7 +128,7 @@ export function renderCheck(stack: string, findings: string, plan: string): stri
   ].join("\n");
 }
 
-/** Keeps the beginning, which contains the errors. */
+/** Cuts a long output at its end, because the errors are at the beginning. */
 function shortened(output: string): string {
   const text = output.trimEnd();
   const room = MAX_COMMENT_LENGTH / 2 - 1000;

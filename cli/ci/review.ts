@@ -6,14 +6,14 @@ import { hostList } from "../../components/fleet/report/hostList";
 import { type OutcomeKind } from "../../components/fleet/report/outcome";
 import { type Recap } from "../../components/fleet/report/report";
 
-/** Outcomes that a reviewer need not look at. */
+/** A reviewer need not look at these outcomes. */
 const QUIET: readonly OutcomeKind[] = ["healthy", "absent", "skipped"];
 const NOTHING = "nothing to do";
 
-/** Longest hidden line in characters; the comment's limit is about 60,000. */
+/** The hidden line has at most this many characters, of the comment's limit of about 60,000. */
 const MAX_HIDDEN_LENGTH = 15_000;
 
-/** The preview's result for each host. */
+/** Maps each host to its result in a preview. */
 type Reviewed = ReadonlyMap<string, string>;
 
 function reviewedOf({ groups }: Pick<Recap, "groups">): Reviewed {
@@ -26,14 +26,14 @@ function reviewedOf({ groups }: Pick<Recap, "groups">): Reviewed {
   );
 }
 
-/** A hidden line of the comment; empty if it would be too long. */
+/** Packs the preview's result into a hidden line of the comment, or returns an empty text if it would be too long. */
 export function hiddenReview(recap: Recap): string {
   const groups = recap.groups.filter(({ kind }) => !QUIET.includes(kind));
   const line = `<!-- fleet:review ${deflateRawSync(JSON.stringify(groups)).toString("base64")} -->`;
   return line.length > MAX_HIDDEN_LENGTH ? "" : line;
 }
 
-/** @returns null if the comment has no such line */
+/** Unpacks the result from a comment's hidden line, or returns null if it has none. */
 function readReview(comment: string): Reviewed | null {
   const [, packed] = /^<!-- fleet:review ([\w+/=]+) -->$/m.exec(comment) ?? [];
   if (packed === undefined) return null;

@@ -38,13 +38,13 @@ export interface PreviewOptions extends CiOptions {
   readonly environment?: string;
 }
 
-/** Length of output that is kept, in characters: more than a comment holds. */
+/** This many characters of the output are kept, which is more than a comment holds. */
 const KEPT = 200_000;
 
 const OLD_WORKFLOW =
   'warning: this workflow may deploy an unconfirmed or outdated commit; see "Upgrading a workflow" in docs/operate/pull-requests.md';
 
-/** `fleet ci check` @returns the exit code of `fleet check`, or that of `fleet plan` */
+/** Runs `fleet ci check`, and returns the exit code of `fleet check`, or else that of `fleet plan`. */
 export async function checkInCi(options: CiOptions): Promise<number> {
   const fleet = join(projectRoot(), "bin", "fleet.js");
   const ask = async (command: "check" | "plan") => {
@@ -63,7 +63,7 @@ export async function checkInCi(options: CiOptions): Promise<number> {
   return check.code || plan.code;
 }
 
-/** `fleet ci preview` @returns the exit code */
+/** Runs `fleet ci preview`, and returns the exit code. */
 export async function previewInCi(
   args: readonly string[],
   options: PreviewOptions,
@@ -108,7 +108,7 @@ async function announceNextStep(
   if (outputs) appendFileSync(outputs, `reviewers=${hasReviewers}\n`);
 }
 
-/** After a merge: shows the differences from the pull request's preview to the person who approves `up`. */
+/** Compares the preview of a merged commit with that of its pull request, for the person who approves `up`. */
 async function comparedWithReview(
   forge: Forge,
   commit: string,
@@ -131,7 +131,7 @@ async function comparedWithReview(
   }
 }
 
-/** `fleet ci drift` @returns the exit code */
+/** Runs `fleet ci drift`, and returns the exit code. */
 export async function driftInCi(args: readonly string[], options: CiOptions): Promise<number> {
   const forge = forgeOf(process.env);
   const result = await preview(["--expect-no-changes", ...args], options.stack);
@@ -204,7 +204,7 @@ function publish(text: string, { output }: CiOptions): void {
   if (summary) appendFileSync(summary, text);
 }
 
-/** A successful preview whose comment could not be written counts as failed. */
+/** Posts the result and returns the exit code. A successful preview counts as failed if it could not be posted. */
 async function reportResult(code: number, tell: () => Promise<string>): Promise<number> {
   try {
     process.stderr.write(`fleet: ${await tell()}\n`);

@@ -1,4 +1,4 @@
-/** What changes on a host: settings with their old and new value, lines of files, and what somebody changed there. */
+/** Lists what changes on a host: settings with their old and new value, lines of files, and edits made on the host. */
 
 import { type ActivateSpec, type PrepareSpec } from "../../components/host/spec";
 import { shownLine, shownValue } from "./hideSecrets";
@@ -6,22 +6,25 @@ import { specValues, type Value } from "./specValues";
 
 export interface Change {
   readonly name: string;
-  /** `8770 → 8780` */
+  /** Has the old and the new value, such as `8770 → 8780`. */
   readonly text: string;
-  /** Of a file. */
+  /** Has the changed lines, if the change is to a file. */
   readonly lines: readonly string[];
 }
 
 /** The input of a host's command. */
 export type WrittenSpec = (PrepareSpec | ActivateSpec) & {
-  /** Time of the look → what differs, as `describeDrift` writes it. */
+  /** Has what differs, as `describeDrift` writes it, under the run's nonce. */
   readonly drift?: Readonly<Record<string, Readonly<Record<string, string | readonly string[]>>>>;
 };
 
-/** Lines of one file. */
+/** At most this many lines of one file are shown. */
 const LINES = 6;
 
-/** @param before undefined for a host that has nothing of ours yet */
+/**
+ * Returns the changes between two inputs of a command, and those that the probe has found.
+ * @param before is undefined for a host that has nothing of ours yet
+ */
 export function specChanges(before: WrittenSpec | undefined, after: WrittenSpec): Change[] {
   const settings = before === undefined ? [] : differences(specValues(before), specValues(after));
   const found = foundChanges(after, new Set(settings.map(({ name }) => name)));
@@ -62,10 +65,13 @@ function valueChange(name: string, old: Plain, now: Plain): string {
   return changed.length === 0 ? "in a different order" : changed.join(" ");
 }
 
-/** Digests say nothing to a person; what they stand for is among the settings. */
+/** Matches digests, which say nothing to a person. What they stand for is among the settings. */
 const DIGEST = /^(older: )?[0-9a-f]{12,}$/;
 
-/** What the probe found to be different. @param settings names of those that change */
+/**
+ * Returns the differences that the probe has found.
+ * @param settings the names of the settings that change
+ */
 function foundChanges({ drift = {} }: WrittenSpec, settings: ReadonlySet<string>): Change[] {
   return Object.values(drift).flatMap((found) =>
     Object.entries(found).flatMap(([name, told]): Change[] => {

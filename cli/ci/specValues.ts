@@ -1,4 +1,4 @@
-/** What a host is asked for, as named values that can be compared one by one. */
+/** Splits a host's spec into named values that can be compared one by one. */
 
 import { sha256, shortened } from "../../components/host/digest";
 import {
@@ -58,7 +58,7 @@ function prepareValues(spec: Present<PrepareSpec>): Entry[] {
   ];
 }
 
-/** A command's input counts the addresses of a long list. */
+/** Lists who may pass the firewall. Of a long list of addresses, a command's input has only the count. */
 function sourcesOf({ ipv4, ipv6, more = 0 }: FirewallSpec & { readonly more?: number }): string[] {
   return [...ipv4, ...ipv6, ...(more === 0 ? [] : [`${more} more addresses`])];
 }
@@ -73,10 +73,10 @@ function teamServiceValues({ name, program }: ReleasedService): Entry[] {
   return [[of, program.argv.join(" ")], ...variables];
 }
 
-/** Older inputs have the whole digest. */
+/** Shortens the digest, because the inputs of older versions have the whole one. */
 const fileValue = ({ path, digest }: ManagedFile): Entry => [path, { digest: shortened(digest) }];
 
-/** Options by their names, so that only the one that differs is shown. */
+/** Splits a command line into its options and variables, so that only the one that differs is shown. */
 function commandValues({
   argv,
   environment = {},

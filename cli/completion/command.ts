@@ -1,4 +1,4 @@
-/** `fleet completion`, and the hidden command that its scripts call. */
+/** Defines `fleet completion`, and the hidden command that its scripts call. */
 
 import { Argument, Command } from "commander";
 import { glossary, notes } from "../helpText";

@@ -1,4 +1,4 @@
-/** The hosts that a shell offers. It reads only files, so that a key press never starts Pulumi. */
+/** Finds the host names that a shell offers. It reads only files, so that a key press never starts Pulumi. */
 
 import { existsSync } from "node:fs";
 import { resolve } from "node:path";
@@ -9,12 +9,12 @@ import { chosenStack } from "../stack/choice";
 import { readOwnFiles } from "../stack/files";
 import { UsageError } from "../usageError";
 
-/** bash expands its candidates, so a name such as `$(command)` would be run. */
+/** Only such names are offered: bash expands its candidates, so a name like `$(command)` would be run. */
 const PLAIN_NAME = /^\w[\w.-]*$/;
 
 /**
- * @param words of the command line, which may name a stack or an inventory
- * @returns nothing if the inventory cannot be read
+ * Returns the inventory's host names, or none if it cannot be read.
+ * @param words the command line, which may name a stack or an inventory
  */
 export function hostNames(words: readonly string[]): string[] {
   try {

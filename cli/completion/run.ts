@@ -15,7 +15,10 @@ const OTHER_HOSTS = /^(lab|init)\b/;
 /** These commands call a host's name `name`. */
 const NAME_IS_HOST = /^(leader|silence|outputs --host)$/;
 
-/** @param words of the command line after `fleet`; the last one is being typed, and may be empty */
+/**
+ * Prints the candidates for the word that is being typed.
+ * @param words the command line after `fleet`; the last word is being typed, and may be empty
+ */
 export function printCandidates(program: Command, words: readonly string[]): void {
   const root = new tab.RootCommand();
   root.optionLookupMode = "local";

@@ -1,4 +1,4 @@
-/** `fleet deploy`: ships a branch, a tag or a commit. */
+/** `fleet deploy` ships a branch, a tag or a commit. */
 
 import { Command } from "commander";
 import { notes } from "../helpText";

@@ -1,4 +1,4 @@
-/** What `fleet deploy` is about to do, how it has ended, and the decisions between the two. Pure. */
+/** Describes what `fleet deploy` is about to do and how it has ended, and makes the decisions between the two. Pure. */
 
 import { matchesLimit } from "../../components/fleet/limit";
 import { type RunRecap } from "../../components/fleet/report/commits";
@@ -18,14 +18,14 @@ export interface Deployment {
   readonly hasOtherStacks: boolean;
 }
 
-/** By the commit that the stack's file has in the end. */
+/** Says how a deployment has ended. `pin` is the commit that the stack's file has in the end. */
 export type Ending =
   | { readonly pin: "new"; readonly result: RunRecap }
   /** The run has not finished, and hosts may run either commit. The file has the new one. */
   | { readonly pin: "undecided" }
   | {
       readonly pin: "old";
-      /** undefined if the run has not finished. */
+      /** This is undefined if the run has not finished. */
       readonly result: RunRecap | undefined;
       /** Why the old pin is not confirmed: a sentence, or the hosts that an `up` would change. null if it is. */
       readonly unconfirmed: string | readonly string[] | null;

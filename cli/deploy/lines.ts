@@ -1,4 +1,4 @@
-/** Lines that the plan and the recap of `fleet deploy` share. Pure. */
+/** Renders the lines that the plan and the recap of `fleet deploy` share. Pure. */
 
 import { groupBy } from "../../components/fleet/report/groupBy";
 import { hostList } from "../../components/fleet/report/hostList";

@@ -1,4 +1,4 @@
-/** What `fleet deploy` shows before it asks. Pure. */
+/** Renders what `fleet deploy` shows before it asks. Pure. */
 
 import { type RunRecap } from "../../components/fleet/report/commits";
 import { groupBy } from "../../components/fleet/report/groupBy";
@@ -49,7 +49,7 @@ function commitLines({ target, pinned }: Deployment): string[] {
   ];
 }
 
-/** "and 1 more" would take a line too. */
+/** Shortens a long list. One line too many is kept, because "and 1 more" would take a line too. */
 function first(lines: readonly string[]): readonly string[] {
   if (lines.length <= SHOWN + 1) return lines;
   return [...lines.slice(0, SHOWN), `  and ${lines.length - SHOWN} more`];

@@ -1,4 +1,4 @@
-/** The lines with which `fleet deploy` ends: the verdict, the problems, and what is left to do. Pure. */
+/** Renders the lines with which `fleet deploy` ends: the verdict, the problems, and what is left to do. Pure. */
 
 import { hostList } from "../../components/fleet/report/hostList";
 import { type Deployment, type Ending, hostsOn } from "./deployment";
@@ -31,7 +31,7 @@ function headline({ target }: Deployment, ending: Ending): string {
     : `Deployed ${title} to ${count} of ${counted(all, "host")}.`;
 }
 
-/** The worst problem gets a second row if there is one to spare, because its cause is often at its end. */
+/** Fits the problems into the rows. The worst one gets a spare row, because its cause is often at its end. */
 function fit(problems: readonly string[], rows: number, width: number): string[] {
   if (problems.length > rows) {
     const more = `  and ${problems.length - rows + 1} other outcomes; see above`;

@@ -22,6 +22,7 @@ const FULL_ID = /^[0-9a-f]{40}$/i;
 const LOGIN_HELPER = `!f() { printf 'username=%s\\npassword=%s\\n' "$FLEET_GIT_USER" "$FLEET_GIT_PASSWORD"; }; f`;
 
 /**
+ * Finds the commit that a ref names, and the commits between it and the pinned one.
  * @param address may have a login
  * @param ref undefined means the head of the main branch
  * @throws UsageError
@@ -74,7 +75,7 @@ async function targetIn(clone: Clone, ref: string | undefined, pinned: string): 
 
 /** A temporary clone. It has only the commits, without their files, if the server can do that. */
 class Clone {
-  /** Without its login. */
+  /** The repository's address without its login. */
   readonly url: string;
   private readonly folder = mkdtempSync(join(tmpdir(), "fleet-source-"));
   private readonly settings = ["http.lowSpeedLimit=1", "http.lowSpeedTime=60"];
@@ -90,14 +91,14 @@ class Clone {
     Object.assign(this.env, { FLEET_GIT_USER: login.user, FLEET_GIT_PASSWORD: login.password });
   }
 
-  /** @returns why it has failed */
+  /** Clones the repository, and returns the reason if that fails. */
   async create(): Promise<string | undefined> {
     const options = ["--quiet", "--bare", "--origin=origin", "--filter=tree:0"];
     const { failure } = await this.git("clone", ...options, "--", this.url, this.folder);
     return failure;
   }
 
-  /** A full ID may be on no branch, like the head of a pull request, so it is fetched if it is missing. */
+  /** Resolves a ref. A missing full ID is fetched, because it may be on no branch, like the head of a pull request. */
   async commitOf(ref: string): Promise<string | undefined> {
     const find = async () =>
       (await this.inClone("rev-parse", "--quiet", "--verify", `${ref}^{commit}`)).output.trim();

@@ -1,4 +1,4 @@
-/** The steps of `fleet deploy`: find the commit, preview it, ask, pin it, run `up`, and go back if no host runs it. */
+/** Runs `fleet deploy`: finds the commit, previews it, asks, pins it, runs `up`, and goes back if no host runs it. */
 
 import { mkdtempSync, rmSync, writeFileSync } from "node:fs";
 import { tmpdir } from "node:os";
@@ -28,7 +28,7 @@ export interface DeployOptions extends LimitOptions {
 
 const tell = (text: string): void => void process.stderr.write(`${text}\n`);
 
-/** @returns the exit code */
+/** Deploys the ref, and returns the exit code. */
 export async function deploy(ref: string | undefined, options: DeployOptions): Promise<number> {
   applyLimit(options);
   const stack = options.stack ?? stackForPulumi().name;
@@ -141,7 +141,7 @@ async function preview(stack: string, file: string, text: string): Promise<RunRe
   }
 }
 
-/** Shows Pulumi's output only if the run does not finish. */
+/** Runs Pulumi and returns the recap. Pulumi's output is shown only if the run does not finish. */
 async function quietly(verb: "up" | "preview", args: string[]): Promise<RunRecap | undefined> {
   const chunks: Buffer[] = [];
   const { code, result } = await runProgram(verb, [...args, "--non-interactive"], {

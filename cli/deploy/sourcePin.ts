@@ -1,4 +1,4 @@
-/** The commit of `p2p:source` in a stack's own file, which `fleet deploy` and `fleet rollback` write. */
+/** Reads and writes the commit of `p2p:source` in a stack's own file, for `fleet deploy` and `fleet rollback`. */
 
 import { readFileSync } from "node:fs";
 import { ownSetting, writeSetting } from "../pin/edit";
@@ -18,7 +18,10 @@ export interface SourcePin {
   readonly commit: string;
 }
 
-/** @throws UsageError if an edit of the stack's file would not set the commit */
+/**
+ * Reads the pinned commit.
+ * @throws UsageError if an edit of the stack's file would not set the commit
+ */
 export function readPin(stack: string): SourcePin {
   const { file, values } = requireEnvironment(stack);
   const shard = parseJson(values.get("shard") ?? "");
@@ -48,7 +51,10 @@ export function withCommit({ file, text }: SourcePin, commit: string): string {
   );
 }
 
-/** @throws UsageError also if the file has changed since it was read */
+/**
+ * Writes another commit into the stack's file.
+ * @throws UsageError also if the file has changed since it was read
+ */
 export function writeCommit(pin: SourcePin, commit: string): void {
   if (commit !== pin.commit) replaceFile(pin.file, pin.text, withCommit(pin, commit));
 }

@@ -1,4 +1,4 @@
-/** The credentials for Tailscale, Cloudflare and the providers, tried with requests that only read. */
+/** Tries the credentials for Tailscale, Cloudflare and the providers, with requests that only read. */
 
 import { apiAccess, SETTINGS } from "../../components/tailnet/credentials";
 import { TailnetApiError, TailnetHttp } from "../../components/tailnet/http";
@@ -106,8 +106,8 @@ async function findZone(http: CloudflareHttp, zone: string): Promise<string | un
 }
 
 /**
- * Only `fleet sync` needs this key, so a fault is a warning.
- * @param origin replaces the provider's
+ * Tries a provider's API key. Only `fleet sync` needs it, so a fault is a warning.
+ * @param origin replaces the address of the provider's API
  */
 export async function checkProvider(
   provider: ProviderName,
@@ -127,7 +127,10 @@ export async function checkProvider(
   }
 }
 
-/** The needs that the API answers with 403. @throws any other error */
+/**
+ * Tries each need, and returns those that the API answers with 403.
+ * @throws any other error
+ */
 async function forbidden<T>(needs: readonly T[], use: (need: T) => Promise<unknown>): Promise<T[]> {
   const found: T[] = [];
   for (const need of needs)
@@ -138,7 +141,7 @@ async function forbidden<T>(needs: readonly T[], use: (need: T) => Promise<unkno
   return found;
 }
 
-/** 0 without a response; undefined for other errors. */
+/** Returns the HTTP status of an API's error, 0 if there was no response, and undefined for other errors. */
 function statusOf(error: unknown): number | undefined {
   const isOfApi = error instanceof TailnetApiError || error instanceof CloudflareError;
   return isOfApi ? (error.status ?? 0) : undefined;

@@ -1,4 +1,4 @@
-/** The login to Pulumi's backend, the stack in it, its lock, and the passphrase of its secrets. */
+/** Checks the login to Pulumi's backend, the stack in it, its lock, and the passphrase of its secrets. */
 
 import { existsSync } from "node:fs";
 import { basename, join, resolve } from "node:path";
@@ -14,14 +14,14 @@ import { type Project } from "./project";
 import { type PulumiCall } from "./pulumiCall";
 
 export interface OpenConfig {
-  /** Decrypted, by full name. */
+  /** The decrypted settings, by their full names. */
   readonly values: ReadonlyMap<string, string>;
   readonly secrets: readonly string[];
 }
 
 export interface BackendChecks {
   readonly checks: readonly Check[];
-  /** undefined if Pulumi could not read it. */
+  /** This is undefined if Pulumi could not read the settings. */
   readonly config?: OpenConfig;
   /** The backend's address; undefined unless the stack exists there. */
   readonly url?: string;
@@ -42,8 +42,9 @@ const PASSPHRASE =
 const whoamiSchema = z.object({ url: z.string().default("") });
 
 /**
- * Asks the CLI only for an encrypted login, because it would start a login if there is none.
- * @returns empty for a service whose address Pulumi does not print
+ * Returns the backend's address. It asks the CLI only about an encrypted login, because the CLI would start a login if
+ * there is none.
+ * @returns an empty text for a service whose address Pulumi does not print
  */
 async function backendOf(
   pulumi: PulumiCall,
@@ -103,13 +104,16 @@ export async function checkBackend(
 const localFolder = (url: string): string | undefined =>
   url.startsWith("file://") ? resolve(expandHome(url.slice("file://".length))) : undefined;
 
-/** Any command of Pulumi would write its metadata into such a folder. */
+/** Returns whether a local backend's folder is still unused. Any command of Pulumi would write its metadata there. */
 function isUnusedFolder(url: string): boolean {
   const folder = localFolder(url);
   return folder !== undefined && existsSync(folder) && !existsSync(join(folder, ".pulumi"));
 }
 
-/** @param isUpdating what Pulumi Cloud says */
+/**
+ * Checks whether a run holds the stack's lock.
+ * @param isUpdating what Pulumi Cloud says
+ */
 export function checkLock(url: string, project: Project, stack: string, isUpdating = false): Check {
   const cancel = `pulumi cancel --stack ${stack}`;
   const wait = `wait for it; if that run is gone: ${cancel}`;

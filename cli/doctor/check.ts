@@ -1,4 +1,4 @@
-/** One line of `fleet doctor`, and how the lines are shown. Pure. */
+/** Defines and renders one line of `fleet doctor`. Pure. */
 
 import { singleLine } from "../../components/untrusted";
 import { maskLogins } from "../../hosts/logins";
@@ -6,10 +6,10 @@ import { colour } from "../terminal";
 
 export interface Check {
   readonly name: string;
-  /** `skipped`: it does not apply, or an earlier failure prevents it. */
+  /** A check is `skipped` if it does not apply, or an earlier failure prevents it. */
   readonly status: "ok" | "warning" | "failed" | "skipped";
   readonly message: string;
-  /** What to do; set for every warning and failure. */
+  /** Says what to do. Every warning and failure has one. */
   readonly fix: string | null;
 }
 
@@ -25,14 +25,14 @@ export const skipped = plain("skipped");
 export const warning = withFix("warning");
 export const failed = withFix("failed");
 
-/** Without the further lines, in which a YAML error quotes the file. */
+/** Returns only the first line of an error's message, because a YAML error quotes the file in the others. */
 export const reasonOf = (error: unknown): string =>
   (error as Error).message.split("\n")[0]?.replace(/:$/, "") ?? "";
 
 /** Shorter values, such as `true`, would mask ordinary words. */
 const SHORTEST_SECRET = 8;
 
-/** Messages quote APIs and Pulumi, which may repeat what they were given. */
+/** Masks the secrets in a check. Its messages quote APIs and Pulumi, which may repeat what they were given. */
 export function withoutSecrets(check: Check, secrets: readonly string[]): Check {
   const long = secrets.map((one) => one.trim()).filter((one) => one.length >= SHORTEST_SECRET);
   const hide = (text: string): string =>

@@ -1,4 +1,4 @@
-/** The known faults of the team's code, as the stack's last run has found them. No host is contacted. */
+/** Reports the known faults of the team's code, as the stack's last run has found them. No host is contacted. */
 
 import { faultyCode, rememberedCheckouts } from "../../components/faults/checkouts";
 import { describeCode } from "../../components/faults/notices";

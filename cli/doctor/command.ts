@@ -1,4 +1,4 @@
-/** `fleet doctor`: checks the operator's machine, the stack and its credentials. */
+/** `fleet doctor` checks the operator's machine, the stack and its credentials. */
 
 import { Command } from "commander";
 import { notes } from "../helpText";

@@ -1,4 +1,4 @@
-/** What the backend knows of the stack's last runs. No host is contacted. */
+/** Reads what the backend knows of the stack's last runs. No host is contacted. */
 
 import * as z from "zod";
 import { type Outputs } from "../../components/fleet/record";
@@ -25,7 +25,10 @@ const history = z.array(
   }),
 );
 
-/** @returns null if none of the last runs is a successful pass; undefined if the history cannot be read */
+/**
+ * Returns the minutes since the last successful pass of `fleet repair`.
+ * @returns null if none of the last runs is such a pass; undefined if the history cannot be read
+ */
 export async function minutesSincePass(
   pulumi: PulumiCall,
   stack: string,

@@ -1,4 +1,4 @@
-/** What a stack lacks of the set-up in docs/start/production.md, in the order of that page. Pure. */
+/** Checks what a stack lacks of the set-up in docs/start/production.md, in the order of that page. Pure. */
 
 import { hostList } from "../../components/fleet/report/hostList";
 import { type Recap } from "../../components/fleet/report/report";
@@ -20,7 +20,7 @@ export interface Situation {
   /** The names of the settings and secrets that the stack has. */
   readonly names: readonly string[];
   readonly plan: FleetPlan;
-  /** Those of the last run; empty before the first one. */
+  /** The outputs of the last run. They are empty before the first one. */
   readonly outputs: Outputs;
   /** Minutes since the last successful pass; null if there was none, and undefined if Pulumi cannot tell. */
   readonly passMinutes: number | null | undefined;
@@ -53,7 +53,7 @@ const named = (hosts: readonly { readonly name: string }[]): string =>
     SHOWN_HOSTS,
   );
 
-/** Only a warning, because several machines may have mounted the folder. */
+/** A state in a folder is only a warning, because several machines may have mounted that folder. */
 function state({ backend }: Situation): Check {
   if (!backend.startsWith("file://")) return ok("state", "it is in a shared backend");
   return warning(

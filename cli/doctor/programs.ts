@@ -1,4 +1,4 @@
-/** The programs on the operator's machine: Node, the Pulumi CLI, its plugins, and the project's packages. */
+/** Checks the programs on the operator's machine: Node, the Pulumi CLI, its plugins, and the project's packages. */
 
 import { existsSync, readFileSync, realpathSync } from "node:fs";
 import { createRequire } from "node:module";
@@ -26,11 +26,11 @@ export function checkNode(version: string): Check {
     : failed("node", `${version} is too old`, `install Node ${oldest} or newer`);
 }
 
-/** The launcher in the lab brings its own language host and plugins. */
+/** Returns whether this is the lab's launcher, which brings its own language host and plugins. */
 const isLab = ({ command }: PulumiCommand): boolean =>
   command === join(projectRoot(), "lab", "bin", "pulumi");
 
-/** @returns the CLI too, if it runs */
+/** Checks the Pulumi CLI, and returns it too if it runs. */
 export async function checkPulumi(
   env: NodeJS.ProcessEnv,
 ): Promise<{ check: Check; pulumi?: PulumiCommand }> {
@@ -53,7 +53,7 @@ export async function checkPulumi(
   }
 }
 
-/** The CLI looks on PATH and beside itself. */
+/** Finds a plugin where the CLI looks for it: on PATH and beside itself. */
 function findPlugin(name: string, { command, env }: PulumiCommand): string | undefined {
   const file = command.includes("/") ? command : findExecutable(command, env["PATH"]);
   return (
@@ -61,7 +61,7 @@ function findPlugin(name: string, { command, env }: PulumiCommand): string | und
   );
 }
 
-/** The language host reports the plugin of every installed provider package, so the CLI downloads unused ones too. */
+/** Checks the plugins of all installed provider packages, because the CLI downloads unused ones too. */
 export function checkPlugins(
   pulumi: PulumiCommand,
   settings: FleetSettings | undefined,
@@ -108,7 +108,7 @@ const manifestSchema = z.object({
     .optional(),
 });
 
-/** The plugins of the provider packages that the project itself depends on. */
+/** Returns the plugins of the provider packages that the project itself depends on. */
 function pluginsOfPackages(root: string): { name: string; version: string }[] {
   const manifestIn = (folder: string) => {
     const file = join(folder, "package.json");
@@ -122,7 +122,7 @@ function pluginsOfPackages(root: string): { name: string; version: string }[] {
   });
 }
 
-/** Pulumi's language host loads the SDK from the project's own folder. */
+/** Checks that the project's own folder has the SDK, because Pulumi's language host loads it from there. */
 export function checkPackages(projectFile: string): Check {
   try {
     createRequire(projectFile).resolve("@pulumi/pulumi");

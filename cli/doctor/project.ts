@@ -1,4 +1,4 @@
-/** The project's own files: Pulumi.yaml, the stack's settings with their pins and secrets, and the inventory. */
+/** Checks the project's own files: Pulumi.yaml, the stack's settings with their pins and secrets, and the inventory. */
 
 import { readFileSync } from "node:fs";
 import { basename, isAbsolute, join } from "node:path";

@@ -3,7 +3,10 @@
 import { execFile } from "node:child_process";
 import { type PulumiCommand } from "../stack/pulumi";
 
-/** @throws Error with the first line of Pulumi's message */
+/**
+ * Runs Pulumi and returns its output.
+ * @throws Error with the first line of Pulumi's message
+ */
 export type PulumiCall = (...args: string[]) => Promise<string>;
 
 const DEADLINE_MS = 60_000;

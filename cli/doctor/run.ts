@@ -112,7 +112,7 @@ async function withLastRuns(
   return checkProduction({ ...known, outputs, passMinutes: await minutesSincePass(pulumi, stack) });
 }
 
-/** All start at once. */
+/** Starts the checks of all APIs at once. */
 function checkApis(
   settings: FleetSettings | undefined,
   config: OpenConfig | undefined,

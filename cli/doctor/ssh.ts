@@ -1,4 +1,4 @@
-/** The keys with which the hosts would be logged in to. No host is contacted. */
+/** Checks the keys with which a run would log in to the hosts. No host is contacted. */
 
 import { hostList } from "../../components/fleet/report/hostList";
 import { whyInvalid } from "../../components/ssh/certificate";
@@ -10,7 +10,7 @@ import { type Connection, type FleetPlan } from "../../hosts/plan/types";
 import { findExecutable } from "../stack/executables";
 import { type Check, failed, ok, reasonOf, skipped, warning } from "./check";
 
-/** sshd's default. */
+/** By default, sshd hangs up after this many keys. */
 const MAX_AUTH_TRIES = 6;
 const SHOWN_HOSTS = 3;
 const OTHER_KEY = "authorize a key that needs no token on the hosts, and name it with ssh_key";

@@ -1,4 +1,4 @@
-/** `fleet enable`: switches on hosts that `sync` or `import` added, and pins their keys. */
+/** `fleet enable` switches on hosts that `sync` or `import` added, and pins their keys. */
 
 import { Command } from "commander";
 import { notes } from "../helpText";

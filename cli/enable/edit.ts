@@ -11,7 +11,7 @@ import { firstVoters, withVoters } from "./voters";
 /** The usual place of the daemon's code. */
 export const DEFAULT_PATH = "~/ringrift/ai-service";
 
-/** The login at a Git forge, which an ssh_config lists like a machine. */
+/** This is the login at a Git forge, which an ssh_config lists like a machine. */
 export const FORGE_USER = "git";
 
 export interface EnableChange {
@@ -23,14 +23,14 @@ export interface EnableChange {
 export interface Enabled {
   readonly text: string;
   readonly changes: readonly EnableChange[];
-  /** Host → why it stays as it is. */
+  /** Says for each refused host why it stays as it is. */
   readonly refused: ReadonlyMap<string, string>;
 }
 
 export interface EditOptions {
   /** `ringrift_path` for all of the hosts. */
   readonly path?: string;
-  /** For a host without a path, if no similar host has one. @default DEFAULT_PATH */
+  /** A host without a path gets this one, if no similar host has one. @default DEFAULT_PATH */
   readonly defaultPath?: string | undefined;
   readonly planOptions?: PlanOptions;
 }
@@ -42,7 +42,7 @@ const field = (name: string, ...neighbours: string[]): HostField => ({
   shields: true,
 });
 
-/** A host that would still not be deployed, or would get an error, is left unchanged. */
+/** Switches the hosts on. One that would still not be deployed, or would get an error, is left unchanged. */
 export function enableHosts(
   text: string,
   names: readonly string[],
@@ -115,7 +115,7 @@ function edit(before: string, names: readonly string[], options: EditOptions): E
   return { text, changes, refused };
 }
 
-/** The most frequent path among the enabled hosts of the provider, else among all of the same kind. */
+/** Returns the most frequent path among the provider's enabled hosts, or else among all hosts of the same kind. */
 function usualPath(host: Host, fleet: CheckedInventory | undefined): string | undefined {
   const alike = [...(fleet?.hosts.values() ?? [])].filter(
     (other) => other.p2pEnabled && other.ringriftPath && other.isContainer === host.isContainer,
@@ -128,7 +128,7 @@ function usualPath(host: Host, fleet: CheckedInventory | undefined): string | un
 }
 
 /**
- * The hosts whose private SSH address is also their address for other nodes. That holds only for a fleet within a
+ * Returns the hosts whose SSH address is also their address for other nodes. That holds only for a fleet within a
  * private network: as soon as one node has a public address, nobody knows that it reaches the private ones.
  */
 function inPrivateNetwork(hosts: readonly Host[], { fleet, plan }: Inventory): Host[] {

@@ -7,7 +7,7 @@ import { type InventoryOptions } from "../remote/target";
 import { chooseHosts } from "../trust/choose";
 import { type Pinned, type PinOptions } from "../trust/run";
 
-/** Those of the hosts, and of their jump hosts, that a run logs in to and that have no pinned key. */
+/** Returns the hosts, and their jump hosts, that a run logs in to and that have no pinned key. */
 export function withoutKey(names: readonly string[], plan: FleetPlan): string[] {
   const found = names.flatMap((name) => {
     const host = plan.hosts.get(name);
@@ -21,7 +21,7 @@ export function withoutKey(names: readonly string[], plan: FleetPlan): string[] 
   return [...new Set(found)];
 }
 
-/** @returns undefined where there is nothing to pin */
+/** Pins the missing keys as `fleet trust` does. Returns undefined if there is nothing to pin. */
 export async function pinMissing(
   missing: readonly string[],
   { fleet, plan }: Inventory,
@@ -33,7 +33,7 @@ export async function pinMissing(
   return pinKeys(chooseHosts(missing, false, fleet, plan), file, text, { ...options, replace: [] });
 }
 
-/** @param unpinned hosts that still lack a key */
+/** Names the next command: `fleet trust` while hosts still lack a key, and otherwise `fleet up`. */
 export function nextCommand(
   unpinned: readonly string[],
   { file, stack }: InventoryOptions,

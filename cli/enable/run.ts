@@ -69,7 +69,7 @@ export async function runEnable(words: readonly string[], options: EnableOptions
 }
 
 /**
- * A pattern means the hosts that could run the daemon; a full name means that host in any case.
+ * Selects the hosts. A pattern matches only those that could run the daemon, and a full name matches in any case.
  * @throws UsageError for a pattern that matches none
  */
 function select(words: readonly string[], fleet: CheckedInventory, file: string): string[] {

@@ -1,4 +1,4 @@
-/** The first voters of an inventory that has none. Pure. */
+/** Chooses the first voters of an inventory that has none. Pure. */
 
 import { isDeepStrictEqual } from "node:util";
 import { type Inventory } from "../../hosts/inventory";
@@ -7,7 +7,7 @@ import { eolAt } from "../yamlEdit/change";
 import { pairOf, readInventoryText, startOf } from "../inventoryText";
 
 /**
- * Three of the hosts if that many can vote, else one: two voters survive no more failures than one.
+ * Returns three of the hosts if that many can vote, and otherwise one: two voters survive no more failures than one.
  * @returns none if the file has voters, or needs none
  */
 export function firstVoters(

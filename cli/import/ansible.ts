@@ -1,4 +1,6 @@
-/** Hosts of an Ansible inventory: INI, YAML, a folder of these, or the JSON that `ansible-inventory --list` prints. */
+/**
+ * Imports the hosts of an Ansible inventory: INI, YAML, a folder of these, or the JSON of `ansible-inventory --list`.
+ */
 
 import { dirname, extname, resolve } from "node:path";
 import { readForeignText } from "../inventoryFile";
@@ -18,7 +20,10 @@ export interface AnsibleOptions {
   readonly localUser?: string;
 }
 
-/** @throws Error for a text that cannot be read */
+/**
+ * Imports one inventory text.
+ * @throws Error for a text that cannot be read
+ */
 export function importAnsible(text: string, options: AnsibleOptions = {}): Imported {
   const { file } = options;
   const inventory = new AnsibleInventory();
@@ -28,7 +33,9 @@ export function importAnsible(text: string, options: AnsibleOptions = {}): Impor
   return importInventory(inventory, folder, options);
 }
 
-/** Like Ansible, it goes on after a file that it cannot read; the file is named in `ignored`. */
+/**
+ * Imports an inventory folder. Like Ansible, it goes on after a file that it cannot read, which `ignored` then names.
+ */
 export function importAnsibleFolder(folder: string, options: AnsibleOptions = {}): Imported {
   const inventory = new AnsibleInventory();
   for (const file of sourcesIn(folder)) {
@@ -61,7 +68,7 @@ function readSource(
   return "_meta" in root ? "listing" : "yaml";
 }
 
-/** @returns undefined for a text that may be INI */
+/** Parses a YAML inventory, or returns undefined for a text that may be INI. */
 function yamlRoot(text: string, hasYamlName: boolean): Variables | undefined {
   try {
     const root = asMapping(parseYaml(text));

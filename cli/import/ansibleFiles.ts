@@ -8,15 +8,15 @@ import { isVault } from "./ansibleValues";
 import { asMapping, parseYaml } from "./ansibleYaml";
 import { isFolder } from "./isFolder";
 
-/** In the order in which Ansible tries them. */
+/** Ansible tries these extensions in this order. */
 const EXTENSIONS = ["", ".yml", ".yaml", ".json"];
-/** What Ansible skips in an inventory folder by default. */
+/** Matches what Ansible skips in an inventory folder by default. */
 const NOT_A_SOURCE =
   /^\.|^(host_vars|group_vars|vars_plugins)$|(~|\.(pyc|pyo|swp|bak|rpm|md|txt|rst|orig|cfg|retry))$/;
 const LOGIN_SETTING =
   /^(remote_user|remote_port|private_key_file|ssh_\w*args|hash_behaviour)\s*[=:]/gm;
 
-/** The inventory files in a folder and below it, in the order in which Ansible reads them. */
+/** Returns the inventory files in a folder and below it, in the order in which Ansible reads them. */
 export function sourcesIn(folder: string): string[] {
   return readdirSync(folder)
     .filter((name) => !NOT_A_SOURCE.test(name))
@@ -25,24 +25,27 @@ export function sourcesIn(folder: string): string[] {
     .flatMap((path) => (isFolder(path) ? sourcesIn(path) : [path]));
 }
 
-/** The settings in a folder's ansible.cfg that change how hosts are reached. */
+/** Returns the settings in a folder's ansible.cfg that change how hosts are reached. */
 export function loginSettingsIn(folder: string): string[] {
   const file = join(folder, "ansible.cfg");
   if (!existsSync(file)) return [];
   return [...readForeignText(file).matchAll(LOGIN_SETTING)].map(([, key]) => `${key} (${file})`);
 }
 
-/** The group_vars and host_vars of one folder. */
+/** Reads the group_vars and host_vars of one folder. */
 export class VarsFolder {
   private readonly cache = new Map<string, Variables>();
 
-  /** @param ignored gets the files that are encrypted, or that Ansible passes over for another */
+  /** Adds to `ignored` the files that are encrypted, or that Ansible passes over for another. */
   constructor(
     private readonly folder: string,
     private readonly ignored: Set<string>,
   ) {}
 
-  /** @throws Error naming a file that is invalid */
+  /**
+   * Returns the variables of a group or a host.
+   * @throws Error naming a file that is invalid
+   */
   read(kind: "group_vars" | "host_vars", name: string): Variables {
     const stem = join(this.folder, kind, name);
     const cached = this.cache.get(stem);

@@ -1,4 +1,7 @@
-/** Ansible's INI format: `[group]` with lines such as `web[01:03] ansible_host=…`, `[group:vars]`, `[group:children]`. */
+/**
+ * Reads Ansible's INI format: `[group]` with lines such as `web[01:03] ansible_host=…`, `[group:vars]`,
+ * `[group:children]`.
+ */
 
 import { quote } from "../../hosts/finding";
 import { type AnsibleInventory, type Variables } from "./ansibleInventory";
@@ -6,7 +9,10 @@ import { shellWords, withoutShellComment } from "./words";
 
 const HEADER = /^\[([^\]:\s]+)(?::(vars|children|hosts))?\]\s*(?:[#;].*)?$/;
 
-/** @throws Error naming the first invalid line */
+/**
+ * Adds the text's groups and hosts to the inventory.
+ * @throws Error naming the first invalid line
+ */
 export function readIni(text: string, inventory: AnsibleInventory): void {
   let [group, kind] = ["ungrouped", "hosts"];
   for (const [index, raw] of text.split(/\r\n?|\n/).entries()) {

@@ -1,4 +1,4 @@
-/** Groups and hosts of an Ansible inventory, which one or several files fill. Pure. */
+/** Collects the groups and hosts of an Ansible inventory from one or several files. Pure. */
 
 import { quote } from "../../hosts/finding";
 
@@ -20,13 +20,13 @@ const MAX_RANGE = 10_000;
 const LETTERS = "abcdefghijklmnopqrstuvwxyzABCDEFGHIJKLMNOPQRSTUVWXYZ";
 
 export class AnsibleInventory {
-  /** In the order in which they first appear. */
+  /** The hosts, in the order in which they first appear. */
   readonly hosts = new Map<string, Host>();
   /** What could not be read. */
   readonly ignored = new Set<string>();
   private readonly groups = new Map<string, Group>();
 
-  /** Creates the group on first use. */
+  /** Returns a group, which is created on first use. */
   group(name: string): Group {
     const group = this.groups.get(name) ?? { name, parents: new Set(), vars: {}, priority: 1 };
     this.groups.set(name, group);
@@ -49,7 +49,10 @@ export class AnsibleInventory {
     child.parents.add(parent);
   }
 
-  /** @param pattern a name, which may have ranges and a port: `web[01:03].example:2222` */
+  /**
+   * Adds hosts to a group.
+   * @param pattern a name, which may have ranges and a port: `web[01:03].example:2222`
+   */
   addHosts(group: string, pattern: string, variables: Variables): void {
     const [, address = pattern, port] =
       /^\[(.+)\]:(\d+)$/.exec(pattern) ?? /^((?:[^:[\]]|\[[^\]]*\])*):(\d+)$/.exec(pattern) ?? [];
@@ -65,7 +68,7 @@ export class AnsibleInventory {
     }
   }
 
-  /** A host's groups except `all`, from the weakest to the strongest: by depth, priority and name. */
+  /** Returns a host's groups except `all`, from the weakest to the strongest: by depth, priority and name. */
   groupsOf(host: Host): Group[] {
     const groups = [...withAncestors(host.groups)].filter(
       ({ name }) => name !== "all" && name !== "ungrouped",

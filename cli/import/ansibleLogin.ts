@@ -1,4 +1,4 @@
-/** How Ansible's ssh connection reaches a host, from the host's variables. Pure. */
+/** Works out from a host's variables how Ansible's ssh connection reaches it. Pure. */
 
 import { type Variables } from "./ansibleInventory";
 import { resolveValue } from "./ansibleValues";
@@ -7,7 +7,7 @@ import { formatJump, jumpOf } from "./jump";
 import { applyOption, type Login, parseArguments } from "./sshOptions";
 import { shellWords } from "./words";
 
-/** If both are set, the first wins. */
+/** Each part of a login has two variables. If both are set, the first wins. */
 const KEYS = {
   host: ["ansible_ssh_host", "ansible_host"],
   port: ["ansible_ssh_port", "ansible_port"],

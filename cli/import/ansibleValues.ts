@@ -1,4 +1,4 @@
-/** The text of an Ansible variable. Templates that only refer to other variables are filled in. Pure. */
+/** Resolves an Ansible variable to its text. Templates that only refer to other variables are filled in. Pure. */
 
 import { type Variables } from "./ansibleInventory";
 import { asMapping } from "./ansibleYaml";
@@ -7,14 +7,17 @@ export type Value = { readonly text: string } | { readonly problem: string };
 
 const TEMPLATE: Value = { problem: "a template" };
 const VAULT: Value = { problem: "encrypted with Ansible Vault" };
-/** A variable with attributes, such as `hostvars['hub'].ansible_host`. */
+/** Matches a variable with attributes, such as `hostvars['hub'].ansible_host`. */
 const REFERENCE = /^[a-z_]\w*(?:\.\w+|\[(?:'[^']*'|"[^"]*")\])*$/i;
 /** Stops variables that refer to each other. */
 const MAX_DEPTH = 10;
 
 export const isVault = (text: string): boolean => text.trimStart().startsWith("$ANSIBLE_VAULT;");
 
-/** @param hosts the variables of every host */
+/**
+ * Returns a value's text, or why it has none.
+ * @param hosts the variables of every host
+ */
 export function resolveValue(
   value: unknown,
   host: string,

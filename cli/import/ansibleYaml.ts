@@ -1,4 +1,4 @@
-/** Ansible's YAML format, and the JSON that `ansible-inventory --list` prints. */
+/** Reads Ansible's YAML format, and the JSON that `ansible-inventory --list` prints. */
 
 import { parse } from "yaml";
 import { type AnsibleInventory, type Variables } from "./ansibleInventory";
@@ -53,7 +53,7 @@ export function readYaml(root: Variables, inventory: AnsibleInventory): void {
   for (const [name, body] of Object.entries(root)) if (name !== "_meta") readGroup(name, body);
 }
 
-/** `hosts` and `children` are a mapping, one name, or in JSON a list of names. */
+/** Returns the entries of `hosts` or `children`, which may be a mapping, one name, or in JSON a list of names. */
 function entriesOf(section: unknown): [string, unknown][] {
   if (typeof section === "string") return [[section, null]];
   if (!Array.isArray(section)) return Object.entries(asMapping(section) ?? {});

@@ -1,4 +1,4 @@
-/** `fleet import`: converts an Ansible inventory or an ssh_config to this project's inventory. */
+/** `fleet import` converts an Ansible inventory or an ssh_config to this project's inventory. */
 
 import { Command } from "commander";
 import { notes } from "../helpText";

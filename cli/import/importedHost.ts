@@ -9,7 +9,7 @@ export interface ImportedHost {
 }
 
 export interface Imported {
-  /** In the order of the file. */
+  /** The hosts, in the order of the file. */
   readonly hosts: readonly ImportedHost[];
   /** Settings without a key in this project, and entries that could not be read; sorted. */
   readonly ignored: readonly string[];

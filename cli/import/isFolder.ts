@@ -1,6 +1,6 @@
 import { existsSync, statSync } from "node:fs";
 
-/** Follows symbolic links; false for a path that does not exist. */
+/** Returns whether the path is a folder, or a link to one. It is false for a path that does not exist. */
 export function isFolder(path: string): boolean {
   return existsSync(path) && statSync(path).isDirectory();
 }

@@ -13,7 +13,7 @@ export interface JumpHost {
 
 const DESTINATION = /^(?:ssh:\/\/)?(?:(.+)@)?(?:\[([^\]]+)\]|([^:@\s]+))(?::(\d+))?$/;
 
-/** @returns undefined without one; null if the inventory cannot represent it, such as several jump hosts */
+/** Returns the jump host, undefined without one, or null if the inventory cannot represent it, as with several. */
 export function jumpOf(proxy: SshOption | undefined): JumpHost | null | undefined {
   const [first = "none"] = proxy?.words ?? [];
   if (proxy === undefined || first.toLowerCase() === "none") return undefined;
@@ -21,7 +21,7 @@ export function jumpOf(proxy: SshOption | undefined): JumpHost | null | undefine
   return first.includes(",") ? null : parseDestination(first);
 }
 
-/** The value of `ssh_jump`. */
+/** Returns the value for `ssh_jump`. */
 export function formatJump({ host, user, port }: JumpHost): string {
   const address = host.includes(":") ? `[${host}]` : host;
   return `${user === undefined ? "" : `${user}@`}${address}${port === undefined ? "" : `:${port}`}`;

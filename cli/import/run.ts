@@ -30,6 +30,7 @@ export function runImport(file: string, options: ImportOptions): void {
 }
 
 /**
+ * Imports the hosts of a file or a folder.
  * @param path a file, the folder of an Ansible inventory, or `-` for standard input
  * @throws UsageError if it cannot be read, has no known format, or has no hosts
  */
@@ -38,7 +39,7 @@ export function importFile(path: string): Imported {
   return withHosts(path, () => importAnsibleFolder(path, { localUser: localUser() }));
 }
 
-/** Like importFile, for a file that has been read already. */
+/** Imports the hosts of a file that has been read already. */
 export function importText(text: string, file: string): Imported {
   return withHosts(file, () =>
     isSshConfig(text)
@@ -77,7 +78,7 @@ function withHosts(file: string, read: () => Imported): Imported {
   }
 }
 
-/** Written to a temporary file first, so that a full disk does not destroy an existing one. */
+/** Saves the inventory through a temporary file, so that a full disk does not destroy an existing one. */
 function save(text: string, output: string, force = false): void {
   const aside = `${output}.${process.pid}`;
   try {
@@ -98,7 +99,7 @@ function save(text: string, output: string, force = false): void {
 const HEADER = ` Nothing is deployed yet. Switch hosts on with: fleet enable HOSTS
  It sets p2p_enabled and ringrift_path, chooses the first voters, and pins the hosts' keys.`;
 
-/** Every host is disabled at first, because the other file does not say where the daemon should run. */
+/** Renders the inventory with every host disabled, because the other file does not say where the daemon should run. */
 export function renderInventory(hosts: readonly ImportedHost[]): string {
   const bodies = hosts.map(({ name, ...keys }) => [name, { ...keys, p2p_enabled: false }] as const);
   const document = new Document(new Map([["hosts", new Map(bodies)]]), { compat: "yaml-1.1" });

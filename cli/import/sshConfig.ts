@@ -1,4 +1,4 @@
-/** Hosts of an ssh_config, with the values that `ssh -F FILE -G HOST` resolves. No command is run. */
+/** Imports the hosts of an ssh_config, with the values that `ssh -F FILE -G HOST` resolves. No command is run. */
 
 import { type Imported, type ImportedHost, importedHost } from "./importedHost";
 import { formatJump, type JumpHost, jumpOf } from "./jump";
@@ -9,6 +9,7 @@ import { criteriaOf, matchesList, resolveHost, type Resolver } from "./sshResolv
 type Tokens = Readonly<Record<string, string | undefined>>;
 
 /**
+ * Imports every host that the file names.
  * @param localUser the login of a host without `User`
  * @throws Error naming the first invalid line
  */
@@ -41,7 +42,7 @@ function flatten(sections: readonly Section[]): Section[] {
   ]);
 }
 
-/** The names that a section defines. `Match` defines one only by giving it an address. */
+/** Returns the names that a section defines. `Match` defines one only by giving it an address. */
 function patternsOf({ header, entries }: Section): readonly string[] {
   if (header?.keyword !== "match") return header?.words ?? [];
   if (!entries.some((entry) => !Array.isArray(entry) && entry.keyword === "hostname")) return [];
@@ -79,7 +80,8 @@ function hostOf(name: string, names: ReadonlySet<string>, resolver: Resolver): I
 }
 
 /**
- * ssh looks the jump host up in the same file. The inventory does so only for a bare name, so any other is resolved here.
+ * Returns the value for `ssh_jump`. ssh looks the jump host up in the same file. The inventory does so only for a bare
+ * name, so any other is resolved here.
  * @returns null if the inventory cannot represent it
  */
 function jumpAddress(

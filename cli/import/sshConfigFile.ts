@@ -15,10 +15,11 @@ export interface Section {
   readonly entries: (SshOption | Section[])[];
 }
 
-/** The limit of ssh. */
+/** ssh itself nests includes at most this deep. */
 const MAX_DEPTH = 16;
 
 /**
+ * Splits a text into its sections.
  * @param ignored gets the includes that do not exist
  * @throws Error naming the first invalid line
  */

@@ -1,9 +1,9 @@
-/** Options of ssh, from a line of an ssh_config or from a command line. Pure. */
+/** Parses the options of ssh, from a line of an ssh_config or from a command line. Pure. */
 
 import { configWords } from "./words";
 
 export interface SshOption {
-  /** In lower case, such as `hostname`; a flag without a keyword is kept as it is, such as `-F`. */
+  /** The keyword in lower case, such as `hostname`. A flag without a keyword is kept as it is, such as `-F`. */
   readonly keyword: string;
   readonly words: readonly string[];
   /** The arguments as they were written. */

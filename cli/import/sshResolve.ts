@@ -81,7 +81,7 @@ function applies(header: SshOption, state: State, pass: Pass, resolver: Resolver
   return undecided.length === 0;
 }
 
-/** @returns null if it depends on a command, the network or the session */
+/** Returns whether a criterion is met, or null if that depends on a command, the network or the session. */
 function meets(
   { name, patterns }: Criterion,
   state: State,
@@ -114,7 +114,7 @@ function meets(
   }
 }
 
-/** The criteria of a `Match` line. */
+/** Parses the criteria of a `Match` line. */
 export function criteriaOf({ words }: SshOption): Criterion[] {
   const criteria: Criterion[] = [];
   const rest = [...words];
@@ -127,7 +127,7 @@ export function criteriaOf({ words }: SshOption): Criterion[] {
   return criteria;
 }
 
-/** True if a pattern matches, and no negated one does. */
+/** Returns whether a pattern matches, and no negated one does. */
 export function matchesList(text: string, patterns: readonly string[]): boolean {
   let found = false;
   for (const pattern of patterns) {

@@ -1,6 +1,6 @@
 /** Splits a line into words. Ansible and ssh differ in escapes and comments. */
 
-/** Quoted parts, escaped characters and plain characters of one word. A lone quote is an error. */
+/** Matches one word with its quoted parts and escaped characters. A lone quote matches too, and is an error. */
 const SHELL_WORD = /(?:"(?:\\.|[^"\\])*"|'[^']*'|\\.|[^\s"'\\])+|\S/gs;
 const SHELL_PART = /"((?:\\.|[^"\\])*)"|'([^']*)'|\\(.)/gs;
 const BEFORE_COMMENT = /^(?:"(?:\\.|[^"\\])*"|'[^']*'|\\.|[^"'\\#])*(?=#)/s;

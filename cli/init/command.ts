@@ -1,4 +1,4 @@
-/** `fleet init`: creates a team's own project, which needs only the installed package. */
+/** `fleet init` creates a team's own project, which needs only the installed package. */
 
 import { Command } from "commander";
 import { notes } from "../helpText";

@@ -1,4 +1,6 @@
-/** The entry for this package in a new project's package.json, and whether other machines can install it. */
+/**
+ * Writes the entry for this package in a new project's package.json, and says whether other machines can install it.
+ */
 
 import { isAbsolute, relative, resolve, sep } from "node:path";
 
@@ -13,15 +15,12 @@ export interface Installation {
   };
 }
 
-/** The project whose node_modules contains the package; pnpm keeps it in node_modules/.pnpm/…/node_modules. */
+/** Returns the project whose node_modules contains the package. pnpm keeps it in node_modules/.pnpm/…/node_modules. */
 export function projectAround(root: string): string | undefined {
   return /^(.*?)\/node_modules(\/\.pnpm\/[^/]+\/node_modules)?\/[^/]+$/.exec(root)?.[1];
 }
 
-/**
- * @param folder of the new project
- * @returns a package specifier for `npm install` there
- */
+/** Returns the package specifier with which `npm install` finds this package from the new project's folder. */
 export function dependencyFor({ root, project }: Installation, folder: string): string {
   // From a folder npm makes a link without dependencies; from a repository it makes a package.
   if (project === undefined) return `git+file://${root}`;
@@ -32,9 +31,9 @@ export function dependencyFor({ root, project }: Installation, folder: string): 
 }
 
 /**
+ * Returns what keeps a CI runner from installing the package, or undefined if nothing does.
  * @param spec the entry in package.json
- * @param folder of the project
- * @returns what keeps a CI runner from installing it; undefined if nothing does
+ * @param folder the project's folder
  */
 export function whyNotInCi(spec: string, folder: string): string | undefined {
   if (/^(git\+ssh:|ssh:|[\w.-]+@[\w.-]+:)/.test(spec))

@@ -1,4 +1,4 @@
-/** The first inventory of a new project. */
+/** Writes the first inventory of a new project. */
 
 import { Document } from "yaml";
 import { matchesLimit, uselessPatterns, splitPatterns } from "../../components/fleet/limit";
@@ -19,7 +19,7 @@ const HEADER = ` yaml-language-server: $schema=node_modules/p2p-fleet/docs/refer
  Nothing is done on a host before its SSH key is pinned: npx fleet trust --all
  To switch on more hosts and pin their keys: npx fleet enable HOSTS`;
 
-/** Each attempt reads the whole file several times. */
+/** At most this many hosts are tried as the first voter, because each attempt reads the whole file several times. */
 const MAX_ATTEMPTS = 20;
 
 export interface FirstInventory {
@@ -38,7 +38,8 @@ export interface HostChoice {
 }
 
 /**
- * @param imported if empty, an example with a reserved address
+ * Builds the inventory from the imported hosts, and switches on those that are to run the daemon.
+ * @param imported if it is empty, an example with a reserved address is used
  * @throws UsageError for a pattern that matches no host, and if no host is usable
  */
 export function firstInventory(
@@ -107,7 +108,7 @@ function firstThatWorks(
   return [first, enableHosts(off, first, { path })];
 }
 
-/** Without second names of one machine, and without entries that `fleet check` would refuse. */
+/** Drops second names of one machine, and entries that `fleet check` would refuse. */
 function usable(
   all: readonly ImportedHost[],
   patterns: readonly string[],
@@ -138,7 +139,7 @@ function usable(
   }
 }
 
-/** Every host is switched off. */
+/** Renders an inventory in which every host is switched off. */
 function render(hosts: readonly ImportedHost[]): string {
   const bodies = hosts.map(({ name, ...keys }) => [name, { ...keys, p2p_enabled: false }] as const);
   const document = new Document(new Map([["hosts", new Map(bodies)]]), { compat: "yaml-1.1" });

@@ -1,4 +1,4 @@
-/** The next steps after `fleet init`. */
+/** Names the next steps after `fleet init`. */
 
 import { shellWord } from "../../hosts/finding";
 
@@ -10,7 +10,7 @@ export interface Situation {
   readonly install: string | undefined;
 }
 
-/** The commands from here to healthy hosts, for somebody who is logged in to a Pulumi backend. */
+/** Returns the commands that lead to healthy hosts, for somebody who is logged in to a Pulumi backend. */
 export function nextCommands({ folder, stack, install }: Situation): string[] {
   const [first = "", ...others] = [
     ...(install === undefined ? [] : [install]),
@@ -21,7 +21,7 @@ export function nextCommands({ folder, stack, install }: Situation): string[] {
   return [folder === "" ? first : `cd ${shellWord(folder)} && ${first}`, ...others];
 }
 
-/** Creates the stack with its random secrets; it then starts at `p2p:identity: required`. */
+/** Returns the command that creates the stack with its random secrets. It then starts at `p2p:identity: required`. */
 export function secretsCommandLine(stack: string): string {
   return `npx fleet secrets --create-stack --stack ${stack}`;
 }

@@ -1,4 +1,4 @@
-/** A project's package.json, its package manager, and the packages that its program lacks. */
+/** Reads a project's package.json, finds its package manager, and installs the packages that its program lacks. */
 
 import { spawnSync } from "node:child_process";
 import { existsSync, readFileSync } from "node:fs";
@@ -35,7 +35,9 @@ export function specOf(manifest: Manifest | undefined, name: string): string | u
   return manifest?.dependencies?.[name] ?? manifest?.devDependencies?.[name];
 }
 
-/** The project's own, by its lock file; else the one that installed or started this command. */
+/**
+ * Chooses the package manager by the project's lock file, or else takes the one that installed or started this command.
+ */
 export function managerOf(folder: string, root: string, env = process.env): Manager {
   if (existsSync(join(folder, "pnpm-lock.yaml"))) return "pnpm";
   if (existsSync(join(folder, "package-lock.json"))) return "npm";
@@ -43,12 +45,14 @@ export function managerOf(folder: string, root: string, env = process.env): Mana
   return named.startsWith("pnpm") || root.includes("/.pnpm/") ? "pnpm" : "npm";
 }
 
-/** The command that adds packages to package.json. */
+/** Returns the command that adds packages to package.json. */
 export function addCommand(manager: Manager, specs: readonly string[]): string[] {
   return [manager, manager === "pnpm" ? "add" : "install", "--save-exact", ...specs];
 }
 
-/** Whether a program in the folder finds the package. NODE_PATH does not count: only pnpm's own commands set it. */
+/**
+ * Returns whether a program in the folder finds the package. NODE_PATH does not count: only pnpm's own commands set it.
+ */
 export function isInstalled(folder: string, name: string): boolean {
   for (let at = folder; ; at = dirname(at)) {
     if (existsSync(join(at, "node_modules", name, "package.json"))) return true;

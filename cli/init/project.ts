@@ -1,11 +1,11 @@
-/** The files of a new project. */
+/** Renders the files of a new project. */
 
 import { basename } from "node:path";
 import { DEFAULT_INVENTORY } from "../inventoryFile";
 import { type Source } from "./source";
 import { renderStackFile } from "./stackFile";
 
-/** The whole program of a new project. */
+/** This line is the whole program of a new project. */
 export const PROGRAM = 'module.exports = require("p2p-fleet");';
 
 export const mainFile = (isModule: boolean): string => (isModule ? "index.cjs" : "index.js");
@@ -22,7 +22,7 @@ export interface NewProject {
   readonly dependency: string;
   /** Whether an existing package.json says `"type": "module"`. */
   readonly isModule: boolean;
-  /** Files of this package. */
+  /** The new files are made from these texts of this package. */
   readonly own: {
     readonly projectFile: string;
     /** For GitHub: the workflow and its shared steps. */
@@ -33,7 +33,7 @@ export interface NewProject {
   };
 }
 
-/** Path → text. */
+/** Returns the text of each file, by its path. */
 export function projectFiles(project: NewProject): ReadonlyMap<string, string> {
   const { name, stack, inventory, source, ringrift, dependency, isModule, own } = project;
   const main = mainFile(isModule);

@@ -1,9 +1,9 @@
-/** The name of a new project. A backend finds a stack by that name, so two projects must not have the same. */
+/** Chooses the name of a new project. A backend finds a stack by that name, so two projects must not have the same. */
 
 import { randomBytes } from "node:crypto";
 import { existsSync, readdirSync } from "node:fs";
 
-/** @param stack as given with `--stack` */
+/** Returns the project that `--stack` names, `p2p` if the folder has a stack already, or else a random name. */
 export function newProjectName(folder: string, stack: string): string {
   const [, named, last] = stack.split("/");
   if (named !== undefined && last !== undefined) return named;

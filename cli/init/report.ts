@@ -1,10 +1,10 @@
-/** What `fleet init` prints. */
+/** Renders what `fleet init` prints. */
 
 import { escapeControls } from "../../hosts/finding";
 import { DEFAULT_INVENTORY } from "../inventoryFile";
 import { type FirstInventory } from "./inventory";
 
-/** Also the JSON. */
+/** `fleet init --json` prints this as it is. */
 export interface InitResult {
   readonly folder: string;
   readonly written: readonly string[];
@@ -16,7 +16,10 @@ export interface InitResult {
   readonly warnings: readonly string[];
 }
 
-/** @param about sentences about the hosts and their code */
+/**
+ * Renders the result as text.
+ * @param about sentences about the hosts and their code
+ */
 export function renderResult(result: InitResult, about: readonly string[]): string {
   const notes = [...about, ...result.warnings.map((text) => `warning: ${text}`)];
   const lines = [

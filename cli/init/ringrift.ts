@@ -1,8 +1,8 @@
-/** What `fleet init` turns on for RingRift, and how it says so. */
+/** Decides what `fleet init` turns on for RingRift, and describes it. */
 
 /**
- * `init` contacts no host. An inventory that is there already is the sign of a running fleet, which may have a loop.
- * @returns the value of `p2p:ringrift`
+ * Returns the value of `p2p:ringrift`. `init` contacts no host, so it takes an existing inventory for the sign of a
+ * running fleet, which may have a training loop already.
  */
 export function presetFor(hasInventory: boolean): true | { readonly loop: false } {
   return hasInventory ? { loop: false } : true;

@@ -127,7 +127,10 @@ function foreignProgram(folder: string, main: string, written: readonly string[]
     : [`${main} was there already, and does not load ${PACKAGE}. ${advice}`];
 }
 
-/** @throws UsageError also for an option whose file exists, because it would have no effect */
+/**
+ * Checks the options.
+ * @throws UsageError also for an option whose file exists, because it would have no effect
+ */
 function checkOptions(folder: string, { stack, hosts, path, repository }: InitOptions): void {
   checkStackName(folder, stack);
   if ((hosts ?? path) !== undefined && existsSync(join(folder, DEFAULT_INVENTORY)))
@@ -159,8 +162,8 @@ function checkStackName(folder: string, stack: string): void {
 }
 
 /**
- * Pulumi starts the program with the SDK in the project's own node_modules. npm puts it there with this package;
- * pnpm does not, and neither does a link to a checkout.
+ * Installs the SDK if only that is missing. Pulumi starts the program with the SDK in the project's own node_modules.
+ * npm puts it there with this package; pnpm does not, and neither does a link to a checkout.
  * @returns the command that installs what is still missing
  */
 function completePackages(
@@ -182,7 +185,7 @@ function completePackages(
   return lacksOnlySdk && options.install && install(command, folder) ? undefined : command;
 }
 
-/** The source from which this package was installed. */
+/** Finds out from where this package was installed. */
 function installation(): Installation {
   const folder = projectAround(ROOT);
   if (folder === undefined) return { root: ROOT };
@@ -204,7 +207,7 @@ async function firstHosts(folder: string, options: InitOptions): Promise<readonl
   return hosts;
 }
 
-/** Asks the only question; empty without a terminal. */
+/** Asks for a file to import the hosts from. Without a terminal, the answer is empty. */
 async function askForHosts({ yes, json }: InitOptions): Promise<string> {
   if (yes || json || !process.stdin.isTTY || !process.stderr.isTTY) return "";
   const terminal = createInterface({ input: process.stdin, output: process.stderr });
@@ -223,7 +226,7 @@ async function askForHosts({ yes, json }: InitOptions): Promise<string> {
   }
 }
 
-/** @returns false if the path exists, even as a broken link */
+/** Creates a file. Returns false if the path exists, even as a broken link. */
 function writeNew(path: string, text: string): boolean {
   mkdirSync(dirname(path), { recursive: true });
   try {

@@ -1,4 +1,4 @@
-/** `--repository` and `--commit`: where the hosts get the daemon's code. */
+/** Resolves `--repository` and `--commit`, which say where the hosts get the daemon's code. */
 
 import { spawnSync } from "node:child_process";
 import { UsageError } from "../usageError";
@@ -13,6 +13,7 @@ const COMMIT = /^[0-9a-f]{40}$/;
 const SECONDS = 60;
 
 /**
+ * Returns the value for `p2p:source`, or undefined without a repository.
  * @param name a full commit ID, which is taken as it is; or a branch or tag, which the repository is asked for
  * @throws UsageError
  */

@@ -11,12 +11,12 @@ interface ConfigKey {
 
 const WIDTH = 100;
 
-/** Not the defaults, because they would change what existing stacks and scripts do. */
+/** A new stack gets these settings. They are not the defaults, because they would change what existing stacks do. */
 const NEW_STACK_SETTINGS = { onboarding: "automatic" };
 
 /**
- * The file ends with a setting. When Pulumi rewrites it, comments after the last setting lose their indentation, and
- * would be outside `config:` once they are uncommented.
+ * Renders the file so that it ends with a setting. When Pulumi rewrites it, comments after the last setting lose their
+ * indentation, and would be outside `config:` once they are uncommented.
  * @param project text of this package's Pulumi.yaml, which describes every setting
  * @param given values by the setting's name
  */
@@ -55,7 +55,7 @@ function renderSetting(name: string, value: unknown): string {
   return document.toString({ lineWidth: 0, flowCollectionPadding: false }).trim();
 }
 
-/** Comment lines of a text; none begins like a setting that could be uncommented. */
+/** Wraps a text into comment lines, none of which begins like a setting that could be uncommented. */
 function wrap(text: string): string[] {
   const lines: string[] = [];
   for (const word of text.split(/\s+/)) {

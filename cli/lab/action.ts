@@ -1,7 +1,7 @@
 import { Command } from "commander";
 import { LabError } from "../../lab/fleet/labError";
 
-/** A subcommand of `fleet lab` that works on one lab. */
+/** Creates a subcommand of `fleet lab` that works on one lab. */
 export function labSubcommand(name: string, description: string): Command {
   return new Command(name)
     .description(description)

@@ -20,7 +20,7 @@ Exit codes:
 
 A lab is one per checkout unless --id names another. See docs/start/lab.md.`;
 
-/** `fleet lab …`: a fleet of real hosts on this machine, in its own network. */
+/** `fleet lab` runs a fleet of real hosts on this machine, in its own network. */
 export function labCommand(): Command {
   // Everything after a host or a command belongs to it, including options.
   const lab = new Command("lab")

@@ -25,7 +25,10 @@ export async function converge(
   return ended;
 }
 
-/** @returns the command's output @throws LabError if it fails */
+/**
+ * Runs a Pulumi command on the lab, and returns its output instead of showing it.
+ * @throws LabError if it fails
+ */
 async function quietly(lab: Lab, args: readonly string[]): Promise<string> {
   const { programCommands } = await import("../../lab/fleet/program");
   let printed = "";

@@ -1,7 +1,6 @@
 import { type Command } from "commander";
 import { guarded, labSubcommand } from "./action";
 
-/** `fleet lab down` */
 export function downCommand(): Command {
   return labSubcommand("down", "stop the lab and remove everything that belongs to it")
     .option("--all", "every lab of this machine")

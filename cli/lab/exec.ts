@@ -3,7 +3,6 @@ import { notes } from "../helpText";
 import { guarded, labSubcommand } from "./action";
 import { foreground } from "../foreground";
 
-/** `fleet lab exec` */
 export function execCommand(): Command {
   return labSubcommand("exec", "run a command in the lab's network, with this machine's files")
     .argument("<command...>", "after --")

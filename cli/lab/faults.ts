@@ -3,7 +3,6 @@ import { FAULT_SUMMARIES } from "../../lab/hosts/faults/summaries";
 import { glossary } from "../helpText";
 import { guarded, labSubcommand } from "./action";
 
-/** `fleet lab break` */
 export function breakCommand(): Command {
   return labSubcommand("break", "inject a fault on a host, until it is healed")
     .argument("<host>", "a host of the lab")
@@ -20,7 +19,6 @@ export function breakCommand(): Command {
     );
 }
 
-/** `fleet lab heal` */
 export function healCommand(): Command {
   return labSubcommand("heal", "undo a host's faults")
     .argument("<host>", "a host of the lab")
@@ -36,7 +34,6 @@ export function healCommand(): Command {
     );
 }
 
-/** `fleet lab restart` */
 export function restartCommand(): Command {
   return labSubcommand("restart", "reboot a machine, or kill and start a container")
     .argument("<host>", "a host of the lab")

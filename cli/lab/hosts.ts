@@ -2,7 +2,6 @@ import { type Command } from "commander";
 import { guarded, labSubcommand, positive } from "./action";
 import { foreground } from "../foreground";
 
-/** `fleet lab ssh` */
 export function sshCommand(): Command {
   return labSubcommand("ssh", "log in to a host of the lab, or run a command there")
     .argument("<host>")
@@ -18,7 +17,6 @@ export function sshCommand(): Command {
     );
 }
 
-/** `fleet lab logs` */
 export function logsCommand(): Command {
   return labSubcommand("logs", "a host's newest log lines; works on hosts that are cut off, too")
     .argument("<host>")

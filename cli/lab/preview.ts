@@ -3,7 +3,6 @@ import { applyLimit, limitOption, type LimitOptions } from "../limitOption";
 import { guarded, labSubcommand } from "./action";
 import { converge } from "./converge";
 
-/** `fleet lab preview` */
 export function previewCommand(): Command {
   return labSubcommand("preview", "show what the Pulumi program would change on the lab")
     .argument("[args...]", "further arguments of `pulumi preview`, after --")

@@ -1,7 +1,7 @@
 import ora from "ora";
 import { type Progress } from "../../lab/fleet/progress";
 
-/** Milliseconds between two lines of detail without a terminal. */
+/** Without a terminal, at least this many milliseconds pass between two lines of detail. */
 const DETAIL_PAUSE = 3000;
 
 export interface VisibleProgress extends Progress {
@@ -9,7 +9,7 @@ export interface VisibleProgress extends Progress {
   stop(): void;
 }
 
-/** Progress on standard error: a spinner with the current line on a terminal, plain lines elsewhere. */
+/** Shows progress on standard error: a spinner with the current line on a terminal, and plain lines elsewhere. */
 export function progress(): VisibleProgress {
   const started = performance.now();
   const stamp = (): string => `${((performance.now() - started) / 1000).toFixed(1).padStart(5)} s`;

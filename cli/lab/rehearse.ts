@@ -31,7 +31,6 @@ Examples:
 
 Exit codes: 0 every link works, 1 a link or the deployment has failed; others as for fleet lab.`;
 
-/** `fleet lab rehearse` */
 export function rehearseCommand(): Command {
   return labSubcommand("rehearse", "run the daemon and the training loop round on a small lab")
     .option("--checkout <folder>", "your own ai-service (default: the stand-in)")

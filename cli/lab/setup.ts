@@ -3,7 +3,6 @@ import { parseParts } from "../../lab/fleet/services";
 import { guarded } from "./action";
 import { progress } from "./progress";
 
-/** `fleet lab setup` */
 export function setupCommand(): Command {
   return new Command("setup")
     .description("install what a lab needs and make what labs share; `up` does it by itself")

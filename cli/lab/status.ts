@@ -5,7 +5,6 @@ import { type Round } from "../../lab/fleet/round";
 import { type TailnetStatus } from "../../lab/fleet/tailnet";
 import { guarded, labSubcommand } from "./action";
 
-/** `fleet lab status` */
 export function statusCommand(): Command {
   return labSubcommand("status", "show the state of the lab's hosts, as seen from outside")
     .option("--json", "as JSON")
@@ -18,7 +17,7 @@ export function statusCommand(): Command {
     );
 }
 
-/** The hosts of a lab as a table, or as JSON with the paths that other programs need. */
+/** Renders the hosts of a lab as a table, or as JSON with the paths that other programs need. */
 export async function statusReport(
   lab: Lab,
   json: boolean,

@@ -9,7 +9,6 @@ import { progress, type VisibleProgress } from "./progress";
 import { statusReport } from "./status";
 import { type UpOptions } from "./upOptions";
 
-/** `fleet lab up` */
 export function upCommand(): Command {
   return labSubcommand("up", "boot the lab and converge it with the Pulumi program")
     .option("--inventory <file>", "another fleet (default: lab/lab.yaml)")
@@ -108,7 +107,7 @@ async function chosenEngine(
   return ensurePulumi(shown);
 }
 
-/** A running lab is converged again without booting it. */
+/** Boots a new lab, or attaches to the running one if it fits the options. */
 async function bootOrAttach(
   options: UpOptions,
   shown: VisibleProgress,

@@ -1,4 +1,4 @@
-/** The options of `fleet lab up`, and whether a running lab fits them. */
+/** Reads the options of `fleet lab up`, and decides whether a running lab fits them. */
 
 import { findAiService } from "../../lab/fleet/checkout";
 import { type LabRecord } from "../../lab/fleet/labDirectory";
@@ -25,7 +25,7 @@ export interface UpOptions {
 }
 
 /**
- * The settings of a new lab. Only the lab's own fleet has forwarders by default.
+ * Returns the settings of a new lab. Only the lab's own fleet has forwarders by default.
  * @throws LabError "input"
  */
 export function labOptions(options: UpOptions): LabOptions {
@@ -47,7 +47,7 @@ export function labOptions(options: UpOptions): LabOptions {
 }
 
 /**
- * How a running lab differs from the options that were given; omitted ones fit any lab.
+ * Says how a running lab differs from the options that were given. Omitted ones fit any lab.
  * @returns the end of the sentence "the lab is up …", or null if it fits
  * @throws LabError "input"
  */

@@ -1,4 +1,4 @@
-/** The fleet's monitors, as a command reaches them. */
+/** Finds the fleet's monitors for a command. */
 
 import { type FleetPlan } from "../../hosts/plan/types";
 import { chooseMonitors, type Monitors } from "../../components/fleet/monitors";
@@ -14,7 +14,8 @@ export interface MonitoredFleet {
 }
 
 /**
- * @returns undefined, with its errors on standard error and exit code 1, where the inventory cannot be used
+ * Returns the plan and its monitors. If the inventory is unusable, it prints the errors, sets exit code 1, and returns
+ * undefined.
  * @throws UsageError where no host can be a monitor
  */
 export function findMonitors(options: InventoryOptions): MonitoredFleet | undefined {

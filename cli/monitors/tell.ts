@@ -17,7 +17,8 @@ export interface CommandAlert {
 }
 
 /**
- * @param found its description; null ends the alert
+ * Raises or ends an alert on every monitor.
+ * @param found the alert's description; null ends the alert
  * @returns why a monitor could not be told, a line each; none where the stack has no monitors
  */
 export async function tellMonitors(

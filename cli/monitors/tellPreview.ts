@@ -11,7 +11,8 @@ const PREVIEW_DRIFT = {
 };
 
 /**
- * @param found what `up` would change, in a few words; null: nothing
+ * Raises or ends the alert about a scheduled preview.
+ * @param found what `up` would change, in a few words; null if nothing
  * @returns why a monitor could not be told, a line each; none where the stack has no monitors
  */
 export function tellOfPreview(stack: string, found: string | null): Promise<string[]> {

@@ -1,4 +1,4 @@
-/** The plan and the question before a command acts, and Ctrl-C after that. */
+/** Shows the plan and asks before a command acts, and handles Ctrl-C after that. */
 
 import { canAsk, confirm } from "../confirm";
 import { type OperateOptions } from "./options";

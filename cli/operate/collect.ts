@@ -1,4 +1,4 @@
-/** `fleet drain --collect`: brings the games and models that only a host has to the leader. */
+/** `fleet drain --collect` brings the games and models that only one host has to the leader. */
 
 import { type Collected, collectAt, notCollected } from "../../components/drain/collect";
 import { oneLine } from "../../components/drain/text";
@@ -13,7 +13,10 @@ import { UsageError } from "../usageError";
 import { type HostSelection } from "./hostSelection";
 import { tell } from "./results";
 
-/** @throws UsageError if nothing could be collected, before any host is drained */
+/**
+ * Returns the leader that collects the files.
+ * @throws UsageError if nothing could be collected, before any host is drained
+ */
 export async function collectingLeader(selection: HostSelection): Promise<DeployHostPlan> {
   const { plan, settings, chosen } = selection;
   if (!carriesTransfers(settings))
@@ -31,7 +34,7 @@ export async function collectingLeader(selection: HostSelection): Promise<Deploy
   return leader;
 }
 
-/** One host after the other, so that each sees the disk space that the others have left. */
+/** Collects from one host after the other, so that each sees the disk space that the others have left. */
 export async function collect(
   { plan }: HostSelection,
   leader: DeployHostPlan,

@@ -1,4 +1,4 @@
-/** `fleet restart`, `fleet rollback` and `fleet drain`: changes on hosts that need no Pulumi run. */
+/** `fleet restart`, `fleet rollback` and `fleet drain` make changes on hosts that need no Pulumi run. */
 
 import { Command } from "commander";
 import { splitPatterns } from "../../components/fleet/limit";
@@ -103,13 +103,13 @@ export function drainCommand(): Command {
     });
 }
 
-/** These commands ask the same hosts many times. */
+/** Keeps SSH connections open during the work, because these commands ask the same hosts many times. */
 async function withOpenLogins(work: () => Promise<void>): Promise<void> {
   const { withConnectionPool } = await import("../../components/host/sshConnector");
   await withConnectionPool(work);
 }
 
-/** An empty argument, such as an unset shell variable, must not mean every host. */
+/** Splits the arguments into patterns. An empty one, such as an unset shell variable, must not mean every host. */
 function patternsOf(words: readonly string[]): string[] {
   return words.flatMap((word) => {
     const patterns = splitPatterns(word);

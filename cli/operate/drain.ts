@@ -1,4 +1,4 @@
-/** `fleet drain`: keeps new work away, waits for what runs, and lists the data that only these hosts have. */
+/** `fleet drain` keeps new work away, waits for what runs, and lists the data that only these hosts have. */
 
 import { type Collected } from "../../components/drain/collect";
 import {
@@ -27,9 +27,9 @@ interface DrainResult extends HostResult {
   readonly drain?: DrainFact | null;
   /** The jobs that the command still waited for. */
   readonly jobs?: Waited["jobs"];
-  /** null if the command was interrupted before it compared the files. */
+  /** This is null if the command was interrupted before it compared the files. */
   readonly data?: UniqueData | null;
-  /** With `--collect`, if there was something to collect. */
+  /** Is set with `--collect`, if there was something to collect. */
   readonly collected?: Collected;
 }
 
@@ -39,7 +39,10 @@ const STILL_WRITTEN =
   "These were written since, or are databases in use, of which the leader has a snapshot.";
 const INTERRUPT_NOTICE = "no longer waiting; the drain stays until `fleet drain --end`";
 
-/** @param timeout seconds to wait for jobs */
+/**
+ * Drains the hosts.
+ * @param timeout seconds to wait for jobs
+ */
 export async function drain(
   patterns: readonly string[],
   options: OperateOptions,
@@ -130,7 +133,7 @@ function onlyWaits(state: Pick<DrainFact, "forwarder"> | null | undefined): stri
   return gap === null ? "" : `drain only waits, and new work can still arrive: ${gap}`;
 }
 
-/** @returns the hosts on which it failed */
+/** Records the beginning or the end of the drain on each host, and returns the hosts on which that failed. */
 async function record(action: "begin" | "end", hosts: readonly Reached[]): Promise<HostResult[]> {
   const connector = sshConnector();
   const request = { action, operator: operatorName() };
@@ -177,7 +180,10 @@ function describeRest(facts: Facts, awaited: Waited["jobs"]): string {
     : "no job runs";
 }
 
-/** @param leader collects the files first; null: they are only listed */
+/**
+ * Adds to each result the files that only that host has.
+ * @param leader collects the files first; with null they are only listed
+ */
 async function withData(
   selection: HostSelection,
   results: readonly DrainResult[],

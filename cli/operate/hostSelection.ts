@@ -1,4 +1,4 @@
-/** The fleet as a command reaches it: the chosen hosts, their facts, and the agent's phases. */
+/** Gives a command its chosen hosts, probes them, and runs the agent's phases there. */
 
 import { setTimeout as sleep } from "node:timers/promises";
 import { matchesLimit, uselessPatterns } from "../../components/fleet/limit";
@@ -40,12 +40,13 @@ export class HostSelection {
     readonly chosen: readonly DeployHostPlan[],
     /** The plan with this stack's hosts only. */
     readonly part: FleetPlan,
-    /** undefined outside a project. */
+    /** This is undefined outside a project. */
     readonly stack: string | undefined,
   ) {}
 
   /**
-   * @param patterns none: every deployed host of the stack, within `p2p:limit`
+   * Reads the inventory and the stack's settings, and chooses the hosts.
+   * @param patterns if there are none, every deployed host of the stack within `p2p:limit` is chosen
    * @param needs the command's settings, besides those that choose the hosts
    * @returns undefined, with errors printed and exit code 1 set, if the inventory is unusable
    * @throws UsageError for a pattern that matches no deployed host
@@ -82,7 +83,7 @@ export class HostSelection {
     return new HostSelection(plan, settings, chosen, part, stack);
   }
 
-  /** The first probe, with progress on standard error. */
+  /** Probes the hosts, and shows the progress on standard error. */
   async survey(names: readonly string[]): Promise<Probes> {
     const progress = probeProgress(new Set(names).size);
     const probes = await this.probe(names, () => progress.one());
@@ -101,7 +102,7 @@ export class HostSelection {
     return probes;
   }
 
-  /** Calls at about the same time share one probe, and with it the limits on dials and gateways. */
+  /** Probes one host. Calls at about the same time share one probe, and with it the limits on dials and gateways. */
   async probeOne(name: string): Promise<ProbeResult | undefined> {
     if (!this.batch) {
       const names: string[] = [];
@@ -165,7 +166,7 @@ export function partition(
 
 export const NOT_INSTALLED = "no release is installed; `fleet up` installs one";
 
-/** Those that a command can log in to. */
+/** Returns the deployed hosts that a command can log in to. */
 function deployedHosts(plan: FleetPlan): DeployHostPlan[] {
   return [...plan.hosts.values()].filter(
     (host): host is DeployHostPlan => host.action === "deploy" && !host.selfManaged,

@@ -6,7 +6,7 @@ import { UsageError } from "../usageError";
 import { type HostSelection } from "./hostSelection";
 import { type RollbackOptions } from "./options";
 
-/** @returns undefined if the file stays as it is */
+/** Offers to write the commit, and returns it with advice, or undefined if the file stays as it is. */
 export async function offerPin(
   { stack, settings }: HostSelection,
   commit: string,

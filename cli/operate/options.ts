@@ -9,7 +9,7 @@ export interface OperateOptions extends InventoryOptions {
 
 export interface RestartOptions extends OperateOptions {
   readonly endJobs?: boolean;
-  /** Only for `fleet restart`. */
+  /** Only `fleet restart` has this option. */
   readonly service?: string;
 }
 

@@ -1,4 +1,4 @@
-/** `fleet restart`, and the part of it that `fleet rollback` shares. */
+/** Runs `fleet restart`, most of which `fleet rollback` shares. */
 
 import { operatorName } from "../../components/fleet/operator";
 import { votesOf, whyNotDown } from "../../components/fleet/quorum";
@@ -33,7 +33,7 @@ export interface Change {
   readonly hosts: readonly Reached[];
   /** Chosen hosts that are left out, and why. */
   readonly others: readonly HostResult[];
-  /** What changes on a host besides the restart; empty if nothing does. */
+  /** Says what changes on a host besides the restart, or returns an empty text. */
   readonly describe: (facts: Facts) => string;
 }
 
@@ -42,7 +42,7 @@ const WORDS = {
   rollback: { verb: "roll back", doing: "rolling back", done: "rolled back" },
 } as const;
 
-/** They decide who votes, and how the waves keep the quorum. */
+/** These settings decide who votes, and how the waves keep the quorum. */
 export const WAVE_SETTINGS = [
   ...NETWORK,
   ...(["maxParallel", "allowQuorumLoss", "healthSeconds", "voterReturnSeconds"] as const),
@@ -95,7 +95,7 @@ export async function applyChange(
   });
 }
 
-/** The hosts in the order of their turns, with what is going to happen to them. */
+/** Lists the hosts in the order of their turns, with what is going to happen to them. */
 function planOf(
   { plan, settings }: HostSelection,
   probes: Probes,

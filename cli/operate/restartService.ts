@@ -1,4 +1,4 @@
-/** `fleet restart --service`: restarts one of the team's services. No daemon restarts, so the quorum plays no part. */
+/** `fleet restart --service` restarts one of the team's services. No daemon restarts, so the quorum plays no part. */
 
 import { sshConnector } from "../../components/host/sshConnector";
 import { judgeServices } from "../../components/services/status";
@@ -23,7 +23,10 @@ function planFor(service: string, { host: { name: host }, facts }: Reached): Hos
   return { host, outcome: "planned", detail: `service ${service}, which is ${found.state}` };
 }
 
-/** @throws UsageError if all hosts have answered, and none has the service */
+/**
+ * Restarts the service on the chosen hosts.
+ * @throws UsageError if all hosts have answered, and none has the service
+ */
 export async function restartService(
   selection: HostSelection,
   service: string,

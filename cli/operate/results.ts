@@ -1,4 +1,4 @@
-/** What a command plans and achieves on each host, as text, as JSON and as an exit code. */
+/** Reports what a command plans and achieves on each host, as text, as JSON and as an exit code. */
 
 import { oneLine } from "../../components/drain/text";
 import { describeFallback } from "../../components/fleet/report/versions";
@@ -52,7 +52,10 @@ export const INTERRUPTED = 130;
 export const INTERRUPT_NOTICE =
   "hosts that have begun will finish, and no other begins; Ctrl-C again stops watching them";
 
-/** @param done the detail of a success */
+/**
+ * Turns a phase's result into the host's.
+ * @param done the detail of a success
+ */
 export function resultOf(host: string, result: PhaseResult, done: string): HostResult {
   if (result.kind === "lost") return { host, outcome: "failed", detail: result.why };
   const { ok, outcome, error = outcome, notes, rollback } = result.verdict;
@@ -70,7 +73,10 @@ export function exitCodeOf({ hosts, interrupted }: Pick<Report, "hosts" | "inter
   return codes.includes(1) ? 1 : Math.max(0, ...codes);
 }
 
-/** @param planned what the table calls a planned change, such as `restart` */
+/**
+ * Renders the results as a table.
+ * @param planned what the table calls a planned change, such as `restart`
+ */
 export function renderResults(hosts: readonly HostResult[], planned?: string): string {
   const header = ["HOST", planned ? "PLAN" : "RESULT", "DETAIL"].map((name) => colour.bold(name));
   const rows = hosts.map(({ host, outcome, detail }) => [
@@ -97,7 +103,7 @@ export function printReport<T extends HostResult>(report: Report<T>, json = fals
   if (report.advice.length > 0) process.stdout.write(`\n${report.advice.join("\n")}\n`);
 }
 
-/** A line of progress. */
+/** Prints a line of progress on standard error. */
 export function tell(host: string, text: string): void {
   process.stderr.write(`${host}: ${oneLine(text)}\n`);
 }

@@ -1,4 +1,4 @@
-/** `fleet rollback`: returns hosts to their previous healthy release. */
+/** `fleet rollback` returns hosts to their previous healthy release. */
 
 import { type Facts } from "../../components/host/facts";
 import { HostSelection, NOT_INSTALLED, partition, type Reached } from "./hostSelection";

@@ -1,4 +1,4 @@
-/** Which hosts a rollback concerns, and how the stack's settings have to change after it. Pure. */
+/** Decides which hosts a rollback concerns, and how the stack's settings have to change after it. Pure. */
 
 import { groupBy } from "../../components/fleet/report/groupBy";
 import { hostList } from "../../components/fleet/report/hostList";
@@ -20,7 +20,7 @@ export interface Move {
   readonly otherPackages: boolean;
 }
 
-/** What a rollback of this host would do; undefined if it has no previous release. */
+/** Returns what a rollback of this host would do, or undefined if it has no previous release. */
 export function moveOf({ release, source }: HostFacts): Move | undefined {
   const { current, previous } = release;
   if (current === null || !previous) return undefined;
@@ -33,7 +33,7 @@ export function moveOf({ release, source }: HostFacts): Move | undefined {
   };
 }
 
-/** Names commits where they differ, because every host has its own ID for a release. */
+/** Describes a rollback by its commits where they differ, because every host has its own ID for a release. */
 export function describeMove({ from, to, otherPackages }: Move): string {
   if (from.commit !== null && to.commit !== null && from.commit !== to.commit)
     return `from commit ${shortCommit(from.commit)} to ${shortCommit(to.commit)}`;
@@ -42,9 +42,8 @@ export function describeMove({ from, to, otherPackages }: Move): string {
 }
 
 /**
- * The hosts that run the newest release that `up` tried on any host. Others never got it, or have left it already, and
- * must not go one further back.
- *
+ * Returns the hosts that run the newest release that `up` tried on any host. Others never got it, or have left it
+ * already, and must not go one further back.
  * Every host has its own digest for a release. So a host counts if it got its release in the same run, or, where that
  * run shipped a commit, if it came to the same commit in an earlier run.
  * @returns undefined if no host has a record of its releases
@@ -86,12 +85,17 @@ function runOf({ run, at }: HistoryEntry): string {
   return run ?? at;
 }
 
-/** The run's start on the controller's clock, which unlike the hosts' clocks is one. A nonce tells no time. */
+/**
+ * Returns the run's start on the controller's clock, since hosts' clocks differ. With only a nonce, it takes the host's
+ * time.
+ */
 function timeOf({ run, at }: HistoryEntry): number {
   return Date.parse(run?.includes("T") ? run : at) || 0;
 }
 
-/** The digest with which the host's release was installed. Each move of the leader since has given it another. */
+/**
+ * Returns the digest with which the host's release was installed. Each later move of the leader has given it another.
+ */
 function releaseInUse({ release, history = [] }: HostFacts): string | null {
   const installed = history.filter(({ outcome }) => outcome === "ok");
   const [last] = installed;
@@ -108,7 +112,10 @@ export interface StackState {
 
 const SHOWN_HOSTS = 6;
 
-/** The commit comes from a host, and ends up in the stack's file, or in a command that the operator pastes. */
+/**
+ * Returns whether a rollback goes to another commit with a valid ID. The ID comes from a host, and ends up in the
+ * stack's file, or in a command that the operator pastes.
+ */
 function changesCommit({ from, to }: Move): boolean {
   return to.commit !== from.commit && /^[0-9a-f]{40}$/.test(to.commit ?? "");
 }
@@ -119,7 +126,10 @@ export function commitAfter(moves: readonly Move[]): string | undefined {
   return others.length === 0 ? (commit ?? undefined) : undefined;
 }
 
-/** @param moves of the hosts that were rolled back */
+/**
+ * Says how the stack's settings have to change, so that the next `up` keeps the rollback.
+ * @param moves those of the hosts that were rolled back
+ */
 export function adviceAfter(moves: ReadonlyMap<string, Move>, state: StackState): string[] {
   if (moves.size === 0) return [];
   const flag = state.stack === undefined ? "" : ` --stack ${state.stack}`;

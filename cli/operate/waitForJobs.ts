@@ -27,20 +27,26 @@ export interface WaitOptions {
   readonly pollMilliseconds?: number;
 }
 
-/** Successive failed probes after which a host is given up. */
+/** A host is given up after this many failed probes in a row. */
 const MAX_MISSES = 20;
 /** A probe is a login, so a long wait polls less often: up to this multiple of the first pause. */
 const MAX_SLOWDOWN = 5;
 const REMINDER_MILLISECONDS = 60_000;
 
-/** The daemon goes on starting selfplay by itself, so selfplay that began after the drain is not waited for. */
+/**
+ * Returns the jobs to wait for. The daemon goes on starting selfplay by itself, so selfplay that began later is left
+ * out.
+ */
 export function awaitedJobs(atStart: Jobs, now: Jobs): Jobs {
   return now.filter(
     ({ kind, pid }) => kind !== "selfplay" || atStart.some((job) => job.pid === pid),
   );
 }
 
-/** @param before the host's facts from before the drain */
+/**
+ * Probes a host until it is idle or unreachable, or the time is up.
+ * @param before the host's facts from before the drain
+ */
 export async function waitForJobs(before: Facts, options: WaitOptions): Promise<Waited> {
   const { signal, tell, pollMilliseconds = 3000 } = options;
   const end = performance.now() + options.timeoutMilliseconds;

@@ -34,7 +34,7 @@ export interface WaveOptions {
   readonly tell: (host: string, text: string) => void;
 }
 
-/** @returns a result for every host */
+/** Restarts the hosts wave by wave, and returns a result for each. */
 export async function runWaves(restarts: Restarts, options: WaveOptions): Promise<HostResult[]> {
   const { act, watch, signal, tell } = options;
   const results: HostResult[] = [];

@@ -1,4 +1,4 @@
-/** Objects at Cloudflare that no host uses. */
+/** Finds the objects at Cloudflare that no host uses. */
 
 import { type CloudflareSettings } from "../../components/fleet/settings/features/tunnels";
 import {
@@ -23,7 +23,10 @@ export interface CloudflareScope {
   readonly now: Date;
 }
 
-/** @throws CloudflareError */
+/**
+ * Returns the unused Access objects, DNS records and tunnels.
+ * @throws CloudflareError
+ */
 export async function cloudflareOrphans(
   api: CloudflareApi,
   scope: CloudflareScope,
@@ -110,8 +113,8 @@ async function tunnelOrphans(
 }
 
 /**
- * Only this stack can derive its secret.
- * @returns undefined if the API token may not read it
+ * Returns whether a tunnel's secret is one that only this stack can derive, or undefined if the API token may not read
+ * it.
  */
 async function isOurTunnel(
   api: CloudflareApi,
@@ -139,7 +142,10 @@ const ACCESS: Readonly<Partial<Record<OrphanKind, AccessKind>>> = {
   "service token": "service_tokens",
 };
 
-/** @throws CloudflareError */
+/**
+ * Deletes one orphan.
+ * @throws CloudflareError
+ */
 export async function removeFromCloudflare(
   api: CloudflareApi,
   { accountId, zone, zoneId }: CloudflareSettings,

@@ -1,4 +1,4 @@
-/** `fleet orphans`: lists objects at Cloudflare and Tailscale that no host uses. */
+/** `fleet orphans` lists objects at Cloudflare and Tailscale that no host uses. */
 
 import { Command } from "commander";
 import { notes } from "../helpText";

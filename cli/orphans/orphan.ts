@@ -1,4 +1,4 @@
-/** An object at Cloudflare or Tailscale that no host uses and no stack's state contains. */
+/** An orphan is an object at Cloudflare or Tailscale that no host uses and no stack's state contains. */
 
 export type OrphanKind =
   "application" | "policy" | "service token" | "DNS record" | "tunnel" | "device" | "auth key";
@@ -17,7 +17,10 @@ export interface Orphan {
 
 const HOUR_MS = 3_600_000;
 
-/** A run creates objects before they are in its state, so recent ones may belong to a current run. */
+/**
+ * Returns whether an object is over an hour old. A newer one may belong to a run that has not saved it in its state
+ * yet.
+ */
 export function isOld(since: string | null | undefined, now: Date): boolean {
   const time = Date.parse(since ?? "");
   return Number.isNaN(time) || now.getTime() - time > HOUR_MS;

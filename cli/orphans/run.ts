@@ -50,7 +50,7 @@ export interface Found {
   readonly failures: readonly string[];
 }
 
-/** If one service fails, the other one is still checked. */
+/** Searches all services, and removes our orphans if asked to. If one service fails, the other is still checked. */
 export async function findAndRemove(
   services: readonly OrphanService[],
   isRemoving: boolean,

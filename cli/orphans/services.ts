@@ -1,4 +1,4 @@
-/** The services that a stack uses, and how orphans are found and removed there. */
+/** Says for each service that a stack uses how orphans are found and removed there. */
 
 import { type CheckedInventory } from "../../hosts/checkedInventory";
 import { type FleetPlan } from "../../hosts/plan/types";
@@ -28,12 +28,12 @@ export interface OrphanServiceArgs {
   readonly now: Date;
 }
 
-/** The services that the stack's settings turn on. */
+/** Returns the services that the stack's settings turn on. */
 export function orphanServices(args: OrphanServiceArgs): OrphanService[] {
   return [cloudflareService(args), tailnetService(args)].flatMap((place) => place ?? []);
 }
 
-/** A service without usable credentials. It is reported, because it may have orphans. */
+/** Stands for a service without usable credentials. Its search fails visibly, because it may have orphans. */
 function closed(why: string): OrphanService {
   const refuse = () => Promise.reject(new Error(why));
   return { find: refuse, remove: refuse };

@@ -15,7 +15,7 @@ export interface StackKnowledge {
   readonly names: readonly string[];
   /** A run was interrupted or is in progress, so its objects may not be in the state. */
   readonly isInterrupted: boolean;
-  /** Set for a newer format, whose objects this version may take for orphans. */
+  /** Is set if the stack has a newer format, whose objects this version may take for orphans. */
   readonly whyTooNew?: string;
 }
 
@@ -34,7 +34,10 @@ const exportSchema = z.object({
   }),
 });
 
-/** @throws UsageError with Pulumi's message, for example about a missing passphrase */
+/**
+ * Reads the stack's settings and state.
+ * @throws UsageError with Pulumi's message, for example about a missing passphrase
+ */
 export function readStack(stack: string | undefined): StackKnowledge {
   const config = readStackConfig(stack, true);
   return { config, ...stateOf(parsePulumi(runPulumi(["stack", "export"], stack, "no state"))) };

@@ -1,4 +1,4 @@
-/** Objects in the tailnet that no host uses. Pure. */
+/** Finds the objects in the tailnet that no host uses. Pure. */
 
 import { deviceName } from "../../hosts/plan/deviceName";
 import { type AuthKey, type Device } from "../../components/tailnet/api";
@@ -20,7 +20,7 @@ export interface TailnetScope {
   readonly now: Date;
 }
 
-/** A connected device is in use, so it is not an orphan. */
+/** Returns the devices that belong to no host. A connected device is in use, so it is never among them. */
 export function deviceOrphans(devices: readonly Device[], scope: TailnetScope): Orphan[] {
   const { hosts, names, tags, now } = scope;
   const { doubles, unclaimed } = matchDevices(hosts, devices.map(fromApi), tags);
@@ -49,7 +49,7 @@ function isOurs(
   );
 }
 
-/** Names of auth keys from runs: `p2p <host or class> <time>`. */
+/** Matches the names that runs give their auth keys: `p2p <host or class> <time>`. */
 const OUR_KEY = /^p2p (\S+) \d{8}T?\d*Z?$/;
 
 export function keyOrphans(keys: readonly AuthKey[], scope: TailnetScope): Orphan[] {

@@ -1,4 +1,4 @@
-/** `fleet pin`: writes the versions and checksums of the programs that hosts download. */
+/** `fleet pin` writes the versions and checksums of the programs that hosts download. */
 
 import { Command, Option } from "commander";
 import { PROGRAM_NAMES } from "../../components/host/pinnedPrograms";

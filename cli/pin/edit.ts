@@ -11,13 +11,13 @@ import { parseJson, PinError } from "./site";
 
 type Change = readonly [path: readonly string[], value: string | boolean];
 
-/** With every alias resolved; undefined if the text is no YAML. */
+/** Parses a text and resolves every alias. Returns undefined if the text is no YAML. */
 function valuesOf(text: string): unknown {
   const document = parseDocument(text, { merge: true });
   return document.errors.length > 0 ? undefined : JSON.parse(JSON.stringify(document.toJS()));
 }
 
-/** A setting of the file itself, under any key that Pulumi takes for it. */
+/** Finds a setting in the file itself, under any key that Pulumi takes for it. */
 export function ownSetting(text: string, name: string): { key: string; value: unknown } {
   const values = valuesOf(text);
   const config = isRecord(values) && isRecord(values["config"]) ? values["config"] : {};
@@ -26,7 +26,10 @@ export function ownSetting(text: string, name: string): { key: string; value: un
   return { key, value: config[key] };
 }
 
-/** @throws PinError if anything else in the file would change its meaning */
+/**
+ * Returns the text with the program's pin.
+ * @throws PinError if anything else in the file would change its meaning
+ */
 export function writePin(text: string, name: ProgramName, { version, sha256 }: Pin): string {
   const [feature, ...below] = PROGRAMS[name].setting;
   const { key, value } = ownSetting(text, feature);

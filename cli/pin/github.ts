@@ -1,4 +1,4 @@
-/** GitHub's API for releases. */
+/** Asks GitHub's API for releases. */
 
 import * as z from "zod";
 import { checksumIn, isChecksum, newestOf } from "./releases";
@@ -14,14 +14,20 @@ const releaseSchema = z.object({
 });
 export type Release = z.infer<typeof releaseSchema>;
 
-/** @throws PinError */
+/**
+ * Returns the highest version that is neither a draft nor a pre-release.
+ * @throws PinError
+ */
 export async function newestRelease(site: Site, repository: string): Promise<string | undefined> {
   const releases = await call(site, `${repository}/releases?per_page=30`, z.array(releaseSchema));
   const published = (releases ?? []).filter(({ draft, prerelease }) => !draft && !prerelease);
   return newestOf(published.map((release) => release.tag_name));
 }
 
-/** @throws PinError */
+/**
+ * Returns the release with this tag, or undefined if there is none.
+ * @throws PinError
+ */
 export function findRelease(
   site: Site,
   repository: string,
@@ -31,7 +37,7 @@ export function findRelease(
 }
 
 /**
- * The checksum in a release's notes, or GitHub's own digest of the file: the notes sometimes lack a file.
+ * Returns a file's checksum from the release's notes, or GitHub's own digest, because the notes sometimes lack a file.
  * @throws PinError if they differ
  */
 export function checksumInRelease({ body, assets }: Release, file: string): string | undefined {

@@ -1,4 +1,4 @@
-/** The pins in a stack's settings, and what replaces them. Pure. */
+/** Reads the pins in a stack's settings, and decides what replaces them. Pure. */
 
 import { isTurnedOff } from "../../components/fleet/settings/kinds";
 import {
@@ -17,7 +17,7 @@ import { isChecksum, isVersion } from "./releases";
 import { parseJson, PinError } from "./site";
 import { type Checksums } from "./source";
 
-/** By name without `p2p:`; JSON for mappings. They may be incomplete or wrong. */
+/** Has the settings by name without `p2p:`, and mappings as JSON. They may be incomplete or wrong. */
 export type SettingTexts = ReadonlyMap<string, string>;
 
 export interface Pin {
@@ -27,7 +27,7 @@ export interface Pin {
 
 export interface PinRequest {
   readonly name: ProgramName;
-  /** null: the newest. */
+  /** With null, the newest version is wanted. */
   readonly version: string | null;
 }
 
@@ -37,7 +37,7 @@ function valueAt(settings: SettingTexts, [top = "", ...rest]: readonly string[])
   return rest.reduce(within, parseJson(settings.get(top) ?? ""));
 }
 
-/** Without checksums that are malformed, such as a placeholder; null without a valid version. */
+/** Returns a program's pin without malformed checksums, such as placeholders, or null if it has no valid version. */
 export function currentPin(settings: SettingTexts, name: ProgramName): Pin | null {
   const at = (...keys: string[]) => String(valueAt(settings, [...PROGRAMS[name].setting, ...keys]));
   const sums = MACHINE_TYPES.map((machine) => [machine, at("sha256", machine)] as const);
@@ -47,7 +47,7 @@ export function currentPin(settings: SettingTexts, name: ProgramName): Pin | nul
 
 export const isComplete = (pin: Pin | null): boolean => Object.keys(pin?.sha256 ?? {}).length > 0;
 
-/** Whether hosts of the stack download the program. */
+/** Returns whether hosts of the stack download the program. */
 export function isInUse(settings: SettingTexts, name: ProgramName): boolean {
   const feature = valueAt(settings, PROGRAMS[name].setting.slice(0, 1));
   if (!isRecord(feature) || Object.keys(feature).length === 0 || isTurnedOff(feature)) return false;
@@ -59,7 +59,7 @@ export const programsInUse = (settings: SettingTexts): ProgramName[] =>
   PROGRAM_NAMES.filter((name) => isInUse(settings, name));
 
 /**
- * @param words `tailscale` or `tailscale@1.102.2`
+ * Parses the command's arguments, such as `tailscale` or `tailscale@1.102.2`.
  * @throws UsageError
  */
 export function parseRequests(words: readonly string[]): PinRequest[] {
@@ -103,7 +103,7 @@ export function unavailable(name: ProgramName, version: string, machine: Machine
 }
 
 /**
- * The pin to write. It never has a checksum of another version.
+ * Returns the pin to write. It never has a checksum of another version.
  * @throws PinError if a machine type would lose its checksum, or the pinned version has another one now
  */
 export function mergePin(name: ProgramName, old: Pin | null, found: Pin, force: boolean): Pin {

@@ -41,7 +41,7 @@ export interface PinOptions {
   readonly json?: boolean;
 }
 
-/** One program, as in `--json`. */
+/** Describes the result for one program, as `--json` prints it. */
 interface Outcome {
   readonly name: ProgramName;
   readonly before: string | null;
@@ -112,7 +112,10 @@ async function resolve(
   return { name, before: old?.version ?? null, version, sha256, state, error: null };
 }
 
-/** A version without checksums was written by the user, who wants that one. Nothing is downgraded unasked. */
+/**
+ * Chooses the version if none was named. One without checksums was written by the user, and stays. Nothing is
+ * downgraded.
+ */
 async function chooseVersion(source: PinSource, name: ProgramName, old: Pin | null) {
   if (old && !isComplete(old)) return old.version;
   const newest = await source.newest(name);

@@ -1,9 +1,9 @@
-/** Requests to a vendor's site or a mirror. */
+/** Sends requests to a vendor's site or a mirror. */
 
 import { sendRequest } from "../../components/http";
 import { encodeLogin, splitLogins } from "../../hosts/logins";
 
-/** Why a program cannot be pinned: one sentence, without logins. */
+/** Says why a program cannot be pinned, in one sentence without logins. */
 export class PinError extends Error {
   override readonly name = "PinError";
 }
@@ -11,11 +11,11 @@ export class PinError extends Error {
 const DEADLINE_MS = 20_000;
 
 export class Site {
-  /** Without its login. */
+  /** The site's address without its login. */
   readonly url: string;
   readonly #authorization: string | undefined;
 
-  /** @param url may have a login */
+  /** Takes the login out of `url`, if it has one. Otherwise `token` is sent. */
   constructor(url: string, token?: string) {
     const { text, logins } = splitLogins(encodeLogin(url));
     const [login] = logins;
@@ -26,7 +26,7 @@ export class Site {
   }
 
   /**
-   * Follows redirects; fetch drops the login when one leads to another server.
+   * Sends a request, and follows redirects. fetch drops the login when one leads to another server.
    * @returns a response with any status
    * @throws PinError without one
    */
@@ -44,8 +44,8 @@ export class Site {
   }
 
   /**
-   * The text of a folder listing or of a file that need not exist. Servers that list no folders answer 403, and
-   * buckets do so for a missing file too.
+   * Returns the text of a folder listing or of a file, or undefined if there is none. Servers that list no folders
+   * answer 403, and buckets do so for a missing file too.
    * @throws PinError for any other failure
    */
   async optionalText(path: string, accept?: string): Promise<string | undefined> {
@@ -61,7 +61,7 @@ export class Site {
   }
 }
 
-/** @returns undefined for a text that is not JSON */
+/** Parses JSON, or returns undefined for a text that is none. */
 export function parseJson(text: string): unknown {
   try {
     return JSON.parse(text);

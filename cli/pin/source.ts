@@ -21,7 +21,7 @@ export type Checksums = Readonly<Partial<Record<MachineType, string>>>;
 export interface Sites {
   readonly tailscale: Site;
   readonly github: Site;
-  /** null at a mirror, which has only the files. */
+  /** This is null for a mirror, which has only the files. */
   readonly githubApi: Site | null;
 }
 
@@ -39,17 +39,20 @@ export function mirrorSites(url: string): Sites {
   return { tailscale: site, github: site, githubApi: null };
 }
 
-/** For a whole archive; that of Prometheus has more than 100 MB. */
+/** A whole archive may take this long. That of Prometheus has more than 100 MB. */
 const DOWNLOAD_MS = 600_000;
 
 export class PinSource {
-  /** @param tell gets what the user should know about a result */
+  /** Calls `tell` with what the user should know about a result. */
   constructor(
     private readonly sites: Sites,
     private readonly tell: (note: string) => void,
   ) {}
 
-  /** @throws PinError */
+  /**
+   * Returns the program's newest version.
+   * @throws PinError
+   */
   async newest(name: ProgramName): Promise<string> {
     const { github } = PROGRAMS[name];
     const version = await (github ? this.newestTag(github.repository) : this.newestTailscale());
@@ -60,7 +63,7 @@ export class PinSource {
   }
 
   /**
-   * @returns both from the vendor; at least one from a mirror
+   * Returns the checksums by machine type: both from the vendor, and at least one from a mirror.
    * @throws PinError
    */
   async checksums(name: ProgramName, version: string): Promise<Checksums> {
@@ -118,7 +121,10 @@ export class PinSource {
     }
   }
 
-  /** GitHub's web page, which does not count against the API's rate limit, and which a proxying mirror passes on. */
+  /**
+   * Asks GitHub's web page for the latest release. That does not count against the API's rate limit, and a proxying
+   * mirror passes it on.
+   */
   private async markedLatest(repository: string): Promise<string | undefined> {
     const path = `${repository}/releases/latest`;
     const text = (await this.sites.github.optionalText(path, "application/json")) ?? "";
@@ -126,7 +132,7 @@ export class PinSource {
     return release.success ? newestOf([release.data.tag_name]) : undefined;
   }
 
-  /** Looks up a file in the release's own list of checksums. */
+  /** Returns a function that looks up a file in the release's own list of checksums. */
   private async published(
     name: ProgramName,
     version: string,
@@ -143,7 +149,10 @@ export class PinSource {
     return (file) => release && checksumInRelease(release, file);
   }
 
-  /** @returns undefined if there is no such file; the error for 403, which at a bucket may mean the same */
+  /**
+   * Downloads a file and returns its checksum.
+   * @returns undefined if there is no such file; the error for 403, which at a bucket may mean the same
+   */
   private async compute(site: Site, path: string): Promise<string | PinError | undefined> {
     const response = await site.send(path, "application/octet-stream", DOWNLOAD_MS);
     if (response.status === 404) return undefined;
@@ -157,7 +166,7 @@ export class PinSource {
   }
 }
 
-/** The checksum in `<file>.sha256`, as Tailscale publishes it. */
+/** Reads the checksum in `<file>.sha256`, as Tailscale publishes it. */
 async function beside(site: Site, path: string): Promise<string | undefined> {
   const text = await site.optionalText(`${path}.sha256`);
   if (text === undefined) return undefined;

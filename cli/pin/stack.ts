@@ -1,4 +1,4 @@
-/** The stack whose pins are read and written. Its settings need not be valid yet. */
+/** Opens the stack whose pins are read and written. Its settings need not be valid yet. */
 
 import { readSettings } from "../../components/fleet/settings/fleetSettings";
 import { isEmpty } from "../../components/fleet/settings/kinds";
@@ -24,7 +24,10 @@ export interface PinStack {
 
 const ENCRYPTED = "[secret]";
 
-/** @throws UsageError without a stack, and for one that takes its pins from another */
+/**
+ * Reads the named or the chosen stack.
+ * @throws UsageError without a stack, and for one that takes its pins from another
+ */
 export function openStack(named: string | undefined): PinStack {
   const name = named ?? stackForInventory(undefined).stack;
   if (name === undefined)
@@ -44,7 +47,7 @@ export function openStack(named: string | undefined): PinStack {
 }
 
 /**
- * @returns undefined for the vendors
+ * Returns the mirror to ask, or undefined for the vendors.
  * @throws UsageError if it is no URL, or encrypted and Pulumi cannot decrypt it
  */
 export function mirrorOf(stack: PinStack, given: string | undefined): string | undefined {
@@ -73,7 +76,7 @@ export function refuseForeign(
     );
 }
 
-/** The settings with the file's new text. */
+/** Returns the settings as they would be with the file's new text. */
 export function settingsAfter({ settings, imported }: PinStack, text: string): SettingTexts {
   const edited = Object.values(PROGRAMS).flatMap(({ setting: [feature] }) => {
     const { value } = ownSetting(text, feature);
@@ -84,7 +87,7 @@ export function settingsAfter({ settings, imported }: PinStack, text: string): S
   return new Map([...settings, ...edited]);
 }
 
-/** As Pulumi does: mappings are merged key by key, and any other value replaces the base. */
+/** Merges as Pulumi does: mappings key by key, while any other value replaces the base. */
 function mergeOver(base: unknown, value: unknown): unknown {
   if (!isRecord(base) || !isRecord(value)) return value;
   const merged = Object.entries(value).map(([key, one]) => [key, mergeOver(base[key], one)]);
@@ -97,7 +100,7 @@ function hideSecrets(value: unknown): unknown {
   );
 }
 
-/** @param name only those in this program's pin */
+/** Returns the mistakes in the settings, or with `name` only those in that program's pin. */
 export function mistakesIn(settings: SettingTexts, name?: ProgramName): string[] {
   const names = [...settings.keys()];
   const { mistakes, missing } = readSettings({ names, get: (key) => settings.get(key) });

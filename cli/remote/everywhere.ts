@@ -33,7 +33,7 @@ interface HostLines {
 
 const INTERRUPTED: RemoteExit = { outcome: "failed", code: null, reason: "interrupted" };
 
-/** @returns the exit code */
+/** Runs the command on all hosts, and returns the exit code. */
 export async function runEverywhere(
   { hosts, policy }: Targets,
   { command, parallel, timeout, json, follow = false, mayBeData = false }: EverywhereOptions,
@@ -121,7 +121,7 @@ function asJson(
   return { light, reasons, hosts: Object.fromEntries(hosts) as object };
 }
 
-/** Hosts that failed and why, then the policy's verdict. */
+/** Lists the hosts that failed and why, and then the policy's verdict. */
 function summaryOf(exits: ReadonlyMap<string, RemoteExit>, { light, reasons }: Judgement): string {
   const bad = [...exits].filter(([, { outcome }]) => outcome !== "ok");
   const groups = groupBy(
@@ -142,5 +142,5 @@ function summaryOf(exits: ReadonlyMap<string, RemoteExit>, { light, reasons }: J
   return groups.join("") + count;
 }
 
-/** Number of names in one line; `--json` has all of them. */
+/** One line names at most this many hosts. `--json` has all of them. */
 const SHOWN_HOSTS = 12;

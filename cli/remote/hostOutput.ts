@@ -6,15 +6,14 @@ import { clean } from "../../components/untrusted";
 import { type Stream } from "../../components/host/connector";
 
 /**
- * Longest output in characters that is held back until the command ends; more is printed at once, mixed with other
- * hosts' lines.
+ * At most this many characters are held back until the command ends. More is printed at once, among other hosts' lines.
  */
 const HELD = 1024 * 1024;
 
-/** Colours and cursor movements; of other escape sequences, the text stays. */
+/** Matches colours and cursor movements. Of other escape sequences, the text stays. */
 const CSI = /\u001b\[[0-?]{0,64}[ -/]{0,4}[@-~]/g;
 
-/** True where stdout takes data for a file or another program, and is read by no terminal or CI runner. */
+/** Returns whether stdout takes data for a file or another program, and is read by no terminal or CI runner. */
 export function isDataOutput(): boolean {
   const isLog = ["GITHUB_ACTIONS", "GITLAB_CI", "TF_BUILD"].some((name) => process.env[name]);
   return !process.stdout.isTTY && (!isLog || fstatSync(process.stdout.fd).isFile());
@@ -22,15 +21,12 @@ export function isDataOutput(): boolean {
 
 export class HostOutput {
   readonly #decoders = { stdout: new StringDecoder("utf8"), stderr: new StringDecoder("utf8") };
-  /** Incomplete lines. */
+  /** Holds the incomplete last line of each stream. */
   readonly #open = { stdout: "", stderr: "" };
   #held: { readonly stream: Stream; readonly text: string }[] = [];
   #length = 0;
 
-  /**
-   * @param label prefix of every line
-   * @param isLive print lines at once
-   */
+  /** Puts `label` before every line, and prints lines at once if `isLive` is set. */
   constructor(
     private readonly label: string,
     private readonly print: (stream: Stream, text: string) => void,

@@ -12,6 +12,7 @@ import { renderSshFiles } from "./sshConfig";
 import { type Target } from "./target";
 
 /**
+ * Logs in with ssh.
  * @param command for the login shell; undefined for a login
  * @param output takes what the command prints, which then has no terminal
  * @returns the command's exit code; 255 if ssh itself failed

@@ -1,6 +1,4 @@
-/**
- * Configuration of the system's ssh client for one host, from the inventory's address, keys and jump host only. Pure.
- */
+/** Configures the system's ssh client for one host, from the inventory's address, keys and jump host only. Pure. */
 
 import { type Connection, type Jump } from "../../hosts/plan/types";
 import { expandHome } from "../../components/ssh/keyFile";
@@ -13,12 +11,13 @@ type Place = Omit<Connection, "jump"> & {
 export interface SshFiles {
   readonly config: string;
   readonly knownHosts: string;
-  /** Name of the host in them. */
+  /** The host has this name in both files. */
   readonly alias: string;
 }
 
 /**
- * @param knownHostsFile path at which `knownHosts` will be stored
+ * Renders ssh's configuration and known hosts.
+ * @param knownHostsFile the path at which `knownHosts` will be stored
  */
 export function renderSshFiles(
   name: string,
@@ -47,7 +46,7 @@ export function renderSshFiles(
   };
 }
 
-/** The host's name for ssh's messages, or a fallback, because names in the file may contain any character. */
+/** Returns the host's name for ssh's messages, or a fallback, because names in the file may contain any character. */
 function aliasOf(name: string, fallback: string): string {
   return /^\w[\w.-]*$/.test(name) ? name : fallback;
 }
@@ -65,6 +64,6 @@ function section(alias: string, place: Place): string {
 ${key}${certificateFiles.map((file) => `  CertificateFile ${quoted(file)}\n`).join("")}`;
 }
 
-/** `%` starts a token in ssh_config. */
+/** Escapes `%`, which starts a token in ssh_config. */
 const plain = (text: string): string => text.replaceAll("%", "%%");
 const quoted = (text: string): string => `"${plain(text)}"`;

@@ -19,7 +19,7 @@ export interface Target {
 }
 
 export interface Targets extends Pick<StackContext, "policy" | "file"> {
-  /** In the order of the file. */
+  /** The hosts, in the order of the file. */
   readonly hosts: readonly Target[];
 }
 
@@ -30,7 +30,7 @@ export interface InventoryOptions {
 }
 
 /**
- * Deployed hosts that match a pattern, and any host that is given by its full name.
+ * Returns the deployed hosts that match a pattern, and any host that is given by its full name.
  * @returns undefined, with errors printed and exit code 1 set, if the file is unusable
  * @throws UsageError for a pattern that matches no host, and for a host without an address
  */
@@ -64,7 +64,7 @@ export function findTargets(
 }
 
 /**
- * The host with that name.
+ * Returns the host with that name.
  * @throws UsageError also if its host key, or its jump host's, is not pinned
  */
 export function findTarget(name: string, options: InventoryOptions): Target | undefined {

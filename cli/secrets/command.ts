@@ -1,4 +1,4 @@
-/** `fleet secrets`: makes the random secrets that a stack needs. */
+/** `fleet secrets` makes the random secrets that a stack needs. */
 
 import { Command } from "commander";
 import { notes } from "../helpText";

@@ -3,20 +3,22 @@
 import { readSettings } from "../../components/fleet/settings/fleetSettings";
 import { type SecretName } from "../../components/fleet/settings/secrets";
 
-/** Secrets whose value nobody outside the stack has to know. */
+/** These secrets can be random, because nobody outside the stack has to know their values. */
 const RANDOM: readonly SecretName[] = ["identitySecret", "cloudflareSecret", "relaySecret"];
 
 export interface Needs {
   readonly create: readonly SecretName[];
-  /** The stack has them already. */
+  /** The stack has these already. */
   readonly keep: readonly SecretName[];
-  /** Set `p2p:paths.enabled`, without which the identity would have no effect. */
+  /** True to set `p2p:paths.enabled`, without which the identity would have no effect. */
   readonly turnsOnPaths: boolean;
 }
 
 /**
+ * Returns the secrets to create and to keep.
  * @param values the stack's settings, by name without `p2p:`
- * @param isNew the stack has no resources. In a running fleet, forwarders restart every daemon, so they are its team's decision.
+ * @param isNew true if the stack has no resources. In a running fleet, forwarders restart every daemon, so they are its
+ * team's decision.
  */
 export function needsOf(values: ReadonlyMap<string, string>, isNew: boolean): Needs {
   const keep = RANDOM.filter((name) => values.has(name));

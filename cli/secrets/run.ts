@@ -87,7 +87,10 @@ export async function runSecrets(options: SecretsOptions): Promise<void> {
     process.stdout.write("the stack's settings need no random secret\n");
 }
 
-/** @throws UsageError if an environment cannot be opened: a new secret in the file would replace the one there */
+/**
+ * Reads the stack's settings.
+ * @throws UsageError if an environment cannot be opened: a new secret in the file would replace the one there
+ */
 async function settingsOf(
   pulumi: PulumiSession,
   stack: string,

@@ -8,11 +8,11 @@ import { choosePulumi } from "../stack/pulumi";
 import { UsageError } from "../usageError";
 
 export class PulumiSession {
-  /** @param isNewKey whether a passphrase would be a new one, which has to be typed twice */
+  /** With `isNewKey`, a passphrase would be a new one, and has to be typed twice. */
   constructor(private readonly isNewKey: boolean) {}
 
   /**
-   * Pulumi cannot ask for the passphrase itself while a secret is on its standard input.
+   * Runs a command, and asks for the passphrase if needed: Pulumi cannot do so while a secret is on its standard input.
    * @returns standard output
    * @throws UsageError with Pulumi's message
    */

@@ -1,4 +1,4 @@
-/** `fleet silence`: mutes alerts of a host or a provider for some time. */
+/** `fleet silence` mutes the alerts of a host or a provider for some time. */
 
 import { Command } from "commander";
 import { notes } from "../helpText";

@@ -58,7 +58,7 @@ async function listed(ask: AskMonitor): Promise<Silence[]> {
   return all.filter(({ status }) => status.state !== "expired");
 }
 
-/** If one monitor does not answer, the silence is still created on the other. */
+/** Asks one monitor, and only reports it if that fails, so that the silence is still created on the other. */
 async function asked(
   monitor: DeployHostPlan,
   use: (ask: AskMonitor) => Promise<Silence[]>,

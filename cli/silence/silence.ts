@@ -21,7 +21,7 @@ export const silences = list(
 
 export type Silence = z.infer<typeof silences>[number];
 
-/** A silence in the list. */
+/** Describes a silence as the list shows it. */
 export interface Silenced {
   /** `node` or `provider` for those of this command; otherwise the matchers of another author. */
   readonly what: string;
@@ -31,7 +31,7 @@ export interface Silenced {
 }
 
 /**
- * The label of alerts with this name.
+ * Returns the label under which alerts have this name.
  * @throws UsageError if it is neither a host nor a provider
  */
 export function labelOf(name: string, plan: FleetPlan): "node" | "provider" {
@@ -42,7 +42,10 @@ export function labelOf(name: string, plan: FleetPlan): "node" | "provider" {
 
 const UNITS: Readonly<Record<string, number>> = { m: 60, h: 3600, d: 86_400 };
 
-/** Milliseconds. @throws UsageError */
+/**
+ * Converts a time such as `2h` to milliseconds.
+ * @throws UsageError
+ */
 export function durationOf(given: string): number {
   const [, count = "", unit = ""] = /^(\d{1,4})([mhd])$/.exec(given) ?? [];
   const seconds = Number(count) * (UNITS[unit] ?? 0);
@@ -50,13 +53,13 @@ export function durationOf(given: string): number {
   throw new UsageError(`expected a time such as 30m, 2h or 3d, got ${JSON.stringify(given)}`);
 }
 
-/** True for a silence of exactly this host or provider. */
+/** Returns whether a silence is for exactly this host or provider. */
 export function isOf({ matchers }: Silence, label: string, name: string): boolean {
   const [only] = matchers;
   return matchers.length === 1 && only?.name === label && only.value === name && !only.isRegex;
 }
 
-/** Silences of all monitors; the first to end comes first. */
+/** Merges the silences of all monitors. The first to end comes first. */
 export function silencedOf(all: readonly Silence[]): Silenced[] {
   const found = all
     .filter(({ status }) => status.state !== "expired")

@@ -1,4 +1,4 @@
-/** The stack of a command without `--stack`: the selected one, else the project's only one. */
+/** Chooses the stack of a command without `--stack`: the selected one, or else the project's only one. */
 
 import { existsSync, readdirSync, readFileSync, realpathSync } from "node:fs";
 import { basename, dirname, join, resolve, sep } from "node:path";
@@ -17,7 +17,7 @@ type Choice = { readonly root: string } & (
 const PROJECT = "p2p";
 const STACK_FILE = /^Pulumi\.([\w.-]+)\.yaml$/;
 
-/** @returns undefined outside a project of the fleet, and in one without a stack */
+/** Returns the choice, or undefined outside a project of the fleet, and in one without a stack. */
 function chooseStack(folder: string): Choice | undefined {
   const file = findProjectFile(folder);
   const project = file === undefined ? undefined : readProject(file);
@@ -33,7 +33,7 @@ function chooseStack(folder: string): Choice | undefined {
   return all[0] === undefined ? undefined : { root, kind: "only", stack: all[0], hasFile: true };
 }
 
-/** @returns undefined for a project that has nothing to do with the fleet, or that Pulumi could not read either */
+/** Reads a project and lists its stacks. Returns undefined if it is no fleet's, or Pulumi could not read it either. */
 function readProject(file: string) {
   try {
     const text = readFileSync(file, "utf8");
@@ -57,15 +57,15 @@ function readProject(file: string) {
 
 export interface StackAndFile {
   readonly stack: string | undefined;
-  /** undefined: the stack's inventory, or the default one. */
+  /** If this is undefined, the stack's inventory is used, or the default one. */
   readonly file: string | undefined;
 }
 
-/** By the inventory that was given. `status --watch` keeps its stack, and names it once. */
+/** Remembers the choice for each given inventory, so that `status --watch` keeps its stack, and names it once. */
 const chosen = new Map<string | undefined, StackAndFile>();
 
 /**
- * For commands that read the inventory and the stack's settings themselves. Says on standard error which stack it is.
+ * Chooses the stack for a command that reads the inventory and the settings itself, and names it on standard error.
  * @param given the inventory on the command line
  */
 export function stackForInventory(given: string | undefined): StackAndFile {
@@ -86,7 +86,7 @@ function chooseFor(given: string | undefined): StackAndFile {
   return { stack, file };
 }
 
-/** True for standard input, a file in the project's folder, and a stack's inventory anywhere. */
+/** Returns true for standard input, a file in the project's folder, and a stack's inventory anywhere. */
 function belongsTo(choice: Choice, file: string): boolean {
   const path = realPath(file);
   if (file === "-" || [resolve(file), path].some((one) => one.startsWith(join(choice.root, sep))))
@@ -111,7 +111,7 @@ function realPath(path: string): string {
   }
 }
 
-/** The stack that `stackForPulumi` chooses. Prints nothing. */
+/** Returns the stack that `stackForPulumi` chooses, but prints nothing. */
 export function chosenStack(): string | undefined {
   const choice = chooseStack(process.cwd());
   return choice?.kind === "several" ? undefined : choice?.stack;
@@ -123,7 +123,7 @@ export interface PulumiStack {
   readonly option: string | undefined;
 }
 
-/** For commands that run Pulumi. Says on standard error which stack it is. */
+/** Chooses the stack for a command that runs Pulumi, and names it on standard error. */
 export function stackForPulumi(folder: string = process.cwd()): PulumiStack {
   const choice = chooseStack(folder);
   if (choice) tell(choice);

@@ -8,12 +8,13 @@ import { mistakeOf, type Needs, refuseOrWarn } from "./mistakes";
 import { parsePulumi, runPulumi } from "./pulumi";
 import { UsageError } from "../usageError";
 
-/** By full name, such as `cloudflare:apiToken`; a hidden secret is `[secret]`. */
+/** Has the settings by full name, such as `cloudflare:apiToken`. A hidden secret is `[secret]`. */
 export type StackConfig = ReadonlyMap<string, string>;
 
 const schema = z.record(z.string(), z.object({ value: z.string().optional() }));
 
 /**
+ * Asks Pulumi for the settings.
  * @param withSecrets needs the stack's passphrase; also sets the credentials of its ESC environments in this process
  * @throws UsageError with Pulumi's message
  */
@@ -36,7 +37,10 @@ function stackConfigOf(value: unknown): StackConfig {
   );
 }
 
-/** @throws UsageError with every mistake, if one is in a needed setting */
+/**
+ * Checks and returns the `p2p:` settings.
+ * @throws UsageError with every mistake, if one is in a needed setting
+ */
 export function settingsIn(config: StackConfig, needs: Needs): FleetSettings {
   const names = [...config.keys()].flatMap((key) => (key.startsWith("p2p:") ? key.slice(4) : []));
   const { settings, mistakes } = readSettings({ names, get: (name) => config.get(`p2p:${name}`) });

@@ -1,4 +1,6 @@
-/** A stack that imports Pulumi ESC environments: the Pulumi CLI opens them, and merges them with the stack's file. */
+/**
+ * Reads a stack that imports Pulumi ESC environments. The Pulumi CLI opens them, and merges them with the stack's file.
+ */
 
 import { mkdtempSync, rmSync, writeFileSync } from "node:fs";
 import { tmpdir } from "node:os";
@@ -32,13 +34,13 @@ const listSchema = z.record(
 const ask = (stack: string, ...args: string[]): string =>
   runPulumi(["config", ...args, "--non-interactive"], stack, "pulumi config", DEADLINE_MS);
 
-/** @param file content of the stack's file */
+/** Returns whether the content of a stack's file names an ESC environment. */
 export function importsEnvironment({ environment }: Record<string, unknown>): boolean {
   return Object.keys(environment ?? {}).length > 0;
 }
 
 /**
- * No secret is decrypted.
+ * Returns the merged settings and variables, without decrypting any secret.
  * @param file content of the stack's file
  * @param known full names of the settings that the files have
  * @throws UsageError
@@ -62,7 +64,10 @@ export function openEnvironment(
   return { config: Object.fromEntries(config), variables: readable(table.variables, /^P2P_/) };
 }
 
-/** The variables for the APIs that the program uses, with their secrets. @throws UsageError */
+/**
+ * Returns the variables for the APIs that the program uses, with their secrets.
+ * @throws UsageError
+ */
 export function secretVariables(stack: string): Record<string, string> {
   return readable(parseTable(ask(stack, "--show-secrets")).variables, /^(TAILSCALE|CLOUDFLARE)_/);
 }
@@ -71,8 +76,8 @@ const mayBeMapping = (key: string): boolean =>
   key === "p2p:secretEnv" || (key.startsWith("p2p:") && !SECRETS.some((n) => key === `p2p:${n}`));
 
 /**
- * `pulumi config` silently leaves out an environment that is missing or has errors, although `up` stops.
- * `config get` prints the errors, but only after a value, so it gets a file that has one.
+ * Throws if an environment is missing or has errors. `pulumi config` silently leaves such a one out, although `up`
+ * stops. `config get` prints the errors, but only after a value, so it gets a file that has one.
  */
 function requireValid(stack: string, file: Record<string, unknown>): void {
   const folder = mkdtempSync(join(tmpdir(), "fleet-"));

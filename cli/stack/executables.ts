@@ -18,7 +18,7 @@ export function findExecutable(name: string, searchPath: string | undefined): st
   return undefined;
 }
 
-/** The first `pulumi` on a PATH that is not the lab's launcher, of this checkout or another. */
+/** Returns the first `pulumi` on a PATH that is not the lab's launcher, of this checkout or another. */
 export function findPulumiCli(searchPath: string): string | undefined {
   for (const folder of searchPath.split(path.delimiter)) {
     const file = findExecutable("pulumi", folder);

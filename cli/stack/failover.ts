@@ -1,4 +1,4 @@
-/** The failover that a stack remembers, so that commands see the same leader as `up`. */
+/** Reads the failover that a stack remembers, so that commands see the same leader as `up`. */
 
 import { type FleetSettings } from "../../components/fleet/settings/fleetSettings";
 import { type LeaderState } from "../../components/fleet/state/leader";
@@ -11,7 +11,7 @@ import { parsePulumi, runPulumi } from "./pulumi";
 const DEADLINE_MILLISECONDS = 60_000;
 
 /**
- * From the state, which unlike the outputs can be read without the passphrase.
+ * Reads the leader from the state, which unlike the outputs needs no passphrase.
  * @throws UsageError
  */
 function readLeaderState(stack: string): LeaderState | undefined {
@@ -20,7 +20,10 @@ function readLeaderState(stack: string): LeaderState | undefined {
   return outputs?.["leader"] as LeaderState | undefined;
 }
 
-/** Only a stack with a standby is asked: `p2p:failover` may have been turned off since. Without an answer the command goes on. */
+/**
+ * Returns the stack's failover. A stack with a standby is asked even without `p2p:failover`, which may have been turned
+ * off since. Without an answer the command goes on.
+ */
 export function rememberedFailover(
   stack: string,
   { failover, shard, standby }: Pick<FleetSettings, "failover" | "shard" | "standby">,

@@ -26,7 +26,7 @@ export interface StackFiles {
   readonly file: string;
   /** Relative path of the folder that the program runs in; empty if it is the current one. */
   readonly folder: string;
-  /** By name without `p2p:`; JSON for lists and mappings, and a placeholder for a secret. */
+  /** The settings by name without `p2p:`. Lists and mappings are JSON, and a secret is a placeholder. */
   readonly values: ReadonlyMap<string, string>;
   /** Names of settings that cannot be read in the repository: encrypted ones, and those from ESC. */
   readonly encrypted: readonly string[];
@@ -45,11 +45,12 @@ export interface Unopened {
 }
 
 const PROJECT = "p2p";
-/** Placeholder, because secrets cannot be read without the passphrase. */
+/** Gives a placeholder for every secret, because they cannot be read without the passphrase. */
 const CLOSED = { decrypt: () => "[secret]" };
 const IGNORE: Refuse = () => undefined;
 
 /**
+ * Reads a stack's settings from its files and its ESC environments.
  * @param stack its name, also as `organization/project/name`
  * @param refuse is told of single settings that Pulumi would refuse, in place of an error
  * @throws UsageError if a file cannot be read, or Pulumi would refuse it
@@ -81,10 +82,13 @@ export function readStackFiles(stack: string, refuse?: Refuse): StackFiles {
   });
 }
 
-/** For a caller that wants one setting, whatever is wrong with the others. */
+/** Reads the settings for a caller that wants one of them, whatever is wrong with the others. */
 export const peekStackFiles = (stack: string): StackFiles => readStackFiles(stack, IGNORE);
 
-/** Without the stack's environments, for a stack that may not exist yet. @throws UsageError */
+/**
+ * Reads the settings without the stack's environments, for a stack that may not exist yet.
+ * @throws UsageError
+ */
 export function readOwnFiles(stack: string): StackFiles {
   return inStackFile(stack, () => {
     const files = findFiles(stack);
@@ -92,7 +96,10 @@ export function readOwnFiles(stack: string): StackFiles {
   });
 }
 
-/** False also if the stack's file cannot be read, which the caller or Pulumi reports. */
+/**
+ * Returns whether the stack imports an ESC environment. An unreadable file gives false; the caller or Pulumi reports
+ * it.
+ */
 export function hasEnvironment(stack: string): boolean {
   try {
     return importsEnvironment(findFiles(stack).content);
@@ -101,7 +108,10 @@ export function hasEnvironment(stack: string): boolean {
   }
 }
 
-/** @throws UsageError if the stack's environments cannot be opened */
+/**
+ * Reads the settings together with the stack's environments.
+ * @throws UsageError if these cannot be opened
+ */
 export function requireEnvironment(stack: string): StackFiles {
   const files = peekStackFiles(stack);
   if (files.unopened) throw files.unopened.error;
@@ -161,7 +171,9 @@ function inStackFile<T>(stack: string, read: () => T): T {
   }
 }
 
-/** A command reads the settings several times, and `status --watch` in every round. */
+/**
+ * An opened environment is reused for this long: a command reads the settings several times, `--watch` in every round.
+ */
 const REMEMBERED_MS = 60_000;
 const answers = new Map<string, { until: number; answer: OpenEnvironment | UsageError }>();
 
@@ -180,7 +192,7 @@ function remembered(stack: string, content: object, open: () => OpenEnvironment)
   return answer;
 }
 
-/** Pulumi sorts the keys of a mapping. */
+/** Compares two settings whatever the order of their keys, because Pulumi sorts those of a mapping. */
 function isSameText(a = "", b = ""): boolean {
   try {
     return a === b || isDeepStrictEqual(JSON.parse(a), JSON.parse(b));

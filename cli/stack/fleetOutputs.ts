@@ -1,4 +1,4 @@
-/** A fleet's outputs, whether or not the team's program exports them. */
+/** Reads a fleet's outputs, whether or not the team's program exports them. */
 
 import { isDeepStrictEqual } from "node:util";
 import * as z from "zod";
@@ -6,7 +6,7 @@ import { FLEET_TYPE, nameInUrn, type Outputs, recordIn } from "../../components/
 import { UsageError } from "../usageError";
 import { parsePulumi, runPulumi } from "./pulumi";
 
-/** For outputs that the state has only if the program exports them. */
+/** Messages give this advice for outputs that the state has only if the program exports them. */
 export const EXPORT_ADVICE = "a program with new Fleet has to export fleet.outputs for this";
 
 const exportSchema = z.object({
@@ -24,7 +24,7 @@ const exportSchema = z.object({
 });
 
 /**
- * The outputs of each fleet's last run by its name, without the secret ones.
+ * Returns the outputs of each fleet's last run by its name, without the secret ones.
  * @param state what `pulumi stack export` prints
  * @throws UsageError if a fleet's record cannot be read
  */
@@ -43,6 +43,7 @@ export function recordedOutputs(state: unknown): Map<string, Outputs> {
 }
 
 /**
+ * Returns the outputs of the wanted fleet, or of the only one.
  * @param wanted `P2P_FLEET`
  * @returns undefined if no fleet has finished a run
  * @throws UsageError if it is not clear which fleet is meant
@@ -62,7 +63,7 @@ export function chooseFleet(
 }
 
 /**
- * The stack's outputs if they are a fleet's, else those that the fleet has recorded in the state.
+ * Returns the stack's outputs if they are a fleet's, or else those that the fleet has recorded in the state.
  * @throws UsageError
  */
 export function readFleetOutputs(stack: string | undefined, showSecrets = false): unknown {

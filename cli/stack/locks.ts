@@ -4,7 +4,6 @@ import * as fs from "node:fs";
 import * as os from "node:os";
 import * as path from "node:path";
 
-/** Owner of a stack's lock. */
 export interface LockOwner {
   pid: number;
   username: string;
@@ -17,7 +16,7 @@ export interface FoundLock {
   owner: LockOwner;
 }
 
-/** Every lock in the folder. A lock that cannot be read counts, with an unknown owner. */
+/** Returns every lock in the folder. One that cannot be read counts too, with an unknown owner. */
 export function findLocks(folder: string): FoundLock[] {
   if (!fs.existsSync(folder)) return [];
   const names = fs.readdirSync(folder).filter((name) => name.endsWith(".json"));
@@ -45,7 +44,7 @@ export function hereNow(): Here {
   return { hostname: os.hostname(), now: Date.now(), isAlive };
 }
 
-/** True if the owner ran on this machine and its process no longer exists. */
+/** Returns whether the owner ran on this machine, and its process no longer exists. */
 export function isStale(owner: LockOwner): boolean {
   return owner.hostname === os.hostname() && owner.pid > 0 && !isAlive(owner.pid);
 }

@@ -1,4 +1,6 @@
-/** The login that `pulumi login` has stored. Read from the CLI's file, because the CLI would start one if there is none. */
+/**
+ * Reads the login that `pulumi login` has stored from the CLI's file, because the CLI would start one if there is none.
+ */
 
 import { readFileSync } from "node:fs";
 import { homedir } from "node:os";

@@ -7,33 +7,36 @@ import { UsageError } from "../usageError";
 
 export type Setting = keyof typeof SETTINGS.shape;
 
-/** The settings without which a command would do the wrong thing, or print it. */
+/** Names the settings without which a command would do the wrong thing, or print it. */
 export type Needs = "all" | readonly Setting[];
 
-/** They decide how nodes reach each other, and with that which ones are deployed and vote. */
+/** These settings decide how nodes reach each other, and with that which ones are deployed and vote. */
 export const NETWORK = ["tailnet", "cloudflare", "paths", "relay"] as const;
 
 export interface Mistake {
-  /** Without `p2p:`; undefined for a key of another program. */
+  /** The setting's name without `p2p:`, or undefined for a key of another program. */
   readonly setting: string | undefined;
   readonly text: string;
 }
 
-/** @param text a sentence of `readSettings`, which starts with its key. A misspelt key counts as the one that was meant. */
+/**
+ * Finds the setting that a mistake is in. A misspelt key counts as the one that was meant.
+ * @param text a sentence of `readSettings`, which starts with its key
+ */
 export function mistakeOf(text: string, key = text): Mistake {
   const name = /^p2p:([^\s.:[]+)/.exec(key)?.[1];
   if (name === undefined || Object.hasOwn(SETTINGS.shape, name)) return { setting: name, text };
   return { setting: findNearIn(Object.keys(SETTINGS.shape))(name), text };
 }
 
-/** `status --watch` reads the settings again and again. */
+/** Each warning is printed once, because `status --watch` reads the settings again and again. */
 const warned = new Set<string>();
 
 /** Lets every command go on with the files' settings if the stack's ESC environment cannot be opened. */
 export const ESC_OPTIONAL = "FLEET_ESC_OPTIONAL";
 
 /**
- * For a stack whose environment cannot be opened: warns on standard error, if the command may go on.
+ * Warns that the stack's environment cannot be opened, if the command may go on without it.
  * @param isHarmless the environment cannot change which hosts the command acts on, or how
  * @throws UsageError otherwise
  */

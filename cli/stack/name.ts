@@ -1,4 +1,4 @@
-/** Names of stacks: `NAME`, `ORGANIZATION/NAME` or `ORGANIZATION/PROJECT/NAME`. */
+/** Handles the names of stacks: `NAME`, `ORGANIZATION/NAME` or `ORGANIZATION/PROJECT/NAME`. */
 
 import { basename } from "node:path";
 
@@ -10,19 +10,19 @@ function organizationOf(stack: string): string | undefined {
   return others.length === 0 || first === NO_ORGANIZATION ? undefined : first;
 }
 
-/** Another stack of the same organization and project. */
+/** Returns the name of another stack of the same organization and project. */
 export const siblingOf = (stack: string, name: string): string =>
   stack.slice(0, stack.lastIndexOf("/") + 1) + name;
 
-/** The shortest name that means the same stack to everybody in its project. */
+/** Returns the shortest name that means the same stack to everybody in its project. */
 export function shortName(stack: string): string {
   const organization = organizationOf(stack);
   return organization === undefined ? basename(stack) : `${organization}/${basename(stack)}`;
 }
 
 /**
- * Arguments for Pulumi that list the project's stacks, for `findStack`. Pulumi leaves out the organization that a bare
- * name means, which is wanted only if `stack` is a bare name too.
+ * Returns the arguments with which Pulumi lists the project's stacks, for `findStack`. Pulumi leaves out the
+ * organization that a bare name means, which is wanted only if `stack` is a bare name too.
  */
 export function listArguments(stack: string | undefined): string[] {
   const isQualified = stack !== undefined && organizationOf(stack) !== undefined;
@@ -36,7 +36,7 @@ export function findStack<T extends { readonly name: string }>(
   return listed.find(({ name }) => shortName(name) === shortName(stack));
 }
 
-/** The listed stacks that have the same last name, and so the same settings file. */
+/** Returns the listed stacks that have the same last name, and so the same settings file. */
 export function namesakesOf(listed: readonly { readonly name: string }[], stack: string): string[] {
   return listed.flatMap(({ name }) => (basename(name) === basename(stack) ? shortName(name) : []));
 }

@@ -20,7 +20,7 @@ const throwRefusal: Refuse = (_, message) => {
   throw new StackFileError(message);
 };
 
-/** True when a value is or contains `{ secure: … }`. */
+/** Returns whether a value is or contains `{secure: …}`. */
 export function hasSecure(value: unknown): boolean {
   if (Array.isArray(value)) return value.some(hasSecure);
   if (!isRecord(value)) return false;
@@ -69,7 +69,7 @@ export function openConfig(
   return { values, secretKeys };
 }
 
-/** Like the CLI and in its words, does not accept JSON in a string as an object. */
+/** Refuses JSON in a string where an object is declared, as the CLI does, and in its words. */
 function checkStructure(
   key: string,
   value: unknown,

@@ -62,7 +62,10 @@ function readValue({ stack, from, showSecrets }: OutputSource): unknown {
   return parseOutputs(text);
 }
 
-/** @throws UsageError if there are no outputs, or they come from another program */
+/**
+ * Reads and checks the outputs.
+ * @throws UsageError if there are none, or they come from another program
+ */
 export function readOutputs(source: OutputSource): StackOutputs {
   const result = schema.safeParse(readValue(source));
   if (result.success) return result.data;

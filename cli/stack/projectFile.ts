@@ -25,7 +25,7 @@ export interface ProjectConfigEntry {
   type?: string;
 }
 
-/** Pulumi.yaml in `folder` or above it; undefined where there is none. */
+/** Finds Pulumi.yaml in `folder` or above it, or returns undefined. */
 export function findProjectFile(folder: string): string | undefined {
   for (let at = path.resolve(folder); ; at = path.dirname(at)) {
     for (const name of ["Pulumi.yaml", "Pulumi.yml"]) {
@@ -36,7 +36,7 @@ export function findProjectFile(folder: string): string | undefined {
   }
 }
 
-/** The settings in Pulumi.yaml: the folder of the stacks' files, and defaults for all stacks. */
+/** Reads the settings in Pulumi.yaml: the folder of the stacks' files, and the defaults for all stacks. */
 export function readSettingsBlock(
   project: string,
   root: string,
@@ -71,7 +71,7 @@ function readConfigBlock(
   return Object.fromEntries(entries) as Record<string, ProjectConfigEntry>;
 }
 
-/** `key` → `project:key`; `ns:config:key` → `ns:key`. */
+/** Turns `key` into `project:key`, and `ns:config:key` into `ns:key`. */
 export function normalizeKey(project: string, key: string): string {
   const parts = key.split(":");
   if (parts.length === 1) return `${project}:${key}`;
@@ -82,7 +82,7 @@ export function normalizeKey(project: string, key: string): string {
   );
 }
 
-/** A configuration value as the program receives it: text, or JSON for lists and maps. */
+/** Returns a configuration value as the program receives it: text, or JSON for lists and maps. */
 export function configText(value: unknown): string {
   if (value === null || value === undefined) return "";
   return typeof value === "object" ? JSON.stringify(value) : String(value);

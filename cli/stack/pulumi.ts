@@ -11,11 +11,11 @@ export interface PulumiCommand {
   readonly env: NodeJS.ProcessEnv;
 }
 
-/** The backend of a lab's own stack. */
+/** Matches the backend of a lab's own stack. */
 const LAB_BACKEND = /^file:\/\/\/run\/fleet-lab\/[a-z0-9]+\/state\/?$/;
 
 /**
- * The Pulumi CLI on PATH, unless FLEET_PULUMI names another executable. The lab's launcher, which can start the
+ * Returns the Pulumi CLI on PATH, unless FLEET_PULUMI names another executable. The lab's launcher, which can start the
  * embedded engine, is used only if PULUMI_ENGINE is set, or for a lab's own stack.
  * @throws UsageError if there is no CLI
  */
@@ -69,7 +69,7 @@ export function parsePulumi(text: string): unknown {
   }
 }
 
-/** Only the error, because the launcher also prints which engine runs. */
+/** Extracts the error from stderr, where the launcher also prints which engine runs. */
 function whyOf(stderr: string): string {
   const lines = stderr.split("\n").filter((line) => !line.startsWith("engine: "));
   return lines

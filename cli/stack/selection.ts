@@ -1,4 +1,6 @@
-/** The stack that `pulumi stack select` has selected. Read from the CLI's file, because the CLI may need a login. */
+/**
+ * Finds the stack that `pulumi stack select` has selected. It reads the CLI's file, because the CLI may need a login.
+ */
 
 import { createHash } from "node:crypto";
 import { existsSync, readFileSync, realpathSync } from "node:fs";
@@ -20,7 +22,9 @@ const workspace = z.object({
   stacks: z.record(z.string(), z.string()).default({}),
 });
 
-/** @returns several names if different stacks are selected in several backends, and it is unknown which one is in use */
+/**
+ * Returns the selected stack, or several if different backends have different ones, and it is unknown which is in use.
+ */
 export function selectedStacks(project: ProjectIdentity, env: NodeJS.ProcessEnv): string[] {
   const named = env["PULUMI_OPTION_STACK"] || env["PULUMI_STACK"];
   if (named) return [named];
@@ -53,7 +57,7 @@ function readWorkspace(
   return { stacks: {} };
 }
 
-/** The CLI knows a project by the shell's path to it, which may contain symbolic links. */
+/** Returns the paths by which the CLI may know a project. It uses the shell's, which may contain symbolic links. */
 function pathsOf(file: string, shellFolder: string | undefined): string[] {
   const here = process.cwd();
   const isHere = shellFolder && existsSync(shellFolder) && realpathSync(shellFolder) === here;
