@@ -1,4 +1,7 @@
-/** The probe of `fleet status`: only the daemon's state. Compares nothing, so no release is rendered. */
+/**
+ * Builds the probe of `fleet status`, which asks only for the daemon's state. It compares nothing, so it renders no
+ * release.
+ */
 
 import { FORMER_LEADERS } from "../components/fleet/leader/part";
 import { type DeployHostPlan } from "../hosts/plan/types";

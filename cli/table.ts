@@ -1,4 +1,4 @@
-/** A plain text table. Columns have their natural width; the last one is wrapped. */
+/** Renders a plain text table. Columns have their natural width, and the last one is wrapped. */
 
 import Table from "cli-table3";
 
@@ -6,7 +6,7 @@ const GAP = 2;
 const NARROWEST_LAST = 20;
 const NARROWEST = 8;
 const WIDEST = 26;
-/** Widest name that is not cut: a cut name cannot be copied, and may look like another. */
+/** Names up to this width are not cut: a cut name cannot be copied, and may look like another. */
 const WIDEST_NAME = 40;
 
 const withoutColour = (text: string): string => text.replace(/\u001b\[[0-9;]*m/g, "");
@@ -14,7 +14,7 @@ const visibleLength = (text: string): number => withoutColour(text).length;
 
 type Rows = readonly (readonly string[])[];
 
-/** Minimal width of each column for a given measure of cells. */
+/** Returns the width that each column needs, by the given measure of a cell. */
 function columnWidths(rows: Rows, measure: (cell: string) => number): number[] {
   return Array.from({ length: rows[0]?.length ?? 0 }, (_, column) =>
     Math.min(
@@ -28,14 +28,13 @@ function longestWord(cell: string): number {
   return Math.max(...cell.split(" ").map(visibleLength));
 }
 
-/** Total width of all columns except the last. */
+/** Returns the total width of all columns except the last. */
 function widthOfOthers(widths: readonly number[]): number {
   return widths.slice(0, -1).reduce((sum, each) => sum + each + GAP, 0);
 }
 
 /**
- * Returns the same rows. If words would be cut at this width, some columns are put into the last one, in front of its
- * text.
+ * Folds some columns into the last one, in front of its text, if words would otherwise be cut at this width.
  * @param folded indices of those columns; a cell `-` is left out
  */
 export function foldColumns(rows: Rows, folded: readonly number[], width: number): Rows {
@@ -50,6 +49,7 @@ export function foldColumns(rows: Rows, folded: readonly number[], width: number
 }
 
 /**
+ * Renders the rows as a table.
  * @param rows of equal length, the header first
  * @param width columns of the terminal; no line is longer
  */
@@ -75,7 +75,9 @@ export function renderTable(rows: Rows, width: number): string {
     .join("\n");
 }
 
-/** The row if every cell fits; null if one has to be wrapped, or has characters that may be wider than others. */
+/**
+ * Returns the row as one line, or null if a cell has to be wrapped, or has characters that may be wider than others.
+ */
 function oneLine(row: readonly string[], colWidths: readonly number[]): string | null {
   const gaps = row.map((cell, column) => {
     const text = withoutColour(cell);
@@ -94,7 +96,7 @@ const BORDER = Object.fromEntries(
     .map((name) => [name, ""]),
 );
 
-/** A table of its own for each row, because the time for a table grows with the square of its rows. */
+/** Wraps one row as a table of its own, because the library's time for a table grows with the square of its rows. */
 function wrapped(row: readonly string[], colWidths: readonly number[]): string[] {
   const table = new Table({
     chars: BORDER,
@@ -107,7 +109,7 @@ function wrapped(row: readonly string[], colWidths: readonly number[]): string[]
   return table.toString().split("\n");
 }
 
-/** A label followed by words, wrapped to `width`. */
+/** Renders a label followed by words, wrapped to `width`. */
 export function renderList(label: string, words: readonly string[], width: number): string {
   const lines = [label];
   for (const word of words.length > 0 ? words : ["none"]) {

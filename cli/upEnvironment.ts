@@ -1,9 +1,9 @@
-/** Pulumi's own settings that an `up` of a fleet needs. The user's environment and options win over them. */
+/** Sets Pulumi's own variables that an `up` of a fleet needs. The user's environment and options win over them. */
 
 import { PARALLELISM } from "../components/fleet/report/stepNotes";
 import { loadStackContext } from "./stack/settings";
 
-/** @param stack and `folder` as given on the command line */
+/** Returns the variables for a stack and a folder as they were given on the command line. */
 export function upEnvironment(stack: string | undefined, folder = "."): Record<string, string> {
   // Otherwise one lost session would stop the other hosts, and the run would have no recap.
   return { ...PARALLELISM, ...(usesPlugin(stack, folder) && { PULUMI_CONTINUE_ON_ERROR: "true" }) };

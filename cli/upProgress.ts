@@ -1,4 +1,4 @@
-/** The progress of `fleet up`, in the terminal's last row while Pulumi draws its table above it. */
+/** Shows the progress of `fleet up` in the terminal's last row, while Pulumi draws its table above it. */
 
 import { mkdtempSync, readFileSync, rmSync } from "node:fs";
 import { tmpdir } from "node:os";
@@ -18,7 +18,7 @@ const NO_TABLE = ["json", "diff", "non-interactive", "logtostderr"];
 
 type Terminal = Pick<NodeJS.WriteStream, "rows" | "columns"> & { write(text: string): unknown };
 
-/** True where Pulumi draws its table. */
+/** Returns whether Pulumi draws its table, beside which the line can be shown. */
 export function showsProgress(
   args: readonly string[],
   environment: NodeJS.ProcessEnv = process.env,
@@ -74,7 +74,7 @@ export async function withProgress<T>(
 
 type Written = Progress & { readonly running?: readonly RunningCommand[] };
 
-/** Null before the program has begun, and after its end. */
+/** Reads the program's progress, which is null before it has begun, and after its end. */
 function progressIn(file: string): Written | null {
   try {
     return JSON.parse(readFileSync(file, "utf8")) as Written | null;

@@ -1,4 +1,4 @@
-/** A user's mistake: printed without a stack trace, exit code 2. */
+/** Reports a user's mistake. It is printed without a stack trace, and the exit code is 2. */
 export class UsageError extends Error {
   override readonly name = "UsageError";
   constructor(

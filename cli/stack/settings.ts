@@ -1,4 +1,4 @@
-/** `--stack`: the inventory and the settings that `pulumi up` uses for that stack. */
+/** Loads the inventory's path and the settings that `pulumi up` uses for a stack, for commands with `--stack`. */
 
 import { Option } from "commander";
 import { basename, isAbsolute, join } from "node:path";
@@ -40,22 +40,22 @@ export const stackOption = (): Option =>
 export const inventoryOption = (): Option =>
   new Option("--file <file>", `inventory (default: the stack's, or ${DEFAULT_INVENTORY})`);
 
-/** Inventory and settings of a command. */
+/** Holds the inventory's path and the settings of a command. */
 export interface StackContext {
-  /** undefined: no stack was named, selected or the only one. */
+  /** This is undefined if no stack was named or selected, and the project does not have exactly one. */
   readonly stack: string | undefined;
   /** Path of the inventory; `-` is standard input. */
   readonly file: string;
   /** With a standby, the first use reads the stack's state. */
   readonly planOptions: PlanOptions;
-  /** Without a stack, the defaults. */
+  /** Without a stack, these are the defaults. */
   readonly settings: FleetSettings;
   readonly policy: FleetPolicy;
-  /** Longest probe of a slow host. */
+  /** The probe of a slow host may take this long. */
   readonly probeSeconds: number;
   /** Monitors that the stack names; empty if they are chosen automatically. */
   readonly monitors: readonly string[];
-  /** Names of tunnels that are protected by the fleet's service token. */
+  /** Returns the names of the tunnels that the fleet's service token protects. */
   readonly guardedNames: (plan: FleetPlan) => string[];
   /**
    * Prints mistakes in the stack's settings that do not prevent a plan.
@@ -65,7 +65,7 @@ export interface StackContext {
   readonly reportFaults: (plan: FleetPlan | undefined, withFindings?: boolean) => boolean;
   /** Mistakes at a position of the stack's file. */
   readonly findings?: readonly Finding[];
-  /** How the fleet is divided over stacks; undefined where it is not, or no stack is named. */
+  /** Divides the fleet over its stacks. It is undefined if the fleet is not divided, or no stack is named. */
   readonly divide?: (plan: FleetPlan) => Division;
 }
 
@@ -77,8 +77,10 @@ interface StackOptions {
 }
 
 /**
- * @param inventory path of the inventory; else the stack's, or the default one
- * @param needs besides the inventory's path. Other settings with a mistake have their defaults, and get a warning.
+ * Chooses the stack, and reads its settings.
+ * @param inventory the inventory's path; by default the stack's, or the default one
+ * @param needs the settings that the command needs besides that path. Others with a mistake have their defaults, and
+ * get a warning.
  * @throws UsageError with every mistake in the stack's settings, if one is in a needed setting
  */
 export function loadStackContext(
@@ -174,7 +176,9 @@ export function loadStackContext(
   };
 }
 
-/** An environment that cannot be opened is assumed to have the secrets that the files' settings need. */
+/**
+ * Returns the settings to check. An environment that cannot be opened is assumed to have the secrets that they need.
+ */
 function sourceOf({ values, unopened }: Pick<StackFiles, "values" | "unopened">): SettingsSource {
   const get = (name: string): string | undefined => values.get(name);
   const faultsWith = (names: readonly string[]): number => {
@@ -188,7 +192,7 @@ function sourceOf({ values, unopened }: Pick<StackFiles, "values" | "unopened">)
   return { names, get };
 }
 
-/** With `p2p:shard.voters`, most settings are in the file of the stack with the voters. */
+/** Reads a stack's settings. With `p2p:shard.voters`, most of them come from the file of the stack with the voters. */
 export function readOf(
   stack: string,
   own: SettingsSource,

@@ -6,7 +6,10 @@ import { explain, type Observation } from "../why/explain";
 import { fleetLine, type Invocation, nextStep } from "../why/next";
 import { type Adviser } from "./attention";
 
-/** @param invocationOf returns the stack and the inventory with which commands reach a host, or the whole fleet */
+/**
+ * Returns an adviser for the observed fleet.
+ * @param invocationOf returns the stack and the inventory with which commands reach a host, or the whole fleet
+ */
 export function adviserFor(
   hosts: ReadonlyMap<string, HostPlan>,
   observation: Observation,

@@ -1,4 +1,6 @@
-/** What the short form of `fleet status` lists below its verdict. Pure; every judgement is one of the full form. */
+/**
+ * Chooses what the short form of `fleet status` lists below its verdict. Pure; every judgement is one of the full form.
+ */
 
 import { describeCheck } from "../../components/fleet/checks/text";
 import { isBroken } from "../../components/fleet/leader/leadership";
@@ -34,7 +36,7 @@ export interface Adviser {
   readonly command: (name: string, ...words: string[]) => string;
 }
 
-/** Those of the whole fleet come first, then hosts that are down, then the rest. */
+/** Lists what needs a person: concerns of the whole fleet first, then hosts that are down, then the rest. */
 export function concernsOf(status: FleetStatus, adviser: Adviser): Concern[] {
   const { hosts, problems = [], failedChecks = [], rollout, repair } = status;
   const { forHosts, command } = adviser;
@@ -160,7 +162,7 @@ function alike<T extends Finding>(findings: readonly T[]) {
   }).sort((a, b) => b.names.length - a.names.length);
 }
 
-/** Every kind of the section `problems` is shown, with its remedy. */
+/** Turns every problem of the section `problems` into a concern with its remedy. */
 function workConcerns(problems: readonly Problem[], { forHosts, command }: Adviser): Concern[] {
   const ofFleet = problems.filter(({ host }) => host === null);
   const ofHosts = problems.flatMap((one) => (one.host === null ? [] : { ...one, host: one.host }));

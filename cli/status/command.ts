@@ -1,4 +1,4 @@
-/** `fleet status`: probes every deployed host and shows its state. Changes nothing. */
+/** `fleet status` probes every deployed host and shows its state. It changes nothing. */
 
 import { Command } from "commander";
 import { notes } from "../helpText";

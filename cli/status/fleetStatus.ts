@@ -49,7 +49,7 @@ import { sightingOf, statusOf } from "../../components/selfManaged/sighting";
 export interface HostStatus extends NodeStatus, HostRound, HostRelease {
   readonly host: string;
   readonly provider: string;
-  /** From the inventory; null if it is unknown. */
+  /** The price in the inventory, or null if it is unknown. */
   readonly price?: Price | null;
   /** Since when it has this state (ISO 8601); null if unknown. */
   readonly since: string | null;
@@ -73,7 +73,7 @@ export interface HostStatus extends NodeStatus, HostRound, HostRelease {
 }
 
 export interface LeaderStatus extends Leadership {
-  /** About former leaders that would lead again, nodes that still follow one, and a failover. */
+  /** Warns of former leaders that would lead again, of nodes that still follow one, and of a failover. */
   readonly warnings: readonly string[];
   /** Hosts with `role: coordinator` that do not lead; left out if there are none. */
   readonly withoutJobs?: readonly string[];
@@ -108,7 +108,7 @@ export interface FleetStatus extends FleetRound {
 
 export type HostsStatus = Omit<FleetStatus, "tunnels">;
 
-/** Hosts that read a self-managed leader's queue: more than one, in case one cannot. */
+/** This many hosts read a self-managed leader's queue, in case one cannot. */
 const QUEUE_READERS = 3;
 
 export function exitCodeOf(status: FleetStatus, isStrict = false): number {
@@ -218,7 +218,7 @@ export function judgeFleet(
   };
 }
 
-/** What the probes of all hosts show together, and the status of one host depends on. */
+/** Holds what the probes of all hosts show together, on which the status of each host depends. */
 interface FleetView {
   readonly voters: FleetPlan["voters"];
   readonly seen: ReadonlyMap<string, Facts | undefined>;
@@ -311,5 +311,5 @@ function leaderStatus(
 }
 
 const ALONE: NodeStatus = { state: "ISOLATED", detail: ISOLATED };
-/** `startWarnings` gives the detail. */
+/** A host that may not start again has this state. `startWarnings` gives the detail. */
 const FRAGILE: NodeStatus = { state: "DEGRADED", detail: "" };

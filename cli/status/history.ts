@@ -1,4 +1,4 @@
-/** `fleet status --history`: a host's past states, from the monitors, and its releases, from the host. */
+/** `fleet status --history` shows a host's past states, from the monitors, and its releases, from the host. */
 
 import * as z from "zod";
 import { withSsh } from "../../components/host/sshConnector";
@@ -77,7 +77,7 @@ export async function showHistory(host: string, options: HistoryOptions): Promis
   process.stdout.write(`${states}\n${renderReleases(releases, tableWidth())}`);
 }
 
-/** The host's past states from the first monitor that answers. */
+/** Reads the host's past states from the first monitor that answers. */
 async function askMonitors(
   monitors: Monitors,
   host: string,
@@ -122,6 +122,7 @@ async function read(ask: AskMonitor, node: string, start: number, end: number, s
 }
 
 /**
+ * Joins the samples into periods with the same state.
  * @param start seconds since 1970, like `end` and the times of the series
  */
 export function stretches(series: Series, start: number, end: number, step: number): Stretch[] {

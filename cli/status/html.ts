@@ -1,4 +1,7 @@
-/** Building blocks of the status page. Arguments and results are HTML, except for those of `escape` and `time`. */
+/**
+ * Renders the building blocks of the status page. Arguments and results are HTML, except for those of `escape` and
+ * `time`.
+ */
 
 import { minute } from "../../components/fleet/report/text";
 import { clean } from "../../components/untrusted";
@@ -12,7 +15,7 @@ export interface Column<Row> {
   readonly isObvious?: true;
 }
 
-/** Columns without any content are left out. */
+/** Renders a table, without the columns that have no content. */
 export function table<Row>(columns: readonly Column<Row>[], rows: readonly Row[]): string {
   const below = columns.filter(({ kind }) => kind === "below");
   const filled = columns

@@ -1,4 +1,4 @@
-/** What the hosts know about the last pass of `fleet repair`. Pure. */
+/** Judges the last pass of `fleet repair` by the notes that the hosts keep. Pure. */
 
 import { minute } from "../../components/fleet/report/text";
 import { type RepairSettings } from "../../components/fleet/settings/features/repair";
@@ -6,7 +6,7 @@ import { describeAge } from "../../components/fleet/work/text";
 import { type Notes } from "../../components/repair/notes";
 
 export interface RepairStatus {
-  /** null if no pass has run yet. */
+  /** This is null if no pass has run yet. */
   readonly lastPass: {
     /** ISO 8601. */
     readonly at: string;
@@ -18,7 +18,7 @@ export interface RepairStatus {
   } | null;
   /** No pass has run within `p2p:repair.silentMinutes`. */
   readonly isOverdue: boolean;
-  /** null unless `fleet repair --pause` is in force. */
+  /** This is null unless `fleet repair --pause` is in force. */
   readonly pause: { readonly at: string; readonly operator: string } | null;
 }
 

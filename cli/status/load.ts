@@ -73,7 +73,10 @@ export async function loadStatus(
   };
 }
 
-/** Asks only hosts that have just answered, so that nobody waits twice for one that is down. */
+/**
+ * Reads the notes of `fleet repair`, only from hosts that have just answered, so that nobody waits twice for a dead
+ * one.
+ */
 async function askOfRepair(
   { settings: { repair, monitoring } }: StackContext,
   part: FleetPlan,
@@ -85,7 +88,9 @@ async function askOfRepair(
   return notes && repairStatus(notes, repair, new Date());
 }
 
-/** A stack's hosts, the voters and the leader: without these nobody knows whether there is a quorum, or who leads. */
+/**
+ * Adds the voters and the leader to a stack's hosts. Without them nobody knows whether there is a quorum, or who leads.
+ */
 function withVoters(part: FleetPlan, { hosts, voters, coordinator }: FleetPlan): FleetPlan {
   const isSeen = (name: string) =>
     part.hosts.has(name) || voters.declared.includes(name) || name === coordinator;

@@ -1,4 +1,4 @@
-/** `fleet status --html`: a page without scripts and external resources. Pure. */
+/** Renders the page of `fleet status --html`, which has no scripts and no external resources. Pure. */
 
 import { describeCheck } from "../../components/fleet/checks/text";
 import { type FleetCost } from "../../components/cost/cost";
@@ -23,13 +23,14 @@ import { copyTable, problemList, queueTables, serviceTable } from "./pageRound";
 import { byProvider, type ProviderStatus, type Trouble } from "./providers";
 import { describeCommits, describeRollout } from "./rollout";
 
-/** Names in one line, and problems of one provider; the table of hosts has all of them. */
+/** These limit the names in one line, and the problems of one provider. The table of hosts has all of them. */
 const SHOWN_HOSTS = 3;
 const SHOWN_TROUBLES = 5;
 
 /**
- * @param at time of the probe
- * @param refresh seconds after which a browser reloads the page; undefined: never
+ * Renders the whole page.
+ * @param at the time of the probe
+ * @param refresh seconds after which a browser reloads the page; undefined for never
  */
 export function renderPage(status: FleetStatus, at: Date, refresh?: number): string {
   const { hosts, cost, problems = [] } = status;
@@ -146,7 +147,7 @@ function costCard(cost: FleetCost | undefined): string {
   ]);
 }
 
-/** It also lists providers at which machines are paid for, but none is deployed. */
+/** Renders the table of providers, including those at which machines are paid for, but none is deployed. */
 function providerTable({ hosts, cost }: FleetStatus): string {
   const deployed = byProvider(hosts);
   const sums = new Map(cost?.providers.map((sum) => [sum.provider, sum]));
@@ -170,7 +171,7 @@ function healthyCell({ hosts, healthy }: ProviderStatus): string {
   return `<span class="${healthy === hosts ? "well" : "ill"}">${healthy} of ${hosts}</span>`;
 }
 
-/** The problems of the most hosts come first. */
+/** Lists a provider's problems, those of the most hosts first. */
 function troublesCell({ troubles }: ProviderStatus): string {
   if (troubles.length === 0) return "";
   const sorted = [...troubles].sort((a, b) => b.hosts.length - a.hosts.length);

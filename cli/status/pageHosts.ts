@@ -1,4 +1,4 @@
-/** The status page's table of hosts. Pure. */
+/** Renders the status page's table of hosts. Pure. */
 
 import { unusedKindOf } from "../../components/cost/cost";
 import { describePrice } from "../../components/cost/text";
@@ -52,7 +52,7 @@ const COLUMNS: readonly Column<HostStatus>[] = [
   { title: "Detail", kind: "below", cell: ({ detail }) => escape(detail) },
 ];
 
-/** Hosts that are not healthy come first, then those that should work and do not. */
+/** Renders the table with the unhealthy hosts first, and then those that should work and do not. */
 export function hostTable(hosts: readonly HostStatus[]): string {
   const sorted = [...hosts].sort((a, b) => rankOf(a) - rankOf(b) || byNumber(a.host, b.host));
   return table(COLUMNS, sorted);
@@ -93,8 +93,8 @@ function jobsCell(work: WorkStatus): string {
 }
 
 /**
- * A figure above its bar.
- * @param limit marked on the bar: from there on the node gets no work
+ * Renders a figure above its bar.
+ * @param limit is marked on the bar: from there on the node gets no work
  */
 function gauge(percent: number | null, limit?: number, isOver = false): string {
   if (percent === null) return "";

@@ -1,4 +1,4 @@
-/** The status page's problems, and its tables of the queue, services and copies. Pure. */
+/** Renders the status page's problems, and its tables of the queue, services and copies. Pure. */
 
 import { hostList } from "../../components/fleet/report/hostList";
 import { type Queue, type QueueFact } from "../../components/host/facts/queue";

@@ -1,4 +1,4 @@
-/** The section `problems` of `fleet status`, and what to do about each kind. */
+/** Renders the section `problems` of `fleet status`, with what to do about each kind. */
 
 import { hostList } from "../../components/fleet/report/hostList";
 import { type Problem } from "../../components/fleet/work/types";
@@ -7,7 +7,7 @@ import { colour } from "../terminal";
 import { INDENT } from "./section";
 
 const SHOWN_HOSTS = 3;
-/** Of each kind; the JSON has all. */
+/** At most this many problems of each kind are shown. The JSON has all. */
 const SHOWN_PROBLEMS = 5;
 
 export const REMEDIES: Readonly<Record<Problem["kind"], string>> = {
@@ -35,7 +35,7 @@ export interface ProblemGroup {
   readonly lines: readonly string[];
 }
 
-/** By kind. Hosts with the same text share a line. */
+/** Groups the problems by kind. Hosts with the same text share a line. */
 export function groupProblems(problems: readonly Problem[]): ProblemGroup[] {
   return [...new Set(problems.map(({ kind }) => kind))].map((kind) => {
     const hosts = new Map<string, string[]>();
@@ -50,7 +50,7 @@ export function groupProblems(problems: readonly Problem[]): ProblemGroup[] {
   });
 }
 
-/** With an empty line at the end; nothing without problems. */
+/** Renders the section with an empty line at its end, or nothing if there are no problems. */
 export function problemLines(problems: readonly Problem[], width: number): string[] {
   if (problems.length === 0) return [];
   const rows = groupProblems(problems).flatMap(({ kind, lines }) => [

@@ -1,4 +1,4 @@
-/** The fleet by provider: number of healthy nodes, and the problems of the others. Pure. */
+/** Sums up the fleet by provider: the number of healthy nodes, and the problems of the others. Pure. */
 
 import { groupBy } from "../../components/fleet/report/groupBy";
 import { type HostStatus } from "./fleetStatus";
@@ -16,10 +16,10 @@ export interface ProviderStatus {
   readonly troubles: readonly Trouble[];
 }
 
-/** For sorting names: gpu-9 comes before gpu-10. */
+/** Compares names so that gpu-9 comes before gpu-10. */
 export const byNumber = new Intl.Collator("en", { numeric: true }).compare;
 
-/** Sorted by name. */
+/** Groups the hosts by provider, sorted by its name. */
 export function byProvider(hosts: readonly HostStatus[]): ProviderStatus[] {
   const groups = groupBy(
     hosts,
@@ -42,7 +42,7 @@ function wordsOf({ host, state, detail }: HostStatus): string {
   return `${state} ${detail.replaceAll(host, "")}`;
 }
 
-/** With the earliest start among the hosts. */
+/** Joins hosts with the same problem. It counts from the earliest start among them. */
 function troubleOf(
   [{ host, state, detail }]: readonly [HostStatus],
   members: readonly HostStatus[],

@@ -1,4 +1,4 @@
-/** A host's own record of its releases, for `fleet status --history`. */
+/** Reads and renders a host's own record of its releases, for `fleet status --history`. */
 
 import { oneLine } from "../../components/drain/text";
 import { minute } from "../../components/fleet/report/text";
@@ -13,7 +13,7 @@ import { requestOf } from "../statusRequest";
 import { renderTable } from "../table";
 import { colour } from "../terminal";
 
-/** The newest first. */
+/** The newest release comes first. */
 export type Releases = Parsed<readonly HistoryEntry[]>;
 
 export async function readReleases(host: DeployHostPlan, probeSeconds: number): Promise<Releases> {

@@ -1,4 +1,4 @@
-/** Which commit runs where, and how far the stack's commit has come. Pure. */
+/** Finds which commit runs where, and how far the stack's commit has come. Pure. */
 
 import { groupBy } from "../../components/fleet/report/groupBy";
 import { hostList } from "../../components/fleet/report/hostList";
@@ -7,7 +7,7 @@ import { type Facts } from "../../components/host/facts";
 
 const SHOWN_HOSTS = 3;
 
-/** Keys of a host. */
+/** These keys are part of a host's status. */
 export interface HostRelease {
   /** The commit of its checkout; left out if that is unknown. */
   readonly commit?: string;
@@ -34,7 +34,7 @@ export function hostRelease({ source, release }: Pick<Facts, "source" | "release
   };
 }
 
-/** @returns undefined if no host is switching, and none is known to run another commit than the stack's */
+/** Returns the rollout's progress, or undefined if no host is switching, and none is known to run another commit. */
 export function rolloutOf(
   hosts: readonly ReleaseHost[],
   commit: string | null,
@@ -72,7 +72,7 @@ export function commitsOf(hosts: readonly ReleaseHost[]): { commit: string; host
   ).sort((a, b) => b.hosts.length - a.hosts.length);
 }
 
-/** Such as `1a2b3c4 on 40 hosts, 5d6e7f8 on h1`; empty if no commit is known. */
+/** Returns a text such as `1a2b3c4 on 40 hosts, 5d6e7f8 on h1`, which is empty if no commit is known. */
 export function describeCommits(hosts: readonly ReleaseHost[]): string {
   const parts = commitsOf(hosts).map(({ commit, hosts: names }) => {
     const where = names.length === 1 ? names.join("") : `${names.length} hosts`;

@@ -1,4 +1,4 @@
-/** Whether the work goes round: the queue, the team's services, copies and results. Pure. */
+/** Judges whether the work goes round: the queue, the team's services, copies and results. Pure. */
 
 import { type Lag, lagOf } from "../../components/copies/lag";
 import { describeCopy, isFresh } from "../../components/copies/standbyCopy";
@@ -16,17 +16,17 @@ import { type Link, type Problem } from "../../components/fleet/work/types";
 
 type Results = NonNullable<NonNullable<Facts["paths"]>["results"]>;
 
-/** Keys of a host, each left out where it has none. */
+/** These keys are part of a host's status. Each is left out if the host has no such thing. */
 export interface HostRound {
   readonly services?: readonly ServiceStatus[];
   readonly copies?: Lag & Pick<CopiesFact, "rules">;
   /** Its copy of the leader's data. */
   readonly standby?: StandbyCopy & { readonly isStale: boolean };
-  /** Of its jobs, which the leader has not taken. */
+  /** The results of the host's jobs that the leader has not taken. */
   readonly results?: Results;
 }
 
-/** Keys of the fleet. */
+/** These keys are part of the fleet's status. */
 export interface FleetRound {
   /** Left out unless one node leads, and a host that was probed has asked it. */
   readonly queue?: QueueFact;
@@ -91,7 +91,7 @@ function problemsOf({ host, services = [], copies, standby, results }: RoundHost
   ];
 }
 
-/** `training-loop crashed, 3 exits in 10 min: exit code 1: KeyError` */
+/** Returns a text such as `training-loop crashed, 3 exits in 10 min: exit code 1: KeyError`. */
 export function describeService({ name, state, restarts, detail }: ServiceStatus): string {
   const exits = restarts === 0 ? "" : `, ${restarts} exit${restarts === 1 ? "" : "s"} in 10 min`;
   return `${name} ${state}${exits}${detail === "" ? "" : `: ${detail}`}`;
@@ -109,7 +109,7 @@ export interface ServiceRow extends Pick<ServiceStatus, "name" | "state" | "isFa
   readonly hosts: readonly string[];
 }
 
-/** Hosts on which a service is the same share a row. Faults come first. */
+/** Returns the rows of the services, faults first. Hosts on which a service is the same share a row. */
 export function serviceRows(hosts: readonly RoundHost[]): ServiceRow[] {
   const rows = new Map<string, ServiceRow>();
   for (const { host, services = [] } of hosts)
@@ -132,7 +132,7 @@ export interface CopyRow extends Lag {
   readonly host: string;
 }
 
-/** @returns `behind` has the failing receivers first, then those that have been behind for longest */
+/** Sums up the copies. `behind` has the failing receivers first, then those that have been behind for longest. */
 export function copyRows(hosts: readonly RoundHost[]): { summary: string; behind: CopyRow[] } {
   const all = hosts.flatMap(({ host, copies }) => (copies ? [{ ...copies, host }] : []));
   const behind = all
@@ -147,7 +147,7 @@ export function copyRows(hosts: readonly RoundHost[]): { summary: string; behind
   return { summary: summary + wait, behind };
 }
 
-/** undefined unless a standby has answered. */
+/** Describes the standby's copy, or returns undefined if no standby has answered. */
 export function standbyLine(
   hosts: readonly RoundHost[],
 ): { text: string; isStale: boolean } | undefined {
@@ -155,7 +155,7 @@ export function standbyLine(
   return standby && { text: `${host}: ${describeCopy(standby)}`, isStale: standby.isStale };
 }
 
-/** A receiver's lag, with what holds it up, unless that is among the problems. */
+/** Describes a receiver's lag, with what holds it up, unless that is among the problems. */
 export function describeLag({ text, waiting }: Lag): string {
   return [text, ...waiting.slice(0, 1)].join("; ");
 }

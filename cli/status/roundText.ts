@@ -1,4 +1,4 @@
-/** The sections `round`, `queue`, `services` and `copies` of `fleet status`. Each ends with an empty line. */
+/** Renders the sections `round`, `queue`, `services` and `copies` of `fleet status`. Each ends with an empty line. */
 
 import { hostList } from "../../components/fleet/report/hostList";
 import { type Queue, type QueueFact } from "../../components/host/facts/queue";
@@ -19,7 +19,7 @@ export function roundLines(links: readonly Link[], width: number): string[] {
   ];
 }
 
-/** A queue that cannot be read is among the problems. */
+/** Renders the queue. One that cannot be read is left out, because it is among the problems. */
 export function queueLines(queue: QueueFact | undefined, width: number): string[] {
   if (queue?.error !== null) return [];
   const counts = ["RUNNING", "COMPLETED", "FAILED", "LAST ERROR"];

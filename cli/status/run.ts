@@ -23,7 +23,10 @@ export interface StatusOptions extends LoadStatusOptions {
   readonly every: string;
 }
 
-/** @param given an inventory, or a host's name */
+/**
+ * Runs `fleet status`.
+ * @param given an inventory, or a host's name
+ */
 export async function runStatus(given: string | undefined, options: StatusOptions): Promise<void> {
   const pause = options.watch ? positive("--every", options.every) : undefined;
   if (pause !== undefined && given === "-")
@@ -36,7 +39,9 @@ export async function runStatus(given: string | undefined, options: StatusOption
   }
 }
 
-/** A folder does not count, because that of a self-managed node may have its host's name. */
+/**
+ * Returns whether the argument names a file. A folder does not count: a self-managed node's may have its host's name.
+ */
 function meansFile(word: string): boolean {
   return /^-$|\/|\.ya?ml$/.test(word) || (existsSync(word) && !statSync(word).isDirectory());
 }
@@ -64,7 +69,10 @@ async function showHost(name: string, options: StatusOptions): Promise<void> {
   await runWhy(name, options, { subject, show, isStrict: options.strict });
 }
 
-/** @throws UsageError unless the inventory has this host, as for any file that is missing */
+/**
+ * Loads the stack and the inventory for one host.
+ * @throws UsageError unless the inventory has this host, as for any file that is missing
+ */
 function subjectWith(name: string, options: StatusOptions): Subject {
   const missing = `${JSON.stringify(name)} is not a file`;
   let subject: Subject;
@@ -92,7 +100,7 @@ function print(value: object, { json, watch }: StatusOptions, text: () => string
   }
 }
 
-/** Replaced by a rename, because a web server may be reading the file. */
+/** Replaces the page by a rename, because a web server may be reading the file. */
 function writePage(file: string, page: string): void {
   writeFileSync(`${file}.${process.pid}`, page);
   renameSync(`${file}.${process.pid}`, file);

@@ -1,4 +1,4 @@
-/** The short form of `fleet status`: the verdict, what needs a person, and one table of hosts. Pure. */
+/** Renders the short form of `fleet status`: the verdict, what needs a person, and one table of hosts. Pure. */
 
 import { describeSum, hasPrices, unusedSums } from "../../components/cost/text";
 import { plural } from "../../components/fleet/report/amounts";
@@ -22,7 +22,7 @@ const SHOWN_CONCERNS = 8;
 const SHOWN_REMARKS = 4;
 /** In a larger fleet, hosts that are alike share a row. */
 const OWN_ROWS = 12;
-/** Role and provider: on a narrow terminal they are put into the last column. */
+/** On a narrow terminal, the columns for role and provider are folded into the last. */
 const FOLDED = [3, 4];
 const FULL = "--full shows all";
 
@@ -65,7 +65,7 @@ function verdictLines(status: FleetStatus, concerns: number, width: number): str
   return [first.replace(verdict, colour.bold(paint(verdict))), ...rest];
 }
 
-/** The command is never wrapped, so that it can be copied. */
+/** Renders a concern and its advice. The command is never wrapped, so that it can be copied. */
 function concernLines({ text, next }: Concern, width: number): string[] {
   const advice = wrap(`${safeLine(next.advice)}:`, width, "  Next: ", "        ");
   const last = advice.pop() ?? "";
@@ -78,7 +78,7 @@ function concernLines({ text, next }: Concern, width: number): string[] {
   ];
 }
 
-/** Hosts that are not healthy come first, then the leader and the voters. */
+/** Renders the table with the unhealthy hosts first, and then the leader and the voters. */
 function hostLines({ hosts, leader }: FleetStatus, width: number): string[] {
   if (hosts.length === 0) return [];
   const roleOf = ({ host, voter }: HostStatus) =>
@@ -113,7 +113,7 @@ function hostLines({ hosts, leader }: FleetStatus, width: number): string[] {
   return more > 0 ? [...table, `and ${plural(more, "more row")}: ${FULL}`] : table;
 }
 
-/** What is in order has one line or none. */
+/** Renders the lines below the table. What is in order has one line or none. */
 function summaryLines(status: FleetStatus, width: number): string[] {
   const { hosts, voters, queue, rollout, repair, cost } = status;
   if (hosts.length === 0) return [];

@@ -1,4 +1,4 @@
-/** Lines and tables below the table of hosts in `fleet status`. */
+/** Lays out the lines and tables below the table of hosts in `fleet status`. */
 
 import { renderTable } from "../table";
 import { colour } from "../terminal";
@@ -14,7 +14,7 @@ export function labelled(label: string, texts: readonly string[], width: number)
   return lines.map((line, index) => (index === 0 ? label : "").padEnd(LABEL_WIDTH) + line);
 }
 
-/** Nothing without rows. */
+/** Renders an indented table, or nothing if it has no rows. */
 export function indentedTable(
   columns: readonly string[],
   rows: readonly (readonly string[])[],
@@ -26,10 +26,10 @@ export function indentedTable(
   return table.split("\n").map((line) => INDENT + line);
 }
 
-/** Of a table that has the worst first. */
+/** A table shows at most this many rows. It has the worst first. */
 export const SHOWN_ROWS = 20;
 
-/** Empty if all rows are shown. */
+/** Says how many rows are left out, or returns an empty text if all are shown. */
 export function moreRows(rows: number): string {
   if (rows <= SHOWN_ROWS) return "";
   return `and ${rows - SHOWN_ROWS} more: fleet why HOST, or fleet status --json`;

@@ -1,4 +1,7 @@
-/** Since when a host has its state. A host that is down cannot report it, so the results of earlier probes are stored. */
+/**
+ * Tracks since when each host has its state. A host that is down cannot report that, so earlier probes' results are
+ * stored.
+ */
 
 import { createHash } from "node:crypto";
 import { mkdirSync, readFileSync, renameSync, writeFileSync } from "node:fs";
@@ -9,10 +12,10 @@ import { type HostStatus } from "./fleetStatus";
 
 const memory = z.record(z.string(), z.object({ state: z.string(), since: z.string() }));
 
-/** By host. */
+/** Has each host's state in the last probe, and since when it had it. */
 export type StatusState = z.infer<typeof memory>;
 
-/** The time that the host itself reports, else the time of the first successive probe with this state. */
+/** Sets `since` to the time that the host reports, or else to that of the first probe in a row with this state. */
 export function withSince<T extends Pick<HostStatus, "host" | "state" | "since">>(
   hosts: readonly T[],
   before: StatusState,
@@ -25,7 +28,7 @@ export function withSince<T extends Pick<HostStatus, "host" | "state" | "since">
   });
 }
 
-/** In the user's cache, one file for each inventory; null for standard input, which may differ each time. */
+/** Returns the inventory's file in the user's cache, or null for standard input, which may differ each time. */
 export function stateFile(inventory: string): string | null {
   if (inventory === "-") return null;
   const cache = process.env["XDG_CACHE_HOME"] || join(homedir(), ".cache");

@@ -1,4 +1,4 @@
-/** The full form of `fleet status`, with every section. */
+/** Renders the full form of `fleet status`, with every section. */
 
 import { describeCheck } from "../../components/fleet/checks/text";
 import { describeCost } from "../../components/cost/text";
@@ -23,10 +23,10 @@ import { copyLines, queueLines, roundLines, serviceLines } from "./roundText";
 import { labelled } from "./section";
 import { workLines } from "./work";
 
-/** Number of names in one line; the table has all of them. */
+/** One line names at most this many hosts. The table has all of them. */
 const SHOWN_HOSTS = 6;
 
-/** Provider and listen address: on a narrow terminal they are put into the last column. */
+/** On a narrow terminal, the columns for provider and listen address are folded into the last. */
 const FOLDED = [1, 3];
 
 export function renderStatus(status: FleetStatus, width: number): string {
@@ -98,7 +98,7 @@ export function leaderLines(leader: LeaderStatus): string[] {
   ];
 }
 
-/** A summary: for each provider the number of healthy nodes, and the problems of the others. */
+/** Renders for each provider the number of healthy nodes, and the problems of the others. */
 function renderProviders(hosts: readonly HostStatus[], width: number): string {
   if (hosts.length === 0) return "no host is deployed";
   const header = ["PROVIDER", "HEALTHY", "NOT HEALTHY"].map((text) => colour.bold(text));
@@ -132,14 +132,14 @@ function describeTunnels({ open, unknown }: OpenNames): string {
   return parts.length > 0 ? parts.join("; ") : "every name needs the service token";
 }
 
-/** Hosts of which perhaps only the login has failed: the alerts, which need none, call them healthy. */
+/** Names the hosts of which perhaps only the login has failed. The alerts, which need no login, call them healthy. */
 function meshLine(hosts: readonly HostStatus[]): string[] {
   const names = hosts.flatMap(({ host, inMesh }) => (inMesh ? [host] : []));
   if (names.length === 0) return [];
   return [`mesh     not probed, but peers still count as alive: ${hostList(names, SHOWN_HOSTS)}`];
 }
 
-/** Only where the check of a GPU has failed. */
+/** Names the hosts on which the check of a GPU has failed, if there are any. */
 function gpuLine(hosts: readonly HostStatus[]): string[] {
   const failing = hosts.flatMap(({ host, gpu }) => (gpu?.problem ? [host] : []));
   if (failing.length === 0) return [];
@@ -147,7 +147,7 @@ function gpuLine(hosts: readonly HostStatus[]): string[] {
   return [`gpus     ${colour.red(text)}`, `         ${GPU_REMEDY}`];
 }
 
-/** Hosts that depend on relays, and the relays that they are connected to. */
+/** Names the hosts that depend on relays, and the relays that they are connected to. */
 function relayedLine(hosts: readonly HostStatus[]): string[] {
   const relayed = hosts.flatMap(({ host, paths }) => {
     const relays = Object.entries(paths?.relays ?? {});
@@ -157,7 +157,7 @@ function relayedLine(hosts: readonly HostStatus[]): string[] {
   return relayed.length === 0 ? [] : [`relays   used by ${describeRelayed(relayed).join(" ")}`];
 }
 
-/** Hosts that are cut off, would be after one more failure, or have an unknown state. */
+/** Names the hosts that are cut off, would be after one more failure, or have an unknown state. */
 function thinPaths(hosts: readonly HostStatus[]): string {
   const those = (verdict: PathsStatus["verdict"]) =>
     hosts.flatMap(({ host, paths }) => (paths?.verdict === verdict ? [{ host, paths }] : []));

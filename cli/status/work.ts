@@ -1,4 +1,4 @@
-/** The section `work` of `fleet status`. */
+/** Renders the section `work` of `fleet status`. */
 
 import { jobCount } from "../../components/fleet/work/judge";
 import {
@@ -15,7 +15,7 @@ import { INDENT, indentedTable } from "./section";
 
 const COLUMNS = ["HOST", "JOBS", "GPU", "MEMORY", "DISK", "GAME", "MODEL", "NOTE"];
 
-/** With an empty line at the end; nothing if no daemon has answered. */
+/** Renders the section with an empty line at its end, or nothing if no daemon has answered. */
 export function workLines(hosts: readonly HostStatus[], width: number): string[] {
   const rows = hosts.flatMap(({ host, work }) => (work ? [[host, ...cellsOf(work)]] : []));
   if (rows.length === 0) return [];

@@ -1,4 +1,4 @@
-/** Inventory entries for devices that joined the tailnet by themselves. Pure. */
+/** Makes inventory entries for devices that joined the tailnet by themselves. Pure. */
 
 import { type CheckedInventory } from "../../hosts/checkedInventory";
 import { type ProviderName, PROVIDERS } from "../../hosts/providers";
@@ -9,8 +9,7 @@ import { type SeenDevice } from "./match";
 import { newEntry } from "../../components/rentals/newEntry";
 
 /**
- * The host has its device's name, and is reached over the tailnet. It is disabled until somebody enables it.
- *
+ * Returns a disabled entry for each connected device, which has the device's name and is reached over the tailnet.
  * @param unclaimed devices with the fleet's tags that no host has
  */
 export function adoptDevices(

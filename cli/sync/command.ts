@@ -1,4 +1,4 @@
-/** `fleet sync`: updates the inventory from Tailscale or a provider, for review. */
+/** `fleet sync` updates the inventory from Tailscale or a provider, for review. */
 
 import { Command, Option } from "commander";
 import { type ProviderName, PROVIDERS } from "../../hosts/providers";

@@ -37,16 +37,16 @@ export interface InstanceDecision {
 }
 
 export interface DecisionOptions {
-  /** `2026-11-30` */
+  /** The date, such as `2026-11-30`. */
   readonly today: string;
   /**
-   * What to do with hosts whose machine is not listed; undefined: mark them if the list contains other hosts of the
-   * file, and covers their region or project. Nothing is marked if the list has gaps.
+   * Says what to do with hosts whose machine is not listed. By default they are marked if the list contains other hosts
+   * of the file, and covers their region or project. Nothing is marked if the list has gaps.
    */
   readonly unlisted: "mark" | "keep" | undefined;
   /** Whether new hosts are enabled. */
   readonly enable: boolean;
-  /** Of a list that does not name the currency of its prices. */
+  /** The currency of a list that does not name that of its prices. */
   readonly currency?: string | undefined;
   /** The host that `p2p:standby` names. */
   readonly standby?: string | undefined;
@@ -135,7 +135,7 @@ export function decideInstances(
 
 const isInUse = ({ status }: Host): boolean => status.kind === "active";
 const hasAddress = ({ endpoints }: Instance): boolean => endpoints.length > 0;
-/** A DNS name or a gateway may lead to a machine that has no public address. */
+/** Returns whether a host depends on its listed address. A DNS name or a gateway may lead to a machine without one. */
 const needsAddress = (host: Host): boolean =>
   isInUse(host) && usesPublicAddress(host) && isIP(host.ssh.host) !== 0;
 

@@ -26,9 +26,7 @@ export class EditedAddresses {
     this.#before = before;
   }
 
-  /**
-   * @param file its name in the diff
-   */
+  /** Renders the edits as a diff in which the file has this name. */
   diff(file: string): string {
     return editDiff(file, this.#before, this.#edits);
   }

@@ -14,7 +14,7 @@ const field = (name: string, neighbours: readonly string[]): HostField => ({
   shields: true,
   keepsQuotes: true,
 });
-/** In this order, because each may be inserted below an earlier one. */
+/** The keys are written in this order, because each may be inserted below an earlier one. */
 const FIELDS: readonly HostField[] = [
   field("ssh_host", []),
   field("ssh_port", ["ssh_host"]),

@@ -9,11 +9,11 @@ export interface EnabledNew {
   readonly text: string;
   /** The new hosts' entries as they are in `text`. */
   readonly added: InstanceDecision["added"];
-  /** Host → why it stays switched off. */
+  /** Says for each refused host why it stays switched off. */
   readonly refused: ReadonlyMap<string, string>;
 }
 
-/** @param text has the new hosts, switched off */
+/** Switches on the added hosts, which `text` has already, switched off. */
 export function enableNew(
   text: string,
   provider: ProviderName,

@@ -27,7 +27,7 @@ export interface ListApi {
   readonly detailPath?: string;
 }
 
-/** Providers whose API accepts a key; the others need signed requests. */
+/** Lists the providers whose API accepts a key. The others need signed requests. */
 export const LIST_APIS: Readonly<Partial<Record<ProviderName, ListApi>>> = {
   vast: {
     variable: "VAST_API_KEY",
@@ -65,7 +65,7 @@ export const LIST_APIS: Readonly<Partial<Record<ProviderName, ListApi>>> = {
   },
 };
 
-/** More than any account has; stops a list that never ends. */
+/** This is more pages than any account has. It stops a list that never ends. */
 const MAX_PAGES = 1000;
 const DEADLINE_MS = 30_000;
 /** Vast.ai demands seconds between calls, and its 429 does not say how many. The last pause is 8 s. */
@@ -73,7 +73,7 @@ const ATTEMPTS_AT_LIMIT = 6;
 /** After this time a message says what is taking long. */
 const NOTICE_DELAY_MS = 2000;
 
-/** In milliseconds, as for `sendRequest`. */
+/** These times are in milliseconds, as for `sendRequest`. */
 export interface Timing {
   readonly deadline?: number;
   readonly pause?: number;
@@ -82,13 +82,14 @@ export interface Timing {
 interface Client {
   readonly provider: ProviderName;
   readonly api: ListApi;
-  /** "RunPod's API" */
+  /** The API's name in messages, such as "RunPod's API". */
   readonly name: string;
   readonly send: (path: string) => Promise<Response>;
 }
 
 /**
- * @param origin replaces the provider's
+ * Fetches all pages of a provider's lists.
+ * @param origin replaces the address of the provider's API
  * @returns one page for each of the provider's lists, with the machines of all its pages
  * @throws UsageError without a key, and if any page fails
  */

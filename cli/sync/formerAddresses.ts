@@ -4,6 +4,7 @@ import { formerAddressRemarks } from "../../hosts/addressKeys";
 import { parseInventory } from "../../hosts/document";
 
 /**
+ * Returns a remark for each such key.
  * @param text the edited file
  * @param moved hosts with their former addresses
  */

@@ -1,9 +1,9 @@
-/** The GPUs in the providers' lists, and what is written for them. Pure. */
+/** Reads the GPUs in the providers' lists, and decides what is written for them. Pure. */
 
 import { type ProviderName } from "../../hosts/providers";
 import { at, type Instance, textAt } from "./instance";
 
-/** The model, and how many the machine has. Either is empty if the list does not say. */
+/** Returns the GPU's model, and how many the machine has. Either is empty if the list does not say. */
 type Reader = (item: unknown) => readonly [model: string, count: string];
 
 /** Version 2 of the API, version 1 and the Python package each have their own keys. */
@@ -45,18 +45,18 @@ const READERS: Readonly<Partial<Record<ProviderName, Reader>>> = {
   nebius: readNebius,
 };
 
-/** Text that is safe in the file and on the terminal. */
+/** Matches a model's name that is safe in the file and on the terminal. */
 const MODEL = /^[a-z][\w ().-]{1,60}$/i;
 const NO_MODEL = /^(none|null|unknown|unspecified|cpu)$/i;
 
-/** @returns a value for `gpu`, such as `2x RTX 4090`; undefined if the list names none */
+/** Returns a value for `gpu`, such as `2x RTX 4090`, or undefined if the list names none. */
 export function listedGpu(provider: ProviderName, item: unknown): string | undefined {
   const [model, count] = READERS[provider]?.(item) ?? ["", ""];
   if (!MODEL.test(model) || NO_MODEL.test(model) || !/^([1-9]\d?)?$/.test(count)) return undefined;
   return Number(count) > 1 ? `${count}x ${model}` : model;
 }
 
-/** The key and value to write. A machine that does not run may come back with other GPUs. */
+/** Returns the key `gpu` for a running machine. One that does not run may come back with other GPUs. */
 export function gpuValues({ gpu, state }: Instance): Readonly<Record<string, string>> {
   return gpu !== undefined && state === "up" ? { gpu } : {};
 }

@@ -1,4 +1,7 @@
-/** A rented machine from its provider's list. Other data of the list is dropped, because it may contain secrets. */
+/**
+ * Describes a rented machine from its provider's list. The list's other data is dropped, because it may contain
+ * secrets.
+ */
 
 import { isHostAddress, isUserName } from "../../hosts/fields";
 
@@ -10,7 +13,7 @@ export type InstanceState = "up" | "coming" | "stopped" | "lost" | "gone";
 
 export interface Endpoint {
   readonly host: string;
-  /** null: the machine's own sshd, whose port the provider does not know. */
+  /** This is null for the machine's own sshd, whose port the provider does not know. */
   readonly port: number | null;
 }
 
@@ -18,7 +21,7 @@ export interface Instance {
   readonly id: string;
   /** Its label at the provider, or its own host name: some inventories have that instead of the ID. */
   readonly name?: string;
-  /** undefined for an unknown word. */
+  /** This is undefined if the provider uses a word that we do not know. */
   readonly state: InstanceState | undefined;
   /** The provider's own word. */
   readonly word: string;
@@ -34,7 +37,7 @@ export interface Instance {
   readonly gpu?: string;
 }
 
-/** The value below the keys, or undefined. */
+/** Returns the value below the keys, or undefined. */
 export function at(value: unknown, ...path: readonly (string | number)[]): unknown {
   return path.reduce<unknown>(
     (found, key) =>
@@ -45,13 +48,13 @@ export function at(value: unknown, ...path: readonly (string | number)[]): unkno
   );
 }
 
-/** A text or a number below the keys; empty for anything else. */
+/** Returns the text or number below the keys as text, and an empty text for anything else. */
 export function textAt(value: unknown, ...path: readonly (string | number)[]): string {
   const found = at(value, ...path);
   return typeof found === "string" ? found.trim() : typeof found === "number" ? `${found}` : "";
 }
 
-/** @returns an empty list if the address or the port is missing or invalid, such as `0.0.0.0` during creation */
+/** Returns the endpoint, or none if its address or port is missing or invalid, such as `0.0.0.0` during creation. */
 export function endpoint(host: string, port: string | null): Endpoint[] {
   if (!isHostAddress(host) || host === "0.0.0.0" || host === "::") return [];
   if (port === null) return [{ host, port: null }];
@@ -59,7 +62,7 @@ export function endpoint(host: string, port: string | null): Endpoint[] {
   return number >= 1 && number <= 65_535 ? [{ host, port: number }] : [];
 }
 
-/** True for an ID that is safe in the file and on the terminal. */
+/** Returns whether an ID is safe in the file and on the terminal. */
 export const isId = (text: string): boolean => /^[\w.-]{1,100}$/.test(text);
 export const plainWord = (text: string): string => (/^[\w -]{1,40}$/.test(text) ? text : "unknown");
 export const userOf = (name: string): string | undefined =>

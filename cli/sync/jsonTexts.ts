@@ -2,7 +2,10 @@
 
 import { UsageError } from "../usageError";
 
-/** @throws UsageError if there is none, or anything else */
+/**
+ * Returns the value of each JSON text.
+ * @throws UsageError if there is none, or anything else
+ */
 export function parseJsonTexts(text: string, place: string): unknown[] {
   const trimmed = text.replace(/^\uFEFF/, "").trim();
   // Vast.ai's client prints nothing and exits with 0 when it is refused.

@@ -1,4 +1,4 @@
-/** The format of each provider's list of machines. */
+/** Describes the format of each provider's list of machines. */
 
 import { isIP } from "node:net";
 import { LAMBDA_USER } from "../../components/rentals/newEntry";
@@ -18,7 +18,7 @@ import { awsScope, nebiusScope } from "./scope";
 export interface ListFormat {
   /** Command that prints the list. */
   readonly command: string;
-  /** The machines of a page; undefined if the page has another format. */
+  /** Returns the machines of a page, or undefined if the page has another format. */
   readonly itemsOf: (page: unknown) => readonly unknown[] | undefined;
   /** Keys of the lists that an account has, if each kind of machine has its own. */
   readonly kinds?: readonly string[];
@@ -29,7 +29,7 @@ export interface ListFormat {
 
 const list = (value: unknown): readonly unknown[] | undefined =>
   Array.isArray(value) ? value : undefined;
-/** The list itself, or the value of the first of these keys that has a list. */
+/** Returns a reader that takes the page itself if it is a list, or else the first of these keys that has a list. */
 const itemsBelow =
   (...keys: readonly string[]) =>
   (page: unknown) =>
@@ -38,6 +38,7 @@ const itemsBelow =
 type States = Readonly<Partial<Record<InstanceState, string>>>;
 
 /**
+ * Translates a provider's word into a state.
  * @param words the words for each state, separated by blanks
  */
 function stateOf(word: string, words: States): InstanceState | undefined {
@@ -184,14 +185,14 @@ function readAws(item: unknown): Instance {
   return { ...found, scope: awsScope(item) };
 }
 
-/** Each machine gets its reservation's account. `--query` may have removed the reservations. */
+/** Returns a reservation's machines, each with its account. `--query` may have removed the reservations. */
 function machinesOf(reservation: unknown): readonly unknown[] {
   const machines = list(at(reservation, "Instances")) ?? list(reservation) ?? [reservation];
   const OwnerId = at(reservation, "OwnerId");
   return machines.map((machine) => ({ OwnerId, ...(machine as object) }));
 }
 
-/** Nebius leaves out empty fields, also `items`. */
+/** Recognizes an empty page of Nebius, which leaves out empty fields, also `items`. */
 function isEmptyPage(page: unknown): boolean {
   const isObject = typeof page === "object" && page !== null;
   return isObject && Object.keys(page).every((key) => key === "next_page_token");

@@ -17,7 +17,7 @@ export interface SeenDevice {
   readonly lastSeen: string;
 }
 
-/** A device as the API returns it. */
+/** Converts a device as the API returns it. */
 export function fromApi(device: Device): SeenDevice {
   return {
     id: device.nodeId || device.id,
@@ -32,9 +32,9 @@ export function fromApi(device: Device): SeenDevice {
 
 export interface HostAddress {
   readonly host: string;
-  /** The file's value; null: none. */
+  /** The address in the file, or null if it has none. */
   readonly before: string | null;
-  /** The new value; null: the device no longer exists. */
+  /** The new address, or null if the device no longer exists. */
   readonly after: string | null;
 }
 
@@ -50,8 +50,9 @@ export interface Matching {
 }
 
 /**
+ * Finds each host's device.
  * @param hosts every host of the file with its tailnet address
- * @param tags of the fleet's devices
+ * @param tags those of the fleet's devices
  * @param isComplete false if devices may be missing; hosts without a device then keep their address
  */
 export function matchDevices(
@@ -99,8 +100,8 @@ export function matchDevices(
 }
 
 /**
- * Preference among devices of the same name: first the recorded one if it is connected, then those with the fleet's
- * tags, then connected ones, then the recorded one.
+ * Ranks devices of the same name: first the recorded one if it is connected, then those with the fleet's tags, then
+ * connected ones, then the recorded one.
  */
 function rankOf({ isConnected }: SeenDevice, isRecorded: boolean, isTagged: boolean): number {
   const weights = [isRecorded && isConnected, isTagged, isConnected, isRecorded];

@@ -15,7 +15,7 @@ export interface MatchedInstances {
   readonly unclaimed: readonly Instance[];
 }
 
-/** By instance ID, which may only be in the name (`vast-4711003`); then, for hosts without one, by address. */
+/** Matches by instance ID, which may only be in the name (`vast-4711003`), and hosts without one by their address. */
 export function matchInstances(
   provider: ProviderName,
   { hosts }: Pick<CheckedInventory, "hosts">,
@@ -71,9 +71,9 @@ function recordedId(host: Host, idKey: string | null): string | undefined {
 }
 
 /**
- * Whether an ID proves that its machine no longer exists if the list lacks it. A name in place of a numeric ID does
- * not, because somebody may have changed it. Lambda's IDs, and the public addresses that its self-joining machines have
- * as names, are only in the host's name, but their form is unambiguous.
+ * Returns whether an ID proves that its machine no longer exists if the list lacks it. A name in place of a numeric ID
+ * does not, because somebody may have changed it. Lambda's IDs, and the public addresses that its self-joining machines
+ * have as names, are only in the host's name, but their form is unambiguous.
  */
 function isIdOf(
   provider: ProviderName,

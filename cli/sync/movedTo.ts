@@ -12,15 +12,20 @@ export function isAt({ ssh }: Host, { host, port }: Endpoint): boolean {
   return canonical(ssh.host) === canonical(host) && (port === null || port === ssh.port);
 }
 
-/** A gateway's name without its first part, which differs between gateways. */
+/** Returns a gateway's name without its first part, which differs between gateways. */
 const domainOf = (name: string): string => name.toLowerCase().replace(/^[^.]*\./, "");
 
-/** False for the tailnet, a private network or a jump host, of which the provider's list knows nothing. */
+/**
+ * Returns false if SSH uses the tailnet, a private network or a jump host, of which the provider's list knows nothing.
+ */
 export function usesPublicAddress({ ssh: { host, jump } }: Host): boolean {
   return jump === null && !isLoopback(host) && !isPrivate(host);
 }
 
-/** @returns the new values; undefined if the file is right, or uses another way: tailnet, jump host, own name */
+/**
+ * Returns the host's new address and port, or undefined if the file is right, or uses the tailnet, a jump host or its
+ * own name.
+ */
 export function movedTo(
   host: Host,
   { endpoints }: Instance,
@@ -45,7 +50,7 @@ export function movedTo(
   };
 }
 
-/** True if SSH takes another way, and `p2p_public_host` is not the address that the provider lists. */
+/** Returns whether SSH takes another path, and `p2p_public_host` is not the address that the provider lists. */
 export function hasOtherPublicHost(host: Host, { endpoints }: Instance): boolean {
   const address = host.publicHost ?? "";
   if (usesPublicAddress(host) || isIP(address) === 0 || isPrivate(address)) return false;

@@ -74,6 +74,7 @@ export interface Gap {
 const certain = (reason: string): Gap => ({ reason, isCertain: true });
 
 /**
+ * Returns the reasons why the list may lack machines.
  * @param pages of one or more lists in a row, in the order in which they were printed
  * @param kinds the lists that every account has, if there are several
  */
@@ -89,7 +90,7 @@ export function findGaps(pages: readonly Page[], kinds: readonly string[] = []):
   return [...new Map(gaps.map((gap) => [gap.reason, gap])).values()];
 }
 
-/** A page without a successor ends a list. */
+/** Splits the pages into lists. A page without a successor ends one. */
 function splitLists(pages: readonly Page[]): Page[][] {
   const lists: Page[][] = [];
   for (const page of pages) {

@@ -1,4 +1,4 @@
-/** The hourly prices in the providers' lists, and what is written for them. Pure. */
+/** Reads the hourly prices in the providers' lists, and decides what is written for them. Pure. */
 
 import { type Host } from "../../hosts/checkedInventory";
 import {
@@ -14,7 +14,7 @@ import { at, type Instance, textAt } from "./instance";
 /** Hetzner's prices are in the account's currency, which its list does not name. */
 export const HETZNER_CURRENCY = "EUR";
 
-/** The list price before tax. A server type has one price for each location. */
+/** Returns the list price before tax. A server type has one price for each location. */
 function hetznerPrice(item: unknown): number {
   const location =
     textAt(item, "location", "name") || textAt(item, "datacenter", "location", "name");
@@ -25,7 +25,7 @@ function hetznerPrice(item: unknown): number {
   return Number(textAt(here, "price_hourly", "net"));
 }
 
-/** For the whole machine. The lists of Vultr, AWS and Nebius have no prices. */
+/** Each reader gives the price of the whole machine. The lists of Vultr, AWS and Nebius have no prices. */
 const READERS: Readonly<Partial<Record<ProviderName, (item: unknown) => number>>> = {
   // Dollars, with storage.
   vast: (item) => Number(textAt(item, "dph_total")),
@@ -38,16 +38,16 @@ const READERS: Readonly<Partial<Record<ProviderName, (item: unknown) => number>>
   hetzner: hetznerPrice,
 };
 
-/** @returns undefined if the entry has no price. Nobody rents for nothing, so 0 is none. */
+/** Returns the entry's hourly price, or undefined if it has none. Nobody rents for nothing, so 0 is none. */
 export function listedPrice(provider: ProviderName, item: unknown): number | undefined {
   const perHour = READERS[provider]?.(item) ?? 0;
   return readPrice(priceText({ perHour, currency: undefined }))?.perHour || undefined;
 }
 
 /**
+ * Returns the currency of a list, or undefined if the provider's prices are always in dollars.
  * @param hosts those that the list has, and which so belong to its account
- * @param given by `--currency`
- * @returns undefined where the provider's prices are always in dollars
+ * @param given the value of `--currency`
  */
 export function currencyOfList(
   provider: ProviderName,
@@ -59,8 +59,8 @@ export function currencyOfList(
 }
 
 /**
- * The key and value to write; none if the file has this price, or the list has none. The key holds the price of a
- * running machine, so it stays while a stopped one costs less.
+ * Returns the price to write, or nothing if the file has it, or the list has none. The key holds the price of a running
+ * machine, so it stays while a stopped one costs less.
  */
 export function priceValues(
   provider: ProviderName,

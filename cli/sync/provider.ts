@@ -114,7 +114,9 @@ export async function runSyncProvider(
   process.exitCode = isOpen || isUnsure || isUnready ? 1 : 0;
 }
 
-/** Of all the provider's hosts that lack one, so that the same command finishes what it has left open. */
+/**
+ * Pins the key of every host of this provider that has none yet, so that repeating the command finishes an earlier one.
+ */
 async function pinKeysOf(
   provider: ProviderName,
   written: { readonly file: string; readonly text: string },

@@ -1,4 +1,4 @@
-/** The result of comparing the inventory with a provider's list, as text and as JSON. Pure. */
+/** Renders the result of comparing the inventory with a provider's list, as text and as JSON. Pure. */
 
 import { hostList } from "../../components/fleet/report/hostList";
 import { type ProviderName, PROVIDERS, SCOPE_KEY } from "../../hosts/providers";
@@ -19,7 +19,9 @@ export interface Outcome {
   readonly onboards?: boolean;
 }
 
-/** False if the list lacks pages or addresses, so that the file may be outdated without a visible difference. */
+/**
+ * Returns false if the list lacks pages or addresses, so that the file may be outdated without a visible difference.
+ */
 export function isConclusive(
   { withoutAddress }: InstanceDecision,
   { gaps }: InstanceList,
@@ -47,7 +49,7 @@ export function asJson(
   };
 }
 
-/** Number of names in one line; `--json` has all of them. */
+/** One line names at most this many hosts. `--json` has all of them. */
 const SHOWN_HOSTS = 12;
 
 export function report(
@@ -115,7 +117,7 @@ function unlistedLine(
   return `not in the list, and left unchanged: ${names}. ${advice}`;
 }
 
-/** What to do with the hosts that were added. */
+/** Tells the user what to do with the hosts that were added. */
 export function nextStep(added: InstanceDecision["added"], isWritten: boolean): string {
   if (added.size === 0) return "";
   if ([...added.values()].some((entry) => entry["p2p_enabled"] === "true"))

@@ -20,6 +20,7 @@ export interface InstanceList {
 }
 
 /**
+ * Reads the machines of a list.
  * @param text one page, or several in a row
  * @param place its source, for messages
  * @throws UsageError if it is not a list of machines
@@ -71,7 +72,7 @@ export function fromPages(
   };
 }
 
-/** @returns undefined if the page is not a list of machines, or reports an error beside one */
+/** Returns a page's machines, or undefined if it is not a list of machines, or reports an error beside one. */
 export function itemsOfPage(provider: ProviderName, page: unknown): readonly unknown[] | undefined {
   // GraphQL sends the part of a list that it has together with its errors.
   const isError = at(page, "success") === false || at(page, "error") || at(page, "errors", 0);
@@ -89,7 +90,7 @@ function refuse(provider: ProviderName, page: unknown, place: string): never {
   );
 }
 
-/** A provider's text without anything that could be a key: the key of a piped command is unknown here. */
+/** Removes from a provider's text anything that could be a key, because the key of a piped command is unknown here. */
 export function withoutKeys(text: string): string {
   // Error codes stay, such as `global/invalid-api-key` and `resource_limit_exceeded`.
   const isCode = (word: string): boolean => /^([a-z]+\/[a-z/-]+|[a-z]+(_[a-z]+)+)\.?$/.test(word);

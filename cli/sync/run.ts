@@ -94,7 +94,7 @@ function isLeaving(plan: FleetPlan, name: string): boolean {
   return host?.action === "skip" && host.leaving;
 }
 
-/** Hosts without a known address, for example because they never joined. */
+/** Returns the hosts without a known address, for example because they never joined. */
 function withoutDevice(
   hosts: ReadonlyMap<string, string | null>,
   devices: readonly SeenDevice[],
@@ -108,7 +108,7 @@ function withoutDevice(
   });
 }
 
-/** @returns undefined after an error message */
+/** Reads the devices from the API or from a file of outputs. Returns undefined after an error message. */
 async function devicesOf(
   from: string | undefined,
   stack: string | undefined,
@@ -225,7 +225,7 @@ function report(
     process.stderr.write("fleet: nothing is written without --write\n");
 }
 
-/** Number of names in one line; `--json` has all of them. */
+/** One line names at most this many hosts. `--json` has all of them. */
 const SHOWN_HOSTS = 12;
 
 function describe({ name, id, addresses }: SeenDevice): string {

@@ -7,7 +7,7 @@ import { type Host } from "../../hosts/checkedInventory";
 import { SCOPE_KEY } from "../../hosts/providers";
 import { type Instance, isId, textAt } from "./instance";
 
-/** `123456789012/us-east-1`; without the account if a query has removed it. */
+/** Returns a scope such as `123456789012/us-east-1`, without the account if a query has removed that. */
 export function awsScope(item: unknown): string | undefined {
   // Also of local zones, such as us-west-2-lax-1a.
   const [region] =
@@ -21,18 +21,18 @@ export function nebiusScope(item: unknown): string | undefined {
   return isId(project) ? project : undefined;
 }
 
-/** A region without an account stands for that region in any account. */
+/** Returns whether one scope lies within another. A region without an account stands for that region in any account. */
 const isWithin = (narrow: string | undefined, wide: string): boolean =>
   narrow === wide || narrow?.endsWith(`/${wide}`) === true;
 
-/** Whether the list has machines of the host's scope. An empty list does not name its scope. */
+/** Returns whether the list has machines of the host's scope. An empty list does not name its scope. */
 export function coversHost(instances: readonly Instance[], { providerScope }: Host): boolean {
   return (
     providerScope !== undefined && instances.some(({ scope }) => isWithin(scope, providerScope))
   );
 }
 
-/** The key and value to write; none if the list names no scope, or the file has it. */
+/** Returns the scope to write, or nothing if the list names none, or the file has it. */
 export function scopeValues(
   { scope, state }: Instance,
   present?: string,

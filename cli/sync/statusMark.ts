@@ -1,8 +1,8 @@
-/** The dated part of a note that identifies a status set by `fleet sync`, so that it can be reverted. */
+/** Adds a dated mark to a host's note when `fleet sync` sets its status, so that the change can be reverted. */
 
 import { type Host } from "../../hosts/checkedInventory";
 
-/** Both only skip a host; `retired` would uninstall. */
+/** Both statuses only skip a host, whereas `retired` would uninstall it. */
 export type MarkedStatus = "stopped" | "terminated";
 
 const MARK = /(^|; )seen (stopped|gone) at [\w. ]+ on \d{4}-\d\d-\d\d \(fleet sync\)/;
@@ -15,10 +15,9 @@ export interface StatusValues {
 }
 
 /**
- * New values that make a run skip the host; none if it has them already, or if a user has disabled it.
- *
- * @param title the provider's
- * @param today `2026-11-30`
+ * Returns the values that make a run skip the host, or none if it has them already, or if a user has disabled it.
+ * @param title the provider's name
+ * @param today such as `2026-11-30`
  */
 export function markHost(
   { status, note }: Host,

@@ -1,4 +1,4 @@
-/** The credentials with which `fleet sync tailscale` asks the API. */
+/** Finds the credentials with which `fleet sync tailscale` asks the API. */
 
 import { readFileSync } from "node:fs";
 import { type ApiAccess, apiAccess, SETTINGS } from "../../components/tailnet/credentials";
@@ -7,7 +7,7 @@ import { hasEnvironment, peekStackFiles } from "../stack/files";
 import { UsageError } from "../usageError";
 
 /**
- * The environment's if it has any, because the stack's need Pulumi and the passphrase.
+ * Prefers the environment's credentials, because the stack's need Pulumi and the passphrase.
  * @throws UsageError
  */
 export function tailscaleAccess(stack: string | undefined): ApiAccess {

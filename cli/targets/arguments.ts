@@ -16,6 +16,7 @@ const TARGETS = ["target", "target-replace"];
 const WITH_URN = [...TARGETS, "replace", "exclude"];
 
 /**
+ * Rewrites the URNs among Pulumi's arguments to those that the engine compares.
  * @param args of `pulumi up` or `pulumi preview`
  * @param pulumi is asked for the state, and only if the arguments name resources
  */
@@ -47,7 +48,7 @@ export async function withCurrentUrns(args: readonly string[], pulumi: Pulumi): 
   return [...kept.flatMap(respell), ...added];
 }
 
-/** Whether the run has to create the component, and the targets do not say so themselves. */
+/** Returns whether the run has to create the component, and the targets do not say so themselves. */
 function lacksFleet(state: readonly Stored[], targets: readonly string[]): boolean {
   if (state.some(({ type }) => type === FLEET_TYPE)) return false;
   if (targets.some((one) => one.includes(`${FLEET_TYPE}::`))) return false;
@@ -55,7 +56,7 @@ function lacksFleet(state: readonly Stored[], targets: readonly string[]): boole
   return isNew || [...targets, ...state.map(({ urn }) => urn)].some(isFormer);
 }
 
-/** @returns undefined if it cannot be read; the run itself then says why */
+/** Returns the state's resources, or undefined if it cannot be read. The run itself then says why. */
 async function readState(exported: () => ReturnType<Pulumi>): Promise<Stored[] | undefined> {
   try {
     const state = JSON.parse(await exported()) as { deployment?: { resources?: Stored[] } };

@@ -7,7 +7,7 @@ import { urnPattern } from "../../components/fleet/engineCommand";
 import { pathInFleet, resourcesOf } from "../../components/fleet/placement";
 import { FLEET_TYPE } from "../../components/fleet/record";
 
-/** The used part of a resource in `pulumi stack export`. */
+/** This is the part of a resource in `pulumi stack export` that is read here. */
 export interface Stored {
   readonly urn: string;
   readonly type: string;
@@ -17,26 +17,23 @@ export interface Stored {
   readonly dependencies?: readonly string[];
 }
 
-/** A pattern, because the component may have any name and parent, and Pulumi demands that a full URN exists. */
+/** Matches the component under any name and parent. It is a pattern, because Pulumi demands that a full URN exists. */
 export const ANY_FLEET = `**${FLEET_TYPE}::*`;
 
 const BELOW_FLEET = `${FLEET_TYPE}$`;
 const OUR_TYPES = "p2p:components:";
 
-/** `urn:pulumi:STACK::PROJECT::` */
+/** Returns the beginning of a URN: `urn:pulumi:STACK::PROJECT::`. */
 const headOf = (urn: string): string => `${urn.split("::", 2).join("::")}::`;
 
 const isOfFleet = (urn: string): boolean =>
   Object.keys(resourcesOf({ [urn]: { type: "" } }, "")).length > 0 &&
   !urn.includes(`${FLEET_TYPE}::`);
 
-/** It has not moved below the component yet. */
+/** Returns whether a resource of the fleet has not moved below the component yet. */
 export const isFormer = (urn: string): boolean => isOfFleet(urn) && !urn.includes(BELOW_FLEET);
 
-/**
- * @param wanted a URN or a pattern
- * @returns what selects the same resources, before they have moved and afterwards
- */
+/** Returns the URNs or patterns that select the same resources as `wanted`, before they have moved and afterwards. */
 export function spellingsOf(wanted: string, state: readonly Stored[]): string[] {
   // Resources stay where they are for as long as their parent is no target, and new ones join them there.
   const isMoving = state.some(({ urn }) => isFormer(urn));
@@ -52,7 +49,7 @@ export function spellingsOf(wanted: string, state: readonly Stored[]): string[] 
   return [isFormer(wanted) ? (stored ?? `${head}${BELOW_FLEET}${path}`) : wanted];
 }
 
-/** The pattern with the component in front of the types, for each place at which those may begin. */
+/** Returns the pattern with the component in front of the types, once for each place at which those may begin. */
 function movedPatterns(pattern: string): string[] {
   if (pattern.includes(FLEET_TYPE)) return [];
   return [...pattern.matchAll(/::/g)].flatMap(({ index }, count) => {
@@ -66,7 +63,9 @@ function movedPatterns(pattern: string): string[] {
   });
 }
 
-/** What `--target-dependents` adds to the targets. A state lists each resource after those that it depends on. */
+/**
+ * Returns what `--target-dependents` adds to the targets. A state lists each resource after those that it depends on.
+ */
 export function dependentsOf(targets: readonly string[], state: readonly Stored[]): string[] {
   const matchers = targets.map(urnPattern);
   const isTarget = (urn: string): boolean => matchers.some((one) => one.test(urn));

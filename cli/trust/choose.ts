@@ -14,8 +14,8 @@ export interface Chosen {
 }
 
 /**
- * @param all every deployed host, and their jump hosts
- * @returns in the order of the file
+ * Returns the chosen hosts in the order of the file.
+ * @param all true to add every deployed host, and their jump hosts
  * @throws UsageError for an unknown name, or if none is left
  */
 export function chooseHosts(

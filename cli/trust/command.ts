@@ -1,4 +1,4 @@
-/** `fleet trust`: records the hosts' keys in the inventory, for review with the change that adds them. */
+/** `fleet trust` records the hosts' keys in the inventory, for review with the change that adds them. */
 
 import { Command } from "commander";
 import { notes } from "../helpText";

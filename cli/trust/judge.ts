@@ -10,7 +10,7 @@ import { type ScanResult } from "../../components/host/connector";
 
 export interface ShownKey {
   readonly type: string;
-  /** `SHA256:…` */
+  /** Has the form `SHA256:…`. */
   readonly fingerprint: string;
 }
 

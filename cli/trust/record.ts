@@ -4,15 +4,15 @@ import { editHosts } from "../hostField";
 import { type HostField } from "../yamlEdit/setKey";
 
 export interface KeyToRecord {
-  /** `ssh-ed25519 AAAA…` */
+  /** Has the form `ssh-ed25519 AAAA…`. */
   readonly key: string;
-  /** Replace a different value. */
+  /** True to replace a different value. */
   readonly replace: boolean;
 }
 
 export interface Recorded {
   readonly text: string;
-  /** Host → why its key was not written. */
+  /** Says for each refused host why its key was not written. */
   readonly refused: ReadonlyMap<string, string>;
 }
 

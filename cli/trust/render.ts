@@ -1,4 +1,4 @@
-/** The output of `fleet trust`. */
+/** Renders the output of `fleet trust`. */
 
 import { quote } from "../../hosts/finding";
 import { colour } from "../terminal";
@@ -14,7 +14,7 @@ const WORD: Readonly<Record<Judgement["outcome"], (text: string) => string>> = {
 
 const keyText = ({ type, fingerprint }: ShownKey): string => `${type} ${fingerprint}`;
 
-/** One line for each host; two keys are aligned for comparison. */
+/** Renders one line for each host. Two keys are aligned, so that they can be compared. */
 export function renderJudgements(judgements: ReadonlyMap<string, Judgement>): string {
   const names = [...judgements.keys()].map(printable);
   const width = Math.max(...names.map((name) => name.length));

@@ -16,7 +16,7 @@ import { UsageError } from "../usageError";
 import { recordHostKeys } from "./record";
 import { replaceFile } from "./replaceFile";
 
-/** Milliseconds; the host waits for two minutes. */
+/** A command may take this many milliseconds. The host waits for two minutes. */
 const TIMEOUT_MS = 60_000;
 const TRIES = 10;
 
@@ -59,7 +59,7 @@ export async function renewHostKeys(name: string, options: InventoryOptions): Pr
 }
 
 /**
- * The output of a command.
+ * Runs a command on the host, and returns its output.
  * @throws Error if it fails
  */
 async function ask(target: Target, command: string): Promise<string> {
@@ -86,7 +86,7 @@ async function ask(target: Target, command: string): Promise<string> {
   }
 }
 
-/** Not RSA, which the official plugin cannot use. */
+/** Picks the Ed25519 key, or else the ECDSA one. It never picks RSA, which the official plugin cannot use. */
 function bestOf(printed: string, name: string): string {
   for (const kind of [/^ssh-ed25519 [\w+/=]+/m, /^ecdsa-sha2-\w+ [\w+/=]+/m]) {
     const key = kind.exec(printed)?.[0];

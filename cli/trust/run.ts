@@ -90,7 +90,7 @@ export async function pinKeys(
 interface Round {
   /** Content of the file afterwards. */
   readonly text: string;
-  /** Host → its new key. */
+  /** Has the new key of each host. */
   readonly recorded: ReadonlyMap<string, string>;
   /** Entries for the JSON. */
   readonly hosts: readonly (readonly [string, object])[];
@@ -166,7 +166,7 @@ function keysOf(
   );
 }
 
-/** Exported for its test, because it needs a terminal. */
+/** Asks whether to record the keys. It is exported for its test, because it needs a terminal. */
 export async function ask(
   count: number,
   file: string,

@@ -1,6 +1,4 @@
-/**
- * `fleet upgrade`: saves the stack's state, installs a newer version, and shows what that changes on the hosts.
- */
+/** `fleet upgrade` saves the stack's state, installs a newer version, and shows what that changes on the hosts. */
 
 import { Command } from "commander";
 import { notes } from "../helpText";

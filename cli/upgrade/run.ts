@@ -24,9 +24,9 @@ const PACKAGE = "p2p-fleet";
 const SDK = "@pulumi/pulumi";
 
 /**
- * @param folder of the project
- * @param given package specifier for npm
- * @returns the exit code
+ * Upgrades the project, and returns the exit code.
+ * @param folder the project's folder
+ * @param given a package specifier for npm
  */
 export async function upgrade(
   folder: string,
@@ -72,7 +72,7 @@ function say(text: string): void {
   process.stderr.write(`fleet: ${text}\n`);
 }
 
-/** A failure does not stop the installation, because only `up` changes the state. */
+/** Tries to save the state. A failure does not stop the installation, because only `up` changes the state. */
 function trySaving(folder: string, stack: string | undefined): { file: string } | { why: string } {
   try {
     return { file: saveState(folder, stack) };
@@ -81,7 +81,7 @@ function trySaving(folder: string, stack: string | undefined): { file: string } 
   }
 }
 
-/** @returns the package manager's exit code */
+/** Installs the package and its SDK, and returns the package manager's exit code. */
 async function install(folder: string, wanted: string): Promise<number> {
   const manager = existsSync(join(folder, "pnpm-lock.yaml")) ? ["pnpm", "add"] : ["npm", "install"];
   const add = (...words: string[]) => foreground([...manager, ...words], { cwd: folder });
@@ -100,7 +100,7 @@ function readManifest(folder: string): Manifest {
 }
 
 /**
- * @param present specifier in package.json
+ * Returns the specifier of package.json again, with which npm finds the newest version.
  * @throws UsageError if it cannot have newer versions
  */
 function newestOf(present: string): string {

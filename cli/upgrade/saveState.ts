@@ -17,7 +17,8 @@ const resource = z.object({
 const exported = z.object({ deployment: z.object({ resources: z.array(resource).nullish() }) });
 
 /**
- * Secrets stay encrypted with the stack's key. The file is private all the same: it has every host's address and login.
+ * Writes the state to a new file. Secrets stay encrypted with the stack's key, but the file is private all the same,
+ * because it has every host's address and login.
  * @param stack undefined: the one that Pulumi chooses
  * @returns the file's path in the project
  * @throws UsageError if Pulumi gives no state, or the system's error if it cannot be written
@@ -42,7 +43,7 @@ export function saveState(project: string, stack: string | undefined, now = new 
   }
 }
 
-/** @returns false if the file exists */
+/** Creates a private file. Returns false if it exists. */
 function writeNew(path: string, text: string): boolean {
   try {
     writeFileSync(path, text, { mode: 0o600, flag: "wx", flush: true });

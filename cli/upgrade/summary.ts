@@ -1,4 +1,4 @@
-/** A few lines in place of `pulumi preview --json`, however many hosts there are. Pure. */
+/** Sums up `pulumi preview --json` in a few lines, however many hosts there are. Pure. */
 
 import * as z from "zod";
 import { nameInUrn } from "../../components/fleet/record";
@@ -13,13 +13,13 @@ const previewSchema = z.object({
 
 type Preview = z.infer<typeof previewSchema>;
 
-/** Our components and the hosts' commands, whose deletion removes nothing. They are named last. */
+/** Matches our components and the hosts' commands, whose deletion removes nothing. They are named last. */
 const ONLY_IN_STATE = /p2p:components:\w+(\$command:remote:Command)?::/;
 
-/** Entries of one list. */
+/** One list shows at most this many entries. */
 const SHOWN = 8;
 
-/** @returns undefined if the text is no preview, as when Pulumi could not start */
+/** Returns the summary's lines, or undefined if the text is no preview, as when Pulumi could not start. */
 export function summarizePreview(json: string): string[] | undefined {
   const preview = parsePreview(json);
   if (!preview) return undefined;
@@ -50,7 +50,7 @@ function parsePreview(json: string): Preview | undefined {
 
 const typeIn = (urn: string): string => urn.split("::")[2]?.split(":").at(-1) ?? "";
 
-/** Each text once. Those about a host are left out, because the recap has them by groups of hosts. */
+/** Returns each message once. Those about a host are left out, because the recap has them by groups of hosts. */
 function messages({ diagnostics }: Preview, wanted: "warning" | "error"): string[] {
   const texts = diagnostics
     .filter(({ severity, urn }) => severity === wanted && typeIn(urn) !== "P2pHost")

@@ -1,4 +1,4 @@
-/** `fleet why`: explains one host on one screen, and names the next command. Changes nothing. */
+/** `fleet why` explains one host on one screen, and names the next command. It changes nothing. */
 
 import { Command } from "commander";
 import { notes } from "../helpText";

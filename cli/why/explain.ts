@@ -20,7 +20,7 @@ import { type DeployHostPlan, type HostPlan } from "../../hosts/plan/types";
 import { type HostsStatus, type HostStatus, type LeaderStatus } from "../status/fleetStatus";
 import { type StatusState } from "../status/since";
 
-/** The hosts that were asked. */
+/** Holds the status and the answers of the hosts that were asked. */
 export interface Observation {
   readonly status: HostsStatus;
   readonly probes: ReadonlyMap<string, ProbeResult>;
@@ -28,11 +28,11 @@ export interface Observation {
 }
 
 export interface Login {
-  /** `user@address:port` */
+  /** Has the form `user@address:port`. */
   readonly target: string;
   readonly jump: string | null;
   readonly result: "ok" | "degraded" | "slow" | "untrusted" | UnreachableKind;
-  /** Empty if it worked. */
+  /** This is empty if the login worked. */
   readonly reason: string;
   /** The host whose key is not pinned: this one, or its jump host. */
   readonly unpinned: string | null;
@@ -67,9 +67,9 @@ export interface Explanation {
   };
   /** Errors and warnings about its entry. */
   readonly findings: readonly Finding[];
-  /** null if it is not deployed. */
+  /** This is null if the host is not deployed. */
   readonly status: HostStatus | null;
-  /** null if no login was tried. */
+  /** This is null if no login was tried. */
   readonly login: Login | null;
   readonly service: Pick<
     NonNullable<Facts["service"]>,
@@ -94,11 +94,14 @@ export interface Explanation {
   readonly obstacles: readonly Obstacle[];
   /** Its jobs in the leader's queue, by type; null if the queue is unknown. */
   readonly queue: readonly QueueNodeRow[] | null;
-  /** Its own, then those of the whole fleet. They do not count for `ok`. */
+  /** The host's own problems, then those of the whole fleet. They do not count for `ok`. */
   readonly problems: readonly Problem[];
 }
 
-/** @param memory results of earlier runs of `fleet status` */
+/**
+ * Explains one host.
+ * @param memory the results of earlier runs of `fleet status`
+ */
 export function explain(
   host: HostPlan,
   observation: Observation,
@@ -149,8 +152,8 @@ export function explain(
 }
 
 /**
- * Peers count a node as alive for minutes after its machine has stopped. So their word shows that it runs only while
- * something accepts connections at its own SSH address.
+ * Returns whether the machine may have stopped. Peers count a node as alive for minutes after that, so their word
+ * counts only while something accepts connections at its own SSH address.
  */
 export function mayHaveStopped({ login }: Pick<Explanation, "login">): boolean {
   return login !== null && ["unresolved", "refused", "timed-out"].includes(login.result);
@@ -192,7 +195,7 @@ function releaseOf(facts: Facts | undefined): Explanation["release"] {
   return { current: release.current, commit: source?.commit ?? null, last: history?.[0] ?? null };
 }
 
-/** The most basic one first: removing a later one does not help while an earlier one lasts. */
+/** Lists what keeps work away, the most basic first: removing a later one does not help while an earlier one lasts. */
 function obstaclesOf(host: HostStatus, { status, facts }: Observation): Obstacle[] {
   const { leader } = status;
   const obstacles: Obstacle[] = [];

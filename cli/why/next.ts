@@ -1,4 +1,4 @@
-/** The command with which to go on after `fleet why`. Pure. */
+/** Chooses the command with which to go on after `fleet why`. Pure. */
 
 import { type NodeState } from "../../components/fleet/report/state";
 import { GPU_REMEDY } from "../../components/host/facts/gpu";
@@ -31,7 +31,7 @@ class Commands {
     private readonly invocation: Invocation,
   ) {}
 
-  /** Options come first, because what follows the host of `ssh` is the remote command. */
+  /** Builds a command with its options first, because what follows the host of `ssh` is the remote command. */
   fleet(command: string, ...words: string[]): string {
     const { file } = this.invocation;
     const named = file === undefined || file === "-" ? [] : [file];
@@ -44,7 +44,7 @@ class Commands {
     return this.fleet(command, this.host, ...words);
   }
 
-  /** For commands that take the inventory from the stack. */
+  /** Builds a command that takes the inventory from the stack. */
   withStack(command: string, ...words: string[]): string {
     return `npx fleet ${command} ${this.join(...words)}`.trimEnd();
   }
@@ -72,7 +72,7 @@ export function fleetLine(invocation: Invocation, command: string, ...words: str
   return takesFile ? commands.fleet(command, ...words) : commands.withStack(command, ...words);
 }
 
-/** @param about the problem to go on with. @default the most basic thing that is wrong */
+/** Returns advice and a command for the problem `about`, or by default for the most basic thing that is wrong. */
 export function nextStep(
   explanation: Explanation,
   invocation: Invocation,

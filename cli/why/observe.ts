@@ -1,4 +1,4 @@
-/** What `fleet why` and `fleet status` both need to name a host's next command. */
+/** Collects what `fleet why` and `fleet status` both need to name a host's next command. */
 
 import { factsOf } from "../../components/fleet/commandDecision";
 import { stacksOfHosts } from "../../components/fleet/shard/parts";

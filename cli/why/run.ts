@@ -37,7 +37,7 @@ export function loadSubject(options: WhyOptions): Subject {
   return { context, inventory: loadInventory(readInventory(file), file, planOptions) };
 }
 
-/** What `fleet status HOST` does differently. */
+/** Holds what `fleet status HOST` does differently from `fleet why`. */
 interface Variant {
   readonly subject?: Subject;
   /** Prints the JSON or the text. */
@@ -100,7 +100,10 @@ async function observe(
   return hasMore && isOpen(host, first) ? probe(inventory, () => true, settings) : first;
 }
 
-/** Any daemon can be the one that hears a self-managed host, or that makes a host without peers ISOLATED. */
+/**
+ * Returns whether all hosts have to be asked. Any daemon can be the one that hears a self-managed host, or that makes a
+ * host without peers ISOLATED.
+ */
 function isOpen(host: HostPlan, { facts, status }: Observation): boolean {
   if (status.problems?.some(dependsOnAllHosts)) return true;
   if (isSelfManaged(host)) return !isWitnessed(host.name, facts);

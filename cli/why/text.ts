@@ -1,4 +1,4 @@
-/** `fleet why` as text for a terminal. */
+/** Renders `fleet why` as text for a terminal. */
 
 import { describeCheck } from "../../components/fleet/checks/text";
 import { hostList } from "../../components/fleet/report/hostList";
@@ -17,7 +17,7 @@ import { colour, safeLine } from "../terminal";
 import { type Explanation, mayHaveStopped } from "./explain";
 import { type NextStep } from "./next";
 
-/** Of each list, so that it fits on a screen. The JSON has everything. */
+/** Each list shows at most this many entries, so that all fits on a screen. The JSON has everything. */
 const SHOWN = 3;
 
 type Row = readonly [label: string, text: string | null | undefined];
@@ -88,7 +88,7 @@ function listed(label: string, lines: readonly string[]): Row[] {
   return [...lines.slice(0, SHOWN), ...more].map((line, index) => [index === 0 ? label : "", line]);
 }
 
-/** The detail of status, without what the rows `login` and `no work` say. */
+/** Returns the detail of the host's status, without what the rows `login` and `no work` say. */
 function otherDetail({ status, login, obstacles }: Explanation): string | null {
   if (status === null || status.detail === login?.reason) return null;
   const isNew = (part: string): boolean => !obstacles.some(({ text }) => part.includes(text));

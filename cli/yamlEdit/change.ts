@@ -1,6 +1,6 @@
 /**
- * Changes to a YAML text. The commands edit the text in place, because printing the parsed document again would move
- * the user's comments and change the indentation.
+ * Applies changes to a YAML text. The commands edit the text in place, because printing the parsed document again would
+ * move the user's comments and change the indentation.
  */
 
 import { isRecord } from "../stack/projectFile";

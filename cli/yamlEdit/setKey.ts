@@ -10,7 +10,10 @@ export interface HostField {
   readonly name: string;
   /** The new line is inserted below the last of these keys. */
   readonly neighbours: readonly string[];
-  /** True: hosts that would inherit a new value through an anchor get their own line. False: the change is refused. */
+  /**
+   * If true, hosts that would inherit a new value through an anchor get their own line. If false, the change is
+   * refused.
+   */
   readonly shields: boolean;
   /** Keeps the quotes of the old value. @default false */
   readonly keepsQuotes?: boolean;
@@ -50,7 +53,7 @@ function changeIn(text: string, map: Mapping, key: string, value: string): Chang
   return { ...change, text: quoted };
 }
 
-/** A line before the first key and the comments that belong to it, but below a file's opening comment. */
+/** Inserts a line before the first key and the comments that belong to it, but below a file's opening comment. */
 function topLevelLine(text: string, map: Mapping, key: string, value: string): Change {
   const start = startOf(map.items[0]?.key);
   const attached = /(?<=\n\r?\n)(#[^\n]*\n)+$/.exec(text.slice(0, start))?.[0] ?? "";
@@ -58,16 +61,17 @@ function topLevelLine(text: string, map: Mapping, key: string, value: string): C
   return { from: at, to: at, text: `${key}: ${written(value, map)}${eolOf(text)}` };
 }
 
-/** JSON is valid YAML, and stays JSON. */
+/** Returns whether a mapping is written as JSON, which is valid YAML, and has to stay JSON. */
 export function isJson({ flow, items: [first] }: Mapping): boolean {
   return flow === true && isScalar(first?.key) && first.key.type === "QUOTE_DOUBLE";
 }
 
-/** Texts that need no quotes in any YAML reader, also inside `{}`. */
+/** Matches texts that need no quotes in any YAML reader, also inside `{}`. */
 const PLAIN = /^[\w/~.@+][\w ./~@+=:;()-]*$/;
 
 /**
- * @param quotes type of the old scalar, whose quotes are kept
+ * Returns a value in the notation of its mapping, with quotes where they are needed.
+ * @param quotes the type of the old scalar, whose quotes are kept
  */
 export function written(value: string, entry: Mapping, quotes?: Scalar["type"]): string {
   if (value === "null") return value;
@@ -95,8 +99,8 @@ export function replacement(
 }
 
 /**
- * The whole line, if nothing else is on it. With a comment on the line, or in a flow mapping, the key stays without a
- * value.
+ * Removes a key's whole line if nothing else is on it. With a comment on the line, or in a flow mapping, the value
+ * becomes `null` instead.
  */
 export function removal(
   text: string,
@@ -165,7 +169,7 @@ function lineAbove(text: string, pair: Pair<unknown, unknown>, line: string): Ch
   return { from: at, to: at, text: `${indent}${line}${eol}` };
 }
 
-/** Indentation of a key; undefined if it does not start its line. */
+/** Returns the indentation of a key, or undefined if it does not start its line. */
 export function indentOf(text: string, pair: Pair<unknown, unknown>): string | undefined {
   const at = startOf(pair.key);
   const indent = text.slice(text.lastIndexOf("\n", at - 1) + 1, at);

@@ -22,8 +22,8 @@ const nest = (path: readonly string[], value: unknown): unknown =>
   path.reduceRight((inner, key) => ({ [key]: inner }), value);
 
 /**
- * Creates the mappings on the path, also in place of a scalar. The caller has to check the result, because an anchor
- * or a tag can give it another meaning.
+ * Sets the value, and creates the mappings on the path, also in place of a scalar. The caller has to check the result,
+ * because an anchor or a tag can give it another meaning.
  */
 export function setPath(text: string, path: readonly string[], value: string | boolean): string {
   const { contents } = parseDocument(text);
@@ -63,7 +63,7 @@ function replaceValue(text: string, map: Mapping, pair: Pair, value: unknown): s
   );
 }
 
-/** Where a node's own text ends, without the comments after it. */
+/** Returns the offset at which a node's own text ends, without the comments after it. */
 function endOf(node: unknown): number {
   if (isPair(node)) {
     const isEmpty = node.value === null || (isScalar(node.value) && node.value.source === "");
@@ -78,7 +78,7 @@ function indentOf(text: string, map: Mapping): number {
   return text.slice(text.lastIndexOf("\n", start) + 1, start).replace("\ufeff", "").length;
 }
 
-/** Inserts after the line whose last character, or any other, is before `offset`. */
+/** Inserts lines below the line that has the character before `offset`. */
 function insertLines(text: string, offset: number, lines: readonly string[]): string {
   const newline = eolOf(text);
   const added = lines.map((line) => line + newline).join("");
