@@ -1,4 +1,4 @@
-/** Whether a command has work to do on a host. The probe decides this, not Pulumi's state. */
+/** Decides whether a command has work to do on a host. The probe decides this, not Pulumi's state. */
 
 import { groupBy } from "./report/groupBy";
 import { type Drift } from "../host/compare";
@@ -23,7 +23,8 @@ export type WaitingCause =
   "unreachable" | "untrusted" | "held" | "deferred" | "limited" | "blocked";
 
 /**
- * @param isLimited the host is outside `p2p:limit`
+ * Decides from a host's probe whether a command has to run.
+ * @param isLimited true if the host is outside `p2p:limit`
  * @param nonce differs from the one in the resource's recorded inputs
  */
 export function decideWork(
@@ -41,7 +42,7 @@ export function decideWork(
   return { kind: "needed", drift, nonce, ...(facts?.python === null && { isTentative: true }) };
 }
 
-/** Empty where there is no work. */
+/** Returns the decision's nonce, or an empty text if there is no work. */
 export function nonceOf(decision: CommandDecision): string {
   return decision.kind === "needed" ? decision.nonce : "";
 }
@@ -55,7 +56,7 @@ export function defer(why: string): CommandDecision {
   return { kind: "waiting", cause: "deferred", why: `deferred: ${why}` };
 }
 
-/** Why nothing can be done on the host; undefined if it can. */
+/** Returns why nothing can be done on the host, or undefined if something can. */
 function whyUnusable(probe: ProbeResult): { cause: WaitingCause; why: string } | undefined {
   switch (probe.class) {
     case "ready":
@@ -74,7 +75,10 @@ function whyUnusable(probe: ProbeResult): { cause: WaitingCause; why: string } |
   }
 }
 
-/** Facts that can be compared. Without root, firewall rules, secrets and port owners are invisible and would look like drift. */
+/**
+ * Returns the facts if they can be compared. Without root, firewall rules, secrets and port owners would look like
+ * drift.
+ */
 export function factsOf(probe: ProbeResult | undefined): Facts | undefined {
   if (probe?.class === "ready") return probe.facts;
   const facts = probe?.class === "degraded" ? probe.facts : null;
@@ -82,14 +86,15 @@ export function factsOf(probe: ProbeResult | undefined): Facts | undefined {
   return facts && (facts.elevated || facts.python === null) ? facts : undefined;
 }
 
-/** Longest list of edited lines that a preview shows of one command, in characters. */
+/** A preview shows at most this many characters of edited lines for one command. */
 const MAX_DETAIL_LENGTH = 2000;
-/** The same in the input of an `up`: the state contains it twice. */
+/** The input of an `up` has fewer of them, because the state contains it twice. */
 const MAX_STORED_LENGTH = 200;
 
 /**
- * `service: "running → failed: …"`, as preview shows it; with the edited lines, as far as they fit.
- * @param isStored in an input of an `up`, which has what is wanted besides: a thing that is missing is only named `absent`
+ * Words the drift as a preview shows it, such as `service: "running → failed: …"`, with as many edited lines as fit.
+ * @param isStored true for the input of an `up`, which also has what is wanted, so that a missing thing is only called
+ * `absent`
  */
 export function describeDrift(
   drift: readonly Drift[],

@@ -1,5 +1,6 @@
 /**
- * What the engine was asked to do. Its protocol does not tell a program, so this comes from its command line. Pure.
+ * Finds out what the engine was asked to do. Its protocol does not tell a program, so this reads its command line.
+ * Pure.
  */
 
 import { type RunningProcess } from "../processes";
@@ -21,9 +22,9 @@ export interface Selection {
 }
 
 export interface EngineCommand {
-  /** `refresh` or `destroy`, which run the program with `--run-program`, but create and update nothing. */
+  /** True for `refresh` and `destroy`, which run the program with `--run-program`, but create and update nothing. */
   readonly skipsUpdates: boolean;
-  /** A preview that makes an update plan, or an update that has to follow one. */
+  /** True for a preview that makes an update plan, and for an update that has to follow one. */
   readonly usesPlan: boolean;
   /** The engine reads its resources first, and drops deleted ones from the state. */
   readonly refreshes?: true;
@@ -35,10 +36,13 @@ export const PLAIN_UPDATE: EngineCommand = { skipsUpdates: false, usesPlan: fals
 
 const UPDATING = ["up", "update", "preview", "pre", "watch"];
 const NOT_UPDATING = ["refresh", "destroy", "down", "dn"];
-/** The program's parent, or further up if there is a wrapper. */
+/** The language host is looked for among this many ancestors: it is the program's parent, unless there is a wrapper. */
 const GENERATIONS = 3;
 
-/** @param environment the engine's, where `PULUMI_OPTION_*` stands for an option */
+/**
+ * Parses the engine's command line.
+ * @param environment the engine's, where `PULUMI_OPTION_*` stands for an option
+ */
 export function readEngineCommand(
   words: readonly string[],
   environment: NodeJS.ProcessEnv,

@@ -1,10 +1,10 @@
-/** `p2p:limit`: host patterns with `*` and `?`; an empty list means every host. */
+/** Matches hosts with the patterns of `p2p:limit`, which may have `*` and `?`. An empty list means every host. */
 
 export function matchesLimit(name: string, patterns: readonly string[]): boolean {
   return patterns.length === 0 || patterns.some((pattern) => toRegExp(pattern).test(name));
 }
 
-/** Patterns that match no host, probably because of a typing error. */
+/** Returns the patterns that match no host, probably because of a typing error. */
 export function uselessPatterns(patterns: readonly string[], names: readonly string[]): string[] {
   return patterns.filter((pattern) => !names.some((name) => toRegExp(pattern).test(name)));
 }
@@ -17,7 +17,7 @@ function toRegExp(pattern: string): RegExp {
   return new RegExp(`^${text}$`);
 }
 
-/** Host patterns as a person writes them: separated by commas or spaces. */
+/** Splits host patterns as a person writes them: separated by commas or spaces. */
 export function splitPatterns(text: string): string[] {
   return text.split(/[\s,]+/).filter(Boolean);
 }

@@ -1,17 +1,20 @@
-/** A self-managed node in a run. */
+/** Describes a self-managed node in a run. */
 
 import { type Outcome } from "./report/outcome";
 
-/** What the output `hosts` says about a node's folder. */
+/** The output `hosts` says this about a node's folder. */
 export interface FolderOutput {
   readonly digest: string;
-  /** ISO 8601: the run that first made this digest. */
+  /** The time of the run that first made this digest, in ISO 8601. */
   readonly since: string;
 }
 
 export interface Member {
   readonly folder: FolderOutput;
-  /** It runs with the present folder; without forwarders, it may, because the folder is not new in this run. */
+  /**
+   * True if the node runs with the present folder. Without forwarders that is assumed unless the folder is new in this
+   * run.
+   */
   readonly isCurrent: boolean;
   readonly outcome: Pick<Outcome, "kind" | "detail" | "notes">;
   /** What the team has to do; undefined if nothing. */

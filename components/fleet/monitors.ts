@@ -1,4 +1,4 @@
-/** Which hosts run Prometheus and Alertmanager. Pure. */
+/** Chooses the hosts that run Prometheus and Alertmanager. Pure. */
 
 import { type DeployHostPlan, type FleetPlan } from "../../hosts/plan/types";
 
@@ -9,8 +9,8 @@ const MAX_MONITORS = 2;
 export type Monitors = readonly DeployHostPlan[];
 
 /**
- * @param named by the configuration; else the leader, and a voter of another provider if there is one, so that the failure
- * of a whole provider is reported
+ * Returns the hosts that the settings name. By default it returns the leader and a voter, of another provider if there
+ * is one, so that the failure of a whole provider is reported.
  */
 export function chooseMonitors(plan: FleetPlan, named: readonly string[]): Monitors {
   const deployed = (name: string): DeployHostPlan[] => {
@@ -27,7 +27,7 @@ export function chooseMonitors(plan: FleetPlan, named: readonly string[]): Monit
   return second ? [first, second] : [first];
 }
 
-/** Names in the configuration that cannot be monitors, each with the reason. */
+/** Returns a message for each name in the settings that cannot be a monitor. */
 export function unusableMonitors(plan: FleetPlan, named: readonly string[]): string[] {
   return named.flatMap((name) => {
     const host = plan.hosts.get(name);

@@ -1,15 +1,17 @@
-/** The text that gives a resource new inputs when the same work has to be done again. Pure. */
+/** Makes the nonce, which gives a resource new inputs when the same work has to be done again. Pure. */
 
 import { createHash } from "node:crypto";
 import { type StackState } from "./placement";
 import { nameInUrn } from "./record";
 
-/** The outputs that have the nonce of a resource's last change: of a command, the tailnet's policy and an auth key. */
+/**
+ * These outputs have the nonce of a resource's last change: those of a command, the tailnet's policy and an auth key.
+ */
 const WITH_NONCE = ["stdin", "acl", "description"];
 
 /**
- * A digest of the earlier nonces. It is the same for a preview and the update after it, so that a saved plan applies. It
- * differs once a resource has been recorded with it, even by a run that failed or was killed.
+ * Returns a digest of the earlier nonces. It is the same for a preview and the update after it, so that a saved plan
+ * applies. It differs once a resource has been recorded with it, even by a run that failed or was killed.
  * @param resources the fleet's, before the run
  * @returns digits, which are valid in every name
  */

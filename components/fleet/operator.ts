@@ -1,4 +1,4 @@
-/** Who runs this command, for the hosts' record of releases. */
+/** Finds out who runs this command, for the hosts' record of releases. */
 
 import { spawnSync } from "node:child_process";
 import { userInfo } from "node:os";
@@ -8,7 +8,7 @@ import { isUnattended } from "./unattended";
 const CI_ACTORS = ["GITHUB_TRIGGERING_ACTOR", "GITHUB_ACTOR", "GITLAB_USER_LOGIN"];
 const MAX_NAME_LENGTH = 64;
 
-/** CI's actor, else git's user, else the login name. */
+/** Returns the name of CI's actor, or else git's user, or else the login name. */
 export function operatorName(environment: NodeJS.ProcessEnv = process.env): string {
   if (isUnattended(environment)) return "fleet repair";
   const actor = CI_ACTORS.map((name) => environment[name]).find(Boolean);
@@ -16,7 +16,7 @@ export function operatorName(environment: NodeJS.ProcessEnv = process.env): stri
   return clean(name).replace(/\s+/g, " ").slice(0, MAX_NAME_LENGTH);
 }
 
-/** Empty without git, or without a configured user. */
+/** Returns git's user name, which is empty without git, or without a configured user. */
 function gitUser(env: NodeJS.ProcessEnv): string {
   const git = spawnSync("git", ["config", "user.name"], { encoding: "utf8", env, timeout: 5000 });
   return git.status === 0 ? git.stdout.trim() : "";

@@ -1,4 +1,4 @@
-/** Which hosts a run leaves out, and what the recap says about the work that waits for them. Pure. */
+/** Decides which hosts a run leaves out, and what the recap says about the work that waits for them. Pure. */
 
 import { matchesLimit } from "./limit";
 import { hostList } from "./report/hostList";
@@ -34,7 +34,10 @@ export function reachOf(
   };
 }
 
-/** @param change completes "waits for a complete run:" */
+/**
+ * Returns the recap's sentence about a postponed change.
+ * @param change completes "waits for a complete run:"
+ */
 export function waitingText(change: string, leftOut: readonly string[]): string {
   const why = leftOut.length === 0 ? "" : `, because this one leaves out ${hostList(leftOut, 5)}`;
   return `waits for a complete run${why}: ${change}`;

@@ -2,7 +2,7 @@
 
 import { FLEET_TYPE, type FleetRecord, nameInUrn, type Outputs, recordIn } from "./record";
 
-/** Type and outputs by URN. */
+/** Has each resource's type and outputs, by URN. */
 export type StackState = Readonly<
   Record<string, { readonly type: string; readonly outputs?: Record<string, unknown> }>
 >;
@@ -12,13 +12,13 @@ export const PROGRAM_FLEET = "fleet";
 
 export interface Applicant {
   readonly name: string;
-  /** From its `aliases`. */
+  /** The names in the fleet's `aliases`. */
   readonly formerNames: readonly string[];
   /** The inventory's hosts; undefined in a preview that does not know them. */
   readonly hosts: readonly string[] | undefined;
   /** Names of the program's other fleets, former ones included. */
   readonly others: readonly string[];
-  /** The package's function makes it. */
+  /** True if the package's function makes this fleet. */
   readonly isProgram: boolean;
   /** The program also calls the function. */
   readonly isBesideProgram: boolean;
@@ -38,6 +38,7 @@ interface Recorded {
 }
 
 /**
+ * Finds the fleet's earlier record and its prefix, or gives a new fleet a free prefix.
  * @param selfReference name of the stack's reference to itself
  * @throws Error if the fleet would start afresh on hosts of which the stack has a record under another name
  */
@@ -81,7 +82,7 @@ function recordedFleets(state: StackState): Recorded[] {
   });
 }
 
-/** The function's fleet, if the program makes a component with its hosts in its place. */
+/** Returns the fleet of the package's function, if the program makes a component with its hosts in its place. */
 function predecessor(recorded: readonly Recorded[], applicant: Applicant): Recorded | undefined {
   const left = recorded.filter(({ name }) => !applicant.others.includes(name));
   const shared = ({ record }: Recorded) => common(applicant, hostsIn(record.outputs));
@@ -95,7 +96,7 @@ function predecessor(recorded: readonly Recorded[], applicant: Applicant): Recor
   );
 }
 
-/** Whether the resources of a version without the component are this fleet's. */
+/** Returns whether the resources of a version without the component are this fleet's. */
 function takesOver(applicant: Applicant, hosts: readonly string[]): boolean {
   if (applicant.isProgram) return true;
   if (applicant.isBesideProgram) return false;
@@ -123,16 +124,18 @@ export function stackOutputs(state: StackState): Outputs {
   return Object.values(state).find(({ type }) => type === "pulumi:pulumi:Stack")?.outputs ?? {};
 }
 
-/** The part of a URN that does not depend on where the fleet is: the types below its component, and the name. */
+/**
+ * Returns the part of a URN that does not depend on where the fleet is: the types below its component, and the name.
+ */
 export function pathInFleet(urn: string): string {
   const types = (urn.split("::")[2] ?? "").split("$");
   return `${types.slice(types.lastIndexOf(FLEET_TYPE) + 1).join("$")}::${nameInUrn(urn)}`;
 }
 
-/** Our components with their children, and Cloudflare's objects that are leaving the state. */
+/** Matches our components with their children, and Cloudflare's objects that are leaving the state. */
 const OURS = /^p2p:components:|^cloudflare:[^$]*::([^/]*\/)?forgotten /;
 
-/** The resources of the fleet with this prefix, below its component or from before there was one. */
+/** Returns the resources of the fleet with this prefix, below its component or from before there was one. */
 export function resourcesOf(state: StackState, prefix: string): StackState {
   return Object.fromEntries(
     Object.entries(state).filter(([urn]) => {
@@ -142,7 +145,7 @@ export function resourcesOf(state: StackState, prefix: string): StackState {
   );
 }
 
-/** Whether the state has resources besides fleets, providers and references to stacks. */
+/** Returns whether the state has resources besides fleets, providers and references to stacks. */
 export function hasOtherResources(state: StackState): boolean {
   return Object.entries(state).some(
     ([urn, { type }]) =>

@@ -1,11 +1,11 @@
-/** The voters' live quorum. The daemon's `voter_quorum_ok` is always true, so it is counted here. */
+/** Counts the voters' live quorum, because the daemon's own `voter_quorum_ok` is always true. */
 
 import { type Facts } from "../host/facts";
 
-/** Automatic restarts since somebody started the service; from this number on, it crashes again and again. */
+/** A service with this many automatic restarts since somebody started it is in a crash loop. */
 export const CRASH_LOOP = 3;
 
-/** True when the node's daemon runs and answers; busy (`healthy: false`) is not down. */
+/** Returns whether the node's daemon runs and answers. A busy one (`healthy: false`) is alive. */
 export function isAlive(node: string, facts: Facts | undefined): boolean {
   return (
     facts?.service?.state === "running" &&
@@ -14,14 +14,14 @@ export function isAlive(node: string, facts: Facts | undefined): boolean {
   );
 }
 
-/** True when the other daemon counts the node as alive. */
+/** Returns whether the other daemon counts the node as alive. */
 export function counts(other: Facts | undefined, node: string): boolean {
   return other?.status?.alive.includes(node) ?? false;
 }
 
 /**
- * True when the node has exchanged a heartbeat with the other since its daemon started. The other daemons' lists are
- * not enough: for minutes they contain nodes that have left.
+ * Returns whether the node has exchanged a heartbeat with the other since its daemon started. The other daemons' lists
+ * are not enough: for minutes they contain nodes that have left.
  */
 export function hasMet(facts: Facts | undefined, other: string): boolean {
   const uptime = facts?.health?.uptimeSeconds;
@@ -31,8 +31,8 @@ export function hasMet(facts: Facts | undefined, other: string): boolean {
 }
 
 /**
- * True when the daemon runs and has its port, but did not answer in time: it hangs, or the host is very busy. It does
- * not count as a vote, but restarting it may take one away.
+ * Returns whether the daemon runs and has its port, but did not answer in time: it hangs, or the host is very busy. It
+ * does not count as a vote, but restarting it may take one away.
  */
 export function isSilent(facts: Facts | undefined): boolean {
   return (
@@ -51,11 +51,11 @@ export interface Votes {
   readonly unknown: ReadonlySet<string>;
 }
 
-/** Seconds: four heartbeats. */
+/** A heartbeat counts as recent for this many seconds, which are four intervals. */
 const LATELY = 60;
 
 /**
- * What a host knows about another node's daemon: true if it is up; undefined if the host's own daemon is down. The
+ * Returns whether a host knows that another node's daemon is up, or undefined if its own daemon is down. The
  * forwarder's word comes first, because it notices a change within seconds.
  */
 export function witnessed(
@@ -71,12 +71,13 @@ export function witnessed(
   return counts(facts, node) && (facts.status?.heard[node] ?? 0) <= LATELY;
 }
 
-/** True when some host knows that the node's daemon is up. */
+/** Returns whether some host knows that the node's daemon is up. */
 export function isWitnessed(node: string, facts: ReadonlyMap<string, Facts | undefined>): boolean {
   return [...facts].some(([witness, found]) => witnessed(witness, found, node) === true);
 }
 
 /**
+ * Sorts the voters into alive, silent and unknown ones.
  * @param facts of the voters that could be probed
  * @param selfManaged those of the voters that are never probed: they are alive if another one says so
  */
@@ -104,15 +105,13 @@ export interface QuorumState {
   readonly alive: ReadonlySet<string>;
   /** Voters whose state is unknown: they may have a vote, but are not counted. @default none */
   readonly doubtful?: ReadonlySet<string>;
-  /** floor(declared / 2) + 1 */
+  /** The number of votes that make a majority: floor(declared / 2) + 1. */
   readonly quorum: number;
 }
 
 /**
- * Whether a voter may be stopped now.
- *
- * @returns undefined if it may; else the reason, with the votes. Starting a voter that is down is always allowed, and
- * so is every restart while there is no quorum.
+ * Returns why a voter may not be stopped now, with the votes, or undefined if it may. Starting a voter that is down is
+ * always allowed, and so is every restart while there is no quorum.
  */
 export function whyNotDown(voter: string, state: QuorumState): string | undefined {
   const { alive, doubtful = new Set<string>(), quorum } = state;

@@ -1,4 +1,4 @@
-/** What a fleet keeps in its component's outputs, for its next run and for the CLI. Pure. */
+/** Packs and reads what a fleet keeps in its component's outputs, for its next run and for the CLI. Pure. */
 
 import { gunzipSync, gzipSync } from "node:zlib";
 import * as z from "zod";
@@ -10,7 +10,7 @@ export type Outputs = Readonly<Record<string, unknown>>;
 
 const schema = z.object({
   version: z.literal(1),
-  /** Start of its resources' names: empty, or `NAME/`. It survives a renaming of the fleet. */
+  /** The names of the fleet's resources begin with this: nothing, or `NAME/`. It survives a renaming of the fleet. */
   prefix: z.string(),
   /** The state has the stack's reference to itself, which versions without the component registered. */
   hasSelfReference: z.boolean(),
@@ -20,10 +20,13 @@ const schema = z.object({
 
 export type FleetRecord = Readonly<z.infer<typeof schema>>;
 
-/** Compressed, because the stack's outputs usually repeat them, and the engine saves the state many times in a run. */
+/**
+ * These outputs are compressed, because the stack's usually repeat them, and the engine saves the state many times in a
+ * run.
+ */
 const LONG = ["hosts", "nodeConf", "p2pDiscovery", "recap", "report", "sshHosts"];
 
-/** @returns the component's outputs: the short ones as they are, and everything else in `record` */
+/** Returns the component's outputs: the short ones as they are, and everything else packed in `record`. */
 export function packRecord(record: FleetRecord): Outputs {
   const those = (isLong: boolean) =>
     Object.fromEntries(
@@ -34,7 +37,7 @@ export function packRecord(record: FleetRecord): Outputs {
 }
 
 /**
- * @param outputs of a fleet's component in the state
+ * Unpacks the record in the outputs of a fleet's component.
  * @returns undefined if no run of the fleet has finished
  * @throws Error if there is a record that cannot be read
  */
@@ -59,14 +62,16 @@ interface Stored {
   readonly outputs?: Outputs | undefined;
 }
 
-/** The `writtenBy` of each fleet among a stack's resources. It is outside `record`, which a newer format may pack otherwise. */
+/**
+ * Returns the `writtenBy` of each fleet of a stack. It is outside `record`, which a newer format may pack otherwise.
+ */
 export function writersOf(resources: readonly Stored[]): unknown[] {
   return resources
     .filter(({ type }) => type === FLEET_TYPE)
     .map(({ outputs }) => outputs?.["writtenBy"]);
 }
 
-/** Why this version must not change a stack with these resources; undefined if it may. */
+/** Returns why this version must not change a stack with these resources, or undefined if it may. */
 export function whyStackTooNew(resources: readonly Stored[]): string | undefined {
   return writersOf(resources)
     .map((writer) => whyTooNew("the stack", writer))

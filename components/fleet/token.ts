@@ -1,4 +1,4 @@
-/** Which cluster token each daemon has to require: none before every host has the token's file. */
+/** Decides which cluster token each daemon has to require: none before every host has the token's file. */
 
 export interface TokenHolder {
   readonly name: string;
@@ -25,7 +25,7 @@ export interface TokenDecision {
 }
 
 /**
- * The switch begins when every host can have the token, so that afterwards all have the same.
+ * Decides on a switch of the token. It begins when every host can have the token, so that afterwards all have the same.
  * @param wanted digest of the token that daemons have to require; null: none
  */
 export function decideToken(wanted: string | null, hosts: readonly TokenHolder[]): TokenDecision {

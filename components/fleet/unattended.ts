@@ -1,11 +1,14 @@
-/** How `fleet repair` tells the program that nobody watches the run. */
+/** Tells the program whether `fleet repair` has started it, so that nobody watches the run. */
 
 import { type FleetSettings } from "./settings/fleetSettings";
 
-/** Environment variable with the path of a file for the pass's result. */
+/** This environment variable has the path of a file for the pass's result. */
 export const REPAIR_VARIABLE = "P2P_REPAIR_RESULT";
 
-/** True in a run of `fleet repair`, also with `--dry-run`. Such a run ends early unless its inputs are the confirmed ones. */
+/**
+ * Returns true in a run of `fleet repair`, also with `--dry-run`. It ends early unless its inputs are the confirmed
+ * ones.
+ */
 export function isUnattended(environment: NodeJS.ProcessEnv = process.env): boolean {
   return Boolean(environment[REPAIR_VARIABLE]);
 }

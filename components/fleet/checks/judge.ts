@@ -1,10 +1,10 @@
-/** Which paths, relays and monitors carry no requests. Pure: `up`, preview and status all judge with this. */
+/** Finds the paths, relays and monitors that carry no requests. Pure: `up`, preview and status all judge with this. */
 
 import { type Facts } from "../../host/facts";
 import { type Attempt, type ForwarderReport } from "../../host/facts/checks";
 
 export type CheckedFacts = Pick<Facts, "checks" | "paths">;
-/** This stack's hosts; undefined for one that could not be probed. */
+/** Has the facts of this stack's hosts, and undefined for one that could not be probed. */
 export type Seen = ReadonlyMap<string, CheckedFacts | undefined>;
 
 /** Something that has not carried a request for one host. */
@@ -25,12 +25,12 @@ const RELAY = "relay:";
 const NOT_CONNECTED_YET = "not connected yet";
 const MAX_REPORTERS = 3;
 
-/** What is known to fail. */
+/** Returns the checks that are known to fail. */
 export function failedChecks(seen: Seen): OpenCheck[] {
   return openChecks(seen).filter(({ state }) => state === "fails");
 }
 
-/** What fails, and what has not been tried yet. */
+/** Returns the checks that fail, and those that have not been tried yet. */
 export function openChecks(seen: Seen): OpenCheck[] {
   const reports = new Map(
     [...seen].flatMap(([host, facts]) => {
@@ -98,7 +98,7 @@ interface Doubted {
 
 const keyOf = (peer: string, path: string): string => `${peer} ${path}`;
 
-/** A path to a node works if any other host has used it. */
+/** Combines the forwarders' reports: a path to a node works if any other host has used it. */
 class PathReports {
   private readonly doubted = new Map<string, Doubted>();
   private readonly working = new Set<Doubted>();
@@ -117,7 +117,7 @@ class PathReports {
       if (all.some(([host, report]) => hasReached(host, report, one))) this.working.add(one);
   }
 
-  /** Paths on which nobody reaches a host. */
+  /** Returns the paths on which nobody reaches a host. */
   inbound(): OpenCheck[] {
     return [...this.doubted.values()].flatMap((one): OpenCheck[] => {
       const { peer: host, path } = one;
@@ -131,7 +131,7 @@ class PathReports {
     });
   }
 
-  /** Paths on which a host reaches nobody, although the other end is in order. */
+  /** Returns the paths on which a host reaches nobody, although the other end is in order. */
   outbound(seen: Seen): OpenCheck[] {
     return [...this.reports].flatMap(([host, { problems, working }]) => {
       const isInOrder = (peer: string, path: string): boolean => {
@@ -164,20 +164,25 @@ class PathReports {
     return one === undefined || this.working.has(one);
   }
 
-  /** Firewalls may drop direct requests from a host without a public address. */
+  /**
+   * Returns whether a host can use a path at all. Firewalls may drop direct requests from one without a public address.
+   */
   private canUse(host: string, path: string): boolean {
     if (path === "direct") return this.reports.get(host)?.hasAddress === true;
     return !this.lacksRelay(host, path);
   }
 
-  /** A missing connection to a relay is reported once, not for every path over it. */
+  /** Returns whether a host is not connected to the path's relay. That is reported once, not for every path over it. */
   private lacksRelay(host: string, path: string): boolean {
     if (!path.startsWith(RELAY)) return false;
     return this.reports.get(host)?.relays[path.slice(RELAY.length)] !== null;
   }
 }
 
-/** Reports list only the problems, so a node that is checked and not listed was reached. */
+/**
+ * Returns whether a host has reached the peer. Reports list only problems, so a checked node that is not listed was
+ * reached.
+ */
 function hasReached(host: string, report: ForwarderReport, one: Doubted): boolean {
   const { peer, path, attempts } = one;
   if (host === peer || report.isCut || attempts.has(host) || !report.working[path]) return false;

@@ -1,4 +1,6 @@
-/** The checks for the recap: those that a preview expects to go on failing, or after `up` has given them time. */
+/**
+ * Finds the failed checks for the recap: those that a preview expects to go on failing, or that still fail after `up`.
+ */
 
 import { randomUUID } from "node:crypto";
 import { setTimeout } from "node:timers/promises";
@@ -59,7 +61,7 @@ export async function checkFleet(
 
 const stays = ({ activate }: Task): boolean => activate.spec.state === "present";
 
-/** Neither a restart of the daemon nor a new commit affects paths, relays or monitors. */
+/** Returns whether a task may affect paths, relays or monitors. A restart of the daemon or a new commit does not. */
 function changesSetup({ prepare, secrets, join }: Task): boolean {
   return [prepare, secrets, join].some(
     (step) =>
@@ -67,7 +69,9 @@ function changesSetup({ prepare, secrets, join }: Task): boolean {
   );
 }
 
-/** What fails there now says nothing about the time after the run. */
+/**
+ * Returns whether a task changes the host's network, so that a failure now says nothing about the time after the run.
+ */
 function repairsNetwork({ prepare: { decision }, secrets, join }: Task): boolean {
   if (secrets?.decision.kind === "needed" || join?.decision.kind === "needed") return true;
   return (
@@ -76,7 +80,7 @@ function repairsNetwork({ prepare: { decision }, secrets, join }: Task): boolean
   );
 }
 
-/** Hosts whose reports say nothing about the time after these changes. */
+/** Returns the hosts whose reports say nothing about the time after these changes. */
 function outdatedBy(changed: readonly Task[], { config, plan }: RunStart): string[] {
   if (changed.length === 0) return [];
   const monitors = config.monitoring ? chooseMonitors(plan, config.monitoring.hosts) : [];

@@ -1,4 +1,4 @@
-/** Failed checks in words, with the cause where the error shows it. Pure. */
+/** Describes failed checks in words, with the cause where the error shows it. Pure. */
 
 import { groupBy } from "../report/groupBy";
 import { hostList } from "../report/hostList";
@@ -55,20 +55,20 @@ export function groupChecks(checks: readonly OpenCheck[]): FailedCheck[] {
   });
 }
 
-/** Such as `relay h1 from c2, c3: refused (connection refused)`. */
+/** Returns a text such as `relay h1 from c2, c3: refused (connection refused)`. */
 export function describeCheck(check: FailedCheck, shownHosts = 12): string {
   const { kind, direction, cause, reason, hosts } = check;
   const place = `${kind === "service" ? "on" : direction} ${hostList(hosts, shownHosts)}`;
   return `${titleOf(check)} ${place}: ${cause}${reason === "" ? "" : ` (${reason})`}`;
 }
 
-/** The reason for a yellow light; undefined if nothing has failed. */
+/** Returns the reason for a yellow light, or undefined if nothing has failed. */
 export function summarizeChecks(checks: readonly FailedCheck[]): string | undefined {
   const titles = [...new Set(checks.map(titleOf))];
   return titles.length === 0 ? undefined : `not working: ${hostList(titles, 4)}`;
 }
 
-/** What `up` is waiting for, for its progress line. */
+/** Returns what `up` is waiting for, for its progress line. */
 export function waitsOf(open: readonly OpenCheck[]): { what: string; hosts: string[] }[] {
   return groupBy(open, titleOf, ([first], members) => ({
     what: titleOf(first),

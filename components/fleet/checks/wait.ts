@@ -2,7 +2,7 @@
 
 import { type CheckedFacts, type Seen, type OpenCheck, openChecks } from "./judge";
 
-/** Seconds for a failure that the run has not touched: enough for one more attempt at a relay. */
+/** A failure that the run has not touched gets this many seconds, which is enough for one more attempt at a relay. */
 const RETRY_SECONDS = 6;
 const MAX_PAUSE_SECONDS = 5;
 
@@ -20,17 +20,19 @@ export interface CheckRun {
 }
 
 export interface CheckEffects {
-  /** @returns the facts of those that answered */
+  /** Probes the hosts, and returns the facts of those that answered. */
   readonly ask: (hosts: readonly string[]) => Promise<ReadonlyMap<string, CheckedFacts>>;
   readonly sleep: (seconds: number) => Promise<void>;
-  /** Seconds on a steady clock. */
+  /** Returns the seconds of a steady clock. */
   readonly now: () => number;
   readonly onWait: (open: readonly OpenCheck[]) => void;
 }
 
 const keyOf = ({ kind, name, host }: OpenCheck): string => `${kind} ${name} ${host}`;
 
-/** Asks nobody if the run has changed nothing and everything works. @returns what still has carried no request */
+/**
+ * Waits for the checks, and returns what still has carried no request. It asks nobody if nothing has changed or fails.
+ */
 export async function awaitChecks(run: CheckRun, effects: CheckEffects): Promise<OpenCheck[]> {
   const { settled, touched, seconds } = run;
   const seen = new Map(run.seen);

@@ -1,4 +1,4 @@
-/** Exactly one leader: its part on the hosts, the order of a move, and what the stack remembers. */
+/** Keeps exactly one leader: adds its part to the hosts, orders a move, and has the stack remember it. */
 
 import * as pulumi from "@pulumi/pulumi";
 import { hold, type CommandDecision } from "../commandDecision";

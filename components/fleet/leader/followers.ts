@@ -1,4 +1,4 @@
-/** Daemons that get no jobs because of who leads. Pure. */
+/** Finds the daemons that get no jobs because of who leads. Pure. */
 
 import { type CheckedInventory } from "../../../hosts/checkedInventory";
 import { type FleetPlan } from "../../../hosts/plan/types";
@@ -9,7 +9,7 @@ const SHOWN_HOSTS = 6;
 
 export const NO_JOBS = "gets no jobs from the daemon: it has role: coordinator, but does not lead";
 
-/** Deployed hosts with the role that are neither chosen nor seen to lead. */
+/** Returns the deployed hosts with `role: coordinator` that are neither chosen nor seen to lead. */
 export function idleCoordinators(
   fleet: Pick<CheckedInventory, "hosts">,
   plan: Pick<FleetPlan, "hosts" | "coordinator">,
@@ -28,7 +28,7 @@ export interface Stragglers {
   readonly hosts: readonly string[];
 }
 
-/** Daemons that name another node than the only leader. After a move they learn of it by gossip. */
+/** Returns the daemons that name another node than the only leader. After a move they learn of it by gossip. */
 export function stragglers({ state, planned, leaders, followers }: Leadership): Stragglers[] {
   if (state !== "one" && state !== "waiting") return [];
   return followers.flatMap(({ leader, hosts }) =>

@@ -1,4 +1,4 @@
-/** Whether a run moves the leader, and which hosts must wait for each other. Pure. */
+/** Decides whether a run moves the leader, and which hosts must wait for each other. Pure. */
 
 import { type CommandDecision } from "../commandDecision";
 import { leads, leadsUnseen } from "./leadership";
@@ -10,7 +10,7 @@ import { hasFlag } from "../state/leader";
 export interface HandoverHost {
   readonly name: string;
   readonly facts: Facts | undefined;
-  /** The work of its `activate`. */
+  /** The decision about the host's `activate`. */
   readonly decision: CommandDecision;
   /** Our software is to be removed from it. */
   readonly isLeaving: boolean;
@@ -25,8 +25,8 @@ export interface Handover {
 }
 
 /**
- * Whether a host's present release has the coordinator flag. The probe returns node.conf only where it differs from
- * the wanted one.
+ * Returns whether a host's present release has the coordinator flag. The probe returns node.conf only where it differs
+ * from the wanted one.
  * @param wanted whether the host is to have the flag
  */
 export function isFlagged(facts: Facts, wanted: boolean): boolean {
@@ -35,8 +35,8 @@ export function isFlagged(facts: Facts, wanted: boolean): boolean {
 }
 
 /**
+ * Plans the move of the leader, or returns undefined if it stays.
  * @param former leaders that the stack remembers, and that may still have their flag
- * @returns undefined if leadership does not move
  */
 export function planHandover(
   hosts: readonly HandoverHost[],
@@ -56,7 +56,10 @@ function hasTakenOver({ name, facts }: HandoverHost, hosts: readonly HandoverHos
   return leadsUnseen(name, new Map(hosts.map((host) => [host.name, host.facts])));
 }
 
-/** A daemon that is down does not lead, so the move does not wait for it. */
+/**
+ * Returns whether a host has to stop leading first. A daemon that is down does not lead, so the move does not wait for
+ * it.
+ */
 function isOldLeader(host: HandoverHost, former: readonly string[]): boolean {
   const { name, facts, decision, isLeaving } = host;
   if (!facts || decision.kind === "in-order") return false;
@@ -66,7 +69,7 @@ function isOldLeader(host: HandoverHost, former: readonly string[]): boolean {
   return isRunning && (isFlagged(facts, false) || leads(name, facts));
 }
 
-/** Half a move would leave two leaders or none. */
+/** Returns the hosts that wait because another one cannot change: half a move would leave two leaders or none. */
 function holds(next: HandoverHost, old: readonly HandoverHost[]): Map<string, string> {
   const stuck = old.find(({ decision }) => decision.kind === "waiting");
   if (next.decision.kind !== "waiting")

@@ -1,11 +1,11 @@
-/** Who leads and who follows whom: the one judgement behind the recap, `fleet status` and `fleet leader`. Pure. */
+/** Judges who leads and who follows whom, for the recap, `fleet status` and `fleet leader` alike. Pure. */
 
 import { type Facts } from "../../host/facts";
 import { CRASH_LOOP, isAlive } from "../quorum";
 
-/** Seconds that daemons get after their start to agree on a leader. */
+/** Daemons get this many seconds after their start to agree on a leader. */
 export const GRACE_SECONDS = 120;
-/** Seconds for which a heartbeat shows that its sender is alive: four intervals. */
+/** A heartbeat shows for this many seconds, or four intervals, that its sender is alive. */
 const RECENT_SECONDS = 60;
 
 export type LeadershipState = "one" | "waiting" | "none" | "several" | "unknown";
@@ -66,17 +66,19 @@ export function judgeLeadership(observation: Observation): Leadership {
   };
 }
 
-/** True for the states in which the fleet cannot train, or assigns work twice. */
+/** Returns true for the states in which the fleet cannot train, or assigns work twice. */
 export function isBroken({ state }: Pick<Leadership, "state">): boolean {
   return state === "none" || state === "several";
 }
 
-/** True when the node's own daemon says that it leads. */
+/** Returns whether the node's own daemon says that it leads. */
 export function leads(node: string, facts: Facts | undefined): boolean {
   return reportOf(node, facts)?.leads ?? false;
 }
 
-/** True for a node that could not be asked, while a daemon names it as its leader and has just heard from it. */
+/**
+ * Returns true for a node that could not be asked, while a daemon names it as its leader and has just heard from it.
+ */
 export function leadsUnseen(node: string, facts: Observation["facts"]): boolean {
   const own = facts.get(node);
   if (reportOf(node, own) || (own && own.service?.state !== "running")) return false;
@@ -85,7 +87,7 @@ export function leadsUnseen(node: string, facts: Observation["facts"]): boolean 
   );
 }
 
-/** Whether all of these voters answer, and none of them hears one of the leaders. */
+/** Returns whether all of these voters answer, and none of them hears one of the leaders. */
 export function areGone(
   leaders: readonly string[],
   voters: readonly string[],
@@ -109,7 +111,10 @@ function reportOf(node: string, facts: Facts | undefined): Report | undefined {
   };
 }
 
-/** Daemons name a dead leader for minutes, so only a recent heartbeat counts. A forwarder notices a failure sooner. */
+/**
+ * Returns whether a host has a recent heartbeat of the node, and its forwarder sees no failure. Daemons name a dead
+ * leader for minutes.
+ */
 function hears(facts: Facts | undefined, node: string): boolean {
   const peer = facts?.paths?.watched[node];
   const isCutOff = peer?.up.length === 0 || peer?.daemon === "connection refused";
@@ -133,7 +138,7 @@ function stateOf(
   return isLeaderless(reports, observation) ? "none" : "unknown";
 }
 
-/** Nobody claims to lead. That proves nothing where the host that should lead may do so out of sight. */
+/** Returns whether it is certain that nobody leads. It is not if the host that should lead may do so out of sight. */
 function isLeaderless(reports: readonly Report[], { planned, facts }: Observation): boolean {
   const isDown = (found: Facts | undefined) =>
     found !== undefined && found.service?.state !== "running";

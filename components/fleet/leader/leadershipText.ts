@@ -1,11 +1,11 @@
-/** The judgement of leadership in words. */
+/** Puts the judgement of leadership into words. */
 
 import { hostList } from "../report/hostList";
 import { type Leadership } from "./leadership";
 
 const SHOWN_HOSTS = 6;
 
-/** What follows the word "leader" in the recap, in status and on its page. */
+/** Returns the text that follows the word "leader" in the recap, in status and on its page. */
 export function describeLeadership(leadership: Leadership): string {
   const { state, planned, leaders, indirect } = leadership;
   const names = hostList(leaders, SHOWN_HOSTS);
@@ -44,7 +44,7 @@ function whyNone({ planned, silent }: Leadership): string {
 }
 
 /**
- * Warning about a former leader that may still have its flag.
+ * Warns of a former leader that may still have its flag.
  * @param isCertain false where it is not known whether a run has reached the host since the move
  */
 export function formerLeaderWarning(host: string, isCertain: boolean): string {

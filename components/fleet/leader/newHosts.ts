@@ -1,4 +1,4 @@
-/** The hosts that the leader's queue refuses, because it reads the inventory only once after its start. Pure. */
+/** Tracks the hosts that the leader's queue refuses, because it reads the inventory only once after its start. Pure. */
 
 import { type Facts } from "../../host/facts";
 import { type UnknownHosts } from "../state/leader";
@@ -9,11 +9,11 @@ export interface QueueView {
   /** Those of them that the stack's last run did not have. */
   readonly added: readonly string[];
   readonly remembered: UnknownHosts;
-  /** The leader's; undefined if it could not be probed. */
+  /** The leader's facts, or undefined if it could not be probed. */
   readonly facts: Facts | undefined;
 }
 
-/** The hosts that the running daemon does not know. Its log names those that the stack's memory lacks. */
+/** Returns the hosts that the running daemon does not know. Its log names those that the stack has not remembered. */
 export function unknownHosts({ names, added, remembered, facts }: QueueView): UnknownHosts {
   const startedAt = facts?.service?.startedAt ?? -Infinity;
   const since = new Map<string, number | null>([
@@ -23,7 +23,7 @@ export function unknownHosts({ names, added, remembered, facts }: QueueView): Un
   return Object.fromEntries([...since].filter(([name]) => names.includes(name)));
 }
 
-/** The same hosts, once the leader's copy of the inventory has them. */
+/** Records that the leader's copy of the inventory has these hosts from now on. */
 export function inCopySince(unknown: UnknownHosts, { at }: Facts): UnknownHosts {
   const now = Math.floor(Date.parse(at) / 1000);
   return Object.fromEntries(Object.entries(unknown).map(([name, time]) => [name, time ?? now]));

@@ -1,4 +1,4 @@
-/** What leadership adds to a host: the leader's name, and what a replaced leader needs to step down. Pure. */
+/** Adds to a host the leader's name, and what a replaced leader needs to step down. Pure. */
 
 import { type DeployHostPlan } from "../../../hosts/plan/types";
 import { sha256 } from "../../host/digest";
@@ -12,17 +12,19 @@ import { type LeaderState } from "../state/leader";
 
 const STARTER = `${BASE}/paths/leader-start.py`;
 export const FORWARDER_STATE = `${BASE}/paths/state`;
-/** On the leader, for `fleet status`: former leaders that cannot step down by themselves, one name a line. */
+/**
+ * This file on the leader tells `fleet status` which former leaders cannot step down by themselves, one name a line.
+ */
 export const FORMER_LEADERS = `${BASE}/former-leaders`;
 
-/** Text of the program that starts the leader's daemon. */
+/** Returns the text of the program that starts the leader's daemon. */
 export const starterProgram = onePythonFile(
   "The start of the leader's daemon",
   "forwarder.leader.leader_start",
 );
 
 /**
- * payload/agent/release/leadership.py knows what this adds to a release.
+ * Returns a host's part. payload/agent/release/leadership.py knows what it adds to a release.
  * @param hasCopy whether the stack manages the daemon's copy of the inventory
  * @param isSpared the host gets its training files without the daemon's help
  */
@@ -44,7 +46,9 @@ export function leaderPart(
   };
 }
 
-/** A release must still start after paths were turned off and the starter was removed. */
+/**
+ * Returns the command in front of the daemon's. It still starts a release after the starter was removed with the paths.
+ */
 function starterCommand(node: string, copy: string): string[] {
   const script = `[ -r "$0" ] && exec ${VENV_PYTHON} -IB "$0" "$@"; shift 4; exec "$@"`;
   return ["/bin/sh", "-c", script, STARTER, node, NODES, FORWARDER_STATE, copy];
@@ -64,7 +68,7 @@ function formerLeadersFile(host: DeployHostPlan, { movedFrom }: LeaderState): Ma
   return [{ path: FORMER_LEADERS, text, digest: sha256(text), mode: "0644", owner: "root" }];
 }
 
-/** The names in a host's FORMER_LEADERS, if the probe has asked for its text. */
+/** Returns the names in a host's FORMER_LEADERS, if the probe has asked for its text. */
 export function formerLeadersOn(facts: Facts | undefined): string[] {
   return (facts?.files[FORMER_LEADERS]?.text ?? "").split("\n").filter((name) => name !== "");
 }

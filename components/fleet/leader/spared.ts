@@ -1,4 +1,4 @@
-/** Which daemons keep running when the leader moves. Pure. */
+/** Decides which daemons keep running when the leader moves. Pure. */
 
 import { type DeployHostPlan } from "../../../hosts/plan/types";
 import { matchesLimit } from "../limit";
@@ -7,7 +7,7 @@ import { carriesTransfers } from "../settings/transfersMode";
 
 type Settings = Parameters<typeof carriesTransfers>[0] & { readonly copies: CopyRules };
 
-/** A pattern that can match data/training/NAME.npz. */
+/** Matches the patterns that can match data/training/NAME.npz. */
 const TRAINING_FILES = /^data\/(\*\*|(training|\*|\*\*)\/(\*\*\/)?[^/]*(\*|\.npz))$/;
 
 function trainingRules(settings: Settings): CopyRule[] {
@@ -17,12 +17,15 @@ function trainingRules(settings: Settings): CopyRule[] {
   );
 }
 
-/** True where copies bring training files, so that a move need not restart every daemon. */
+/** Returns whether copies bring training files, so that a move need not restart every daemon. */
 export function sparesWorkers(settings: Settings): boolean {
   return trainingRules(settings).length > 0;
 }
 
-/** A worker's daemon needs the leader's name only to fetch training files that no copy has brought. */
+/**
+ * Returns whether a move leaves this daemon running. A worker needs the leader's name only to fetch training files that
+ * no copy has brought.
+ */
 export function isSpared(
   { name, coordinator, trains }: Pick<DeployHostPlan, "name" | "coordinator" | "trains">,
   settings: Settings,

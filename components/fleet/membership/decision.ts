@@ -17,7 +17,10 @@ export interface HeldChange {
 
 export type Decision = SafeChange | HeldChange;
 
-/** @param changeable hosts whose daemon this run can start or restart */
+/**
+ * Returns a safe order for the change of voters, or why it is held.
+ * @param changeable hosts whose daemon this run can start or restart
+ */
 export function decideVoters(
   plan: FleetPlan,
   running: Running,

@@ -1,9 +1,9 @@
-/** Hosts that are missing from the inventory although our daemon may still run on them. Pure. */
+/** Finds the hosts that are missing from the inventory although our daemon may still run on them. Pure. */
 
 import { type FleetPlan } from "../../../hosts/plan/types";
 import { isGoneWord } from "../../../hosts/status";
 
-/** What the last run's output `hosts` says about one. */
+/** The last run's output `hosts` says this about a host. */
 export interface LastHost {
   readonly state?: string;
   readonly detail?: string;
@@ -11,7 +11,10 @@ export interface LastHost {
   readonly deployed?: boolean;
 }
 
-/** Outputs of older versions have no `deployed`; there, a host that was ever probed counts unless it was left alone. */
+/**
+ * Returns whether our daemon was installed on a host. Outputs of older versions have no `deployed`; there, a host that
+ * was ever probed counts unless it was left alone.
+ */
 export function wasDeployed(host: LastHost | undefined): boolean {
   if (host === undefined) return false;
   const { state = "", detail = "", machine, deployed } = host;
@@ -21,7 +24,10 @@ export function wasDeployed(host: LastHost | undefined): boolean {
   return Boolean(machine) && state !== "absent" && state !== "blocked";
 }
 
-/** @param plan of the whole fleet, so that a host that moves to another stack is not among them */
+/**
+ * Returns the deployed hosts of the last run that the plan lacks.
+ * @param plan of the whole fleet, so that a host that moves to another stack is not among them
+ */
 export function droppedHosts(plan: FleetPlan, last: Readonly<Record<string, LastHost>>): string[] {
   return Object.keys(last)
     .filter((name) => !plan.hosts.has(name) && wasDeployed(last[name]))
@@ -34,6 +40,7 @@ export interface DroppedNotice {
 }
 
 /**
+ * Names the dropped hosts, and warns if the file looks cut short.
  * @param voters of the last run and of the file
  * @param renamed former names of machines that are still in the file
  */

@@ -1,4 +1,6 @@
-/** Dangerous edits of the inventory: hosts that are dropped, renamed or moved, and changes of the voters. */
+/**
+ * Guards against dangerous edits of the inventory: hosts that are dropped, renamed or moved, and changes of the voters.
+ */
 
 import * as pulumi from "@pulumi/pulumi";
 import { formerAddressRemarks } from "../../../hosts/addressKeys";
@@ -24,7 +26,7 @@ import { hasSwitched, outputsWith, sshHostsOf, withDeployed } from "./resources/
 import { holdTask, inSafeOrder } from "./resources/tasks";
 
 /**
- * Whether nothing may be taken from the running fleet in this run, at a cloud either. Known from `publish` on.
+ * Returns whether this run may take nothing from the running fleet, at a cloud either. That is known from `publish` on.
  * @param runs the features before the caller
  */
 export function isChangeHeld(runs: readonly FeatureRun[]): boolean {
@@ -49,7 +51,7 @@ class Membership implements FeatureRun {
     return this.decision?.kind === "held" && !this.start.config.allowQuorumLoss;
   }
 
-  /** A change of voters is held, or one that needs a complete run. */
+  /** True if a change of voters is held, or a change that needs a complete run. */
   get holdsAll(): boolean {
     return this.isHeld || this.start.partial.isHeld;
   }
@@ -141,7 +143,7 @@ class Membership implements FeatureRun {
     );
   }
 
-  /** The voters of the stack that has them, while it has not applied the inventory's. */
+  /** Returns the voters of the stack that has them, while that has not applied the inventory's. */
   private votersElsewhere(): readonly string[] | undefined {
     const { config, plan } = this.start;
     const voters = config.state === "present" ? config.fromVoters?.numbers.voters : undefined;

@@ -1,4 +1,4 @@
-/** Who grants the leader its lease, by the daemon's own rules. Pure. */
+/** Works out who grants the leader its lease, by the daemon's own rules. Pure. */
 
 import { quorumOf } from "../../../hosts/plan/voters";
 
@@ -9,13 +9,13 @@ export interface Daemons {
   readonly lists: ReadonlyMap<string, readonly string[]>;
 }
 
-/** The voters that the leader asks, and counts its majority among. */
+/** Returns the voters that the leader asks, and counts its majority among. */
 export function leaderList({ leader, lists }: Daemons): readonly string[] {
   return lists.get(leader) ?? [];
 }
 
 /**
- * A daemon grants the lease only if its own list has both itself and the leader.
+ * Returns the voters that grant the lease. A daemon does so only if its own list has both itself and the leader.
  * @param reached hosts for which the leader has an address and a path
  */
 export function granting(daemons: Daemons, reached: ReadonlySet<string>): string[] {
@@ -26,7 +26,7 @@ export function granting(daemons: Daemons, reached: ReadonlySet<string>): string
   });
 }
 
-/** Grants that a leader with this list needs; without voters it needs none. */
+/** Returns how many grants a leader with this list needs. Without voters it needs none. */
 export function neededFor(voters: readonly string[]): number {
   return voters.length === 0 ? 0 : quorumOf(voters.length);
 }
@@ -35,7 +35,7 @@ export function hasMajority(daemons: Daemons, reached: ReadonlySet<string>): boo
   return granting(daemons, reached).length >= neededFor(leaderList(daemons));
 }
 
-/** The daemons after these hosts have started with this list. */
+/** Returns the daemons as they are after these hosts have started with this list. */
 export function restarted(
   daemons: Daemons,
   hosts: readonly string[],

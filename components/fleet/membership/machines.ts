@@ -1,4 +1,6 @@
-/** One machine, one node: what the probe's facts say about entries that have one machine or one checkout. Pure. */
+/**
+ * Finds from the probe's facts the entries that share one machine or one checkout, since a machine is one node. Pure.
+ */
 
 import { type FleetPlan } from "../../../hosts/plan/types";
 import { type Facts } from "../../host/facts";
@@ -12,7 +14,7 @@ export interface ProbedEntry {
   readonly installation: Facts["installation"];
 }
 
-/** `skipped`: a later entry has taken its place; `held`: somebody has to decide. */
+/** An entry is `skipped` if a later one has taken its place, and `held` if somebody has to decide. */
 export interface Conflict {
   readonly kind: "skipped" | "held";
   readonly why: string;
@@ -20,7 +22,7 @@ export interface Conflict {
 
 const SHOWN_HOSTS = 12;
 
-/** The entries that must not change their machine, by name. */
+/** Returns the entries that must not change their machine, by name. */
 export function machineConflicts(entries: readonly ProbedEntry[]): Map<string, Conflict> {
   const machines = groupBy(
     entries,
@@ -41,7 +43,9 @@ export function machineConflicts(entries: readonly ProbedEntry[]): Map<string, C
 const isInstalled = ({ name, installation }: ProbedEntry): boolean =>
   installation?.nodes.includes(name) === true;
 
-/** An entry that stays comes first, then the one that is installed. */
+/**
+ * Sorts the entries of one machine by their claim to it: one that stays comes first, then the one that is installed.
+ */
 function byClaim(a: ProbedEntry, b: ProbedEntry): number {
   const runs = ({ name, installation }: ProbedEntry) => Number(installation?.nodes[0] === name);
   return (
@@ -64,7 +68,7 @@ function conflictOf(entry: ProbedEntry, keeper: ProbedEntry): Conflict | undefin
   return { kind: "held", why };
 }
 
-/** The name under which a host's machine is installed, if that node is no longer deployed. */
+/** Returns the name under which a host's machine is installed, if that node is no longer deployed. */
 export function formerName(
   name: string,
   facts: Pick<Facts, "installation"> | undefined,
@@ -75,7 +79,7 @@ export function formerName(
   return isRenamed && plan.hosts.get(name)?.action === "deploy" ? installed : undefined;
 }
 
-/** The names of hosts on different machines whose checkout is one folder, sorted. */
+/** Returns the groups of hosts on different machines whose checkout is one folder, each sorted. */
 export function sharedCheckouts(seen: ReadonlyMap<string, Facts | undefined>): string[][] {
   const hosts = [...seen].flatMap(([name, facts]) => {
     const { checkout, machine = null } = facts?.installation ?? {};

@@ -1,4 +1,4 @@
-/** What preview and recap say about a change of voters. Pure. */
+/** Words what preview and recap say about a change of voters. Pure. */
 
 import { stringify } from "yaml";
 import { neededFor } from "./lease";
@@ -8,12 +8,14 @@ export const OVERRIDE = "P2P_ALLOW_QUORUM_LOSS=true overrides this for one run";
 
 export const HELD = "the change of voters is held";
 
-/** True for a host that only waits for a safe edit of the voters. Nothing failed there, and the run is yellow already. */
+/**
+ * Returns whether a host only waits for a safe edit of the voters. Nothing failed there, and the run is yellow already.
+ */
 export function waitsForVoters({ detail }: { readonly detail?: string }): boolean {
   return detail === `held: ${HELD}`;
 }
 
-/** A line for the inventory; names that YAML would read as something else are quoted. */
+/** Returns the inventory's line for these voters. Names that YAML would read as something else are quoted. */
 export function votersLine(voters: readonly string[]): string {
   const names = voters.map((name) => stringify(name, { version: "1.1" }).trimEnd());
   return `p2p_voters: [${names.join(", ")}]`;
@@ -35,7 +37,7 @@ export interface Advice {
   readonly isListChanged: boolean;
 }
 
-/** One note for each line, so that a step is not wrapped in the middle. */
+/** Returns the advice as one note for each line, so that a step is not wrapped in the middle. */
 export function describeAdvice({ steps, missing, down, isListChanged }: Advice): string[] {
   const restore = `voters that still run, but are not deployed by this file: ${missing.join(", ")}; restore their entries (status: ready), and remove a host only after it has left p2p_voters`;
   const first = missing.length === 0 ? [] : [restore];

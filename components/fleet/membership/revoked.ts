@@ -1,16 +1,16 @@
-/** Which hosts lose their device, tunnel and name in a run, even if nobody could stop their software. Pure. */
+/** Decides which hosts lose their device, tunnel and name in a run, even if nobody could stop their software. Pure. */
 
 import { isGone } from "../../../hosts/plan/action";
 import { type HostPlan } from "../../../hosts/plan/types";
 import { matchesLimit } from "../limit";
 import { type CommandDecision } from "../commandDecision";
 
-/** `later`: this run has to leave the host alone. */
+/** `later` means that this run has to leave the host alone. */
 export type Revocation = "now" | "later" | "no";
 
 export interface Departure {
   readonly name: string;
-  /** undefined: it was dropped from the inventory. */
+  /** This is undefined if the host was dropped from the inventory. */
   readonly host: HostPlan | undefined;
   /** What became of its removal; undefined where none is tried. */
   readonly removal: CommandDecision | undefined;

@@ -9,13 +9,14 @@ import { renderVoterFile, voterFilePath } from "../../host/voterFile";
 import { leads, leadsUnseen } from "../leader/leadership";
 import { type Running } from "./voterChange";
 
-/** Four heartbeats. Daemons list a dead peer as alive for minutes. */
+/** A peer counts as heard for four heartbeats. Daemons themselves list a dead one as alive for minutes. */
 const RECENT_SECONDS = 60;
 
-/** Facts of this stack's hosts; undefined for one that could not be probed. */
+/** Has the facts of this stack's hosts, and undefined for one that could not be probed. */
 export type Seen = ReadonlyMap<string, Facts | undefined>;
 
 /**
+ * Returns the leader and each live daemon's list of voters.
  * @param lastVoters of the last run, for daemons that do not report theirs
  * @param installed self-managed nodes that run their present folder, and so the plan's voters
  * @returns undefined if no leader is up, so that there is no majority to lose
@@ -51,7 +52,7 @@ function isUp(name: string, seen: Seen): boolean {
   return isAlive(name, facts) || (isSilent(facts) && isHeard(name, seen));
 }
 
-/** False for hosts that are skipped, dropped, leaving or in another stack: their daemon is not asked. */
+/** Returns false for hosts that are skipped, dropped, leaving or in another stack, whose daemon is not asked. */
 function isProbed(name: string, plan: FleetPlan, seen: Seen): boolean {
   return seen.has(name) && plan.hosts.get(name)?.action === "deploy";
 }
@@ -69,7 +70,7 @@ function findLeader(plan: FleetPlan, seen: Seen): string | undefined {
   return unseen ?? (planned !== null && isUp(planned, seen) ? planned : undefined);
 }
 
-/** The daemon's own word, else its node.conf, whose text the probe returns only if it is not the wanted one. */
+/** Returns a daemon's voters by its own word, or else by its node.conf, whose text the probe has only if it differs. */
 function listOf(facts: Facts | undefined, plan: FleetPlan): readonly string[] | undefined {
   // A daemon that lists no voters says nothing about them.
   if (facts?.status?.error === null && facts.status.voters.length > 0) return facts.status.voters;
@@ -88,7 +89,10 @@ function isHeard(name: string, seen: Seen): boolean {
   );
 }
 
-/** An interrupted run may have given the leader the new config/cluster.yaml already. */
+/**
+ * Returns the voters that the leader reaches now. An interrupted run may have given it the new config/cluster.yaml
+ * already.
+ */
 function reachedNow(
   leader: string,
   alive: readonly string[],

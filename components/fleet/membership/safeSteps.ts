@@ -7,8 +7,8 @@ import { planVoterChange, type Running, type Wanted } from "./voterChange";
 const MAX_TRIES = 2000;
 
 /**
+ * Returns the values of `p2p_voters`, one for each run and ending with the wanted one, or undefined if there are none.
  * @param wanted with the former voters' entries in the file, and every reachable host changeable
- * @returns the values of `p2p_voters`, one for each run, ending with the wanted one; undefined if there are none
  */
 export function safeSteps(running: Running, wanted: Wanted): string[][] | undefined {
   const seen = new Set<string>();
@@ -30,14 +30,16 @@ export function safeSteps(running: Running, wanted: Wanted): string[][] | undefi
   return search(running);
 }
 
-/** The same inventory with another `p2p_voters`. */
+/** Returns what is wanted, but with another `p2p_voters`. */
 export function withVoters(wanted: Wanted, voters: readonly string[]): Wanted {
   const isEffective = (name: string): boolean =>
     (wanted.voters.includes(name) ? wanted.effective : wanted.deployed).has(name);
   return { ...wanted, voters, effective: new Set(voters.filter(isEffective)) };
 }
 
-/** Lists that are closer to the goal: the goal itself, then one voter replaced, added or removed. */
+/**
+ * Returns the lists that are closer to the goal: the goal itself, then those with one voter replaced, added or removed.
+ */
 function candidates(from: readonly string[], goal: readonly string[]): string[][] {
   const joining = goal.filter((name) => !from.includes(name));
   const shorter = from

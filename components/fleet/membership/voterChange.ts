@@ -1,4 +1,4 @@
-/** Whether one run can change the voters while the leader keeps its majority, and in which order. Pure. */
+/** Decides whether one run can change the voters while the leader keeps its majority, and in which order. Pure. */
 
 import {
   type Daemons,
@@ -11,7 +11,7 @@ import {
 } from "./lease";
 import { type VoterStep } from "./voterStep";
 
-/** The fleet before the run. */
+/** Describes the fleet before the run. */
 export interface Running extends Daemons {
   /** Hosts that the leader reaches now. */
   readonly reached: ReadonlySet<string>;
@@ -20,7 +20,7 @@ export interface Running extends Daemons {
 /** What the inventory asks for, and what this run can do about it. */
 export interface Wanted {
   readonly voters: readonly string[];
-  /** null: no deployed host may lead. */
+  /** This is null if no deployed host may lead. */
   readonly leader: string | null;
   /** Voters that stay in config/cluster.yaml. */
   readonly effective: ReadonlySet<string>;
@@ -96,7 +96,10 @@ function reachedAfterPrepare(running: Running, wanted: Wanted): ReadonlySet<stri
   return new Set([...running.reached].filter((name) => wanted.deployed.has(name)));
 }
 
-/** New voters first, because they have no vote to lose; the leader as late as possible; former voters last. */
+/**
+ * Orders the restarts: new voters first, since they have no vote to lose, the leader as late as possible, former voters
+ * last.
+ */
 function orderRestarts(
   start: Daemons,
   { voters, changeable }: Wanted,
@@ -131,7 +134,7 @@ function orderRestarts(
   return { kind: "safe", steps, waiting: pending, after: daemons };
 }
 
-/** @returns the votes on which the restart relies; undefined if it would cost the majority */
+/** Returns the votes on which a restart relies, or undefined if it would cost the majority. */
 function checkFor(
   name: string,
   daemons: Daemons,

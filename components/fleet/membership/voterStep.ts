@@ -1,4 +1,4 @@
-/** A restart that belongs to a change of voters, and the check just before it. */
+/** Defines a restart that belongs to a change of voters, and makes the check just before it. */
 
 import { type Facts } from "../../host/facts";
 import { type ProbeAgain } from "../../host/probe/types";
@@ -34,7 +34,9 @@ export async function whyNotStep(
   return `the change of voters needs ${needed} of ${granting.join(", ")} for this restart (down: ${down.join(", ")}); P2P_ALLOW_QUORUM_LOSS=true overrides this for one run`;
 }
 
-/** A new voter that has returned to its former release is alive, but refuses the lease. */
+/**
+ * Returns whether a voter grants the lease. A new one that has returned to its former release is alive, but refuses it.
+ */
 function votes(name: string, facts: Facts | undefined): boolean {
   const status = facts?.status;
   return isAlive(name, facts) && (status?.error !== null || status.voters.includes(name));

@@ -1,4 +1,4 @@
-/** The forwarders' list of nodes, the same text on all hosts. */
+/** Renders the forwarders' list of nodes, which is the same text on all hosts. */
 
 import { hostPort } from "../../../hosts/plan/addresses";
 import { brokersAmong } from "../../../hosts/plan/mailboxes";
@@ -6,13 +6,16 @@ import { alikeDevices, deviceName } from "../../../hosts/plan/deviceName";
 import { type DeployHostPlan, type FleetPlan } from "../../../hosts/plan/types";
 import { isMapped, knownAddresses, type KnownAddresses } from "./routes";
 
-/** `voter`: voters and the leader. payload/forwarder/auth/roles.py has what each role may ask. */
+/** Voters and the leader have the role `voter`. payload/forwarder/auth/roles.py has what each role may ask. */
 export type Role = "voter" | "worker";
 
 export interface NodeEntry {
   readonly number: number;
   readonly port: number;
-  /** Voters, relays, the leader and self-managed nodes: their paths are probed all the time, those of other nodes only after a failure. */
+  /**
+   * Is set for voters, relays, the leader and self-managed nodes, whose paths are probed all the time. Those of other
+   * nodes are probed only after a failure.
+   */
   readonly watch?: true;
   readonly methods?: readonly string[];
   /** Name and tag of the device in the tailnet; forwarders find it by them. */
@@ -20,13 +23,13 @@ export interface NodeEntry {
   readonly deviceTag?: string;
   readonly tailscale?: string;
   readonly cloudflare?: string;
-  /** Without a port if it is the forwarders' own. */
+  /** The address has no port if that is the forwarders' own. */
   readonly direct?: string;
   /** Nodes over which this one is reached, preferred first. */
   readonly relay?: readonly string[];
-  /** Of its certificate. This key and the following ones are absent with `p2p:identity: off`. */
+  /** The fingerprint of the node's certificate. This key and the following ones are absent with `p2p:identity: off`. */
   readonly fingerprint?: string;
-  /** While the root is replaced: of its certificate under the other root. */
+  /** While the root is replaced, this has the fingerprint of the node's certificate under the other root. */
   readonly fingerprints?: readonly string[];
   readonly keyGeneration?: number;
   readonly role?: Role;
@@ -50,9 +53,9 @@ export interface NodeList {
 }
 
 /**
+ * Renders the list as JSON with sorted names, so that the same plan gives the same bytes.
  * @param learn for hosts that only know the shared entry: they get the list of nodes from there
  * @param term of the plan's leader; without it the list names no leader
- * @returns JSON with sorted names: the same plan gives the same bytes
  */
 export function renderNodes(
   plan: FleetPlan,
@@ -86,7 +89,7 @@ export function listNodes(plan: FleetPlan, known: KnownAddresses, term?: number)
   return { head, nodes: Object.fromEntries(entries) };
 }
 
-/** One line per node, so that a diff shows which nodes differ. */
+/** Writes one line for each node, so that a diff shows which nodes differ. */
 export function formatNodes({ head, nodes }: NodeList, learn: boolean): string {
   const { brokers, ...rest } = head;
   const start = JSON.stringify({ ...rest, ...(learn ? { learn } : {}), brokers });
@@ -96,7 +99,7 @@ export function formatNodes({ head, nodes }: NodeList, learn: boolean): string {
   return `${start.slice(0, -1)},"nodes":{\n${lines.join(",\n")}\n}}\n`;
 }
 
-/** Every forwarder measures its paths to these nodes, and has metrics for them. */
+/** Returns whether every forwarder measures its paths to this node, and has metrics for them. */
 export function isWatched(host: DeployHostPlan): boolean {
   return Boolean(host.voter || host.relayHub || host.coordinator || host.selfManaged);
 }

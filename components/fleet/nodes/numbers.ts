@@ -5,26 +5,26 @@
 
 import { type FleetPlan } from "../../../hosts/plan/types";
 
-/** Longer than daemons remember a peer, even if some of them are down for weeks. */
+/** A number stays unused for longer than daemons remember a peer, even if some of them are down for weeks. */
 export const REST_DAYS = 14;
 
 /** A node that left, and since when its number is free. */
 export interface LeftNumber {
   readonly node: string;
   readonly number: number;
-  /** ISO 8601. */
+  /** When the node left, in ISO 8601. */
   readonly since: string;
 }
 
 /** Numbers of earlier runs. */
 export interface KnownNumbers {
-  /** Of the last run's nodes, by name. */
+  /** The numbers of the last run's nodes, by name. */
   readonly numbers: Readonly<Record<string, number>>;
-  /** Of nodes that left before the last run, oldest first. */
+  /** The numbers of nodes that left before the last run, oldest first. */
   readonly leftNumbers: readonly LeftNumber[];
 }
 
-/** @returns an error for each number that is or was another node's, sorted by name */
+/** Returns an error for each number that is or was another node's, sorted by name. */
 export function reusedNumbers(
   plan: FleetPlan,
   { numbers, leftNumbers }: KnownNumbers,
@@ -45,7 +45,7 @@ export function reusedNumbers(
   });
 }
 
-/** @returns nodes that have left, for the next run; the newest last */
+/** Returns the nodes that have left, the newest last, for the next run to remember. */
 export function rememberLeft(
   plan: FleetPlan,
   { numbers, leftNumbers }: KnownNumbers,

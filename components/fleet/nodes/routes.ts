@@ -1,4 +1,4 @@
-/** The paths to a node with the addresses that others dial, in the order in which they are tried. */
+/** Lists the paths to a node with the addresses that others dial, in the order in which they are tried. */
 
 import { hostPort } from "../../../hosts/plan/addresses";
 import { type Broker } from "../../../hosts/plan/mailboxes";
@@ -11,7 +11,7 @@ export interface KnownAddresses {
   readonly entry: string | null;
   /** True if this stack joins the hosts to the tailnet: forwarders find them there by name and tag. */
   readonly joins?: boolean;
-  /** What relays are where they are not path forwarders. */
+  /** The kind of broker that the relays run, if they are not path forwarders. */
   readonly broker?: Broker | null;
   /** Tailnet addresses of joined hosts, by node; an address in the inventory takes precedence. */
   readonly devices?: Readonly<Record<string, string>>;
@@ -23,7 +23,7 @@ export interface Route {
   readonly address: string;
 }
 
-/** A host's address for each path; null if the path does not exist. */
+/** Returns a host's address for each path, or null if the path does not exist. */
 export function knownAddresses(host: DeployHostPlan, known: KnownAddresses) {
   return {
     tailscale: host.addresses.tailscale ?? known.devices?.[host.name] ?? null,
@@ -32,12 +32,13 @@ export function knownAddresses(host: DeployHostPlan, known: KnownAddresses) {
   };
 }
 
-/** True where a provider's port mapping leads to the host's forwarder. */
+/** Returns whether a provider's port mapping leads to the host's forwarder. */
 export function isMapped({ directPort, networkPort }: DeployHostPlan): boolean {
   return directPort !== networkPort;
 }
 
 /**
+ * Returns the host's paths that have an address.
  * @param methods the fleet's order; with path forwarders the host's own takes precedence
  */
 export function routesTo(

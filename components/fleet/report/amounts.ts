@@ -1,4 +1,4 @@
-/** Counts and sizes in words. */
+/** Puts counts and sizes into words. */
 
 export function plural(count: number, noun: string): string {
   return count === 0 ? "" : `${count} ${noun}${count === 1 ? "" : "s"}`;

@@ -13,16 +13,19 @@ export interface Trial {
   readonly name: string;
   /** The commit of `p2p:source`; null without one. */
   readonly wanted: string | null;
-  /** As the probe found it. */
+  /** The host's release as the probe found it. */
   readonly release: Facts["release"] | undefined;
-  /** Of `activate`, if it ran. */
+  /** The verdict of `activate`, if that ran. */
   readonly verdict: Verdict | undefined;
 }
 
-/** Steps that run the new code: the daemon's health and soak, and `service NAME` of the team's. The others fail for reasons of the host. */
+/**
+ * Matches the steps that run the new code: the daemon's health and soak, and `service NAME` of the team's. The others
+ * fail for reasons of the host.
+ */
 const RUNS_CODE = /^(soak|service (?!(stop|files|restart)$)\S+)$/;
 
-/** A new commit that did not run where the one before does, and that has replaced no other host's. */
+/** Returns the new commit if it has failed where the one before runs, and has succeeded on no other host. */
 export function findBadCommit(trials: readonly Trial[]): BadCommit | undefined {
   const failed = trials.filter(hasFailed);
   const commit = failed[0]?.wanted;
@@ -35,7 +38,9 @@ function hasFailed({ wanted, release, verdict }: Trial): boolean {
   return verdict.steps.some(({ name, status }) => status === "failed" && RUNS_CODE.test(name));
 }
 
-/** A first installation does not count, because it is not watched. */
+/**
+ * Returns whether the commit has replaced another on this host. A first installation does not count: it is not watched.
+ */
 function hasSucceeded({ wanted, release, verdict }: Trial): boolean {
   if (!release?.good) return false;
   return release.goodCommit === wanted ? Boolean(release.previous) : verdict?.outcome === "ok";

@@ -1,4 +1,4 @@
-/** What a run changes on a host, in the user's terms. Pure. */
+/** Describes what a run changes on a host, in the user's terms. Pure. */
 
 import { type Drift } from "../../host/drift";
 import { SERVICE_RESTART } from "../../host/restart";
@@ -18,7 +18,7 @@ export interface HostChange {
   readonly daemon: "start" | "restart" | null;
 }
 
-/** Each verb for a preview, and after `up`. */
+/** Each verb has one form for a preview, and one for after `up`. */
 const VERBS = {
   first: ["install", "installed"],
   takeover: ["take over", "taken over"],
@@ -33,10 +33,10 @@ const VERBS = {
 
 const SETTINGS = "settings";
 const PACKAGES = "packages";
-/** Files of the checkout that differ from those that the daemon last started on. */
+/** This drift names files of the checkout that differ from those that the daemon last started on. */
 const SOURCES = "sources and their imports";
 
-/** The part of a host that a difference belongs to; the first match counts. */
+/** Says which part of a host a difference belongs to. The first match counts. */
 const PARTS: readonly (readonly [RegExp, string])[] = [
   [/^p2p:services|service-runner/, "services"],
   [/^p2p-fleet version/, "version record"],
@@ -56,16 +56,19 @@ const PARTS: readonly (readonly [RegExp, string])[] = [
   [/^(service file|start at boot)|ringrift-p2p\.service/, "service"],
   [/^release$|node\.conf/, SETTINGS],
 ];
-/** These say that the daemon or its commit changes, which is reported by itself. */
+/** Matches the drift which says that the daemon or its commit changes. That is reported by itself. */
 const DAEMON = new RegExp(
   `^(${SERVICE_RESTART}|service|process|switch|source|${SOURCES}|port|/health.*|/status.*)$`,
 );
-/** The user's own data, which is named in every scope. */
+/** Matches the drift that moves the user's own data, which is named in every scope. */
 const MOVE = / \((\d+ files?) to move\)$/;
-/** `edited: DIGEST` is left out: a file without a record of its origin gets it whenever its contents differ. */
+/**
+ * Matches the drift that is damage. `edited: DIGEST` is none: a file without a record of its origin gets it whenever
+ * its contents differ.
+ */
 const DAMAGE = /edited(?!:)|changed|overrides|^(crashed|failed|stopped|restarting|not )/;
 
-/** Such as `new commit 1a2b3c4, firewall updated, restarted`. */
+/** Returns a text such as `new commit 1a2b3c4; firewall updated; restarted`. */
 export function summarizeChange(change: HostChange, tense: "planned" | "done"): string {
   const verb = (name: keyof typeof VERBS): string => VERBS[name][tense === "planned" ? 0 : 1];
   const moves = change.drift.flatMap(({ what }) => {

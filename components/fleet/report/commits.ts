@@ -1,4 +1,4 @@
-/** What a run does about the commit of `p2p:source`. `fleet deploy` reads it from the recap's file. */
+/** Describes what a run does about the commit of `p2p:source`. `fleet deploy` reads it from the recap's file. */
 
 import { type Recap } from "./report";
 
@@ -12,7 +12,7 @@ export interface HostCommit {
   readonly endedJobs: string;
 }
 
-/** The stack's outputs have the recap without these, because the jobs' ages differ in every run. */
+/** Adds the commits to the recap. The stack's outputs lack them, because the jobs' ages differ in every run. */
 export interface RunRecap extends Recap {
   /** The commit that the program was given; null without `p2p:source`. */
   readonly wanted?: string | null;

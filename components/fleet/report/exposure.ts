@@ -1,4 +1,4 @@
-/** Where a daemon can be reached, from the actual listeners and firewall rules on its host. */
+/** Finds out where a daemon can be reached, from the actual listeners and firewall rules on its host. */
 
 import { isLoopback } from "../../../hosts/checkedInventory";
 import { isNodeAddress } from "../../../hosts/plan/number";
@@ -6,7 +6,7 @@ import { type Facts } from "../../host/facts";
 
 export type Bound = "not bound" | "loopback" | "all, firewalled" | "all, exposed";
 
-/** @param port the daemon's */
+/** Returns how the daemon's port is bound and guarded. */
 export function boundOf(facts: Pick<Facts, "listening" | "firewall">, port: number): Bound {
   // A path forwarder listens on the same port, at the loopback addresses of the other nodes.
   const addresses = facts.listening.filter(

@@ -1,14 +1,14 @@
-/** Summary of the inventory's findings for a run, in few lines. Pure. */
+/** Sums up the inventory's findings for a run, in few lines. Pure. */
 
 import { type Finding, formatFinding } from "../../../hosts/finding";
 import { type FindingGroup, groupFindings } from "../../../hosts/findingGroups";
 import { hostList } from "./hostList";
 
-/** Groups that are shown per rule; findings with different values are different groups. */
+/** At most this many groups are shown for a rule. Findings with different values are different groups. */
 const SHOWN_GROUPS = 3;
 const SHOWN_HOSTS = 12;
 
-/** One line for each group, and one for the rest of a rule; `fleet check` shows all. */
+/** Returns one line for each group, and one for the rest of a rule. `fleet check` shows all. */
 export function summarizeFindings(findings: readonly Finding[], file: string): string[] {
   const byRule = new Map<string, FindingGroup[]>();
   for (const group of groupFindings(findings)) {

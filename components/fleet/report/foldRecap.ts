@@ -2,13 +2,10 @@
 
 import { type Recap } from "./report";
 
-/** Appended to the text of the first of several similar entries. */
+/** This is appended to the text of the first of several similar entries. */
 export const ALIKE = "; similar on the others";
 
-/**
- * @param most entries of a list, or groups of one kind, that are shown individually. If there are more, similar ones
- * are merged, and the largest come first
- */
+/** Merges similar entries, and puts the largest first, in each list or kind of group that has more than `most`. */
 export function foldRecap(recap: Recap, most: number): Recap {
   const kinds = [...new Set(recap.groups.map(({ kind }) => kind))];
   return {
@@ -42,7 +39,7 @@ export function foldRecap(recap: Recap, most: number): Recap {
   };
 }
 
-/** The first one is the oldest. */
+/** Returns since when the merged entries are pending. The first one is the oldest. */
 function sinceOf([first, ...others]: readonly [{ since: string }, ...{ since: string }[]]): string {
   return others.every(({ since }) => since === first.since)
     ? first.since
@@ -72,7 +69,7 @@ function fold<T extends { readonly hosts: readonly string[] }>(
     .sort((a, b) => b.hosts.length - a.hosts.length);
 }
 
-/** A text without host-specific details. */
+/** Returns a text without the details that differ from host to host. */
 export function patternOf(text: string, hosts: readonly string[]): string {
   return text
     .replace(/[\w.-]+/g, (word) => (hosts.includes(word) ? "~" : word))

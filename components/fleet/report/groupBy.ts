@@ -1,4 +1,4 @@
-/** One result for all items with the same key, in the order in which keys first occur. */
+/** Returns one result for all items with the same key, in the order in which the keys first occur. */
 export function groupBy<T, R>(
   items: readonly T[],
   key: (item: T) => string,

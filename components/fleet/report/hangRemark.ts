@@ -1,4 +1,4 @@
-/** What `fleet status` says about a host whose watchdog has restarted the daemon. */
+/** Words what `fleet status` says about a host whose watchdog has restarted the daemon. */
 
 import { minute } from "./text";
 import { type Facts } from "../../host/facts";

@@ -1,15 +1,15 @@
-/** Daemons that run and have no peer, in a fleet where others run too. */
+/** Finds the daemons that run and have no peer, in a fleet where others run too. */
 
 import { type Facts } from "../../host/facts";
 import { type Outcome } from "./outcome";
 import { isAlive } from "../quorum";
 
-/** Seconds in which a daemon should have found its first peer: four heartbeats. */
+/** A daemon should have found its first peer within this many seconds, which are four heartbeats. */
 const JOINED_AFTER = 60;
 
 export const ISOLATED = "the daemon runs and has no peer";
 
-/** @param facts of the hosts that could be probed, by node */
+/** Returns the isolated nodes among the hosts that could be probed. */
 export function isolatedNodes(facts: ReadonlyMap<string, Facts | undefined>): ReadonlySet<string> {
   const alive = [...facts].filter(([node, found]) => isAlive(node, found));
   if (alive.length < 2) return new Set();

@@ -1,4 +1,4 @@
-/** The recap as Markdown, for a pull request or a wiki. */
+/** Renders the recap as Markdown, for a pull request or a wiki. */
 
 import { describeCheck } from "../checks/text";
 import { foldRecap } from "./foldRecap";
@@ -6,9 +6,9 @@ import { hostList } from "./hostList";
 import { cell, inline } from "./markdownText";
 import { adviceOf, describeVoters, type Recap } from "./report";
 
-/** Hosts of one line. */
+/** One line names at most this many hosts. */
 const SHOWN_HOSTS = 12;
-/** Lines of one kind; beyond this, similar ones are merged. GitHub limits a comment to 64 KB. */
+/** Beyond this many lines of one kind, similar ones are merged, because GitHub limits a comment to 64 KB. */
 const SHOWN_LINES = 20;
 
 export function renderMarkdown(whole: Recap): string {

@@ -1,13 +1,18 @@
-/** Text of hosts in Markdown for GitHub and GitLab, where it must cause no mention, reference, link or command. */
+/**
+ * Escapes hosts' texts for Markdown on GitHub and GitLab, where they must cause no mention, reference, link or command.
+ */
 
 import { clean, singleLine } from "../../untrusted";
 
-/** Characters that mean nothing in running text, or nothing after a backslash. */
+/** Matches texts whose characters mean nothing in running text, or nothing after a backslash. */
 const PLAIN = /^[\p{L}\p{N} ,.;:()'"/=+?%\u2192\u2026\\|<>_-]*$/u;
-/** What is active although it has only those: addresses, `GH-12`, `:emoji:`, GitLab's `%milestone`, `group>` and quick actions. */
+/**
+ * Matches what is active even in such a text: addresses, `GH-12`, `:emoji:`, GitLab's `%milestone`, `group>` and quick
+ * actions.
+ */
 const ACTIVE = /:\/\/|www\.|GH-\d|:[a-z+-][\w+-]*:|%[\w"]|\/[\w.-]+>|^\//i;
 
-/** One line: escaped if that makes it harmless, else as a code span. */
+/** Returns a text as one line: escaped if that makes it harmless, and otherwise as a code span. */
 export function inline(given: string, isInTable = false): string {
   const text = singleLine(given).replace(/ +/g, " ").trim();
   if (PLAIN.test(text) && !ACTIVE.test(text)) return text.replace(/[\\|<>_]/g, "\\$&");

@@ -1,4 +1,4 @@
-/** How each host ended, in one shape for the report, the outputs and the policy. */
+/** Describes how each host ended, in one shape for the report, the outputs and the policy. */
 
 export type OutcomeKind =
   | "healthy"
@@ -46,7 +46,7 @@ const PENDING: readonly OutcomeKind[] = ["unreachable", "untrusted", "deferred"]
 /** The run did not get to these hosts, so one that was deferred still is. */
 const PASSED_OVER: readonly OutcomeKind[] = ["limited", "held"];
 
-/** The pending hosts of this run; `since` is kept from the last run for those that were pending already. */
+/** Returns the pending hosts of this run. Those that were pending already keep `since` from the last run. */
 export function debtsOf(
   outcomes: readonly Outcome[],
   previous: Readonly<Record<string, Debt>>,

@@ -1,4 +1,4 @@
-/** `p2p:policy`: how many hosts may be missing or failed before the run fails. */
+/** Judges by `p2p:policy` how many hosts may be missing or failed before the run fails. */
 
 import { plural } from "./amounts";
 import { type Outcome, type OutcomeKind } from "./outcome";
@@ -26,7 +26,7 @@ export interface Judgement {
   readonly reasons: readonly string[];
 }
 
-/** @returns undefined where the text is neither a count nor a share */
+/** Parses a count or a share, or returns undefined if the value is neither. */
 export function parseShare(value: unknown): Share | undefined {
   if (typeof value === "number" && Number.isInteger(value) && value >= 0) return value;
   if (typeof value !== "string") return undefined;
@@ -35,7 +35,7 @@ export function parseShare(value: unknown): Share | undefined {
   return match && Number(match[1]) <= 100 ? `${Number(match[1])}%` : undefined;
 }
 
-/** Percentages are rounded down. */
+/** Returns how many hosts a share allows. Percentages are rounded down. */
 export function allowed(share: Share, total: number): number {
   return typeof share === "number" ? share : Math.floor((total * Number.parseInt(share, 10)) / 100);
 }
@@ -50,7 +50,7 @@ export function worsen(
     : { light: by.light, reasons: [by.reason, ...reasons] };
 }
 
-/** Such as `2 of 3 voters are held`, or `1 failed`. */
+/** Returns a text such as `2 of 3 voters are held`, or `1 failed`. */
 function clause(count: number, whole: string, label: string): string {
   const verb = label === "failed" ? "" : count === 1 ? "is " : "are ";
   return `${count}${whole} ${verb}${label}`;

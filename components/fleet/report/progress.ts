@@ -1,12 +1,12 @@
-/** The progress of `up`, which the program writes to a file and `fleet up` shows in one line. Pure. */
+/** Describes the progress of `up`, which the program writes to a file and `fleet up` shows in one line. Pure. */
 
 import { hostList } from "./hostList";
 
-/** Environment variable with the path of that file. */
+/** This environment variable has the path of the progress file. */
 export const PROGRESS_VARIABLE = "P2P_UP_PROGRESS";
 
 export interface Progress {
-  /** Such as `probe`, `canary` or `voters + workers`. */
+  /** The present step, such as `probe`, `canary` or `voters + workers`. */
   readonly wave: string;
   /** Hosts that the run changes, and those of them that it is done with. */
   readonly total: number;
@@ -17,7 +17,7 @@ export interface Progress {
 
 const SHOWN_HOSTS = 2;
 
-/** Such as `voters: 3 of 9 hosts done; waiting for a healthy daemon (h2)`. */
+/** Returns a line such as `voters: 3 of 9 hosts done; waiting for a healthy daemon (h2)`. */
 export function progressLine({ wave, total, done, waits }: Progress): string {
   const awaited = waits.map(({ what, hosts }) =>
     hosts.length === 0 ? what : `${what} (${hostList(hosts, SHOWN_HOSTS)})`,

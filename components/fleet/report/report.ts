@@ -1,4 +1,4 @@
-/** The recap of a run as one object, from which the terminal and Markdown texts are made. */
+/** Builds the recap of a run as one object, from which the terminal and Markdown texts are made. */
 
 import { type VoterPlan } from "../../../hosts/plan/types";
 import { type FailedCheck } from "../checks/text";
@@ -16,20 +16,23 @@ export interface RecapLeader extends Pick<Leadership, "state" | "planned" | "lea
 }
 
 export interface Recap {
-  /** Of p2p-fleet; missing in the recap of an older version. */
+  /** The version of p2p-fleet. It is missing in the recap of an older one. */
   readonly version?: string;
   readonly light: Judgement["light"];
   readonly reasons: readonly string[];
   readonly voters: {
     readonly declared: number;
     readonly effective: number;
-    /** After the run; missing where that is unknown, and in the recap of an older version. */
+    /**
+     * Counts the voters that are alive after the run. It is missing if that is unknown, and in an older version's
+     * recap.
+     */
     readonly alive?: number;
     readonly quorum: number;
     /** Voters that are alive, else the effective ones, minus the quorum. */
     readonly margin: number;
   };
-  /** null where no daemon is meant to run; missing in the recap of an older version. */
+  /** This is null if no daemon is meant to run, and missing in the recap of an older version. */
   readonly leader?: RecapLeader | null;
   /** Hosts by outcome, worst first; `detail` is what changed, why it failed, or why it is pending. */
   readonly groups: readonly {
@@ -195,7 +198,10 @@ type Votes = Pick<Recap["voters"], "declared" | "alive" | "quorum"> & {
   readonly effective?: number;
 };
 
-/** Such as `3 of 3 are alive, and 1 may fail`. Where nobody knows who is alive, it counts those that can vote. */
+/**
+ * Returns a text such as `3 of 3 are alive, and 1 may fail`. If nobody knows who is alive, it counts those that can
+ * vote.
+ */
 export function describeVoters({ voters }: { readonly voters: Votes }): string {
   const { declared, effective = declared, alive, quorum } = voters;
   const votes = alive ?? effective;
@@ -209,12 +215,12 @@ export function describeVoters({ voters }: { readonly voters: Votes }): string {
 /** Begins the reason of every host with `p2p:probe: off`. */
 export const NOT_PROBED = "not probed (p2p:probe is off)";
 
-/** Whether `fleet preview` fails. A preview that has asked no host knows of none that is missing. */
+/** Returns whether `fleet preview` fails. A preview that has asked no host knows of none that is missing. */
 export function failsPreview({ light, groups }: Pick<Recap, "light" | "groups">): boolean {
   return light === "red" && !groups.some(({ detail }) => detail.includes(NOT_PROBED));
 }
 
-/** Longest value that is printed; the stack's outputs have all hosts. */
+/** A longer limit is not printed, but read from the stack's outputs, which have all hosts. */
 const MAX_LIMIT_LENGTH = 300;
 
 /** Commands for working with the stack. */
@@ -226,7 +232,7 @@ export interface RetryWith {
 
 const PLAIN: RetryWith = { up: "pulumi up", outputs: "npx fleet outputs" };
 
-/** The recap's last words, and a command for copying; null if nothing is left to do. */
+/** Returns the recap's last words and a command for copying, or null if nothing is left to do. */
 export function adviceOf(
   recap: Pick<Recap, "retry" | "badCommit">,
   commands: RetryWith = PLAIN,
@@ -240,7 +246,7 @@ export function adviceOf(
   return command === null ? null : { text: "To try again:", command };
 }
 
-/** A command to retry, for copying; null if there is nothing to retry. */
+/** Returns the command that retries the pending and failed hosts, or null if there are none. */
 export function retryCommand(
   { retry }: Pick<Recap, "retry">,
   { up, outputs }: RetryWith = PLAIN,
@@ -252,7 +258,7 @@ export function retryCommand(
       `limit=$(${outputs} --format retry) && P2P_LIMIT="$limit" ${up}`;
 }
 
-/** Quoted, so that the shell does not expand patterns or special characters in names. */
+/** Quotes a limit, so that the shell does not expand patterns or special characters in names. */
 function quoted(text: string): string {
   return /^[\w.,-]+$/.test(text) ? text : `'${text.replaceAll("'", `'\\''`)}'`;
 }

@@ -1,12 +1,12 @@
-/** The shortest `p2p:limit` that matches the given hosts and no others. */
+/** Finds the shortest `p2p:limit` that matches the given hosts and no others. */
 
 /** Fewer hosts than this are listed by name. */
 const SMALLEST_GROUP = 3;
 
 /**
+ * Returns names and `prefix*` patterns, separated by commas, or null if nothing is pending.
  * @param pending sorted host names
  * @param all every host of the fleet
- * @returns names and `prefix*` patterns separated by commas; null where nothing is pending
  */
 export function limitFor(pending: readonly string[], all: readonly string[]): string | null {
   if (pending.length === 0) return null;
@@ -27,7 +27,7 @@ export function limitFor(pending: readonly string[], all: readonly string[]): st
   return patterns.join(",");
 }
 
-/** `vast-`, `vast-a100-` of `vast-a100-7`: prefixes that name groups of hosts; shortest first. */
+/** Returns the prefixes that may name groups of hosts, shortest first: `vast-` and `vast-a100-` for `vast-a100-7`. */
 function prefixesOf(name: string): string[] {
   return [...name.matchAll(/[-_.]/g)].map(({ index }) => name.slice(0, index + 1));
 }

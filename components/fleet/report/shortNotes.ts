@@ -1,6 +1,6 @@
-/** Short forms of the notes that are the same in every run. `--details` shows them in full. */
+/** Shortens the notes that are the same in every run. `--details` shows them in full. */
 
-/** A pattern for the whole note, and its replacement. */
+/** Each entry has a pattern for the whole note, and its replacement. */
 const SHORT: readonly (readonly [RegExp, string])[] = [
   [/^no firewall of ours: .*/, "no firewall of ours; only the health port is open"],
   [/^(\S+ is active too): .*/, "$1, and must admit the fleet"],

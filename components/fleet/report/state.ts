@@ -1,6 +1,6 @@
 /**
- * A node's state in one word, from its port, service and journal. Process lists are not used, because other programs
- * can have the same name. payload/exporter/daemon_state.py decides the same for the metrics;
+ * Names a node's state in one word, from its port, service and journal. Process lists are not used, because other
+ * programs can have the same name. payload/exporter/daemon_state.py decides the same for the metrics;
  * test/components/fleet/report/daemonCases.ts is run against both.
  */
 
@@ -28,7 +28,7 @@ export type NodeState =
   | "UNREACHABLE"
   | "UNTRUSTED";
 
-/** Seconds for which a daemon without an answer is starting. */
+/** A daemon without an answer counts as starting for this many seconds. */
 const START_SECONDS = 60;
 
 export interface NodeStatus {
@@ -37,7 +37,9 @@ export interface NodeStatus {
   readonly detail: string;
 }
 
-/** The host's state from the probe's facts. `healthy: false` from the daemon counts as HEALTHY; `work` has its cause. */
+/**
+ * Returns the host's state from the probe's facts. `healthy: false` from the daemon is HEALTHY; `work` has its cause.
+ */
 export function stateOf(node: string, probe: ProbeResult, work?: WorkStatus): NodeStatus {
   return withRemarks(daemonState(node, probe, work), "facts" in probe ? probe.facts : null);
 }
@@ -85,7 +87,7 @@ function daemonState(node: string, probe: ProbeResult, work?: WorkStatus): NodeS
   return { state: "STARTING", detail: facts.health.error ?? answered(facts.health.nodeId) };
 }
 
-/** A daemon opens its port last, so one that holds it and is silent has already started. */
+/** Returns whether the daemon should be up by now. It opens its port last, so one that holds it has already started. */
 function isPastStart(facts: Facts): boolean {
   const { service, at } = facts;
   if (service?.state !== "running") return false;
@@ -93,7 +95,10 @@ function isPastStart(facts: Facts): boolean {
   return (listens(facts) && isSilent(facts)) || age > START_SECONDS;
 }
 
-/** The port's owners alone do not tell: a path forwarder has the same port at other addresses. */
+/**
+ * Returns whether the daemon listens. The port's owners alone do not tell: a forwarder has the same port at other
+ * addresses.
+ */
 function listens({ health, port }: Facts): boolean {
   return port.length > 0 && !health?.error?.includes("Connection refused");
 }

@@ -1,22 +1,22 @@
 /**
- * How often the Pulumi CLI saves the state. Without Pulumi's service it writes all of it twice for each command that changes,
- * which takes time and memory that grow with the square of the hosts (docs/reference/scale.md#size-of-the-state).
+ * Advises how often the Pulumi CLI should save the state. Without Pulumi's service it writes all of it twice for each
+ * command that changes, which takes time and memory that grow with the square of the hosts
+ * (docs/reference/scale.md#size-of-the-state).
  */
 
 import { recapVariable } from "./recapFile";
 
-/** The CLI's own setting: it saves once, at the end. */
+/** With this variable of its own, the CLI saves once, at the end. */
 export const SAVE_ONCE = "PULUMI_SKIP_CHECKPOINTS";
-/** Hosts from which on that saves much, and a run has to be careful with memory. */
+/** From this many hosts on, saving once spares much time, and a run has to be careful with memory. */
 export const MANY_HOSTS = 100;
 
-/** The CLI calls every stack's organization so where it has no service. */
+/** Without Pulumi's service, every stack's organization has this name. */
 const NO_SERVICE = "organization";
 
 /**
- * @param changing hosts that the run will change
- * @param environment of the run
- * @returns what to do instead, where it is worth it
+ * Advises the user to run `fleet up`, if that would be much faster.
+ * @param changing the number of hosts that the run will change
  */
 export function adviseOnSaves(
   changing: number,

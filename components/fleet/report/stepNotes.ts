@@ -1,9 +1,12 @@
-/** What a run says about the engine's steps. Pure. */
+/** Words what a run says about the engine's steps. Pure. */
 
 import { groupBy } from "./groupBy";
 import { hostList } from "./hostList";
 
-/** Slots for `fleet up` and the workflow. Pulumi's default is four for each core, and a host's command takes one. */
+/**
+ * `fleet up` and the workflow give the engine this many slots. Its default is four for each core, and a command takes
+ * one.
+ */
 export const PARALLELISM = { PULUMI_PARALLEL: "1024" } as const;
 
 const SHOWN_HOSTS = 20;
@@ -21,7 +24,10 @@ export interface RunningCommand {
   readonly phase: string;
 }
 
-/** @param up the command that continues the run */
+/**
+ * Says which hosts were at work when the run was interrupted.
+ * @param up the command that continues the run
+ */
 export function interruptedText(running: readonly RunningCommand[], up: string): string {
   const phases = groupBy(
     running,

@@ -1,4 +1,4 @@
-/** The recap as text for a terminal. */
+/** Renders the recap as text for a terminal. */
 
 import { describeCheck } from "../checks/text";
 import { ALIKE, foldRecap } from "./foldRecap";
@@ -9,16 +9,16 @@ import { shortNote } from "./shortNotes";
 
 export { type RetryWith } from "./report";
 
-/** Groups of one kind, and entries of any other list; the JSON has all of them. */
+/** At most this many groups of one kind, or entries of any other list, are shown. The JSON has all of them. */
 const SHOWN_GROUPS = 6;
 const SHOWN_HOSTS = 12;
-/** Longest detail of a group in characters: a journal's last error may fill a page. */
+/** A group's detail is cut at this many characters, because a journal's last error may fill a page. */
 const SHOWN_DETAIL = 400;
 
 /**
+ * Renders the whole recap.
  * @param width columns; only the command for copying may be longer
- * @param retryWith commands for retrying.
- * @default Pulumi's own
+ * @param retryWith commands for retrying; by default Pulumi's own
  * @param details lists files and steps instead of the summary of a change, and all notes in full
  */
 export function renderText(
@@ -58,7 +58,7 @@ export function renderText(
   return `${lines.join("\n")}\n`;
 }
 
-/** With summaries and short notes, and the hosts together that then have the same text. */
+/** Replaces details by summaries and notes by short ones, and merges the hosts that then have the same text. */
 function brief(recap: Recap): Recap {
   const merged = <T extends { readonly hosts: readonly string[] }>(
     items: readonly T[],
@@ -77,7 +77,7 @@ function brief(recap: Recap): Recap {
   };
 }
 
-/** Notices come last, and are never left out to shorten the list. */
+/** Renders the notes. Notices come last, and are never left out to shorten the list. */
 function notesOf({ notes, notices = [] }: Recap, width: number, details: boolean): string[] {
   const shown = details ? notes.length : shownOf(notes, SHOWN_GROUPS);
   const entries = [
@@ -93,7 +93,7 @@ function notesOf({ notes, notices = [] }: Recap, width: number, details: boolean
   return ["Notes:", ...entries.flatMap((entry) => wrap(entry, width, "  ", "    "))];
 }
 
-/** With as many names as fit into one line; with the usual number if the note needs more lines anyway. */
+/** Renders a note with as many names as fit into one line, or with the usual number if it needs more lines anyway. */
 function noteLine(note: string, hosts: readonly string[], width: number): string {
   for (let shown = SHOWN_HOSTS; shown > 0; shown--) {
     const line = `${hostList(hosts, shown)}: ${note}`;
@@ -129,7 +129,7 @@ function groupsOf({ groups }: Recap, width: number, indent: number, longest: num
   });
 }
 
-/** "1 more" takes a line too, so a single one is shown in its place. */
+/** Returns how many items to show. "1 more" takes a line too, so a single one is shown in its place. */
 function shownOf(items: readonly unknown[], most: number): number {
   return items.length === most + 1 ? items.length : most;
 }
@@ -144,7 +144,7 @@ function withoutKind(kind: string, detail: string, longest: number): string {
 
 const named = (hosts: readonly string[]): string => hostList(hosts, SHOWN_HOSTS);
 
-/** `2026-01-02 03:04 UTC`; other texts are returned unchanged. */
+/** Shortens a time to `2026-01-02 03:04 UTC`. Other texts are returned unchanged. */
 export function minute(time: string): string {
   const [, day, clock, or = ""] =
     /^(\d{4}-\d{2}-\d{2})T(\d{2}:\d{2})\S*( or later)?/.exec(time) ?? [];
@@ -162,7 +162,7 @@ function section(title: string, entries: readonly string[], width: number): stri
   ];
 }
 
-/** Lines of at most `width` columns; a word that is longer is broken. */
+/** Wraps a text into lines of at most `width` columns. A word that is longer is broken. */
 export function wrap(text: string, width: number, first: string, rest: string): string[] {
   const lines: string[] = [];
   let line = first;

@@ -1,4 +1,4 @@
-/** Commits in words, and those of the hosts' checkouts where this stack does not manage them (`p2p:source` unset). */
+/** Puts commits into words, also those of checkouts that this stack does not manage (`p2p:source` unset). */
 
 import { type Facts } from "../../host/facts";
 
@@ -10,7 +10,7 @@ export function describeFallback({ commit }: { readonly commit?: string | undefi
   return commit === undefined ? "its previous release" : `commit ${shortCommit(commit)}`;
 }
 
-/** A note for every host if the fleet runs more than one version. */
+/** Returns a note for every host if the fleet runs more than one version. */
 export function versionNotes(
   checkouts: ReadonlyMap<string, Facts["source"]>,
 ): ReadonlyMap<string, string> {

@@ -1,11 +1,11 @@
-/** Nodes that are in the mesh but get no work from the leader's queue. Pure. */
+/** Names the nodes that are in the mesh but get no work from the leader's queue. Pure. */
 
 import { type Facts } from "../../host/facts";
 import { hostList } from "./hostList";
 
 const MAX_NAMES = 12;
 
-/** Nodes that get nothing from this host's queue, and how to change that; null where there are none. */
+/** Says which nodes get nothing from this host's queue, and how to change that. Returns null if there are none. */
 export function refusalOf({
   node,
   refusedWork,

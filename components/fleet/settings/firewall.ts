@@ -1,4 +1,7 @@
-/** `p2p:firewall`: who may reach the daemons. On by default, because their API accepts requests that change state. */
+/**
+ * `p2p:firewall` says who may reach the daemons. It is on by default, because their API accepts requests that change
+ * state.
+ */
 
 import { isIP } from "node:net";
 import * as z from "zod";
@@ -53,7 +56,7 @@ export const firewall = z
   )
   .prefault("on");
 
-/** The expected value, for a range that rules cannot contain. */
+/** Says what was expected instead of a range that rules cannot contain. */
 function wantedFor(text: string): string {
   const [address = "", length = ""] = text.split("/");
   if (mappedIPv4(address) !== undefined) return "the IPv4 address itself: no packet has it as IPv6";

@@ -1,4 +1,4 @@
-/** The stack's settings, read once and checked. */
+/** Reads and checks the stack's settings. */
 
 import type * as z from "zod";
 import { encodeLogin, maskLogins } from "../../../hosts/logins";
@@ -21,16 +21,16 @@ import { carriesTransfers, stepsToTransfers } from "./transfersMode";
 export interface SettingsSource {
   /** Names of all settings that are set, without `p2p:`. */
   readonly names: readonly string[];
-  /** Text of one setting, JSON for a list or a mapping; undefined if it is not set. */
+  /** Returns the text of one setting, as JSON for a list or a mapping, or undefined if it is not set. */
   get(name: string): string | undefined;
 }
 
 type Values = Readonly<z.output<typeof SETTINGS>>;
 
 export interface FleetSettings extends Omit<Values, "paths"> {
-  /** null: nodes reach each other at their own addresses. */
+  /** This is null if nodes reach each other at their own addresses. */
   readonly paths: PathsSettings | null;
-  /** Secret: taken out of the addresses in the other settings. @default none */
+  /** These logins were taken out of the addresses in the other settings, and are secret. @default none */
   readonly logins?: readonly SettingLogin[];
   /** `p2p:identitySecret` is set, and `p2p:identity` is not off. */
   readonly hasIdentities?: true;
@@ -48,7 +48,7 @@ export interface ReadSettings {
   readonly missing: readonly string[];
 }
 
-/** What commands that run without the passphrase see of an encrypted value. They download nothing. */
+/** Commands that run without the passphrase see this in place of an encrypted value. They download nothing. */
 const UNREADABLE = "[secret]";
 
 const masked = (_: string, value: unknown): unknown =>
@@ -166,7 +166,9 @@ function missingForRelay(relay: Values["relay"], has: (secret: SecretName) => bo
       ];
 }
 
-/** Settings for a single run. They should be set in the environment instead of the stack's configuration. */
+/**
+ * These settings are for a single run, so they should be set in the environment instead of the stack's configuration.
+ */
 const ONE_RUN: Readonly<Record<string, string>> = {
   limit: "P2P_LIMIT",
   allowQuorumLoss: "P2P_ALLOW_QUORUM_LOSS",

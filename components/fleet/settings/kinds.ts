@@ -1,7 +1,7 @@
 /**
- * Common kinds of settings for the schemas in this folder. The schema's text for a mistake says what is expected;
- * readSetting.ts makes a sentence of it. `meta` is for the documentation: `description`, and `unset`, the behaviour if
- * the setting is absent and has no default.
+ * Defines common kinds of settings for the schemas in this folder. The schema's text for a mistake says what is
+ * expected; readSetting.ts makes a sentence of it. `meta` is for the documentation: `description`, and `unset`, the
+ * behaviour if the setting is absent and has no default.
  */
 
 import * as z from "zod";
@@ -19,13 +19,13 @@ export function flag(fallback: boolean) {
   return z.preprocess(truth, z.boolean("true or false").default(fallback));
 }
 
-/** The same for a setting whose default in Pulumi.yaml is `on`, which the engine does not check. */
+/** Returns a switch whose default in Pulumi.yaml is `on` or `off`, which the engine does not check. */
 export function onOff(fallback: boolean) {
   const words = z.union([z.boolean(), z.literal(["true", "on", "false", "off"])], "true or false");
   return words.transform((value) => truth(value) === true).prefault(fallback ? "on" : "off");
 }
 
-/** An integer from 1. */
+/** Returns the schema of an integer from 1. */
 export function count(
   fallback: number,
   maximum: number,
@@ -44,21 +44,21 @@ export function seconds(fallback: number, minimum: number, maximum: number) {
   return z.preprocess(orAbsent, schema.default(fallback));
 }
 
-/** @param words the first is the default */
+/** Returns the schema of one of these words. The first is the default. */
 export function choice<const T extends readonly [string, ...string[]]>(...words: T) {
   const schema = z.enum(words, `one of ${words.join(", ")}`);
   return z.preprocess(orAbsent, schema.default(words[0] as never));
 }
 
 /**
- * Text of a given form.
+ * Returns the schema of a text of a given form.
  * @param expected for messages, such as `a version such as 1.2.3`
  */
 export function text(pattern: RegExp, expected: string) {
   return z.string(expected).regex(pattern, expected);
 }
 
-/** Null if it is not set. */
+/** Makes a setting optional. It is null if it is not set. */
 export function optional<T extends z.ZodType>(schema: T) {
   return z.preprocess(orAbsent, schema.optional()).transform((value) => value ?? null);
 }
@@ -75,7 +75,7 @@ export function texts(fallback: readonly string[]) {
   );
 }
 
-/** A list, or names separated by commas or blanks, for the command line. */
+/** Reads host patterns from a list, or from one text with commas or blanks, as on the command line. */
 export const patterns = z
   .preprocess(
     (value) => (Array.isArray(value) ? value.join(",") : value),
@@ -87,7 +87,7 @@ export const patterns = z
   .prefault("")
   .meta({ inputType: "string | readonly string[]" });
 
-/** Only these keys are allowed; readSetting.ts suggests a known one for others. */
+/** Returns the schema of a mapping with only these keys. readSetting.ts suggests a known one for others. */
 export function mapping<T extends z.core.$ZodLooseShape>(keys: T, expected = "a mapping") {
   const schema = z.strictObject(keys, {
     error: ({ code }) =>
@@ -96,12 +96,12 @@ export function mapping<T extends z.core.$ZodLooseShape>(keys: T, expected = "a 
   return z.preprocess((value) => (value === null ? {} : value), schema);
 }
 
-/** The settings of a disabled feature are not checked, so they may be incomplete. */
+/** Returns whether `enabled` is false. The settings of such a feature are not checked, so they may be incomplete. */
 export function isTurnedOff(value: unknown): boolean {
   return isMapping(value) && truth(value["enabled"]) === false;
 }
 
-/** The settings of a feature: null where there are none, or `enabled` is false. */
+/** Returns the schema of a feature's settings, which gives null if there are none, or `enabled` is false. */
 export function feature<T extends z.core.$ZodLooseShape>(own: T) {
   const keys = {
     enabled: flag(true).meta({
@@ -141,7 +141,7 @@ export function onOrMapping<T extends z.core.$ZodLooseShape>(own: T) {
     .prefault("off");
 }
 
-/** An entry of a mapping is removed by one of these words. */
+/** Returns whether a value is `off` or `false`, which removes an entry of a mapping. */
 export const isOff = (value: unknown): boolean => truth(value) === false;
 
 export function isEmpty(value: unknown): boolean {

@@ -14,7 +14,10 @@ const INIT_PROJECT = /^p2p-[0-9a-f]{8}$/;
 
 type Fault = Pick<Finding, "message" | "hint">;
 
-/** @param file name that the findings carry */
+/**
+ * Finds the settings beside `config:`.
+ * @param file the name that the findings carry
+ */
 export function settingsOutsideConfig(text: string, file: string): Finding[] {
   return findKeys(text, file, [], (key) =>
     /^p2p(:|$)/.test(key)
@@ -26,7 +29,7 @@ export function settingsOutsideConfig(text: string, file: string): Finding[] {
   );
 }
 
-/** Pulumi gives a key without a namespace to the project, as `pulumi config set limit` shows. */
+/** Finds the settings without `p2p:`. Pulumi gives such a key to the project, as `pulumi config set limit` shows. */
 function settingsOfProject(text: string, file: string, project: string): Finding[] {
   return findKeys(text, file, ["config"], (key) => {
     const name = key.replace(`${project}:`, "");
@@ -56,7 +59,7 @@ function findKeys(
 }
 
 /**
- * Both kinds, for Pulumi.yaml and the stack's file. A file that is missing has no findings.
+ * Finds both kinds of ignored settings in Pulumi.yaml and the stack's file. A file that is missing has no findings.
  * @param folder of Pulumi.yaml
  */
 export function outsideConfigOf(folder: string, stack: string): Finding[] {

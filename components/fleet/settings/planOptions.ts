@@ -1,4 +1,4 @@
-/** The stack's settings that the plan depends on. */
+/** Picks the stack's settings that the plan depends on. */
 
 import { type FirewallSettings } from "../../../hosts/plan/firewall";
 import { type Failover } from "../../../hosts/plan/types";

@@ -1,4 +1,6 @@
-/** `p2p:policy`: how many hosts may be missing or failed. The values for all hosts apply to roles without their own. */
+/**
+ * `p2p:policy` says how many hosts may be missing or failed. The values for all hosts apply to roles without their own.
+ */
 
 import * as z from "zod";
 import { type FleetPolicy, parseShare, type Policy, type Share } from "../report/policy";

@@ -40,7 +40,9 @@ export function isPresetSetting(name: string | undefined): name is PresetSetting
 export const asMapping = (value: unknown): Mapping => (isMapping(value) ? value : {});
 export const asTexts = (value: unknown): string[] => [value ?? []].flat().map(String);
 
-/** A script may hide the loop's command, so its port and its variables identify it too. */
+/**
+ * Returns whether a service runs the training loop. A script may hide its command, so its port and variables count too.
+ */
 function runsLoop({ command, ports, env }: Mapping): boolean {
   const words = asTexts(command);
   // With this option, the script only prints the state of a running loop.
@@ -78,7 +80,10 @@ export function expandPreset(preset: RingRiftSettings | null, own: Entries): Exp
     );
   };
 
-  /** @param removable entries that `off` removes, although the setting's schema does not know that word */
+  /**
+   * Merges one setting's own entries over the defaults.
+   * @param removable entries that `off` removes, although the setting's schema does not know that word
+   */
   const expand = (setting: PresetSetting, defaults: Mapping, removable: Mapping = {}): unknown => {
     const merged = merge([setting], defaults, own[setting]);
     if (!isMapping(merged)) return merged;

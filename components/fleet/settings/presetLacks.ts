@@ -55,7 +55,7 @@ const namesIn = (value: unknown): string[] => Object.keys(asMapping(value));
 const missingFrom = (present: readonly string[], wanted: readonly string[]): string[] =>
   wanted.filter((one) => !present.includes(one));
 
-/** A long list is cut, so that the sentence stays short. */
+/** Names the missing things. A long list is cut, so that the sentence stays short. */
 function named(noun: string, names: readonly string[]): string[] {
   const [first, ...others] = names;
   if (first === undefined) return [];

@@ -9,7 +9,7 @@ import { suggestFrom } from "../../../hosts/suggestions";
  */
 export type Fail = (key: string, expected: string, got: unknown) => void;
 
-/** @returns undefined if there is a mistake */
+/** Returns the setting's value, or undefined after reporting its mistakes. */
 export function readSetting<T extends z.ZodType>(
   schema: T,
   key: string,
@@ -56,7 +56,7 @@ function within(value: unknown, step: PropertyKey): unknown {
     : undefined;
 }
 
-/** @returns a sentence for each unknown setting, in their order */
+/** Returns a sentence for each unknown setting, in their order. */
 export function unknownSettings(names: readonly string[], known: readonly string[]): string[] {
   return names
     .filter((name) => !known.includes(name))

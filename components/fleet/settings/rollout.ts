@@ -1,4 +1,4 @@
-/** `p2p:rollout`: how a new release is proven, and what a restart does to running training. */
+/** `p2p:rollout` says how a new release is proven, and what a restart does to running training. */
 
 import * as z from "zod";
 import { flag, mapping, orAbsent } from "./kinds";
@@ -8,7 +8,7 @@ const DEFAULT_SOAK = 60;
 const MAX_SOAK = 600;
 /** A host ends a command after 900 s. The rest is for stopping the daemon and switching. */
 const MAX_START_AND_SOAK = 780;
-/** A day. The controller does this waiting, in several commands. */
+/** A restart waits for at most a day. The controller does this waiting, in several commands. */
 const MAX_DRAIN = 86_400;
 const MAX_CHECK = 3600;
 
@@ -48,7 +48,9 @@ export function withEndJobs(settings: RolloutSettings, fail: Fail): RolloutSetti
   return { ...settings, endJobs: endJobs ?? false };
 }
 
-/** Every `p2p:healthSeconds` is valid with the default soak. */
+/**
+ * Checks that the start and the soak fit into one command. Every `p2p:healthSeconds` is valid with the default soak.
+ */
 export function checkSoak(
   { soakSeconds }: RolloutSettings,
   healthSeconds: number,

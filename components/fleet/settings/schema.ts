@@ -1,6 +1,7 @@
 /**
- * Every setting `p2p:<key>` except secrets (see secrets.ts). The program reads its configuration with this schema. `npm
- * run docs` generates the `config:` section of Pulumi.yaml and the tables in docs/ from it. Those of features are in features/.
+ * Defines every setting `p2p:<key>` except secrets (see secrets.ts). The program reads its configuration with this
+ * schema. `npm run docs` generates the `config:` section of Pulumi.yaml and the tables in docs/ from it. Those of
+ * features are in features/.
  */
 
 import * as z from "zod";

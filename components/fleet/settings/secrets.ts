@@ -1,4 +1,4 @@
-/** Secret settings. Only the program reads them. */
+/** Lists the secret settings. Only the program reads them. */
 
 export const SECRET_MEANINGS = {
   clusterToken: "The daemon's cluster token; written to every host with mode 0600.",

@@ -13,7 +13,7 @@ export interface StrayNames {
   readonly matchesNone: boolean;
 }
 
-/** Host names in the settings that do not exist, probably because of typing errors, and doubtful services. */
+/** Finds host names in the settings that do not exist, probably because of typing errors, and doubtful services. */
 export function strayNames(
   {
     limit,

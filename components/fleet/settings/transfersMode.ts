@@ -1,4 +1,4 @@
-/** Whether the stack carries models and training data between nodes, and what a run says if not. */
+/** Decides whether the stack carries models and training data between nodes, and what a run says if not. */
 
 import type * as z from "zod";
 import { type PathsSettings } from "./features/paths";
@@ -12,7 +12,7 @@ export function carriesTransfers({ transfers, paths, inventoryCopy }: Settings):
   return transfers && paths !== null && inventoryCopy === "without-ssh";
 }
 
-/** @returns why models do not move, with every step that turns transfers on; undefined if they move */
+/** Says why models do not move, with every step that turns transfers on. Returns undefined if they move. */
 export function transfersNotice(settings: Settings): string | undefined {
   // With the whole inventory, the daemons use the team's own SSH logins.
   if (carriesTransfers(settings) || settings.inventoryCopy === "whole") return undefined;

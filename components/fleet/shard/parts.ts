@@ -1,4 +1,4 @@
-/** Which stack has which host. Pure. */
+/** Decides which stack has which host. Pure. */
 
 import { createHash } from "node:crypto";
 import { matchesLimit, uselessPatterns } from "../limit";
@@ -9,8 +9,8 @@ import { chooseMonitors } from "../monitors";
 export type PartSettings = Pick<FleetSettings, "shard" | "monitoring" | "controller">;
 
 /**
- * Host → stack. The host's name decides alone, so that no host moves when others come and go. Voters, leader, monitors and
- * the controller itself are always in the stack with the voters.
+ * Returns each host's stack. The host's name decides alone, so that no host moves when others come and go. Voters,
+ * leader, monitors and the controller itself are always in the stack with the voters.
  * @param stack the one whose settings these are
  */
 export function stacksOfHosts(
@@ -37,7 +37,7 @@ export function stacksOfHosts(
   return new Map(names.map((name) => [name, stackOf(name)]));
 }
 
-/** The plan with the hosts of one stack only. Everything else in it stays the whole fleet's. */
+/** Returns the plan with the hosts of one stack only. Everything else in it stays the whole fleet's. */
 export function partOf(plan: FleetPlan, settings: PartSettings, stack: string): FleetPlan {
   if (settings.shard === null) return plan;
   return hostsOf(stack, plan, stacksOfHosts(plan, settings, stack));
@@ -53,7 +53,7 @@ export interface Division {
   readonly stack: string;
   /** The stack with the voters. */
   readonly voters: string;
-  /** Stack → number of hosts, sorted. */
+  /** Counts the hosts of each stack, sorted by its name. */
   readonly stacks: Readonly<Record<string, number>>;
   /** The plan with this stack's hosts only. */
   readonly part: FleetPlan;
@@ -73,7 +73,7 @@ export function divisionOf(plan: FleetPlan, settings: PartSettings, stack: strin
   };
 }
 
-/** What is probably a mistake in `p2p:shard`, each a sentence. */
+/** Returns a sentence for each thing in `p2p:shard` that is probably a mistake. */
 export function shardFaults(plan: FleetPlan, settings: PartSettings, stack: string): string[] {
   const { shard } = settings;
   if (shard === null) return [];
@@ -90,8 +90,8 @@ export function shardFaults(plan: FleetPlan, settings: PartSettings, stack: stri
 }
 
 /**
- * Rendezvous hashing: a new stack takes its share from all others and moves no other host; the hosts of a removed one go
- * to those that are left.
+ * Chooses a host's stack by rendezvous hashing: a new stack takes its share from all others and moves no other host,
+ * and the hosts of a removed one go to those that are left.
  */
 function heaviest(host: string, stacks: readonly string[]): string | undefined {
   const weights = stacks.map((stack) => {

@@ -1,4 +1,6 @@
-/** Which settings a stack without the voters has for itself, and which it takes from the stack with them. Pure. */
+/**
+ * Decides which settings a stack without the voters has for itself, and which it takes from the stack with them. Pure.
+ */
 
 import { isDeepStrictEqual } from "node:util";
 import {
@@ -9,14 +11,17 @@ import {
 } from "../settings/fleetSettings";
 import { type SecretName } from "../settings/secrets";
 
-/** Settings of a run. All others are those of the stack with the voters: parts with different ones would not fit together. */
+/**
+ * Each stack has these settings of a run for itself. All others come from the stack with the voters, so that the parts
+ * fit.
+ */
 const OWN: ReadonlySet<string> = new Set([
   ...["inventory", "probe", "probeParallel", "probeSeconds", "limit", "maxParallel", "policy"],
   ...["allowQuorumLoss", "healthSeconds", "voterReturnSeconds", "takeover", "state", "shard"],
   "rollout",
 ]);
 
-/** Secrets that every stack needs; those of the monitors stay with the voters. */
+/** Every stack needs these secrets. Those of the monitors stay with the voters. */
 export const SHARED_SECRETS = [
   "clusterToken",
   "cloudflareSecret",
@@ -35,9 +40,9 @@ export function isShared(name: string): boolean {
 }
 
 /**
- * The settings of a stack without the voters.
- * @param shared those of the stack with them
- * @param voters its name
+ * Reads the settings of a stack without the voters.
+ * @param shared the settings of the stack with them
+ * @param voters that stack's name
  */
 export function readPartSettings(
   own: SettingsSource,
@@ -65,7 +70,7 @@ export function readPartSettings(
   };
 }
 
-/** What the whole fleet has once is made by the stack with the voters. */
+/** Turns off what the whole fleet has only once, because the stack with the voters makes that. */
 function withoutCommon(settings: FleetSettings): FleetSettings {
   const { tailnet } = settings;
   return {
@@ -80,14 +85,14 @@ function withoutCommon(settings: FleetSettings): FleetSettings {
   };
 }
 
-/** Neither the default nor what the other stack has. */
+/** Returns whether a setting is neither the default nor what the other stack has. */
 function isOther(name: string, own: string | undefined, shared: SettingsSource): boolean {
   const read = (text: string | undefined) => meaningOf(name, text, shared.get("ringrift"));
   return ![shared.get(name), undefined].some((text) => isDeepStrictEqual(read(own), read(text)));
 }
 
 /**
- * One setting as it is read, among defaults.
+ * Reads one setting, and leaves all others at their defaults.
  * @param ringrift text of `p2p:ringrift`, without which an entry that overrides single keys is incomplete
  */
 function meaningOf(name: string, text: string | undefined, ringrift?: string): FleetSettings {

@@ -1,4 +1,4 @@
-/** What a stack remembers about guests from one run to the next. */
+/** Defines what a stack remembers about guests from one run to the next. */
 
 /** The stack output `guests`: state for the next run, and the pin for start scripts. */
 export interface GuestsOutput {

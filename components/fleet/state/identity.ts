@@ -1,4 +1,4 @@
-/** What a stack remembers about identities from one run to the next: its output `identity`. Nothing in it is secret. */
+/** Defines what a stack remembers about identities, in its output `identity`. Nothing in it is secret. */
 
 import { type NodeEntry } from "../nodes/list";
 import { type IdentityMode } from "../settings/features/identity";
@@ -10,7 +10,7 @@ export interface IdentityState {
   /** Fingerprints of the trusted roots; the first one issues. */
   readonly roots: readonly string[];
   readonly serial: number;
-  /** Of the list of nodes without its serial. */
+  /** The digest of the list of nodes without its serial. */
   readonly digest: string;
   /** The list's entries. A host that a later run leaves alone keeps its entry. */
   readonly nodes: Readonly<Record<string, NodeEntry>>;

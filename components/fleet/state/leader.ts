@@ -1,4 +1,4 @@
-/** What a stack remembers about leadership from one run to the next. Pure. */
+/** Defines and updates what a stack remembers about leadership from one run to the next. Pure. */
 
 import { type Failover } from "../../../hosts/plan/types";
 
@@ -9,8 +9,8 @@ export interface FormerLeader {
 }
 
 /**
- * Host → since when the leader's copy of the inventory has it, in seconds by the leader's clock; null: not yet. A daemon
- * that has started later knows the host.
+ * Says for each host since when the leader's copy of the inventory has it, in seconds by the leader's clock, or null if
+ * it does not yet. A daemon that has started later knows the host.
  */
 export type UnknownHosts = Readonly<Record<string, number | null>>;
 
@@ -34,7 +34,7 @@ export interface LeaderState {
 
 const NO_LEADER = { node: null, term: 0, stepsDown: false, pending: [], movedFrom: [] };
 
-/** The memory of a stack from before the output existed, from its hosts' node.conf. */
+/** Derives the state of a stack from before the output existed, from its hosts' node.conf. */
 export function leaderStateFromNodeConf(
   nodeConf: Readonly<Record<string, string>>,
 ): LeaderState | undefined {
@@ -42,12 +42,12 @@ export function leaderStateFromNodeConf(
   return node === undefined ? undefined : { ...NO_LEADER, node, term: 1 };
 }
 
-/** True for the node.conf of a host with the coordinator flag. */
+/** Returns whether this is the node.conf of a host with the coordinator flag. */
 export function hasFlag(nodeConf: string): boolean {
   return /^IS_COORDINATOR="true"$/m.test(nodeConf);
 }
 
-/** The memory at the start of a run in which `planned` is to lead. */
+/** Returns the state at the start of a run in which `planned` is to lead. */
 export function assignLeader(
   planned: string | null,
   previous: LeaderState = NO_LEADER,

@@ -1,4 +1,4 @@
-/** What a stack remembers about its tailnet from one run to the next: its output `tailnet`. */
+/** Defines what a stack remembers about its tailnet, in its output `tailnet`. */
 
 /** A host's device as a run last saw it. */
 export interface KnownDevice {
@@ -7,7 +7,7 @@ export interface KnownDevice {
   readonly tag: string;
 }
 
-/** By host. */
+/** Has each host's device, by the host's name. */
 export type KnownDevices = Readonly<Record<string, KnownDevice>>;
 
 /** A key of the last finished run. */
@@ -46,7 +46,7 @@ export interface TailnetState {
   readonly joinKeys: readonly string[];
   readonly classKeys: readonly KnownKey[];
   readonly policy: { readonly foreign: string; readonly base: string | null } | null;
-  /** null: DNS settings are not managed. */
+  /** This is null if DNS settings are not managed. */
   readonly dns: DnsState | null;
 }
 

@@ -1,14 +1,14 @@
 /**
- * State of the last finished run at Cloudflare, from the stack's outputs. It saves requests, keeps names in their
- * Access application, and lists what to clean up. A run also works without it.
+ * Defines what a stack remembers about Cloudflare in its outputs. That saves requests, keeps names in their Access
+ * application, and lists what to clean up. A run also works without it.
  */
 
 export interface TunnelState {
   readonly accountId: string;
   readonly zoneId: string;
-  /** By key: `node:<name>` or `entry`. */
+  /** The tunnels by their key, which is `node:<name>` or `entry`. */
   readonly tunnels: Readonly<Record<string, RememberedTunnel>>;
-  /** null without Access. */
+  /** This is null without Access. */
   readonly access: {
     readonly groups: Groups;
     /** Generations of valid service tokens. */
@@ -33,10 +33,10 @@ export function nodeKey(node: string): string {
   return `node:${node}`;
 }
 
-/** The node of a key; undefined for the entry's. */
+/** Returns the node of a key, or undefined for the entry's. */
 export function nodeOfKey(key: string): string | undefined {
   return key.startsWith("node:") ? key.slice("node:".length) : undefined;
 }
 
-/** Number of an application → its names. */
+/** Has the names of each Access application, by its number. */
 export type Groups = Readonly<Record<string, readonly string[]>>;

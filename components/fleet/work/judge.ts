@@ -1,6 +1,6 @@
 /**
- * Whether a node works, and why it gets no work. Pure. The group `work` of components/monitoring/workRules.yml decides the
- * same from the metrics; test/components/fleet/work/cases.ts is run against both.
+ * Judges whether a node works, and why it gets no work. Pure. The group `work` of components/monitoring/workRules.yml
+ * decides the same from the metrics; test/components/fleet/work/cases.ts is run against both.
  */
 
 import { type Facts } from "../../host/facts";
@@ -14,7 +14,7 @@ export const GPU_STALLED_PERCENT = 5;
 
 type WorkFacts = Pick<Facts, "work" | "drain" | "health">;
 
-/** The limits of the daemon that leads, the lowest if there are several; undefined if none was reached. */
+/** Returns the limits of the daemon that leads, the lowest if there are several, or undefined if none was reached. */
 export function leaderLimits(all: Iterable<WorkFacts | undefined>): WorkLimits | undefined {
   const found = [...all].flatMap((facts) =>
     facts?.work && facts.health?.role === "leader" ? [facts.work.limits] : [],
@@ -28,7 +28,7 @@ export function leaderLimits(all: Iterable<WorkFacts | undefined>): WorkLimits |
   };
 }
 
-/** @returns undefined unless the host's daemon has answered */
+/** Returns a node's work, or undefined unless its daemon has answered. */
 export function judgeWork(
   facts: WorkFacts | null | undefined,
   ofLeader: WorkLimits | undefined,
@@ -53,7 +53,7 @@ export function judgeWork(
   };
 }
 
-/** null if the daemon reports no counts. */
+/** Returns the number of a node's jobs, or null if the daemon reports no counts. */
 export function jobCount({
   selfplayJobs,
   trainingJobs,

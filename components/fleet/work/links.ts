@@ -1,4 +1,4 @@
-/** When each link of the training round last moved. Pure. The ages are those that problems and alerts are judged by. */
+/** Finds when each link of the training round last moved. Pure. Problems and alerts are judged by the same ages. */
 
 import { type Queue } from "../../host/facts/queue";
 import { plural } from "../report/amounts";
@@ -19,7 +19,9 @@ const TITLES: Readonly<Record<Link["link"], string>> = {
   workers: "model on the workers",
 };
 
-/** In the order of the round. A link that cannot be seen, such as a file of a self-managed leader, is left out. */
+/**
+ * Returns the links in the order of the round, except those that cannot be seen, such as a self-managed leader's files.
+ */
 export function roundLinks(view: WorkView): Link[] {
   const own = view.leader && view.facts.get(view.leader.name)?.work;
   const queue = view.queue?.error === null ? view.queue : undefined;
@@ -66,13 +68,16 @@ function onWorkers({ facts, leader }: WorkView, promoted: number | null | undefi
   return link("workers", newest === Infinity ? null : newest, lacking > 0 ? note : undefined);
 }
 
-/** `queued training 4 min ago`. The queue forgets jobs, so a link without an age may have moved earlier. */
+/**
+ * Returns a text such as `queued training 4 min ago`. The queue forgets jobs, so a link without an age may have moved
+ * earlier.
+ */
 export function describeLink({ link: name, ageSeconds }: Link): string {
   if (ageSeconds !== null) return `${TITLES[name]} ${describeAge(ageSeconds)} ago`;
   return `no ${["training", "evaluation"].includes(name) ? "recent " : ""}${TITLES[name]}`;
 }
 
-/** One line for each link that has a note. */
+/** Returns one line for each link that has a note. */
 export function linkNotes(links: readonly Link[]): string[] {
   return links.flatMap(({ link: name, note }) => (note === null ? [] : `${TITLES[name]}: ${note}`));
 }

@@ -1,6 +1,7 @@
 /**
- * What keeps the work from going round although the daemons are healthy. Pure. The groups `work` and `queue` of
- * components/monitoring/workRules.yml decide the same from the metrics; test/components/fleet/work/problemCases.ts is run against both.
+ * Finds what keeps the work from going round although the daemons are healthy. Pure. The groups `work` and `queue` of
+ * components/monitoring/workRules.yml decide the same from the metrics; test/components/fleet/work/problemCases.ts is
+ * run against both.
  */
 
 import { gpuStatus } from "../../host/facts/gpu";
@@ -11,7 +12,7 @@ import { type Claim, type Queue, type QueueFact } from "../../host/facts/queue";
 import { describeAge } from "./text";
 import { type Problem } from "./types";
 
-/** Each of them has had all its attempts. Fewer may be the fault of the jobs. */
+/** This many failed jobs in a row, each after all its attempts, are a problem. Fewer may be the fault of the jobs. */
 export const FAILURES_IN_A_ROW = 3;
 /** A claim is from before the daemon's start only beyond this, because the two times come from different clocks. */
 export const START_MARGIN_SECONDS = 60;
@@ -28,7 +29,7 @@ export interface WorkView {
   readonly leader: { readonly name: string; readonly selfManaged: boolean } | undefined;
 }
 
-/** The queue of the node that leads: its own report, or else that of a host which could read it. */
+/** Returns the queue of the node that leads, from its own report, or else from that of a host which could read it. */
 export function queueOf(facts: FleetFacts, leader: string | undefined): QueueFact | undefined {
   if (leader === undefined) return undefined;
   const reports = [facts.get(leader), ...facts.values()].flatMap((found) =>
@@ -37,7 +38,7 @@ export function queueOf(facts: FleetFacts, leader: string | undefined): QueueFac
   return reports.find(({ error }) => error === null) ?? reports[0];
 }
 
-/** Those of the whole fleet come first. */
+/** Returns the problems, those of the whole fleet first. */
 export function workProblems(view: WorkView, limits: WorkAlerts): Problem[] {
   const { facts, queue } = view;
   const rest = [...staleFiles(view, limits), ...unseenGpus(facts)];
@@ -54,7 +55,7 @@ export function workProblems(view: WorkView, limits: WorkAlerts): Problem[] {
   ];
 }
 
-/** A partial view may find these where the whole fleet has none. */
+/** Returns whether a view of only some hosts may find this problem although the whole fleet does not have it. */
 export function dependsOnAllHosts({ kind }: Problem): boolean {
   return ["nothing-completes", "training-files-stale", "promoted-models-stale"].includes(kind);
 }
@@ -95,7 +96,7 @@ function failingNodes({ nodes }: Queue, facts: FleetFacts): Problem[] {
     });
 }
 
-/** The oldest one of each node whose processes are known. */
+/** Returns the oldest claimed job without a process, for each node whose processes are known. */
 function abandonedJobs({ claims }: Queue, facts: FleetFacts, seconds: number): Problem[] {
   return [...facts].flatMap(([host, found]): Problem[] => {
     const processes = found?.work?.claimProcesses;
@@ -113,7 +114,9 @@ function abandonedJobs({ claims }: Queue, facts: FleetFacts, seconds: number): P
   });
 }
 
-/** A GPU that does not work is another problem, with another remedy. */
+/**
+ * Finds the daemons that saw no GPU at their start. A GPU that does not work is another problem, with another remedy.
+ */
 function unseenGpus(facts: FleetFacts): Problem[] {
   const text = "the daemon found no GPU at its start, so it gets no training";
   return [...facts]
@@ -123,7 +126,7 @@ function unseenGpus(facts: FleetFacts): Problem[] {
 }
 
 /**
- * The age of the leader's newest such file. The files of a self-managed leader are judged by their copies.
+ * Returns the age of the leader's newest such file. The files of a self-managed leader are judged by their copies.
  * @returns null if there is none; undefined if no host has looked
  */
 export function loopFileAge(

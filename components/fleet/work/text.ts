@@ -1,4 +1,4 @@
-/** A node's work in words. Pure. */
+/** Puts a node's work into words. Pure. */
 
 import { hostList } from "../report/hostList";
 import { GPU_STALLED_PERCENT, jobCount } from "./judge";
@@ -23,7 +23,10 @@ export function remedyOf({ kind }: NoWorkCause): string {
   return REMEDIES[kind];
 }
 
-/** For a host's detail: why it gets no work; empty if it does. @param isHealthy as its daemon reports it */
+/**
+ * Says in a host's detail why it gets no work, or returns an empty text if it does.
+ * @param isHealthy as its daemon reports it
+ */
 export function workRemark(work: WorkStatus, isHealthy: boolean): string {
   if (work.causes.length > 0)
     return `gets no work: ${work.causes.map(({ text }) => text).join(", ")}`;
@@ -32,7 +35,7 @@ export function workRemark(work: WorkStatus, isHealthy: boolean): string {
   return `takes no new jobs (CPU ${describePercent(work.cpuPercent)}, ${describeJobCounts(work)})`;
 }
 
-/** Rounded down, so that a figure below a limit never looks like the limit. */
+/** Rounds a percentage down, so that a figure below a limit never looks like the limit. */
 export function describePercent(percent: number | null): string {
   return percent === null ? "-" : `${Math.floor(percent)} %`;
 }
@@ -46,7 +49,7 @@ export function describeAge(seconds: number | null, isEstimate = false): string 
   return `${about}${Math.floor(seconds / 86_400)} days`;
 }
 
-/** `3 selfplay, 1 training` */
+/** Returns a text such as `3 selfplay, 1 training`. */
 export function describeJobCounts(work: WorkStatus): string {
   if (jobCount(work) === null) return "jobs unknown";
   const counts = [
@@ -56,7 +59,7 @@ export function describeJobCounts(work: WorkStatus): string {
   return counts.filter(Boolean).join(", ") || "no jobs";
 }
 
-/** A few words on what the node does; empty if it simply works. */
+/** Says in a few words what the node does, or returns an empty text if it simply works. */
 export function describeActivity(work: WorkStatus): string {
   if (work.excused !== null) return EXCUSES[work.excused];
   if (work.causes.length > 0) return "gets no work";
@@ -65,7 +68,7 @@ export function describeActivity(work: WorkStatus): string {
   return isStalled && jobCount(work) ? "GPU unused" : "";
 }
 
-/** One line with all figures of a node. */
+/** Returns one line with all figures of a node. */
 export function describeWork(work: WorkStatus): string {
   const newest = (kind: string, seconds: number | null) =>
     seconds === null
@@ -81,7 +84,7 @@ export function describeWork(work: WorkStatus): string {
   ].join(", ");
 }
 
-/** One line for the fleet; empty if no daemon has answered. */
+/** Returns one line about the fleet's work, which is empty if no daemon has answered. */
 export function summarizeWork(
   hosts: readonly { readonly host: string; readonly work?: WorkStatus }[],
 ): string {

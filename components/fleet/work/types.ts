@@ -1,4 +1,4 @@
-/** Whether a node works: the field `work` of a host in `fleet status`. */
+/** Defines the field `work` of a host in `fleet status`, which says whether the node works. */
 
 /** A reason for which the leader sends a node no jobs. */
 export interface NoWorkCause {
@@ -9,10 +9,10 @@ export interface NoWorkCause {
 
 /** The daemon's limits, with the team's settings. */
 export interface WorkLimits {
-  /** No new jobs from this share in use. */
+  /** A node gets no new jobs once this share is in use. */
   readonly diskPercent: number;
   readonly memoryPercent: number;
-  /** No scheduled selfplay with less memory installed. */
+  /** A node with less memory installed gets no scheduled selfplay. */
   readonly minMemoryGb: number;
 }
 
@@ -20,7 +20,7 @@ export interface WorkLimits {
 export interface WorkStatus {
   readonly selfplayJobs: number | null;
   readonly trainingJobs: number | null;
-  /** Of the busiest GPU; null without a GPU. */
+  /** The use of the busiest GPU, or null without a GPU. */
   readonly gpuPercent: number | null;
   readonly gpuMemoryPercent: number | null;
   readonly cpuPercent: number | null;
@@ -56,7 +56,7 @@ export interface WorkStatus {
 export interface Link {
   readonly link:
     "games" | "export" | "training" | "candidate" | "evaluation" | "promotion" | "workers";
-  /** Since it last moved; null if there is no sign that it has. */
+  /** The time since the link last moved, or null if there is no sign that it has. */
   readonly ageSeconds: number | null;
   /** What is held up at this link. */
   readonly note: string | null;
@@ -77,7 +77,7 @@ export interface Problem {
     | "standby-stale"
     | "result-waiting"
     | "result-refused";
-  /** null: the whole fleet. */
+  /** This is null for a problem of the whole fleet. */
   readonly host: string | null;
   readonly text: string;
 }

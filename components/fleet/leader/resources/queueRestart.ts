@@ -1,4 +1,4 @@
-/** `p2p:onboarding: automatic`: restarts the leader so that new hosts get work. Pure. */
+/** Restarts the leader so that new hosts get work, with `p2p:onboarding: automatic`. Pure. */
 
 import { SERVICE_RESTART } from "../../../host/restart";
 import { matchesLimit } from "../../limit";
@@ -72,7 +72,7 @@ function withRestart(task: Task, hosts: readonly string[], nonce: string): Task 
 }
 
 export interface QueueEnd {
-  /** For the next run. */
+  /** The next run takes over these hosts that the leader does not know. */
   readonly unknown: UnknownHosts;
   readonly notices: readonly string[];
 }

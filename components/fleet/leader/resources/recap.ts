@@ -1,4 +1,4 @@
-/** Leadership for the recap: as it is after `up`, or as a preview finds it. */
+/** Judges leadership for the recap: as it is after `up`, or as a preview finds it. */
 
 import * as pulumi from "@pulumi/pulumi";
 import { factsOf } from "../../commandDecision";
@@ -10,11 +10,11 @@ import { withoutGpuCheck } from "../../../host/probe/types";
 import { type RunEnd, type RunStart } from "../../resources/feature";
 import { isActivated, restarts, type Task } from "../../resources/task";
 
-/** Restarted followers that are asked again. Asking all of a large fleet would repeat the whole probe. */
+/** At most this many restarted followers are asked again. Asking all of a large fleet would repeat the whole probe. */
 const SAMPLE = 8;
 
 export interface LeaderVerdict {
-  /** null where no daemon is meant to run. */
+  /** This is null if no daemon is meant to run. */
   readonly leader: RecapLeader | null;
   /** Why the run is red; undefined if leadership gives no reason. */
   readonly reason?: string;
@@ -44,7 +44,10 @@ export async function judgeLeader(start: RunStart, end: RunEnd): Promise<LeaderV
   return { leader, reason: state === "none" ? "no leader" : "several leaders" };
 }
 
-/** A self-managed leader can only be installed after the run, so that run has not failed. */
+/**
+ * Says that the leader is awaited if it is self-managed: it can only be installed after the run, which so has not
+ * failed.
+ */
 function awaitedLeader(
   { planned, leaders }: Leadership,
   { previous }: RunStart,
@@ -76,7 +79,9 @@ async function probeAfterRun(
   return [...probes].map(([name, probe]) => [name, factsOf(probe)]);
 }
 
-/** What `up` would do about the present state; undefined if it is right, or would stay wrong. */
+/**
+ * Says what `up` would do about the leader, or returns undefined if the present state is right, or would stay wrong.
+ */
 function plannedChange(leadership: Leadership, tasks: readonly Task[]): string | undefined {
   const { state, planned, leaders } = leadership;
   const restarting = new Set(tasks.filter(restarts).map(({ name }) => name));

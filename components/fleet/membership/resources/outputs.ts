@@ -1,4 +1,4 @@
-/** What membership changes in the stack's outputs. */
+/** Adapts the stack's outputs to the voters and hosts that really run. */
 
 import { isGone } from "../../../../hosts/plan/action";
 import { type CommonOutputs, type RunEnd, type RunStart } from "../../resources/feature";
@@ -8,7 +8,10 @@ import { wasDeployed } from "../dropped";
 import { isSameList } from "../lease";
 import { planWith } from "./tasks";
 
-/** True when this run has activated the wanted release; a deferred host has not failed, but still runs its old one. */
+/**
+ * Returns whether this run has activated the wanted release. A deferred host has not failed, but still runs its old
+ * one.
+ */
 export function hasSwitched(result: TaskResult | undefined): boolean {
   return result?.activate.kind === "verdict" && result.activate.verdict.outcome === "ok";
 }
@@ -34,7 +37,7 @@ export function withDeployed(
   );
 }
 
-/** `ssh_host` of those of the hosts that have one. */
+/** Returns the `ssh_host` of each of these hosts that has one. */
 export function sshHostsOf(
   { inventory }: RunStart,
   names: readonly string[],
@@ -47,7 +50,7 @@ export function sshHostsOf(
   );
 }
 
-/** The outputs that name voters, for the list that the leader still has. */
+/** Returns the outputs that name voters, for the list that the leader still has. */
 export function outputsWith(
   voters: readonly string[],
   start: RunStart,
@@ -59,7 +62,7 @@ export function outputsWith(
   return { ...outputs, p2pDiscovery: { ...p2pDiscovery, entry } };
 }
 
-/** After an interrupted run, the last outputs are older than the leader's list. */
+/** Plans these outputs again, because after an interrupted run the last ones are older than the leader's list. */
 function replanned(list: readonly string[], start: RunStart): VoterOutputs {
   const plan = planWith(start, list);
   const outputs = planOutputs(plan, start.inventory, { nodes: {}, entry: null });

@@ -13,12 +13,12 @@ import { formerName, machineConflicts } from "../machines";
 import { OVERRIDE } from "../messages";
 import { type SafeChange } from "../voterChange";
 
-/** Nothing is changed on the host. */
+/** Returns the task with all its commands held, so that nothing is changed on the host. */
 export function holdTask(task: Task, why: string): Task {
   return postponeTask(task, hold(why));
 }
 
-/** An entry whose machine is another node's changes nothing there, and does not take that node's facts for its own. */
+/** Keeps each entry whose machine is another node's from changing it, and from taking that node's facts for its own. */
 export function onOwnMachines(tasks: readonly Task[], plan: FleetPlan): Task[] {
   const conflicts = machineConflicts(
     tasks.map(({ name, activate, facts }) => ({
@@ -70,7 +70,7 @@ export function inSafeOrder(tasks: readonly Task[], change: SafeChange, start: R
   });
 }
 
-/** The plan of the same file with another `p2p_voters`. */
+/** Returns the plan of the same file with another `p2p_voters`. */
 export function planWith(
   { inventory, config, plan }: RunStart,
   voters: readonly string[],

@@ -1,4 +1,4 @@
-/** `p2p:copies`: rules for files that keep themselves current. */
+/** `p2p:copies` has the rules for files that nodes keep current. */
 
 import * as z from "zod";
 import { CANDIDATES } from "../../../ringrift/copies";
@@ -17,10 +17,13 @@ const INTO = "a folder of its own below data/, such as data/games/synced";
 const SIZE = "a size such as 500M or 20G";
 const TO = "leader, workers, trainers, or host patterns";
 
-/** Where the daemon and the training loop read models and training files, and where `fleet drain --collect` writes. */
+/**
+ * The daemon and the loop read models and training files in these folders, and `fleet drain --collect` writes to the
+ * last.
+ */
 const RESERVED = ["data/training", "data/models", "data/checkpoints", "data/collected"];
 
-/** The rule that every stack with rules has, unless it has one of this name or turns it off. */
+/** Every stack with rules also has this one, unless it has one of this name or turns it off. */
 export const DEFAULT_RULE = "candidates";
 
 function isPlainName(name: string): boolean {
@@ -41,7 +44,7 @@ export function patternList(form: RegExp, expected: string) {
   return z.array(pattern, list).max(MAX_PATTERNS, list);
 }
 
-/** Bytes; units are powers of 1024. */
+/** Returns the schema of a size, which gives bytes. Units are powers of 1024. */
 export function size(fallback: string) {
   return z
     .preprocess(
@@ -54,7 +57,7 @@ export function size(fallback: string) {
     });
 }
 
-/** Without regard to case, as on a Mac's disk. */
+/** Returns whether a path is in a folder, without regard to case, as on a Mac's disk. */
 const isWithin = (path: string, folder: string): boolean =>
   `${path}/`.toLowerCase().startsWith(`${folder}/`.toLowerCase());
 

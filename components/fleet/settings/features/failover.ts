@@ -1,4 +1,4 @@
-/** `p2p:failover`: whether `fleet repair` promotes the standby, and after how long. */
+/** `p2p:failover` says whether `fleet repair` promotes the standby, and after how long. */
 
 import { onOrMapping, seconds } from "../kinds";
 

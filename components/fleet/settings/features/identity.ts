@@ -1,4 +1,4 @@
-/** `p2p:identity`: a certificate and a role for every node, instead of one shared secret. */
+/** `p2p:identity` gives every node a certificate and a role, instead of one shared secret. */
 
 import * as z from "zod";
 import { optional } from "../kinds";
@@ -27,7 +27,7 @@ export interface IdentityConditions {
   readonly hasPaths: boolean;
 }
 
-/** @returns a sentence for each thing that the mode needs and the stack lacks */
+/** Returns a sentence for each thing that the mode needs and the stack lacks. */
 export function missingForIdentity(
   given: IdentityMode | null,
   conditions: IdentityConditions,

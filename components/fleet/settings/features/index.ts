@@ -1,4 +1,4 @@
-/** The settings of all features as one shape. */
+/** Joins the settings of all features into one shape. */
 
 import { copiesSettings } from "./copies";
 import { failoverSettings } from "./failover";
@@ -21,7 +21,7 @@ import { transfersSettings } from "./transfers";
 import { tunnelsSettings } from "./tunnels";
 import { watchdogSettings } from "./watchdog";
 
-/** In the order of Pulumi.yaml and the manual's tables. */
+/** Pulumi.yaml and the manual's tables list the settings in this order. */
 export const FEATURE_SETTINGS = {
   ...tailnetSettings,
   ...tunnelsSettings,

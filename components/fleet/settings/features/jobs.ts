@@ -1,4 +1,4 @@
-/** `p2p:env` and `p2p:requirements`: what a team adds to its daemons and their jobs. */
+/** `p2p:env` and `p2p:requirements` have what a team adds to its daemons and their jobs. */
 
 import * as z from "zod";
 import { hasControlCharacter } from "../../../../hosts/fields";

@@ -1,4 +1,4 @@
-/** `p2p:limits`: how much of a machine the daemon and its jobs may use together. */
+/** `p2p:limits` says how much of a machine the daemon and its jobs may use together. */
 
 import * as z from "zod";
 import { mapping, optional } from "../kinds";
@@ -8,7 +8,7 @@ const PROCESSES = "an integer from 16 to 4194304";
 const UNITS = "KMGT";
 const LEAST_BYTES = 32 * 2 ** 20;
 
-/** The value in systemd's notation; undefined if it is none. All units are powers of 1024. */
+/** Returns a limit in systemd's notation, or undefined if the value is none. All units are powers of 1024. */
 function memoryMax(value: unknown): string | undefined {
   const given = typeof value === "string" || typeof value === "number" ? String(value).trim() : "";
   const percent = Number(/^(\d{1,3}) ?%$/.exec(given)?.[1]);

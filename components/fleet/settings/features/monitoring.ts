@@ -1,4 +1,4 @@
-/** `p2p:monitoring`: Prometheus and Alertmanager on two hosts, and an exporter on every one. */
+/** `p2p:monitoring` puts Prometheus and Alertmanager on two hosts, and an exporter on every one. */
 
 import * as z from "zod";
 import { count, feature, mapping, optional, orAbsent, text } from "../kinds";
@@ -7,13 +7,13 @@ const ONE_CHECKSUM = "the archive's checksum for x86_64 or aarch64";
 const checksum = optional(text(/^[0-9a-f]{64}$/, "64 hexadecimal digits"));
 const INTEGRATIONS = "Alertmanager's integrations, such as pagerduty_configs";
 
-/** @param version such as 3.13.7 */
+/** Returns whether a version such as 3.13.7 is at least `major.minor`. */
 export function isAtLeast(version: string, major: number, minor: number): boolean {
   const [one = 0, two = 0] = version.split(".").map(Number);
   return one > major || (one === major && two >= minor);
 }
 
-/** A release of the vendor's. @param major and `minor` of the oldest that will do */
+/** Returns the schema of a vendor's release that is at least `major.minor`. */
 function archive(example: string, major: number, minor: number) {
   const version = `a version such as ${example}`;
   return mapping(
@@ -37,7 +37,7 @@ function minutes(fallback: number, description: string) {
   return count(fallback, YEAR_MINUTES).meta({ description });
 }
 
-/** How long a condition lasts before its alert fires. */
+/** These settings say how long a condition lasts before its alert fires. */
 export const workAlerts = mapping({
   noWorkMinutes: minutes(10, "A node is over a limit of the daemon: `NodeGetsNoWork`."),
   gpuIdleMinutes: minutes(30, "A GPU is below 10 %: `GpuIdle`."),

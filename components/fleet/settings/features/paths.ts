@@ -1,4 +1,4 @@
-/** `p2p:paths`: a loopback address for every node, over whatever path works. */
+/** `p2p:paths` gives every node a loopback address, which is reached over whatever path works. */
 
 import * as z from "zod";
 import { count, mapping, optional, orAbsent, seconds, text } from "../kinds";
@@ -56,7 +56,7 @@ export interface PathsConditions {
   readonly hasNetwork: boolean;
 }
 
-/** @returns null if paths are off, or cannot work */
+/** Returns the forwarders' settings, or null if paths are off, or cannot work. */
 export function activePaths(
   { enabled, ...settings }: Given,
   { hasSecret, hasNetwork }: PathsConditions,

@@ -1,4 +1,4 @@
-/** `p2p:providerAccess`: whether the daemon and the training loop may use the providers' commands and keys. */
+/** `p2p:providerAccess` says whether the daemon and the training loop may use the providers' commands and keys. */
 
 import { flag } from "../kinds";
 

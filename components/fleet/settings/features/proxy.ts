@@ -1,4 +1,4 @@
-/** `p2p:proxy` and `p2p:noProxy`. */
+/** `p2p:proxy` and `p2p:noProxy` say which proxy hosts use, and for which addresses. */
 
 import * as z from "zod";
 import { encodeLogin, splitLogins } from "../../../../hosts/logins";

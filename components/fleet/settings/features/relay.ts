@@ -1,4 +1,4 @@
-/** `p2p:relay`: nodes that nobody can reach are reached over a relay. Off unless it is turned on. */
+/** With `p2p:relay`, nodes that nobody can dial are reached over a relay. It is off unless it is turned on. */
 
 import * as z from "zod";
 import { type Broker } from "../../../../hosts/plan/mailboxes";
@@ -23,7 +23,7 @@ const nats = mapping(
 /** A release of nats-server's, as relays download it. */
 export type NatsArchive = z.output<typeof nats>;
 
-/** @param example such a version @param rule what else has to hold */
+/** Returns the schema of a Debian package whose version matches the pattern. */
 function debian(pattern: RegExp, example: string) {
   const version = text(pattern, `a version of Debian's package such as ${example}`);
   return optional(mapping({ version }, "version of the package that relays run"));
@@ -58,10 +58,10 @@ const keys = {
   }),
 };
 
-/** What is on, if anything is. */
+/** These are the relay's settings while it is on. */
 export type RelaySettings = Omit<z.output<z.ZodObject<typeof keys>>, "enabled">;
 
-/** What relays are; null: the path forwarders. */
+/** Returns the kind of broker that relays run, or null if the path forwarders are the relays. */
 export function brokerOf(relay: RelaySettings | null): Broker | null {
   if (relay === null || relay.kind === "own") return null;
   return { kind: relay.kind, isOnRelays: relay[relay.kind] !== null };

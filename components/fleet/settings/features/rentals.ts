@@ -1,9 +1,9 @@
-/** `p2p:onboarding` and `p2p:selfProvisioning`: how rented machines join the fleet. */
+/** `p2p:onboarding` and `p2p:selfProvisioning` say how rented machines join the fleet. */
 
 import * as z from "zod";
 import { choice, count, feature, flag, orAbsent } from "../kinds";
 
-/** Inventory keys for a provider's machines; null: they do not join by themselves. */
+/** Returns the schema of the inventory keys for a provider's machines. With null they do not join by themselves. */
 const machines = (provider: string) =>
   z
     .preprocess(

@@ -1,4 +1,4 @@
-/** `p2p:repair`: whether `fleet repair` may run, and within which limits. */
+/** `p2p:repair` says whether `fleet repair` may run, and within which limits. */
 
 import type * as z from "zod";
 import { count, onOrMapping } from "../kinds";

@@ -1,4 +1,4 @@
-/** `p2p:ringrift`: one setting that stands for RingRift's defaults. ../preset.ts expands it. */
+/** `p2p:ringrift` is one setting that stands for RingRift's defaults. ../preset.ts expands it. */
 
 import * as z from "zod";
 import { flag, mapping, optional } from "../kinds";

@@ -1,11 +1,11 @@
-/** A service's command as text. No shell runs it, so what only a shell understands is refused. Pure. */
+/** Splits a service's command. No shell runs it, so what only a shell understands is refused. Pure. */
 
 const TOKEN = /'([^']*)'|"((?:[^"\\]|\\.)*)"|\\(.)|([^\s'"\\]+)|(\s+)|(.)/gs;
 const SHELL_SYNTAX = /[|&;<>()$`*?]|^[~#]/;
 
 const WITHOUT_SHELL = 'a command without shell syntax (for a shell, write [sh, -c, "…"])';
 
-/** @returns the words, split and unquoted as by sh; or what was expected instead */
+/** Returns the words, split and unquoted as by sh, or else what was expected. */
 export function splitCommand(text: string): { words: string[] } | { expected: string } {
   const words: string[] = [];
   let word: string | undefined;

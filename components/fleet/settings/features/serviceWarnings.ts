@@ -1,4 +1,4 @@
-/** Entries of `p2p:services` that are valid, but probably not what was meant. Pure. */
+/** Warns of entries of `p2p:services` that are valid, but probably not what was meant. Pure. */
 
 import { type DeployHostPlan, type FleetPlan } from "../../../../hosts/plan/types";
 import { isSecret } from "../../../../hosts/rules/secrets";
@@ -13,7 +13,7 @@ export function hostsOf(service: ServiceSettings, plan: FleetPlan): DeployHostPl
   );
 }
 
-/** What can be said without a probe. */
+/** Returns the warnings that need no probe. */
 export function serviceWarnings(services: Services, plan: FleetPlan): string[] {
   return Object.entries(services).flatMap(([name, service]) =>
     [...aboutHosts(service, plan), ...aboutSecrets(service), ...aboutLoop(service, plan)].map(

@@ -1,4 +1,4 @@
-/** `p2p:services`: the team's own programs beside the daemon. */
+/** `p2p:services` has the team's own programs beside the daemon. */
 
 import * as z from "zod";
 import { expectedValue } from "../../../../hosts/variables";

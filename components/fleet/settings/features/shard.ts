@@ -1,4 +1,4 @@
-/** `p2p:shard`: one fleet over several stacks. */
+/** `p2p:shard` spreads one fleet over several stacks. */
 
 import * as z from "zod";
 import { feature, optional, orAbsent, patterns, text } from "../kinds";

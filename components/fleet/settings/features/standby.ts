@@ -1,4 +1,4 @@
-/** `p2p:standby`: the voter that keeps a copy of the leader's data. */
+/** `p2p:standby` names the voter that keeps a copy of the leader's data. */
 
 import * as z from "zod";
 import { type FleetPlan } from "../../../../hosts/plan/types";
@@ -9,7 +9,7 @@ import { patternList, size } from "./copies";
 const HOST = "the name of a host";
 const EITHER = `${HOST}, or a mapping with host`;
 const NAME = /^\w[\w.-]*$/;
-/** With the built-in ones, they have to fit the limit of a rule. */
+/** These patterns and the built-in ones together have to fit the limit of a rule. */
 const MAX_PATTERNS = 10;
 
 const patterns = z.preprocess(
@@ -52,7 +52,7 @@ export const standbySettings = {
   }),
 };
 
-/** Why this host is of no use as the standby; undefined if it is fit. */
+/** Returns why this host is of no use as the standby, or undefined if it is fit. */
 export function whyNoStandby(name: string, plan: FleetPlan): string | undefined {
   const host = plan.hosts.get(name);
   if (!host) {

@@ -1,4 +1,4 @@
-/** `p2p:tailnet`: every host joined to a tailnet. */
+/** `p2p:tailnet` joins every host to a tailnet. */
 
 import * as z from "zod";
 import { choice, count, feature, flag, mapping, optional, orAbsent, text, texts } from "../kinds";

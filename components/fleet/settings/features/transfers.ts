@@ -1,4 +1,4 @@
-/** `p2p:transfers`: rsync between nodes, through the path forwarders. */
+/** `p2p:transfers` allows rsync between nodes, through the path forwarders. */
 
 import { onOff } from "../kinds";
 

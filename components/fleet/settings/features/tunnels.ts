@@ -1,11 +1,11 @@
-/** `p2p:cloudflare`: a tunnel and a DNS name for every node. */
+/** `p2p:cloudflare` gives every node a tunnel and a DNS name. */
 
 import { domainToASCII } from "node:url";
 import * as z from "zod";
 import { entryHostname, whyUnusable } from "../../../../hosts/plan/tunnelNames";
 import { choice, count, feature, flag, mapping, optional, text } from "../kinds";
 
-/** Of accounts, zones and records. */
+/** Accounts, zones and records have IDs of this form. */
 const id = text(/^[0-9a-f]{32}$/, "an id of 32 hexadecimal digits");
 const sha256 = text(/^[0-9a-f]{64}$/, "a sha256 of 64 hexadecimal digits");
 
@@ -34,7 +34,7 @@ function hasTokenFile(version: string): boolean {
   return !RELEASE.test(version) || order(version) >= order(FIRST_WITH_TOKEN_FILE);
 }
 
-/** Lower case and ASCII (`xn--` for others). */
+/** The zone's name is converted to lower case and ASCII (`xn--` for other letters). */
 const zone = z.string("a DNS name").transform((name, context) => {
   const ascii = domainToASCII(name.replace(/\.$/, "").toLowerCase());
   if (/^([a-z0-9]([a-z0-9-]*[a-z0-9])?\.)+[a-z0-9-]{2,}$/.test(ascii)) return ascii;

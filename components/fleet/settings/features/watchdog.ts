@@ -1,4 +1,4 @@
-/** `p2p:watchdog`: how long a daemon may hang before its host restarts it. */
+/** `p2p:watchdog` says how long a daemon may hang before its host restarts it. */
 
 import * as z from "zod";
 

@@ -1,4 +1,4 @@
-/** What a stack without the voters takes from the one with them (`p2p:shard.voters`), by a StackReference. */
+/** Reads what a stack without the voters takes from the one with them (`p2p:shard.voters`), by a StackReference. */
 
 import * as pulumi from "@pulumi/pulumi";
 import { ConfigError, type FleetConfig, readConfig, secretIn } from "../../resources/config";
@@ -12,7 +12,10 @@ import { whyTooNew } from "../../../version";
 import { type ConfigSource, resolveInput } from "../../resources/source";
 import { referenceTo } from "../../resources/stackRun";
 
-/** @throws ConfigError with every mistake at once */
+/**
+ * Reads the configuration, with the shared settings if another stack has the voters.
+ * @throws ConfigError with every mistake at once
+ */
 export async function readFleetConfig(config: ConfigSource): Promise<FleetConfig> {
   // Only this setting says whether the others are the stack's own; mistakes in it are reported with all others.
   const get = (name: string) => (name === "shard" ? config.get(name) : undefined);

@@ -1,4 +1,4 @@
-/** What the stack with the voters gives the others. */
+/** Defines what the stack with the voters gives the others. */
 
 import type * as pulumi from "@pulumi/pulumi";
 import { type SettingsSource } from "../../settings/fleetSettings";
@@ -7,10 +7,10 @@ import { type FleetState } from "../../resources/previousRun";
 
 /** The secret output `shared` of the stack with the voters. */
 export interface Shared {
-  /** Setting → text, as Pulumi gives it to the program. */
+  /** Has each setting's text, as Pulumi gives it to the program. */
   readonly settings: Readonly<Record<string, string>>;
   readonly secrets: Readonly<Partial<Record<SecretName, string>>>;
-  /** What opens every tunnel's name; null where there is none. */
+  /** The service token that opens every tunnel's name, or null if there is none. */
   readonly accessToken: string | null;
 }
 
