@@ -22,6 +22,7 @@ from agent.facts import code_faults
 from agent.paths import CURRENT, SWITCH_JOURNAL, SWITCH_TRIAL
 from agent.release import daemon_env
 from agent.services import service_record
+from agent.system import atomic
 from forwarder.leader import leader_start, tenure
 from services import family
 
@@ -51,13 +52,9 @@ def say(text: str) -> None:
 
 def record(name: str, state: str, **fields: object) -> None:
     """A full disk does not stop the service."""
-    path = service_record.path_of(name)
-    text = json.dumps({**service_record.load(name), "state": state, "since": time.time(), **fields})
+    value = {**service_record.load(name), "state": state, "since": time.time(), **fields}
     with contextlib.suppress(OSError):
-        handle = os.open(path + ".new", os.O_WRONLY | os.O_CREAT | os.O_TRUNC, 0o600)
-        with open(handle, "w", encoding="ascii") as stream:
-            stream.write(text)
-        os.replace(path + ".new", path)
+        atomic.write_json(service_record.path_of(name), value, 0o600)
 
 
 def is_switching() -> bool:

@@ -15,6 +15,7 @@ import sys
 import time
 from typing import Any
 
+from agent.system import atomic
 from watchdog import evidence, wake_timer
 from watchdog.health_check import HealthCheck
 
@@ -115,9 +116,8 @@ class Record:
     def save(self) -> None:
         # A full disk must not prevent the restart.
         with contextlib.suppress(OSError):
-            with open(f"{self.path}.new", "w", encoding="utf-8") as stream:
-                json.dump({"restarts": self.restarts, "failedStarts": self.failed_starts}, stream)
-            os.replace(f"{self.path}.new", self.path)
+            record = {"restarts": self.restarts, "failedStarts": self.failed_starts}
+            atomic.write_json(self.path, record)
 
 
 def read_limits(folder: str) -> tuple[float, float] | None:

@@ -10,6 +10,7 @@ import json
 import os
 
 from agent.paths import STATE
+from agent.system import atomic
 
 TYPE_CHECKING = False
 if TYPE_CHECKING:
@@ -54,9 +55,7 @@ def record(path: str, mode: int, uid: int) -> None:
         after[path] = [[mode, uid], found]
     if after != before:
         os.makedirs(STATE, mode=0o700, exist_ok=True)
-        with open(RECORD + ".new", "w") as stream:
-            stream.write(json.dumps(after))
-        os.replace(RECORD + ".new", RECORD)
+        atomic.write_json(RECORD, after)
 
 
 def effective(path: str, info: os.stat_result) -> list[int]:
