@@ -9,7 +9,7 @@ const entriesOf = (value: unknown): [string | number, unknown][] => {
   return typeof value === "object" && value !== null ? Object.entries(value) : [];
 };
 
-/** Not as a part of a longer name or address. */
+/** Returns a pattern that matches the address, but not as a part of a longer name or address. */
 function patternOf(address: string): RegExp {
   const text = address.replace(/[^\w]/g, "\\$&");
   const more = address.includes(":") ? "[\\w:]" : "[\\w-]|\\.\\w";

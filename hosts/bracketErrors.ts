@@ -6,7 +6,7 @@ import { type YAMLParseError } from "yaml";
 export interface Advice {
   readonly message: string;
   readonly hint?: string;
-  /** Set if it is not the line at which the parser stopped. */
+  /** The line of the mistake, if it is not the one at which the parser stopped. */
   readonly line?: number;
 }
 
@@ -41,7 +41,10 @@ export function openBracket(lines: readonly string[], at: number): Advice | unde
 
 const closing = (bracket: string | undefined): string => (bracket === "{" ? "}" : "]");
 
-/** A list item among keys with values. (Below a key without a value, a list may have the key's indentation.) */
+/**
+ * Explains a list item that stands among keys with values. (Below a key without a value, a list may have the key's
+ * indentation.)
+ */
 export function dashMistake(lines: readonly string[], at: number): Advice | undefined {
   const isDash = (index: number): boolean => /^\s*-\s/.test(lines[index] ?? "");
   const above = (index: number): number =>
@@ -68,7 +71,7 @@ export function dashMistake(lines: readonly string[], at: number): Advice | unde
   };
 }
 
-/** Index of the last line up to `at` that passes the test, or -1. */
+/** Returns the index of the last line up to `at` that passes the test, or -1. */
 function lastLine(lines: readonly string[], at: number, test: (line: string) => boolean): number {
   for (let index = at; index >= 0; index -= 1) if (test(lines[index] ?? "")) return index;
   return -1;

@@ -16,7 +16,7 @@ export interface Host {
   readonly status: Status;
   readonly role: string;
   readonly note: string;
-  /** undefined if the file does not set it. */
+  /** `p2p_enabled`; undefined if the file does not set it. */
   readonly p2pEnabled: boolean | undefined;
   /** `p2p_managed`; undefined if the file does not set it. */
   readonly p2pManaged: boolean | undefined;
@@ -24,14 +24,14 @@ export interface Host {
   /** `cost_per_hour`; undefined if it is unknown. */
   readonly price: WrittenPrice | undefined;
   readonly isMac: boolean;
-  /** Nothing but its name says so, and it may well run Linux. */
+  /** True if only the host's name says that it is a Mac; it may well run Linux. */
   readonly isMacByName: boolean;
   readonly isContainer: boolean;
   readonly needsUserspace: boolean;
   readonly isEphemeral: boolean;
   readonly supervisor: "systemd" | "supervisord" | "launchd" | "own";
   readonly ssh: {
-    /** Empty if the file has none; such a host is refused, unless it is self-managed. */
+    /** `ssh_host`. It is empty if the file has none; such a host is refused, unless it is self-managed. */
     readonly host: string;
     readonly port: number;
     readonly user: string;
@@ -40,19 +40,19 @@ export interface Host {
     readonly hostKey: string | null;
     readonly jump: string | null;
   };
-  /** As written, without trailing slashes; undefined: there is no checkout. */
+  /** `ringrift_path` as written, without trailing slashes; undefined if there is no checkout. */
   readonly ringriftPath: string | undefined;
   readonly venvActivate: string | undefined;
   /** `p2p_env`. */
   readonly environment: Readonly<Record<string, string>>;
-  /** `p2p_proxy`; undefined: the fleet's. */
+  /** `p2p_proxy`; undefined means the fleet's proxy. */
   readonly proxy: string | undefined;
   readonly hasGpu: boolean;
   /** The entry has the key `gpu`, even if that says `none`. */
   readonly hasGpuKey: boolean;
   /** Number of GPUs that nvidia-smi has to find. */
   readonly gpus: number;
-  /** undefined if the file does not set it. */
+  /** `training_enabled`; undefined if the file does not set it. */
   readonly trainingEnabled: boolean | undefined;
   readonly selfplayEnabled?: boolean | undefined;
   readonly port: number;
@@ -62,7 +62,7 @@ export interface Host {
   readonly url: string | null;
   /** Explicit node number; undefined: the hash of the name. */
   readonly number: number | undefined;
-  /** undefined: the first one. */
+  /** `p2p_key_generation`; undefined means the first generation. */
   readonly keyGeneration: number | undefined;
   /** Order of the paths to this host; null: the fleet's. */
   readonly methods: readonly ("tailscale" | "cloudflare" | "direct" | "relay")[] | null;
@@ -86,9 +86,9 @@ export interface DeclaredVoter {
 }
 
 export interface CheckedInventory {
-  /** In file order. Hosts whose body is not a mapping, or whose name is invalid, are in `refused` only. */
+  /** The hosts in file order. Those whose body is not a mapping, or whose name is invalid, are in `refused` only. */
   readonly hosts: ReadonlyMap<string, Host>;
-  /** Every name of the file. */
+  /** Every host name of the file. */
   readonly names: readonly string[];
   /** Declared voters in file order, duplicates included; undefined where `p2p_voters` is absent. */
   readonly voters: readonly DeclaredVoter[] | undefined;
@@ -99,15 +99,15 @@ export interface CheckedInventory {
   readonly preferredLeader: string | undefined;
   /** The top-level `undo_failover`. */
   readonly undoFailover?: string | undefined;
-  /** Suggestion for a misspelt host name. */
+  /** Suggests a host name for a misspelt one. */
   readonly suggestName: Suggest;
-  /** Host name to its error messages, sorted. */
+  /** The sorted error messages of each refused host, by its name. */
   readonly refused: ReadonlyMap<string, readonly string[]>;
 }
 
 const NO_GPU = /^\s*(none|no|false|cpu|0|)\s*$/i;
 
-/** The provider of your own machines. */
+/** Matches the names of your own machines, whose provider is `local`. */
 const LOCAL = /^(mac|macbook|local|localhost)(-|$)/;
 
 /** @returns the provider by key, else by the name's prefix, else by an instance id, else `unknown` */
@@ -136,7 +136,7 @@ function supervisorOf(values: HostValues, provider: string, isMac: boolean, cont
   return findProvider(provider)?.container?.supervisor ?? "own";
 }
 
-/** `tailscale_ip`, else a tailnet address that stands in `ssh_host`, else `tailscale_ipv6`. */
+/** Returns `tailscale_ip`, else a tailnet address that stands in `ssh_host`, else `tailscale_ipv6`. */
 function tailnetAddressOf(values: HostValues): string | null {
   const sshHost = values.ssh_host?.host ?? "";
   const fromSsh = isTailnetIPv6(sshHost)
@@ -147,14 +147,14 @@ function tailnetAddressOf(values: HostValues): string | null {
   return values.tailscale_ip ?? fromSsh ?? values.tailscale_ipv6 ?? null;
 }
 
-/** A host without a login runs its daemon as the user in whose home the checkout is. */
+/** Returns the user in whose home a self-managed host's checkout is. Without a login, the daemon runs as that user. */
 function homeOwnerOf(values: HostValues): string | undefined {
   if (values.p2p_managed !== false || values.ssh_host !== undefined) return undefined;
   const name = /^\/(?:Users|home)\/([^/]+)\//.exec(values.ringrift_path ?? "")?.[1];
   return name !== undefined && name !== "Shared" && isUserName(name) ? name : undefined;
 }
 
-/** False for a host that no run logs in to. The agent has no launchd jobs, so that is the default on macOS. */
+/** Returns whether runs log in to the host. On macOS they do not by default, because the agent has no launchd jobs. */
 export function isManaged(host: Pick<Host, "p2pManaged" | "supervisor" | "isMacByName">): boolean {
   return host.p2pManaged ?? (host.supervisor !== "launchd" || host.isMacByName);
 }
@@ -236,14 +236,14 @@ LOOPBACK.addAddress("::1", "ipv6");
 const LOOPBACK_NAME =
   /^(.*\.)?(localhost[46]?|ip6-localhost|ip6-loopback)(\.localdomain[46]?)?\.?$/i;
 
-/** localhost, 127.0.0.0/8 or ::1, in any notation. */
+/** Returns whether the address is localhost, in 127.0.0.0/8 or ::1, in any notation. */
 export function isLoopback(address: string): boolean {
   // Called several times for every host, so it must be fast.
   if (isIPv4(address)) return address.startsWith("127.");
   return LOOPBACK_NAME.test(address) || isListed(address, LOOPBACK);
 }
 
-/** IPv4 addresses that are written as IPv6 (`::ffff:127.0.0.1`) are treated as IPv4. */
+/** Returns whether the list holds the address. One such as `::ffff:127.0.0.1` counts as IPv4. */
 export function isListed(address: string, list: BlockList): boolean {
   const plain = address.replace(/%.*$/, "");
   const family = isIP(plain);

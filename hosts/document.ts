@@ -39,7 +39,7 @@ export interface InventoryDocument {
   readonly quotedBooleans: readonly Path[];
   /** Keys and values without quotes that the daemon does not read as text. */
   readonly readings: readonly Reading[];
-  /** Offset of the value at the path, or of its nearest parent that is in the text. */
+  /** Returns the offset of the value at the path, or of its nearest parent that is in the text. */
   offsetOf(path: Path, atKey: boolean): number;
 }
 
@@ -134,7 +134,7 @@ export function parseInventory(text: string): ParsedText {
   }
 }
 
-/** Like the library's function of this name, but counts the tokens while parsing. */
+/** Parses like the library's function of this name, but counts the tokens meanwhile. */
 function parseDocument(text: string, lineCounter: LineCounter): Document.Parsed {
   const parser = new Parser(lineCounter.addNewLine);
   const composer = new Composer({
@@ -168,10 +168,13 @@ function asLines(text: string): string {
     : text;
 }
 
-/** V8's stack overflow; at which depth it occurs varies. */
+/** Matches the message of V8's stack overflow, which occurs at varying depths. */
 const STACK_OVERFLOW = /maximum call stack/i;
 
-/** A text with an error in every line creates an Error object for each, and most of their cost is the stack trace. */
+/**
+ * Runs `parse` without stack traces. A text with an error in every line creates an Error object for each, and the trace
+ * is most of their cost.
+ */
 function withoutStacks<T>(parse: () => T): T {
   const limit = Error.stackTraceLimit;
   Error.stackTraceLimit = 0;

@@ -5,7 +5,7 @@ import { quote } from "./finding";
 import { MAX_BYTES } from "./limits";
 
 /**
- * The text of an inventory. Every host gets a copy, and the daemon only reads UTF-8, so invalid bytes are not replaced.
+ * Decodes an inventory. Every host gets a copy, and the daemon only reads UTF-8, so invalid bytes are not replaced.
  * @throws Error that describes the encoding
  */
 export function decodeInventory(bytes: Buffer): string {
@@ -17,7 +17,7 @@ export function decodeInventory(bytes: Buffer): string {
 }
 
 /**
- * The text of a list or a configuration that is only read here. PowerShell's `>` writes UTF-16.
+ * Decodes a list or a configuration that is only read here. UTF-16 is accepted, because PowerShell's `>` writes it.
  * @throws Error like decodeInventory
  */
 export function decodeForeignText(bytes: Buffer): string {
@@ -25,14 +25,14 @@ export function decodeForeignText(bytes: Buffer): string {
   return encoding === undefined ? decodeInventory(bytes) : new TextDecoder(encoding).decode(bytes);
 }
 
-/** Detected by the byte order mark, or because every second byte is zero, as in ASCII text. */
+/** Detects UTF-16 by the byte order mark, or because every second byte is zero, as in ASCII text. */
 function utf16Of(bytes: Buffer): "utf-16le" | "utf-16be" | undefined {
   const first = bytes.toString("latin1", 0, 8);
   if (/^\xff\xfe|^(?:[^\0]\0){4}/.test(first)) return "utf-16le";
   return /^\xfe\xff|^(?:\0[^\0]){4}/.test(first) ? "utf-16be" : undefined;
 }
 
-/** The first line that is not UTF-8, decoded as Windows-1252. */
+/** Returns the end of an error message, which quotes the first line that is not UTF-8, decoded as Windows-1252. */
 function placeOf(bytes: Buffer): string {
   let start = 0;
   for (let line = 1; start < bytes.length; line += 1) {

@@ -21,7 +21,7 @@ function got(value: unknown): string {
   return `got ${quote(value)}`;
 }
 
-/** A field that `read` converts; undefined means that the text is invalid. */
+/** Returns a field type that converts its text with `read`, whose undefined means that the text is invalid. */
 function field<T>(expected: string, read: (text: string) => T | undefined) {
   return z.unknown().transform((value, context): T => {
     const result =
@@ -52,7 +52,7 @@ export const text = () => field("a text of one line", (value) => value);
 
 const MAX_NOTE = 65_536;
 
-/** A longer text for people; line breaks are allowed. */
+/** Accepts a longer text for people, with line breaks. */
 export const note = () =>
   z.unknown().transform((value, context): string => {
     if (typeof value === "string" && value.length <= MAX_NOTE) return value;
@@ -65,18 +65,20 @@ export const note = () =>
     return z.NEVER;
   });
 
-/** A word that can become part of a tag: lower-case letters, digits and dashes, a letter first. */
+/** Accepts a word that can become part of a tag: letters, digits and dashes, a letter first. */
 export const label = () =>
   field("a word of letters, digits and dashes", (value) => {
     const lower = value.trim().toLowerCase();
     return /^[a-z][a-z0-9-]{0,31}$/.test(lower) ? lower : undefined;
   });
 
-/** A node ID in a reference; the daemon gets such IDs in lists separated by commas. */
+/**
+ * Accepts a node ID in a reference. It may have no comma, because the daemon gets such IDs in comma-separated lists.
+ */
 export const nodeName = () =>
   field("the name of a host", (value) => (value.includes(",") ? undefined : value));
 
-/** Environment variables. Their values are the texts in the file: `010` and `1.10` stay as they are. */
+/** Accepts environment variables. Their values are the texts in the file: `010` and `1.10` stay as they are. */
 export const variables = () =>
   z.unknown().transform((value, context): Readonly<Record<string, string>> => {
     const report = (message: string, path: string[] = []) =>
@@ -93,7 +95,7 @@ export const variables = () =>
     return { ...value };
   });
 
-/** A flag of the daemon, which takes every unknown word for false. */
+/** Reads a flag as the daemon does, which takes every unknown word for false. */
 export const daemonFlag = () =>
   z.unknown().transform((value) => typeof value === "string" && /^(1|true|yes|on)$/i.test(value));
 
@@ -134,7 +136,7 @@ export function isHostAddress(value: string): boolean {
   return HOST_NAME.test(value) && !/(^|\.)(\d+|0x[0-9a-f]*)\.?$/i.test(value);
 }
 
-/** A host name or address, perhaps with `user@` in front. */
+/** Accepts a host name or address, perhaps with `user@` in front. */
 export const sshHost = () =>
   field("a host name or an IP address", (value) => {
     const match = /^(?:([^@]*)@)?(.*)$/.exec(value.trim());
@@ -156,34 +158,32 @@ export function isUserName(value: string): boolean {
 export const userName = () =>
   field("a login name", (value) => (isUserName(value.trim()) ? value.trim() : undefined));
 
-/** An absolute path, or one below `~`. Other shell notation is not expanded, so it is refused. */
+/** Accepts an absolute path, or one below `~`. Other shell notation is not expanded, so it is refused. */
 export const path = () =>
   field("an absolute path, or one that starts with ~/", (value) => {
     const trimmed = value.trim();
     return /^(\/|~\/|~$)/.test(trimmed) ? trimmed : undefined;
   });
 
-/** 100.64.0.0/10, the addresses of a tailnet. */
+/** Returns whether the address is in 100.64.0.0/10, which tailnets use. */
 export function isTailnetIPv4(value: string): boolean {
   if (isIP(value) !== 4) return false;
   const [first, second] = value.split(".").map(Number);
   return first === 100 && second !== undefined && second >= 64 && second <= 127;
 }
 
-/** fd7a:115c:a1e0::/48 */
+/** Returns whether the address is in fd7a:115c:a1e0::/48, which tailnets use. */
 export function isTailnetIPv6(value: string): boolean {
   return canonicalIPv6(value)?.startsWith("fd7a:115c:a1e0:") ?? false;
 }
 
-/** The address in the notation of RFC 5952; undefined if it is invalid or has a zone. */
+/** Returns the address in the notation of RFC 5952; undefined if it is invalid or has a zone. */
 export function canonicalIPv6(value: string): string | undefined {
   if (isIP(value) !== 6 || value.includes("%")) return undefined;
   return new URL(`http://[${value}]`).hostname.slice(1, -1);
 }
 
-/**
- * The IPv4 address in an IPv4-mapped IPv6 address (`::ffff:192.0.2.1`, in any notation); undefined for anything else.
- */
+/** Returns the IPv4 address in one such as `::ffff:192.0.2.1`, in any notation; undefined for anything else. */
 export function mappedIPv4(value: string): string | undefined {
   const [, high, low] = /^::ffff:([0-9a-f]+):([0-9a-f]+)$/.exec(canonicalIPv6(value) ?? "") ?? [];
   if (high === undefined || low === undefined) return undefined;
@@ -219,7 +219,10 @@ export function choice<const T extends readonly string[]>(words: T) {
   );
 }
 
-/** A public key as in authorized_keys: `ssh-ed25519 AAAA…`; the type must agree with the key's own (RFC 4253, 6.6). */
+/**
+ * Accepts a public key as in authorized_keys, `ssh-ed25519 AAAA…`. The type must agree with the key's own (RFC 4253,
+ * 6.6).
+ */
 export const publicKey = () =>
   field("a public key such as `ssh-ed25519 AAAA…`", (value) => {
     const [type, body] = value.trim().split(/\s+/);

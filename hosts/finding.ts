@@ -14,9 +14,9 @@ export interface Finding {
   /** Position in the file, such as `hosts.gpu-7.ssh_port` or `p2p_voters[3]`; empty for the whole file. */
   readonly path: string;
   readonly file: string;
-  /** 1-based. */
+  /** The line, counted from 1. */
   readonly line: number;
-  /** 1-based. */
+  /** The column, counted from 1. */
   readonly column: number;
   readonly message: string;
   /** What to write instead; null if the message says enough. */
@@ -33,7 +33,7 @@ export interface Report {
   readonly hint?: string;
 }
 
-/** One argument of a shell command. */
+/** Quotes a text as one argument of a shell command. */
 export function shellWord(text: string): string {
   const plain = escapeControls(text);
   return /^[\w@%+=:,./~-]+$/.test(plain) ? plain : `'${plain.replace(/'/g, `'\\''`)}'`;
@@ -43,7 +43,7 @@ export function severityOf(code: Code): Severity {
   return CODES[code].severity;
 }
 
-/** `hosts.gpu-7.ssh_port`, `p2p_voters[3]`, `hosts["a b"]`. */
+/** Formats a path as `hosts.gpu-7.ssh_port`, `p2p_voters[3]` or `hosts["a b"]`. */
 export function formatPath(path: Path): string {
   return path.reduce<string>((text, part) => {
     if (typeof part === "number") return `${text}[${part}]`;
@@ -52,7 +52,9 @@ export function formatPath(path: Path): string {
   }, "");
 }
 
-/** JSON notation, cut at 60 characters, so that no control character of the file reaches a terminal. */
+/**
+ * Returns a value in JSON notation, cut at 60 characters, so that no control character of the file reaches a terminal.
+ */
 export function quote(value: unknown): string {
   const text = typeof value === "string" ? value : (JSON.stringify(value) ?? String(value));
   const cut = text.length > 60 ? `${text.slice(0, 59)}…` : text;
@@ -72,7 +74,7 @@ export function escapeControls(text: string): string {
   );
 }
 
-/** In file order; same place: severity, then code. */
+/** Orders findings by their place in the file, then by code and message. */
 export function compareFindings(a: Finding, b: Finding): number {
   return (
     a.line - b.line ||
@@ -82,7 +84,7 @@ export function compareFindings(a: Finding, b: Finding): number {
   );
 }
 
-/** `distributed_hosts.yaml:41:5 hosts.gpu-7.ssh_port: expected …`: one line, without the hint. */
+/** Formats a finding as one line without the hint: `distributed_hosts.yaml:41:5 hosts.gpu-7.ssh_port: expected …`. */
 export function formatFinding(finding: Finding): string {
   const place = finding.path === "" ? "" : ` ${finding.path}`;
   return `${finding.file}:${finding.line}:${finding.column}${place}: ${finding.message}`;

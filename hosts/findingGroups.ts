@@ -3,13 +3,13 @@
 import { type Finding } from "./finding";
 
 export interface FindingGroup {
-  /** The first of them. */
+  /** The group's first finding. */
   readonly finding: Finding;
   /** Hosts with the same finding, in the order of the file; empty for findings about the fleet. */
   readonly hosts: readonly string[];
 }
 
-/** The host that a finding is about; undefined for findings about the fleet. */
+/** Returns the host that a finding is about; undefined for findings about the fleet. */
 export function hostOf({ path }: Pick<Finding, "path">): string | undefined {
   const match = /^hosts(?:\.([\w-]+)|\[("(?:[^"\\]|\\.)*")\])/.exec(path);
   return match?.[1] ?? match?.[2];

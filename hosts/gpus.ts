@@ -1,18 +1,21 @@
-/** The number of NVIDIA GPUs that an entry's `gpu` names. */
+/** Counts the NVIDIA GPUs that an entry's `gpu` names. */
 
-/** No GPU, or an unknown one. */
+/** Matches texts that mean no GPU, or an unknown one. */
 const NOTHING = /^\s*(none|no|off|false|null|cpu|cpu[ -]only|0|n\/?a|tbd|todo|unknown|[-?]*)\s*$/i;
-/** Machines with these have no nvidia-smi. */
+/** Matches makes whose machines have no nvidia-smi. */
 const OTHER_MAKES =
   /\b(mps|apple|m[1-5]|amd|radeon|instinct|rocm|mi\d{2,3}\w?|rx ?\d{3,4}|intel|arc|gaudi\d?|tpu|trainium|inferentia|jetson|tegra|orin)\b/i;
 
-/** `8x H100`, `8×H100`; `H100 x8`, but not the lanes in `PCIe x16`. */
+/** These find the count in `8x H100`, `8×H100` and `H100 x8`, but not the lanes in `PCIe x16`. */
 const BEFORE = /^\s*(\d{1,2})\s*[x\u00d7*]/i;
 const AFTER = /(?<!pci-?e\s*(?:gen ?)?[\d.]*\s*)(?<![a-z])(?:x|[\u00d7*]\s*)(\d{1,2})\)?\s*$/i;
-/** `gpu: 2`; larger numbers are models. */
+/** Matches a count without a model, as in `gpu: 2`; larger numbers are models. */
 const ALONE = /^\s*([1-9]|1[0-6])\s*$/;
 
-/** @returns 0 if there is nothing for nvidia-smi to find */
+/**
+ * Returns how many GPUs nvidia-smi has to find on a host with this `gpu` text; 0 if there is nothing to find.
+ * @returns 0 if there is nothing for nvidia-smi to find
+ */
 export function nvidiaGpus(text: string | undefined): number {
   if (text === undefined || NOTHING.test(text) || /^\s*none\b/i.test(text)) return 0;
   const counts = text.split("+").map((part, index) => {

@@ -27,7 +27,7 @@ export interface Inventory {
   readonly fleet: CheckedInventory | undefined;
   /** The file's values, unchecked. */
   readonly root?: unknown;
-  /** In file order. */
+  /** All findings, in file order. */
   readonly findings: readonly Finding[];
 }
 
@@ -129,7 +129,9 @@ function toFinding(report: Report, file: string, parsed: ParsedText): Finding {
   };
 }
 
-/** Hosts with errors, and their messages. Without positions, so that the order of the file makes no difference. */
+/**
+ * Returns the error messages of each host. They have no positions, so that the order of the file makes no difference.
+ */
 function refusals(reports: readonly Report[]): Map<string, string[]> {
   const refused = new Map<string, string[]>();
   for (const report of reports) {
@@ -145,7 +147,7 @@ function refusals(reports: readonly Report[]): Map<string, string[]> {
   return refused;
 }
 
-/** The host that the report is about. */
+/** Returns the host that the report is about. */
 function hostOf({ path: [top, name] }: Report): string | undefined {
   return top === "hosts" && typeof name === "string" ? name : undefined;
 }

@@ -39,9 +39,8 @@ export interface CopyOptions {
 type Plan = Pick<FleetPlan, "hosts" | "coordinator" | "failover">;
 
 /**
- * Comments and order stay.
+ * Returns the daemon's copy of the inventory, with comments and order kept; null if it gets no file.
  * @param text a valid inventory
- * @returns the copy for the daemon; null: no file
  */
 export function inventoryCopy(text: string, plan: Plan, options: CopyOptions): string | null {
   if (options.copy === "none") return null;
@@ -57,7 +56,8 @@ export function inventoryCopy(text: string, plan: Plan, options: CopyOptions): s
 }
 
 /**
- * The node that the key names makes itself leader, so it has to be the one with the coordinator's flag.
+ * Writes the leader into `preferred_leader`. The node named there makes itself leader, so it has to be the one with the
+ * coordinator's flag.
  * @returns whether the document was changed
  */
 function nameLeader(document: Document, leader: string | null): boolean {
@@ -67,7 +67,7 @@ function nameLeader(document: Document, leader: string | null): boolean {
   return true;
 }
 
-/** The rest of the edit with which a person would have moved the leader. */
+/** Gives the leader the coordinator's role and Elo sync, as a person would have done when moving the leader. */
 function promote(document: Document, leader: string): void {
   const body = hostBodies(document).find(([name]) => name === leader)?.[1];
   // Other hosts would inherit the role through an anchor.
@@ -76,7 +76,7 @@ function promote(document: Document, leader: string): void {
   if (isMap(elo) && elo.has("coordinator")) elo.set("coordinator", quoted(leader));
 }
 
-/** From every mapping, because a host may inherit the keys through an anchor or a merge. */
+/** Removes the keys from every mapping, because a host may inherit them through an anchor or a merge. */
 function removeKeys(document: Document, keys: readonly string[]): void {
   visit(document, {
     Map: (_, map) => {
@@ -86,7 +86,8 @@ function removeKeys(document: Document, keys: readonly string[]): void {
 }
 
 /**
- * The daemon does not read these keys, and a new value should change no host. A value with an anchor stays for its aliases.
+ * Removes the keys of `fleet sync`: the daemon does not read them, and a new value should change no host. A value with
+ * an anchor stays for its aliases.
  * @returns whether the document was changed
  */
 function removeSyncKeys(document: Document): boolean {
@@ -102,7 +103,9 @@ function removeSyncKeys(document: Document): boolean {
   return isChanged;
 }
 
-/** What the daemon builds its rsync calls from. There is no `ssh_host`, by which it would restart other nodes. */
+/**
+ * Adds the keys from which the daemon builds its rsync calls, but no `ssh_host`, by which it would restart other nodes.
+ */
 function addAddresses(document: Document, plan: Plan): void {
   for (const [name, body] of hostBodies(document)) {
     const host = plan.hosts.get(name);
@@ -117,7 +120,10 @@ function addAddresses(document: Document, plan: Plan): void {
   }
 }
 
-/** Each host's name and a mapping to set its keys in. An entry that is an alias becomes a mapping that merges it. */
+/**
+ * Returns each host's name and a mapping to set its keys in. An entry that is an alias becomes a mapping that merges
+ * it.
+ */
 export function hostBodies(document: Document): [string, YAMLMap][] {
   return entriesOf(document, document.get("hosts", true)).flatMap((entry): [string, YAMLMap][] => {
     if (isAlias(entry.value)) entry.value = document.createNode(new Map([[MERGE, entry.value]]));
@@ -125,7 +131,7 @@ export function hostBodies(document: Document): [string, YAMLMap][] {
   });
 }
 
-/** The entries of a mapping, with those that it merges from others. */
+/** Returns the entries of a mapping, with those that it merges from others. */
 function entriesOf(document: Document, node: unknown): Pair[] {
   if (isAlias(node)) return entriesOf(document, node.resolve(document));
   if (isSeq(node)) return node.items.flatMap((item) => entriesOf(document, item));
@@ -140,7 +146,7 @@ function keyOf({ key }: Pair): string {
   return typeof key.value === "symbol" ? MERGE : (key.source ?? String(key.value));
 }
 
-/** The daemon reads YAML 1.1, in which a plain `no` or `1_000` is not text. */
+/** Puts a text in quotes, because the daemon reads YAML 1.1, in which a plain `no` or `1_000` is not text. */
 function quoted(text: string): Scalar {
   return Object.assign(new Scalar(text), { type: Scalar.QUOTE_DOUBLE });
 }

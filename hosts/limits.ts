@@ -24,7 +24,7 @@ const MAX_STRAY_BRACKETS = 20;
 const MAX_INDICATORS_PER_LINE = 64;
 
 /**
- * The text's YAML tokens, up to the first limit that it exceeds.
+ * Yields the text's YAML tokens, up to the first limit that it exceeds.
  * @throws TooComplex
  */
 export function* boundedTokens(text: string): Generator<string, void> {

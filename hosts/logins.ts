@@ -4,25 +4,31 @@ export interface Login {
   /** The address without its login. */
   readonly address: string;
   readonly user: string;
-  /** Empty where the user name is the token. */
+  /** The password; empty where the user name is the token. */
   readonly password: string;
 }
 
-/** Up to the last `@` before the path. */
+/** Matches a login up to the last `@` before the path. */
 const WELL_FORMED = String.raw`[^\s/?#"<>]+`;
-/** A password with `/`, `?` or `#` that nobody has percent-encoded. What follows the colon is no port. */
+/**
+ * Matches a login whose password has a `/`, `?` or `#` that is not percent-encoded. A port after the colon does not
+ * match.
+ */
 const UNENCODED = String.raw`[^\s/?#"<>:@[]*:(?!\d+[/?#,;)'"])[^\s"]{1,512}?(?=@[^\s@/]*(?:[\s/]|$))`;
 const ADDRESS = new RegExp(
   String.raw`([a-z][a-z0-9+.-]{0,20}://)(${WELL_FORMED}|${UNENCODED})@(?=([^\s"<>]{0,2048}))`,
   "gi",
 );
 
-/** Over HTTP, a user name without a password is usually a token. In `ssh://git@host` it is only a name. */
+/**
+ * Returns whether a login is secret. Over HTTP, a user name without a password is usually a token; in `ssh://git@host`
+ * it is only a name.
+ */
 function isSecret(scheme: string, login: string): boolean {
   return login.includes(":") || /https?:\/\/$/i.test(scheme);
 }
 
-/** Any text, with `****` in place of the login of every address in it. Use it wherever an address is printed. */
+/** Replaces the login of every address in a text with `****`. Use it wherever an address is printed. */
 export function maskLogins(text: string): string {
   if (!text.includes("@")) return text;
   return text.replace(ADDRESS, (whole, scheme: string, login: string) =>
@@ -32,7 +38,7 @@ export function maskLogins(text: string): string {
 
 export const hasLogin = (text: string): boolean => maskLogins(text) !== text;
 
-/** A text without the logins of its addresses, and these logins, percent-decoded. */
+/** Returns the text without the logins of its addresses, and these logins, percent-decoded. */
 export function splitLogins(text: string): { readonly text: string; readonly logins: Login[] } {
   const logins: Login[] = [];
   const rest = text.replace(ADDRESS, (whole, scheme: string, login: string, after: string) => {
@@ -49,14 +55,14 @@ export function splitLogins(text: string): { readonly text: string; readonly log
   return { text: rest, logins };
 }
 
-/** A `%` that starts no escape stands for itself, as it does for git, pip and curl. */
+/** Decodes percent escapes. A `%` that starts no escape stands for itself, as it does for git, pip and curl. */
 function decode(text: string): string {
   return text.replace(/(?:%[0-9a-f]{2})+/gi, (escapes) =>
     Buffer.from(escapes.replaceAll("%", ""), "hex").toString(),
   );
 }
 
-/** In a value that is one address, a password may have characters that end an address in a text. */
+/** Percent-encodes those characters of an address's login that would end the address inside a longer text. */
 export function encodeLogin(address: string): string {
   return address.replace(/(?<=^[\w+.-]+:\/\/)[^/]*@/, (login) =>
     login.replace(/[\s"<>]/g, encodeURIComponent),

@@ -6,7 +6,7 @@ export type OtherFormat = "an Ansible inventory" | "an ssh_config";
 const isMapping = (value: unknown): value is Readonly<Record<string, unknown>> =>
   value !== null && typeof value === "object" && !Array.isArray(value);
 
-/** An Ansible inventory in YAML: groups that hold `hosts`, `children` or `vars`. */
+/** Returns whether this is an Ansible inventory: groups that hold `hosts`, `children` or `vars`. */
 export function isAnsibleYaml(root: unknown): boolean {
   if (!isMapping(root) || "p2p_voters" in root) return false;
   const { hosts, ...groups } = root;
@@ -18,7 +18,7 @@ export function isAnsibleYaml(root: unknown): boolean {
   return hosts === undefined && bodies.length > 0 && bodies.every(isGroup);
 }
 
-/** The probable format of a text that is not a YAML mapping. */
+/** Returns the probable format of a text that is not a YAML mapping. */
 export function recogniseText(text: string): OtherFormat | undefined {
   const head = text.slice(0, 100_000);
   if (

@@ -1,6 +1,6 @@
 /** How the daemon's reader, PyYAML's safe loader (YAML 1.1), reads a value without quotes. */
 
-/** `text` is the value as Python shows it. */
+/** A value as the daemon reads it; `text` is how Python shows it. */
 export interface PlainWord {
   readonly kind: "text" | "null" | "boolean" | "number" | "date" | "unreadable";
   readonly text: string;
@@ -23,6 +23,7 @@ const MAX_DIGITS = 4300;
 const SPECIAL_START = /^[-+.0-9~=<yYnNtTfFoO]/;
 
 /**
+ * Returns what the daemon makes of a value without quotes. Quoted values are always strings.
  * @param source a plain scalar; quoted ones are always strings
  */
 export function readPlainWord(source: string): PlainWord {
@@ -66,7 +67,7 @@ function floatText(text: string): string {
   return Number.isInteger(value) && Math.abs(value) < 1e16 ? `${value}.0` : String(value);
 }
 
-/** `1:30` is 90: YAML 1.1 counts minutes and seconds. */
+/** Reads `1:30` as 90, as YAML 1.1 does. */
 function sexagesimal(text: string): number {
   return text.split(":").reduce((sum, part) => sum * 60 + Number(part), 0);
 }

@@ -2,12 +2,12 @@
 
 export const PRICE_KEY = "cost_per_hour";
 
-/** Of a price that names no currency. */
+/** The currency of a price that names none. */
 export const DEFAULT_CURRENCY = "USD";
 
 export interface WrittenPrice {
   readonly perHour: number;
-  /** ISO 4217; undefined if the text names none. */
+  /** The ISO 4217 code; undefined if the text names none. */
   readonly currency: string | undefined;
 }
 
@@ -32,7 +32,7 @@ export function readPrice(value: unknown): WrittenPrice | undefined {
   return isCurrency(currency) ? { perHour: Number(amount), currency } : undefined;
 }
 
-/** With four decimals at most, so that a provider's rounding errors cause no diff. */
+/** Formats a price with four decimals at most, so that a provider's rounding errors cause no diff. */
 export function priceText({ perHour, currency }: WrittenPrice): string {
   const amount = Number(perHour.toFixed(4));
   return currency === undefined ? `${amount}` : `${amount} ${currency}`;

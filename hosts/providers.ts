@@ -33,7 +33,7 @@ const machines = <const Key extends `${string}_id` | null>(
   idKey: Key,
 ) => ({ title, names: new RegExp(`^${name}(-|$)`), idKey, container: null });
 
-/** In the order in which names are tried. */
+/** All providers, in the order in which their name patterns are tried. */
 export const PROVIDERS = {
   vast: {
     ...machines("vast", "Vast.ai", "vast_instance_id"),
@@ -72,7 +72,7 @@ export const INSTANCE_ID_KEYS: readonly InstanceIdKey[] = Object.values(PROVIDER
 /** The host's key that holds its region or project. */
 export const SCOPE_KEY = "provider_scope";
 
-/** A provider's row; undefined for your own machines and unknown providers. */
+/** Returns a provider's properties; undefined for your own machines and unknown providers. */
 export function findProvider(name: string): Provider | undefined {
   return Object.hasOwn(PROVIDERS, name) ? PROVIDERS[name as ProviderName] : undefined;
 }

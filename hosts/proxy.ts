@@ -2,7 +2,9 @@
 
 export const PROXY_EXPECTED = "system, none, or an address such as http://proxy.example.com:3128";
 
-/** For messages. A proxy is often written without a scheme, by which other logins are recognized. */
+/**
+ * Masks a proxy's login for messages. `maskLogins` would miss it, because a proxy is often written without a scheme.
+ */
 export function maskProxyLogin(value: unknown): unknown {
   return typeof value === "string" ? value.replace(/^(\w+:\/\/)?.*@/s, "$1****@") : value;
 }

@@ -111,7 +111,7 @@ export class Reader {
     this.report("yaml-syntax", startOf(node), message, `write ${quote(text)}, in quotes`);
   }
 
-  /** How the daemon reads it; undefined for texts in quotes or with a tag. */
+  /** Returns how the daemon reads a scalar; undefined for texts in quotes or with a tag. */
   private wordOf(node: Scalar, text: string): PlainWord | undefined {
     if (node.tag === undefined) return node.type === "PLAIN" ? readPlainWord(text) : undefined;
     if (node.tag === "!" || node.tag === `${TAG}str`) return undefined;
@@ -144,7 +144,7 @@ export class Reader {
     );
   }
 
-  /** PyYAML refuses a second anchor of the same name, and allows few characters in names. */
+  /** Reports an anchor that PyYAML refuses: a second one of the same name, or one with unusual characters. */
   private checkAnchor(name: string, offset: number): void {
     if (this.anchors.has(name))
       this.report(
@@ -162,7 +162,7 @@ export class Reader {
       );
   }
 
-  /** An alias's value is shared, but counted for each use, because rules visit it each time. */
+  /** Returns an alias's value. It is shared, but counted for each use, because rules visit it each time. */
   private expand(name: string, offset: number): unknown {
     const anchored = this.anchors.get(name);
     if (anchored) {
@@ -274,7 +274,7 @@ function scalarText(node: Scalar): string {
   return typeof node.value === "string" ? node.value : (node.source ?? "");
 }
 
-/** The key as it is written; an empty key is the empty text. */
+/** Returns the key as it is written; an empty key is the empty text. */
 export function keyText(pair: Pair<unknown, unknown>): string {
   return isScalar(pair.key) ? scalarText(pair.key) : "";
 }

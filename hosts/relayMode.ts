@@ -6,8 +6,8 @@ import { type FleetPlan } from "./plan/types";
 const KEYS = ["nat_blocked", "force_relay_mode"];
 
 /**
- * In relay mode a daemon exchanges heartbeats with its seeds only, and never with another node in relay mode. It is off
- * for nodes that the path forwarders reach over a relay, because every node is an ordinary peer then.
+ * Turns relay mode off for nodes that the path forwarders reach over a relay, because every node is an ordinary peer
+ * then. In relay mode a daemon exchanges heartbeats with its seeds only, and never with another node in relay mode.
  * @param text a valid inventory
  * @returns the same text where no node is reached over a relay
  */

@@ -23,7 +23,10 @@ export const INACTIVE_WORDS = [
   "terminated",
 ] as const;
 
-/** The host has left for good. With every other word it may return, so it keeps its tunnel, name and device. */
+/**
+ * Words that mean that the host has left for good. With any other it may return, so it keeps its tunnel, name and
+ * device.
+ */
 const GONE_WORDS: readonly string[] = ["destroyed", "retired", "terminated"];
 
 export function isGoneWord(word: string): boolean {
@@ -56,7 +59,7 @@ const SYNONYMS: Readonly<Record<string, string>> = {
 
 const findNear = findNearIn([...ACTIVE_WORDS, ...INACTIVE_WORDS]);
 
-/** The known word for an unknown one: a synonym, else one with a similar spelling. */
+/** Returns the known word for an unknown one: a synonym, else one with a similar spelling. */
 export function knownStatusFor(word: string): string | undefined {
   return Object.hasOwn(SYNONYMS, word) ? SYNONYMS[word] : findNear(word);
 }
@@ -78,7 +81,7 @@ export function readStatus(word: string | undefined): Status {
 const DEAD =
   /\b(terminated|destroyed|retired|decommissioned|deleted|dead|exited|gone|key rejected|no longer exists|shut ?down)\b/i;
 
-/** The first such word in a note, or undefined. */
+/** Returns the first word in a note which says that the machine no longer exists. */
 export function deadWord(note: string | undefined): string | undefined {
   return DEAD.exec(note ?? "")?.[0];
 }

@@ -1,11 +1,11 @@
-/** "Did you mean …?" */
+/** Finds a similar known name for the hint "Did you mean …?". */
 
 import { distance } from "fastest-levenshtein";
 import { quote } from "./finding";
 
-/** A hint to spread into a report; empty if no name is similar. */
+/** Returns a hint to spread into a report; empty if no name is similar. */
 export type Suggest = (word: string) => { hint?: string };
-/** The known name that is most similar to a word, if any. */
+/** Returns the known name that is most similar to a word, if any. */
 export type FindNear = (word: string) => string | undefined;
 
 /** Limit of comparisons per list and load: a file full of mistakes gets all findings, but not every suggestion. */
@@ -46,7 +46,7 @@ export function findNearIn(known: Iterable<string>): FindNear {
   };
 }
 
-/** Suggestion for a misspelt name. */
+/** Returns a function that suggests one of the known names for a misspelt one. */
 export function suggestFrom(known: Iterable<string>): Suggest {
   const findNear = findNearIn(known);
   return (word) => didYouMean(findNear(word));

@@ -20,7 +20,7 @@ const MAX_SHOWN = 60;
 /** Parser errors about a line that is not a key with a value. */
 const OF_ONE_LINE: ReadonlySet<string> = new Set(["MULTILINE_IMPLICIT_KEY", "MISSING_CHAR"]);
 
-/** Used if the parser's message only describes the grammar. */
+/** The advice for errors whose parser message only describes the grammar. */
 const UNKNOWN_SLIP: Advice = {
   message: "from here on the text is not valid YAML",
   hint: 'write "key: value" on a line of its own, and any other text in quotes',
@@ -52,7 +52,7 @@ export function explainErrors(text: string, errors: readonly YAMLParseError[]): 
   return [...reports.values()];
 }
 
-/** The first tab outside quotes, comments and block texts, which the daemon does not accept; undefined without one. */
+/** Reports the first tab outside quotes, comments and block texts, because the daemon does not accept one there. */
 export function findTab(text: string): TextReport | undefined {
   if (!text.includes("\t")) return undefined;
   let offset = 0;
@@ -88,7 +88,7 @@ function tabReport(text: string, offset: number): TextReport {
   };
 }
 
-/** Mistakes that affect the whole file, wherever the parser stopped. */
+/** Finds mistakes that affect the whole file, wherever the parser stopped. */
 function wholeFileSlip(lines: readonly string[]): Advice | undefined {
   const fence = lines.findIndex((line) => /^\s*(```|~~~)/.test(line));
   if (fence >= 0)
@@ -106,7 +106,7 @@ function wholeFileSlip(lines: readonly string[]): Advice | undefined {
   };
 }
 
-/** Mistakes that are visible in a single line. */
+/** Finds mistakes that are visible in a single line. */
 function lineMistake(line: string): Advice | undefined {
   const plain = line.replace(/(["']).*?\1/g, "");
   if (ODD_SPACES.test(plain))
@@ -135,7 +135,7 @@ function lineMistake(line: string): Advice | undefined {
 const write = ([, key, value]: RegExpExecArray): string =>
   `write ${shown(`${key}: ${value?.trim() ?? ""}`)}`;
 
-/** Mistakes that need the surrounding lines or the parser's message. */
+/** Finds mistakes that only the surrounding lines or the parser's message reveal. */
 function contextMistake(
   lines: readonly string[],
   at: number,
@@ -213,7 +213,7 @@ function indentMistake(lines: readonly string[], at: number): Advice | undefined
   };
 }
 
-/** Indentation of the line above and its parents, deepest first. */
+/** Returns the indentations of the line above and its parents, deepest first. */
 function levelsAbove(lines: readonly string[], line: number): number[] {
   const levels: number[] = [];
   for (let index = line - 1; index >= 0 && levels.at(-1) !== 0; index -= 1) {
@@ -239,7 +239,7 @@ function shown(text: string): string {
   return escapeControls(text.length > MAX_SHOWN ? `${text.slice(0, MAX_SHOWN - 1)}…` : text);
 }
 
-/** The parser's message in one line; it may quote text of the file. */
+/** Shortens the parser's message to one printable line; it may quote text of the file. */
 export function oneLine(message: string): string {
   const text = message.length > 200 ? `${message.slice(0, 199)}…` : message;
   return escapeControls(text.replace(/\s+/g, " ").trim());
@@ -261,7 +261,7 @@ function lineStarts(text: string): number[] {
   return starts;
 }
 
-/** Index of the line that holds the offset. */
+/** Returns the index of the line that holds the offset. */
 function lineAt(starts: readonly number[], offset: number): number {
   let [low, high] = [0, starts.length - 1];
   while (low < high) {

@@ -88,7 +88,7 @@ function reportOf(path: Path, meant: string | undefined, isDecisive = false): Re
   return { code, path, atKey: true, message, ...didYouMean(meant) };
 }
 
-/** Whether the host would be treated differently if the value belonged to the most similar key. */
+/** Returns whether the host would be treated differently if the value belonged to the most similar key. */
 function changesTreatment(name: string, values: HostValues, key: string, value: unknown): boolean {
   if (!DECISIVE.has(key) || value === null || value === "") return false;
   const result = HOST_SCHEMA[key as HostKey].safeParse(value);

@@ -9,7 +9,7 @@ const WORDS: Readonly<Record<string, string>> = {
   ENOTDIR: "a part of the path is not a directory",
 };
 
-/** Why a file could not be read or written, for users. */
+/** Returns why a file could not be read or written, in words for users. */
 export function whyUnreadable(error: unknown): string {
   const { code, message } = error as NodeJS.ErrnoException;
   return code === undefined ? message : (WORDS[code] ?? code);

@@ -110,7 +110,10 @@ export function readUnvalidated(root: unknown, hasIdentities = false): Read {
   return { fleet, reports };
 }
 
-/** Ansible's API, Docker and spreadsheets write hosts as a list, with the name as one of the keys. */
+/**
+ * Reports hosts that are written as a list with the name as one of the keys, as Ansible's API, Docker and spreadsheets
+ * do.
+ */
 function hostsAsList(hosts: readonly unknown[]): Read {
   const first = isMapping(hosts[0]) ? hosts[0] : {};
   const key = ["name", "host", "hostname", "id"].find((each) => typeof first[each] === "string");
@@ -143,7 +146,7 @@ function nameReports(name: string): Report[] {
   ];
 }
 
-/** null and "" mean the same as an absent key (real files have all three). */
+/** Returns whether a key has a value. null and "" mean the same as an absent key; real files have all three. */
 function present(value: unknown): boolean {
   return value !== undefined && value !== null && value !== "";
 }
@@ -183,13 +186,13 @@ function ignored(report: Report): Report {
   return { ...report, code: "value-ignored", message: `${report.message}; it is ignored`, hint };
 }
 
-/** One wrong variable does not take the others from the daemon. */
+/** Drops the invalid variables, so that one wrong variable does not take the others from the daemon. */
 function withoutInvalid(variables: UnvalidatedMapping, { issues }: z.ZodError): UnvalidatedMapping {
   const invalid = new Set(issues.map(({ path }) => path[0]));
   return Object.fromEntries(Object.entries(variables).filter(([name]) => !invalid.has(name)));
 }
 
-/** What to write for `root@host:2222`, `[2001:db8::1]` and `ssh://host`. */
+/** Returns advice on what to write instead of `root@host:2222`, `[2001:db8::1]` or `ssh://host`. */
 function addressAdvice(value: unknown): string | undefined {
   const parts = /^(?:ssh:\/\/)?(?:([^@\s]+)@)?(?:\[([^\]]+)\]|([^:\s/]+))(?::(\d+))?\/?$/.exec(
     typeof value === "string" ? value.trim().slice(0, 300) : "",
@@ -229,7 +232,7 @@ function issueReports(error: z.ZodError, path: Path): Report[] {
   }));
 }
 
-/** Null and empty entries are ignored; the others keep their positions in the file. */
+/** Reads `p2p_voters`. Null and empty entries are ignored; the others keep their positions in the file. */
 function readVoters(value: unknown, reports: Report[]): readonly DeclaredVoter[] | undefined {
   if (!present(value)) return undefined;
   if (!Array.isArray(value)) {

@@ -26,7 +26,7 @@ export function decideAction(
     : { action: "skip", reason };
 }
 
-/** Why the file excludes the host; the status takes precedence. */
+/** Returns why the file excludes the host, if it does; the status takes precedence. */
 export function skipReason(host: Host, controller: string | undefined): string | undefined {
   if (host.status.kind !== "active") return `status: ${host.status.word}`;
   if (host.p2pEnabled === undefined) return "p2p_enabled is not set";
@@ -38,14 +38,17 @@ export function skipReason(host: Host, controller: string | undefined): string |
   return undefined;
 }
 
-/** True for a host that is not in the file, or whose status says that it has left for good. */
+/** Returns whether the host is not in the file, or its status says that it has left for good. */
 export function isGone(host: HostPlan | undefined): boolean {
   if (host === undefined) return true;
   if (host.action !== "skip") return false;
   return host.leaving || isGoneWord(host.reason.replace(/^status: /, ""));
 }
 
-/** Like `isGone`, but an error in a retired host's entry, such as a deleted `ssh_host`, does not keep it a member. */
+/**
+ * Decides like `isGone`, but an error in a retired host's entry, such as a deleted `ssh_host`, does not keep it a
+ * member.
+ */
 export function losesCertificate(host: HostPlan | undefined): boolean {
   return isGone(host) || (host?.action === "refused" && host.markedGone === true);
 }

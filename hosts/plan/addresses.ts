@@ -15,7 +15,7 @@ import {
 export const NO_ADDRESSES: Addresses = { tailscale: null, cloudflare: null, direct: null };
 export const NO_PATHS: NodePaths = { addresses: NO_ADDRESSES, planned: [] };
 
-/** True when heartbeats go through a relay: either flag is enough, even if the other is false. */
+/** Returns whether heartbeats go through a relay. Either flag is enough, even if the other is false. */
 export function isRelayed(host: Host): boolean {
   return host.natBlocked || host.forceRelay;
 }
@@ -26,7 +26,10 @@ export function relayReason(host: Host): string | null {
   return host.natBlocked ? "nat_blocked and force_relay_mode" : null;
 }
 
-/** Names and addresses that several hosts share for SSH. These are gateways, which forward no other port to the hosts. */
+/**
+ * Returns the names and addresses that several hosts share for SSH. These are gateways, which forward no other port to
+ * the hosts.
+ */
 export function sharedSshHosts(fleet: Pick<CheckedInventory, "hosts">): ReadonlySet<string> {
   const seen = new Set<string>();
   const shared = new Set<string>();
@@ -58,7 +61,7 @@ export function isPrivate(address: string): boolean {
   return isListed(address, PRIVATE);
 }
 
-/** True if only a provider's port mapping leads to the host's path forwarder. */
+/** Returns whether a provider's port mapping leads to the host's path forwarder. */
 function isMapped(host: Host, isForwarded: boolean): boolean {
   const { publicHost, publicPort, natBlocked } = host;
   return isForwarded && publicHost !== undefined && publicPort !== undefined && !natBlocked;
@@ -93,7 +96,7 @@ export function addressesOf(
   };
 }
 
-/** True if one of the methods leads to the node itself; a relay does not count. */
+/** Returns whether one of the methods leads to the node itself; a relay does not count. */
 export function isRoutable(
   { addresses, planned }: NodePaths,
   methods: readonly PathKind[],
@@ -123,7 +126,7 @@ const WHY_PLANNED: Readonly<Record<PlannedPath, string>> = {
 };
 
 /**
- * The first of the methods that leads to the host.
+ * Returns the first of the methods that leads to the host, with the reason.
  * @param isRelayOn whether a relay would serve a host without another path
  */
 export function planPath(
@@ -145,17 +148,17 @@ export function planPath(
   return { kind: isRelayOn && methods.includes("relay") ? "relay" : "none", reason };
 }
 
-/** `host:port`, with brackets around IPv6. */
+/** Returns `host:port`, with brackets around an IPv6 address. */
 export function hostPort(address: string, port: number): string {
   return isIP(address) === 6 ? `[${address}]:${port}` : `${address}:${port}`;
 }
 
-/** The result of `peerAddress` as a URL. */
+/** Converts a result of `peerAddress` to a URL. */
 export function urlOf(address: string): string {
   return address.includes("://") ? address : `http://${address}`;
 }
 
-/** The host in a result of `peerAddress`, without port; IPv6 without brackets. */
+/** Returns the host in a result of `peerAddress`, without port or brackets. */
 export function hostnameOf(address: string): string {
   return new URL(urlOf(address)).hostname.replace(/^\[|\]$/g, "");
 }
@@ -167,8 +170,8 @@ export interface Endpoint {
 }
 
 /**
- * The address of a peer for `--peers`: `host:port`, or the tunnel's URL. The tailnet is used if the viewer is on it, or
- * will join it because the peer has no other path.
+ * Returns a peer's address for `--peers`: `host:port`, or the tunnel's URL. The tailnet is used if the viewer is on it,
+ * or will join it because the peer has no other path.
  */
 export function peerAddress(
   viewer: Endpoint,

@@ -17,7 +17,7 @@ export function parseJumpAddress(
   return { user, host, port };
 }
 
-/** A host name in the file takes precedence over an address; undefined if `ssh_jump` is neither. */
+/** Resolves `ssh_jump`, first as a host name of the file and then as an address; undefined if it is neither. */
 export function findJump(host: Host, fleet: Pick<CheckedInventory, "hosts">): Jump | undefined {
   const text = host.ssh.jump;
   if (text === null) return undefined;

@@ -8,7 +8,7 @@ export function deviceName(node: string): string {
   return label.slice(0, 63).replace(/^-+|-+$/g, "");
 }
 
-/** Deployed hosts whose devices would have the same name, by that name. */
+/** Returns the deployed hosts whose devices would have the same name, by that name. */
 export function alikeDevices(plan: FleetPlan): Map<string, DeployHostPlan[]> {
   const byName = new Map<string, DeployHostPlan[]>();
   for (const host of plan.hosts.values()) {

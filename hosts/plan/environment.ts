@@ -11,7 +11,9 @@ type HostWithoutEnvironment = Omit<DeployHostPlan, "environment" | "nodeConf">;
 const sortedByKey = (values: Record<string, string>): Record<string, string> =>
   Object.fromEntries(Object.entries(values).sort(([a], [b]) => (a < b ? -1 : 1)));
 
-/** Seeds as addresses; a node without peers names itself, or the daemon would use its built-in list of peers. */
+/**
+ * Returns the seeds' addresses. A node without peers names itself, or the daemon would use its built-in list of peers.
+ */
 export function seedAddresses(host: HostWithoutEnvironment): readonly string[] {
   return host.peerAddresses.length > 0 ? host.peerAddresses : [`${host.loopback}:${host.port}`];
 }
@@ -28,7 +30,7 @@ const SWITCHED_OFF = {
   RINGRIFT_CLUSTER_HEALING_ENABLED: "false",
 };
 
-/** Environment variables of the daemon; names and meaning are the daemon's. */
+/** Returns the daemon's environment variables, whose names and meanings the daemon defines. */
 export function environmentOf(
   host: HostWithoutEnvironment,
   voters: VoterPlan,
@@ -64,7 +66,7 @@ export function environmentOf(
 }
 
 /**
- * Keys of /etc/ringrift/node.conf, with the names that existing units and scripts use.
+ * Returns the keys of /etc/ringrift/node.conf, with the names that existing units and scripts use.
  * @param coordinatorUrl address of the coordinator for this node; empty if there is none, or no path to it
  */
 export function nodeConfOf(

@@ -8,7 +8,7 @@ import { type DeployHostPlan, type Exposure, type FleetPlan } from "./types";
 export interface FirewallSettings {
   /** Addresses and ranges besides the fleet's own that may reach the daemons, sorted. */
   readonly allow: readonly string[];
-  /** By host: a list that replaces `allow`, or no rules of ours. */
+  /** Settings of single hosts: a list that replaces `allow`, or `off` for no rules of ours. */
   readonly hosts: Readonly<Record<string, { readonly allow: readonly string[] } | "off">>;
   /** The former addresses of hosts that a run leaves out, by host. They stay allowed. @default none */
   readonly kept?: Iterable<readonly [string, readonly (string | null)[]]>;
@@ -22,7 +22,10 @@ const OTHER_PORTS = [7947, 4321, 8766, 8771] as const;
 /** Interfaces that are always allowed. In userspace mode, tailnet traffic arrives on the loopback. */
 const INTERFACES = ["lo", "tailscale0"] as const;
 
-/** Main port, the one after it (discovery), isolated health (+2) and the others; never the host's SSH port. */
+/**
+ * Returns the ports to protect: the main one, discovery (+1), isolated health (+2) and the others, but never the host's
+ * SSH port.
+ */
 export function daemonPorts(
   host: Pick<DeployHostPlan, "port" | "networkPort" | "connection">,
 ): number[] {
@@ -58,7 +61,7 @@ interface Sources {
 }
 
 /**
- * Who may reach the broker on a relay. Nodes connect to its public address, whichever paths the daemons use.
+ * Returns who may reach the broker on a relay. Nodes connect to its public address, whichever paths the daemons use.
  * @returns null if the host has no rules of ours
  */
 export function brokerSources(
@@ -70,7 +73,7 @@ export function brokerSources(
   return allowedSources(relay, settings, fleetSources(relay, plan, settings));
 }
 
-/** The addresses that the settings allow on this host, and those of `fleet`. */
+/** Returns the addresses that the settings allow on this host, and those in `fleet`. */
 function allowedSources(
   host: DeployHostPlan,
   settings: FirewallSettings,
@@ -92,7 +95,7 @@ function hasFirewall(
   return settings !== null && settings.hosts[host.name] !== "off" && host.supervisor !== "launchd";
 }
 
-/** With forwarders, a host's own `p2p_methods` can add the direct path to the fleet's. */
+/** Returns whether others use the direct path to the host. With forwarders, its own `p2p_methods` can add that path. */
 function hasDirectPath(
   { addresses, forwarded, methods }: DeployHostPlan,
   plan: FleetPlan,
@@ -101,7 +104,7 @@ function hasDirectPath(
   return addresses.direct !== null && [...plan.methods, ...own].includes("direct");
 }
 
-/** Source addresses of the other hosts. */
+/** Returns the source addresses of the other hosts. */
 function fleetSources(
   host: DeployHostPlan,
   plan: FleetPlan,
@@ -115,7 +118,10 @@ function fleetSources(
 
 const known = new WeakMap<FleetPlan, ReadonlyMap<string, readonly string[]>>();
 
-/** Source addresses of every deployed host; once for each plan, because every host's rules name all others. */
+/**
+ * Returns the source addresses of every deployed host. They are cached for each plan, because every host's rules name
+ * all others.
+ */
 function sourcesIn(plan: FleetPlan): ReadonlyMap<string, readonly string[]> {
   const deployed = deployedOf(plan);
   const gateways = gatewaysOf(deployed);
@@ -125,7 +131,7 @@ function sourcesIn(plan: FleetPlan): ReadonlyMap<string, readonly string[]> {
   return found;
 }
 
-/** SSH addresses that several hosts share. */
+/** Returns the SSH addresses that several hosts share. */
 function gatewaysOf(deployed: readonly DeployHostPlan[]): ReadonlySet<string> {
   const seen = new Set<string>();
   const shared = new Set<string>();
@@ -135,8 +141,8 @@ function gatewaysOf(deployed: readonly DeployHostPlan[]): ReadonlySet<string> {
 }
 
 /**
- * Source addresses for rules that allow a host. Shared gateways are left out, because other machines use them too, and
- * so are names, which rules cannot contain.
+ * Returns the source addresses for rules that allow a host. Shared gateways are left out, because other machines use
+ * them too, and so are names, which rules cannot contain.
  */
 function sourcesOf(
   { addresses, connection }: DeployHostPlan,
@@ -158,7 +164,7 @@ function asSources(addresses: readonly (string | null)[]): string[] {
     .map(plainRange);
 }
 
-/** Source addresses of these hosts, for a rule. */
+/** Returns the source addresses of these hosts, for a rule. */
 export function sourcesOfHosts(plan: FleetPlan, names: readonly string[]): string[] {
   const deployed = deployedOf(plan);
   const gateways = gatewaysOf(deployed);
@@ -170,7 +176,9 @@ function deployedOf(plan: FleetPlan): DeployHostPlan[] {
   return [...plan.hosts.values()].filter((host) => host.action === "deploy");
 }
 
-/** Where the daemon can be reached. `fleet plan` shows it, and the probe compares it with the actual listeners. */
+/**
+ * Returns where the daemon can be reached. `fleet plan` shows it, and the probe compares it with the actual listeners.
+ */
 export function planExposure(
   host: Pick<DeployHostPlan, "name" | "supervisor" | "listen">,
   settings: FirewallSettings | null,
@@ -179,13 +187,13 @@ export function planExposure(
   return hasFirewall(host, settings) ? "all, firewalled" : "all, exposed";
 }
 
-/** Names in `p2p:firewall.hosts` that are not hosts, sorted. */
+/** Returns the names in `p2p:firewall.hosts` that are not hosts, sorted. */
 export function unknownHosts(plan: FleetPlan, settings: FirewallSettings | null): string[] {
   const named = Object.keys(settings?.hosts ?? {});
   return named.filter((name) => !plan.hosts.has(name)).sort();
 }
 
-/** Hosts that only have the direct path, and have no source address for a firewall rule. */
+/** Returns the hosts that only have the direct path, and have no source address for a firewall rule. */
 export function unnamedSources(plan: FleetPlan): string[] {
   const deployed = deployedOf(plan);
   const isOpenDirectly = deployed.some((host) => host.addresses.direct !== null);
@@ -196,7 +204,7 @@ export function unnamedSources(plan: FleetPlan): string[] {
     .map((host) => host.name);
 }
 
-/** Hosts that depend on a broker on a relay, and have no source address for that relay's firewall rule. */
+/** Returns the hosts that depend on a broker on a relay, and have no source address for that relay's firewall rule. */
 export function unnamedBrokerClients(plan: FleetPlan, settings: FirewallSettings | null): string[] {
   const isFirewalled = (name: string): boolean => {
     const relay = plan.hosts.get(name);
@@ -210,7 +218,10 @@ export function unnamedBrokerClients(plan: FleetPlan, settings: FirewallSettings
     .map(({ name }) => name);
 }
 
-/** Whether the host can reach others without the direct path: over the tailnet, or over tunnels with a forwarder. */
+/**
+ * Returns whether the host can reach others without the direct path: over the tailnet, or over tunnels with a
+ * forwarder.
+ */
 function hasOtherPath({ addresses, planned, forwarded }: DeployHostPlan): boolean {
   if (addresses.tailscale !== null || planned.includes("tailscale")) return true;
   return forwarded && (addresses.cloudflare !== null || planned.includes("cloudflare"));

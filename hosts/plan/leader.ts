@@ -17,8 +17,9 @@ export interface EffectiveLeader {
 }
 
 /**
- * A failover lasts until a person chooses a leader in the inventory. Removing the old leader is no such choice.
- * @param voters effective ones
+ * Returns the leader: the inventory's, or that of a failover. A failover lasts until a person chooses a leader in the
+ * inventory; removing the old leader is no such choice.
+ * @param voters the effective voters
  */
 export function effectiveLeader(
   fleet: Pick<CheckedInventory, "preferredLeader" | "eloCoordinator" | "undoFailover">,
@@ -36,7 +37,8 @@ export function effectiveLeader(
 }
 
 /**
- * @param voters effective ones, because only a voter gets the lease
+ * Chooses the leader from the inventory alone.
+ * @param voters the effective voters, because only a voter gets the lease
  * @returns null if no deployed host has `role: coordinator`
  */
 export function planLeader(

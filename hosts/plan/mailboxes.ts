@@ -1,21 +1,24 @@
 /** Chooses the relays over which others reach a node without another path. */
 
-/** Two, so that one may fail; more would only cost connections. */
+/** A node has two relays, so that one may fail; more would only cost connections. */
 const MAX_MAILBOXES = 2;
 
-/** What passes the streams on where the path forwarders do not. */
+/** A message broker that passes the relayed streams on, instead of the path forwarders. */
 export interface Broker {
   readonly kind: "nats" | "redis" | "rabbitmq";
-  /** The stack runs one on each relay; else it is the user's own. */
+  /** True if the stack runs one on each relay; otherwise it is the user's own. */
   readonly isOnRelays: boolean;
 }
 
-/** The name of the user's own broker among relays; no host can have it. */
+/** Returns the name that the user's own broker has among the relays; no host can have it. */
 export function brokerName({ kind }: Broker): string {
   return `broker:${kind}`;
 }
 
-/** What each relay is that is a broker. @param relays those of all nodes */
+/**
+ * Returns the kind of each relay that is a broker.
+ * @param relays the relays of all nodes
+ */
 export function brokersAmong(
   relays: readonly string[],
   broker: Broker | null,
@@ -42,7 +45,7 @@ export function chooseMailboxes(
   return second === undefined ? [first] : [first, second];
 }
 
-/** The user's own broker comes first; a relay of the fleet's takes over where it fails. */
+/** Puts the user's own broker first; a relay of the fleet takes over where it fails. */
 export function withBroker(broker: Broker | null, mailboxes: readonly string[]): string[] {
   if (broker === null || broker.isOnRelays) return [...mailboxes];
   return [brokerName(broker), ...mailboxes].slice(0, MAX_MAILBOXES);

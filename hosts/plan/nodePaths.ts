@@ -35,7 +35,7 @@ export class PathsByNode {
     return this.paths.get(node) ?? NO_PATHS;
   }
 
-  /** Paths to a host in the order in which they are tried; daemons without a forwarder only know the fleet's order. */
+  /** Returns the order in which paths to a host are tried; daemons without a forwarder only know the fleet's order. */
   methods(host: Host): readonly PathKind[] {
     return this.created.paths ? (host.methods ?? this.fleet.methods) : this.fleet.methods;
   }
@@ -46,8 +46,8 @@ export class PathsByNode {
   };
 
   /**
-   * True if a host can only join the mesh through the inventory's shared entry: no other path leads to a voter or relay, and
-   * the host does not serve the entry itself.
+   * Returns whether a host can only join the mesh through the inventory's shared entry: no other path leads to a voter
+   * or relay, and the host does not serve the entry itself.
    */
   isEntryOnly(host: Host, entryPoints: readonly string[]): boolean {
     const { cloudflareEndpoint, methods } = this.fleet;

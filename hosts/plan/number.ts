@@ -21,13 +21,13 @@ export function loopbackAddress(number: number): string {
 /** Address of the shared entry on a path forwarder; no node has number 0. */
 export const ENTRY_PEER = `${loopbackAddress(0)}:8770`;
 
-/** True for an address in 127.64.0.0/10. */
+/** Returns whether the address is in 127.64.0.0/10. */
 export function isNodeAddress(address: string): boolean {
   const [first, second = 0] = address.split(".").map(Number);
   return isIPv4(address) && first === 127 && second >= 64 && second <= 127;
 }
 
-/** The number from the file, else the hash of the name. */
+/** Returns the host's number from the file, else the hash of its name. */
 export function numberOf(host: {
   readonly name: string;
   readonly number: number | undefined;

@@ -4,7 +4,7 @@ import { posix } from "node:path";
 import { type Host } from "../checkedInventory";
 import { type Interpreter } from "./types";
 
-/** /Users/<user> and /var/root on macOS, /home/<user> and /root elsewhere. */
+/** Returns the login user's home: /Users/<user> or /var/root on macOS, /home/<user> or /root elsewhere. */
 export function homeOf(host: Host): string {
   if (host.isMac) return host.ssh.user === "root" ? "/var/root" : `/Users/${host.ssh.user}`;
   return host.ssh.user === "root" ? "/root" : `/home/${host.ssh.user}`;
@@ -16,12 +16,12 @@ function expand(path: string, home: string): string {
   return normal.length > 1 && normal.endsWith("/") ? normal.slice(0, -1) : normal;
 }
 
-/** True if `ringrift_path` names the repository instead of its ai-service directory. */
+/** Returns whether `ringrift_path` names the repository instead of its ai-service directory. */
 export function isRepositoryRoot(path: string): boolean {
   return posix.basename(expand(path, "/")) !== "ai-service";
 }
 
-/** The ai-service directory: the daemon looks for its config there and nowhere else. */
+/** Returns the ai-service directory. The daemon looks for its config there and nowhere else. */
 export function aiServicePathOf(host: Host): string {
   const path = expand(host.ringriftPath ?? "~", homeOf(host));
   return isRepositoryRoot(path) ? posix.join(path, "ai-service") : path;
@@ -30,7 +30,7 @@ export function aiServicePathOf(host: Host): string {
 export type VenvReading =
   | { readonly kind: "venv"; readonly path: string }
   | { readonly kind: "none" }
-  /** Not an activation command; it is ignored, because it is never run. */
+  /** The text is not an activation command. It is ignored, because it is never run. */
   | { readonly kind: "other" };
 
 /** Reads `source <venv>/bin/activate`; the text is data and never reaches a shell. */

@@ -36,7 +36,7 @@ export interface PlanOptions {
   readonly paths?: { readonly inboundPort: number };
   /** `p2p:relay` is on: nodes without another path are reached over a relay. @default false */
   readonly relay?: boolean;
-  /** What relays are where they are not path forwarders. @default the path forwarders */
+  /** The broker that relays instead of the path forwarders. @default the path forwarders */
   readonly broker?: Broker;
   /** `p2p:firewall`; null: off. @default on, open to the fleet only */
   readonly firewall?: FirewallSettings | null;
@@ -49,8 +49,8 @@ export interface PlanOptions {
 }
 
 /**
- * Most connectors of one tunnel (developers.cloudflare.com/cloudflare-one/account-limits); the entry has one for each
- * voter.
+ * A tunnel has at most this many connectors (developers.cloudflare.com/cloudflare-one/account-limits); the entry has
+ * one for each voter.
  */
 export const MAX_REPLICAS = 25;
 
@@ -104,7 +104,10 @@ export function planFleet(fleet: CheckedInventory, options: PlanOptions = {}): F
   };
 }
 
-/** Hosts that relay for others: those with `relay_capable`; if there are none, the voters, because every daemon can relay. */
+/**
+ * Returns the hosts that relay for others: those with `relay_capable`, or else the voters, because every daemon can
+ * relay.
+ */
 function planRelays(
   deployed: readonly Host[],
   voters: readonly string[],
@@ -270,7 +273,7 @@ function planDeployment(
   };
 }
 
-/** Named relays that can serve first, in the order of the inventory entry, then the fleet's others. */
+/** Orders a host's relays: first those that its entry names and that can serve, then the fleet's others. */
 function relayOrder(host: Host, relays: readonly string[]): string[] {
   const named = host.relayTargets.map(({ node }) => node).filter((node) => relays.includes(node));
   return [...new Set([...named, ...relays])].filter((node) => node !== host.name);

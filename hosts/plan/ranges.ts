@@ -3,7 +3,10 @@
 import { isIP } from "node:net";
 import { canonicalIPv6, mappedIPv4 } from "../fields";
 
-/** An address, or a range with a prefix length of at least 1: a range of all addresses would turn the firewall off. */
+/**
+ * Returns whether the text is an address, or a range with a prefix length of at least 1. A range of all addresses would
+ * turn the firewall off.
+ */
 export function isRange(text: string): boolean {
   const [address = "", length, ...rest] = text.split("/");
   const family = isIP(address);
@@ -14,7 +17,7 @@ export function isRange(text: string): boolean {
   return /^[1-9]\d{0,2}$/.test(length) && Number(length) <= bits;
 }
 
-/** Normalized for rules: not every tool reads spellings such as `2001:db8::192.0.2.1`. */
+/** Normalizes a range for rules, because not every tool reads spellings such as `2001:db8::192.0.2.1`. */
 export function plainRange(range: string): string {
   const [address = "", length] = range.split("/");
   const plain = canonicalIPv6(address) ?? address;

@@ -1,7 +1,7 @@
 import { type Host } from "../checkedInventory";
 import { type DeployHostPlan } from "./types";
 
-/** Whether the host's entry names a GPU, and its daemon accepts training jobs. */
+/** Returns whether the host's entry names a GPU, and its daemon accepts training jobs. */
 export function trainsOnGpu(
   host: Pick<Host, "hasGpu" | "trainingEnabled">,
   isCoordinator: boolean,
@@ -11,8 +11,8 @@ export function trainsOnGpu(
 }
 
 /**
- * Whether the daemon accepts training jobs if it finds a GPU. As in the daemon, the variable overrides the inventory's
- * key, and without either every node but the coordinator does.
+ * Returns whether the daemon accepts training jobs if it finds a GPU. As in the daemon, the variable overrides the
+ * inventory's key, and without either every node but the coordinator does.
  */
 export function acceptsTraining(
   trainingEnabled: boolean | undefined,
@@ -25,7 +25,7 @@ export function acceptsTraining(
   return trainingEnabled ?? !isCoordinator;
 }
 
-/** Empty if the entry has neither key. */
+/** Returns the entry's `selfplay_enabled` and `training_enabled` for the plan; empty if it has neither. */
 export function jobSwitchesOf({
   selfplayEnabled: selfplay,
   trainingEnabled: training,

@@ -13,12 +13,13 @@ export interface TunnelNaming {
   readonly access?: object | null;
 }
 
-/** RFC 1035, section 2.3.4. */
+/** These limits are from RFC 1035, section 2.3.4. */
 const MAX_LABEL = 63;
 const MAX_NAME = 253;
 
 /**
- * A node's name in lower case: from its `p2p_url` if that is in the zone, else from the template.
+ * Returns the DNS name of a node's tunnel in lower case: from its `p2p_url` if that is in the zone, else from the
+ * template.
  * @returns null for a `p2p_url` in another zone: that tunnel does not belong to this stack
  */
 export function tunnelHostname(
@@ -49,10 +50,8 @@ function isInZone(name: string, zone: string): boolean {
 }
 
 /**
- * Why Cloudflare could not serve the name; undefined if it can.
- *
- * Universal SSL covers the zone and one level below it
- * (developers.cloudflare.com/ssl/edge-certificates/universal-ssl/limitations).
+ * Returns why Cloudflare could not serve the name; undefined if it can. Universal SSL covers the zone and one level
+ * below it (developers.cloudflare.com/ssl/edge-certificates/universal-ssl/limitations).
  */
 export function whyUnusable(name: string, zone: string): string | undefined {
   if (!isInZone(name, zone)) return `is not in the zone ${zone}`;

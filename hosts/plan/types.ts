@@ -3,14 +3,15 @@
 export type Action = "deploy" | "skip" | "refused";
 
 /**
- * Starts the daemon at boot and restarts it. `own`: a supervisord in our own venv plus the container's start script.
+ * What starts the daemon at boot and restarts it. `own` is a supervisord in our own venv plus the container's start
+ * script.
  */
 export type Supervisor = "systemd" | "supervisord" | "launchd" | "own";
 
 /** How the tailnet reaches the host's processes: a TUN device, or tailscaled's userspace networking. */
 export type Networking = "tun" | "userspace";
 
-/** For a daemon that listens on all addresses: whether our firewall rules protect its ports. */
+/** Where the daemon listens and, if on all addresses, whether our firewall rules protect its ports. */
 export type Exposure = "loopback" | "all, firewalled" | "all, exposed";
 
 export type PathKind = "tailscale" | "cloudflare" | "direct" | "relay" | "none";
@@ -53,7 +54,7 @@ export type PlannedPath = "tailscale" | "cloudflare";
 /** Paths to a host: known addresses, and paths that this stack will create. */
 export interface NodePaths {
   readonly addresses: Addresses;
-  /** Only with path forwarders, which detect new paths; daemons do not. */
+  /** Paths that will be created. Only path forwarders use them, because daemons do not detect new paths. */
   readonly planned: readonly PlannedPath[];
 }
 
@@ -86,7 +87,7 @@ export interface IdleHostPlan extends HostPlanBase {
   readonly action: "skip" | "refused";
   /** True if our files have to be removed from it (`status: retired`). */
   readonly leaving: boolean;
-  /** Only of a refused host: its status says that it has left for good. */
+  /** Set for a refused host whose status says that it has left for good. */
   readonly markedGone?: true;
   /** How to log in to remove our files; null for hosts that are not leaving, and for self-managed ones. */
   readonly connection: Connection | null;
@@ -112,7 +113,7 @@ export interface DeployHostPlan extends HostPlanBase {
   readonly aiServicePath: string;
   readonly interpreter: Interpreter;
   readonly number: number;
-  /** 127.64.0.0/10 plus the number; the same on every host. */
+  /** The node's loopback address, 127.64.0.0/10 plus its number; the same on every host. */
   readonly loopback: string;
   /** TCP port of the daemon. */
   readonly port: number;
@@ -164,13 +165,13 @@ export interface DeployHostPlan extends HostPlanBase {
   readonly nodeConf: Readonly<Record<string, string>>;
   /** The daemon's environment, sorted by name. No secrets. */
   readonly environment: Readonly<Record<string, string>>;
-  /** It has a GPU, and training is enabled. @default false */
+  /** True if the host has a GPU and training is enabled. @default false */
   readonly trains?: boolean;
   /** `selfplay_enabled` and `training_enabled`, as far as the entry has them. */
   readonly jobSwitches?: { readonly selfplay?: boolean; readonly training?: boolean };
   /** Number of GPUs that nvidia-smi has to find. @default none: no check */
   readonly gpus?: number;
-  /** `system`, `none` or `http://host:port`. @default `p2p:proxy` */
+  /** The host's HTTP proxy: `system`, `none` or `http://host:port`. @default `p2p:proxy` */
   readonly proxy?: string;
   /** `p2p_key_generation`. @default 1 */
   readonly keyGeneration?: number;
@@ -181,12 +182,12 @@ export type HostPlan = DeployHostPlan | IdleHostPlan;
 export interface VoterPlan {
   /** Unique declared node ids, sorted. */
   readonly declared: readonly string[];
-  /** Deployed and routable ones, sorted. */
+  /** The voters that are deployed and routable, sorted. */
   readonly effective: readonly string[];
   readonly rejected: readonly { readonly node: string; readonly reason: string }[];
-  /** floor(declared / 2) + 1. */
+  /** The number of votes needed: floor(declared / 2) + 1. */
   readonly quorum: number;
-  /** effective minus quorum; below zero no quorum can stand. */
+  /** The number of effective voters minus the quorum; below zero no quorum can stand. */
   readonly margin: number;
 }
 
@@ -194,7 +195,7 @@ export interface VoterPlan {
 export interface Failover {
   readonly from: string;
   readonly to: string;
-  /** ISO 8601. The inventory's `undo_failover` names a failover by it. */
+  /** The time in ISO 8601. The inventory's `undo_failover` names a failover by it. */
   readonly at: string;
 }
 

@@ -4,12 +4,14 @@ import { type CheckedInventory } from "../checkedInventory";
 import { type Decision } from "./action";
 import { type VoterPlan } from "./types";
 
-/** floor(n / 2) + 1. Computed here, because the daemon's `voter_quorum_ok` is always true. */
+/** Returns floor(n / 2) + 1. It is computed here, because the daemon's `voter_quorum_ok` is always true. */
 export function quorumOf(declared: number): number {
   return Math.floor(declared / 2) + 1;
 }
 
-/** `p2p_voters` without duplicates, sorted; if the key is absent, hosts with the old `p2p_voter: true`. */
+/**
+ * Returns `p2p_voters`, sorted and without duplicates; if the key is absent, the hosts with the old `p2p_voter: true`.
+ */
 export function declaredVoters(fleet: Pick<CheckedInventory, "voters" | "hosts">): string[] {
   const declared =
     fleet.voters?.map((voter) => voter.node) ??
@@ -17,7 +19,7 @@ export function declaredVoters(fleet: Pick<CheckedInventory, "voters" | "hosts">
   return [...new Set(declared)].sort();
 }
 
-/** Why a declared voter cannot vote; undefined if it can. */
+/** Returns why a declared voter cannot vote; undefined if it can. */
 function rejection(
   node: string,
   decisions: ReadonlyMap<string, Decision>,

@@ -1,4 +1,4 @@
-/** Names of devices in the tailnet. */
+/** Rules about the names of devices in the tailnet. */
 
 import { quote, type Report } from "../finding";
 import { alikeDevices } from "../plan/deviceName";

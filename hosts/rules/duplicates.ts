@@ -65,7 +65,7 @@ const isActive = (host: ReadHost): boolean =>
 const keyOf = ({ ssh }: ReadHost): string | undefined =>
   ssh.hostKey?.split(" ").slice(0, 2).join(" ");
 
-/** What identifies a host's machine, the surest first. */
+/** Returns the values that identify a host's machine, the surest first. */
 function machineClaims(host: ReadHost): Claim[] {
   const { host: address, port, jump } = host.ssh;
   const isDialled = address !== "" && (jump !== null || !isLoopback(address));
@@ -78,7 +78,7 @@ function machineClaims(host: ReadHost): Claim[] {
   return values.flatMap(([key, value]) => (value ? [{ host, key, value: `${key} ${value}` }] : []));
 }
 
-/** Entries for one machine that the rules about active hosts leave out. One report for each entry. */
+/** Reports each entry that describes the same machine as another, unless the rules about active hosts report it. */
 function sameMachines(hosts: readonly ReadHost[]): Report[] {
   const reports = new Map<string, Report>();
   for (const group of groups(hosts.flatMap(machineClaims)).flatMap(byHostKey)) {
@@ -100,14 +100,14 @@ function sameMachines(hosts: readonly ReadHost[]): Report[] {
   return [...reports.values()];
 }
 
-/** Providers give an address to the next machine, which then has another key. */
+/** Splits a group by host key, because providers give an address to the next machine, which then has another key. */
 function byHostKey(group: readonly Claim[]): (readonly Claim[])[] {
   const keys = new Set(group.flatMap(({ host }) => keyOf(host) ?? []));
   if (keys.size <= 1) return [group];
   return groups(group.map((claim) => ({ ...claim, value: keyOf(claim.host) ?? claim.host.name })));
 }
 
-/** Only for different addresses, because one machine may be reached at several ports. */
+/** Reports hosts with the same key at different addresses. One machine may be reached at several ports. */
 function sharedHostKeys(active: readonly ReadHost[]): Report[] {
   const claims = active.flatMap(machineClaims).filter(({ key }) => key === "ssh_host_key");
   return groups(claims)
@@ -129,7 +129,7 @@ function writtenKey(host: ReadHost): string {
   );
 }
 
-/** One report for each host of a group with the same value. */
+/** Returns one report for each host that shares a value with another. */
 function conflicts(
   code: Code,
   claims: readonly Claim[],
@@ -144,7 +144,10 @@ function conflicts(
   );
 }
 
-/** Includes hosts that are not deployed, because other nodes may still remember their numbers. */
+/**
+ * Reports hosts with the same node number, also those that are not deployed, because other nodes may still remember
+ * their numbers.
+ */
 function numberCollisions(hosts: readonly ReadHost[]): Report[] {
   const claims = hosts.map((host) => ({
     host,
@@ -167,7 +170,7 @@ function numberCollisions(hosts: readonly ReadHost[]): Report[] {
   });
 }
 
-/** A free number; it does not depend on the file's order. */
+/** Returns a free node number that does not depend on the file's order. */
 function freeNumber(name: string, taken: ReadonlySet<number>): number {
   for (let turn = 2; ; turn += 1) {
     const number = hashNumber(`${name} ${turn}`);
@@ -185,12 +188,15 @@ function groups(claims: readonly Claim[]): Claim[][] {
   return [...byValue.values()].filter((group) => group.length > 1).map(sortedByName);
 }
 
-/** Sorted once for the whole group, which can have thousands of hosts in a bad file. */
+/** Sorts a group once for all its reports, because it can have thousands of hosts in a bad file. */
 function sortedByName(group: readonly Claim[]): Claim[] {
   return [...group].sort((a, b) => (a.host.name < b.host.name ? -1 : 1));
 }
 
-/** @param group sorted by name */
+/**
+ * Names the group's other hosts for a message.
+ * @param group sorted by name
+ */
 function others(group: readonly Claim[], host: ReadHost): string {
   const names = group
     .slice(0, MAX_SHOWN + 1)

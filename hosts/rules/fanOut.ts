@@ -9,7 +9,10 @@ const MAX_CHARACTERS = 60_000_000;
 /** Characters of an address and its port. */
 const ADDRESS_CHARACTERS = 24;
 
-/** An error of the whole file if its peer lists would be too large; 2,000 hosts may have 1,000 voters and relays. */
+/**
+ * Returns an error of the whole file if its peer lists would be too large; 2,000 hosts may have 1,000 voters and
+ * relays.
+ */
 export function findFanOut(fleet: ReadFleet): Report | undefined {
   const hosts = [...fleet.hosts.values()];
   const active = hosts.filter((host) => host.status.kind === "active" && host.p2pEnabled === true);

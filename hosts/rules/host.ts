@@ -6,7 +6,7 @@ import { HOST_SCHEMA, LATER_KEYS } from "../schema";
 import { ACTIVE_WORDS, INACTIVE_WORDS, knownStatusFor } from "../status";
 import { isPlaceholder, type ReadHost } from "../unvalidated";
 
-/** Errors for which the host is refused. */
+/** Returns the errors for which the host is refused. */
 export function hostValueRules(host: ReadHost): Report[] {
   const at = (key: string) => ["hosts", host.name, key];
   const reports: Report[] = [];

@@ -15,7 +15,7 @@ const BOOLEAN_KEYS = Object.entries(HOST_SCHEMA)
   .filter(([, type]) => (type.meta() as { type?: string } | undefined)?.type === "boolean")
   .map(([key]) => key);
 
-/** For a skipped host, only findings that may be the reason; for a refused one, all of its findings. */
+/** Returns a host's findings. A skipped host gets only those that may be the reason; a refused one gets all. */
 export function hostNoteRules(host: ReadHost, plan: FleetPlan): Report[] {
   const action = plan.hosts.get(host.name)?.action ?? "refused";
   return [
@@ -73,7 +73,10 @@ function booleanWords(host: ReadHost): Report[] {
   });
 }
 
-/** `p2p_enabled: "false"` is a text, and the daemon treats every text except the empty one as true. */
+/**
+ * Reports booleans in quotes: `p2p_enabled: "false"` is a text, and the daemon treats every text except the empty one
+ * as true.
+ */
 export function quotedBooleanRules(places: readonly Path[]): Report[] {
   return places.flatMap((path): Report[] => {
     const [top, , key, ...below] = path;
@@ -121,7 +124,7 @@ function deadNotes(host: ReadHost, action: Action): Report[] {
   ];
 }
 
-/** Values that are interpreted differently from how they are written. */
+/** Reports values that are interpreted differently from how they are written. */
 function readings(host: ReadHost): Report[] {
   const at = (key: string) => ["hosts", host.name, key];
   const reports: Report[] = [];

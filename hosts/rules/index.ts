@@ -18,17 +18,15 @@ import { relayRules } from "./relays";
 import { tunnelRules } from "./tunnels";
 import { voterRules } from "./voters";
 
-/** Rules about one host. */
 export function hostRules(host: ReadHost, fleet: ReadFleet): Report[] {
   return [...hostValueRules(host), ...jumpRules(host, fleet)];
 }
 
-/** Rules about several hosts. */
+/** Applies the rules that compare several hosts. */
 export function fleetRules(fleet: ReadFleet): Report[] {
   return duplicateRules(fleet);
 }
 
-/** Rules about the plan. */
 export function planRules(
   fleet: CheckedInventory,
   read: ReadFleet,

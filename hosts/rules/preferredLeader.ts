@@ -10,7 +10,7 @@ export interface Obstacle {
   readonly remedy: string;
 }
 
-/** Why a host could not lead even with `role: coordinator`; undefined if it could. */
+/** Returns why a host could not lead even with `role: coordinator`; undefined if it could. */
 export function whyCannotLead(
   name: string,
   fleet: CheckedInventory,

@@ -22,7 +22,7 @@ const TEXT_KEYS: ReadonlySet<string> = new Set([
   ...OWN_KEYS.filter(([, type]) => isTextType(type)).map(([key]) => key),
   ...FOREIGN_TEXT_KEYS,
 ]);
-/** Other findings say what is wrong with their values. */
+/** Keys that get no finding here, because other findings say what is wrong with their values. */
 const CHECKED_KEYS: ReadonlySet<string> = new Set([
   "status",
   ...OWN_KEYS.filter(([, type]) => !isTextType(type)).map(([key]) => key),
@@ -64,7 +64,10 @@ function isHostName({ path, atKey }: Reading): boolean {
   return NAME_KEYS.has(lastKey(path));
 }
 
-/** `64` means the same to every reader; `010`, `1:30`, `no` for a region and a date do not. */
+/**
+ * Returns whether readers of the file disagree about a value. They agree about `64`, but not about `010`, `1:30`, `no`
+ * for a region or a date.
+ */
 function isSurprise({ path, atKey, source, word }: Reading): boolean {
   const key = lastKey(path);
   if (!atKey && CHECKED_KEYS.has(key)) return false;

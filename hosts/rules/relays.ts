@@ -92,7 +92,7 @@ function addressHint({ connection, networking }: DeployHostPlan): string {
     : "fleet sync tailscale";
 }
 
-/** Whether the plan's relays are hosts with `relay_capable`, not voters as a substitute. */
+/** Returns whether the plan's relays are hosts with `relay_capable`, not voters as a substitute. */
 function hasHub(fleet: CheckedInventory, plan: FleetPlan): boolean {
   return plan.relays.some((name) => fleet.hosts.get(name)?.relayCapable);
 }

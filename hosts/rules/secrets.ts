@@ -3,11 +3,11 @@
 import { type Path, type Report } from "../finding";
 import { hasLogin } from "../logins";
 
-/** Endings of keys for secrets. */
+/** Matches keys whose ending suggests a secret. */
 const SECRET_NAME = /(^|_)(token|secret|password|passphrase|passwd|credentials?|api_?key|key)$/i;
-/** Keys with these endings that contain a path, a public key or a name. */
+/** Matches keys with such an ending that hold a path, a public key or a name. */
 const HARMLESS = /^(ssh_key|ssh_host_key|public_key|.*_public_key|storage_key)$/i;
-/** Beginnings of secrets: a private key, Tailscale's keys, access keys of AWS. */
+/** Matches the beginning of a private key, a Tailscale key or an access key of AWS. */
 export const SECRET_VALUE =
   /-----BEGIN [A-Z ]*PRIVATE KEY-----|\btskey-[a-z]+-\w|\bAKIA[0-9A-Z]{16}\b/;
 /** Paths, variables and words for "none" are not secrets. */

@@ -56,7 +56,7 @@ function collisions(hostname: string, hosts: DeployHostPlan[], entry: string | n
   });
 }
 
-/** The source of the name: `p2p_url`, or the host's key. */
+/** Returns where the tunnel's name comes from in the file: `p2p_url`, or the host's key. */
 function place(host: DeployHostPlan): Pick<Report, "path" | "atKey"> {
   return host.addresses.cloudflare === null
     ? { path: ["hosts", host.name], atKey: true }

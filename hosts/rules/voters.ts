@@ -19,7 +19,7 @@ export function voterRules(fleet: CheckedInventory, plan: FleetPlan): Report[] {
 
 type PlaceOf = (node: string) => Path;
 
-/** Position of a declared voter: its first entry, or its flag. */
+/** Returns a function that finds a declared voter's position: its first entry, or its flag. */
 function placesOf(fleet: CheckedInventory): PlaceOf {
   const first = new Map<string, number>();
   for (const { node, index } of fleet.voters ?? []) {
@@ -141,7 +141,7 @@ function quorumRules(fleet: CheckedInventory, plan: FleetPlan): Report[] {
   return [];
 }
 
-/** A node without peers waits until another node connects to it. */
+/** Reports a fleet in which no node has a peer to start from, because each would wait for another to connect. */
 function peerRules(fleet: CheckedInventory, plan: FleetPlan): Report[] {
   const deployed = [...plan.hosts.values()].filter((host) => host.action === "deploy");
   if (deployed.length < 2 || deployed.some((host) => host.peerAddresses.length > 0)) return [];
