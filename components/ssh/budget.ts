@@ -23,7 +23,7 @@ export function budgetOf({ deadline = DEADLINE, longest = MAX_PROBE_MS }: TimeLi
   return new Budget(deadline, Math.max(deadline, longest));
 }
 
-/** A number that grows with everything received from the host. */
+/** Returns a number that grows with everything received from the host. */
 export type Heard = () => number;
 
 export class Budget {
@@ -66,7 +66,7 @@ export class Budget {
     return Math.max(1, (STRETCH * this.#slowest) / this.timeout);
   }
 
-  /** Before another attempt: the silence of the failed one does not count against it. */
+  /** Resets the silence before another attempt, so that the failed one does not count against it. */
   forgetSilence(): void {
     this.#silent = 0;
   }

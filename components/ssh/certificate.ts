@@ -14,7 +14,7 @@ export interface Certificate {
   readonly isForUser: boolean;
   /** The logins for which it was issued. */
   readonly principals: readonly string[];
-  /** Both are milliseconds since 1970. */
+  /** The start and the end of its validity, in milliseconds since 1970. */
   readonly validFrom: number;
   readonly validUntil: number;
 }
@@ -68,7 +68,7 @@ export function certified(key: ParsedKey, certificate: Certificate): CertifiedKe
   return Object.assign(Object.create(key) as ParsedKey, { certificate });
 }
 
-/** Why no host accepts the certificate at this time; undefined if it is valid. */
+/** Returns why no host accepts the certificate at this time; undefined if it is valid. */
 export function whyInvalid(certificate: Certificate, now: number): string | undefined {
   const { label, isForUser, validFrom, validUntil } = certificate;
   if (!isForUser) return `${label} is for a host, not for a user`;
@@ -77,7 +77,7 @@ export function whyInvalid(certificate: Certificate, now: number): string | unde
   return undefined;
 }
 
-/** The likely reason for which a host has refused the certificate. */
+/** Returns the likely reason for which a host has refused the certificate. */
 export function whyRefused(certificate: Certificate, user: string, now: number): string {
   const { label, principals } = certificate;
   // A host can map other principals to a login, so this is no fault until it refuses.

@@ -9,7 +9,7 @@ import { noteDown, recentAnswer, storeAnswers } from "./recentAnswers";
 const open = new Set<Login>();
 /** Logins that nobody uses, oldest first, with the timers that close them. */
 const idle = new Map<Login, NodeJS.Timeout>();
-/** Running calls of `withConnectionPool`. */
+/** The number of running calls of `withConnectionPool`. */
 let keepers = 0;
 
 export class Login {
@@ -35,7 +35,7 @@ export class Login {
     return open.has(this);
   }
 
-  /** One round trip. A host that was reset or cut off closes nothing. */
+  /** Checks with one round trip that the host still answers. A host that was reset or cut off closes nothing. */
   async answers(): Promise<boolean> {
     const asked = new Budget(CONNECT).phase<void>(
       CONNECT,
@@ -52,13 +52,13 @@ export class Login {
     );
   }
 
-  /** Takes it out of the idle ones. */
+  /** Takes the login out of the idle ones. */
   take(): void {
     clearTimeout(idle.get(this));
     idle.delete(this);
   }
 
-  /** Keeps it for later use during a run, and closes it otherwise. */
+  /** Keeps the login for later use during a run, and closes it otherwise. */
   release(): void {
     if (keepers === 0 || !this.isOpen) return this.close();
     const timer = setTimeout(() => this.close(), IDLE);
@@ -73,7 +73,7 @@ export class Login {
   }
 }
 
-/** An idle login that still answers. Each runs one command at a time, because sshd may have `MaxSessions 1`. */
+/** Takes an idle login that still answers. Each runs one command at a time, because sshd may have `MaxSessions 1`. */
 export async function takeIdle(key: string): Promise<Login | undefined> {
   const others = () => [...idle.keys()].filter((login) => login.key === key);
   const login = others().at(-1);
@@ -84,13 +84,13 @@ export async function takeIdle(key: string): Promise<Login | undefined> {
   return undefined;
 }
 
-/** Whether the sshd answers over a connection that is already open. */
+/** Returns whether the sshd answers over a connection that is already open. */
 export async function answersOverOpenLogin(endpoint: string): Promise<boolean> {
   const newest = [...open].filter((login) => login.endpoint === endpoint).at(-1);
   return newest !== undefined && newest.answers();
 }
 
-/** Logins made during `work` stay open for its later commands, and are closed when it ends. */
+/** Runs `work`. Logins made meanwhile stay open for its later commands, and are closed when it ends. */
 export async function withConnectionPool<T>(work: () => Promise<T>): Promise<T> {
   keepers += 1;
   try {

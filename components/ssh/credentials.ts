@@ -10,7 +10,10 @@ import { FIDO_KEY, readCertificate, readKeyFile, type UnusableKeyFile } from "./
 import { Agent, AgentKeys, type Identities } from "./sshAgent";
 
 interface Extras {
-  /** They are offered after all plain keys, so that they use up none of the attempts that a key needs. */
+  /**
+   * Keys with a certificate. They are offered after all plain keys, so that they use up none of the attempts that a key
+   * needs.
+   */
   readonly certified: readonly CertifiedKey[];
   /** A sentence about each key or certificate that was found, but cannot be offered. */
   readonly leftOut: readonly string[];
@@ -34,7 +37,7 @@ interface LoadedAgent extends Identities {
   readonly agent: Agent;
 }
 
-/** In the order in which `ssh` tries them. */
+/** The default key files, in the order in which `ssh` tries them. */
 const DEFAULT_KEYS = ["rsa", "ecdsa", "ecdsa_sk", "ed25519", "ed25519_sk"].map(
   (type) => `~/.ssh/id_${type}`,
 );
@@ -44,7 +47,7 @@ const NO_AGENT = "SSH_AUTH_SOCK names no ssh agent";
 /** Reads each key file, and queries the agent, once for all hosts. */
 export class Credentials {
   readonly #found = new Map<string | null, Promise<Credential>>();
-  /** A text says why there is no agent with keys. */
+  /** The ssh agent with its keys, or a text that says why there is none. */
   #agent: Promise<LoadedAgent | string> | undefined;
 
   /**
@@ -90,7 +93,10 @@ export class Credentials {
     return { kind: "agent", agent, keys: [], isPicked: true, label, ...extras };
   }
 
-  /** The order is that of `ssh`: the agent's keys that are default ones, its other keys, then the remaining files. */
+  /**
+   * Returns the keys for a host without `ssh_key`, in the order of `ssh`: the agent's keys that are default ones, its
+   * other keys, then the remaining files.
+   */
   async #unnamed(): Promise<Credential> {
     const loaded = await (this.#agent ??= loadAgent());
     const held = typeof loaded === "object" ? loaded.keys : [];
@@ -125,7 +131,7 @@ export class Credentials {
   }
 }
 
-/** The certificate beside a key's file. */
+/** Reads the certificate beside a key's file. */
 async function beside(keyPath: string, publicKey: Buffer, signer: ParsedKey): Promise<Extras> {
   const found = await readCertificate(keyPath, publicKey);
   if (typeof found === "string") return remark(found);
@@ -136,7 +142,10 @@ function remark(sentence: string): Extras {
   return { certified: [], leftOut: [sentence] };
 }
 
-/** `ssh-add` loads a key's certificate too, so the same one is often in a file and in the agent. */
+/**
+ * Merges extras without duplicates. `ssh-add` loads a key's certificate too, so the same one is often in a file and in
+ * the agent.
+ */
 function merged(parts: readonly Extras[]): Extras {
   const all = parts.flatMap((part) => part.certified);
   const isFirst = (key: CertifiedKey): boolean =>

@@ -1,4 +1,4 @@
-/** One login over SSH: TCP, banner, key exchange, login; through a jump host, twice. */
+/** Logs in over SSH: TCP, banner, key exchange and login, twice if there is a jump host. */
 
 import { type Client } from "ssh2";
 import { type Connection } from "../../hosts/plan/types";
@@ -43,7 +43,9 @@ export async function withLogin<T>(
   return using(await newLogin(connection, pinned, dialContext, budget, retryTimeout), use);
 }
 
-/** After a failure the login is closed, which also ends a command that still runs. */
+/**
+ * Runs `use` and releases the login. After a failure the login is closed, which also ends a command that still runs.
+ */
 async function using<T>(login: Login, use: (client: Client) => Promise<T>): Promise<T> {
   try {
     const result = await use(login.client);

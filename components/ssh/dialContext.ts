@@ -1,4 +1,4 @@
-/** Shared by all connections of a run: limits, keys and DNS lookups. */
+/** What all connections of a run share: limits, keys and DNS lookups. */
 
 import { availableParallelism } from "node:os";
 import { Credentials } from "./credentials";
@@ -11,11 +11,11 @@ export interface DialContext {
   readonly credentials: Credentials;
   readonly names: Names;
   readonly gateways: Gateways;
-  /** TCP connection and banner. */
+  /** Limits how many hosts are waited for until their banner. */
   readonly dials: StallTolerantLimit;
-  /** Key exchange and login, which cost CPU here. */
+  /** Limits the key exchanges and logins, which cost CPU here. */
   readonly handshakes: StallTolerantLimit;
-  /** Commands on hosts after the login. */
+  /** Limits the commands that run on hosts at the same time. */
   readonly scripts: StallTolerantLimit;
 }
 

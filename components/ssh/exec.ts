@@ -14,19 +14,19 @@ export interface RemoteCommand {
 }
 
 export interface RemoteResult {
-  /** null if a signal ended it, or if the server did not report one. */
+  /** The exit code; null if a signal ended the command, or if the server did not report one. */
   readonly code: number | null;
   readonly stdout: string;
-  /** The last 4 KiB. */
+  /** The last 4 KiB of standard error. */
   readonly stderr: string;
 }
 
-/** Logged in, but the command gave no usable output. */
+/** Thrown if the login worked, but the command gave no usable output. */
 export class NoAnswer extends Error {
   override readonly name = "NoAnswer";
 }
 
-/** The server refused the session, so nothing was run. */
+/** Thrown if the server refused the session, so that nothing was run. */
 export class NotStarted extends NoAnswer {}
 
 /**
@@ -80,8 +80,8 @@ export function execute(
 }
 
 /**
- * With `MaxSessions 1` sshd accepts the next command a moment after the previous channel was closed. RFC 4254, 5.1: 2
- * is "connect failed".
+ * Returns whether sshd has no free session (RFC 4254, 5.1: 2 is "connect failed"). With `MaxSessions 1` it accepts the
+ * next command a moment after the previous channel was closed.
  */
 function isWithoutSession(error: Error): boolean {
   return (error as { reason?: unknown }).reason === 2;

@@ -17,23 +17,23 @@ export class DialFailure extends Error {
     super(singleLine(reason));
   }
 
-  /** A failure that a firewall's limit on new connections may have caused. */
+  /** Creates a failure that a firewall's limit on new connections may have caused. */
   static rejected(kind: "refused" | "timed-out", reason: string): DialFailure {
     return new DialFailure(kind, reason, false, kind === "refused" ? "refused" : "dropped");
   }
 
-  /** The same failure, but of the jump host. */
+  /** Returns the same failure as one of the jump host. */
   at(place: string): DialFailure {
     return new DialFailure(this.kind, `${place}: ${this.message}`);
   }
 }
 
-/** A required host key is not pinned, so no connection is made. */
+/** Thrown if a required host key is not pinned, so that no connection is made. */
 export class Untrusted extends Error {
   override readonly name = "Untrusted";
 }
 
-/** The host keeps responding but did not finish in the longest time: it is busy, not broken. */
+/** Thrown if the host keeps responding but did not finish in the longest time: it is busy, not broken. */
 export class TooSlow extends Error {
   override readonly name = "TooSlow";
   /** @param longest milliseconds */
@@ -42,7 +42,7 @@ export class TooSlow extends Error {
   }
 }
 
-/** `4 s`, `0.5 s`. */
+/** Formats a time as `4 s` or `0.5 s`. */
 export function seconds(milliseconds: number): string {
   return `${Math.round(milliseconds / 100) / 10} s`;
 }

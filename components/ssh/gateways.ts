@@ -4,7 +4,7 @@ import { setTimeout as sleep } from "node:timers/promises";
 import { type Connection } from "../../hosts/plan/types";
 import { GATEWAY_PAUSE } from "./limits";
 
-/** The address that the controller itself dials. */
+/** Returns the address that the controller itself dials. */
 export function gatewayOf({ host, jump }: Connection): string {
   return (jump?.host ?? host).toLowerCase().replace(/\.$/, "");
 }

@@ -8,7 +8,7 @@ export interface HostKey {
   readonly bytes: Buffer;
 }
 
-/** Type in the key's first field; empty if the bytes are not a key. */
+/** Returns the type in the key's first field; empty if the bytes are not a key. */
 function typeOf(bytes: Buffer): string {
   if (bytes.length < 4) return "";
   const length = bytes.readUInt32BE(0);
@@ -22,7 +22,7 @@ export function parseHostKey(text: string): HostKey | undefined {
   return type !== "" && typeOf(bytes) === type ? { type, bytes } : undefined;
 }
 
-/** A key that a server has presented. */
+/** Reads a key that a server has presented. */
 export function hostKeyFromWire(bytes: Buffer): HostKey {
   return { type: typeOf(bytes), bytes: Buffer.from(bytes) };
 }
@@ -31,12 +31,12 @@ export function formatHostKey({ type, bytes }: HostKey): string {
   return `${type} ${bytes.toString("base64")}`;
 }
 
-/** In OpenSSH's format: `SHA256:` and unpadded base64. */
+/** Returns the key's fingerprint in OpenSSH's format: `SHA256:` and unpadded base64. */
 export function fingerprint({ bytes }: HostKey): string {
   return `SHA256:${createHash("sha256").update(bytes).digest("base64").replace(/=+$/, "")}`;
 }
 
-/** Signature algorithms that make a server present its key of this type. */
+/** Returns the signature algorithms that make a server present its key of this type. */
 export function algorithmsOf(type: string): readonly string[] {
   return type === "ssh-rsa" ? ["rsa-sha2-512", "rsa-sha2-256"] : [type];
 }

@@ -44,7 +44,10 @@ export function forward(
   );
 }
 
-/** OpenSSH only gives the reason as text: `Connection refused`, `Connection timed out`, `Name or service not known`. */
+/**
+ * Explains why a jump host did not forward. OpenSSH only gives the reason as text: `Connection refused`, `Connection
+ * timed out`, `Name or service not known`.
+ */
 function notForwarded(error: Error & { reason?: unknown }, where: string): DialFailure {
   // RFC 4254, 5.1: 1 is "administratively prohibited".
   if (error.reason === 1) return new DialFailure("refused", `${where} does not allow forwarding`);

@@ -10,15 +10,15 @@ import { join } from "node:path";
 import { AgentProtocol, type ParsedKey } from "ssh2";
 import { Credentials } from "./credentials";
 
-/** The same in every run, where possible: the path is in the command's inputs. */
+/** The sockets' folder. It is the same in every run, where possible, because the path is in the command's inputs. */
 const FOLDER = "/tmp/p2p-fleet-agent";
 
 let folder: string | undefined;
 const agents = new Map<string, Promise<string | undefined>>();
 
 /**
- * The socket of an agent with the keys for a login, while the program runs. Undefined if there are none, which the
- * probe has reported.
+ * Returns the socket of an agent that has the keys for a login while the program runs; undefined if there are none,
+ * which the probe has reported.
  * @param name of the socket; the same for the same `keyPath`
  */
 export function agentFor(keyPath: string | null, name: string): Promise<string | undefined> {
@@ -56,7 +56,9 @@ function serveAgent(keys: readonly ParsedKey[]): Server {
   });
 }
 
-/** ssh2 gives an ECDSA signature as a DER sequence of two integers; SSH has each after a length of four bytes. */
+/**
+ * Converts an ECDSA signature. ssh2 gives a DER sequence of two integers; SSH has each after a length of four bytes.
+ */
 function inSshFormat(key: ParsedKey, signature: Buffer): Buffer {
   if (!key.type.startsWith("ecdsa-")) return signature;
   const first = signature.readUInt8(1) < 0x80 ? 2 : 3;
@@ -65,14 +67,14 @@ function inSshFormat(key: ParsedKey, signature: Buffer): Buffer {
   return Buffer.concat(integers.flatMap((withLength) => [Buffer.alloc(3), withLength]));
 }
 
-/** One that only this user can enter. */
+/** Creates a folder for the sockets that only this user can enter. */
 function makeFolder(): string {
   const made = takeFolder() ? FOLDER : mkdtempSync(`${join(tmpdir(), "p2p-fleet-agent")}-`);
   process.once("exit", () => rmSync(made, { recursive: true, force: true }));
   return made;
 }
 
-/** False if another run or user has it. */
+/** Creates the usual folder, and returns false if another run or user has it. */
 function takeFolder(): boolean {
   try {
     if (isAbandoned()) rmSync(FOLDER, { recursive: true });
@@ -84,7 +86,7 @@ function takeFolder(): boolean {
   }
 }
 
-/** Whether an interrupted run left it. */
+/** Returns whether an interrupted run left the folder behind. */
 function isAbandoned(): boolean {
   try {
     process.kill(Number(readFileSync(join(FOLDER, "pid"), "utf8")), 0);

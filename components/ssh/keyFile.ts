@@ -11,7 +11,7 @@ import { isFido, keyOfLine, WireReader } from "./wire";
 export interface UnusableKeyFile {
   readonly kind: "missing" | "unreadable" | "encrypted" | "public" | "fido" | "invalid";
   readonly why: string;
-  /** In SSH's wire format; null if neither the file nor a `.pub` file beside it has it. */
+  /** The public key in SSH's wire format; null if neither the file nor a `.pub` file beside it has it. */
   readonly publicKey: Buffer | null;
 }
 
@@ -19,7 +19,7 @@ export type KeyFile = { readonly kind: "private"; readonly key: ParsedKey } | Un
 
 export const FIDO_KEY = "a FIDO key, which only ssh can use";
 
-/** `~` in a key's path is the operator's home. */
+/** Replaces `~` in a key's path with the operator's home. */
 export function expandHome(path: string): string {
   const home = process.env["HOME"] || homedir();
   return path === "~" || path.startsWith("~/") ? join(home, path.slice(1)) : path;
@@ -34,7 +34,7 @@ export async function readKeyFile(keyPath: string): Promise<KeyFile> {
 }
 
 /**
- * The certificate that lies beside a key as `KEY-cert.pub`, or that `keyPath` itself names.
+ * Reads the certificate that lies beside a key as `KEY-cert.pub`, or that `keyPath` itself names.
  * @returns a text that says why the file cannot be used; undefined if there is no such file
  */
 export async function readCertificate(
@@ -79,7 +79,10 @@ function parseKeyFile(content: Buffer): KeyFile {
     : { kind: "public", why: "it is a public key", publicKey: key.getPublicSSH() };
 }
 
-/** OpenSSL and some cloud consoles write PKCS #8, which `ssh` reads and ssh2 does not. Any other content is returned as it is. */
+/**
+ * Converts a key from PKCS #8, which OpenSSL and some cloud consoles write, and which `ssh` reads but ssh2 does not.
+ * Any other content is returned as it is.
+ */
 function fromPkcs8(content: Buffer): Buffer | string {
   if (!content.includes("-----BEGIN PRIVATE KEY-----")) return content;
   try {
@@ -93,7 +96,10 @@ function fromPkcs8(content: Buffer): Buffer | string {
 
 const MAGIC = "openssh-key-v1\0";
 
-/** OpenSSH's format has the public key in clear, also under a passphrase (PROTOCOL.key in its source). */
+/**
+ * Returns the public key in a private key file. OpenSSH's format has it in clear, also under a passphrase (PROTOCOL.key
+ * in its source).
+ */
 function embeddedPublicKey(text: string): Buffer | null {
   const body = /-----BEGIN OPENSSH PRIVATE KEY-----([^-]+)-----END/.exec(text)?.[1];
   const bytes = Buffer.from(body ?? "", "base64");
@@ -110,7 +116,9 @@ function embeddedPublicKey(text: string): Buffer | null {
   }
 }
 
-/** ssh2 parses the key again for every signature, which takes ten times as long as signing with Ed25519 itself. */
+/**
+ * Makes an Ed25519 key sign faster. ssh2 parses it again for every signature, which takes ten times as long as signing.
+ */
 function signingFast(key: ParsedKey): ParsedKey {
   if (key.type !== "ssh-ed25519") return key;
   const parsed = createPrivateKey(key.getPrivatePEM());

@@ -19,7 +19,7 @@ export class Line {
     this.#parts.push({ close });
   }
 
-  /** `client` uses the stream that was opened last. */
+  /** Records the client that uses the stream that was opened last. */
   loggedIn(client: Client): void {
     const last = this.#parts.at(-1);
     if (last) last.client = client;

@@ -19,7 +19,7 @@ import { saying } from "./output";
 import { AgentKeys } from "./sshAgent";
 import { allowCertificates, onRefusal, type Refusal } from "./userAuth";
 
-/** An agent collects a certificate with every renewal. */
+/** A message names this many certificates at most, because an agent collects one with every renewal. */
 const SHOWN_CERTIFICATES = 2;
 
 interface SshError extends Error {
@@ -97,7 +97,10 @@ export async function login(
   return client;
 }
 
-/** sshd penalizes addresses with failed logins (PerSourcePenalties), so each key is offered once. */
+/**
+ * Returns a handler that offers each key once, because sshd penalizes addresses with failed logins
+ * (PerSourcePenalties).
+ */
 function onceOnly(user: string, credential: Credential): AuthHandlerMiddleware {
   const withFile = (key: ParsedKey): AnyAuthMethod => ({ type: "publickey", username: user, key });
   const withAgent = (agent: AgentKeys): AnyAuthMethod => ({ type: "agent", username: user, agent });
@@ -112,13 +115,13 @@ function onceOnly(user: string, credential: Credential): AuthHandlerMiddleware {
   return (_left, _partial, next) => next(attempts.shift() ?? (false as never));
 }
 
-/** Expired certificates are offered too, because the host's clock decides. */
+/** Puts valid certificates first. Expired ones are offered too, because the host's clock decides. */
 function validFirst(keys: readonly CertifiedKey[]): CertifiedKey[] {
   const rank = (key: CertifiedKey): number => (whyInvalid(key.certificate, Date.now()) ? 1 : 0);
   return [...keys].sort((a, b) => rank(a) - rank(b));
 }
 
-/** What is known about why the host has let none of the keys in. Each cause follows a semicolon. */
+/** Returns what is known about why the host has let none of the keys in. Each cause follows a semicolon. */
 function causesOf(user: string, credential: Credential, refusals: readonly Refusal[]): string {
   const demand =
     refusals.find(({ isPartial }) => isPartial) ??

@@ -21,7 +21,7 @@ export class Output {
     return Buffer.concat(this.#stdout).toString("utf8");
   }
 
-  /** The last 4 KiB. */
+  /** Returns the last 4 KiB of standard error. */
   get stderr(): string {
     return this.#stderr.toString("utf8");
   }
@@ -45,7 +45,7 @@ export class Output {
     this.#stderr = Buffer.concat([this.#stderr, chunk]).subarray(-ERROR_BYTES);
   }
 
-  /** `; it said: …`, without a partial answer of our script; empty if there is no other output. */
+  /** Returns `; it said: …`, without a partial answer of our script; empty if there is no other output. */
   get itSaid(): string {
     return saying(`${this.stderr}\n${this.stdout.split(/\{\s*"at"/)[0] ?? ""}`);
   }
@@ -53,17 +53,19 @@ export class Output {
 
 const CAUSE =
   /\w*(Error|Exception)(: |$)|\b(ERROR|FATAL|[Ee]rror|[Ff]atal)\b|denied|not (found|permitted|allowed|available)|[Nn]o (such file|space left)|[Cc]annot |expired|quota exceeded|Read-only file|temporarily unavailable|Killed|Segmentation fault|Illegal instruction|Bus error/;
-/** Login scripts print these on hosts that work. */
+/** Matches lines that login scripts print on hosts that work. */
 const HARMLESS = /warning:|setlocale|\.(bashrc|profile|zshenv|zshrc|bash_logout)\b|resolve host/i;
 
-/** The last line of a host's output that names an error; undefined if none does. */
+/** Returns the last line of a host's output that names an error; undefined if none does. */
 export function errorLine(text: string): string | undefined {
   const lines = clean(text).split("\n");
   const errors = lines.filter((line) => CAUSE.test(line) && !HARMLESS.test(line));
   return errors.at(-1)?.trim().slice(0, MAX_QUOTE_LENGTH);
 }
 
-/** A host's output, in one line, to append to an error; empty if there is none. Of a long one, the error. */
+/**
+ * Returns a host's output in one line, to append to an error. Of a long output, only the line with the error is kept.
+ */
 export function saying(text: string): string {
   const all = clean(text).replace(/\s+/g, " ").trim();
   const words = all.length > MAX_QUOTE_LENGTH ? (errorLine(text) ?? all) : all;

@@ -22,7 +22,7 @@ const answer = z.object({
   at: z.number(),
   /** The host is known to limit new connections. */
   hasLimit: z.boolean(),
-  /** It went down since, or waiting did not help. */
+  /** True if the host went down since, or waiting did not help. */
   isDown: z.boolean(),
 });
 
@@ -56,7 +56,7 @@ function note(endpoint: string, value: RecentAnswer): void {
   own.set(endpoint, value);
 }
 
-/** At the end of a run, because its process may live on. */
+/** Writes the answers to the cache at the end of a run, because its process may live on. */
 export function storeAnswers(): void {
   process.off("exit", store);
   if (own.size > 0) store();

@@ -9,9 +9,9 @@ import { jsonOf, TailnetApiError, TailnetHttp } from "./http";
 const deviceSchema = z.object({
   id: z.string(),
   nodeId: z.string().default(""),
-  /** MagicDNS name. */
+  /** The device's MagicDNS name. */
   name: z.string().default(""),
-  /** The device chooses it. */
+  /** The name that the device has chosen for itself. */
   hostname: text(300).default(""),
   addresses: z.array(z.string()).default([]),
   tags: z.array(z.string()).default([]),
@@ -85,12 +85,12 @@ export class TailnetApi {
     this.http = new TailnetHttp(access, deadline);
   }
 
-  /** True for an OAuth client or a workload identity, false for a user's API key. */
+  /** Returns true for an OAuth client or a workload identity, false for a user's API key. */
   get isClient(): boolean {
     return this.access.credentials.kind !== "key";
   }
 
-  /** Text of the current policy file. */
+  /** Returns the text of the current policy file. */
   async policy(): Promise<string> {
     const accept = "application/hujson";
     const response = await this.http.request("GET", this.path("acl"), "policy_file", { accept });
@@ -157,7 +157,7 @@ export class TailnetApi {
     }
   }
 
-  /** Keys that may still be valid; a key is requested individually if the list has no details. */
+  /** Returns the auth keys that may still be valid. A key is requested individually if the list has no details. */
   async authKeys(): Promise<AuthKey[]> {
     const read = async (path: string): Promise<unknown> =>
       jsonOf(await this.http.request("GET", this.path(path), "auth_keys"));
@@ -175,7 +175,7 @@ export class TailnetApi {
     return keys.filter(({ keyType, invalid }) => (keyType ?? "auth") === "auth" && !invalid);
   }
 
-  /** Succeeds if the key no longer exists. */
+  /** Deletes a key, and succeeds if it no longer exists. */
   async deleteKey(id: string): Promise<void> {
     await this.remove(this.path(`keys/${encodeURIComponent(id)}`), "auth_keys");
   }
@@ -213,7 +213,7 @@ export class TailnetApi {
   }
 
   /**
-   * Succeeds if the device no longer exists.
+   * Deletes a device, and succeeds if it no longer exists.
    * @param id node ID, or the older number
    */
   async deleteDevice(id: string): Promise<void> {

@@ -24,8 +24,8 @@ const ALLOW_ALL: readonly string[] = [
 ].map(canonical);
 
 /**
- * True for the policy of a new tailnet: one rule that allows everything, possibly with the default rules for Tailscale
- * SSH and Funnel. The API makes the final check (412 if it was edited).
+ * Returns whether this is the policy of a new tailnet: one rule that allows everything, possibly with the default rules
+ * for Tailscale SSH and Funnel. The API makes the final check (412 if it was edited).
  */
 export function isUntouched(text: string): boolean {
   const policy = readLeniently(text);

@@ -16,7 +16,7 @@ export interface KeyClass {
 
 export interface WantedKey extends KeyClass {
   readonly generation: string;
-  /** The key for new start scripts. */
+  /** True for the key that new start scripts get. */
   readonly isNewest: boolean;
 }
 
@@ -25,8 +25,8 @@ const DAY_MS = 86_400_000;
 const RENEWAL_SHARE = 1 / 3;
 
 /**
- * @param now of the run
- * @param gone ids of keys that are no longer valid: they are removed, and the newest of a class is replaced
+ * Returns the keys to register: those that are still valid, and a new one for a class whose newest expires soon.
+ * @param gone IDs of keys that are no longer valid: they are removed, and the newest of a class is replaced
  */
 export function keysOf(
   classes: readonly KeyClass[],
@@ -62,7 +62,7 @@ function isGone({ id }: KnownKey, gone: readonly string[]): boolean {
   return typeof id === "string" && gone.includes(id);
 }
 
-/** A new generation, different from all of the class. */
+/** Names a new generation by today's date, with a number if the class has that name already. */
 function nameOfDay(now: Date, ofClass: readonly KnownKey[]): string {
   const day = now.toISOString().slice(0, 10);
   const numbers = ofClass
@@ -79,8 +79,8 @@ function expiryOf({ generation, expires }: Life, days: number): number {
 }
 
 /**
- * When the newest key of each class expires (ISO 8601), by description. Computed from the day in its name, because the
- * API's value is known only after the run that creates the key.
+ * Returns when the newest key of each class expires (ISO 8601), by description. It is computed from the day in the
+ * key's name, because the API's value is known only after the run that creates the key.
  */
 export function expiriesOf(keys: readonly WantedKey[]): Record<string, string> {
   const newest = keys.filter(({ isNewest }) => isNewest);
@@ -94,7 +94,7 @@ export function expiriesOf(keys: readonly WantedKey[]): Record<string, string> {
 
 export type AskedKey = KnownKey & { readonly id: string };
 
-/** Keys whose validity is checked with the API; expired ones are skipped. */
+/** Returns the keys whose validity is checked with the API; expired ones are skipped. */
 export function askedKeys(known: readonly KnownKey[], now: Date): AskedKey[] {
   return known.filter(
     (key): key is AskedKey =>
@@ -103,7 +103,7 @@ export function askedKeys(known: readonly KnownKey[], now: Date): AskedKey[] {
   );
 }
 
-/** Warnings about keys for start scripts that were revoked or could not be checked. */
+/** Returns warnings about keys for start scripts that were revoked or could not be checked. */
 export function goneWarnings(
   gone: ApiResult<readonly string[]>,
   asked: readonly AskedKey[],
@@ -119,7 +119,7 @@ export function goneWarnings(
   ];
 }
 
-/** Logical name of the key's resource. */
+/** Returns the logical name of the key's resource. */
 export function keyName({
   class: name,
   generation,
@@ -131,7 +131,7 @@ export function keyName({
 const TAGGED_RESOURCES = 50;
 const EPHEMERAL_MINUTES = 1_000;
 
-/** Warnings about limits of Tailscale's plans, from the number of hosts. */
+/** Returns warnings about the limits of Tailscale's plans, from the number of hosts. */
 export function limitWarnings(
   hosts: number,
   ephemeralClasses: readonly string[],

@@ -10,9 +10,9 @@ export type Credentials =
   | { readonly kind: "identity"; readonly id: string; readonly token: string };
 
 export interface ApiAccess {
-  /** Scheme and host. */
+  /** The API's scheme and host. */
   readonly baseUrl: string;
-  /** `-` means the credentials' own tailnet. */
+  /** The tailnet's name; `-` means the credentials' own tailnet. */
   readonly tailnet: string;
   readonly credentials: Credentials;
 }

@@ -33,12 +33,12 @@ export type PolicyDecision =
   | {
       readonly kind: "write";
       readonly text: string;
-      /** False: the API refuses unless the tailnet's policy is still the default one. */
+      /** If false, the API refuses the write unless the tailnet's policy is still the default one. */
       readonly overwrite: boolean;
       readonly memory: PolicyState;
       readonly notes: readonly string[];
     }
-  /** Nothing is written; says why, and what to do. */
+  /** Nothing is written; `why` gives the reason, and says what to do. */
   | { readonly kind: "held"; readonly why: string };
 
 /** @throws PolicyTextError when a text is invalid */
@@ -74,7 +74,10 @@ export function decidePolicy(question: PolicyQuestion): PolicyDecision {
   return { kind: "write", text, overwrite: start.overwrite, memory, notes };
 }
 
-/** A policy without rules allows everything (tailscale.com/kb/1018/acls). Ours end that. */
+/**
+ * Returns a note if the policy has no rules. It then allows everything (tailscale.com/kb/1018/acls), and our rules end
+ * that.
+ */
 function closingNotes({ text, name }: { readonly text: string; readonly name: string }): string[] {
   const { grants, acls } = readPolicy(text, name);
   if (grants !== undefined || acls !== undefined) return [];
@@ -92,7 +95,7 @@ type Start =
     }
   | { readonly why: string };
 
-/** The text into which the fleet's part is merged. */
+/** Chooses the text into which the fleet's part is merged, or says why there is none. */
 function startOf({ live, base, part, existing, last }: PolicyQuestion): Start {
   const fromLive = { text: live, name: LIVE, overwrite: true, notes: [] };
   const fromBase = base && { text: base.text, name: base.path, overwrite: true, notes: [] };

@@ -17,7 +17,7 @@ export interface LiveDns extends DnsSettings {
   readonly withExitNode: readonly string[];
 }
 
-/** `nameservers 192.0.2.53 → 192.0.2.99` for each setting that differs from the wanted one. */
+/** Describes each setting that differs from the wanted one, as in `nameservers 192.0.2.53 → 192.0.2.99`. */
 export function dnsDifferences(settings: DnsSettings, live: DnsSettings): string[] {
   return (Object.keys(settings) as (keyof DnsSettings)[]).flatMap((key) => {
     const [want, is] = [normalized(settings[key]), normalized(live[key])];
@@ -45,7 +45,7 @@ export interface DnsConfiguration {
 }
 
 /**
- * The wanted settings, with everything else unchanged.
+ * Returns the whole configuration: the wanted settings, with everything else unchanged.
  * @param live null: it could not be read
  */
 function wholeDns(settings: DnsSettings, live: LiveDns | null): DnsConfiguration {
@@ -72,16 +72,16 @@ export interface DnsPlan {
   readonly configuration: DnsConfiguration;
   /** Part of the resource's name. */
   readonly generation: string;
-  /** The resource keeps its inputs. */
+  /** True if the resource keeps its inputs. */
   readonly isKept: boolean;
   /** State for the next run. */
   readonly memory: DnsState;
 }
 
 /**
- * The engine only compares old and new inputs, so it does not see an edit in the admin console; reverting one takes a
- * new resource. Changed settings are a difference by themselves. If the tailnet has the wanted settings, the resource
- * stays, so edits of other settings (split DNS) cause no change.
+ * Plans the DNS resource. The engine only compares old and new inputs, so it does not see an edit in the admin console;
+ * reverting one takes a new resource. Changed settings are a difference by themselves. If the tailnet has the wanted
+ * settings, the resource stays, so edits of other settings (split DNS) cause no change.
  * @param live null: it could not be read
  */
 export function planDns(
@@ -102,7 +102,7 @@ export function planDns(
   };
 }
 
-/** A note about custom settings that a write keeps; undefined if there are none. */
+/** Returns a note about the custom settings that a write keeps; undefined if there are none. */
 export function keptDnsNote({ configuration, isKept }: DnsPlan): string | undefined {
   const domains = (configuration.splitDns ?? []).map(({ domain }) => domain);
   const addresses = configuration.nameservers

@@ -13,7 +13,7 @@ interface Token {
 
 let last: { readonly text: string; readonly tokens: readonly Token[] } | undefined;
 
-/** Comments and commas between two offsets. */
+/** Returns the comments and commas between two offsets. */
 function tokensBetween(text: string, from: number, to: number): Token[] {
   // Cached, because this is called for every entry.
   if (last?.text !== text) last = { text, tokens: tokensOf(text) };
@@ -23,7 +23,7 @@ function tokensBetween(text: string, from: number, to: number): Token[] {
   return tokens.slice(begin, end);
 }
 
-/** Index of the first token at or after an offset. Tokens are sorted. */
+/** Returns the index of the first token at or after an offset. The tokens must be sorted. */
 function firstFrom(tokens: readonly Token[], offset: number): number {
   let [low, high] = [0, tokens.length];
   while (low < high) {
@@ -56,7 +56,7 @@ function endOf(node: Node): number {
   return node.offset + node.length;
 }
 
-/** The comment directly before an entry of a list, on its own line or after the list's start. */
+/** Returns the comment directly before an entry of a list, on its own line or after the list's start. */
 function commentBefore(text: string, list: Node, index: number): Token | undefined {
   const entries = list.children ?? [];
   const entry = entries[index];
@@ -69,7 +69,7 @@ function commentBefore(text: string, list: Node, index: number): Token | undefin
   return previous && !text.slice(from, comment.start).includes("\n") ? undefined : comment;
 }
 
-/** The reason in our mark of an entry; undefined without a mark. */
+/** Returns the text of our mark on an entry; undefined if it has none. */
 export function markOf(text: string, list: Node, index: number): string | undefined {
   const comment = commentBefore(text, list, index);
   const words =
@@ -81,7 +81,6 @@ export function markOf(text: string, list: Node, index: number): string | undefi
   return words?.startsWith(MARK) ? words : undefined;
 }
 
-/** True for an entry with our mark. */
 export function isMarked(text: string, list: Node, index: number): boolean {
   return markOf(text, list, index) !== undefined;
 }
@@ -161,13 +160,13 @@ export function append(text: string, container: Node, items: readonly string[]):
   ].join("");
 }
 
-/** Indentation of the line that contains an offset. */
+/** Returns the indentation of the line that contains an offset. */
 function indentOf(text: string, offset: number): string {
   const start = text.lastIndexOf("\n", offset - 1) + 1;
   return /^[ \t]*/.exec(text.slice(start))?.[0] ?? "";
 }
 
-/** JSON on one line with a blank after commas and colons, like hand-written policies. */
+/** Returns JSON on one line with a blank after commas and colons, as in hand-written policies. */
 export function oneLine(value: unknown): string {
   if (Array.isArray(value)) return `[${value.map(oneLine).join(", ")}]`;
   if (value === null || typeof value !== "object") return JSON.stringify(value);

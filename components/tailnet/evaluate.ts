@@ -28,7 +28,7 @@ const EVERYBODY: readonly string[] = [
 const texts = (value: unknown): string[] =>
   (Array.isArray(value) ? value : []).filter((item): item is string => typeof item === "string");
 
-/** Whether a selector matches a tag; aliases of `hosts` and `ipset:` names may mean everyone. */
+/** Tells whether a selector matches a tag; aliases of `hosts` and `ipset:` names may mean everyone. */
 type Meaning = (selector: string, tag: string) => boolean;
 
 function meaningOf(policy: Record<string, unknown>): Meaning {
@@ -48,7 +48,7 @@ function fieldsOf(value: unknown): Record<string, unknown> {
   return Object.fromEntries(Object.entries(value).map(([key, item]) => [key.toLowerCase(), item]));
 }
 
-/** `*`, `22`, `80,443`, `8000-8100`. */
+/** Returns whether a text such as `*`, `22`, `80,443` or `8000-8100` includes the port. */
 function hasPort(ports: string, port: number): boolean {
   return ports.split(",").some((part) => {
     if (part === "*") return true;
@@ -57,13 +57,13 @@ function hasPort(ports: string, port: number): boolean {
   });
 }
 
-/** Name of a protocol, which may be given as IANA's number. */
+/** Returns the name of a protocol, which may be given as IANA's number. */
 function protoName(word: unknown): string {
   const name = String(word).toLowerCase();
   return { "6": "tcp", "17": "udp" }[name] ?? name;
 }
 
-/** A grant's `ip`: `*`, `tcp:*`, `tcp:22`, `22`. */
+/** Returns whether a grant's `ip` (`*`, `tcp:*`, `tcp:22`, `22`) allows the protocol and port. */
 function carries(ip: string, proto: string, port: number): boolean {
   if (ip === "*") return true;
   const colon = ip.lastIndexOf(":");
@@ -150,7 +150,7 @@ export function failingTests(
   });
 }
 
-/** The first rule by which any device, including a user's, reaches a TCP port of a tag. */
+/** Returns the first rule by which any device, including a user's, reaches a TCP port of a tag. */
 export function whoReaches(
   text: string,
   tag: string,

@@ -11,7 +11,8 @@ import { whoReaches } from "./evaluate";
 const ANY_PORT = 61_717;
 
 /**
- * @param policy its text; null: it cannot be read
+ * Returns warnings about hosts with userspace networking whose ports the policy leaves all open.
+ * @param policy its text; null if it cannot be read
  */
 export function exposures(userspace: readonly DeployHostPlan[], policy: string | null): string[] {
   if (userspace.length === 0) return [];
@@ -34,8 +35,9 @@ export function exposures(userspace: readonly DeployHostPlan[], policy: string |
 }
 
 /**
- * Rules that bypass the path forwarders. Userspace networking delivers connections to 127.0.0.1, so a peer that reaches
- * the daemon's port directly is recorded with that address, and no forwarder has authenticated it.
+ * Returns warnings about rules that bypass the path forwarders. Userspace networking delivers connections to 127.0.0.1,
+ * so a peer that reaches the daemon's port directly is recorded with that address, and no forwarder has authenticated
+ * it.
  * @param policy the text as it will be after the run
  */
 export function bypassingRules(userspace: readonly DeployHostPlan[], policy: string): string[] {

@@ -79,7 +79,7 @@ export const tailnetFeature: Feature = async (start, before = []) => {
   };
 };
 
-/** When `p2p:tailnet` is turned off, all hosts have to leave in the same run, and their devices are deleted. */
+/** Runs with `p2p:tailnet` turned off: all hosts have to leave in the same run, and their devices are deleted. */
 function withoutTailnet({ config, partial }: RunStart): FeatureRun {
   const leaves = ({ facts, prepare }: Task): boolean =>
     config.state === "present" && facts !== undefined && isLeaving(prepare.spec, facts);
@@ -111,7 +111,7 @@ function beginTailnet(
   });
 }
 
-/** A host that the run leaves alone keeps its device, unless it has left for good. */
+/** Returns the last run's device of a host that this run leaves alone, unless the host has left for good. */
 function keptDevice(name: string, { plan, previous, partial }: RunStart, { tasks }: RunEnd) {
   const hasLeft = isGone(plan.hosts.get(name));
   if (hasLeft && partial.leavesOut(name)) return previous.devices[name];
@@ -134,7 +134,7 @@ function movesPort({ activate: { spec }, facts }: Task): boolean {
   return !facts.listening.some(({ port }) => port === spec.health.port);
 }
 
-/** A join's result is newer than the probe's facts. */
+/** Returns each host's device. A join's result is preferred, because it is newer than the probe's facts. */
 function devicesOf(
   { tasks, results }: RunEnd,
   previous: PreviousRun["devices"],

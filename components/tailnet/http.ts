@@ -5,7 +5,7 @@ import { type HttpRequest, sendRequest } from "../http";
 import { serviceReason, whyNoAnswer } from "../httpErrors";
 import { type ApiAccess } from "./credentials";
 
-/** A message of one sentence, without credentials. */
+/** An error of the API. Its message is one sentence, without credentials. */
 export class TailnetApiError extends Error {
   constructor(
     message: string,

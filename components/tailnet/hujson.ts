@@ -11,7 +11,7 @@ import {
   visit,
 } from "jsonc-parser";
 
-/** An invalid policy text; the message has line and column. */
+/** Thrown for an invalid policy text; the message has line and column. */
 export class PolicyTextError extends Error {}
 
 /**
@@ -57,21 +57,21 @@ const SECTIONS = [
   ...["tagOwners", "tests"],
 ];
 
-/** Like Tailscale, accepts the older spellings `ACLs` and `TagOwners`. */
+/** Normalizes a section's name. Like Tailscale, it accepts the older spellings `ACLs` and `TagOwners`. */
 function sectionName(key: string): string {
   const lower = key.toLowerCase();
   return SECTIONS.find((one) => one.toLowerCase() === lower) ?? key;
 }
 
 /**
- * A policy's sections with normalized names.
+ * Returns a policy's sections with normalized names.
  * @throws PolicyTextError when it is invalid
  */
 export function readPolicy(text: string, name: string): Record<string, unknown> {
   return sectionsOf(valueOf(parseHujson(text, name)));
 }
 
-/** The same, ignoring syntax errors. */
+/** Returns a policy's sections like `readPolicy`, but ignores syntax errors. */
 export function readLeniently(text: string): Record<string, unknown> {
   return sectionsOf(parse(text, undefined, { allowTrailingComma: true }));
 }
@@ -81,20 +81,20 @@ function sectionsOf(policy: unknown): Record<string, unknown> {
   return Object.fromEntries(entries.map(([key, value]) => [sectionName(key), value]));
 }
 
-/** `base.hujson:3:5`, for messages. */
+/** Formats an offset for messages, as in `base.hujson:3:5`. */
 export function placeOf(text: string, offset: number, name: string): string {
   const { line, column } = position(text, offset);
   return `${name}:${line}:${column}`;
 }
 
-/** Line and column, from 1. */
+/** Returns the line and column of an offset, counted from 1. */
 export function position(text: string, offset: number): { line: number; column: number } {
   const before = text.slice(0, offset).split("\n");
   return { line: before.length, column: (before.at(-1)?.length ?? 0) + 1 };
 }
 
 /**
- * A section of the policy; undefined if it does not exist.
+ * Returns a section of the policy; undefined if it does not exist.
  * @throws PolicyTextError when it has another type
  */
 export function section(
@@ -116,7 +116,7 @@ export function valueOf(node: Node): unknown {
   return getNodeValue(node) as unknown;
 }
 
-/** Normalized text of a value: keys are sorted, and lists of strings too, because in a policy they are sets. */
+/** Returns a value's normalized text: keys are sorted, and lists of strings too, because in a policy they are sets. */
 export function canonical(value: unknown): string {
   return JSON.stringify(sorted(value));
 }
@@ -131,7 +131,7 @@ function sorted(value: unknown): unknown {
   return Object.fromEntries(entries.map(([key, item]) => [key, sorted(item)]));
 }
 
-/** Digest that does not change when the text is only reformatted. Comments count, trailing commas do not. */
+/** Returns a digest that does not change when the text is only reformatted. Comments count, trailing commas do not. */
 export function formatDigest(text: string): string {
   const parts: string[] = [];
   const add = (offset: number, length: number): void => {

@@ -8,8 +8,8 @@ import { type Device } from "./api";
 import { type KnownDevice } from "../fleet/state/tailnet";
 
 /**
- * A host reports its own addresses and chooses its own name, so either may be false. A device is therefore taken only
- * if it has the class's tag, and no host that stays has its address.
+ * Returns the devices of a host that has left. A host reports its own addresses and chooses its own name, so either may
+ * be false. A device is therefore taken only if it has the class's tag, and no host that stays has its address.
  * @param staying addresses of the hosts that stay
  */
 export function devicesOfLeftHost(
@@ -29,7 +29,7 @@ export function devicesOfLeftHost(
 }
 
 /**
- * Hosts whose `ssh_host` is in the tailnet, sorted.
+ * Returns the hosts whose `ssh_host` is in the tailnet, sorted.
  * @param last the last run's answer, for hosts that this run leaves alone
  */
 export function hostsDialledOverTailnet(plan: FleetPlan, last: readonly string[] = []): string[] {

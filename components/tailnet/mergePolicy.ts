@@ -44,7 +44,7 @@ export function mergePolicy(text: string, part: PolicyPart, name: string): strin
   return LISTS.reduce((result, list) => mergeList(result, list, part[list], name), owned);
 }
 
-/** Other owners of a tag stay. Tags are never removed, because devices may have them. */
+/** Adds a tag's owners, and keeps its other ones. Tags are never removed, because devices may have them. */
 function mergeTag(text: string, tag: string, owners: readonly string[], name: string): string {
   const root = parseHujson(text, name);
   const tags = section(root, "tagOwners", "object", name);
@@ -91,7 +91,7 @@ function mergeList(
   );
 }
 
-/** Index of an entry that was inserted between our mark and its entry. */
+/** Returns the index of an entry that was inserted between our mark and its entry. */
 function firstMisplaced(
   text: string,
   list: Node,
@@ -109,7 +109,7 @@ function firstMisplaced(
   return index === -1 ? undefined : index;
 }
 
-/** Index of a marked entry that is no longer wanted or is duplicated. */
+/** Returns the index of a marked entry that is no longer wanted or is duplicated. */
 function firstSurplus(text: string, list: Node, wanted: readonly OwnedEntry[]): number | undefined {
   const values = new Set(wanted.map(({ value }) => canonical(value)));
   const seen = new Set<string>();
@@ -122,7 +122,7 @@ function firstSurplus(text: string, list: Node, wanted: readonly OwnedEntry[]): 
   return index === -1 ? undefined : index;
 }
 
-/** Other owners of our tags. They can make any device count as a node of the fleet. */
+/** Returns notes about other owners of our tags, who can make any device count as a node of the fleet. */
 export function otherOwners(text: string, part: PolicyPart, name: string): string[] {
   const tags = section(parseHujson(text, name), "tagOwners", "object", name)?.children ?? [];
   return tags.flatMap(({ offset, children = [] }) => {
@@ -139,7 +139,7 @@ export function otherOwners(text: string, part: PolicyPart, name: string): strin
   });
 }
 
-/** True for a policy that contains marked entries. */
+/** Returns whether the policy contains marked entries. */
 export function isOurs(text: string, name: string): boolean {
   const root = parseHujson(text, name);
   return LISTS.some((key) => {
@@ -148,7 +148,7 @@ export function isOurs(text: string, name: string): boolean {
   });
 }
 
-/** Normalized text of everything in a policy that is not ours. */
+/** Returns the normalized text of everything in a policy that is not ours. */
 export function foreignPart(text: string, part: PolicyPart, name: string): string {
   const root = parseHujson(text, name);
   const policy = readPolicy(text, name);

@@ -3,13 +3,14 @@
 import { type Facts } from "../host/facts";
 import { type Device } from "./api";
 
-/** The tailnet in a MagicDNS name. */
+/** Returns the tailnet in a MagicDNS name. */
 function tailnetOf(name: string): string {
   return name.replace(/^[^.]*\.?/, "").replace(/\.$/, "");
 }
 
 /**
- * One warning for each such tailnet. A device that has just joined may not be listed yet, so its name is checked too.
+ * Returns one warning for each other tailnet that has hosts. A device that has just joined may not be listed yet, so
+ * its name is checked too.
  * @param hosts the hosts' facts by name
  * @param devices that the API lists
  */

@@ -8,9 +8,11 @@ import { EMPTY_PART, SOCKS_CLIENT } from "../host/hostPart";
 import { BASE, TAILSCALED, toolPath } from "../host/names";
 import { type HostPart, type Tool } from "../host/spec";
 
-/** tailscaled's default, so that `tailscale status` works without options. */
+/** The socket is at tailscaled's default, so that `tailscale status` works without options. */
 export const TAILNET_SOCKET = "/run/tailscale/tailscaled.sock";
-/** On a rented container's volume, because everything else is lost with the container. */
+/**
+ * The folder for tailscaled's state on a rented container's volume, because everything else is lost with the container.
+ */
 export const TAILNET_VOLUME = `${VOLUME}/.ringrift-p2p`;
 /** SOCKS5 and HTTP proxy of userspace networking (the daemon's own default port). */
 export const PROXY = "localhost:1055";
@@ -25,7 +27,7 @@ export interface TailnetPartOptions {
   readonly mirror: string | null;
 }
 
-/** A TUN device is used if it can be opened. Before the first probe, the inventory's value decides. */
+/** Chooses a TUN device if one can be opened. Before the first probe, the inventory's value decides. */
 export function networkingOf(
   host: DeployHostPlan,
   machine: Pick<Machine, "tun"> | undefined,
@@ -35,8 +37,8 @@ export function networkingOf(
 }
 
 /**
- * Directory of tailscaled's state, which contains the node's identity. Containers may share a volume, so the host
- * reports its own directory there.
+ * Returns the directory of tailscaled's state, which contains the node's identity. Containers may share a volume, so
+ * the host reports its own directory there.
  */
 export function stateDirectory(host: DeployHostPlan, machine?: Machine): string {
   const isOnVolume = host.container && host.aiServicePath.startsWith(`${VOLUME}/`);
@@ -94,7 +96,7 @@ export function tailnetPart(
   };
 }
 
-/** Without a TUN device there is no route into the tailnet, so the daemon's connections use the proxy. */
+/** Makes the daemon use the proxy, because without a TUN device there is no route into the tailnet. */
 function userspacePart(version: string): HostPart {
   return {
     ...EMPTY_PART,
@@ -107,14 +109,14 @@ function userspacePart(version: string): HostPart {
   };
 }
 
-/** Variables of the daemon. */
+/** The daemon's variables for userspace networking. */
 const USERSPACE_ENVIRONMENT: Readonly<Record<string, string>> = {
   RINGRIFT_NEEDS_USERSPACE_TAILSCALE: "true",
   RINGRIFT_SOCKS_PROXY: "socks5://localhost:1055",
   RINGRIFT_TAILSCALE_SOCKS_PORT: "1055",
 };
 
-/** The plan of a host with the networking that the probe found, whatever the inventory says. */
+/** Returns a host's plan with the networking that the probe found, whatever the inventory says. */
 export function withNetworking(host: DeployHostPlan, machine: Machine | undefined): DeployHostPlan {
   const networking = networkingOf(host, machine);
   if (networking === host.networking) return host;

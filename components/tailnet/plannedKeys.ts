@@ -5,7 +5,7 @@ import { type PolicyDecision } from "./decidePolicy";
 import { readLeniently } from "./hujson";
 import { type Survey } from "./survey";
 
-/** Resources of the last finished run at the API, described. Deleting or changing them needs credentials. */
+/** Describes the resources that the last finished run had at the API. Deleting or changing them needs credentials. */
 export function madeAtApi({ joinKeys, classKeys, policy, dns }: TailnetState): string[] {
   const keys = joinKeys.length + classKeys.length;
   return [
@@ -15,13 +15,13 @@ export function madeAtApi({ joinKeys, classKeys, policy, dns }: TailnetState): s
   ];
 }
 
-/** The policy when keys are created; null if it cannot be read. */
+/** Returns the policy as it will be when keys are created; null if it cannot be read. */
 export function policyAhead(survey: Survey, decision: PolicyDecision | null): string | null {
   if (decision?.kind === "write") return decision.text;
   return "value" in survey.policy ? survey.policy.value : null;
 }
 
-/** Why no key with these tags can be created; undefined if it can, as far as known. */
+/** Returns why no key with these tags can be created; undefined if it can, as far as known. */
 export function whyNoKey(
   tags: readonly string[],
   survey: Survey,
@@ -45,7 +45,8 @@ function tagOwners(policy: string): Readonly<Record<string, unknown>> {
 }
 
 /**
- * The most common reason why an OAuth client cannot create keys, which would otherwise show only when it tries.
+ * Warns about tags that no tag owns. That is the most common reason why an OAuth client cannot create keys, and would
+ * otherwise show only when it tries.
  * @param tags of keys to create
  * @param policy as it will be then
  */
@@ -63,7 +64,7 @@ export function clientWarnings(tags: readonly string[], policy: string | null): 
 }
 
 /**
- * Warnings about tags that the credentials may no longer assign: a host stays logged in, but does not get a new one.
+ * Returns warnings about tags that the credentials may no longer assign: a host stays logged in, but cannot join again.
  * @param policy as it will be after the run; null: it cannot be read
  */
 export function ownerWarnings(tags: readonly string[], policy: string | null): string[] {
@@ -76,7 +77,7 @@ export function ownerWarnings(tags: readonly string[], policy: string | null): s
   ];
 }
 
-/** Description of a key: 50 characters, letters, digits, hyphens and blanks (the API's rule). */
+/** Returns a key's description. The API allows 50 letters, digits, hyphens and blanks. */
 export function keyDescription(name: string, nonce: string): string {
   const mark = nonce.replace(/[^0-9TZ]/g, "");
   return `p2p ${name.replace(/[^A-Za-z0-9-]/g, "-").slice(0, 29)} ${mark}`.slice(0, 50);
@@ -84,7 +85,7 @@ export function keyDescription(name: string, nonce: string): string {
 
 const STAMP = /^\/\/ p2p-fleet: written .*\n/;
 
-/** The text with the nonce on top, so that writing the same text again is a change. */
+/** Puts the nonce on top of the text, so that writing the same text again is a change. */
 export function stamped(text: string, nonce: string): string {
   return `// p2p-fleet: written ${nonce}\n${text.replace(STAMP, "")}`;
 }

@@ -79,7 +79,7 @@ function sshRule(tags: readonly string[], { sshFrom, sshUsers }: PolicyOptions):
   return { why: "the same for hosts with Tailscale SSH", value };
 }
 
-/** One test for every tag, and one for devices outside the fleet. */
+/** Returns one test for every tag, and one for devices outside the fleet. */
 function policyTests(plan: FleetPlan, tags: readonly string[], ports: Ports): OwnedEntry[] {
   const voters = deployedHosts(plan).filter((host) => host.voter);
   const voterPorts = [...new Set(voters.map((host) => host.networkPort))].sort((a, b) => a - b);

@@ -3,8 +3,8 @@
 import { type Facts } from "../host/facts";
 
 /**
- * One warning for each such device. Our own tailscaled gets a new device automatically; one that the system installed
- * does not.
+ * Returns one warning for each device that several hosts share. Our own tailscaled gets a new device automatically; one
+ * that the system installed does not.
  * @param hosts the hosts' facts by name
  */
 export function sharedDeviceWarnings(hosts: ReadonlyMap<string, Facts | undefined>): string[] {

@@ -14,7 +14,7 @@ export interface Survey {
   readonly keys: ApiResult<true>;
   /** IDs of keys for start scripts that are no longer valid. */
   readonly goneKeys: ApiResult<readonly string[]>;
-  /** null: not needed. */
+  /** The DNS settings; null if the stack does not manage them. */
   readonly dns: ApiResult<LiveDns> | null;
 }
 
@@ -46,7 +46,7 @@ export async function surveyTailnet(
   return { policy, devices, keys, goneKeys, dns };
 }
 
-/** The result, or the reason why there is none. */
+/** Returns a request's result, or the API's reason why there is none. */
 export async function resultOf<T>(answer: Promise<T>): Promise<ApiResult<T>> {
   try {
     return { value: await answer };

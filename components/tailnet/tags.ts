@@ -7,7 +7,7 @@ export function deployedHosts(plan: FleetPlan): DeployHostPlan[] {
 }
 
 /**
- * Sorted.
+ * Returns the tags of all deployed hosts, sorted.
  * @param more tags that no host in the plan has yet
  */
 export function fleetTags(plan: FleetPlan, more: readonly string[] = []): string[] {

@@ -6,8 +6,8 @@ import { type Groups } from "../fleet/state/tunnels";
 export const DOMAINS_PER_APPLICATION = 5;
 
 /**
- * Five names for each application. A name stays in its application, and a new one takes the first free place, so that
- * adding or removing a host changes one application only.
+ * Distributes the names, five to an application. A name stays in its application, and a new one takes the first free
+ * place, so that adding or removing a host changes one application only.
  */
 export function groupNames(names: readonly string[], previous: Groups): Record<string, string[]> {
   const wanted = new Set(names);
@@ -41,8 +41,7 @@ export interface TokenStanding {
 }
 
 /**
- * Old tokens stay valid until every host has the current one; the next run removes them.
- *
+ * Decides which tokens are valid. Old ones stay until every host has the current one; the next run removes them.
  * @param previous generations that were valid after the last finished run
  * @param hosts every host that gets the token; true if the probe found the current one there
  */

@@ -82,7 +82,7 @@ export class CloudflareApi {
     return zones.find(({ name }) => name === zone)?.id;
   }
 
-  /** The account's tunnels without deleted ones. */
+  /** Lists the account's tunnels, without deleted ones. */
   tunnels(account: string): Promise<FoundTunnel[]> {
     return this.http.list<FoundTunnel>(`accounts/${account}/cfd_tunnel?is_deleted=false`);
   }
@@ -95,7 +95,7 @@ export class CloudflareApi {
     return this.http.call<RecordUsage>("GET", `zones/${zone}/dns_records/usage`);
   }
 
-  /** Access objects of one kind. */
+  /** Lists the Access objects of one kind. */
   access<K extends AccessKind>(account: string, kind: K): Promise<AccessObjects[K][]> {
     return this.http.list(`accounts/${account}/access/${kind}`);
   }
@@ -134,7 +134,7 @@ export class CloudflareApi {
     await this.http.call("PATCH", `accounts/${account}/cfd_tunnel/${id}`, change);
   }
 
-  /** A tunnel's ingress rules. */
+  /** Returns a tunnel's ingress rules. */
   async rules(account: string, id: string): Promise<readonly IngressRule[]> {
     const path = `accounts/${account}/cfd_tunnel/${id}/configurations`;
     const { config } = await this.http.call<{ config?: { ingress?: IngressRule[] } | null }>(

@@ -13,7 +13,7 @@ export interface LeftTunnel extends RememberedTunnel {
   readonly comment: string;
 }
 
-/** A line for each object of the tunnel that has changed. */
+/** Returns a line for each object of the tunnel that has changed. */
 export function tunnelDrift(left: LeftTunnel, survey: Survey): string[] {
   const { id, record: recordId, hostname, port, paths, comment } = left;
   const tunnel = survey.tunnels.find((one) => one.id === id);
@@ -40,7 +40,7 @@ export function tunnelDrift(left: LeftTunnel, survey: Survey): string[] {
   ];
 }
 
-/** Ignores additions without a meaning, such as an empty `originRequest`. */
+/** Compares rules, ignoring additions without a meaning, such as an empty `originRequest`. */
 export function areSameRules(found: readonly object[], wanted: readonly IngressRule[]): boolean {
   return isDeepStrictEqual(meaningful(found), meaningful(wanted));
 }
@@ -59,7 +59,7 @@ const isEmpty = (value: unknown): boolean =>
 
 /** State of Access after the last run. IDs come from the engine's state; undefined if they are not there. */
 export interface LeftAccess {
-  /** Number of an application → its names. */
+  /** The names of each application, by its number. */
   readonly groups: Groups;
   readonly applications: ReadonlyMap<string, string | undefined>;
   readonly policy: string | undefined;

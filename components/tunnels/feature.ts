@@ -11,7 +11,7 @@ interface TunnelsRun extends FeatureRun {
   accessToken(): string | null;
 }
 
-/** What opens the names of all tunnels, for the fleet's other stacks; null without Access. */
+/** Returns the service token that opens all tunnels' names, for the fleet's other stacks; null without Access. */
 export function accessTokenOf(runs: readonly FeatureRun[]): string | null {
   return runs.find((run): run is TunnelsRun => "accessToken" in run)?.accessToken() ?? null;
 }

@@ -8,7 +8,7 @@ import { ATTEMPTS, requestedWait, sendRequest } from "../http";
 import { maskCredentials, reasonIn, serviceReason, whyNoAnswer } from "../httpErrors";
 
 export interface ApiCredentials {
-  /** Includes `/client/v4`. */
+  /** The API's URL, including `/client/v4`. */
   readonly baseUrl: string;
   readonly headers: Readonly<Record<string, string>>;
 }
@@ -49,7 +49,7 @@ export class CloudflareHttp {
     private readonly deadline = DEADLINE_MS,
   ) {}
 
-  /** All pages of a list. */
+  /** Returns the items of all pages of a list. */
   async list<T>(path: string): Promise<T[]> {
     const found: T[] = [];
     for (let page = 1; page <= MAX_PAGES; page++) {
@@ -70,7 +70,7 @@ export class CloudflareHttp {
     return (await this.send<T>(method, path, body)).result as T;
   }
 
-  /** Succeeds if the object no longer exists: an attempt whose response was lost may have deleted it. */
+  /** Deletes an object, and succeeds if it no longer exists: an attempt whose response was lost may have deleted it. */
   async remove(path: string): Promise<void> {
     try {
       await this.send("DELETE", path);
@@ -122,13 +122,13 @@ export class CloudflareHttp {
   }
 }
 
-/** True for a server error or a broken connection. */
+/** Returns whether this is a server error or a broken connection. */
 function isTemporary(error: unknown): boolean {
   if (!(error instanceof CloudflareError) || error instanceof Unanswered) return false;
   return error.status === 0 || error.status >= 500;
 }
 
-/** No response in time. Not retried, because hosts are waiting. */
+/** Thrown if no response comes in time. The request is not retried, because hosts are waiting. */
 class Unanswered extends CloudflareError {
   constructor(what: string, milliseconds: number) {
     super(`Cloudflare's API did not answer at ${what} within ${milliseconds / 1000} s`, 0);

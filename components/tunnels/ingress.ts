@@ -1,7 +1,7 @@
 /** A tunnel's ingress rules, in the format of its remote configuration. */
 
 export interface OriginRequest {
-  /** In seconds. */
+  /** The time limit for a connection, in seconds. */
   readonly connectTimeout: number;
   readonly tcpKeepAlive: number;
   readonly keepAliveTimeout: number;
@@ -32,7 +32,7 @@ export const P2P_PATHS: readonly string[] = [
   "/relay/(peers|heartbeat|enqueue|status|health)",
 ];
 
-/** Anchored, because cloudflared matches the expression anywhere in the path. */
+/** The pattern is anchored, because cloudflared matches it anywhere in the path. */
 export const P2P_PATH_PATTERN = `^(${P2P_PATHS.join("|")})$`;
 
 /** Timeouts for a daemon that hangs. Heartbeats come every 15 s. */
@@ -44,7 +44,7 @@ const ORIGIN: OriginRequest = {
 };
 
 /**
- * The rule for one name, and the catch-all rule that Cloudflare requires at the end.
+ * Returns the rule for one name, and the catch-all rule that Cloudflare requires at the end.
  * @param port TCP port on the connector's host
  */
 export function ingressRules(hostname: string, port: number, paths: "p2p" | "all"): IngressRule[] {

@@ -39,7 +39,7 @@ export interface TunnelCounts {
   readonly usage: RecordUsage | null;
 }
 
-/** A warning for each limit that is exceeded, or of which the fleet uses nine tenths. */
+/** Returns a warning for each limit that is exceeded, or of which the fleet uses nine tenths. */
 export function limitWarnings(counts: TunnelCounts): string[] {
   const {
     nodes,
@@ -87,7 +87,7 @@ function near(count: number, limit: number, what: string): string[] {
     : [];
 }
 
-/** Number of applications that the names need. */
+/** Returns how many Access applications the names need. */
 export function applicationsFor(names: number): number {
   return Math.ceil(names / DOMAINS_PER_APPLICATION);
 }

@@ -11,9 +11,9 @@ import { secretInToken } from "./token";
 export interface WantedTunnel {
   readonly accountId: string;
   readonly wanted: Wanted;
-  /** base64 */
+  /** The tunnel's secret in base64. */
   readonly secret: string;
-  /** An earlier run has verified the tunnel's secret, so it is not read again. */
+  /** True if an earlier run has verified the tunnel's secret, so that it is not read again. */
   readonly hasSecret: boolean;
 }
 
@@ -78,7 +78,7 @@ export interface WantedRecord {
   readonly type: "CNAME";
   readonly content: string;
   readonly proxied: true;
-  /** Automatic; Cloudflare accepts no other value for a proxied record. */
+  /** 1 means automatic; Cloudflare accepts no other value for a proxied record. */
   readonly ttl: 1;
   readonly comment: string;
 }
@@ -88,7 +88,7 @@ export function wantedRecord(hostname: string, tunnel: string, comment: string):
   return { name: hostname, type: "CNAME", content, proxied: true, ttl: 1, comment };
 }
 
-/** Fields of the record that differ from the wanted ones. */
+/** Returns the record's fields that differ from the wanted ones. */
 export function recordDifferences(
   record: FoundRecord,
   wanted: WantedRecord,

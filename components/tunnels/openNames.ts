@@ -26,7 +26,7 @@ export async function findOpenNames(hostnames: readonly string[]): Promise<OpenN
   return { open: those(true), unknown: those(undefined) };
 }
 
-/** Whether a name is open to everyone; undefined if unknown. */
+/** Returns whether a name is open to everyone; undefined if that is unknown. */
 async function ask(hostname: string): Promise<boolean | undefined> {
   try {
     const { status, headers } = await sendRequest(`https://${hostname}${PATH}`, {
@@ -43,7 +43,10 @@ async function ask(hostname: string): Promise<boolean | undefined> {
   }
 }
 
-/** Access refuses with 403, or redirects to a login page. Other responses come from the node, or prove nothing. */
+/**
+ * Returns whether a response shows an open name; undefined if it proves nothing. Access refuses with 403, or redirects
+ * to a login page.
+ */
 export function isOpenResponse(status: number, headers: IncomingHttpHeaders): boolean | undefined {
   // A path forwarder also refuses other clients, but with Access the request would not have reached it.
   if ((status >= 200 && status < 300) || headers["x-p2p-fault"] !== undefined) return true;

@@ -10,9 +10,9 @@ import {
   type ToolSource,
 } from "../host/spec";
 
-/** The node's own tunnel. */
+/** The token of the node's own tunnel. */
 export const TUNNEL_TOKEN = "/etc/ringrift/tunnel-token";
-/** The fleet's shared entry; only on effective voters. */
+/** The token of the fleet's shared entry; only effective voters have it. */
 export const ENTRY_TOKEN = "/etc/ringrift/entry-token";
 /**
  * Credentials for requests to other nodes' names with Access: JSON with `client_id` and `client_secret`, the values of
@@ -33,7 +33,7 @@ const READY_SECONDS = 60;
  */
 const RETRIES = 3;
 
-/** A secret is null until Cloudflare has created its object. */
+/** The content of a secret file. It is unknown until Cloudflare has created its object. */
 export interface Secret {
   readonly content: string;
   /** Keyed digest. */
@@ -48,12 +48,14 @@ export interface TunnelPartOptions {
   readonly protocol: "auto" | "http2" | "quic";
   /** User that runs the connectors and owns the secret files. */
   readonly user: string;
-  /** Containers' providers often drop UDP, so that `auto` would take half a minute longer at each start. */
+  /**
+   * True in a container. Their providers often drop UDP, so that `auto` would take half a minute longer at each start.
+   */
   readonly container: boolean;
   readonly token: Secret | null;
-  /** undefined: the host does not serve the entry. */
+  /** The entry's token; undefined if the host does not serve the entry. */
   readonly entryToken: Secret | null | undefined;
-  /** undefined: Access is off. */
+  /** The service token; undefined if Access is off. */
   readonly accessToken: Secret | null | undefined;
 }
 

@@ -67,7 +67,7 @@ function planEntry(plan: FleetPlan, naming: TunnelNaming): EntryTunnelPlan | nul
   };
 }
 
-/** The most common port; the lower one of two. */
+/** Returns the most common port; of two that are equally common, the lower one. */
 function commonest(ports: readonly number[]): number | undefined {
   const counts = new Map<number, number>();
   for (const port of ports) counts.set(port, (counts.get(port) ?? 0) + 1);

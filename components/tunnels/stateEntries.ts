@@ -9,7 +9,7 @@ export interface StateEntry {
   readonly type: string;
   /** Logical name, without the fleet's prefix. */
   readonly name: string;
-  /** undefined if it cannot be told from the other outputs. */
+  /** The object's ID; undefined if it cannot be told from the other outputs. */
   readonly id: string | undefined;
   readonly outputs: Readonly<Record<string, unknown>>;
 }
@@ -31,7 +31,7 @@ export type Existing = Readonly<
 /** Prefix of entries that leave the state without a call to the provider; see `forget`. */
 const FORGOTTEN = "forgotten ";
 
-/** Name of an entry after a run has found that its object was deleted. */
+/** Returns the name that an entry gets after a run has found its object deleted. */
 export function forgottenName({ name, id = "" }: StateEntry): string {
   return `${FORGOTTEN}${name} ${id}`.trim();
 }
@@ -69,7 +69,7 @@ export interface Registration {
   readonly name: string;
   /** ID of its object; null if there is none yet. */
   readonly id: string | null;
-  /** False: the state has no entry with this name, so an existing object has to be imported. */
+  /** False if the state has no entry with this name, so that an existing object has to be imported. */
   readonly isInState: boolean;
 }
 
@@ -89,9 +89,8 @@ export class KnownObjects {
   ) {}
 
   /**
-   * A resource keeps its name as long as its object exists. The provider fails to delete an object that is already
-   * deleted, so a new object gets a name with the next free number.
-   *
+   * Returns how a resource is registered. It keeps its name as long as its object exists. The provider fails to delete
+   * an object that is already deleted, so a new object gets a name with the next free number.
    * @param wanted required ID of the object, such as that of an adopted one
    */
   registration(role: Role, wanted: string | null = null): Registration {
@@ -107,26 +106,26 @@ export class KnownObjects {
     return { name, id: wanted, isInState: false };
   }
 
-  /** ID of the last run's object, even if it is deleted; undefined if the state has none. */
+  /** Returns the ID of the last run's object, even if it is deleted; undefined if the state has none. */
   leftId(role: Role): string | undefined {
     const entry = this.entriesOf(role).at(-1);
     return entry && (entry.id ?? this.objectOf(entry)?.id ?? entry.urn);
   }
 
-  /** An output of the object in the state. */
+  /** Returns an output of the object in the state. */
   output(role: Role, key: string): unknown {
     const { name } = this.registration(role);
     return this.entriesOf(role).find((entry) => entry.name === name)?.outputs[key];
   }
 
-  /** Whether the state has this object of the account. */
+  /** Returns whether the state has this object of the account. */
   has(kind: Kind, id: string): boolean {
     return this.entries.some(
       (entry) => entry.type === TYPES[kind] && this.objectOf(entry)?.id === id,
     );
   }
 
-  /** Tunnels and records of nodes. @param isPassedOn whether another stack has the node now */
+  /** Returns the tunnels and records of the nodes that another stack has now. */
   passedOn(isPassedOn: (node: string) => boolean): StateEntry[] {
     return this.entries.filter(({ urn, type, name }) => {
       if (!pathInFleet(urn).startsWith("p2p:components:NodeTunnel$")) return false;
@@ -136,7 +135,7 @@ export class KnownObjects {
     });
   }
 
-  /** Entries whose objects were deleted at Cloudflare. */
+  /** Returns the entries whose objects were deleted at Cloudflare. */
   gone(): StateEntry[] {
     return this.entries.filter((entry) => this.objectOf(entry) === undefined);
   }
@@ -150,7 +149,7 @@ export class KnownObjects {
     );
   }
 
-  /** undefined if it was deleted, null if that is unknown. */
+  /** Returns an entry's object in the account: undefined if it was deleted, null if that is unknown. */
   private objectOf(entry: StateEntry): { readonly id: string } | undefined | null {
     const kind = (Object.keys(TYPES) as Kind[]).find((one) => TYPES[one] === entry.type);
     const objects = kind === undefined ? null : this.existing[kind];

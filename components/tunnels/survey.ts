@@ -20,14 +20,14 @@ import { ownerMark, secretInToken, tunnelSecret } from "./token";
 export interface Wanted {
   /** Stable key: `node:<name>` or `entry`. */
   readonly key: string;
-  /** Also the tunnel's name. */
+  /** The DNS name, which is also the tunnel's name. */
   readonly hostname: string;
   readonly adoption: Adoption;
   /** IDs from the engine's state or the last finished run; null if there are none. */
   readonly known: { readonly tunnel: string | null; readonly record: string | null };
 }
 
-/** Comment that identifies our records: it contains a mark that only this stack can compute. */
+/** Returns the comment that identifies our records. It contains a mark that only this stack can compute. */
 export function recordComment(secret: string, hostname: string): string {
   return `p2p-fleet ${ownerMark(secret, hostname)}`;
 }
@@ -38,11 +38,11 @@ export interface Survey {
   readonly zoneId: string;
   readonly tunnels: readonly FoundTunnel[];
   readonly records: readonly FoundRecord[];
-  /** By tunnel; missing if they could not be read. */
+  /** The ingress rules by tunnel; missing if they could not be read. */
   readonly rules: ReadonlyMap<string, readonly IngressRule[]>;
-  /** null if not needed. */
+  /** The Access objects; null if they are not needed. */
   readonly access: FoundAccess | null;
-  /** null if Cloudflare does not report it. */
+  /** The zone's record quota; null if Cloudflare does not report it. */
   readonly usage: RecordUsage | null;
 }
 
@@ -91,7 +91,10 @@ async function readAccess(api: CloudflareApi, accountId: string): Promise<FoundA
   return { apps, policies, service_tokens: serviceTokens };
 }
 
-/** Stops at the first failed request, so that hosts do not wait for one time limit per tunnel. */
+/**
+ * Reads the tunnels' rules. It stops at the first failed request, so that hosts do not wait for one time limit per
+ * tunnel.
+ */
 async function readRules(
   api: CloudflareApi,
   accountId: string,
@@ -115,7 +118,7 @@ async function readRules(
   return found;
 }
 
-/** IDs of every object in the survey, by kind of resource. */
+/** Returns the surveyed objects by kind of resource. */
 export function existing(survey: Survey | undefined): Existing {
   const { tunnels = null, records = null, access = null } = survey ?? {};
   return {
@@ -128,7 +131,7 @@ export function existing(survey: Survey | undefined): Existing {
 }
 
 /**
- * Another owner's Access application for a name; Cloudflare allows only one.
+ * Returns another owner's Access application for a name; Cloudflare allows only one.
  * @param isOurs whether an application belongs to the fleet
  */
 export function foreignApplication(
@@ -160,7 +163,7 @@ export function guardedNames({ apps, policies }: Omit<FoundAccess, "service_toke
   );
 }
 
-/** The DNS record for a name. */
+/** Returns the DNS record for a name. */
 function recordOf(survey: Survey, hostname: string): FoundRecord | undefined {
   return survey.records.find(
     ({ name, type }) => name.toLowerCase() === hostname && ["A", "AAAA", "CNAME"].includes(type),
@@ -168,9 +171,8 @@ function recordOf(survey: Survey, hostname: string): FoundRecord | undefined {
 }
 
 /**
- * Why a tunnel must not be registered: its name or its record belongs to another owner; undefined if it may. Objects
- * that an interrupted run created are ours.
- *
+ * Returns why a tunnel must not be registered: its name or its record belongs to another owner. Objects that an
+ * interrupted run created are ours.
  * @param ownsTunnel whether an unknown tunnel of that name is ours
  */
 export async function whyForeign(
@@ -196,8 +198,8 @@ export async function whyForeign(
 }
 
 /**
- * True if the tunnel has the secret that this stack derives for it, which proves that it is ours. If the API token may
- * not read it (as in previews), it is assumed to be ours; `up` checks it.
+ * Returns whether the tunnel has the secret that this stack derives for it, which proves that it is ours. If the API
+ * token may not read it (as in previews), it is assumed to be ours; `up` checks it.
  */
 export async function provesOwnership(
   api: CloudflareApi,

@@ -2,7 +2,7 @@
 
 import { createHmac } from "node:crypto";
 
-/** HMAC-SHA256 under the stack's secret; `purpose` keeps the uses apart. */
+/** Returns an HMAC-SHA256 under the stack's secret; `purpose` keeps the uses apart. */
 function keyed(secret: string, purpose: string, ...parts: readonly (string | number)[]): Buffer {
   return createHmac("sha256", secret)
     .update(JSON.stringify([`p2p ${purpose}`, ...parts]))
@@ -10,7 +10,7 @@ function keyed(secret: string, purpose: string, ...parts: readonly (string | num
 }
 
 /**
- * A tunnel's secret: base64 of 32 bytes, as Cloudflare requires.
+ * Derives a tunnel's secret: base64 of 32 bytes, as Cloudflare requires.
  * @param tunnel stable key: `node:<name>` or `entry`
  * @param generation a higher one gives another secret
  */
@@ -18,14 +18,14 @@ export function tunnelSecret(secret: string, tunnel: string, generation: number)
   return keyed(secret, "tunnel secret", tunnel, generation).toString("base64");
 }
 
-/** Content of the file for `cloudflared tunnel run --token-file`. */
+/** Returns the content of the file for `cloudflared tunnel run --token-file`. */
 export function tunnelToken(accountTag: string, tunnelId: string, tunnelSecret: string): string {
   return Buffer.from(JSON.stringify({ a: accountTag, t: tunnelId, s: tunnelSecret })).toString(
     "base64",
   );
 }
 
-/** The tunnel's secret in a token; undefined for an invalid one. */
+/** Returns the tunnel's secret in a token; undefined for an invalid token. */
 export function secretInToken(token: string): string | undefined {
   try {
     const value = JSON.parse(Buffer.from(token, "base64").toString("utf8")) as { s?: unknown };
@@ -35,12 +35,12 @@ export function secretInToken(token: string): string | undefined {
   }
 }
 
-/** Keyed digest of a content; 32 hexadecimal digits. */
+/** Returns a content's keyed digest of 32 hexadecimal digits. */
 export function contentDigest(secret: string, content: string): string {
   return keyed(secret, "content", content).toString("hex").slice(0, 32);
 }
 
-/** Eight digits that only this stack can compute; they identify its DNS records. */
+/** Returns eight digits that only this stack can compute; they identify its DNS records. */
 export function ownerMark(secret: string, hostname: string): string {
   return keyed(secret, "owner", hostname).toString("hex").slice(0, 8);
 }

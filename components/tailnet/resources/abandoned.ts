@@ -43,7 +43,10 @@ function knownDevices({ previous }: RunStart): KnownDevices {
   return { ...previous.tailnet.leftDevices, ...Object.fromEntries(last) };
 }
 
-/** @returns undefined if the device has to go; an empty text if it stays, as is usual for such a host */
+/**
+ * Returns why a host that has left keeps its device: undefined if the device has to go, and an empty text if staying is
+ * usual for such a host.
+ */
 function whyKept(name: string, { plan, previous }: RunStart, end: RunEnd): string | undefined {
   if (!plan.hosts.has(name) && previous.tailnet.sshHosts?.includes(name))
     return "SSH goes through it, so putting the entry back could not restore the host; if it is gone for good, delete the device in the admin console";
@@ -55,7 +58,7 @@ function whyKept(name: string, { plan, previous }: RunStart, end: RunEnd): strin
   return "the machine runs its own tailscaled; if it must leave the tailnet, delete the device in the admin console";
 }
 
-/** @returns those that the next run has to try again */
+/** Deletes the devices of these hosts, and returns those that the next run has to try again. */
 async function deleteDevices(
   left: KnownDevices,
   staying: string[],

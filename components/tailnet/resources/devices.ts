@@ -8,7 +8,10 @@ import { type Task, type TaskResult } from "../../fleet/rollout/resources/rollou
 import { tailnetApi } from "./settings";
 import { type FleetConfig } from "../../fleet/resources/config";
 
-/** Also called without a tailnet, because turning it off makes hosts leave. */
+/**
+ * Deletes the devices of hosts that have logged out. It also runs without a tailnet, because turning that off makes
+ * hosts leave.
+ */
 export async function deleteLeftDevices(
   tasks: ReadonlyMap<string, Task>,
   results: ReadonlyMap<string, TaskResult>,

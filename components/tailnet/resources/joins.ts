@@ -6,7 +6,7 @@ import { type Task } from "../../fleet/rollout/resources/rollout";
 
 export type JoiningTask = Task & { readonly join: NonNullable<Task["join"]> };
 
-/** True for a host that needs an auth key now. */
+/** Returns whether the host needs an auth key now. */
 export function isJoining(task: Task): task is JoiningTask {
   const { join, facts } = task;
   return (
@@ -14,7 +14,7 @@ export function isJoining(task: Task): task is JoiningTask {
   );
 }
 
-/** The task with its join postponed; the rest of it continues. */
+/** Returns the task with its join postponed; the rest of it continues. */
 export function waitingFor(task: JoiningTask, why: string): Task {
   const text = `tailnet: ${why}`;
   const decision = hold(text);

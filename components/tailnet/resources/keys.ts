@@ -62,17 +62,17 @@ export class TailnetKeys {
     return made;
   }
 
-  /** The key of a host; undefined if it has none. */
+  /** Returns a host's key; undefined if it has none. */
   ofHost(host: string): pulumi.Output<string> | undefined {
     return this.joins.get(host)?.key;
   }
 
-  /** Hosts whose key is in the state. */
+  /** Returns the hosts whose key is in the state. */
   hosts(): string[] {
     return [...this.joins.keys()].sort();
   }
 
-  /** The created keys of classes, with their expiry. */
+  /** Returns the registered keys of classes, with their expiry. */
   async made(): Promise<MadeKey[]> {
     const found = this.wanted.map(async (key) => {
       const resource = this.classes.get(keyName(key));
@@ -101,7 +101,7 @@ export interface MadeKey {
 }
 
 /**
- * Keys of classes that the run registers.
+ * Returns the keys of classes that the run registers.
  * @param canBeMade whether a key with these tags can be created
  */
 export function wantedKeys(
@@ -125,12 +125,12 @@ export function wantedKeys(
   });
 }
 
-/** True for a key of a class from the last finished run. */
+/** Returns whether the last finished run had this key of a class. */
 export function isKnown(key: WantedKey, { classKeys }: TailnetState): boolean {
   return classKeys.some((known) => keyName(known) === keyName(key));
 }
 
-/** Tags of keys that are created now. */
+/** Returns the tags of the keys that are created now. */
 export function tagsToGive(
   joins: readonly JoinKey[],
   classes: readonly WantedKey[],

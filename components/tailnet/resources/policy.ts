@@ -77,7 +77,7 @@ function decide(context: PolicyContext, survey: Survey): PolicyDecision | null {
 }
 
 /**
- * A refused host is left unchanged. Tags that only such hosts have would be removed from the policy, and their devices
+ * Returns why the policy must not be written if only refused hosts have a tag: it would be removed, and their devices
  * would be cut off.
  */
 function tagsOfRefused({ plan, deviceTags, previous }: PolicyContext): string | undefined {
@@ -92,7 +92,7 @@ function tagsOfRefused({ plan, deviceTags, previous }: PolicyContext): string | 
   return `the inventory has errors at ${names}, and no other host has their tags: the tailnet's policy is left unchanged until the file is corrected`;
 }
 
-/** Windows editors may put a byte order mark before the text, which HuJSON does not allow. */
+/** Reads the base policy. A byte order mark, which Windows editors may add and HuJSON does not allow, is dropped. */
 function readBase(path: string): string {
   const bytes = readFileSync(path);
   if (!isUtf8(bytes)) throw new PolicyTextError(`${path} is not UTF-8 text`);
@@ -121,7 +121,7 @@ function partOf({ settings, plan, deviceTags, leftOut = [] }: PolicyContext): Po
   });
 }
 
-/** Arguments for the policy's resource. */
+/** Returns the arguments for the policy's resource. */
 export function policyArgs(
   { settings, previous }: PolicyContext,
   survey: Survey,

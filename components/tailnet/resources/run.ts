@@ -31,11 +31,11 @@ import { logError, stackState } from "../../fleet/resources/stackRun";
 /** Outputs besides those of the hosts. */
 export interface TailnetOutputs {
   readonly tailnet: TailnetState;
-  /** The newest key of each class, for start scripts. Secret. */
+  /** The newest key of each class, for start scripts. It is a secret. */
   readonly startKeys: pulumi.Output<Record<string, string>>;
 }
 
-/** Only the API knows whether a policy that allows everything was saved on purpose. */
+/** The notice for a first policy. Only the API knows whether one that allows everything was saved on purpose. */
 const FIRST_POLICY =
   "the tailnet's policy allows everything, as a new tailnet's does, and is replaced. If Tailscale refuses that (Overwrite Protected), somebody has saved it: set policy.existing of p2p:tailnet to adopt, and run again";
 
@@ -72,7 +72,7 @@ export class TailnetRun {
     return new TailnetRun(known, api, survey, decision, asked);
   }
 
-  /** When keys for start scripts expire, by description. */
+  /** Returns when the keys for start scripts expire, by description. */
   expiries(): Record<string, string> {
     return expiriesOf(this.classKeys());
   }
@@ -83,7 +83,7 @@ export class TailnetRun {
     return wantedKeys(this.context, this.survey, canBeMade);
   }
 
-  /** The host's part for the tailnet. */
+  /** Returns the tools and services that the host needs for the tailnet. */
   part(host: DeployHostPlan, machine: Machine | undefined): HostPart {
     const { settings, config } = this.context;
     return tailnetPart(host, machine, { ...settings, mirror: config.mirror });
@@ -175,7 +175,7 @@ export class TailnetRun {
     return isNeeded || isThere ? [{ host: task.name, tags: task.join.spec.tags, isNeeded }] : [];
   }
 
-  /** False if the policy had to be written and this failed. */
+  /** Returns false if the policy had to be written and this failed. */
   private async isPolicyThere(): Promise<boolean> {
     const policy = this.tailnet?.policy;
     if (pulumi.runtime.isDryRun() || this.decision?.kind !== "write" || !policy) return true;

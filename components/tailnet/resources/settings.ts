@@ -4,7 +4,7 @@ import { apiAccess, SETTINGS } from "../credentials";
 import { type FleetConfig } from "../../fleet/resources/config";
 import { providerSettings } from "../../fleet/resources/scope";
 
-/** Access to the API with the provider's credentials; null without any. */
+/** Returns a client with the provider's credentials; null if there are none. */
 export async function tailnetApi({ scope, origin }: FleetConfig): Promise<TailnetApi | null> {
   const settings = await providerSettings(scope, "tailscale", SETTINGS);
   try {

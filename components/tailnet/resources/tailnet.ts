@@ -6,7 +6,7 @@ import { type DnsPlan } from "../dns";
 import { keyDescription, stamped } from "../plannedKeys";
 import { type Scope, TOP_LEVEL } from "../../fleet/resources/scope";
 
-/** Loaded only if needed, because it takes half a second. */
+/** Tailscale's Pulumi package. It is loaded only if needed, because that takes half a second. */
 export type TailscaleSdk = typeof tailscale;
 
 export type TailnetKey = InstanceType<TailscaleSdk["TailnetKey"]>;
@@ -95,7 +95,7 @@ export class Tailnet extends pulumi.ComponentResource {
     );
   }
 
-  /** Its `key` is a secret. */
+  /** Registers a reusable key for start scripts. Its `key` is a secret. */
   classKey(key: WantedKey): TailnetKey {
     return new this.args.sdk.TailnetKey(
       this.prefix + keyName(key),
@@ -111,7 +111,7 @@ export class Tailnet extends pulumi.ComponentResource {
     );
   }
 
-  /** Its `key` is a secret. */
+  /** Registers a single-use key for one host. Its `key` is a secret. */
   joinKey({ host, tags, isNeeded }: JoinKey): TailnetKey {
     return new this.args.sdk.TailnetKey(
       `${this.prefix}${host}-join-key`,

@@ -22,7 +22,7 @@ import { type TailnetContext } from "./policy";
 /** The tailnet's state before the run changes anything. */
 export interface TailnetSnapshot {
   readonly context: TailnetContext;
-  /** Null without credentials. */
+  /** The API's client; null without credentials. */
   readonly api: TailnetApi | null;
   readonly survey: Survey;
   readonly decision: PolicyDecision | null;
@@ -84,7 +84,7 @@ function dnsWarnings({ context, api, survey, dns: planned }: TailnetSnapshot): s
   return [`the tailnet's DNS settings were edited, and are reverted: ${differences}`];
 }
 
-/** Tags of the hosts that are logged in. Other hosts report themselves why they cannot join. */
+/** Returns the tags of the hosts that are logged in. Other hosts report themselves why they cannot join. */
 function joinedTags(
   hosts: readonly DeployHostPlan[],
   facts: ReadonlyMap<string, Facts | undefined>,
@@ -94,7 +94,7 @@ function joinedTags(
     .flatMap(({ authKey }) => authKey.tags);
 }
 
-/** The ports that a policy opens, or why that is unknown. */
+/** Returns the warnings that `find` gives, or one that says that the policy's text is invalid. */
 function orReason(find: () => string[]): string[] {
   try {
     return find();

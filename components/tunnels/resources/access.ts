@@ -25,7 +25,7 @@ export interface ServiceToken {
   readonly expiresAt: string;
 }
 
-/** By name: what has to exist before it is published, so that it is protected first. */
+/** For each name, the resource that has to exist before it is published, so that it is protected first. */
 export type Guards = ReadonlyMap<string, pulumi.Resource>;
 
 /** How long hosts wait for Access. What comes later is applied in the next run. */
@@ -68,13 +68,13 @@ export class TunnelAccess extends pulumi.ComponentResource {
     return token;
   }
 
-  /** Name at Cloudflare: of the policy, or of a numbered token or application. */
+  /** Returns the name at Cloudflare of the policy, or of a numbered token or application. */
   nameOf(number?: number | string): string {
     const { zone, mark } = this.args;
     return ["p2p", zone, ...(number === undefined ? [] : [number]), mark].join(" ");
   }
 
-  /** IDs of the resources that this run has registered, as far as they are known in time. */
+  /** Returns the IDs of the resources that this run has registered, as far as they are known in time. */
   async ids(): Promise<{
     readonly tokens: ReadonlyMap<number, string>;
     readonly policy: string | undefined;
@@ -95,7 +95,7 @@ export class TunnelAccess extends pulumi.ComponentResource {
     };
   }
 
-  /** undefined in the preview of a new one, and if it was not created in time. */
+  /** Returns a generation's token; undefined in the preview of a new one, and if it was not created in time. */
   async serviceToken(generation: number): Promise<ServiceToken | undefined> {
     const { clientId, clientSecret, expiresAt } = this.token(generation);
     const values = await Promise.all([

@@ -56,12 +56,12 @@ export class AccessGuard {
       );
   }
 
-  /** When the wanted token expires (ISO 8601); undefined if that is not known yet. */
+  /** Returns when the wanted token expires (ISO 8601); undefined if that is not known yet. */
   get expiresAt(): string | undefined {
     return this.token?.expiresAt || undefined;
   }
 
-  /** Content of the hosts' file; null if the token is not known yet. */
+  /** Returns the content of the hosts' token file; null if the token is not known yet. */
   content(): string | null {
     if (!this.token) return null;
     const { clientId, clientSecret } = this.token;
@@ -167,7 +167,7 @@ export class AccessGuard {
     }
   }
 
-  /** State for the next run. */
+  /** Returns the state for the next run. */
   memory(): TunnelState["access"] {
     return this.left;
   }

@@ -8,7 +8,7 @@ import { type RememberedTunnel } from "../../fleet/state/tunnels";
 import { providerSettings, type Scope } from "../../fleet/resources/scope";
 import { messageOf, report } from "./ownership";
 
-/** API access with the Cloudflare provider's credentials; null without any. */
+/** Returns a client with the Cloudflare provider's credentials; null if there are none. */
 export async function cloudflareApi(scope: Scope): Promise<CloudflareApi | null> {
   const keys = Object.keys(CLOUDFLARE_SETTINGS) as CloudflareSetting[];
   const given = await providerSettings(scope, "cloudflare", keys);
@@ -69,7 +69,10 @@ export async function deleteConnected(
   );
 }
 
-/** The next run finds them deleted, and takes them out of the state. */
+/**
+ * Deletes tunnels and their DNS records through the API. The next run finds them deleted, and takes them out of the
+ * state.
+ */
 export async function deleteWithNames(
   api: CloudflareApi,
   accountId: string,

@@ -13,8 +13,8 @@ import { resourcesOf } from "../../fleet/placement";
 import { isRefreshing, stackState } from "../../fleet/resources/stackRun";
 
 /**
- * Read from the state itself. The stack's outputs are only those of finished runs, and importing an object that is
- * already in the state would end with its deletion.
+ * Reads Cloudflare's entries from the state itself. The stack's outputs are only those of finished runs, and importing
+ * an object that is already in the state would end with its deletion.
  */
 export async function stateEntries({ prefix }: Scope = TOP_LEVEL): Promise<StateEntries> {
   return readEntries(resourcesOf(await stackState(), prefix), prefix);

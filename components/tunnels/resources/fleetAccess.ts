@@ -29,7 +29,7 @@ export interface TunnelAccessControl {
     nodes: readonly string[],
     seen: ReadonlyMap<string, Facts | undefined>,
   ): Promise<Guards>;
-  /** Whether the name may be published. */
+  /** Returns whether the name may be published. */
   guards(hostname: string): boolean;
   secret(): Secret | null;
   exposure(): Notice | null;
@@ -52,7 +52,10 @@ export class FleetAccess implements TunnelAccessControl {
     private readonly ownership: TunnelOwnership,
   ) {}
 
-  /** A preview expects Access to guard every name, unless the engine will skip its resources. */
+  /**
+   * Returns whether the name may be published. A preview expects Access to guard every name, unless the engine will
+   * skip its resources.
+   */
   guards(hostname: string): boolean {
     if (!this.args.settings.access) return true;
     if (!pulumi.runtime.isDryRun()) return this.guarded?.has(hostname) === true;
@@ -65,12 +68,12 @@ export class FleetAccess implements TunnelAccessControl {
     return this.guard !== undefined;
   }
 
-  /** When the fleet's service token expires (ISO 8601); undefined if that is not known yet. */
+  /** Returns when the fleet's service token expires (ISO 8601); undefined if that is not known yet. */
   get expiresAt(): string | undefined {
     return this.guard?.expiresAt;
   }
 
-  /** Without the API, only a token of an earlier run can be valid. */
+  /** Reports drift and creates the service token. Without the API, only a token of an earlier run can be valid. */
   async open(): Promise<void> {
     const { settings, previous } = this.args;
     const { survey, objects, outage, accessMark: mark } = this.ownership;
@@ -191,7 +194,7 @@ export class FleetAccess implements TunnelAccessControl {
     return served.flat();
   }
 
-  /** Names that others than the fleet reach now. */
+  /** Returns the names that others than the fleet reach now. */
   private get exposed(): string[] {
     const records = this.ownership.survey?.records ?? [];
     const isServed = (hostname: string): boolean =>
@@ -200,7 +203,7 @@ export class FleetAccess implements TunnelAccessControl {
     return [...new Set([...drifted, ...this.ownership.unguardedNames()])].sort();
   }
 
-  /** Names of other stacks' tunnels: those that are planned, and those that are still published. */
+  /** Returns the names of other stacks' tunnels: those that are planned, and those that are still published. */
   private namesElsewhere(own: readonly string[]): string[] {
     const { others, previous, secret } = this.args;
     if (!others) return [];
@@ -218,7 +221,7 @@ export class FleetAccess implements TunnelAccessControl {
     ];
   }
 
-  /** Content of the hosts' file; null if the token is not known yet. */
+  /** Returns the content of the hosts' token file; null if the token is not known yet. */
   secret(): Secret | null {
     const content = this.guard?.content() ?? null;
     return content === null ? null : { content, digest: contentDigest(this.args.secret, content) };
@@ -235,7 +238,7 @@ export class FleetAccess implements TunnelAccessControl {
     return { light: isExpected ? "yellow" : "red", reason: openText(exposed) };
   }
 
-  /** State for the next run. */
+  /** Returns the state for the next run. */
   memory(): TunnelState["access"] {
     return this.guard?.memory() ?? null;
   }

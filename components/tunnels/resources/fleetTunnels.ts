@@ -11,7 +11,7 @@ import { cloudflareApi } from "./connections";
 import { type FleetTunnels } from "./types";
 import { type Scope } from "../../fleet/resources/scope";
 
-/** Resolves once every tunnel's ID is known, or has failed. */
+/** Registers the fleet's tunnels, and resolves once every tunnel's ID is known or has failed. */
 export async function openFleetTunnels(
   config: FleetConfig,
   { plan, part, partial }: Pick<RunStart, "plan" | "part" | "partial">,

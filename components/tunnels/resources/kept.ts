@@ -5,7 +5,10 @@ import { ENTRY_KEY, nodeOfKey, type RememberedTunnel } from "../../fleet/state/t
 import { type Survey } from "../survey";
 import { type TunnelsArgs } from "./types";
 
-/** A skipped or refused host is left unchanged, and so is its tunnel with its name; also the entry, if no other host serves it. */
+/**
+ * Returns the tunnels of skipped and refused hosts, which stay unchanged with their names; also the entry, if no other
+ * host serves it.
+ */
 export function idleTunnels(args: TunnelsArgs): [string, RememberedTunnel][] {
   const { previous, plan, tunnels, others, isRemoval = false } = args;
   const isIdle = (node: string): boolean => {
@@ -20,7 +23,9 @@ export function idleTunnels(args: TunnelsArgs): [string, RememberedTunnel][] {
   return [...idle, ...known.filter(([key]) => key === ENTRY_KEY && keepsEntry)];
 }
 
-/** IDs of these tunnels that have connections, from a host whose connector this run may not have stopped. */
+/**
+ * Returns those of the IDs whose tunnels have connections, from a host whose connector this run may not have stopped.
+ */
 export function stillConnected(
   ids: readonly string[],
   { previous, plan }: TunnelsArgs,

@@ -1,4 +1,4 @@
-/** For a stack without tunnels: prepares the remaining ones for their deletion by the engine. */
+/** Prepares the remaining tunnels of a stack that no longer has any for their deletion by the engine. */
 
 import * as pulumi from "@pulumi/pulumi";
 import { type TunnelState } from "../../fleet/state/tunnels";

@@ -34,7 +34,8 @@ export function warnOfLimits(
 }
 
 /**
- * For a run with new tunnels. `up` creates them through the API and imports them, so no plan can have their IDs.
+ * Refuses an update plan in a run with new tunnels. `up` creates them through the API and imports them, so no plan can
+ * have their IDs.
  * @throws RunError in an update with a plan, before it has created any
  */
 export function refusePlan(): void {

@@ -8,11 +8,11 @@ import { planTunnels, type TunnelPlan } from "../plan";
 import { type FleetConfig } from "../../fleet/resources/config";
 
 export interface OtherStacks {
-  /** What the other stacks have. */
+  /** The tunnels of the other stacks. */
   readonly tunnels: TunnelPlan;
-  /** Whether another stack takes the node's tunnel over, or has done so. */
+  /** Returns whether another stack takes the node's tunnel over, or has done so. */
   has(node: string): boolean;
-  /** Whether the node belongs to another stack, which takes its tunnel over only when it deploys the node. */
+  /** Returns whether the node belongs to another stack, which takes its tunnel over only when it deploys the node. */
   isIdle(node: string): boolean;
   /**
    * Content of the hosts' file with the service token, from the stack that makes it; undefined: this one makes it, and

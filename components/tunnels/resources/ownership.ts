@@ -40,7 +40,7 @@ export class TunnelOwnership {
     this.objects = new KnownObjects(entries.known, existing(undefined));
   }
 
-  /** Entries whose object an earlier run found deleted. */
+  /** Returns the entries whose object an earlier run found deleted. */
   get forgotten(): readonly StateEntry[] {
     return this.entries.forgotten;
   }
@@ -65,7 +65,7 @@ export class TunnelOwnership {
     ];
   }
 
-  /** How the tunnel is registered; its ID comes from the state, or from the last finished run. */
+  /** Returns how the tunnel is registered; its ID comes from the state, or from the last finished run. */
   tunnelRegistration(key: string, adopted: string | null = null): Registration {
     const registration = this.registration("tunnel", key, adopted);
     const { id = null } = this.args.previous?.tunnels[key] ?? {};
@@ -76,7 +76,7 @@ export class TunnelOwnership {
     return this.registration("record", key, adopted);
   }
 
-  /** The secret with which the engine created the tunnel; undefined for an imported one. */
+  /** Returns the secret with which the engine created the tunnel; undefined for an imported one. */
   secretInState(key: string): string | undefined {
     const secret = this.objects.output(roleOf("tunnel", key), "tunnelSecret");
     return typeof secret === "string" ? secret : undefined;
@@ -97,13 +97,13 @@ export class TunnelOwnership {
     if (this.outage !== undefined) report(this.outage);
   }
 
-  /** Suffix that identifies our Access objects. */
+  /** Returns the suffix that identifies our Access objects. */
   get accessMark(): string {
     const { settings, secret } = this.args;
     return ownerMark(secret, `access ${settings.zone}`);
   }
 
-  /** Name of another owner's Access application for a name that ours has to protect. */
+  /** Returns the name of another owner's Access application for a name that ours has to protect. */
   foreignGuard(hostname: string): string | undefined {
     if (!this.args.settings.access || !this.survey) return undefined;
     const { accessMark, objects } = this;
@@ -153,7 +153,7 @@ export class TunnelOwnership {
     }
   }
 
-  /** Why the tunnel is not registered, or, if it is in the state, registered unchanged. */
+  /** Returns why the tunnel is not registered or, if it is in the state, registered unchanged. */
   async whyNot(wanted: Wanted): Promise<string | undefined> {
     const { api, settings, secret } = this.args;
     const { survey, outage } = this;

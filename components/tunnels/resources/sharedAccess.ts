@@ -10,7 +10,7 @@ import { FleetAccess, openText, type TunnelAccessControl } from "./fleetAccess";
 import { type TunnelOwnership } from "./ownership";
 import { type TunnelsArgs } from "./types";
 
-/** Of this stack, or what the stack with the voters shares. */
+/** Returns this stack's own access control, or the one that the stack with the voters shares. */
 export function accessControl(args: TunnelsArgs, ownership: TunnelOwnership): TunnelAccessControl {
   const token = args.others?.accessToken;
   return token === undefined

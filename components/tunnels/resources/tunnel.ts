@@ -103,12 +103,18 @@ export abstract class Tunnel extends pulumi.ComponentResource {
   }
 }
 
-/** Only imports objects that the state does not have yet: importing one twice could end with its deletion. */
+/**
+ * Returns the option to import an object, only if the state does not have it yet: importing one twice could end with
+ * its deletion.
+ */
 function imported(owner: string, { id, isInState }: Registration): { import?: string } {
   return id === null || isInState ? {} : { import: `${owner}/${id}` };
 }
 
-/** `up` updates objects before their import. A preview does not, so there the differences are ignored. */
+/**
+ * Returns the keys whose differences a preview ignores. `up` updates objects before their import, but a preview does
+ * not.
+ */
 function unprepared({ id, isInState }: Registration, keys: readonly string[]): string[] {
   return id !== null && !isInState && pulumi.runtime.isDryRun() ? [...keys] : [];
 }

@@ -23,7 +23,7 @@ export class TunnelMaker {
     private readonly ownership: TunnelOwnership,
   ) {}
 
-  /** What was deleted or changed at Cloudflare since the last finished run. */
+  /** Returns what was deleted or changed at Cloudflare since the last finished run. */
   drift(): string[] {
     return Object.keys(this.args.previous?.tunnels ?? {}).flatMap((key) => this.driftOf(key));
   }
@@ -80,7 +80,8 @@ export class TunnelMaker {
   }
 
   /**
-   * How the tunnel's record is registered; `up` creates or updates it first. null: the name is not published.
+   * Returns how the tunnel's record is registered, or null if the name is not published. `up` creates or updates it
+   * first.
    * @param tunnel `wanted` is null if everything stays unchanged
    * @param isGuarded whether Access guards the name, which is not published or changed otherwise
    */
@@ -104,7 +105,7 @@ export class TunnelMaker {
     return registration.isInState ? { ...registration, id: registration.id ?? known } : null;
   }
 
-  /** Whether the tunnel had the current secret after the last run, and no connector with another one. */
+  /** Returns whether the tunnel had the current secret after the last run, and no connector with another one. */
   hasSecret(key: string): boolean {
     const { previous, secret } = this.args;
     const made = this.ownership.secretInState(key);
@@ -122,7 +123,7 @@ export class TunnelMaker {
     return this.keptSecrets.get(key) ?? tunnelSecret(secret, key, settings.tokenGeneration);
   }
 
-  /** What requests to the API need; undefined in a preview, and while Cloudflare cannot be used. */
+  /** Returns what requests to the API need; undefined in a preview, and while Cloudflare cannot be used. */
   private get maker(): { api: CloudflareApi; survey: Survey } | undefined {
     const { api } = this.args;
     const { survey } = this.ownership;

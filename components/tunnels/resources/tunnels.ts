@@ -35,7 +35,7 @@ import { accessControl } from "./sharedAccess";
 
 interface Registered {
   readonly tunnel: Tunnel;
-  /** undefined in the preview of a new one. */
+  /** The tunnel's ID; undefined in the preview of a new one. */
   readonly id: string | undefined;
   readonly hostname: string;
   readonly port: number;
@@ -49,7 +49,7 @@ interface Registered {
   record: string | null;
 }
 
-/** Resolves once every tunnel's ID is known, or has failed. */
+/** Registers the tunnels, and resolves once every tunnel's ID is known or has failed. */
 export async function openTunnels(args: TunnelsArgs): Promise<FleetTunnels> {
   const tunnels = new Tunnels(args, new TunnelOwnership(args, await stateEntries(args.scope)));
   await tunnels.open();
@@ -118,7 +118,7 @@ class Tunnels implements FleetTunnels {
     return true;
   }
 
-  /** The host's connectors and their secrets; undefined for a host without a tunnel. */
+  /** Returns the host's connectors and their secrets; undefined for a host without a tunnel. */
   part(host: DeployHostPlan): HostPart | undefined {
     const own = this.registered.get(nodeKey(host.name));
     if (!own || this.whyWaiting(host.name) !== undefined) return undefined;
@@ -142,7 +142,7 @@ class Tunnels implements FleetTunnels {
     });
   }
 
-  /** Why a host has to wait for its tunnel; undefined if it does not. */
+  /** Returns why a host has to wait for its tunnel; undefined if it does not. */
   whyWaiting(node: string): string | undefined {
     const refused = this.refused.get(nodeKey(node));
     return refused === undefined ? undefined : `tunnel: ${refused}`;
@@ -231,7 +231,7 @@ class Tunnels implements FleetTunnels {
       await deleteWithNames(api, settings.accountId, this.zoneId, this.revoked);
   }
 
-  /** URLs of the entry and of all nodes whose tunnel exists or will be created. */
+  /** Returns the URLs of the entry and of all nodes whose tunnel exists or will be created. */
   urls(): { readonly nodes: Readonly<Record<string, string>>; readonly entry: string | null } {
     const { tunnels, others } = this.args;
     return urlsOf(tunnels, others, (key) => this.registered.has(key));
@@ -241,7 +241,7 @@ class Tunnels implements FleetTunnels {
     return this.access.exposure();
   }
 
-  /** State for the next run. */
+  /** Returns the state for the next run. */
   memory(): TunnelState | null {
     const { zoneId } = this;
     const { settings, previous } = this.args;

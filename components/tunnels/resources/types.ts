@@ -36,9 +36,9 @@ export interface TunnelsArgs {
 export interface FleetTunnels {
   /** The service token for all names; expiry in ISO 8601. */
   readonly access?: { readonly expiresAt: string | undefined; secret(): Secret | null };
-  /** The host's part for its tunnels; undefined if it has none. */
+  /** Returns the host's connectors and their secrets; undefined if it has no tunnel. */
   part(host: DeployHostPlan): HostPart | undefined;
-  /** Why a host has to wait for its tunnel; undefined if it does not. */
+  /** Returns why a host has to wait for its tunnel; undefined if it does not. */
   whyWaiting(node: string): string | undefined;
   /**
    * Publishes the DNS names.
@@ -54,9 +54,9 @@ export interface FleetTunnels {
   close(mayRun: (node: string) => boolean, isRevoked?: (node: string) => boolean): Promise<void>;
   /** Deletes the names and tunnels of revoked nodes through the API, where the engine will not. */
   deleteClosed(): Promise<void>;
-  /** null: no open name was found. */
+  /** Returns a notice about names that are open to everybody; null if none was found. */
   exposure(): Notice | null;
   urls(): { readonly nodes: Readonly<Record<string, string>>; readonly entry: string | null };
-  /** State for the next run; null without tunnels. */
+  /** Returns the state for the next run; null without tunnels. */
   memory(): TunnelState | null;
 }
