@@ -19,7 +19,7 @@ interface Section {
 }
 
 /**
- * A patch in the format of `git diff`, for `git apply` and pull requests.
+ * Returns a patch in the format of `git diff`, for `git apply` and pull requests.
  * @returns empty if the texts are equal
  */
 export function textDiff(file: string, before: string, after: string): string {
@@ -30,7 +30,7 @@ export function textDiff(file: string, before: string, after: string): string {
 }
 
 /**
- * A patch without context for `patch`, in which each hunk names its hosts.
+ * Returns a patch without context for `patch`, in which each hunk names its hosts.
  * @param edits in the order of the text, without overlaps
  */
 export function editDiff(file: string, before: string, edits: readonly Edit[]): string {
@@ -50,7 +50,7 @@ export function editDiff(file: string, before: string, edits: readonly Edit[]): 
   return lines.join("\n");
 }
 
-/** Lines that differ, as `-is` and `+want`, without context; at most `max` of them. */
+/** Returns at most `max` lines that differ, as `-is` and `+want`, without context. */
 export function lineDiff(is: string, want: string, max = 40): string {
   const lines = diffArrays(is.split("\n"), want.split("\n"))
     .filter(({ added, removed }) => added || removed)
@@ -63,7 +63,7 @@ function hunksOf(before: string, after: string, context: number): StructuredPatc
   return structuredPatch("", "", before, after, "", "", { context }).hunks;
 }
 
-/** The offsets are the numbers of lines in front of the compared texts. */
+/** Returns a hunk's `@@` line. The offsets are the numbers of lines in front of the compared texts. */
 function header(hunk: StructuredPatchHunk, oldOffset = 0, newOffset = 0): string {
   // An empty range is named by the line above it.
   const range = (start: number, count: number): string =>

@@ -15,7 +15,7 @@ export interface HttpRequest {
   readonly redirect?: "follow" | "error" | "manual";
   /** Milliseconds for one attempt, including the response's body. */
   readonly deadline: number;
-  /** Sending the request twice has the same effect as sending it once. @default true for GET and HEAD */
+  /** True if sending the request twice has the same effect as sending it once. @default true for GET and HEAD */
   readonly idempotent?: boolean;
   /** Milliseconds before the first retry if the server names no time; it doubles with every retry. */
   readonly pause?: number;
@@ -25,7 +25,7 @@ export interface HttpRequest {
   readonly transport?: Transport;
 }
 
-/** Must reject with the signal's reason when it is aborted. */
+/** Sends one attempt. It must reject with the signal's reason when it is aborted. */
 export type Transport = (request: Request, signal: AbortSignal) => Promise<Response>;
 
 export const ATTEMPTS = 3;
@@ -98,7 +98,10 @@ export async function sendRequest(url: string, request: HttpRequest): Promise<Re
   }
 }
 
-/** Milliseconds that a Retry-After header asks to wait; undefined if it is missing or invalid (RFC 9110, 10.2.3). */
+/**
+ * Returns the milliseconds that a Retry-After header asks to wait; undefined if it is missing or invalid (RFC 9110,
+ * 10.2.3).
+ */
 export function retryAfter(header: string | null, now: number): number | undefined {
   if (header === null) return undefined;
   if (/^\d+(\.\d+)?$/.test(header)) return Number(header) * 1000;
@@ -108,7 +111,7 @@ export function retryAfter(header: string | null, now: number): number | undefin
   return Number.isNaN(wait) ? undefined : Math.max(0, wait);
 }
 
-/** A date is compared with the server's clock, because ours may differ. */
+/** Returns the wait that a response asks for. A date is compared with the server's clock, because ours may differ. */
 export function requestedWait(headers: Headers): number | undefined {
   return retryAfter(
     headers.get("retry-after"),
@@ -120,7 +123,10 @@ function hasSecretHeader({ headers = {} }: HttpRequest): boolean {
   return Object.keys(headers).some((name) => isSecretName(name) && !/^authorization$/i.test(name));
 }
 
-/** The built-in error quotes the invalid value, which is usually a token. */
+/**
+ * Builds the headers with an error of our own, because the built-in one quotes the invalid value, which is usually a
+ * token.
+ */
 function checkedHeaders(headers: HttpRequest["headers"]): Headers {
   try {
     return new Headers(headers);

@@ -32,7 +32,7 @@ function secretsIn(value: string): string[] {
   return [token, ...Buffer.from(token, "base64").toString().split(":")];
 }
 
-/** The reason in the body of an error response, on one line. Empty if it has none, or is an HTML page. */
+/** Returns the reason in the body of an error response, on one line; empty if it has none, or is an HTML page. */
 export function serviceReason(body: string): string {
   try {
     return reasonIn(JSON.parse(body));
@@ -42,7 +42,7 @@ export function serviceReason(body: string): string {
 }
 
 /**
- * Like `serviceReason`, for a parsed body.
+ * Returns the reason like `serviceReason`, from a parsed body.
  * @param mask gets the whole text, because it may not recognize a secret that is cut
  */
 export function reasonIn(body: unknown, mask = (text: string): string => text): string {
@@ -51,7 +51,7 @@ export function reasonIn(body: unknown, mask = (text: string): string => text): 
 
 const shorten = (text: string): string => singleLine(text).trim().slice(0, MAX_REASON);
 
-/** The most specific key first: Vast.ai has a code in `error` and the text in `msg`. */
+/** Keys that may hold the message, the most specific first: Vast.ai has a code in `error` and the text in `msg`. */
 const MESSAGE_KEYS = ["message", "msg", "detail", "error_description", "error", "title"];
 
 function messagesIn(value: unknown): string[] {
@@ -67,7 +67,7 @@ function messagesIn(value: unknown): string[] {
   return [...main, ...messagesIn(fields["errors"])];
 }
 
-/** GitLab reports invalid input by field: `{"title": ["is too long"]}`. */
+/** Reads errors by field, as GitLab reports invalid input: `{"title": ["is too long"]}`. */
 function fieldErrors(value: unknown): string[] {
   if (typeof value !== "object" || value === null || Array.isArray(value)) return [];
   return Object.entries(value).flatMap(([field, errors]) =>
@@ -75,7 +75,7 @@ function fieldErrors(value: unknown): string[] {
   );
 }
 
-/** Why `sendRequest` got no response. fetch puts the reason into `cause`. */
+/** Returns why `sendRequest` got no response. fetch puts the reason into `cause`. */
 export function whyNoAnswer(error: unknown): string {
   const { name, message, cause } = error as Partial<Error>;
   if (name === "TimeoutError") return "no answer in time";

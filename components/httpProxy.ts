@@ -4,10 +4,10 @@ import { BlockList, isIP } from "node:net";
 import type { Dispatcher } from "undici";
 import { whyNoAnswer } from "./httpErrors";
 
-/** A proxy would look for these on its own machine. */
+/** Hosts that are never reached through a proxy, which would look for them on its own machine. */
 const LOCAL = ["localhost", "127.0.0.1", "::1"];
 
-/** Upper case first, as in the Pulumi CLI and its plugins. */
+/** Reads a variable, in upper case first, as the Pulumi CLI and its plugins do. */
 const variable = (name: string, env: NodeJS.ProcessEnv): string =>
   (env[name] || env[name.toLowerCase()] || "").trim();
 
@@ -57,7 +57,7 @@ function isInRange(address: string, range: string): boolean {
 }
 
 /**
- * Like `fetch`. The proxy is chosen again after each redirect.
+ * Sends a request like `fetch`, through the operator's proxy, which is chosen again after each redirect.
  * @throws TypeError that names the proxy, if there is no response through it
  */
 export async function fetchWithProxy(request: Request, signal: AbortSignal): Promise<Response> {
@@ -98,7 +98,7 @@ export async function fetchWithProxy(request: Request, signal: AbortSignal): Pro
   }
 }
 
-/** The proxy's refusal of a tunnel is the cause of a cause. */
+/** Returns the error whose cause is the innermost one: a proxy's refusal of a tunnel is the cause of a cause. */
 function innermost(error: unknown): unknown {
   const { cause } = error as { cause?: { cause?: unknown } };
   return cause?.cause ? innermost(cause) : error;

@@ -6,41 +6,49 @@ import { maskLogins } from "../hosts/logins";
 /** Control characters but newline and tab, direction marks, and invisible characters that no script needs. */
 const CONTROL =
   /[\u0000-\u0008\u000b-\u001f\u007f-\u009f\u061c\u200b\u200e\u200f\u2028-\u202e\u2060-\u206f\ufeff\u{e0000}-\u{e007f}]/gu;
-/** GitHub's runner obeys these at the start of a line, where wrapping can put any word. */
+/** Matches the commands that GitHub's runner obeys at the start of a line, where wrapping can put any word. */
 const WORKFLOW_COMMAND =
   /(?<=:)(?=:(?:add-\w+|set-\w+|internal-[\w-]+|(?:end)?group|debug|echo|error|notice|warning|remove-matcher|save-state|stop-commands)(?:\s|::))/gi;
-/** Obeyed anywhere in a line: `##[error]` by GitHub, `##vso[` by Azure, `##teamcity[`; `<{%fg 1%}>` by Pulumi. */
+/**
+ * Matches what is obeyed anywhere in a line: `##[error]` by GitHub, `##vso[` by Azure, `##teamcity[`; `<{%fg 1%}>` by
+ * Pulumi.
+ */
 const DIRECTIVE = /(?<=##)(?=(?:vso|teamcity)?\[)|(?<=<\{)(?=%)/gi;
 
-/** Text that commands no terminal, CI runner or Pulumi, and shows no password of an address. Newline and tab stay. */
+/**
+ * Returns the text so that it commands no terminal, CI runner or Pulumi, and shows no password of an address. Newline
+ * and tab stay.
+ */
 export function clean(value: string): string {
   const visible = value.replace(CONTROL, "");
   return maskLogins(visible).replace(WORKFLOW_COMMAND, " ").replace(DIRECTIVE, " ");
 }
 
-/** Like `clean`, and the text cannot add a line that looks like one of ours. */
+/**
+ * Cleans like `clean`, and also removes line breaks, so that the text cannot add a line that looks like one of ours.
+ */
 export function singleLine(value: string): string {
   return clean(value).replace(/[\n\t]+/g, " ");
 }
 
-/** One line, cleaned and cut to `max` characters. */
+/** Accepts a text, and makes it one clean line of at most `max` characters. */
 export const text = (max: number) =>
   z.string().transform((value) => singleLine(value).slice(0, max));
 
-/** The same with its line breaks: the content of a file, or a diff. */
+/** Accepts a text like `text`, but keeps its line breaks: for the content of a file, or a diff. */
 export const lines = (max: number) => z.string().transform((value) => clean(value).slice(0, max));
 
-/** A whole number from 0 to 2^53. */
+/** Accepts a whole number from 0 to 2^53. */
 export const count = z.int().nonnegative();
 
-/** At most `max` items; the rest is dropped. */
+/** Accepts a list, and keeps its first `max` items. */
 export const list = <T extends z.ZodType>(item: T, max: number) =>
   z
     .array(z.unknown())
     .transform((items) => items.slice(0, max))
     .pipe(z.array(item));
 
-/** At most `max` entries; keys are cleaned and cut to 300 characters. */
+/** Accepts a mapping, and keeps its first `max` entries; keys are cleaned and cut to 300 characters. */
 export const record = <T extends z.ZodType>(value: T, max: number) =>
   z
     .record(z.string(), z.unknown())
@@ -87,7 +95,9 @@ export function parseOutput<T extends z.ZodType>(
   return { ok: false, error: `${what}: ${failure}` };
 }
 
-/** Candidates for an object, each to the end of its line: the last line first, and the outermost first on a line. */
+/**
+ * Yields candidates for an object, each to the end of its line: the last line first, and the outermost first on a line.
+ */
 function* objectsIn(output: string): Generator<string> {
   for (const line of output.split("\n").reverse())
     for (const { index } of line.matchAll(/^\{|\{"/g)) yield line.slice(index);

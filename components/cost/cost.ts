@@ -11,12 +11,12 @@ import { type WorkStatus } from "../fleet/work/types";
 
 export interface Price {
   readonly perHour: number;
-  /** ISO 4217. */
+  /** The ISO 4217 code. */
   readonly currency: string;
 }
 
 export interface CostSum {
-  /** Currency to the sum of the known prices; currencies are never converted. */
+  /** The sum of the known prices in each currency; currencies are never converted. */
   readonly perDay: Readonly<Record<string, number>>;
   readonly hosts: readonly string[];
   /** Those of the hosts whose price is unknown, and so is missing from the sum. */
@@ -28,7 +28,7 @@ export type UnusedKind = (typeof UNUSED_KINDS)[number];
 
 export interface FleetCost {
   readonly total: CostSum;
-  /** Sorted by name. */
+  /** The sum of each provider, sorted by name. */
   readonly providers: readonly (CostSum & { readonly provider: string })[];
   /** Machines that are paid for and not seen to work. None is in two of the sums. */
   readonly unused: Readonly<Record<UnusedKind, CostSum>>;
@@ -69,7 +69,10 @@ export function priceOf(host: Host | undefined): Price | null {
   return price ? { perHour: price.perHour, currency: price.currency ?? DEFAULT_CURRENCY } : null;
 }
 
-/** A drained host is meant to be idle, but is rented for its jobs, unlike a coordinator. */
+/**
+ * Returns why a host does no work, or null. A drained host is meant to be idle, but counts, because it is rented for
+ * its jobs, unlike a coordinator.
+ */
 export function unusedKindOf({ state, gpu, work }: SeenHost): UnusedKind | null {
   if (state !== "HEALTHY") return UNUSED_BY_STATE[state];
   if (gpu?.problem) return "broken";
@@ -110,7 +113,7 @@ export function fleetCost(
   };
 }
 
-/** The team's own machines are no rentals, unless it gives them a price. */
+/** Returns whether a host costs nothing. The team's own machines are free unless it gives them a price. */
 function isFree({ price, provider }: Host): boolean {
   return price ? price.perHour === 0 : provider === "local";
 }

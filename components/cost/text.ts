@@ -16,7 +16,7 @@ const UNUSED_NAMES: Readonly<Record<UnusedKind, string>> = {
 /** Number of names in one line; `--json` has all of them. */
 const SHOWN_HOSTS = 6;
 
-/** Making a format takes much longer than using it. */
+/** The formats by currency, cached because making one takes much longer than using it. */
 const formats = new Map<string, Intl.NumberFormat>();
 
 function money(amount: number, currency: string): string {
@@ -29,7 +29,7 @@ function money(amount: number, currency: string): string {
 const countOf = ({ length }: readonly string[]): string =>
   `${length} ${length === 1 ? "host" : "hosts"}`;
 
-/** Such as `$8.40 a day`, or `unknown`. */
+/** Returns a text such as `$8.40 a day`, or `unknown`. */
 export function describePrice(price: Price | null): string {
   return price === null ? "unknown" : `${money(price.perHour * 24, price.currency)} a day`;
 }
@@ -38,20 +38,20 @@ export function hasPrices({ hosts, unknown }: CostSum): boolean {
   return hosts.length > unknown.length;
 }
 
-/** Such as `$52.10 + €1.20 a day`. With an unknown price the sum is only a lower bound. */
+/** Returns a text such as `$52.10 + €1.20 a day`. With an unknown price the sum is only a lower bound. */
 export function describeSum(sum: CostSum): string {
   if (!hasPrices(sum)) return "unknown";
   const amounts = Object.entries(sum.perDay).map(([currency, amount]) => money(amount, currency));
   return `${sum.unknown.length > 0 ? "at least " : ""}${amounts.join(" + ")} a day`;
 }
 
-/** The kinds of unused machines that the fleet has. */
+/** Returns the sum for each kind of unused machines that the fleet has. */
 export function unusedSums({ unused }: FleetCost): { name: string; sum: CostSum }[] {
   const sums = UNUSED_KINDS.map((kind) => ({ name: UNUSED_NAMES[kind], sum: unused[kind] }));
   return sums.filter(({ sum }) => sum.hosts.length > 0);
 }
 
-/** The total, then a line for each provider and each kind of unused machines. None without rentals. */
+/** Returns the total, then a line for each provider and each kind of unused machines; no lines without rentals. */
 export function describeCost(cost: FleetCost): string[] {
   const { total, providers } = cost;
   if (total.hosts.length === 0) return [];

@@ -9,13 +9,13 @@ import { count, list, parseOutput, singleLine, text } from "../untrusted";
 
 /** The copier ends a copy that stalls; this only has to outlast 100 GB on a slow line. */
 const DEADLINE_MILLISECONDS = 24 * 3600 * 1000;
-/** Other nodes can read nothing else, such as a RAM drive. */
+/** Matches the paths that other nodes can read. Anything else, such as a RAM drive, is out of their reach. */
 const SHARED = /^(models|data)\//;
 
 const answer = z.object({
   files: count,
   bytes: count,
-  /** Relative to the leader's ai-service folder. */
+  /** The folder with the copies, relative to the leader's ai-service folder. */
   folder: text(200),
   /** The number of problems; `problems` has the first ones. */
   failed: count,

@@ -31,7 +31,7 @@ export const drainFeature: Feature = ({ connector, config, plan }): Promise<Feat
   });
 };
 
-/** True if this run removes a daemon from the host. */
+/** Returns whether this run removes a daemon from the host. */
 function isRetiring({ activate, facts }: Task): boolean {
   const hasRelease = (facts?.release.current ?? null) !== null;
   return activate.spec.state === "absent" && activate.decision.kind === "needed" && hasRelease;

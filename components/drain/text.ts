@@ -15,12 +15,12 @@ const NOT_ENFORCED: Readonly<Record<DrainFact["forwarder"], string | null>> = {
   silent: "its forwarder does not answer",
 };
 
-/** Why new work may still reach a drained host; null if it cannot. */
+/** Returns why new work may still reach a drained host; null if it cannot. */
 export function whyNotEnforced({ forwarder }: Pick<DrainFact, "forwarder">): string | null {
   return NOT_ENFORCED[forwarder];
 }
 
-/** For the host's line in status. */
+/** Describes a drain for the host's line in status. */
 export function describeDrain(drain: DrainFact): string {
   const since = drain.since === null ? "" : ` since ${oneLine(minute(drain.since))}`;
   const operator = drain.operator === null ? "" : ` by ${oneLine(drain.operator)}`;
@@ -28,12 +28,12 @@ export function describeDrain(drain: DrainFact): string {
   return `drained${since}${operator}${gap === null ? "" : `, but may still get work: ${gap}`}`;
 }
 
-/** True when every game and model of the host is known to have a copy. */
+/** Returns whether every game and model of the host is known to have a copy. */
 export function isAllCopied(data: UniqueData): boolean {
   return data.known && data.models + data.games + data.notCompared === 0;
 }
 
-/** One sentence, without the names of files. */
+/** Describes the host's unique data in one sentence, without the names of files. */
 export function summarizeData(data: UniqueData): string {
   if (!data.known) return `its games and models could not be listed: ${oneLine(data.reason)}`;
   const { models, games, bytes, notCompared, comparedWith, notAsked } = data;
@@ -52,7 +52,7 @@ export function summarizeData(data: UniqueData): string {
   ].join("; ");
 }
 
-/** The first files without a copy, and the number of the others. */
+/** Returns the first files without a copy, and the number of the others. */
 export function listFiles(data: UniqueData, most: number): string[] {
   if (!data.known) return [];
   const shown = data.files.slice(0, most);
@@ -63,7 +63,7 @@ export function listFiles(data: UniqueData, most: number): string[] {
   ];
 }
 
-/** Text from hosts keeps its newlines and tabs, with which it could fake a line of output. */
+/** Removes newlines and tabs, with which a text from a host could fake a line of output. */
 export function oneLine(text: string): string {
   return text.replace(/[\n\t]+/g, " ");
 }

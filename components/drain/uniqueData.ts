@@ -29,7 +29,7 @@ const restAnswer = z.object({
   models: count,
   games: count,
   bytes: count,
-  /** Models first, then the newest. Paths are relative to the ai-service folder. */
+  /** The files, models first and then the newest. Paths are relative to the ai-service folder. */
   files: list(z.object({ path: text(300), kind: z.enum(["model", "games"]), bytes: count }), 100),
   /** Files beyond the limit of a comparison, and folders that cannot be read. */
   notCompared: count,
@@ -46,7 +46,7 @@ interface Search {
 }
 
 type Plan = Pick<FleetPlan, "hosts" | "coordinator">;
-/** `copied`: fingerprints of the host's files that another host has. */
+/** The result of a search; `copied` has the fingerprints of the host's files that another host has. */
 type Comparison = Parsed<Search & { readonly copied: readonly string[] }>;
 
 export type UniqueData =
@@ -71,7 +71,7 @@ export function findUniqueData(
   });
 }
 
-/** The paths of all these files, relative to the ai-service folder. */
+/** Returns the paths of all files that only a leaving host has, relative to its ai-service folder. */
 export function findUniquePaths(
   leaving: readonly DataHost[],
   plan: Plan,

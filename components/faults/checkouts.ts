@@ -7,13 +7,13 @@ import { codeFaultsFact } from "../host/facts/codeFaults";
 import { text } from "../untrusted";
 
 export interface Checkout {
-  /** null where the folder is not in a git repository. */
+  /** The commit; null where the folder is not in a git repository. */
   readonly commit: string | null;
   /** IDs of `FAULTS`. */
   readonly faults: readonly string[];
 }
 
-/** By host. A host whose code is unknown is left out. */
+/** The checkouts by host. A host whose code is unknown is left out. */
 export type Checkouts = ReadonlyMap<string, Checkout>;
 
 /** An entry of the output `codeFaults`. */

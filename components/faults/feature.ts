@@ -54,7 +54,10 @@ export const faultsFeature: Feature = (start): Promise<FeatureRun> => {
   });
 };
 
-/** A host that cannot be probed may still get work, so it keeps the faults that it had in the last run. */
+/**
+ * Returns each host's checkout. A host that cannot be probed may still get work, so it keeps the faults that it had in
+ * the last run.
+ */
 function knownCheckouts({ config, part }: RunStart, seen: Seen): Checkouts {
   const remembered = rememberedCheckouts(config.scope.lastOutputs);
   return new Map(

@@ -15,7 +15,7 @@ export const FAULTS_PAGE = "docs/troubleshoot/ringrift.md";
 const SETTING = "p2p:ringrift.evaluations";
 const names = (hosts: readonly string[]): string => hostList([...hosts].sort(), 3);
 
-/** Such as `commit 2aa9f89b0c1d on h1, h2`. */
+/** Returns a text such as `commit 2aa9f89b0c1d on h1, h2`. */
 export function describeCode(groups: readonly FaultyCode[]): string {
   const commits = new Set(groups.map(({ commit }) => commit));
   const [commit] = commits;
@@ -37,7 +37,7 @@ export interface EvaluationState {
   readonly plan: FleetPlan;
   /** undefined if the leader is not a host of this stack. */
   readonly leader: DeployHostPlan | undefined;
-  /** As they are after the run. */
+  /** The checkouts as they are after the run. */
   readonly checkouts: Checkouts;
   /** The hosts for whose sake the controller has withheld the variables. */
   readonly withheldFor: readonly string[];

@@ -12,7 +12,8 @@ import { type Checkout, checkoutOf, type Checkouts } from "./checkouts";
 const SAMPLE = 2;
 
 /**
- * A preview cannot know the new commit's faults, so it takes the hosts that would get it for free of them.
+ * Returns each host's checkout after the run. A preview cannot know the new commit's faults, so it takes the hosts that
+ * would get it for free of them.
  * @param before what was known when the run began
  */
 export async function checkoutsAfterRun(

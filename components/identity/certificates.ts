@@ -5,9 +5,9 @@ import { deriveKey } from "./keys";
 import { type CertificateRequest, type Issuer } from "./request";
 
 export interface Issued extends Issuer {
-  /** PEM. */
+  /** The certificate in PEM. */
   readonly certificate: string;
-  /** PKCS #8 in PEM. */
+  /** The private key, PKCS #8 in PEM. */
   readonly keyPem: string;
   /** SHA-256 of the certificate's DER, in hex. */
   readonly fingerprint: string;

@@ -46,12 +46,12 @@ export function describeCutOff(names: readonly string[], isPreview: boolean): st
   return `p2p:identity required: ${verb} nodes that are not known to have a certificate that works: ${hostList(names, SHOWN)}`;
 }
 
-/** True if a forwarder answers, and knows only the fleet's secret. */
+/** Returns whether a forwarder answers that knows only the fleet's secret. */
 export function hasOldForwarders(seen: Seen): boolean {
   return [...seen.values()].some((facts) => facts?.paths?.error === null && !facts.paths.identity);
 }
 
-/** A warning if changed and unchanged hosts cannot talk to each other while the run lasts. */
+/** Returns a warning if changed and unchanged hosts cannot talk to each other while the run lasts. */
 export function splitWarning(
   last: Change["last"],
   next: Pick<IdentityState, "mode" | "roots"> | undefined,

@@ -29,7 +29,10 @@ export const identityFeature: Feature = async (start, before = []) => {
   return FleetIdentity.open(start, trust, () => isChangeHeld(before));
 };
 
-/** Without identities the list of nodes has only deployed hosts, so a run on some hosts cannot keep another one in it. */
+/**
+ * Runs the feature with identities off. The list of nodes then has only deployed hosts, so a run on some hosts cannot
+ * keep another one in it.
+ */
 function withoutIdentity({ config, plan, previous, partial }: RunStart): FeatureRun {
   if (!partial.isPartial || config.state === "absent") return {};
   const { identity } = previous;

@@ -5,16 +5,18 @@ import { createPrivateKey, hkdfSync, type KeyObject } from "node:crypto";
 /** An Ed25519 key in PKCS #8 (RFC 8410), before its 32 bytes. */
 const PKCS8_PREFIX = Buffer.from("302e020100300506032b657004220420", "hex");
 
-/** Certificates are public, and a guessed secret can be checked against them. */
+/** A secret has to be this long, because certificates are public, and a guess can be checked against them. */
 const MIN_SECRET_LENGTH = 32;
 
-/** The secret has a second line while the root is replaced. The first line issues; both are trusted. */
+/**
+ * Returns the secret's lines. It has a second one while the root is replaced: the first issues, and both are trusted.
+ */
 export function secretLines(text: string): string[] {
   const lines = text.split("\n").map((line) => line.trim());
   return [...new Set(lines.filter((line) => line !== ""))];
 }
 
-/** Why the secret cannot be used; the answer never quotes it. */
+/** Returns why the secret cannot be used, without quoting it. */
 export function whyUnusableSecret(text: string, fleetSecret = ""): string | undefined {
   const lines = secretLines(text);
   if (lines.length === 0) return "it is blank";

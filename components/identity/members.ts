@@ -14,7 +14,7 @@ export type Entries = Readonly<Record<string, NodeEntry>>;
 export interface MemberOptions {
   readonly mode: ActiveMode;
   readonly plan: FleetPlan;
-  /** Of each deployed host: that of its own certificate, then that under the other root. */
+  /** The fingerprints of each deployed host: that of its own certificate, then that under the other root. */
   readonly fingerprints: ReadonlyMap<string, readonly string[]>;
   /** Replaced leaders that may still lead, because their successor is not ready. */
   readonly formerLeaders: readonly string[];
@@ -101,7 +101,7 @@ export function keptEntries(
   return new Map(kept);
 }
 
-/** `p2p_key_generation` of every member, by name. */
+/** Returns every member's `p2p_key_generation`, by name. */
 export function keyGenerations(
   plan: FleetPlan,
   last: Entries = {},
@@ -117,13 +117,16 @@ export function keyGenerations(
   return new Map(members.map(([name, { keyGeneration = 1 }]) => [name, keyGeneration]));
 }
 
-/** Whether a host can use mutual TLS; undefined if its forwarder was not asked, or did not answer. */
+/** Returns whether a host can use mutual TLS; undefined if its forwarder was not asked, or did not answer. */
 export function isReady(facts: Pick<Facts, "paths"> | undefined): boolean | undefined {
   const paths = facts?.paths;
   return !paths || paths.error !== null ? undefined : paths.identity?.ready === true;
 }
 
-/** In the mode `both`, a node gives up the old protocol once it and its peers are ready, and then keeps to that. */
+/**
+ * Returns a test for whether a node uses only TLS. In the mode `both`, it gives up the old protocol once it and its
+ * peers are ready, and then keeps to that.
+ */
 function tlsOnlyRule({ mode, plan, last, seen }: MemberOptions): (name: string) => boolean {
   if (mode === "required") return () => true;
   // Such a forwarder obeys `tlsOnly`, and could then talk to nobody.

@@ -6,7 +6,7 @@ import { type IdentityConditions, type IdentityMode } from "../fleet/settings/fe
 export interface ModeConditions extends IdentityConditions {
   /** The last run's mode; undefined if it was off. */
   readonly last: ActiveMode | undefined;
-  /** An earlier run has deployed a host. */
+  /** True if an earlier run has deployed a host. */
   readonly hasHosts: boolean;
 }
 

@@ -9,7 +9,7 @@ export const ROOTS = `${BASE}/paths/roots.pem`;
 
 export interface HostIdentity {
   readonly mode: ActiveMode;
-  /** PEM. */
+  /** The trusted roots in PEM. */
   readonly roots: string;
   /** Text of IDENTITY_FILE; null for a machine that is not in the inventory yet. */
   readonly own: { readonly text: string; readonly digest: string } | null;

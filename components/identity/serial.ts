@@ -9,8 +9,8 @@ export interface ReportedSerial {
 const MAX_CLOCK_ERROR = 366 * 86_400;
 
 /**
- * A changed list gets the current time. So it outranks every earlier list, even one whose run left no outputs, or
- * reached only hosts that are unreachable now.
+ * Returns the list's serial. A changed list gets the current time, so it outranks every earlier list, even one whose
+ * run left no outputs, or reached only hosts that are unreachable now.
  * @param digest of the list without its serial
  * @param reported the serials that hosts use
  * @param now seconds since 1970

@@ -20,7 +20,7 @@ export interface IdentityStatus {
   readonly stragglers: readonly Straggler[];
   /** Hosts whose list of nodes is older than a voter's, sorted: they may still serve a retired node. */
   readonly outdated: readonly string[];
-  /** The most frequent first. */
+  /** The refused requests, the most frequent first. */
   readonly refusals: readonly Refusal[];
 }
 
@@ -62,10 +62,10 @@ function stragglersOf(seen: Seen): Straggler[] {
     .sort((a, b) => (a.node < b.node ? -1 : 1));
 }
 
-/** Of each kind; `--json` has all. */
+/** This many findings of each kind are shown; `--json` has all. */
 const SHOWN = 6;
 
-/** A summary, then a line for each finding. */
+/** Returns a summary, then a line for each finding. */
 export function describeIdentity(status: IdentityStatus): string[] {
   const { mode, stragglers, outdated, refusals } = status;
   const some = (lines: readonly string[]): readonly string[] =>

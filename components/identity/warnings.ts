@@ -3,7 +3,7 @@
 import { type FleetPlan } from "../../hosts/plan/types";
 import { findProvider } from "../../hosts/providers";
 
-/** A warning about voters and leaders at providers whose containers run on other people's machines. */
+/** Returns a warning about voters and leaders at providers whose containers run on other people's machines. */
 export function rentedVotersWarning({ hosts }: Pick<FleetPlan, "hosts">): string | undefined {
   const rented = [...hosts.values()]
     .filter((host) => host.action === "deploy" && (host.voter || host.coordinator))
@@ -14,7 +14,7 @@ export function rentedVotersWarning({ hosts }: Pick<FleetPlan, "hosts">): string
     : `voters and the leader may do everything in the fleet, and whoever rents out their machines can read their disks: ${rented.join(", ")} (see docs/security/overview.md)`;
 }
 
-/** A warning about workers through which daemons in their own relay mode would get commands. */
+/** Returns a warning about workers through which daemons in their own relay mode would get commands. */
 export function workerRelaysWarning(plan: FleetPlan): string | undefined {
   const isUsed = [...plan.hosts.values()].some(
     (host) => host.action === "deploy" && host.relayAddresses.length > 0,

@@ -8,7 +8,7 @@ import * as x509 from "@peculiar/x509";
 import { type CertificateRequest, type Issuer, type Usage } from "./request";
 
 const ED25519 = { name: "Ed25519" };
-/** No expiry (RFC 5280, 4.1.2.5): the list of nodes decides how long a certificate counts. */
+/** Certificates do not expire (RFC 5280, 4.1.2.5): the list of nodes decides how long one counts. */
 const VALIDITY = {
   notBefore: new Date("2020-01-01T00:00:00Z"),
   notAfter: new Date("9999-12-31T23:59:59Z"),
@@ -85,7 +85,7 @@ function publicKeyOf(key: KeyObject): Buffer {
   return createPublicKey(key).export({ type: "spki", format: "der" });
 }
 
-/** The first 160 bits of the SHA-256 of the key's 32 bytes (RFC 7093). */
+/** Returns the first 160 bits of the SHA-256 of the key's 32 bytes (RFC 7093). */
 function keyIdentifier(publicKey: Buffer): string {
   return createHash("sha256").update(publicKey.subarray(-32)).digest("hex").slice(0, 40);
 }

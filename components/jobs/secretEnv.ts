@@ -13,7 +13,7 @@ export interface SecretVariable {
 
 export interface SecretEnv {
   readonly variables: readonly SecretVariable[];
-  /** One sentence each. */
+  /** The mistakes in the setting, one sentence each. */
   readonly mistakes: readonly string[];
 }
 
@@ -48,7 +48,7 @@ export function readSecretEnv(text: string): SecretEnv {
   return { variables, mistakes };
 }
 
-/** The parser's own error would quote the text. */
+/** Parses JSON without throwing, because the parser's own error would quote the secret text. */
 function parseJson(text: string): unknown {
   try {
     return JSON.parse(text);
@@ -57,7 +57,7 @@ function parseJson(text: string): unknown {
   }
 }
 
-/** A key that was typed as `NAME=value` has a secret in it. */
+/** Shortens a key for messages, because one that was typed as `NAME=value` has a secret in it. */
 function shownKey(key: string): string {
   return key.replace(/[^\w,*?.-].*/s, "…");
 }
@@ -66,7 +66,7 @@ function variablesFor(variables: readonly SecretVariable[], host: string): Secre
   return variables.filter(({ hosts }) => matchesLimit(host, hosts));
 }
 
-/** A host's variables, sorted by name. One that is limited to some hosts overrides one for all. */
+/** Returns a host's variables, sorted by name. One that is limited to some hosts overrides one for all. */
 export function secretsOf(
   variables: readonly SecretVariable[],
   host: string,
@@ -78,7 +78,7 @@ export function secretsOf(
 }
 
 /**
- * Variables that would have two values on a host; one sentence for each name.
+ * Returns one sentence for each variable that would have two values on a host.
  * @param defaults variables of `p2p:ringrift`, which a secret one overrides when the daemon starts
  */
 export function conflictsIn(
@@ -102,7 +102,7 @@ export function conflictsIn(
   return [...conflicts].map(([name, problem]) => `${KEY}: ${name}: ${problem}`);
 }
 
-/** A warning for each pattern that matches none of the inventory's hosts. */
+/** Returns a warning for each pattern that matches none of the inventory's hosts. */
 export function strayPatterns(
   variables: readonly SecretVariable[],
   names: readonly string[],

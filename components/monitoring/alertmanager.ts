@@ -11,13 +11,13 @@ export const RECEIVER_SECRET = "/etc/ringrift/receiver-secret";
 export interface AlertmanagerOptions {
   readonly slack: boolean;
   readonly discord: boolean;
-  /** A dead man's switch gets the watchdog alert. */
+  /** True if a dead man's switch gets the watchdog alert. */
   readonly watchdog: boolean;
   /** Further integrations in Alertmanager's own words, such as `pagerduty_configs`. */
   readonly receiver: Readonly<Record<string, unknown>>;
   /** Path of the messages' templates. */
   readonly templates: string;
-  /** There are two monitors: the other one reports the failure of this one. */
+  /** True if there are two monitors, so that the other one reports the failure of this one. */
   readonly paired: boolean;
 }
 

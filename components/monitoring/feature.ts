@@ -112,7 +112,7 @@ async function withSecretConfig(
   return { ...options.secrets, [SECRET_CONFIG]: config };
 }
 
-/** Those that are set, by the path at which they stand on the monitors. */
+/** Returns the monitors' secrets that are set, by their paths on the monitors. */
 async function secretsOf(config: FleetConfig) {
   const all = {
     [SLACK_WEBHOOK]: config.slackWebhook,

@@ -63,7 +63,7 @@ export const NODE_METRICS: Readonly<Record<string, readonly string[]>> = {
   p2p_secret_expiry_timestamp_seconds: ["secret"],
 };
 
-/** These speak of other nodes, so only the monitors may have them. */
+/** Metrics that speak of other nodes, so that only the monitors may have them. */
 export const MONITOR_METRICS: typeof NODE_METRICS = {
   p2p_monitor_sees: ["seen"],
   p2p_monitor_voter_answers: ["seen"],
@@ -86,11 +86,13 @@ export const MONITOR_METRICS: typeof NODE_METRICS = {
 /** Prometheus sets these from the list of targets, whatever a page says. */
 const TARGET_LABELS = ["__name__", "job", "instance", "node", "provider", "role"];
 
-/** In RE2. payload/exporter/trouble.py removes the same, so this only meets a page that somebody has forged. */
+/** Matches markup, in RE2's syntax. payload/exporter/trouble.py removes the same, so this only meets a forged page. */
 const MARKUP = String.raw`[^ -~\pL\pN${"…"}]|[<>@*|\x5c\x60]|\]\(|://|(?i:www\.)`;
 const UNSAFE_VALUE = `.*(?:${MARKUP}).*|.{201,}`;
 
-/** Keys of a scrape configuration. A page over a limit counts as a failed scrape: the node is down. */
+/**
+ * Returns the limiting keys of a scrape configuration. A page over a limit counts as a failed scrape: the node is down.
+ */
 export function scrapeLimits(metrics: typeof NODE_METRICS, samples: number, size: string): object {
   const names = Object.keys(metrics);
   const labels = [...new Set(Object.values(metrics).flat())].sort();

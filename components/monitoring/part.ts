@@ -44,8 +44,9 @@ export const SECRET_CONFIG = "/etc/ringrift/alertmanager.yml";
 const SYSTEM_PYTHON = ["/usr/bin/env", "python3"];
 
 /**
- * Root, because only root sees whose a port is and what a daemon said last.
- * @param environment of a monitor's
+ * Returns the exporter's file and service. It runs as root, because only root sees whose a port is and what a daemon
+ * said last.
+ * @param environment the exporter's variables
  * @param user the daemon's; root does not start another user's venv, which loads files that this user can write
  */
 export function exporterPart(
@@ -79,19 +80,19 @@ export interface MonitorOptions {
   /** Base URL of a mirror; null: the vendor's. */
   readonly mirror: string | null;
   readonly reach: Reach;
-  /** `renderRules` and `renderTargets`. */
+  /** The results of `renderRules` and `renderTargets`. */
   readonly rules: string;
   readonly targets: string;
   readonly scraped: ScrapedFleet;
-  /** There are two monitors. */
+  /** True if there are two monitors. */
   readonly paired: boolean;
   /** Text and keyed digest by path. */
   readonly secrets: Readonly<Record<string, { readonly text: string; readonly digest: string }>>;
 }
 
 /**
- * Texts of a monitor's files by path. They are staged, because hosts only detect manual edits of staged files by
- * themselves.
+ * Returns the texts of a monitor's files by path. They are staged, because hosts only detect manual edits of staged
+ * files by themselves.
  */
 export function monitorTexts(
   host: DeployHostPlan,
@@ -150,14 +151,14 @@ export function alertmanagerConfig({
 }
 
 /**
- * The flags for it are deprecated, and a change of the file needs no restart. Releases before 3.11 do not know it in
- * the file, or misread the time's unit there.
+ * Returns the retention if it belongs in the file, where a change needs no restart; its flags are deprecated. Releases
+ * before 3.11 do not know it in the file, or misread the time's unit there.
  */
 function retentionInFile({ prometheus, retention }: MonitoringSettings): Retention | undefined {
   return isAtLeast(prometheus.version, 3, 11) ? retention : undefined;
 }
 
-/** It reloads changed files by itself, so they cause no restart. */
+/** Returns Prometheus' service. It reloads changed files by itself, so they cause no restart. */
 function prometheusService(user: string, settings: MonitoringSettings): SupportService {
   const { prometheus, retention } = settings;
   return {

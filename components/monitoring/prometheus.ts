@@ -8,7 +8,7 @@ import { metricsAddress, type Reach } from "./reach";
 export const PROMETHEUS_PORT = 9090;
 export const ALERTMANAGER_PORT = 9093;
 
-/** Prometheus reads this list again when it changes: a new host is monitored without a restart. */
+/** Returns the list of nodes to scrape. Prometheus reads it again when it changes, so a new host needs no restart. */
 export function renderTargets(plan: FleetPlan, reach: Reach): string {
   const deployed = [...plan.hosts.values()].filter((host) => host.action === "deploy");
   const lines = deployed.flatMap((host) => {
@@ -36,7 +36,7 @@ export interface ScrapedFleet {
 
 export interface Retention {
   readonly days: number;
-  /** Such as 2GB. */
+  /** The largest size, such as 2GB. */
   readonly size: string;
 }
 

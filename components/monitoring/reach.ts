@@ -13,10 +13,10 @@ export type Reach = {
   readonly ownPort: number;
 } & (
   | { readonly kind: "forwarder" }
-  /** The exporter itself answers, and only the monitors. */
+  /** The exporter itself answers, and only to the monitors. */
   | {
       readonly kind: "page";
-      /** Sorted. */
+      /** The monitors' addresses, sorted. */
       readonly monitors: readonly string[];
       readonly sources: readonly string[];
     }
@@ -35,20 +35,20 @@ export function reachOf(
   return { kind: "page", ownPort: monitoring.port, monitors: all, sources };
 }
 
-/** `host:port` that monitors ask for this node; null where no address is known. */
+/** Returns the `host:port` that monitors ask for this node; null where no address is known. */
 export function metricsAddress(host: DeployHostPlan, { kind, ownPort }: Reach): string | null {
   if (kind === "forwarder") return hostPort(host.loopback, host.port);
   const address = host.addresses.direct ?? host.addresses.tailscale;
   return address === null ? null : hostPort(address, ownPort);
 }
 
-/** The exporter's settings for its own HTTP page: the port, and who may read it. */
+/** Returns the exporter's settings for its own HTTP page: the port, and who may read it. */
 export function pageEnvironment(reach: Reach): Readonly<Record<string, string>> {
   if (reach.kind === "forwarder") return {};
   return { OWN_PAGE: [reach.ownPort, ...reach.monitors].join(",") };
 }
 
-/** The rule of the host's firewall for that page. */
+/** Returns the firewall's rule for the exporter's page. */
 export function reservedPorts(reach: Reach): readonly ReservedPort[] {
   if (reach.kind === "forwarder") return [];
   const isIPv6 = (address: string): boolean => address.includes(":");
@@ -56,7 +56,7 @@ export function reservedPorts(reach: Reach): readonly ReservedPort[] {
   return [{ port: reach.ownPort, ipv4, ipv6: reach.sources.filter(isIPv6) }];
 }
 
-/** Messages about hosts that are not monitored. */
+/** Returns messages about hosts that are not monitored. */
 export function monitoringNotes(plan: FleetPlan, monitors: Monitors, reach: Reach): string[] {
   if (monitors.length === 0)
     return ["p2p:monitoring: no deployed voter can be a monitor; name one in p2p:monitoring.hosts"];

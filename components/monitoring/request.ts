@@ -15,9 +15,9 @@ const TIMEOUT = 30_000;
 export interface MonitorRequest {
   readonly port: number;
   readonly method: "GET" | "POST" | "DELETE";
-  /** With its query. */
+  /** The path with its query. */
   readonly path: string;
-  /** Sent as JSON. */
+  /** A body that is sent as JSON. */
   readonly body?: object;
 }
 
@@ -60,7 +60,9 @@ export async function askMonitor(
   throw new Error(`status ${response.status}${reason === "" ? "" : `: ${reason}`}`);
 }
 
-/** An SSH channel has no timeouts of its own, so only the signal ends a stalled attempt. */
+/**
+ * Sends one attempt over an SSH channel. That has no timeouts of its own, so only the signal ends a stalled attempt.
+ */
 function sendOver(
   open: () => Promise<Duplex>,
   request: Request,

@@ -15,7 +15,7 @@ export interface RulesOptions {
   readonly other: string | null;
   /** True for the second of two. */
   readonly standsBy: boolean;
-  /** False: no path forwarders, so a monitor is not blind without its own. */
+  /** False if there are no path forwarders, so that a monitor is not blind without its own. */
   readonly forwarded: boolean;
   readonly voters: Pick<FleetPlan["voters"], "declared" | "quorum">;
   /** The host that the inventory chooses as the leader. @default none */
@@ -46,7 +46,7 @@ interface Group {
 }
 
 /**
- * A template for something of the first series that matches.
+ * Returns an alert template that shows a field of the first series that matches.
  * @param selector with `%q` for each of `labels`, which are the alert's
  */
 function lookUp(selector: string, labels: readonly string[], field = 'label "error"'): string {
@@ -54,7 +54,7 @@ function lookUp(selector: string, labels: readonly string[], field = 'label "err
   return `{{ with query (printf "${selector}"${values}) }}{{ . | first | ${field} }}{{ end }}`;
 }
 
-/** Queried when the message is written, so that another text is not another alert. */
+/** Texts that are queried when the message is written, so that another text is not another alert. */
 const QUERIES = {
   ERROR: lookUp("p2p_daemon_error_info{node=%q}", ["node"]),
   CHANGES: lookUp("p2p_drift_info{node=%q}", ["node"], 'label "what"'),
@@ -68,7 +68,7 @@ const QUERIES = {
   ANY_JOB_ERROR: lookUp("p2p_queue_last_error_info{worker='',type=''}", []),
 };
 
-/** Values for the placeholders @NAME@ in the file. */
+/** Replaces the placeholders @NAME@ in a rules file. */
 function fillIn(text: string, options: RulesOptions): string {
   const { self, other, forwarded, voters, leader, alerts = workAlerts.parse({}) } = options;
   const values: Readonly<Record<string, string>> = {
@@ -130,7 +130,7 @@ export function renderRules(options: RulesOptions): string {
   return stringify({ groups: linked }, { lineWidth: 0 });
 }
 
-/** The same metric as on hosts, so that one alert covers both. */
+/** Records when the fleet's credentials expire, in the same metric as on hosts, so that one alert covers both. */
 function credentialRules(expiries: RulesOptions["expiries"]): Rule[] {
   return Object.entries(expiries).map(([secret, end]) => ({
     record: "p2p_secret_expiry_timestamp_seconds",

@@ -1,7 +1,7 @@
 import { certificateOf } from "../relay/logins";
 
 /**
- * Certificates and keys for the direct path, derived from the fleet's secret.
+ * Derives the certificates and keys for the direct path from the fleet's secret.
  * @returns PEM, in the order of the secret's lines: a forwarder serves the one whose line its peer signs with
  */
 export async function certificatesOf(secret: string): Promise<string> {

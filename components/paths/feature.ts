@@ -28,7 +28,7 @@ export const pathsFeature: Feature = async (start, before = []) => {
   };
 };
 
-/** A secret of two lines keeps the former one valid. */
+/** Returns whether the task makes the former fleet secret invalid. A secret of two lines keeps it valid. */
 function dropsFleetSecret(task: Task): boolean {
   const file = task.secrets?.spec.files.find(({ path }) => path === FLEET_SECRET);
   return replacesSecret(task, FLEET_SECRET) && !file?.content.trim().includes("\n");

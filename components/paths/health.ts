@@ -91,7 +91,10 @@ function problemOf({ error, mistake, waiting, troubles }: PathsFact): string {
   return problems.find((text) => text) ?? "";
 }
 
-/** One cell of a table, such as `4 peers over tailscale, 1 over cloudflare; depends on tailscale`. */
+/**
+ * Describes a host's paths for one cell of a table, as in `4 peers over tailscale, 1 over cloudflare; depends on
+ * tailscale`.
+ */
 export function describePaths(status: PathsStatus | null): string {
   if (status === null) return "-";
   const { verdict, active, unreachable, silent, problem } = status;
@@ -116,7 +119,7 @@ export function describePaths(status: PathsStatus | null): string {
   return parts.join("; ") || "no peers";
 }
 
-/** Such as `reached over r1; not over r2: connection refused`. */
+/** Returns texts such as `reached over r1` and `not over r2: connection refused`. */
 function describeRelays(relays: PathsStatus["relays"]): string[] {
   const entries = Object.entries(relays);
   const good = entries.filter(([, why]) => why === null).map(([relay]) => relay);
@@ -129,7 +132,7 @@ function describeRelays(relays: PathsStatus["relays"]): string[] {
   ];
 }
 
-/** The path and the voters that must not fail, such as `cloudflare, h1 and h2`. */
+/** Names the path and the voters that must not fail, such as `cloudflare, h1 and h2`. */
 export function lastOf({ lastPath, lastVoters }: PathsStatus): string {
   const path = lastPath === "direct" ? "the direct path" : lastPath;
   const parts = [...(path === null ? [] : [path]), ...lastVoters];

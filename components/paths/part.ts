@@ -28,7 +28,7 @@ export interface SecretText {
 
 export interface PartOptions {
   readonly settings: PathsSettings;
-  /** `renderNodes`. */
+  /** The list of nodes as text. */
   readonly nodes: string;
   /** The fleet's secret and its certificates; null with `p2p:identity: required`. */
   readonly secret: SecretText | null;
@@ -41,7 +41,7 @@ export interface PartOptions {
   readonly accessFile: string | null;
   /** Access headers for the entry of another mesh, if they are not the tunnels' own. @default null */
   readonly access?: SecretText | null;
-  /** Path on the host of how it logs in at relays that are brokers; null: there are none. @default null */
+  /** Path on the host of the file with its logins at brokers; null if no relay is a broker. @default null */
   readonly brokersFile?: string | null;
   /** Wheels with which it speaks to those brokers. @default none */
   readonly libraries?: readonly Tool[];
@@ -49,7 +49,10 @@ export interface PartOptions {
   readonly servesEntry: boolean;
 }
 
-/** The forwarder reloads settings, nodes and secrets by itself, so only a new program restarts it. */
+/**
+ * Returns the forwarder's files, service and secrets. It reloads settings, nodes and secrets by itself, so only a new
+ * program restarts it.
+ */
 export function forwarderPart(host: DeployHostPlan, options: PartOptions): HostPart {
   const user = host.connection.user;
   const { access, accessFile, identity, libraries = [] } = options;
@@ -99,7 +102,7 @@ export function forwarderPart(host: DeployHostPlan, options: PartOptions): HostP
   };
 }
 
-/** Texts of the staged files, by digest. */
+/** Returns the texts of the staged files, by digest. */
 export function forwarderContents({ nodes }: Pick<PartOptions, "nodes">): [string, string][] {
   return [forwarderProgram(), nodes].map((text) => [sha256(text), text]);
 }

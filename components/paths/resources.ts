@@ -21,7 +21,7 @@ import { type PreviousRun } from "../fleet/resources/previousRun";
 import { keyedSecret } from "../fleet/resources/secretText";
 
 export interface FleetPaths {
-  /** The host's part for its paths; undefined if they are off. */
+  /** Returns the host's forwarder with its files; undefined if paths are off. */
   part(host: DeployHostPlan): HostPart | undefined;
   /** Texts by digest that are staged with the agent. */
   readonly staged: ReadonlyMap<string, string>;
@@ -101,7 +101,7 @@ export async function openPaths(
   };
 }
 
-/** URLs of this stack's tunnels, or of the inventory if there are none. */
+/** Returns the URLs of this stack's tunnels, or the inventory's entry if there are none. */
 function urlsOf(
   { cloudflare }: FleetConfig,
   plan: FleetPlan,
@@ -122,7 +122,7 @@ async function sharedSecrets(fleetSecret: pulumi.Output<string> | undefined) {
   return { secret, certificates: { text: await certificatesOf(secret.text), digest } };
 }
 
-/** The secret's text as in its file. */
+/** Returns the secret's text as in its file, with its digest. */
 async function secretOf(secret: pulumi.Output<string>, purpose: string) {
   const { text, digest } = await keyedSecret(secret, purpose);
   return { text: `${text.trim()}\n`, digest };

@@ -13,7 +13,10 @@ export interface SecondLoop {
   readonly reason: string;
 }
 
-/** A team that has written the loop's command has asked for that loop, so only the preset's is held back. */
+/**
+ * Returns whether the loop's command comes from the preset. Only that loop is held back: a team that has written the
+ * command has asked for its loop.
+ */
 export function suppliesLoop(origins: readonly PresetValue[] = []): boolean {
   const command = ["services", LOOP_NAME, "command"].join();
   return origins.some(({ path, from }) => from === "ringrift" && path.join() === command);

@@ -9,11 +9,11 @@ export interface Withheld {
   readonly leader: string | null;
   /** The hosts whose daemons are without the means in this run. */
   readonly hosts: readonly string[];
-  /** The same of the last run; undefined if it withheld nothing. */
+  /** The same hosts in the last run; undefined if it withheld nothing. */
   readonly before: readonly string[] | undefined;
-  /** The stack has had a run with hosts. */
+  /** True if the stack has had a run with hosts. */
   readonly isDeployed: boolean;
-  /** The stack runs a training loop. */
+  /** True if the stack runs a training loop. */
   readonly hasLoop: boolean;
   /** Hosts whose loop has `VAST_IDLE_ENABLED=true`, but no `vastai`. */
   readonly idleOn: readonly string[];
@@ -23,7 +23,7 @@ export function providerNotices(withheld: Withheld): string[] {
   return [...aboutChange(withheld), ...aboutFollowers(withheld), ...aboutIdle(withheld)];
 }
 
-/** A stack says this once. A new one without a loop has nothing to explain. */
+/** Explains the withholding, once for each stack. A new stack without a loop has nothing to explain. */
 function aboutChange({ leader, hosts, before, isDeployed, hasLoop }: Withheld): string[] {
   const leads = leader !== null && hosts.includes(leader);
   if (before !== undefined || !(hasLoop || (leads && isDeployed))) return [];

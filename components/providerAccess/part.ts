@@ -22,10 +22,13 @@ type Variables = Readonly<Record<string, string>>;
 
 export const STAND_INS = `${BASE}/no-providers`;
 
-/** A variable of the service could only replace PATH, which also has the folders of a container's image. */
+/**
+ * A command prefix that puts the stand-ins first in PATH. A variable of the service could only replace PATH, which also
+ * has the folders of a container's image.
+ */
 const WITH_STAND_INS = ["/bin/sh", "-c", 'PATH="$0:$PATH" exec "$@"', STAND_INS];
 
-/** Text of the script that stands in for each command. */
+/** Returns the script that stands in for each provider's command. */
 export function standInProgram(): string {
   const keys = Object.entries(PROVIDER_COMMANDS).flatMap(([name, key]) =>
     key === null ? [] : [`${name}) key=$${key} ;;`],
@@ -36,8 +39,8 @@ export function standInProgram(): string {
 }
 
 /**
- * Whether the daemon of this host loses the means, and with it every service there. A follower rents too, once it has
- * filled its own queue, but only with a key from its `.env.local`.
+ * Returns whether this host's daemon, and every service there, loses the providers' commands and keys. A follower rents
+ * too, once it has filled its own queue, but only with a key from its `.env.local`.
  */
 export function isWithheld(host: DeployHostPlan, machine: Machine | undefined): boolean {
   return host.coordinator || machine?.hasRentingKey === true;
@@ -46,7 +49,7 @@ export function isWithheld(host: DeployHostPlan, machine: Machine | undefined): 
 export interface Withholding {
   /** `isWithheld` of the host. */
   readonly fromDaemon: boolean;
-  /** It has led before the last move, and uses the stand-ins until its release has changed. */
+  /** True if the host led before the last move; it uses the stand-ins until its release has changed. */
   readonly hasLed: boolean;
   /** `standInProgram()`, which has to be staged. */
   readonly program: string;
@@ -79,7 +82,10 @@ export function withoutProviders(
   return [own, ...others];
 }
 
-/** On a host whose daemon loses the means, every service does, because any script may start the loop. */
+/**
+ * Takes the providers' commands and keys from a service. Where the daemon loses them, every service does, because any
+ * script may start the loop.
+ */
 function guardService(
   service: TeamService,
   withheld: readonly string[],
@@ -102,7 +108,7 @@ function servicesIn(parts: readonly HostPart[]): TeamService[] {
   return parts.flatMap((part) => part.teamServices ?? []);
 }
 
-/** The host's variables of `p2p:secretEnv`. */
+/** Returns the host's variables of `p2p:secretEnv`. */
 function secretVariables(parts: readonly HostPart[]): Variables {
   const files = parts.flatMap((part) => part.secrets);
   const own = files.filter(({ path }) => path.startsWith(SECRET_ENV));
@@ -115,7 +121,10 @@ function allAs(keys: readonly string[], value: string): Variables {
   return Object.fromEntries(keys.map((key) => [key, value]));
 }
 
-/** Whether a loop on this host is told to destroy idle Vast.ai machines, and cannot. @param parts of `withoutProviders` */
+/**
+ * Returns whether a loop on this host is told to destroy idle Vast.ai machines, and cannot.
+ * @param parts the result of `withoutProviders`
+ */
 export function missesVastai(parts: readonly HostPart[], host: DeployHostPlan): boolean {
   const inherited = { ...host.environment, ...secretVariables(parts) };
   return servicesIn(parts).some(({ program }) => {

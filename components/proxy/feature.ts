@@ -24,7 +24,7 @@ export const proxyFeature: Feature = async ({ config, plan }) => {
   };
 };
 
-/** The team may run the tailnet's control server on a host of the fleet. */
+/** Returns the host name of the tailnet's control server, which the team may run on a host of the fleet. */
 function controlServer({ tailnet }: FleetConfig): string[] {
   const url = tailnet?.loginServer;
   return url && URL.canParse(url) ? [new URL(url).hostname] : [];

@@ -3,11 +3,14 @@
 import { issue } from "../identity/certificates";
 import { keyFromSeed } from "../identity/keys";
 
-/** The name in every certificate: which relay it is, the certificate itself says, because no other one is trusted there. */
+/**
+ * Every relay's certificate has this name. The certificate itself identifies the relay, because no other one is trusted
+ * there.
+ */
 export const CERTIFICATE_NAME = "p2p-relay";
 
 export interface RelayCertificate {
-  /** PEM. */
+  /** The certificate and its key, in PEM. */
   readonly certificate: string;
   readonly key: string;
 }

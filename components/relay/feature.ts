@@ -116,7 +116,7 @@ function relaysOf(plan: FleetPlan, deployed: readonly DeployHostPlan[]): DeployH
   return deployed.filter(({ name }) => used.has(name));
 }
 
-/** Text with a digest that reveals nothing of it. */
+/** Returns the text with a digest that reveals nothing of it. */
 function keyed(secret: string, text: string): KeyedText {
   const digest = createHmac("sha256", secret).update(`p2p relay file ${text}`).digest("hex");
   return { text, digest: digest.slice(0, 32) };

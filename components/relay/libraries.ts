@@ -4,10 +4,10 @@ import { type Broker } from "../../hosts/plan/mailboxes";
 import { type Tool } from "../host/spec";
 
 export interface Library {
-  /** Its name at the package index. */
+  /** The library's name at the package index. */
   readonly project: string;
   readonly version: string;
-  /** Of its wheel, which is pure Python. */
+  /** The checksum of its wheel, which is pure Python. */
   readonly sha256: string;
 }
 
@@ -46,7 +46,7 @@ export function requirementOf({ project, version }: Library): string {
   return `${project}==${version}`;
 }
 
-/** A host keeps each wheel like a pinned binary, outside the daemon's venv. */
+/** Returns a broker's libraries as tools: a host keeps each wheel like a pinned binary, outside the daemon's venv. */
 export function libraryTools(kind: Broker["kind"]): Tool[] {
   return LIBRARIES[kind].map((library) => ({
     name: `${library.project}.whl`,

@@ -30,7 +30,7 @@ export interface BrokerLogin {
   readonly name?: string;
 }
 
-/** Of the encrypted protocols. */
+/** The URL scheme of each broker's encrypted protocol. */
 const SCHEMES = { nats: "tls", redis: "rediss", rabbitmq: "amqps" } as const;
 
 /** @param address `host:port` of the relay, as the node reaches it */

@@ -84,7 +84,10 @@ export function renderNatsUsers(users: ServerOptions["users"]): string {
   ].join("\n");
 }
 
-/** A node reads its own mailbox and writes to all, in its own name only. Subjects are those of payload/forwarder/relay/nats_link.py. */
+/**
+ * Returns a node's user, who reads its own mailbox and writes to all, in its own name only. Subjects are those of
+ * payload/forwarder/relay/nats_link.py.
+ */
 function userLine(node: string, password: string): string {
   const own = mailboxWord(node);
   const readable = [`p2p.${own}.*`, "p2p.all.*", `_INBOX.${own}.>`];

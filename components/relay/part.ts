@@ -10,7 +10,7 @@ import { rabbitProgram } from "./rabbitmq";
 import { redisProgram, reloadingRedisProgram } from "./redis";
 import { type Program, type ProgramOptions, type RelayUser } from "./program";
 
-/** Read by the path forwarder: `payload/forwarder/relay/brokers.py`. */
+/** The node's logins at brokers, which payload/forwarder/relay/brokers.py reads. */
 export const RELAY_LOGINS = "/etc/ringrift/relay-logins.json";
 
 export const certificateFileOf = (kind: Broker["kind"]): string =>

@@ -17,7 +17,7 @@ export interface RelayUser {
 
 export interface ServerOptions {
   readonly port: number;
-  /** Where it listens. @default every address */
+  /** The address at which the server listens. @default every address */
   readonly host?: string;
   /** Path on the host of the certificate with its key. */
   readonly certificateFile: string;
@@ -27,7 +27,7 @@ export interface ServerOptions {
 export interface ProgramOptions extends ServerOptions {
   /** Path on the host of its configuration. */
   readonly configFile: string;
-  /** Login name as which it runs. */
+  /** The user that runs the server. */
   readonly owner: string;
 }
 
@@ -37,15 +37,14 @@ export interface Program {
   readonly argv: readonly string[];
   readonly environment: Readonly<Record<string, string>>;
   readonly files: readonly ManagedFile[];
-  /** Texts by path: a change of one restarts it. */
+  /** The secret files' texts by path; a change of one restarts the server. */
   readonly secrets: Readonly<Record<string, string>>;
-  /** Lists of users by path, which it reads again while it runs. */
+  /** Lists of users by path, which the server reads again while it runs. */
   readonly users?: Readonly<Record<string, string>>;
   readonly ready: Readiness;
   readonly readySeconds: number;
 }
 
-/** A file of the program's own. */
 export function programFile(
   path: string,
   text: string,
@@ -55,12 +54,12 @@ export function programFile(
   return { path, text, digest: sha256(text), mode, owner };
 }
 
-/** A node's name where dots, colons and asterisks have a meaning. */
+/** Encodes a node's name for places where dots, colons and asterisks have a meaning. */
 export function mailboxWord(node: string): string {
   return Buffer.from(node).toString("hex");
 }
 
-/** Ready when whoever listens has the relay's certificate. */
+/** Returns a check that passes when the server on the port has the relay's certificate. */
 export function answersWith({ port, certificateFile }: ServerOptions): Readiness {
   const connection = `socket.create_connection(("127.0.0.1", ${port}), 3)`;
   const context = `ssl.create_default_context(cafile=${JSON.stringify(certificateFile)})`;
@@ -69,7 +68,7 @@ export function answersWith({ port, certificateFile }: ServerOptions): Readiness
 }
 
 export interface DebianOptions {
-  /** As Debian writes it. */
+  /** The version as Debian writes it. */
   readonly version: string;
   readonly mirror: string | null;
   /** Packages of this version. */
@@ -79,7 +78,7 @@ export interface DebianOptions {
   readonly member: string;
 }
 
-/** A program from Debian's packages, which are not installed. */
+/** Returns a tool that is unpacked from Debian's packages without installing them. */
 export function debianTool(name: string, options: DebianOptions): Tool {
   const { version, mirror, libraries, member } = options;
   const packages = [...options.packages.map((one) => `${one}=${version}`), ...libraries];
@@ -90,12 +89,12 @@ export function debianTool(name: string, options: DebianOptions): Tool {
   return { name, version: withoutEpoch(version), sources: { x86_64: source, aarch64: source } };
 }
 
-/** Folder on the host where such a program's packages are unpacked. */
+/** Returns the folder on the host where a tool's Debian packages are unpacked. */
 export function rootOf(name: string, version: string): string {
   return `${BASE}/tools/${name}-${withoutEpoch(version)}/root`;
 }
 
-/** A colon would end the folder's name in a list of folders. */
+/** Removes a version's epoch, whose colon would end the folder's name in a list of folders. */
 function withoutEpoch(version: string): string {
   return version.replace(/^\d+:/, "");
 }

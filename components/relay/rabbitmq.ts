@@ -19,7 +19,7 @@ const NAME = "rabbitmq-server";
 const FOLDER = `${BASE}/relay-rabbitmq`;
 const DATA = `${FOLDER}/data`;
 const START = `${FOLDER}/start`;
-/** On the loopback only: where its parts find each other, and talk. */
+/** The loopback ports at which RabbitMQ's parts find each other, and talk. */
 const [NAMES_PORT, PARTS_PORT] = [18_776, 18_777];
 /** Parts of Erlang that the package needs. */
 const ERLANG = [
@@ -96,15 +96,15 @@ export function renderDefinitions(users: ServerOptions["users"]): string {
 }
 
 /**
- * A node reads its own mailbox and writes to all, in its own name only. Queues, exchange and routing keys are those of
- * payload/forwarder/relay/rabbitmq_link.py.
+ * Returns a node's permissions: it reads its own mailbox and writes to all, in its own name only. Queues, exchange and
+ * routing keys are those of payload/forwarder/relay/rabbitmq_link.py.
  */
 function permissionsOf(node: string) {
   const own = `^p2p\\.(nodes|${mailboxWord(node)})$`;
   return { configure: own, read: own, write: own };
 }
 
-/** RabbitMQ's form: four bytes of salt, then SHA-256 of salt and password. */
+/** Hashes a password in RabbitMQ's form: four bytes of salt, then SHA-256 of salt and password. */
 function passwordHash(node: string, password: string): string {
   const salt = createHash("sha256").update(`${node} ${password}`).digest().subarray(0, 4);
   const digest = createHash("sha256").update(salt).update(password).digest();

@@ -17,7 +17,7 @@ import {
 
 const NAME = "redis-server";
 const START = `${BASE}/relay-redis/start`;
-/** Where the number of users may change while it runs. */
+/** The limit of connections for a server whose number of users may change while it runs. */
 const MAX_CLIENTS = 4096;
 
 /** @param mirror Debian mirror; null: the host's own package sources */
@@ -46,7 +46,7 @@ export function redisProgram(
 }
 
 /**
- * The same server, which takes a new list of users without a restart.
+ * Returns a Redis server that takes a new list of users without a restart.
  * @param adminPassword of the user that applies the changes
  */
 export function reloadingRedisProgram(
@@ -92,7 +92,10 @@ export function renderRedis(
   ].join("\n");
 }
 
-/** A node reads its own mailbox and writes to all, in its own name only. Channels are those of payload/forwarder/relay/redis_link.py. */
+/**
+ * Returns a node's user, who reads its own mailbox and writes to all, in its own name only. Channels are those of
+ * payload/forwarder/relay/redis_link.py.
+ */
 function userLine(node: string, password: string): string {
   const [own, digest] = [mailboxWord(node), createHash("sha256").update(password).digest("hex")];
   return [

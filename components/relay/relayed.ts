@@ -6,7 +6,7 @@ export interface RelayedHost {
   readonly relays: readonly string[];
 }
 
-/** Words of a list such as `c2 (h1, h2), c3 (h2)`. */
+/** Returns the items of a list such as `c2 (h1, h2), c3 (h2)`. */
 export function describeRelayed(hosts: readonly RelayedHost[]): string[] {
   return hosts.map(({ host, relays }, index) => {
     const end = index < hosts.length - 1 ? "," : "";

@@ -1,10 +1,10 @@
-/** The user's own broker: is it one that nodes can log in at, without telling strangers what they say. */
+/** Checks that the URL of the user's own broker has a login, and is encrypted or in a private network. */
 
 import { isIP } from "node:net";
 import { isPrivate } from "../../hosts/plan/addresses";
 import { isLoopback } from "../../hosts/checkedInventory";
 
-/** Scheme of a URL → is it encrypted. */
+/** Each broker's URL schemes, and whether they are encrypted. */
 const SCHEMES = {
   nats: { "nats:": false, "tls:": true },
   redis: { "redis:": false, "rediss:": true },

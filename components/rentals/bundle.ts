@@ -23,11 +23,11 @@ export interface BundleOptions {
   readonly contents: Readonly<Record<string, string>>;
   /** Digest of the list of nodes. */
   readonly nodes: string;
-  /** Only in a bundle for guests. */
+  /** True only in a bundle for guests. */
   readonly guest?: true;
 }
 
-/** Where a guest's secret comes from: the voter issues it or copies its own, or the guest makes one. */
+/** Returns where a guest's secret comes from: the voter issues it or copies its own, or the guest makes one. */
 function sourceOf(path: string): "certificate" | "voter" | "own" {
   if (path === IDENTITY_FILE) return "certificate";
   return COPIED_FOR_GUESTS.includes(path) ? "voter" : "own";

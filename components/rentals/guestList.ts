@@ -33,8 +33,8 @@ export interface LastRun {
 }
 
 /**
- * Numbers of hosts that are marked as gone, and of former members. A certificate from the time when such a host was a
- * guest never expires, so they are remembered until the generation changes.
+ * Returns the numbers of hosts that are marked as gone, and of former members. A certificate from the time when such a
+ * host was a guest never expires, so they are remembered until the generation changes.
  */
 export function retiredNumbers(
   { plan, inventory }: Hosts,
@@ -60,7 +60,7 @@ export function retiredNumbers(
 }
 
 /**
- * Issuers of voters that this run leaves alone, for maintenance or a typo: their guests stay.
+ * Returns the issuers of voters that this run leaves alone, for maintenance or a typo, so that their guests stay.
  * @param root fingerprint of the current root certificate
  */
 export function keptIssuers(
@@ -81,7 +81,7 @@ const REPLACE =
   "replace the start scripts and keys in the providers' templates after this up: fleet outputs --format onstart, and onstart-env";
 
 /**
- * What a run has to say about the start scripts that are in providers' templates.
+ * Returns a warning if the start scripts in providers' templates have to be replaced, or no longer work.
  * @param isNew no script can have been made without identities: the stack has never run, or ran at `required`
  */
 export function templateWarning(

@@ -15,7 +15,7 @@ export function joinCertificate({ secret, root }: Authority): Promise<Issued> {
 }
 
 /**
- * A voter's certificate for signing guests' certificates. Forwarders recognize it by its name.
+ * Issues a voter's certificate for signing guests' certificates. Forwarders recognize it by its name.
  * @param voter fingerprint of the voter's node certificate, so that both are replaced together
  */
 export function guestIssuer({ secret, root }: Authority, voter: string): Promise<Issued> {

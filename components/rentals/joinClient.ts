@@ -2,7 +2,10 @@
 
 import { readSource } from "../host/sources";
 
-/** Oldest first. Templates keep their pin for months, so voters serve every version, and none is ever edited. */
+/**
+ * The client's versions, oldest first. Templates keep their pin for months, so voters serve every version, and none is
+ * ever edited.
+ */
 export const CLIENT_VERSIONS = ["payload/start/join_client_1.py"] as const;
 
 /**

@@ -18,7 +18,7 @@ export interface JoinPolicy {
   readonly joinsPerHour: number;
   /** All names of the inventory; no guest gets one of them. */
   readonly inventory: readonly string[];
-  /** `joinClients`. */
+  /** The result of `joinClients`. */
   readonly clients: readonly string[];
 }
 
@@ -36,7 +36,7 @@ export function renderJoinPolicy(policy: JoinPolicy): string {
 }
 
 export interface JoinSecrets {
-  /** `joinSecretOf`. */
+  /** The result of `joinSecretOf`. */
   readonly secret: string;
   readonly server: Issued;
   readonly issuer: Issued;

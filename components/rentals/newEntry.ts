@@ -29,7 +29,7 @@ export function newEntry(
   const others = [...hosts.values()].filter(
     (host) => host.provider === provider && host.status.kind === "active",
   );
-  /** Keys with the same value on all other hosts of the provider. */
+  /** Returns a key's value if all other hosts of the provider have the same. */
   const usual = (valueOf: (host: Host) => string | null | undefined): string | undefined => {
     const values = new Set(others.map(valueOf));
     return values.size === 1 ? ([...values][0] ?? undefined) : undefined;

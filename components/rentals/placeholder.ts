@@ -9,7 +9,7 @@ import { LARGEST_NUMBER } from "../../hosts/plan/number";
 import { planFleet, type PlanOptions } from "../../hosts/plan/planFleet";
 import { type DeployHostPlan } from "../../hosts/plan/types";
 
-/** A name that no host of an inventory can have. */
+/** Returns the name of a provider's placeholder host. */
 function placeholderName(provider: ProviderName): string {
   return `${provider}-not-yet-named`;
 }
@@ -52,7 +52,7 @@ export function planPlaceholder(
   return planned?.reason ?? "no host can be made of it";
 }
 
-/** Mistakes in the keys; misspelt ones would otherwise be ignored. */
+/** Returns the mistakes in the keys, with misspelt ones, which would otherwise be ignored. */
 function mistakesIn(findings: readonly Finding[], place: string): string[] {
   return findings
     .filter(({ path }) => path.startsWith(place))

@@ -20,11 +20,14 @@ import { ACCESS_TOKEN } from "../tunnels/part";
 /** Stands for the digest of secrets that each guest has its own of. Adoption replaces them, as it differs from all others. */
 export const GUEST_DIGEST = "guest";
 
-/** A guest needs them to reach the entry, and to download from private addresses. */
+/** The secrets that a voter copies for a guest, which needs them to reach the entry, and to download from addresses. */
 export const COPIED_FOR_GUESTS: readonly string[] = [ACCESS_TOKEN, GUEST_LOGINS];
 const OLD_SECRETS = [...COPIED_FOR_GUESTS, FLEET_SECRET, FLEET_CERTIFICATES, RELAY_LOGINS];
 
-/** A guest's forwarder has only its certificate, also while the fleet still accepts its shared secret. */
+/**
+ * Converts a part for a guest, whose forwarder has only its certificate, also while the fleet still accepts its shared
+ * secret.
+ */
 export function guestPart(part: HostPart, owner: string): HostPart {
   const secrets = part.secrets.filter(({ path }) => COPIED_FOR_GUESTS.includes(path));
   if (!hasForwarder(part)) return { ...part, secrets };
@@ -35,7 +38,7 @@ export function guestPart(part: HostPart, owner: string): HostPart {
   return withForwarder(own, changes, certificate);
 }
 
-/** A guest has no login at a broker, so it gets that broker's library only when it is adopted. */
+/** Removes the brokers' libraries. A guest has no login at a broker, so it gets them only when it is adopted. */
 function withoutWheels(part: HostPart): HostPart {
   const tools = part.tools.filter(({ wheel }) => !wheel);
   const isKept = (name: string) => tools.some((tool) => tool.name === name);
@@ -43,7 +46,7 @@ function withoutWheels(part: HostPart): HostPart {
   return { ...part, tools, services };
 }
 
-/** For start scripts that use the fleet's secret: a forwarder without a certificate. */
+/** Converts a part for start scripts that use the fleet's secret: their forwarder has no certificate. */
 export function sharedSecretPart(part: HostPart): HostPart {
   const allowed = part.secrets.filter(({ path }) => OLD_SECRETS.includes(path));
   const whole = allowed.find(({ path }) => path === FLEET_SECRET);

@@ -25,7 +25,7 @@ export interface StartKeyOptions {
   readonly expires?: boolean;
 }
 
-/** The secret behind start keys in a fleet with identities. Only voters have it. */
+/** Derives the secret behind start keys in a fleet with identities. Only voters have it. */
 export function joinSecretOf(identitySecret: string): string {
   const [first = ""] = secretLines(identitySecret);
   return deriveBytes(first, "join secret").toString("hex");
@@ -41,8 +41,8 @@ export function startKey(options: StartKeyOptions, now: Date): string {
 }
 
 /**
- * One value for old and new start scripts, which share the variable during a migration. Old scripts read only the first
- * four fields.
+ * Joins two keys into one value for old and new start scripts, which share the variable during a migration. Old scripts
+ * read only the first four fields.
  * @param old a key from the fleet's secret
  * @param key a key from the join secret
  */
@@ -52,7 +52,8 @@ export function keyForBoth(old: string, key: string): string {
 }
 
 /**
- * The same key, valid until the end of tomorrow: for user data, which every program on the machine can read.
+ * Returns the same key, valid until the end of tomorrow. It is for user data, which every program on the machine can
+ * read.
  * @param key result of `startKey`, or of `keyForBoth`, whose old key is left out
  */
 export function briefKey(key: string, secret: string, now: Date): string {
@@ -63,7 +64,7 @@ export function briefKey(key: string, secret: string, now: Date): string {
   return [name, keyOf(name, secret), ...access].join(":");
 }
 
-/** `20261231` */
+/** Formats a day as `20261231`. */
 const dayOf = (time: number): string =>
   new Date(time).toISOString().slice(0, 10).replaceAll("-", "");
 

@@ -9,9 +9,9 @@ import { TAILSCALE_SITE } from "../host/pinnedPrograms";
 import { type TailnetPartOptions } from "../tailnet/part";
 
 export interface StartScriptOptions extends TailnetPartOptions {
-  /** null: Tailscale's own. */
+  /** The tailnet's control server; null means Tailscale's own. */
   readonly loginServer: string | null;
-  /** The mirror needs the login in `P2P_MIRROR_AUTH`. @default false */
+  /** True if the mirror needs the login in `P2P_MIRROR_AUTH`. @default false */
   readonly isMirrorPrivate?: boolean;
 }
 
@@ -31,13 +31,13 @@ export interface FleetEntryPoints {
 interface Start {
   /** `script`: run at each start. `command`: takes the place of the image's own. `user-data`: run once, by cloud-init. */
   readonly form: "script" | "command" | "user-data";
-  /** Text for sh between double quotes. */
+  /** A shell expression for the instance id, which is put between double quotes. */
   readonly id: string;
-  /** Characters that the provider takes; null: none is known. */
+  /** The longest script that the provider takes, in characters; null if no limit is known. */
   readonly limit: number | null;
 }
 
-/** User data of AWS has the smallest limit that any of them tells. */
+/** AWS's limit for user data, which is the smallest that any provider documents. */
 const USER_DATA_LIMIT = 16_384;
 const userData = (id = "$(cat /var/lib/cloud/data/instance-id)"): Start => ({
   form: "user-data",
@@ -57,7 +57,7 @@ export const STARTS = {
 export type StartProvider = keyof typeof STARTS;
 export const START_PROVIDERS = Object.keys(STARTS) as readonly StartProvider[];
 
-/** Whether the keys are in the script, because such machines have no variables of their provider. */
+/** Returns whether the keys are in the script, because such machines have no variables of their provider. */
 export const hasKeysInside = (provider: StartProvider): boolean =>
   STARTS[provider].form === "user-data";
 
@@ -72,7 +72,7 @@ while :; do sleep 3600 & wait $!; done
 `;
 
 /**
- * For RunPod, whose templates have a start command instead, that command; a script for the others.
+ * Returns a provider's start script; for RunPod, whose templates have a start command instead, that command.
  * @param tailnet null: there is none to join
  * @param entryPoints null: it only joins the tailnet, and a run of the stack makes it a node
  * @param keys variables with their values, for user data
@@ -99,13 +99,13 @@ export function renderStartScript(
   return text;
 }
 
-/** Without quotes and line ends, which a form or a shell could change. */
+/** Encodes a script as one command, without the quotes and line ends that a form or a shell could change. */
 function asCommand(text: string, isLong: boolean): string {
   if (isLong) return `bash -c 'eval "$(echo ${zipped(text)} | base64 -d | gunzip)"'\n`;
   return `bash -c 'eval "$(echo ${Buffer.from(text).toString("base64")} | base64 -d)"'\n`;
 }
 
-/** Compressed if it would be too long. */
+/** Returns the body as a shell script, compressed if it would be too long. */
 function asScript(body: string, limit: number | null): string {
   const plain = `#!/bin/sh\n${body}`;
   if (limit === null || plain.length <= limit) return plain;
@@ -144,7 +144,10 @@ function tailnetText(provider: StartProvider, options: StartScriptOptions): stri
   });
 }
 
-/** systemd starts it again by itself, and the key in its user data is good for a day or two. */
+/**
+ * Ends the script on a machine that is a node already: systemd starts that by itself, and the key in its user data is
+ * only good for a day or two.
+ */
 const IS_NODE =
   '[ "$(cat /etc/ringrift/node-id 2>&1)" != "$node" ] || { echo "$node is a node, and systemd runs it"; exit; }';
 

@@ -15,7 +15,7 @@ export interface UnmanagedNode {
 
 /** Node names that are safe to paste. */
 const NODE = /^[A-Za-z0-9][A-Za-z0-9._-]{0,63}$/;
-/** Other values are quoted, because YAML reads some words as other types. */
+/** Matches values that need no quotes. Others get them, because YAML reads some words as other types. */
 const PLAIN =
   /^(true|false|\d{1,15}|\d+(?:\.\d+){3}|(?!(?:y|n|yes|no|on|off|null)$)[A-Za-z/][\w./-]*)$/i;
 
@@ -33,7 +33,10 @@ export function unmanagedNodes(
     .map(([node, address]) => ({ node, entry: entryOf(node, address, fleet) }));
 }
 
-/** The same for the results of a probe. @param fleet undefined if the inventory cannot be used */
+/**
+ * Finds the unmanaged nodes in the results of a probe.
+ * @param fleet undefined if the inventory cannot be used
+ */
 export function unmanagedIn(
   probes: ReadonlyMap<string, ProbeResult>,
   fleet: CheckedInventory | undefined,
@@ -42,7 +45,7 @@ export function unmanagedIn(
   return { unmanaged: fleet ? unmanagedNodes(seen, fleet) : [] };
 }
 
-/** A sentence for each, with what to do. */
+/** Returns a sentence about an unmanaged node, with what to do. */
 export function describeUnmanaged({ node, entry }: UnmanagedNode): string {
   const provider = providerOf(node);
   const sync = provider ? `, or run fleet sync ${provider} --write --enable` : "";

@@ -67,8 +67,8 @@ export const STANDBY_FILES = {
 } as const;
 
 /**
- * A rule that leaves out the daemon's exports also leaves out its conversions, unless it names them.
- * Up to 0.4.0, `fleet init` wrote only the first pattern into a stack's file.
+ * Adds the daemon's conversions to a rule that excludes its exports, unless the rule names them. Up to 0.4.0, `fleet
+ * init` wrote only the first pattern into a stack's file.
  */
 export function withoutConversions(
   files: readonly string[],

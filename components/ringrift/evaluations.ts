@@ -1,6 +1,6 @@
 /** The variables with which RingRift's training loop sends its evaluations to the running daemon. */
 
-/** With it, the loop also posts each evaluation to this address. It sends no cluster token. */
+/** With this variable, the loop also posts each evaluation to the address in it. It sends no cluster token. */
 export const LEADER_URL = "RINGRIFT_LEADER_URL";
 
 /**

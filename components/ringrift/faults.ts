@@ -9,7 +9,7 @@ export type FaultyLink = "candidate" | "evaluation" | "promotion";
 /** A replacement in a fault's file. Only the rehearsal makes it, in its own copy or as a patch. */
 export interface Change {
   readonly find: RegExp;
-  /** As for `String.replace`, so `$&` keeps what was found. */
+  /** The replacement, as for `String.replace`, so `$&` keeps what was found. */
   readonly put: string;
 }
 

@@ -1,6 +1,6 @@
 /** The commands and keys with which RingRift's daemon and training loop create, stop and destroy machines. */
 
-/** Each provider's key. payload/agent/release/provider_access.py has the same. */
+/** The variable with each provider's key. payload/agent/release/provider_access.py has the same list. */
 export const PROVIDER_KEYS = [
   "HCLOUD_TOKEN",
   "LAMBDA_API_KEY",

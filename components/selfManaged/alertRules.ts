@@ -5,7 +5,8 @@ import { type DeployHostPlan } from "../../hosts/plan/types";
 export type AlertedMember = Pick<DeployHostPlan, "name" | "provider" | "voter">;
 
 /**
- * The quorum's and the leader's rules in monitoring/rules.yml use the two records.
+ * Returns the alert for self-managed nodes, and two records that the quorum's and the leader's rules in
+ * monitoring/rules.yml use.
  * @param monitor it believes only its own host and the voters
  */
 export function memberRules(members: readonly AlertedMember[], monitor: string) {

@@ -10,10 +10,10 @@ export interface MemberInput {
   readonly isForwarded: boolean;
   /** Its folder in the last run. */
   readonly last: FolderOutput | undefined;
-  /** Its daemon has been seen in an earlier run. */
+  /** True if its daemon has been seen in an earlier run. */
   readonly wasSeen: boolean;
   readonly now: string;
-  /** The stack has a new folder only after `up`. @default false */
+  /** True in a preview; the stack has a new folder only after `up`. @default false */
   readonly isPreview?: boolean;
 }
 

@@ -6,14 +6,14 @@ import * as z from "zod";
 /** The file with the node's specification, and the checksums of all other files. */
 export const MANIFEST = "node.json";
 
-/** True for a path that stays inside the folder. */
+/** Returns whether the path stays inside the folder. */
 export function isInside(path: string): boolean {
   return path.split("/").every((part) => !["", ".", ".."].includes(part));
 }
 
 const folderFile = z.object({ text: z.string(), mode: z.enum(["0600", "0644", "0755"]) });
 const nodeFolder = z.object({
-  /** Of everything that is installed; secrets count by their keyed digests. */
+  /** The digest of everything that is installed; secrets count by their keyed digests. */
   digest: z.string(),
   files: z.record(z.string().refine(isInside), folderFile),
 });

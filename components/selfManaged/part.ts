@@ -10,7 +10,10 @@ import { type HostPart } from "../host/spec";
 
 const LOOPBACK_SCRIPT = `${BASE}/paths/loopback.sh`;
 
-/** macOS has only 127.0.0.1 on its loopback, and the daemon's PATH has no Homebrew, whose rsync it needs. */
+/**
+ * Returns what a Mac needs besides: macOS has only 127.0.0.1 on its loopback, and the daemon's PATH has no Homebrew,
+ * whose rsync it needs.
+ */
 export function macPart(host: DeployHostPlan, adminPort: number): HostPart {
   const text = readSource("payload/install/loopback.sh");
   return {
@@ -35,8 +38,8 @@ export function macPart(host: DeployHostPlan, adminPort: number): HostPart {
 }
 
 /**
- * A host that was managed before keeps what the last probe found, so that its services stay as they are. Otherwise the
- * inventory decides, and a tailscaled is the team's own.
+ * Returns what is assumed about a self-managed machine. One that was managed before keeps what the last probe found, so
+ * that its services stay as they are. Otherwise the inventory decides, and a tailscaled is the team's own.
  * @param hasDevice a run has joined it to the tailnet
  */
 export function assumedMachine(

@@ -26,7 +26,7 @@ export function renderReadme(
   return `${lines.join("\n")}\n`;
 }
 
-/** Other nodes find the device by this name, and the tailnet's policy admits it by these tags. */
+/** Returns how to join the tailnet. Other nodes find the device by its name, and the policy admits it by its tags. */
 function tailnetLines({ name, authKey }: DeployHostPlan): string[] {
   return [
     "",

@@ -30,7 +30,7 @@ export function sightingOf(node: string, facts: ReadonlyMap<string, Facts | unde
   return { state: reached.length > 0 ? "silent" : "down", witnesses, folder };
 }
 
-/** Without names and times, so that it is the same in the next run. */
+/** The text of each state. It has no names and times, so that it is the same in the next run. */
 export const SIGHTING_TEXT: Readonly<Record<Sighting["state"], string>> = {
   up: "self-managed; its peers hear from it",
   silent: "self-managed; its forwarder answers, but its daemon does not",

@@ -20,7 +20,7 @@ import { leaseJump } from "./sharedJump";
 import { awaitBanner, connect } from "./tcp";
 
 export interface Arrival {
-  /** The banner has been read and put back. */
+  /** The connection, whose banner has been read and put back. */
   readonly stream: Duplex;
   readonly line: Line;
 }
@@ -67,13 +67,13 @@ export async function withRoute<T>(
   });
 }
 
-/** Equal for connections whose logins can replace each other. */
+/** Returns a key that is equal for connections whose logins can replace each other. */
 export function loginKey({ host, port, user, keyPath, hostKey, jump }: Connection): string {
   return JSON.stringify([host, port, user, keyPath, hostKey, jump]);
 }
 
 /**
- * A new login, which the caller has to release or close.
+ * Makes a new login, which the caller has to release or close.
  * @throws DialFailure, Untrusted
  */
 export async function newLogin(

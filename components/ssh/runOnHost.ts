@@ -1,5 +1,3 @@
-/** One short command on one host. */
-
 import { type Client } from "ssh2";
 import { type Connection } from "../../hosts/plan/types";
 import { clean } from "../untrusted";

@@ -22,12 +22,12 @@ export type ScanResult =
   | { readonly ok: true; readonly key: HostKey }
   | {
       readonly ok: false;
-      /** `untrusted`: its jump host has no pinned key, so nothing was dialled. */
+      /** Why the scan failed. With `untrusted`, the jump host has no pinned key, so nothing was dialled. */
       readonly kind: UnreachableKind | "untrusted";
       readonly reason: string;
     };
 
-/** In order of preference; the server presents its first key of these types. */
+/** The key types in order of preference; the server presents its first key of these types. */
 const TYPES = [
   "ssh-ed25519",
   "ecdsa-sha2-nistp256",
@@ -77,7 +77,7 @@ async function scan(
   }
 }
 
-/** Ends the connection once the server has proven that it has the key. */
+/** Returns the server's key, and ends the connection once the server has proven that it has that key. */
 async function exchangeKeys(
   stream: Duplex,
   types: readonly string[],

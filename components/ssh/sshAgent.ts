@@ -32,7 +32,7 @@ export class Agent extends OpenSSHAgent {
   }
 
   /**
-   * ssh2's own request leaves out certificates and FIDO keys without a word.
+   * Lists the agent's keys. ssh2's own request would silently leave out certificates and FIDO keys.
    * @throws Error if it does not answer
    */
   async identities(): Promise<Identities> {

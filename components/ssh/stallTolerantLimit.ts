@@ -23,9 +23,8 @@ const EXTENSIONS = 9;
 const SHORTEST = 1 / 6;
 
 /**
- * When a running task frees its slot. Tasks that take longer than others count as stalled, and sooner if some have
- * stalled already.
- *
+ * Returns when a running task frees its slot. Tasks that take longer than others count as stalled, and sooner if some
+ * have stalled already.
  * @param milliseconds longest time
  * @param late tasks that have freed their slots and still run
  * @param slowest milliseconds that the slowest finished task took; undefined: none has finished

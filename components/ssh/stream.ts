@@ -13,9 +13,9 @@ export type Stream = "stdout" | "stderr";
 export interface RemoteExit {
   /** `failed`: the command exited with another code than 0, or did not finish. */
   readonly outcome: "ok" | "failed" | "unreachable" | "untrusted";
-  /** null if there is none: a signal ended it, or it did not finish. */
+  /** The exit code; null if a signal ended the command, or it did not finish. */
   readonly code: number | null;
-  /** null for `ok`. */
+  /** Why it failed; null for `ok`. */
   readonly reason: string | null;
 }
 
@@ -27,7 +27,7 @@ export interface RemoteRun {
   readonly onData: (stream: Stream, chunk: Buffer) => void;
 }
 
-/** Never rejects because of a host. */
+/** Runs the command, and passes its output on as it arrives. It never rejects because of a host. */
 export async function streamCommand(
   connection: Connection,
   run: RemoteRun,

@@ -146,7 +146,10 @@ export function awaitBanner(stream: Duplex, budget: Budget): Promise<void> {
   );
 }
 
-/** OpenSSH gives a reason: `Exceeded MaxStartups`, `Not allowed at this time` (PerSourcePenalties). */
+/**
+ * Describes a connection that was closed before the banner. OpenSSH gives a reason: `Exceeded MaxStartups`, `Not
+ * allowed at this time` (PerSourcePenalties).
+ */
 function closed(heard: Buffer): DialFailure {
   const isPenalty = heard.includes("Not allowed at this time");
   return new DialFailure(

@@ -26,7 +26,7 @@ interface Protocol {
   };
 }
 
-/** It exists once `connect` has been called. */
+/** Returns ssh2's private protocol object, which exists once `connect` has been called. */
 function protocolOf(client: Client): Protocol {
   return (client as unknown as { _protocol: Protocol })._protocol;
 }

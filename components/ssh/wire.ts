@@ -1,6 +1,6 @@
 /** SSH's binary encoding (RFC 4251, section 5). Pure. */
 
-/** Each value after its length. */
+/** Encodes each value after its length. */
 export function encodeStrings(...values: readonly (Buffer | string)[]): Buffer {
   return Buffer.concat(
     values.flatMap((value) => {
@@ -34,7 +34,7 @@ export class WireReader {
     return this.bytes(4).readUInt32BE();
   }
 
-  /** Rounded above 2^53. */
+  /** Reads a 64-bit number, which is rounded above 2^53. */
   uint64(): number {
     return Number(this.bytes(8).readBigUInt64BE());
   }
@@ -44,12 +44,12 @@ export class WireReader {
   }
 }
 
-/** The key of a line such as `ssh-ed25519 AAAA… comment`. */
+/** Returns the key of a line such as `ssh-ed25519 AAAA… comment`. */
 export function keyOfLine(line: string): Buffer {
   return Buffer.from(line.trim().split(/\s+/)[1] ?? "", "base64");
 }
 
-/** Whether a public key or a certificate belongs to a FIDO token. The names of their types begin with `sk-`. */
+/** Returns whether a public key or a certificate belongs to a FIDO token. The names of their types begin with `sk-`. */
 export function isFido(key: Buffer): boolean {
   return key.toString("latin1", 4, 7) === "sk-";
 }

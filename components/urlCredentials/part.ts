@@ -9,7 +9,10 @@ import { type SettingLogin } from "../host/urlCredentials";
 /** Voters pass this file to machines that join by themselves, which no run logs in to. */
 export const GUEST_LOGINS = "/etc/ringrift/address-logins";
 
-/** A host without this file gets a `prepare`, which removes the passwords that earlier versions wrote down. */
+/**
+ * Returns a file that names the settings with a login. A host without it gets a `prepare`, which removes the passwords
+ * that earlier versions wrote down.
+ */
 export function recordPart(settings: readonly string[]): HostPart {
   const text = `Settings with a login in an address: ${settings.join(", ")}\n`;
   return { ...EMPTY_PART, files: [plain(`${BASE}/private-addresses`, text, "root")] };

@@ -9,12 +9,12 @@ import { reachableFromItself } from "../host/render";
 import { type HostPart } from "../host/spec";
 
 const PROGRAM = `${BASE}/watchdog.py`;
-/** Belongs to the daemon's user, who writes the record of restarts there. */
+/** The folder belongs to the daemon's user, who writes the record of restarts there. */
 const FOLDER = `${BASE}/watchdog`;
 
 export interface WatchdogLimits {
   readonly seconds: number;
-  /** For a daemon that has not answered since its start. */
+  /** The limit for a daemon that has not answered since its start. */
   readonly startSeconds: number;
 }
 

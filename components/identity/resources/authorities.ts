@@ -21,7 +21,7 @@ type Start = Pick<RunStart, "config" | "previous">;
 const opened = new WeakMap<Start["config"], Promise<Authorities | { readonly mode: "off" }>>();
 
 /**
- * Several features ask; the first call prints the notes about the mode.
+ * Returns the run's mode and roots. Several features ask; the first call prints the notes about the mode.
  * @throws ConfigError if the secret cannot be used, or has gone
  */
 export function openAuthorities(start: Start): Promise<Authorities | { readonly mode: "off" }> {

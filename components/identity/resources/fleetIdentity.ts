@@ -27,14 +27,14 @@ import { type Authorities } from "./authorities";
 
 export class FleetIdentity implements FeatureRun {
   private seen: Seen = new Map();
-  /** Known once the list has been made. */
+  /** The state after the run, known once the list has been made. */
   private next: IdentityState | undefined;
   private found: readonly Notice[] = [];
 
   private constructor(
     private readonly start: RunStart,
     private readonly trust: Authorities,
-    /** Of every deployed host, in the order of the authorities. */
+    /** The certificates of every deployed host, in the order of the authorities. */
     private readonly certificates: ReadonlyMap<string, readonly Issued[]>,
     private readonly isHeld: () => boolean,
   ) {}
@@ -72,7 +72,7 @@ export class FleetIdentity implements FeatureRun {
     };
   }
 
-  /** The list with identities and a serial. It is a guess until the hosts have been probed. */
+  /** Adds identities and a serial to the list. The result is a guess until the hosts have been probed. */
   complete(list: NodeList): NodeList {
     const { config, plan, previous, partial } = this.start;
     const last = previous.identity;
@@ -213,7 +213,7 @@ export class FleetIdentity implements FeatureRun {
   }
 }
 
-/** True if the phase had nothing to do or has succeeded; in a preview, if `up` would run it. */
+/** Returns whether the phase had nothing to do or has succeeded; in a preview, whether `up` would run it. */
 function isApplied(task: Task, phase: "prepare" | "secrets", { results }: RunEnd): boolean {
   const work = task[phase]?.decision.kind;
   if (work !== "needed") return work === "in-order";

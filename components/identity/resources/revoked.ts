@@ -6,7 +6,7 @@ import { isUnattended } from "../../fleet/unattended";
 import { isChangeHeld } from "../../fleet/membership/feature";
 
 /**
- * Whether a host loses its device, tunnel and name in this run, without contact with it.
+ * Returns a function that tells whether a host loses its device, tunnel and name in this run, without contact with it.
  * @param before the features before the caller
  */
 export async function revocationsIn(

@@ -9,7 +9,7 @@ import { type BundleOptions, type ContainerInit, INITS, renderBundle } from "../
 import { GUEST_DIGEST, guestPart, sharedSecretPart } from "../placeholderPart";
 
 export interface BundleSource {
-  /** `planPlaceholder`. */
+  /** The result of `planPlaceholder`. */
   readonly host: DeployHostPlan;
   readonly options: GoalOptions;
   readonly generation: number;
@@ -17,7 +17,10 @@ export interface BundleSource {
   readonly access: SecretFile | undefined;
 }
 
-/** For start keys from the join secret. If daemons require a cluster token, the guest makes one of its own. */
+/**
+ * Returns the bundle for start keys from the join secret. If daemons require a cluster token, the guest makes one of
+ * its own.
+ */
 export function guestBundle(source: BundleSource): string {
   const { host, options } = source;
   const isRequired = Boolean(options.requiredToken?.(host.name));
@@ -29,7 +32,7 @@ export function guestBundle(source: BundleSource): string {
   return renderBundle({ ...bundleOptions({ ...source, options: own }), guest: true });
 }
 
-/** For start keys from the fleet's secret. */
+/** Returns the bundle for start keys from the fleet's secret. */
 export function sharedSecretBundle(source: BundleSource): string {
   const options = withParts(source.options, sharedSecretPart);
   return renderBundle(bundleOptions({ ...source, options }));
@@ -60,7 +63,7 @@ function bundleOptions({ host, options, generation, access }: BundleSource): Bun
   };
 }
 
-/** A container whose start script has started tailscaled without a TUN device. */
+/** Describes a container whose start script has started tailscaled without a TUN device. */
 function machineWith(init: ContainerInit): Machine {
   return { init, tun: false, tailnetFolder: null, tailnet: FOREIGN_TAILSCALED };
 }

@@ -14,9 +14,9 @@ import { joinSecretOf } from "../startKey";
 export interface Joining {
   readonly secret: string;
   readonly server: Issued;
-  /** By voter. */
+  /** Each voter's certificate for signing guests' certificates. */
   readonly issuers: ReadonlyMap<string, Issued>;
-  /** `joinClients`. */
+  /** The result of `joinClients`. */
   readonly clients: readonly string[];
   readonly servesOldScripts: boolean;
 }

@@ -64,7 +64,7 @@ export function renderFolder(
   return { digest, files };
 }
 
-/** Names and texts of the units, programs or launchd jobs. */
+/** Returns the names and texts of the units, programs or launchd jobs. */
 function serviceFiles(prepare: PreparePresent, { release }: ActivatePresent): [string, string][] {
   const isLaunchd = prepare.manager === "launchd";
   const extension = isLaunchd ? "plist" : prepare.manager === "systemd" ? "service" : "conf";
