@@ -42,17 +42,17 @@ export class FleetIdentity implements FeatureRun {
   /** @param isHeld whether this run leaves all hosts unchanged */
   static async open(
     start: RunStart,
-    authorities: Authorities,
+    trust: Authorities,
     isHeld: () => boolean,
   ): Promise<FleetIdentity> {
     const deployed = [...start.plan.hosts.values()].filter((host) => host.action === "deploy");
     const certificates = new Map<string, Issued[]>();
     for (const { name, number, connection, keyGeneration = 1 } of deployed) {
       const node = { name, number, hostKey: connection.hostKey, generation: keyGeneration };
-      const issued = authorities.authorities.map((authority) => nodeCertificate(authority, node));
+      const issued = trust.authorities.map((authority) => nodeCertificate(authority, node));
       certificates.set(name, await Promise.all(issued));
     }
-    return new FleetIdentity(start, authorities, certificates, isHeld);
+    return new FleetIdentity(start, trust, certificates, isHeld);
   }
 
   get mode(): ActiveMode {
