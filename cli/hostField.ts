@@ -6,7 +6,8 @@
 
 import { isDeepStrictEqual } from "node:util";
 import { isAlias, isMap, isScalar, isSeq, parseDocument } from "yaml";
-import { type HostField, insertion, removal, replacement } from "./hostLine";
+import { applyChanges, type Change } from "./yamlEdit/change";
+import { type HostField, insertion, removal, replacement } from "./yamlEdit/setKey";
 import {
   type Entry,
   type InventoryText,
@@ -21,21 +22,18 @@ import {
 export interface WantedValue {
   /** null removes the key. */
   readonly value: string | null;
-  /** Replace a different value. */
+  /** True to replace a different value. Otherwise a host that has one is refused. */
   readonly replace: boolean;
 }
 
 /** An edit of the text, with its host. */
-export interface HostEdit {
+export interface HostEdit extends Change {
   readonly host: string;
-  readonly from: number;
-  readonly to: number;
-  readonly text: string;
 }
 
 export interface EditedHosts {
   readonly text: string;
-  /** In the order of the text. */
+  /** The edits, in the order of the text. */
   readonly edits: readonly HostEdit[];
   /** `occupied`: there is another value. `unsafe`: the entry has a form that should be edited by hand. */
   readonly refused: ReadonlyMap<string, "occupied" | "unsafe">;
@@ -58,10 +56,10 @@ export function editHosts(
   const hosts = new Set(settled.map(({ host }) => host));
   for (const host of edits.keys()) if (!hosts.has(host)) refused.set(host, "unsafe");
   const sorted = [...settled].sort((a, b) => a.from - b.from);
-  return { text: apply(text, sorted), edits: sorted, refused };
+  return { text: applyChanges(text, sorted), edits: sorted, refused };
 }
 
-/** The value as text; null if the key is absent or empty. */
+/** Returns the value as text, or null if the key is absent or empty. */
 function plain(value: unknown): string | null {
   return typeof value !== "string" || /^(|~|null|Null|NULL)$/.test(value) ? null : value;
 }
@@ -106,14 +104,14 @@ function valueOf({ values }: InventoryText, { name }: HostField, host: string): 
   return plain(values.hosts?.[host]?.[name]);
 }
 
-/** Hosts that would get an unexpected value; undefined if other parts of the file would change. */
+/** Returns the hosts that would get an unexpected value, or undefined if other parts of the file would change. */
 function straysOf(
   { text, values }: InventoryText,
   { name }: HostField,
   changes: readonly HostEdit[],
   expected: (host: string) => string | null,
 ): string[] | undefined {
-  const document = parseDocument(apply(text, changes), OPTIONS);
+  const document = parseDocument(applyChanges(text, changes), OPTIONS);
   if (document.errors.length > 0) return undefined;
   const { hosts: found = {}, ...others } = valuesOf(document);
   const { hosts: before = {}, ...same } = values;
@@ -128,7 +126,8 @@ function straysOf(
 }
 
 /**
- * Edits that give hosts their present value explicitly, because an anchor that they merge gets a new one; all or none.
+ * Returns edits that write out the present value of hosts which would inherit a new one through an anchor. It returns
+ * none unless that is possible for all of them.
  */
 function shieldsFor(
   file: InventoryText,
@@ -146,7 +145,7 @@ function shieldsFor(
   return shields.length === strays.length ? shields : [];
 }
 
-/** Hosts that this entry aliases or merges. */
+/** Returns the hosts whose entries this host's entry aliases or merges. */
 function sourcesOf({ document, hosts }: InventoryText, host: string): string[] {
   const names = new Map(hosts.items.map(({ key, value }) => [value, nameOf(key)]));
   const found = new Set<unknown>();
@@ -181,11 +180,4 @@ function editFor(
       ? removal(file.text, old, entry as Mapping)
       : replacement(file.text, old, entry as Mapping, field, value);
   return change && { host, ...change };
-}
-
-/** From the end to the beginning, so that offsets stay valid. */
-function apply(text: string, edits: readonly HostEdit[]): string {
-  return [...edits]
-    .sort((a, b) => b.from - a.from)
-    .reduce((result, { from, to, text }) => result.slice(0, from) + text + result.slice(to), text);
 }

@@ -2,7 +2,8 @@
 
 import { isDeepStrictEqual } from "node:util";
 import { parseDocument } from "yaml";
-import { eolAt, indentOf, isJson, written } from "./hostLine";
+import { eolAt, eolOf } from "./yamlEdit/change";
+import { indentOf, isJson, written } from "./yamlEdit/setKey";
 import {
   type InventoryText,
   type Mapping,
@@ -15,7 +16,7 @@ import {
 /** Keys and values of a new host, in order. */
 export type HostEntry = Readonly<Record<string, string>>;
 
-/** @returns undefined if the file has a form that should be edited by hand */
+/** Returns the text with the new hosts, or undefined if the file has a form that should be edited by hand. */
 export function addHosts(text: string, added: ReadonlyMap<string, HostEntry>): string | undefined {
   if (added.size === 0) return text;
   const file = readInventoryText(text);
@@ -41,7 +42,7 @@ function insert({ text, hosts }: InventoryText, added: ReadonlyMap<string, HostE
   if (indent === undefined) return undefined;
   // The range of a block ends after its line break.
   const newline = text[end - 1] === "\n" ? end - 1 : text.indexOf("\n", end);
-  const eol = newline < 0 && text.includes("\r\n") ? "\r\n" : eolAt(text, newline);
+  const eol = newline < 0 ? eolOf(text) : eolAt(text, newline);
   const lines = [...added].flatMap(([name, entry]) => [
     `${indent}${name}:`,
     ...Object.entries(entry).map(([key, value]) => `${indent}  ${key}: ${written(value, hosts)}`),
@@ -62,7 +63,7 @@ function renderFlow(name: string, entry: HostEntry, hosts: Mapping): string {
   return `${label(name)}: {${values.join(", ")}}`;
 }
 
-/** Only the entries, for copying. */
+/** Renders only the new entries, for the user to copy. */
 export function renderHosts(added: ReadonlyMap<string, HostEntry>): string {
   const empty = parseDocument("{}").contents as unknown as Mapping;
   return [...added]

@@ -1,4 +1,4 @@
-/** The lines with which `fleet deploy` ends: the verdict, the problems, and what is left to do. Pure. */
+/** Renders the lines with which `fleet deploy` ends: the verdict, the problems, and what is left to do. Pure. */
 
 import { hostList } from "../../components/fleet/report/hostList";
 import { type Deployment, type Ending, hostsOn } from "./deployment";
@@ -7,7 +7,7 @@ import { clip, counted, lightOf, problemsOf, short, titleOf } from "./lines";
 const MOST_ROWS = 10;
 
 export function renderEnding(deployment: Deployment, ending: Ending, width: number): string {
-  const result = ending.pin === "undecided" ? undefined : ending.result;
+  const recap = ending.pin === "undecided" ? undefined : ending.result;
   const head = [
     headline(deployment, ending),
     // After the way back, the colour of the first run is no longer the fleet's.
@@ -15,7 +15,7 @@ export function renderEnding(deployment: Deployment, ending: Ending, width: numb
   ].map((line) => clip(line, width));
   const advice = adviceOf(deployment, ending);
   const rows = [...head, ...advice].reduce((sum, line) => sum + Math.ceil(line.length / width), 0);
-  const problems = fit(result ? problemsOf(result) : [], Math.max(2, MOST_ROWS - rows), width);
+  const problems = fit(recap ? problemsOf(recap) : [], Math.max(2, MOST_ROWS - rows), width);
   return `${[...head, ...problems, ...advice].join("\n")}\n`;
 }
 
@@ -31,7 +31,7 @@ function headline({ target }: Deployment, ending: Ending): string {
     : `Deployed ${title} to ${count} of ${counted(all, "host")}.`;
 }
 
-/** The worst problem gets a second row if there is one to spare, because its cause is often at its end. */
+/** Fits the problems into the rows. The worst one gets a spare row, because its cause is often at its end. */
 function fit(problems: readonly string[], rows: number, width: number): string[] {
   if (problems.length > rows) {
     const more = `  and ${problems.length - rows + 1} other outcomes; see above`;

@@ -121,7 +121,7 @@ async function withLastRuns(
   return checkProduction({ ...known, outputs, passMinutes: await minutesSincePass(keepers) });
 }
 
-/** All start at once. */
+/** Starts the checks of all APIs at once. */
 function checkApis(
   settings: FleetSettings | undefined,
   config: OpenConfig | undefined,

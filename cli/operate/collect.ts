@@ -1,4 +1,4 @@
-/** `fleet drain --collect`: brings the games and models that only a host has to the leader. */
+/** `fleet drain --collect` brings the games and models that only one host has to the leader. */
 
 import { type Collected, collectAt, notCollected } from "../../components/drain/collect";
 import { oneLine } from "../../components/drain/text";
@@ -13,9 +13,12 @@ import { UsageError } from "../usageError";
 import { type HostSelection } from "./hostSelection";
 import { tell } from "./results";
 
-/** @throws UsageError if nothing could be collected, before any host is drained */
-export async function collectingLeader(fleet: HostSelection): Promise<DeployHostPlan> {
-  const { plan, settings, chosen } = fleet;
+/**
+ * Returns the leader that collects the files.
+ * @throws UsageError if nothing could be collected, before any host is drained
+ */
+export async function collectingLeader(selection: HostSelection): Promise<DeployHostPlan> {
+  const { plan, settings, chosen } = selection;
   if (!carriesTransfers(settings))
     throw new UsageError(`--collect needs transfers: ${stepsToTransfers(settings)}`);
   const leader = plan.hosts.get(plan.coordinator ?? "");
@@ -25,13 +28,13 @@ export async function collectingLeader(fleet: HostSelection): Promise<DeployHost
       `--collect brings files to the leader, and that is ${leader.name}`,
       "Leave it out, or move the leader first: fleet leader NAME",
     );
-  const facts = factsOf(await fleet.probeOne(leader.name));
+  const facts = factsOf(await selection.probeOne(leader.name));
   const tooNew = whyTooNew(`the leader ${leader.name}`, facts?.writtenBy);
   if (tooNew !== undefined) throw new UsageError(`--collect: ${tooNew}`);
   return leader;
 }
 
-/** One host after the other, so that each sees the disk space that the others have left. */
+/** Collects from one host after the other, so that each sees the disk space that the others have left. */
 export async function collect(
   { plan }: HostSelection,
   leader: DeployHostPlan,

@@ -1,4 +1,4 @@
-/** `fleet restart`, `fleet rollback` and `fleet drain`: changes on hosts that need no Pulumi run. */
+/** `fleet restart`, `fleet rollback` and `fleet drain` make changes on hosts that need no Pulumi run. */
 
 import { Command } from "commander";
 import { splitPatterns } from "../../components/fleet/limit";
@@ -88,28 +88,28 @@ export function drainCommand(): Command {
         "Example: fleet drain vast-3 --timeout 7200",
       ),
     )
-    .action(async (hosts: string[], options: DrainFlags) => {
-      const { collect = false, end = false, timeout } = options;
+    .action(async (hosts: string[], flags: DrainFlags) => {
+      const { collect = false, end = false, timeout } = flags;
       if (end && collect) throw new UsageError("--end copies nothing: omit --collect");
       if (end && timeout !== undefined) throw new UsageError("--end does not wait: omit --timeout");
       if (timeout !== undefined && !/^\d{1,9}$/.test(timeout))
         throw new UsageError(`--timeout: expected a number of seconds, got ${timeout}`);
       const { drain, endDrain } = await import("./drain");
-      if (end) await withOpenLogins(() => endDrain(patternsOf(hosts), options));
+      if (end) await withOpenLogins(() => endDrain(patternsOf(hosts), flags));
       else
         await withOpenLogins(() =>
-          drain(patternsOf(hosts), options, Number(timeout ?? Infinity), collect),
+          drain(patternsOf(hosts), flags, Number(timeout ?? Infinity), collect),
         );
     });
 }
 
-/** These commands ask the same hosts many times. */
+/** Keeps SSH connections open during the work, because these commands ask the same hosts many times. */
 async function withOpenLogins(work: () => Promise<void>): Promise<void> {
   const { withConnectionPool } = await import("../../components/host/sshConnector");
   await withConnectionPool(work);
 }
 
-/** An empty argument, such as an unset shell variable, must not mean every host. */
+/** Splits the arguments into patterns. An empty one, such as an unset shell variable, must not mean every host. */
 function patternsOf(words: readonly string[]): string[] {
   return words.flatMap((word) => {
     const patterns = splitPatterns(word);

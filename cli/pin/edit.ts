@@ -4,19 +4,20 @@ import { isDeepStrictEqual } from "node:util";
 import { parseDocument } from "yaml";
 import { MACHINE_TYPES, type ProgramName, PROGRAMS } from "../../components/host/pinnedPrograms";
 import { isRecord, normalizeKey } from "../stack/projectFile";
+import { withValue } from "../yamlEdit/change";
+import { setPath } from "../yamlEdit/setPath";
 import { type Pin } from "./pins";
-import { setValue } from "./setValue";
 import { parseJson, PinError } from "./site";
 
 type Change = readonly [path: readonly string[], value: string | boolean];
 
-/** With every alias resolved; undefined if the text is no YAML. */
+/** Parses a text and resolves every alias. Returns undefined if the text is no YAML. */
 function valuesOf(text: string): unknown {
   const document = parseDocument(text, { merge: true });
   return document.errors.length > 0 ? undefined : JSON.parse(JSON.stringify(document.toJS()));
 }
 
-/** A setting of the file itself, under any key that Pulumi takes for it. */
+/** Finds a setting in the file itself, under any key that Pulumi takes for it. */
 export function ownSetting(text: string, name: string): { key: string; value: unknown } {
   const values = valuesOf(text);
   const config = isRecord(values) && isRecord(values["config"]) ? values["config"] : {};
@@ -25,7 +26,10 @@ export function ownSetting(text: string, name: string): { key: string; value: un
   return { key, value: config[key] };
 }
 
-/** @throws PinError if anything else in the file would change its meaning */
+/**
+ * Returns the text with the program's pin.
+ * @throws PinError if anything else in the file would change its meaning
+ */
 export function writePin(text: string, name: ProgramName, { version, sha256 }: Pin): string {
   const [feature, ...below] = PROGRAMS[name].setting;
   const { key, value } = ownSetting(text, feature);
@@ -61,7 +65,7 @@ export function writeSetting(
     const full = ["config", key, ...path];
     const [old, expected] = [valuesOf(edited), withValue(valuesOf(edited), full, wanted)];
     if (isDeepStrictEqual(old, expected)) continue;
-    edited = setValue(edited, full, wanted);
+    edited = setPath(edited, full, wanted);
     if (!isDeepStrictEqual(valuesOf(edited), expected)) return undefined;
   }
   return edited;
@@ -76,10 +80,4 @@ function changesOfJson(json: unknown, inside: readonly Change[]): Change[] {
 function relayChanges(value: unknown): Change[] {
   if (value === undefined || value === null) return [[["kind"], "nats"]];
   return ["off", "false", false].includes(value as string) ? [[["enabled"], false]] : [];
-}
-
-function withValue(values: unknown, [key, ...rest]: readonly string[], value: unknown): unknown {
-  if (key === undefined) return value;
-  const own = isRecord(values) ? values : {};
-  return { ...own, [key]: withValue(own[key], rest, value) };
 }

@@ -1,4 +1,6 @@
-/** What the short form of `fleet status` lists below its verdict. Pure; every judgement is one of the full form. */
+/**
+ * Chooses what the short form of `fleet status` lists below its verdict. Pure; every judgement is one of the full form.
+ */
 
 import { describeCheck } from "../../components/fleet/checks/text";
 import { isBroken } from "../../components/fleet/leader/leadership";
@@ -34,7 +36,7 @@ export interface Adviser {
   readonly command: (name: string, ...words: string[]) => string;
 }
 
-/** Those of the whole fleet come first, then hosts that are down, then the rest. */
+/** Lists what needs a person: concerns of the whole fleet first, then hosts that are down, then the rest. */
 export function concernsOf(status: FleetStatus, adviser: Adviser): Concern[] {
   const { hosts, problems = [], failedChecks = [], rollout, repair } = status;
   const { forHosts, command } = adviser;
@@ -72,7 +74,7 @@ export function remarksOf(status: FleetStatus): string[] {
   const about = (names: readonly string[], text: string) =>
     names.length === 0 ? [] : [`${hostList(names, SHOWN_HOSTS)}: ${text}`];
   const details = hosts
-    .filter((one) => one.state === "HEALTHY" && one.detail !== "" && !isHindered(one))
+    .filter((host) => host.state === "HEALTHY" && host.detail !== "" && !isHindered(host))
     .map(({ host, detail }) => ({ host, text: detail }));
   const exposed = hosts.flatMap(({ host, listens }) => (listens === "all, exposed" ? [host] : []));
   const isUsual = !leader || isBroken(leader) || describeLeadership(leader) === leader.planned;
@@ -98,11 +100,11 @@ const concern = (text: string, advice: string, command: string): Concern => ({
 
 function fleetConcerns(status: FleetStatus, { command, forHosts }: Adviser): Concern[] {
   const { hosts, voters, leader, tunnels } = status;
-  const found: Concern[] = [];
+  const concerns: Concern[] = [];
   if (voters.alive < voters.quorum) {
     const text = `no quorum: it takes ${voters.quorum} of the ${voters.declared} voters, and ${voters.alive} ${voters.alive === 1 ? "is" : "are"} alive`;
     const down = hosts.find(({ voter, state }) => voter && state !== "HEALTHY");
-    found.push(
+    concerns.push(
       down
         ? concern(text, "bring the voters back, beginning with", command("why", down.host))
         : concern(text, "see which voters cannot vote", command("plan")),
@@ -112,14 +114,14 @@ function fleetConcerns(status: FleetStatus, { command, forHosts }: Adviser): Con
   if (leader && isBroken(leader)) {
     const text = `leader: ${describeLeadership(leader)}`;
     const down = hosts.find(({ host, state }) => host === leader.planned && state !== "HEALTHY");
-    found.push(down ? { text, next: forHosts([down.host]) } : ofLeader(text));
+    concerns.push(down ? { text, next: forHosts([down.host]) } : ofLeader(text));
   }
-  found.push(...(leader?.warnings ?? []).map(ofLeader));
+  concerns.push(...(leader?.warnings ?? []).map(ofLeader));
   if (tunnels && tunnels.open.length > 0) {
     const text = `open to everybody who knows the name: ${hostList(tunnels.open, SHOWN_HOSTS)}`;
-    found.push(concern(text, "close the tunnels", command("up")));
+    concerns.push(concern(text, "close the tunnels", command("up")));
   }
-  return found;
+  return concerns;
 }
 
 /** Returns true for a healthy host that something keeps from its work. */
@@ -160,7 +162,7 @@ function alike<T extends Finding>(findings: readonly T[]) {
   }).sort((a, b) => b.names.length - a.names.length);
 }
 
-/** Every kind of the section `problems` is shown, with its remedy. */
+/** Turns every problem of the section `problems` into a concern with its remedy. */
 function workConcerns(problems: readonly Problem[], { forHosts, command }: Adviser): Concern[] {
   const ofFleet = problems.filter(({ host }) => host === null);
   const ofHosts = problems.flatMap((one) => (one.host === null ? [] : { ...one, host: one.host }));

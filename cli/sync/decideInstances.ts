@@ -37,16 +37,16 @@ export interface InstanceDecision {
 }
 
 export interface DecisionOptions {
-  /** `2026-11-30` */
+  /** The date, such as `2026-11-30`. */
   readonly today: string;
   /**
-   * What to do with hosts whose machine is not listed; undefined: mark them if the list contains other hosts of the
-   * file, and covers their region or project. Nothing is marked if the list has gaps.
+   * Says what to do with hosts whose machine is not listed. By default they are marked if the list contains other hosts
+   * of the file, and covers their region or project. Nothing is marked if the list has gaps.
    */
   readonly unlisted: "mark" | "keep" | undefined;
   /** Whether new hosts are enabled. */
   readonly enable: boolean;
-  /** Of a list that does not name the currency of its prices. */
+  /** The currency of a list that does not name that of its prices. */
   readonly currency?: string | undefined;
   /** The host that `p2p:standby` names. */
   readonly standby?: string | undefined;
@@ -104,17 +104,19 @@ export function decideInstances(
   const running = unclaimed.filter(({ state }) => state === "up");
   // The name that such a machine uses when it joins by itself.
   const idOf = ({ id, name }: Instance): string => (idKey === null && name) || id;
-  const nameOf = (one: Instance): string => `${provider}-${idOf(one)}`;
-  const entryOf = (one: Instance): HostEntry => ({
-    ...newEntry(provider, fleet, one, enable),
-    ...scopeValues(one),
-    ...priceValues(provider, one, currency),
-    ...gpuValues(one),
+  const nameOf = (instance: Instance): string => `${provider}-${idOf(instance)}`;
+  const entryOf = (instance: Instance): HostEntry => ({
+    ...newEntry(provider, fleet, instance, enable),
+    ...scopeValues(instance),
+    ...priceValues(provider, instance, currency),
+    ...gpuValues(instance),
   });
-  const added = running.filter(hasAddress).map((one) => [nameOf(one), entryOf(one)] as const);
-  const notAdded = running.filter((one) => !hasAddress(one)).map(nameOf);
-  const notCompared = [...matched].flatMap(([host, one]) =>
-    one.state === "up" && !hasAddress(one) && needsAddress(host) ? [host.name] : [],
+  const added = running
+    .filter(hasAddress)
+    .map((instance) => [nameOf(instance), entryOf(instance)] as const);
+  const notAdded = running.filter((instance) => !hasAddress(instance)).map(nameOf);
+  const notCompared = [...matched].flatMap(([host, instance]) =>
+    instance.state === "up" && !hasAddress(instance) && needsAddress(host) ? [host.name] : [],
   );
   remarks.push(
     ...notCompared.map((name) => `${name}: runs, but the list has no SSH address to compare`),
@@ -133,7 +135,7 @@ export function decideInstances(
 
 const isInUse = ({ status }: Host): boolean => status.kind === "active";
 const hasAddress = ({ endpoints }: Instance): boolean => endpoints.length > 0;
-/** A DNS name or a gateway may lead to a machine that has no public address. */
+/** Returns whether a host depends on its listed address. A DNS name or a gateway may lead to a machine without one. */
 const needsAddress = (host: Host): boolean =>
   isInUse(host) && usesPublicAddress(host) && isIP(host.ssh.host) !== 0;
 

@@ -1,7 +1,7 @@
 /** Changes `tailscale_ip` in the inventory's text. */
 
 import { type EditedHosts, editHosts, type HostEdit } from "../hostField";
-import { type HostField } from "../hostLine";
+import { type HostField } from "../yamlEdit/setKey";
 import { editDiff } from "../../components/diff";
 import { type HostAddress } from "./match";
 
@@ -26,9 +26,7 @@ export class EditedAddresses {
     this.#before = before;
   }
 
-  /**
-   * @param file its name in the diff
-   */
+  /** Renders the edits as a diff in which the file has this name. */
   diff(file: string): string {
     return editDiff(file, this.#before, this.#edits);
   }

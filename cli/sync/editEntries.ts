@@ -3,7 +3,7 @@
 import { PRICE_KEY } from "../../hosts/price";
 import { INSTANCE_ID_KEYS, SCOPE_KEY } from "../../hosts/providers";
 import { editHosts } from "../hostField";
-import { type HostField } from "../hostLine";
+import { type HostField } from "../yamlEdit/setKey";
 import { type HostChange } from "./decideInstances";
 
 const SSH = ["ssh_host", "ssh_port", "ssh_user", "ssh_key", "ssh_jump", "ssh_host_key"];
@@ -14,7 +14,7 @@ const field = (name: string, neighbours: readonly string[]): HostField => ({
   shields: true,
   keepsQuotes: true,
 });
-/** In this order, because each may be inserted below an earlier one. */
+/** The keys are written in this order, because each may be inserted below an earlier one. */
 const FIELDS: readonly HostField[] = [
   field("ssh_host", []),
   field("ssh_port", ["ssh_host"]),

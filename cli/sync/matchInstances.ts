@@ -15,7 +15,7 @@ export interface MatchedInstances {
   readonly unclaimed: readonly Instance[];
 }
 
-/** By instance ID, which may only be in the name (`vast-4711003`); then, for hosts without one, by address. */
+/** Matches by instance ID, which may only be in the name (`vast-4711003`), and hosts without one by their address. */
 export function matchInstances(
   provider: ProviderName,
   { hosts }: Pick<CheckedInventory, "hosts">,
@@ -23,8 +23,10 @@ export function matchInstances(
 ): MatchedInstances {
   const { idKey } = PROVIDERS[provider];
   const byId = new Map([
-    ...instances.flatMap((one) => (one.name ? [[one.name.toLowerCase(), one] as const] : [])),
-    ...instances.map((one) => [one.id.toLowerCase(), one] as const),
+    ...instances.flatMap((instance) =>
+      instance.name ? [[instance.name.toLowerCase(), instance] as const] : [],
+    ),
+    ...instances.map((instance) => [instance.id.toLowerCase(), instance] as const),
   ]);
   const own = [...hosts.values()].filter(
     (host) => host.provider === provider || recordedId(host, idKey) !== undefined,
@@ -46,7 +48,8 @@ export function matchInstances(
   const claimed = new Set(matched.values());
   for (const host of nameless) {
     const found = instances.filter(
-      (one) => !claimed.has(one) && one.endpoints.some((endpoint) => isAt(host, endpoint)),
+      (instance) =>
+        !claimed.has(instance) && instance.endpoints.some((endpoint) => isAt(host, endpoint)),
     );
     if (found.length !== 1 || !found[0]) {
       if (host.status.kind === "active") unknown.push(host);
@@ -55,7 +58,12 @@ export function matchInstances(
     matched.set(host, found[0]);
     claimed.add(found[0]);
   }
-  return { matched, missing, unknown, unclaimed: instances.filter((one) => !claimed.has(one)) };
+  return {
+    matched,
+    missing,
+    unknown,
+    unclaimed: instances.filter((instance) => !claimed.has(instance)),
+  };
 }
 
 function recordedId(host: Host, idKey: string | null): string | undefined {
@@ -63,9 +71,9 @@ function recordedId(host: Host, idKey: string | null): string | undefined {
 }
 
 /**
- * Whether an ID proves that its machine no longer exists if the list lacks it. A name in place of a numeric ID does
- * not, because somebody may have changed it. Lambda's IDs, and the public addresses that its self-joining machines have
- * as names, are only in the host's name, but their form is unambiguous.
+ * Returns whether an ID proves that its machine no longer exists if the list lacks it. A name in place of a numeric ID
+ * does not, because somebody may have changed it. Lambda's IDs, and the public addresses that its self-joining machines
+ * have as names, are only in the host's name, but their form is unambiguous.
  */
 function isIdOf(
   provider: ProviderName,

@@ -1,18 +1,18 @@
 /** Writes host keys into the inventory's text. */
 
 import { editHosts } from "../hostField";
-import { type HostField } from "../hostLine";
+import { type HostField } from "../yamlEdit/setKey";
 
 export interface KeyToRecord {
-  /** `ssh-ed25519 AAAA…` */
+  /** Has the form `ssh-ed25519 AAAA…`. */
   readonly key: string;
-  /** Replace a different value. */
+  /** True to replace a different value. */
   readonly replace: boolean;
 }
 
 export interface Recorded {
   readonly text: string;
-  /** Host → why its key was not written. */
+  /** Says for each refused host why its key was not written. */
   readonly refused: ReadonlyMap<string, string>;
 }
 

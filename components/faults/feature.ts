@@ -29,8 +29,8 @@ export const faultsFeature: Feature = (start): Promise<FeatureRun> => {
   return Promise.resolve({
     extend: (options) => ({
       ...options,
-      parts(host, facts) {
-        const parts = options.parts?.(host, facts) ?? [];
+      parts(host, machine) {
+        const parts = options.parts?.(host, machine) ?? [];
         if (url === undefined || host.name !== leader?.name || withheldFor.length > 0) return parts;
         return parts.map((one) => withEvaluations(one, url));
       },
@@ -54,7 +54,10 @@ export const faultsFeature: Feature = (start): Promise<FeatureRun> => {
   });
 };
 
-/** A host that cannot be probed may still get work, so it keeps the faults that it had in the last run. */
+/**
+ * Returns each host's checkout. A host that cannot be probed may still get work, so it keeps the faults that it had in
+ * the last run.
+ */
 function knownCheckouts({ config, part }: RunStart, seen: Seen): Checkouts {
   const remembered = rememberedCheckouts(config.scope.lastOutputs);
   return new Map(

@@ -2,7 +2,7 @@
 
 import { FLEET_TYPE, type FleetRecord, nameInUrn, type Outputs, recordIn } from "./record";
 
-/** Type and outputs by URN. */
+/** Has each resource's type and outputs, by URN. */
 export type StackState = Readonly<
   Record<string, { readonly type: string; readonly outputs?: Record<string, unknown> }>
 >;
@@ -12,13 +12,13 @@ export const PROGRAM_FLEET = "fleet";
 
 export interface Applicant {
   readonly name: string;
-  /** From its `aliases`. */
+  /** The names in the fleet's `aliases`. */
   readonly formerNames: readonly string[];
   /** The inventory's hosts; undefined in a preview that does not know them. */
   readonly hosts: readonly string[] | undefined;
   /** Names of the program's other fleets, former ones included. */
   readonly others: readonly string[];
-  /** The package's function makes it. */
+  /** True if the package's function makes this fleet. */
   readonly isProgram: boolean;
   /** The program also calls the function. */
   readonly isBesideProgram: boolean;
@@ -38,21 +38,27 @@ interface Recorded {
 }
 
 /**
+ * Finds the fleet's earlier record and its prefix, or gives a new fleet a free prefix.
  * @param selfReference name of the stack's reference to itself
  * @throws Error if the fleet would start afresh on hosts of which the stack has a record under another name
  */
-export function placeFleet(state: StackState, fleet: Applicant, selfReference: string): Placement {
+export function placeFleet(
+  state: StackState,
+  applicant: Applicant,
+  selfReference: string,
+): Placement {
   const recorded = recordedFleets(state);
   const named = (name: string) => recorded.find((one) => one.name === name);
   const own =
-    [fleet.name, ...fleet.formerNames].map(named).find(Boolean) ?? predecessor(recorded, fleet);
+    [applicant.name, ...applicant.formerNames].map(named).find(Boolean) ??
+    predecessor(recorded, applicant);
   if (own) return { ...own.record, urn: own.urn, lacksRecord: false };
 
   const isTaken = (prefix: string) => recorded.some(({ record }) => record.prefix === prefix);
   const has = (prefix: string) => Object.keys(resourcesOf(state, prefix)).length > 0;
   if (!isTaken("") && has("")) {
     const outputs = stackOutputs(state);
-    if (takesOver(fleet, [...hostsIn(outputs), ...hostsWithCommands(state)]))
+    if (takesOver(applicant, [...hostsIn(outputs), ...hostsWithCommands(state)]))
       return {
         prefix: "",
         outputs,
@@ -62,9 +68,9 @@ export function placeFleet(state: StackState, fleet: Applicant, selfReference: s
         lacksRecord: !("hosts" in outputs),
       };
   }
-  let prefix = fleet.isProgram && !isTaken("") ? "" : `${fleet.name}/`;
+  let prefix = applicant.isProgram && !isTaken("") ? "" : `${applicant.name}/`;
   // A fleet that was renamed keeps its prefix.
-  for (let number = 2; isTaken(prefix); number++) prefix = `${fleet.name}~${number}/`;
+  for (let number = 2; isTaken(prefix); number++) prefix = `${applicant.name}~${number}/`;
   return { prefix, outputs: {}, hasSelfReference: false, lacksRecord: has(prefix) };
 }
 
@@ -76,35 +82,35 @@ function recordedFleets(state: StackState): Recorded[] {
   });
 }
 
-/** The function's fleet, if the program makes a component with its hosts in its place. */
-function predecessor(recorded: readonly Recorded[], fleet: Applicant): Recorded | undefined {
-  const left = recorded.filter(({ name }) => !fleet.others.includes(name));
-  const shared = ({ record }: Recorded) => common(fleet, hostsIn(record.outputs));
+/** Returns the fleet of the package's function, if the program makes a component with its hosts in its place. */
+function predecessor(recorded: readonly Recorded[], applicant: Applicant): Recorded | undefined {
+  const left = recorded.filter(({ name }) => !applicant.others.includes(name));
+  const shared = ({ record }: Recorded) => common(applicant, hostsIn(record.outputs));
   const ofFunction = left.find(({ name, record }) => name === PROGRAM_FLEET && !record.prefix);
   if (ofFunction && shared(ofFunction).length > 0) return ofFunction;
-  const renamed = fleet.hosts && left.find((one) => shared(one).length > 0);
+  const renamed = applicant.hosts && left.find((one) => shared(one).length > 0);
   if (!renamed) return undefined;
   throw new Error(
-    `the fleet ${fleet.name} is new in this stack, but its host ${shared(renamed)[0]} belongs to the fleet ${renamed.name}, which the program does not make. ` +
+    `the fleet ${applicant.name} is new in this stack, but its host ${shared(renamed)[0]} belongs to the fleet ${renamed.name}, which the program does not make. ` +
       `Nothing was changed. If you renamed it, give new Fleet the option aliases: [{ name: "${renamed.name}" }]; if you keep both, make ${renamed.name} first`,
   );
 }
 
-/** Whether the resources of a version without the component are this fleet's. */
-function takesOver(fleet: Applicant, hosts: readonly string[]): boolean {
-  if (fleet.isProgram) return true;
-  if (fleet.isBesideProgram) return false;
-  if (common(fleet, hosts).length > 0) return true;
-  if (fleet.others.length > 0) return false;
+/** Returns whether the resources of a version without the component are this fleet's. */
+function takesOver(applicant: Applicant, hosts: readonly string[]): boolean {
+  if (applicant.isProgram) return true;
+  if (applicant.isBesideProgram) return false;
+  if (common(applicant, hosts).length > 0) return true;
+  if (applicant.others.length > 0) return false;
   if (hosts.length === 0) return true;
   throw new Error(
-    `this stack has a fleet of an earlier version, with the host ${hosts[0]}, and the fleet ${fleet.name} has none of its hosts. ` +
+    `this stack has a fleet of an earlier version, with the host ${hosts[0]}, and the fleet ${applicant.name} has none of its hosts. ` +
       "Nothing was changed. Run up once with the stack's present inventory, and change it afterwards",
   );
 }
 
-const common = (fleet: Applicant, hosts: readonly string[]): readonly string[] =>
-  hosts.filter((host) => fleet.hosts?.includes(host) ?? true);
+const common = (applicant: Applicant, hosts: readonly string[]): readonly string[] =>
+  hosts.filter((host) => applicant.hosts?.includes(host) ?? true);
 
 const hostsIn = (outputs: Outputs): string[] => Object.keys(outputs["hosts"] ?? {});
 
@@ -118,16 +124,18 @@ export function stackOutputs(state: StackState): Outputs {
   return Object.values(state).find(({ type }) => type === "pulumi:pulumi:Stack")?.outputs ?? {};
 }
 
-/** The part of a URN that does not depend on where the fleet is: the types below its component, and the name. */
+/**
+ * Returns the part of a URN that does not depend on where the fleet is: the types below its component, and the name.
+ */
 export function pathInFleet(urn: string): string {
   const types = (urn.split("::")[2] ?? "").split("$");
   return `${types.slice(types.lastIndexOf(FLEET_TYPE) + 1).join("$")}::${nameInUrn(urn)}`;
 }
 
-/** Our components with their children, and Cloudflare's objects that are leaving the state. */
+/** Matches our components with their children, and Cloudflare's objects that are leaving the state. */
 const OURS = /^p2p:components:|^cloudflare:[^$]*::([^/]*\/)?forgotten /;
 
-/** The resources of the fleet with this prefix, below its component or from before there was one. */
+/** Returns the resources of the fleet with this prefix, below its component or from before there was one. */
 export function resourcesOf(state: StackState, prefix: string): StackState {
   return Object.fromEntries(
     Object.entries(state).filter(([urn]) => {
@@ -137,7 +145,7 @@ export function resourcesOf(state: StackState, prefix: string): StackState {
   );
 }
 
-/** Whether the state has resources besides fleets, providers and references to stacks. */
+/** Returns whether the state has resources besides fleets, providers and references to stacks. */
 export function hasOtherResources(state: StackState): boolean {
   return Object.entries(state).some(
     ([urn, { type }]) =>

@@ -12,19 +12,19 @@ import { parseVerdict } from "./verdict";
 const DIALS = 3;
 const REDIAL_PAUSE_MS = 1000;
 
-/** The command may have begun, or another dial would end the same way and count against us at sshd. */
+/** These failures are not retried: the command may have begun, or sshd would refuse again and count it against us. */
 const FINAL: readonly string[] = ["no-answer", "untrusted", "login-refused", "host-key-changed"];
 
-/** Never rejects. */
+/** Runs a phase, and dials again if the command cannot have begun. It never rejects. */
 export async function runPhase(
   connection: Connection,
   phase: Phase,
   stdin: string,
-  shared?: DialContext,
+  context?: DialContext,
 ): Promise<PhaseResult> {
   const request = { command: phaseText(phase), stdin, deadline: MAX_COMMAND_MS };
   for (let dial = 1; ; dial++) {
-    const result = await runOnHost(connection, request, shared);
+    const result = await runOnHost(connection, request, context);
     if (result.ok || FINAL.includes(result.kind) || dial === DIALS)
       return phaseResultOf(phase, result);
     await sleep(REDIAL_PAUSE_MS);

@@ -1,5 +1,3 @@
-/** One short command on one host. */
-
 import { type Client } from "ssh2";
 import { type Connection } from "../../hosts/plan/types";
 import { clean } from "../untrusted";
@@ -29,9 +27,9 @@ export interface RunArgs extends RemoteCommand, LoginOptions {
 export async function runOnHost(
   connection: Connection,
   { command, stdin, deadline = DEADLINE, ...options }: RunArgs,
-  shared?: DialContext,
+  context?: DialContext,
 ): Promise<RunResult> {
-  const dialContext = shared ?? makeDialContext();
+  const dialContext = context ?? makeDialContext();
   const budget = new Budget(deadline);
   try {
     const run = (client: Client) =>
@@ -51,6 +49,6 @@ export async function runOnHost(
             : "closed";
     return { ok: false, kind, reason, milliseconds };
   } finally {
-    if (!shared) await dialContext.credentials.close();
+    if (!context) await dialContext.credentials.close();
   }
 }

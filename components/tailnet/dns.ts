@@ -17,10 +17,10 @@ export interface LiveDns extends DnsSettings {
   readonly withExitNode: readonly string[];
 }
 
-/** `nameservers 192.0.2.53 → 192.0.2.99` for each setting that differs from the wanted one. */
-export function dnsDifferences(wish: DnsSettings, live: DnsSettings): string[] {
-  return (Object.keys(wish) as (keyof DnsSettings)[]).flatMap((key) => {
-    const [want, is] = [normalized(wish[key]), normalized(live[key])];
+/** Describes each setting that differs from the wanted one, as in `nameservers 192.0.2.53 → 192.0.2.99`. */
+export function dnsDifferences(settings: DnsSettings, live: DnsSettings): string[] {
+  return (Object.keys(settings) as (keyof DnsSettings)[]).flatMap((key) => {
+    const [want, is] = [normalized(settings[key]), normalized(live[key])];
     return want === is ? [] : [`${key} ${want} → ${is}`];
   });
 }
@@ -45,20 +45,20 @@ export interface DnsConfiguration {
 }
 
 /**
- * The wanted settings, with everything else unchanged.
+ * Returns the whole configuration: the wanted settings, with everything else unchanged.
  * @param live null: it could not be read
  */
-function wholeDns(wish: DnsSettings, live: LiveDns | null): DnsConfiguration {
+function wholeDns(settings: DnsSettings, live: LiveDns | null): DnsConfiguration {
   const withExitNode = new Set(live?.withExitNode.map(plain));
   const domains = Object.entries(live?.splitDns ?? {}).sort(([a], [b]) => (a < b ? -1 : 1));
   return {
-    magicDns: wish.magicDns,
-    overrideLocalDns: wish.overrideLocalDns,
-    nameservers: wish.nameservers.map((address) => ({
+    magicDns: settings.magicDns,
+    overrideLocalDns: settings.overrideLocalDns,
+    nameservers: settings.nameservers.map((address) => ({
       address,
       ...(withExitNode.has(plain(address)) && { useWithExitNode: true }),
     })),
-    searchPaths: [...wish.searchPaths],
+    searchPaths: [...settings.searchPaths],
     ...(domains.length > 0 && {
       splitDns: domains.map(([domain, nameservers]) => ({
         domain,
@@ -72,37 +72,37 @@ export interface DnsPlan {
   readonly configuration: DnsConfiguration;
   /** Part of the resource's name. */
   readonly generation: string;
-  /** The resource keeps its inputs. */
+  /** True if the resource keeps its inputs. */
   readonly isKept: boolean;
   /** State for the next run. */
   readonly memory: DnsState;
 }
 
 /**
- * The engine only compares old and new inputs, so it does not see an edit in the admin console; reverting one takes a
- * new resource. Changed settings are a difference by themselves. If the tailnet has the wanted settings, the resource
- * stays, so edits of other settings (split DNS) cause no change.
+ * Plans the DNS resource. The engine only compares old and new inputs, so it does not see an edit in the admin console;
+ * reverting one takes a new resource. Changed settings are a difference by themselves. If the tailnet has the wanted
+ * settings, the resource stays, so edits of other settings (split DNS) cause no change.
  * @param live null: it could not be read
  */
 export function planDns(
-  wish: DnsSettings,
+  settings: DnsSettings,
   live: LiveDns | null,
   last: DnsState | null,
   nonce: string,
 ): DnsPlan {
-  const isEdited = live !== null && dnsDifferences(wish, live).length > 0;
-  const isSameSettings = last?.wish ? dnsDifferences(wish, last.wish).length === 0 : false;
+  const isEdited = live !== null && dnsDifferences(settings, live).length > 0;
+  const isSameSettings = last?.wish ? dnsDifferences(settings, last.wish).length === 0 : false;
   const generation =
     isEdited && isSameSettings ? nonce.replace(/[^0-9TZ]/g, "") : (last?.generation ?? "");
   return {
-    configuration: wholeDns(wish, live),
+    configuration: wholeDns(settings, live),
     generation,
     isKept: live === null || (!isEdited && isSameSettings),
-    memory: { generation, wish: live === null ? (last?.wish ?? null) : wish },
+    memory: { generation, wish: live === null ? (last?.wish ?? null) : settings },
   };
 }
 
-/** A note about custom settings that a write keeps; undefined if there are none. */
+/** Returns a note about the custom settings that a write keeps; undefined if there are none. */
 export function keptDnsNote({ configuration, isKept }: DnsPlan): string | undefined {
   const domains = (configuration.splitDns ?? []).map(({ domain }) => domain);
   const addresses = configuration.nameservers

@@ -11,7 +11,7 @@ interface TunnelsRun extends FeatureRun {
   accessToken(): string | null;
 }
 
-/** What opens the names of all tunnels, for the fleet's other stacks; null without Access. */
+/** Returns the service token that opens all tunnels' names, for the fleet's other stacks; null without Access. */
 export function accessTokenOf(runs: readonly FeatureRun[]): string | null {
   return runs.find((run): run is TunnelsRun => "accessToken" in run)?.accessToken() ?? null;
 }
@@ -39,8 +39,8 @@ export const tunnelsFeature: Feature = async (start, before = []): Promise<Tunne
     async outputs() {
       // The engine deletes nothing after a run that has failed its policy.
       if (hasRunFailed()) await tunnels.deleteClosed();
-      const memory = tunnels.memory();
-      return memory ? { tunnels: memory } : {};
+      const state = tunnels.memory();
+      return state ? { tunnels: state } : {};
     },
   };
 };

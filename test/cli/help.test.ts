@@ -1,7 +1,8 @@
 import { type Command } from "commander";
 import { fleetCommand } from "../../cli/main";
 
-const TOP = fleetCommand().commands;
+// Only the shells call `complete`.
+const TOP = fleetCommand().commands.filter((command) => command.name() !== "complete");
 
 const withAll = (command: Command): Command[] => [command, ...command.commands.flatMap(withAll)];
 

@@ -1,4 +1,6 @@
-/** The checks for the recap: those that a preview expects to go on failing, or after `up` has given them time. */
+/**
+ * Finds the failed checks for the recap: those that a preview expects to go on failing, or that still fail after `up`.
+ */
 
 import { randomUUID } from "node:crypto";
 import { setTimeout } from "node:timers/promises";
@@ -59,20 +61,26 @@ export async function checkFleet(
 
 const stays = ({ activate }: Task): boolean => activate.spec.state === "present";
 
-/** Neither a restart of the daemon nor a new commit affects paths, relays or monitors. */
+/** Returns whether a task may affect paths, relays or monitors. A restart of the daemon or a new commit does not. */
 function changesSetup({ prepare, secrets, join }: Task): boolean {
   return [prepare, secrets, join].some(
-    (step) => step?.work.kind === "needed" && step.work.drift.some(({ what }) => what !== "source"),
+    (step) =>
+      step?.decision.kind === "needed" && step.decision.drift.some(({ what }) => what !== "source"),
   );
 }
 
-/** What fails there now says nothing about the time after the run. */
-function repairsNetwork({ prepare: { work }, secrets, join }: Task): boolean {
-  if (secrets?.work.kind === "needed" || join?.work.kind === "needed") return true;
-  return work.kind === "needed" && work.drift.some(({ what }) => /^(service |firewall)/.test(what));
+/**
+ * Returns whether a task changes the host's network, so that a failure now says nothing about the time after the run.
+ */
+function repairsNetwork({ prepare: { decision }, secrets, join }: Task): boolean {
+  if (secrets?.decision.kind === "needed" || join?.decision.kind === "needed") return true;
+  return (
+    decision.kind === "needed" &&
+    decision.drift.some(({ what }) => /^(service |firewall)/.test(what))
+  );
 }
 
-/** Hosts whose reports say nothing about the time after these changes. */
+/** Returns the hosts whose reports say nothing about the time after these changes. */
 function outdatedBy(changed: readonly Task[], { config, plan }: RunStart): string[] {
   if (changed.length === 0) return [];
   const monitors = config.monitoring ? chooseMonitors(plan, config.monitoring.hosts) : [];

@@ -13,7 +13,8 @@ import { notesOf } from "./warnings";
 import { type Member } from "../member";
 
 /**
- * @param notesFor additional notes on a host
+ * Returns one outcome for each host of the plan.
+ * @param notesFor returns additional notes on a host
  */
 export function outcomesOf(
   plan: FleetPlan,
@@ -61,8 +62,8 @@ function endOf(
   more: readonly string[],
 ): Pick<Outcome, "kind" | "detail" | "summary" | "notes"> {
   if (task.skipped !== undefined) return { kind: "skipped", detail: task.skipped, notes: [] };
-  const endings = [result.prepare, result.secrets, result.join, result.activate];
-  const all = endings.flatMap((ending) => (ending.kind === "verdict" ? [ending.verdict] : []));
+  const results = [result.prepare, result.secrets, result.join, result.activate];
+  const all = results.flatMap((one) => (one.kind === "verdict" ? [one.verdict] : []));
   const verdicts = all.filter(({ outcome }) => outcome !== "deferred");
   const asked = { prepare: task.prepare.spec, activate: task.activate.spec };
   const notes = [
@@ -72,16 +73,18 @@ function endOf(
       ...verdicts.flatMap((verdict) => verdict.notes).filter((note) => !isOver(note, result)),
     ]),
   ];
-  const failures = endings.map(failureOf).filter((failure) => failure !== undefined);
+  const failures = results.map(failureOf).filter((failure) => failure !== undefined);
   if (failures.length > 0) return { kind: "failed", detail: failures.join("; "), notes };
   const blocked = verdicts.find(({ outcome }) => outcome === "blocked");
   if (blocked) return { kind: "blocked", detail: blocked.error ?? "blocked", notes };
   if (verdicts.length < all.length)
     return { kind: "deferred", detail: `deferred: ${TRAINING}`, notes };
-  const works = [task.prepare, task.secrets, task.join].flatMap((step) =>
-    step ? [step.work] : [],
+  const decisions = [task.prepare, task.secrets, task.join].flatMap((step) =>
+    step ? [step.decision] : [],
   );
-  const waiting = [result.activateWork, ...works].find((work) => work.kind === "waiting");
+  const waiting = [result.activateDecision, ...decisions].find(
+    (decision) => decision.kind === "waiting",
+  );
   if (waiting?.kind === "waiting") return { kind: waiting.cause, detail: waiting.why, notes };
   if (task.waits !== undefined) return { kind: "held", detail: task.waits, notes };
   const changed = verdicts.flatMap(({ steps }) =>
@@ -97,7 +100,7 @@ function endOf(
     const summary = summarizeChange(changeOf(task, isRestarted), "done");
     return { kind, detail: names, summary, notes };
   }
-  const planned = driftOf([...works, task.activate.work], task);
+  const planned = driftOf([...decisions, task.activate.decision], task);
   if (planned === "") return { kind: expected, detail: "", notes };
   return {
     kind: "planned",
@@ -115,12 +118,12 @@ function changeOf(task: Task, restarts: boolean): HostChange {
   const isPresent = present.length > 0 && present.every((one) => one === wanted);
   const packages = new Set(facts ? compareVenv(facts).map(({ what }) => what) : []);
   const drift = [prepare, join, activate].flatMap((step) =>
-    step?.work.kind === "needed" ? step.work.drift : [],
+    step?.decision.kind === "needed" ? step.decision.drift : [],
   );
   const daemon = facts?.service?.state === "running" ? "restart" : "start";
   return {
     drift: drift.filter(({ what }) => !packages.has(what)),
-    hasSecrets: secrets?.work.kind === "needed",
+    hasSecrets: secrets?.decision.kind === "needed",
     scope: scopeOf(task),
     formerName: task.formerName,
     commit: isPresent ? null : wanted,
@@ -135,7 +138,7 @@ function scopeOf({ activate, facts }: Task): HostChange["scope"] {
   return facts?.release.current === null ? "first" : "update";
 }
 
-/** True for a service that `prepare` left to the secrets phase, which has started it since. */
+/** Returns whether a note is outdated: it says that a service waits for a secret, which has been written since. */
 function isOver(note: string, { secrets }: TaskResult): boolean {
   return secrets.kind === "verdict" && secrets.verdict.ok && / waits for \//.test(note);
 }
@@ -146,8 +149,8 @@ function withoutPaths(name: string, { prepare: { spec } }: Task): string {
   return name.replace(`${spec.aiServicePath}/`, "<ai-service>/");
 }
 
-/** The changes that `up` would make; the resources' diff has the old and new values. */
-function driftOf(works: readonly CommandDecision[], task: Task): string {
-  const drift = works.flatMap((work) => (work.kind === "needed" ? work.drift : []));
+/** Lists the names of what `up` would change. The resources' diff has the old and new values. */
+function driftOf(decisions: readonly CommandDecision[], task: Task): string {
+  const drift = decisions.flatMap((decision) => (decision.kind === "needed" ? decision.drift : []));
   return [...new Set(drift.map(({ what }) => withoutPaths(what, task)))].join(", ");
 }

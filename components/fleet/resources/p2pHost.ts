@@ -37,13 +37,16 @@ export class HostParent extends pulumi.ComponentResource {
   }
 }
 
-/** The desired state, and whether there is work to do now. */
+/** Pairs the desired state of one phase with the decision whether its command has to run. */
 export interface Step<Spec> {
   readonly spec: Spec;
-  readonly work: CommandDecision;
+  readonly decision: CommandDecision;
 }
 
-/** What belongs to one run. The program sends it beside the spec, so it is neither in the state nor in a diff. */
+/**
+ * These options belong to one run. The program sends them beside the spec, so they are neither in the state nor in a
+ * diff.
+ */
 export type ActivateOptions = Pick<
   ActivatePresent,
   "soakSeconds" | "drainSeconds" | "endJobs" | "operator" | "runStart"
@@ -59,13 +62,13 @@ export type ActivateOptions = Pick<
  *
  * @example
  * const host = new P2pHost("gpu-7", connection, new HostParent("hosts"), { connector });
- * host.prepare({ spec, work: { kind: "needed", drift, nonce } });
+ * host.prepare({ spec, decision: { kind: "needed", drift, nonce } });
  */
 export class P2pHost {
   private last: pulumi.Resource[] = [];
   private readonly calls: Call[] = [];
   private readonly commands: HostCommands;
-  /** The latest `activate`. */
+  /** The latest call of `activate`, which `activateAgain` repeats. */
   private activation: Call | undefined;
 
   constructor(
@@ -73,13 +76,13 @@ export class P2pHost {
     private readonly connection: Connection,
     private readonly parent: HostParent,
     private readonly runner: Runner,
-    /** The inputs in the state may have passwords: they are replaced, and no diff shows them. */
+    /** True if the inputs in the state may have passwords. They are then replaced, and no diff shows them. */
     private readonly replacesInputs = false,
   ) {
     this.commands = new HostCommands(name, connection, runner.connector);
   }
 
-  /** Shows messages beside the host's name, also where no component has it. */
+  /** Returns a resource for log messages, so that Pulumi shows them beside the host's name. */
   get messages(): pulumi.Resource {
     const { prefix, parent } = this.parent.scope;
     return rowOf(prefix + this.name, COMPONENT, parent);
@@ -90,45 +93,58 @@ export class P2pHost {
    * @param logins go to the host beside the spec, and are neither in the state nor in a diff
    */
   prepare(
-    { spec, work }: Step<PrepareSpec>,
+    { spec, decision }: Step<PrepareSpec>,
     confirm?: Call["confirm"],
     logins?: readonly SettingLogin[],
   ): Promise<CommandResult> {
-    const stdin = stdinOf(briefOf(spec).spec, work);
+    const stdin = stdinOf(briefOf(spec).spec, decision);
     const hasLogins = logins !== undefined && logins.length > 0 && spec.state === "present";
     // The plugin could get them only through the state.
     const secret = hasLogins ? { extra: { logins }, isByPlugin: false } : {};
-    return this.run({ ...this.call("prepare", stdin), confirm, ...secret }, work);
+    return this.run({ ...this.call("prepare", stdin), confirm, ...secret }, decision);
   }
 
-  /** Writes files of mode 0600. */
-  secrets({ spec, work }: Step<SecretsSpec>, confirm?: Call["confirm"]): Promise<CommandResult> {
-    return this.run({ ...this.call("secrets", stdinOf(briefOf(spec).spec, work)), confirm }, work);
+  /** Writes the host's secret files, with mode 0600. */
+  secrets(
+    { spec, decision }: Step<SecretsSpec>,
+    confirm?: Call["confirm"],
+  ): Promise<CommandResult> {
+    return this.run(
+      { ...this.call("secrets", stdinOf(briefOf(spec).spec, decision)), confirm },
+      decision,
+    );
   }
 
   /**
-   * Logs in to the tailnet.
-   * @param key null if none is needed
+   * Logs the host in to the tailnet.
+   * @param key the auth key, or null if none is needed
    */
-  join({ spec, work }: Step<JoinSpec>, key: pulumi.Output<string> | null): Promise<CommandResult> {
-    if (work.kind === "waiting") return this.run(this.call("join", stdinOf({}, work)), work);
+  join(
+    { spec, decision }: Step<JoinSpec>,
+    key: pulumi.Output<string> | null,
+  ): Promise<CommandResult> {
+    if (decision.kind === "waiting")
+      return this.run(this.call("join", stdinOf({}, decision)), decision);
     // Pulumi masks the words of a secret input everywhere in its output, so there are no others than the key.
-    const details = joinDetails(spec, nonceOf(work)).digest;
+    const details = joinDetails(spec, nonceOf(decision)).digest;
     const stdin = pulumi.output(key).apply((text) => JSON.stringify({ details, key: text }));
-    return this.run(this.call("join", pulumi.secret(stdin)), work);
+    return this.run(this.call("join", pulumi.secret(stdin)), decision);
   }
 
   /** Switches the release and waits until it is healthy. */
   activate(
-    { spec, work }: Step<ActivateSpec>,
+    { spec, decision }: Step<ActivateSpec>,
     options: ActivateOptions = {},
     whyNot?: Call["whyNot"],
   ): Promise<CommandResult> {
     // The plugin sends nothing but the resource's input. A saved plan binds that, whoever applies it and when.
     const unplanned = engineCommand().usesPlan ? { operator: undefined, runStart: undefined } : {};
     const recorded = this.runner.commandRunner === "plugin" ? { ...options, ...unplanned } : {};
-    this.activation = this.call("activate", stdinOf({ ...briefOf(spec).spec, ...recorded }, work));
-    return this.run({ ...this.activation, extra: options, whyNot }, work);
+    this.activation = this.call(
+      "activate",
+      stdinOf({ ...briefOf(spec).spec, ...recorded }, decision),
+    );
+    return this.run({ ...this.activation, extra: options, whyNot }, decision);
   }
 
   /** Repeats `activate` on a host that was deferred. Its step has ended, so that the wait occupies no slot. */
@@ -138,8 +154,8 @@ export class P2pHost {
   }
 
   /**
-   * Whether `--target` or `--exclude` leaves the whole host out. The engine shows that only for a command that would
-   * change, so for a host that waits it is read from the command line.
+   * Returns whether `--target` or `--exclude` leaves the whole host out. The engine shows that only for a command that
+   * would change, so for a host that waits it is read from the command line.
    */
   async isUntargeted(): Promise<boolean> {
     const urns = this.calls.map(({ row }) => valueOf(row().urn));
@@ -153,27 +169,27 @@ export class P2pHost {
     return { name, phase, stdin, row, isByPlugin: this.runner.commandRunner === "plugin" };
   }
 
-  private run(call: Call, work: CommandDecision): Promise<CommandResult> {
+  private run(call: Call, decision: CommandDecision): Promise<CommandResult> {
     this.calls.push(call);
-    const register = () => this.register(call, work);
-    if (work.kind === "needed") return this.commands.run(call, register);
+    const register = () => this.register(call, decision);
+    if (decision.kind === "needed") return this.commands.run(call, register);
     register();
     return Promise.resolve({ kind: "not run" });
   }
 
   private register(
     { name, phase, stdin, isByPlugin }: Call,
-    work: CommandDecision,
+    decision: CommandDecision,
   ): command.remote.Command {
     const isReplaced = this.replacesInputs && (phase === "prepare" || phase === "activate");
     const resource = new command.remote.Command(
       name,
       {
         // Without `create`, the plugin never connects.
-        ...(isByPlugin && work.kind === "needed"
+        ...(isByPlugin && decision.kind === "needed"
           ? { connection: pluginConnection(this.connection), create: phaseText(phase) }
           : { connection: connectionInputs(this.connection) }),
-        stdin: inputForPlan(stdin, work),
+        stdin: inputForPlan(stdin, decision),
         logging: command.remote.Logging.None,
         addPreviousOutputInEnv: false,
       },
@@ -182,7 +198,7 @@ export class P2pHost {
         dependsOn: this.last,
         hooks: steps().hooks,
         // Only a command with work to do may change: see components/fleet/commandDecision.ts.
-        ignoreChanges: work.kind === "needed" || isReplaced ? [] : ["*"],
+        ignoreChanges: decision.kind === "needed" || isReplaced ? [] : ["*"],
         ...(isReplaced ? { hideDiffs: ["stdin"] } : {}),
         ...(phase === "join" ? { additionalSecretOutputs: ["stdin"] } : {}),
       },
@@ -192,22 +208,25 @@ export class P2pHost {
   }
 }
 
-/** For log messages. One about the resource itself would wait for the end of its step, and hold up all others. */
+/**
+ * Returns a stand-in that has only the resource's URN, for log messages. A message about the resource itself would wait
+ * for the end of its step, and hold up all others.
+ */
 function rowOf(name: string, type: string, parent: pulumi.Resource | undefined): pulumi.Resource {
   return { urn: pulumi.createUrn(name, type, parent) } as pulumi.Resource;
 }
 
-/** JSON with the desired state first, then why the command runs or waits. */
-function stdinOf(spec: object, work: CommandDecision): string {
-  switch (work.kind) {
+/** Returns a command's input as JSON: the desired state first, then why the command runs or waits. */
+function stdinOf(spec: object, decision: CommandDecision): string {
+  switch (decision.kind) {
     case "in-order":
       return JSON.stringify(spec);
     case "needed": {
-      const drift = describeDrift(work.drift, hasStoredInputs());
+      const drift = describeDrift(decision.drift, hasStoredInputs());
       // The nonce is the key, so that the same drift in a later run is a difference again.
-      return JSON.stringify({ ...spec, drift: { [work.nonce]: drift } });
+      return JSON.stringify({ ...spec, drift: { [decision.nonce]: drift } });
     }
     case "waiting":
-      return JSON.stringify({ ...spec, waiting: work.why });
+      return JSON.stringify({ ...spec, waiting: decision.why });
   }
 }

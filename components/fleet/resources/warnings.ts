@@ -1,4 +1,4 @@
-/** Warnings and notes about a host. Pure. */
+/** Words the warnings and notes about a host. Pure. */
 
 import { type CommandDecision } from "../commandDecision";
 import { refusalOf } from "../report/work";
@@ -15,50 +15,49 @@ import { proxyNotes } from "../../host/notes/proxy";
 import { loopNotes } from "../../host/notes/loop";
 import { tailnetNotes } from "../../host/join";
 
-/** The specs for a host. */
 export interface HostSpecs {
   readonly prepare: PrepareSpec;
   readonly activate: ActivateSpec;
 }
 
-/** Why work on a host waits, and what a takeover would do there. The other notes are only in the recap. */
+/** Returns why work on a host waits, and what a takeover would do there. The other notes are only in the recap. */
 export function warningsOf(
-  works: readonly CommandDecision[],
-  asked: HostSpecs,
+  decisions: readonly CommandDecision[],
+  specs: HostSpecs,
   facts: Facts | undefined,
 ): string[] {
-  const waiting = works.flatMap((work) =>
-    work.kind === "waiting" ? [`${work.why}; left unchanged, the next up retries it`] : [],
+  const waiting = decisions.flatMap((decision) =>
+    decision.kind === "waiting" ? [`${decision.why}; left unchanged, the next up retries it`] : [],
   );
   const takeover = facts
     ? [
-        ...oldDaemonNotes(asked, facts),
+        ...oldDaemonNotes(specs, facts),
         ...facts.competitors.flatMap(dependentsNote),
-        ...ownLoopNotes(asked, facts),
+        ...ownLoopNotes(specs, facts),
       ]
     : [];
   return [...new Set([...waiting, ...takeover])];
 }
 
-/** Notes about a host that is up to date. */
-export function notesOf(asked: HostSpecs, facts: Facts | undefined): string[] {
+/** Returns the recap's notes about a host: what is worth knowing, but is no drift. */
+export function notesOf(specs: HostSpecs, facts: Facts | undefined): string[] {
   if (!facts) return [];
   const { service, competitors } = facts;
   return [
     ...(service !== null && service.boot === null && service.state !== "absent"
       ? ["not started at boot: there is no start script, or it is no shell script"]
       : []),
-    ...foreignFileNotes(asked, facts),
-    ...oldDaemonNotes(asked, facts),
+    ...foreignFileNotes(specs, facts),
+    ...oldDaemonNotes(specs, facts),
     ...competitors.map(({ kind, id }) => `competes for the daemon: ${kind} ${id}`),
     ...competitors.flatMap(dependentsNote),
-    ...ownLoopNotes(asked, facts),
-    ...firewallNotes(asked, facts),
-    ...(asked.prepare.state === "present" ? volumeWarnings(facts) : []),
-    ...(asked.prepare.state === "present" ? jobWarnings(asked.prepare.python, facts) : []),
-    ...(asked.prepare.state === "present" ? diskWarnings(facts) : []),
+    ...ownLoopNotes(specs, facts),
+    ...firewallNotes(specs, facts),
+    ...(specs.prepare.state === "present" ? volumeWarnings(facts) : []),
+    ...(specs.prepare.state === "present" ? jobWarnings(specs.prepare.python, facts) : []),
+    ...(specs.prepare.state === "present" ? diskWarnings(facts) : []),
     ...gpuNotes(facts.gpu),
-    ...proxyNotes(asked.prepare, facts),
+    ...proxyNotes(specs.prepare, facts),
     ...[refusalOf(facts)].filter((note) => note !== null),
   ];
 }
@@ -68,7 +67,7 @@ function dependentsNote({ id, dependents = [] }: Competitor): string[] {
   return [`units that depend on ${id} keep running after a takeover: ${dependents.join(", ")}`];
 }
 
-/** With a takeover, the differences are what `up` will change. */
+/** Describes a daemon that something else manages. A takeover gets no note, because the drift shows its changes. */
 function oldDaemonNotes({ activate }: HostSpecs, { oldDaemon }: Facts): string[] {
   if (oldDaemon === null || activate.state !== "present" || activate.takeover) return [];
   return [oldDaemonNote(activate, oldDaemon)];
@@ -109,20 +108,20 @@ function firewallNotes({ prepare, activate }: HostSpecs, { firewall }: Facts): s
     : [`exposed: port ${port} listens on ${listen}, and this container may not have a firewall`];
 }
 
-/** The diff of `join` is secret as a whole, so its changes are listed here. */
-export function joinWarnings(work: CommandDecision, facts: Facts): string[] {
+/** Returns the warnings about a host's tailnet. They list the changes of `join`, whose diff is secret as a whole. */
+export function joinWarnings(decision: CommandDecision, facts: Facts): string[] {
   const { tailnet } = facts;
   // A first join overwrites no settings, except those of a tailscaled that the system installed.
   const isReported = tailnet !== null && (tailnet.joined || !tailnet.ours);
-  const drift = work.kind === "needed" && isReported ? work.drift : [];
+  const drift = decision.kind === "needed" && isReported ? decision.drift : [];
   return [
-    ...(work.kind === "waiting" && work.cause === "held" ? [work.why] : []),
+    ...(decision.kind === "waiting" && decision.cause === "held" ? [decision.why] : []),
     ...drift.map(({ what, want, is }) => `${what}: ${want} → ${is}`),
     ...tailnetNotes(facts),
   ];
 }
 
-/** The address that the daemon listens on. */
+/** Returns the address that the daemon listens on. */
 export function listenOf({ release }: Pick<ActivatePresent, "release">): string {
   const { argv } = release.launch;
   return argv[argv.indexOf("--host") + 1] ?? "";

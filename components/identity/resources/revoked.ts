@@ -6,7 +6,7 @@ import { isUnattended } from "../../fleet/unattended";
 import { isChangeHeld } from "../../fleet/membership/feature";
 
 /**
- * Whether a host loses its device, tunnel and name in this run, without contact with it.
+ * Returns a function that tells whether a host loses its device, tunnel and name in this run, without contact with it.
  * @param before the features before the caller
  */
 export async function revocationsIn(
@@ -23,7 +23,7 @@ export async function revocationsIn(
   };
   return (name) => {
     if (start.partial.leavesOut(name)) return isGone(plan.hosts.get(name)) ? "later" : "no";
-    const removal = end.results.get(name)?.activateWork;
+    const removal = end.results.get(name)?.activateDecision;
     const mayStillRun = end.mayStillRun(name);
     return revocationOf({ name, host: plan.hosts.get(name), removal, mayStillRun }, rules);
   };

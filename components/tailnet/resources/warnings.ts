@@ -22,7 +22,7 @@ import { type TailnetContext } from "./policy";
 /** The tailnet's state before the run changes anything. */
 export interface TailnetSnapshot {
   readonly context: TailnetContext;
-  /** Null without credentials. */
+  /** The API's client; null without credentials. */
   readonly api: TailnetApi | null;
   readonly survey: Survey;
   readonly decision: PolicyDecision | null;
@@ -34,11 +34,11 @@ export interface TailnetSnapshot {
  * @param tags of the keys in this run
  */
 export function tailnetWarnings(
-  state: TailnetSnapshot,
+  snapshot: TailnetSnapshot,
   tasks: readonly Task[],
   tags: readonly string[],
 ): ReadonlySet<string> {
-  const { context, api, survey, decision } = state;
+  const { context, api, survey, decision } = snapshot;
   const { settings, plan, config } = context;
   const hosts = deployedHosts(plan);
   const ephemeral = Object.keys(settings.classes).filter(
@@ -59,8 +59,8 @@ export function tailnetWarnings(
       ? [`${survey.policy.why}; the tailnet is left unchanged`]
       : []),
     ...(api?.isClient ? clientWarnings(tags, ahead) : []),
-    ...dnsWarnings(state),
-    ...(api === null ? [] : goneWarnings(survey.goneKeys, state.asked)),
+    ...dnsWarnings(snapshot),
+    ...(api === null ? [] : goneWarnings(survey.goneKeys, snapshot.asked)),
     ...("value" in survey.devices
       ? [
           ...otherTailnetWarnings(facts, survey.devices.value),
@@ -84,7 +84,7 @@ function dnsWarnings({ context, api, survey, dns: planned }: TailnetSnapshot): s
   return [`the tailnet's DNS settings were edited, and are reverted: ${differences}`];
 }
 
-/** Tags of the hosts that are logged in. Other hosts report themselves why they cannot join. */
+/** Returns the tags of the hosts that are logged in. Other hosts report themselves why they cannot join. */
 function joinedTags(
   hosts: readonly DeployHostPlan[],
   facts: ReadonlyMap<string, Facts | undefined>,
@@ -94,7 +94,7 @@ function joinedTags(
     .flatMap(({ authKey }) => authKey.tags);
 }
 
-/** The ports that a policy opens, or why that is unknown. */
+/** Returns the warnings that `find` gives, or one that says that the policy's text is invalid. */
 function orReason(find: () => string[]): string[] {
   try {
     return find();

@@ -1,4 +1,4 @@
-/** One host in a rollout: its registered commands, and how they ended. */
+/** Registers one host's commands in a rollout, and keeps their results. */
 
 import * as pulumi from "@pulumi/pulumi";
 import { type CommandResult, failureOf } from "../../resources/commandResult";
@@ -10,7 +10,7 @@ import { progress } from "../../resources/progress";
 import { type Task, type TaskResult } from "../../resources/task";
 import { logError } from "../../resources/stackRun";
 
-/** The operator has asked for other hosts, so this is no failure. */
+/** A host that the operator has left out gets this decision, which is no failure. */
 export const LEFT_OUT = {
   kind: "waiting",
   cause: "limited",
@@ -20,10 +20,10 @@ export const LEFT_OUT = {
 const NOT_RUN: CommandResult = { kind: "not run" };
 
 export class HostRun {
-  /** Undefined until its `activate` has ended, or was postponed. */
+  /** This is undefined until the host's `activate` has ended, or was postponed. */
   result: TaskResult | undefined;
   private readonly host: P2pHost;
-  /** These have to succeed before the daemon is restarted. */
+  /** These commands have to succeed before the daemon is restarted. */
   private readonly before: Promise<Pick<TaskResult, "prepare" | "secrets" | "join">>;
 
   /** Registers every command but `activate`. */
@@ -36,8 +36,8 @@ export class HostRun {
     this.host = host;
     for (const warning of task.warnings) this.log("warn", warning);
     const guarded = mayCutOff(task.prepare.spec);
-    const confirm = (ending: CommandResult) =>
-      confirmReachable(runner.connector, task, ending, guarded);
+    const confirm = (result: CommandResult) =>
+      confirmReachable(runner.connector, task, result, guarded);
     const before = Promise.all([
       host.prepare(task.prepare, confirm, task.logins),
       task.secrets ? host.secrets(task.secrets, confirm) : NOT_RUN,
@@ -56,7 +56,7 @@ export class HostRun {
     else void pulumi.log[level](text, this.host.messages);
   }
 
-  /** Why the commands before `activate` do not allow it; undefined if they do. */
+  /** Returns why the results of the earlier commands do not allow `activate`, or undefined if they do. */
   async whyUnprepared(): Promise<{ why: string; isFailure: boolean } | undefined> {
     const { prepare, secrets, join } = await this.before;
     if (await this.isLeftOut())
@@ -68,52 +68,56 @@ export class HostRun {
     return undefined;
   }
 
-  /** Whether `--target` has excluded one of the commands before `activate`. */
+  /** Returns whether `--target` has excluded one of the commands before `activate`. */
   async isLeftOut(): Promise<boolean> {
     return Object.values(await this.before).some(({ kind }) => kind === "left out");
   }
 
   /** Registers `activate` without running it. A host that has been deferred stays so. */
-  async postpone(work: CommandDecision, options?: ActivateOptions): Promise<void> {
+  async postpone(decision: CommandDecision, options?: ActivateOptions): Promise<void> {
     if (this.result !== undefined) return;
-    const { activateWork } = await this.register(work, options);
+    const { activateDecision } = await this.register(decision, options);
     progress.finish(this.name);
-    if (work !== this.task.activate.work && work.kind === "waiting" && activateWork !== LEFT_OUT)
-      this.log("warn", work.why);
+    if (
+      decision !== this.task.activate.decision &&
+      decision.kind === "waiting" &&
+      activateDecision !== LEFT_OUT
+    )
+      this.log("warn", decision.why);
   }
 
   /**
-   * Runs `activate`; again, if the host was deferred.
-   * @param lateRefusal asked when the engine begins the step, which may be long after this call
+   * Runs `activate`, or repeats it if the host was deferred.
+   * @param lateRefusal is called when the engine begins the step, which may be long after this call
    */
   async activate(options: ActivateOptions, lateRefusal?: LateRefusal): Promise<CommandResult> {
     if (this.result === undefined)
-      return (await this.register(this.task.activate.work, options, lateRefusal)).activate;
+      return (await this.register(this.task.activate.decision, options, lateRefusal)).activate;
     const activate = await this.host.activateAgain(options);
     this.result = { ...this.result, activate };
     return activate;
   }
 
   private async register(
-    work: CommandDecision,
+    decision: CommandDecision,
     options?: ActivateOptions,
     lateRefusal?: LateRefusal,
   ): Promise<TaskResult> {
-    let decided = work;
+    let decided = decision;
     const whyNot = async (): Promise<string | undefined> => {
-      decided = (await lateRefusal?.()) ?? work;
+      decided = (await lateRefusal?.()) ?? decision;
       return decided.kind === "waiting" ? decided.why : undefined;
     };
-    const step = { spec: this.task.activate.spec, work };
+    const step = { spec: this.task.activate.spec, decision };
     const activate = await this.host.activate(step, options, whyNot);
     const isLeftOut =
       activate.kind === "left out" ||
       (await this.isLeftOut()) ||
-      (work.kind === "waiting" && (await this.host.isUntargeted()));
+      (decision.kind === "waiting" && (await this.host.isUntargeted()));
     this.result = {
       ...(await this.before),
       activate,
-      activateWork: isLeftOut ? LEFT_OUT : decided,
+      activateDecision: isLeftOut ? LEFT_OUT : decided,
     };
     return this.result;
   }
@@ -121,8 +125,8 @@ export class HostRun {
 
 type LateRefusal = () => Promise<CommandDecision | undefined>;
 
-export const isActing = ({ task }: HostRun): boolean => task.activate.work.kind === "needed";
+export const isActing = ({ task }: HostRun): boolean => task.activate.decision.kind === "needed";
 
-/** The acting hosts whose turn has not come. */
+/** Returns the hosts that have to be activated and have not had their turn. */
 export const pendingOf = (hosts: readonly HostRun[]): HostRun[] =>
   hosts.filter((host) => isActing(host) && host.result === undefined);

@@ -1,4 +1,4 @@
-/** `p2p:identity`: a certificate and a role for every node, instead of one shared secret. */
+/** `p2p:identity` gives every node a certificate and a role, instead of one shared secret. */
 
 import * as z from "zod";
 import { optional } from "../kinds";
@@ -27,15 +27,18 @@ export interface IdentityConditions {
   readonly hasPaths: boolean;
 }
 
-/** @returns a sentence for each thing that the mode needs and the stack lacks */
-export function missingForIdentity(given: IdentityMode | null, has: IdentityConditions): string[] {
+/** Returns a sentence for each thing that the mode needs and the stack lacks. */
+export function missingForIdentity(
+  given: IdentityMode | null,
+  conditions: IdentityConditions,
+): string[] {
   if (given === null || given === "off") return [];
   const key = `p2p:identity ${given}`;
-  if (!has.hasIdentitySecret)
+  if (!conditions.hasIdentitySecret)
     return [`${key}: needs p2p:identitySecret, from which the nodes' certificates are derived`];
-  if (!has.hasPaths)
+  if (!conditions.hasPaths)
     return [`${key}: needs the path forwarders, which check it: set p2p:paths.enabled to true`];
-  return given === "both" && !has.hasFleetSecret
+  return given === "both" && !conditions.hasFleetSecret
     ? [`${key}: needs p2p:fleetSecret too; a fleet that never had one can start at required`]
     : [];
 }

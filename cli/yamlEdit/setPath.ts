@@ -1,7 +1,8 @@
-/** Sets one value in a YAML text and leaves every other character alone, unlike printing the document again. Pure. */
+/** Sets a nested value in a stack's settings file, written as Pulumi reads it, and leaves all other text alone. */
 
 import { isCollection, isMap, isPair, isScalar, type Pair, parseDocument, stringify } from "yaml";
 import { type Mapping, pairOf, rangeOf, startOf } from "../inventoryText";
+import { eolOf } from "./change";
 
 /** Pulumi reads YAML 1.1, in which more plain texts are numbers. */
 const STYLE = { compat: "yaml-1.1", lineWidth: 0 } as const;
@@ -21,10 +22,10 @@ const nest = (path: readonly string[], value: unknown): unknown =>
   path.reduceRight((inner, key) => ({ [key]: inner }), value);
 
 /**
- * Creates the mappings on the path, also in place of a scalar. The caller has to check the result, because an anchor
- * or a tag can give it another meaning.
+ * Sets the value, and creates the mappings on the path, also in place of a scalar. The caller has to check the result,
+ * because an anchor or a tag can give it another meaning.
  */
-export function setValue(text: string, path: readonly string[], value: string | boolean): string {
+export function setPath(text: string, path: readonly string[], value: string | boolean): string {
   const { contents } = parseDocument(text);
   if (!isMap(contents)) return insertLines(text, text.length, block(nest(path, value), 0));
   let map = contents as Mapping;
@@ -62,7 +63,7 @@ function replaceValue(text: string, map: Mapping, pair: Pair, value: unknown): s
   );
 }
 
-/** Where a node's own text ends, without the comments after it. */
+/** Returns the offset at which a node's own text ends, without the comments after it. */
 function endOf(node: unknown): number {
   if (isPair(node)) {
     const isEmpty = node.value === null || (isScalar(node.value) && node.value.source === "");
@@ -77,9 +78,9 @@ function indentOf(text: string, map: Mapping): number {
   return text.slice(text.lastIndexOf("\n", start) + 1, start).replace("\ufeff", "").length;
 }
 
-/** Inserts after the line whose last character, or any other, is before `offset`. */
+/** Inserts lines below the line that has the character before `offset`. */
 function insertLines(text: string, offset: number, lines: readonly string[]): string {
-  const newline = text.includes("\r\n") ? "\r\n" : "\n";
+  const newline = eolOf(text);
   const added = lines.map((line) => line + newline).join("");
   const end = text.indexOf("\n", Math.max(0, offset - 1));
   if (end < 0) return text + (text === "" ? "" : newline) + added;

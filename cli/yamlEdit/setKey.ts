@@ -1,35 +1,77 @@
-/** Adds, changes or removes one key of a host in the inventory's text. */
+/** Adds, changes or removes one key of a mapping in the inventory's text, in the style of the lines around it. */
 
-import { isScalar, type Pair, type Scalar } from "yaml";
-import { type Mapping, pairOf, rangeOf, startOf } from "./inventoryText";
+import { isDeepStrictEqual } from "node:util";
+import { isAlias, isMap, isScalar, type Pair, type Scalar } from "yaml";
+import { type Mapping, pairOf, rangeOf, readInventoryText, startOf } from "../inventoryText";
+import { applyChanges, type Change, eolAt, eolOf, withValue } from "./change";
 
 /** A key of hosts, such as `tailscale_ip`. */
 export interface HostField {
   readonly name: string;
   /** The new line is inserted below the last of these keys. */
   readonly neighbours: readonly string[];
-  /** True: hosts that would inherit a new value through an anchor get their own line. False: the change is refused. */
+  /**
+   * If true, hosts that would inherit a new value through an anchor get their own line. If false, the change is
+   * refused.
+   */
   readonly shields: boolean;
   /** Keeps the quotes of the old value. @default false */
   readonly keepsQuotes?: boolean;
 }
 
-export interface Change {
-  readonly from: number;
-  readonly to: number;
-  readonly text: string;
+/** Sets a key at the top level or in a section, and returns undefined if anything else would change too. */
+export function setKey(
+  text: string,
+  section: string | undefined,
+  key: string,
+  value: string,
+): string | undefined {
+  const file = readInventoryText(text);
+  if (!file) return undefined;
+  const root = file.document.contents;
+  const map = section === undefined ? root : pairOf(root, section)?.value;
+  const change = isMap(map) ? changeIn(text, map as Mapping, key, value) : undefined;
+  if (!change) return undefined;
+  const edited = applyChanges(text, [change]);
+  const expected = withValue(file.values, section === undefined ? [key] : [section, key], value);
+  return isDeepStrictEqual(readInventoryText(edited)?.values, expected) ? edited : undefined;
 }
 
-/** JSON is valid YAML, and stays JSON. */
+function changeIn(text: string, map: Mapping, key: string, value: string): Change | undefined {
+  const field = { name: key, neighbours: [], shields: false, keepsQuotes: true };
+  // YAML readers would take some names for a number, a date or a boolean.
+  const needsQuotes = /^(\d|(true|false|yes|no|on|off|null)$)/i.test(value);
+  const old = pairOf(map, key);
+  const change = old
+    ? (isScalar(old.value) || isAlias(old.value)) && replacement(text, old, map, field, value)
+    : (insertion(text, map, field, value) ?? topLevelLine(text, map, key, value));
+  if (!change) return undefined;
+  const isBare = change.text.trimEnd().endsWith(value);
+  if (!needsQuotes || !isBare) return change;
+  const at = change.text.lastIndexOf(value);
+  const quoted = `${change.text.slice(0, at)}"${value}"${change.text.slice(at + value.length)}`;
+  return { ...change, text: quoted };
+}
+
+/** Inserts a line before the first key and the comments that belong to it, but below a file's opening comment. */
+function topLevelLine(text: string, map: Mapping, key: string, value: string): Change {
+  const start = startOf(map.items[0]?.key);
+  const attached = /(?<=\n\r?\n)(#[^\n]*\n)+$/.exec(text.slice(0, start))?.[0] ?? "";
+  const at = start - attached.length;
+  return { from: at, to: at, text: `${key}: ${written(value, map)}${eolOf(text)}` };
+}
+
+/** Returns whether a mapping is written as JSON, which is valid YAML, and has to stay JSON. */
 export function isJson({ flow, items: [first] }: Mapping): boolean {
   return flow === true && isScalar(first?.key) && first.key.type === "QUOTE_DOUBLE";
 }
 
-/** Texts that need no quotes in any YAML reader, also inside `{}`. */
+/** Matches texts that need no quotes in any YAML reader, also inside `{}`. */
 const PLAIN = /^[\w/~.@+][\w ./~@+=:;()-]*$/;
 
 /**
- * @param quotes type of the old scalar, whose quotes are kept
+ * Returns a value in the notation of its mapping, with quotes where they are needed.
+ * @param quotes the type of the old scalar, whose quotes are kept
  */
 export function written(value: string, entry: Mapping, quotes?: Scalar["type"]): string {
   if (value === "null") return value;
@@ -57,8 +99,8 @@ export function replacement(
 }
 
 /**
- * The whole line, if nothing else is on it. With a comment on the line, or in a flow mapping, the key stays without a
- * value.
+ * Removes a key's whole line if nothing else is on it. With a comment on the line, or in a flow mapping, the value
+ * becomes `null` instead.
  */
 export function removal(
   text: string,
@@ -113,8 +155,7 @@ function lineBelow(text: string, pair: Pair<unknown, unknown>, line: string): Ch
   // The range of a block ends after its line break.
   const newline = text[end - 1] === "\n" ? end - 1 : text.indexOf("\n", end);
   if (newline < 0) {
-    const eol = text.includes("\r\n") ? "\r\n" : "\n";
-    return { from: text.length, to: text.length, text: `${eol}${indent}${line}` };
+    return { from: text.length, to: text.length, text: `${eolOf(text)}${indent}${line}` };
   }
   const eol = eolAt(text, newline);
   return { from: newline + 1, to: newline + 1, text: `${indent}${line}${eol}` };
@@ -128,12 +169,7 @@ function lineAbove(text: string, pair: Pair<unknown, unknown>, line: string): Ch
   return { from: at, to: at, text: `${indent}${line}${eol}` };
 }
 
-/** The line ending at `newline`. */
-export function eolAt(text: string, newline: number): string {
-  return text[newline - 1] === "\r" ? "\r\n" : "\n";
-}
-
-/** Indentation of a key; undefined if it does not start its line. */
+/** Returns the indentation of a key, or undefined if it does not start its line. */
 export function indentOf(text: string, pair: Pair<unknown, unknown>): string | undefined {
   const at = startOf(pair.key);
   const indent = text.slice(text.lastIndexOf("\n", at - 1) + 1, at);
