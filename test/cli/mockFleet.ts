@@ -157,6 +157,8 @@ export class MockFleet {
     if (/" facts\b/.test(command)) return `${JSON.stringify(this.probe(host, input))}\n`;
     if (command.includes(`cat ${NOTES_FOLDER}/`))
       return [...this.notes.map((note) => JSON.stringify(note)), "notes-done\n"].join("\n");
+    if (command.includes("copier.py accept"))
+      return this.facts[host]?.transfers.loss ? `accepted: ${host}\n` : "error: no loss\n";
     const phase = /start\.sh (\w+)/.exec(command)?.[1] ?? "stage";
     this.calls.push(`${host} ${phase}`);
     if (phase === "stage") return `${JSON.stringify({ phase, ok: true })}\n`;

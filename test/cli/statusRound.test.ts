@@ -196,3 +196,13 @@ it("names a loss of the leader's data first, also in why for another host", asyn
   expect(why.flat).toContain(`fleet ${text}`);
   expect(why.flat).toContain("fleet leader --accept-loss");
 });
+
+it("accepts a loss only where there is one", async () => {
+  expect((await fleet("leader", "--accept-loss")).code).toBe(1);
+  hosts.change("v1", { transfers: { ...healthy("v1").transfers, loss: "the marker is gone" } });
+  expect((await fleet("leader", "v2", "--accept-loss")).code).toBe(2);
+  expect(await fleet("leader", "--accept-loss")).toMatchObject({
+    code: 0,
+    stdout: "accepted: v1\n",
+  });
+});

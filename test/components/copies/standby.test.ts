@@ -160,3 +160,26 @@ it("gives the standby's databases a turn while other copies have taken theirs", 
   await third;
   expect(order).toEqual(["1: 200", "2: 200", "4: 200", "3: 200"]);
 });
+
+it("takes nothing from a leader that has come back empty, until a person accepts that", async () => {
+  const { l, s, w } = (await startNodes("l", "s", "w")).all;
+  add(l, 10);
+  l.write(MODEL, "trained");
+  for (const node of [l, s]) configure(node, []);
+  w.follow({ from: "leader", to: "workers", files: [MODEL] });
+  for (const node of [s, w]) node.start();
+  await Promise.all([w.gets(MODEL, "trained"), confirms(s)]);
+
+  fs.renameSync(l.path("data"), join(l.home, "unmounted"));
+  add(l, 1);
+  await refuses(s, `${ELO} has 1 rows at the leader, and 10 in the copy`);
+  l.write(MODEL, "untrained");
+  expect((await w.problem("leader")).error).toContain("it has lost its data");
+  await s.rounds();
+  for (const file of [w.path(MODEL), s.path(`data/standby/latest/${MODEL}`)])
+    expect(fs.readFileSync(file, "utf8")).toBe("trained");
+
+  expect(await run(join(l.folder, "copier.py"), "accept")).toMatchObject({ code: 0 });
+  await Promise.all([w.gets(MODEL, "untrained"), confirms(s)]);
+  expect(s.fact()?.standby).not.toHaveProperty("loss");
+});

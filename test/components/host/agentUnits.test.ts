@@ -29,7 +29,9 @@ describe("the agent's modules", () => {
     const all = listPythonFiles("payload/agent").map((path) => `agent/${path}`);
     // The agent waits for a new leader to restore its data.
     const leader = ["__init__", "leader/__init__", "leader/leader_record", "leader/tenure"];
-    expect(packed).toEqual([...all, ...leader.map((name) => `forwarder/${name}.py`), IMPORT_HOOK]);
+    // It also tells whether a leader has lost its data.
+    const shared = [...leader, "transfers/__init__", "transfers/data_marks"];
+    expect(packed).toEqual([...all, ...shared.map((name) => `forwarder/${name}.py`), IMPORT_HOOK]);
   });
 
   it("use the same paths as the renderer", () => {
