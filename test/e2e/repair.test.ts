@@ -18,6 +18,8 @@ import { isSoak } from "./soak";
 const why = isSoak ? whyNoLab(machineFacts()) : "npm run test:soak";
 const onLab = why === null ? describe : describe.skip;
 
+jest.setTimeout(900_000);
+
 const [VOTER, WORKER] = ["h1", "h2"];
 const STOP = "systemctl stop ringrift-p2p-node";
 
