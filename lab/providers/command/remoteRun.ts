@@ -66,10 +66,13 @@ function follow(
     channel.stderr.on("data", (chunk: Buffer) => capture.writeStderr(chunk));
     // A command may exit without reading all of its stdin.
     channel.on("error", () => undefined);
-    channel.on("exit", (code: number | null, name?: string, _dumped?: unknown, reason?: string) => {
+    const onExit = (code?: number | null, name?: string, _dumped?: unknown, reason?: string) => {
+      if (code === undefined) return;
       done = true;
       ending = describeExit(code, name, reason);
-    });
+    };
+    // A quick command's "exit" can precede these listeners. "close" repeats its arguments.
+    channel.on("exit", onExit).once("close", onExit);
     const finish = () => {
       capture.end();
       client.off("close", finish).off("error", onError);
