@@ -48,7 +48,7 @@ const heavy = [
 const long = [
   "test/cli/(doctor|monitors|operate|pin|restartService|statusRound|why).test.ts",
   "test/cli/workflow(Lint|Run).test.ts",
-  "test/components/copies/(copier|standby).test.ts",
+  "test/components/copies/(copier|mishaps|standby).test.ts",
   "test/components/jobs/builds.test.ts",
   "test/components/paths/(bounds|cutBodies|failover|forwarderSettings|hostFaults).test.ts",
   "test/components/paths/(identity|migration|mutualTls|properties|revocation).test.ts",
