@@ -46,7 +46,9 @@ export async function goRound(lab: Lab, container: string, progress: Progress): 
   const game = (await wait(() => inCheckout(lab, leader, find)))?.trim();
   if (game === undefined) throw late(worker, `no game of ${worker.name} reached ${leader.name}`);
 
-  progress.step(`round: the game is on ${leader.name}, whose loop exports it; the daemon queues training`);
+  progress.step(
+    `round: the game is on ${leader.name}, whose loop exports it; the daemon queues training`,
+  );
   const trained = await fetchedModel(lab, roles);
 
   progress.step(`round: ${leader.name} has fetched the model; its loop promotes it`);

@@ -28,7 +28,9 @@ export function roundSettings(trainer: string): Record<string, unknown> {
   const copies = Object.keys(RINGRIFT_COPIES).map((name) => [name, { interval: COPY_SECONDS }]);
   return {
     "p2p:ringrift": true,
-    "p2p:services": { [LOOP_NAME]: { env: { RINGRIFT_STANDIN_LOOP_SECONDS: "1" }, startSeconds: 2 } },
+    "p2p:services": {
+      [LOOP_NAME]: { env: { RINGRIFT_STANDIN_LOOP_SECONDS: "1" }, startSeconds: 2 },
+    },
     "p2p:copies": Object.fromEntries(copies),
     "p2p:env": {
       RINGRIFT_STANDIN_LOOP_TARGET_NODE: trainer,
