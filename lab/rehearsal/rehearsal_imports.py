@@ -1,4 +1,4 @@
-"""Changes modules in memory when they are imported, so that the checkout's files stay as they are."""
+"""Changes modules in memory as they are imported, so that the files of the checkout stay intact."""
 
 from __future__ import annotations
 

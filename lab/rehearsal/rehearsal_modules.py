@@ -97,7 +97,7 @@ def skip_games(module: ModuleType) -> None:
         is_same = opponent.model == candidate_ai.model
         lead = 0 if is_same else opponent.is_champion - candidate_ai.is_champion
         share = 5 + lead * (AGAINST_CHAMPION - 5) if opponent.model else AGAINST_BASELINE
-        # The outcomes repeat after ten pairs of games, so that both sides of a match get their share.
+        # The outcomes repeat after ten pairs of games, so that both sides get their share.
         won = next(games) // 2 % 10 < share
         return module.GauntletGameResult(
             winner=candidate_player if won else candidate_player % num_players + 1,
