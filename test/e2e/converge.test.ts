@@ -261,6 +261,7 @@ journalctl --sync`,
       expect(await restartedSince(started)).toEqual(["h6", "c2"]);
       fleet.edit(["hosts", "c2", "p2p_port"], undefined);
       fleet.edit(["hosts", "w9"], undefined);
+      await fleet.mustUp();
     },
   );
 
@@ -274,7 +275,7 @@ journalctl --sync`,
     fleet.edit(["hosts", "h6", "note"], note);
     const started = await fleet.startTimes(LIVE);
     await fleet.mustUp();
-    expect(await restartedSince(started)).toEqual(["h6", "c2"]);
+    expect(await restartedSince(started)).toEqual(["h6"]);
     expect(await fleet.on("h6", "ls /tmp/pwned 2>/dev/null || true")).toBe("");
     expect(
       await fleet.on(

@@ -242,7 +242,7 @@ onLab(title, () => {
       expect(await until(() => isServedBy("h1"), 60_000, 300)).toBe(true);
       // The copy keeps its old list, as an attacker would.
       await shell("x1", `sed -i 's/"serial":[0-9]*/"serial":99999999999/' ${PATHS}/nodes.json`);
-      const pids = await forwarders();
+      const [ofLeader, , ofW2] = await forwarders();
       fleet.edit(["hosts", "w1", "status"], "retired");
       fleet.environment = { P2P_LIMIT: "h1,w1" };
       const printed = oneLine(await fleet.mustUp());
@@ -252,7 +252,7 @@ onLab(title, () => {
       expect(await until(async () => !(await isServedBy("w2")), 120_000, 1000)).toBe(true);
       expect((await status()).identity?.outdated).toEqual([]);
       expect((await mesh.get<{ node_id: string }>("w2", url("h1", "/health")))?.node_id).toBe("h1");
-      expect(await forwarders()).toEqual(pids);
+      expect(await forwarders()).toEqual([ofLeader, undefined, ofW2]);
     });
   });
 });

@@ -42,7 +42,9 @@ export class TeamProject {
     const { config } = parse(lab) as { config: Record<string, unknown> };
     for (const [key, value] of Object.entries(config))
       if (key !== "p2p:inventory") project.edit(`Pulumi.${STACK}.yaml`, ["config", key], value);
-    // The released version knows none of these. The tutorial's test runs with them.
+    // The released version finds its stacks under this name.
+    project.edit("Pulumi.yaml", ["name"], "p2p");
+    // It knows none of these settings. The tutorial's test runs with them.
     for (const name of ["ringrift", "onboarding"])
       project.edit(`Pulumi.${STACK}.yaml`, ["config", `p2p:${name}`], undefined);
     mkdirSync(join(folder, "state"));
