@@ -2,7 +2,16 @@ import { deflateSync } from "node:zlib";
 import { agentDir, packAgent } from "./agent";
 import { type Facts, NOTHING_FOUND } from "./facts";
 import { HAS_PYTHON, installPython } from "./installPython";
-import { echo, elevated, limited, orLastWords, PYTHON, START_FILE, SUDO } from "./shell";
+import {
+  COMMAND_SECONDS,
+  echo,
+  elevated,
+  limited,
+  orLastWords,
+  PYTHON,
+  START_FILE,
+  SUDO,
+} from "./shell";
 import { type FactsRequest } from "./spec";
 
 /**
@@ -27,21 +36,22 @@ export interface RemoteScript {
 const ALIVE = "print(file=sys.stderr,flush=True)";
 
 /**
- * Unpacks the agent in `p`, and runs its first part, boot.py. It avoids base64 and json, which take too long to load.
+ * Unpacks the beginning of the agent in `p`, which holds boot.py, and runs that. It avoids base64 and json, which take
+ * too long to load.
  */
 const START =
-  "import binascii,zlib;s=zlib.decompress(binascii.a2b_base64(p)).decode();exec(s.split(chr(0))[0])";
+  "import binascii,zlib;exec(zlib.decompressobj().decompress(binascii.a2b_base64(p[:8000])).split(bytes(1))[0])";
 
 /** Runs the agent from memory: the first line of stdin is the packed agent, the rest is the phase's input. */
 const FROM_MEMORY = `import sys;${ALIVE};p=sys.stdin.readline().strip();${START}`;
 
 /**
  * Runs the agent from the file in the second argument, and exits with 75 unless that file ends like the third. That end
- * is the checksum of the whole, which unpacking compares.
+ * is the checksum of the whole, which unpacking compares. The compiled code has a checksum of its own.
  */
 const FROM_FILE = `import sys;${ALIVE};p=open(sys.argv[2]).read();p.endswith(sys.argv[3]) or sys.exit(75);${START}`;
 
-/** A probe needs only Python's own library, so it runs no start-up files of the host's packages. */
+/** The agent needs only Python's own library, so it runs no start-up files of the host's packages. */
 const PYTHON_ALONE = `${PYTHON} -S`;
 
 export function throughSh(lines: readonly string[]): string {
@@ -130,14 +140,37 @@ export function probeScript(request: FactsRequest, seconds = 20): RemoteScript {
  * Returns the probe's script for a host that has this very agent, which saves sending 60 KB. Other hosts give no facts.
  */
 export function briefProbeScript(request: FactsRequest, seconds = 20): RemoteScript {
+  return { command: fromFile("facts", asRoot(seconds)), stdin: `${JSON.stringify(request)}\n` };
+}
+
+/**
+ * Returns a request to the connection's resident agent, with the command that starts that agent. It starts only as root,
+ * and only on a host that has this very agent.
+ * @param input the phase's input as JSON
+ * @param seconds the time after which the host itself ends the phase
+ */
+export function residentRequest(
+  phase: Phase | "facts",
+  input: string,
+  seconds = COMMAND_SECONDS,
+): RemoteScript & { readonly isResident: true } {
+  const command = fromFile("resident", ["set --", `[ "$(id -u)" = 0 ] || set -- ${SUDO}`]);
+  const stdin = `${phase} ${seconds} ${input.replaceAll("\n", " ")}\n`;
+  return { command, stdin, isResident: true };
+}
+
+/**
+ * Returns a command that runs the staged agent from its packed file.
+ * @param prefix lines that put the programs which start Python into "$@"
+ */
+function fromFile(mode: "facts" | "resident", prefix: readonly string[]): string {
   const file = `${agentDir()}/packed`;
-  const command = throughSh([
+  return throughSh([
     `[ -r ${file} ] || exit 75`,
     SIGN_OF_LIFE,
-    ...asRoot(seconds),
-    `exec "$@" ${PYTHON_ALONE} -IBc "${FROM_FILE}" facts ${file} ${packAgent().packed.slice(-8)}`,
+    ...prefix,
+    `exec "$@" ${PYTHON_ALONE} -IBc "${FROM_FILE}" ${mode} ${file} ${packAgent().packed.slice(-8)}`,
   ]);
-  return { command, stdin: `${JSON.stringify(request)}\n` };
 }
 
 /** Returns the facts of a host without Python, with variables that sh expands. */

@@ -27,16 +27,17 @@ const [DIAL_MS, PAUSE_MS] = [15_000, 2000];
 /**
  * Returns a connector that uses SSH.
  * @param parallel how many commands run at the same time
+ * @param keepsAgents true to start the agent once for each connection, which pays within `withConnectionPool`
  */
-export function sshConnector(parallel?: number): Connector {
+export function sshConnector(parallel?: number, keepsAgents = false): Connector {
   const dials = makeDialContext(parallel);
   return {
-    probe: probeFleet,
+    probe: (targets, options) => probeFleet(targets, options, keepsAgents),
     async stage(connection, script) {
       const result = await runOnHost(connection, script, dials);
       return result.ok ? errorIn(result.stdout, "the agent could not be installed") : result.reason;
     },
-    runPhase: (connection, phase, stdin) => runPhase(connection, phase, stdin, dials),
+    runPhase: (connection, phase, stdin) => runPhase(connection, phase, stdin, dials, keepsAgents),
     disarm,
     run: (connection, script) => runOnHost(connection, script, dials),
     stream: (connection, run) =>
@@ -51,8 +52,11 @@ export function sshConnector(parallel?: number): Connector {
 }
 
 /** Gives `work` a connector for real hosts, and closes it afterwards. */
-export async function withSsh<T>(work: (connector: Connector) => Promise<T>): Promise<T> {
-  const connector = sshConnector();
+export async function withSsh<T>(
+  work: (connector: Connector) => Promise<T>,
+  keepsAgents = false,
+): Promise<T> {
+  const connector = sshConnector(undefined, keepsAgents);
   try {
     return await work(connector);
   } finally {

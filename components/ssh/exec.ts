@@ -1,16 +1,19 @@
 /** Runs one command over one SSH channel and returns its output, limited in size. */
 
-import { type Client, type ClientChannel } from "ssh2";
+import { type Client } from "ssh2";
 import { clean } from "../untrusted";
 import { type Budget } from "./budget";
 import { seconds } from "./failure";
 import { DEADLINE, OUTPUT_BYTES, SESSION_PAUSE, SESSION_TRIES } from "./limits";
 import { Output } from "./output";
+import { type CommandChannel, endResident, openRequest } from "./resident";
 
 export interface RemoteCommand {
   /** Command line for the login shell. */
   readonly command: string;
   readonly stdin: string;
+  /** True if the command stays on its connection, and `stdin` is one request to it (resident.ts). @default false */
+  readonly isResident?: boolean;
 }
 
 export interface RemoteResult {
@@ -35,12 +38,12 @@ export class NotStarted extends NoAnswer {}
  */
 export function execute(
   client: Client,
-  { command, stdin }: RemoteCommand,
+  { command, stdin, isResident = false }: RemoteCommand,
   budget: Budget,
   limit: number = DEADLINE,
 ): Promise<RemoteResult> {
   const output = new Output();
-  let channel: ClientChannel | undefined;
+  let channel: CommandChannel | undefined;
   return budget
     .phase<RemoteResult>(
       limit,
@@ -50,17 +53,20 @@ export function execute(
         client.once("close", onClose).once("error", onError);
         let pause: NodeJS.Timeout | undefined;
         const start = (triesLeft: number) => {
+          const onOpen = (error: Error | undefined, opened: CommandChannel) => {
+            if (error && isWithoutSession(error) && triesLeft > 0) {
+              endResident(client);
+              pause = setTimeout(start, SESSION_PAUSE, triesLeft - 1);
+              return;
+            }
+            if (error) return reject(notStarted(error));
+            channel = opened;
+            collect(opened, output, resolve, reject);
+            opened.end(stdin);
+          };
           try {
-            client.exec(command, (error, opened) => {
-              if (error && isWithoutSession(error) && triesLeft > 0) {
-                pause = setTimeout(start, SESSION_PAUSE, triesLeft - 1);
-                return;
-              }
-              if (error) return reject(notStarted(error));
-              channel = opened;
-              collect(opened, output, resolve, reject);
-              opened.end(stdin);
-            });
+            if (isResident) openRequest(client, command, onOpen);
+            else client.exec(command, onOpen);
           } catch (error) {
             // The host disconnected while the command waited for its turn.
             reject(new NoAnswer(brokenOff(error as Error)));
@@ -91,7 +97,7 @@ function isWithoutSession(error: Error): boolean {
 const WRONG_USER = /^Please login as the user .*\n/m;
 
 function collect(
-  channel: ClientChannel,
+  channel: CommandChannel,
   output: Output,
   resolve: (result: RemoteResult) => void,
   reject: (error: Error) => void,

@@ -26,14 +26,17 @@ export interface RunArgs extends RemoteCommand, LoginOptions {
 /** Runs one short command on one host, with the limits of a probe; never rejects. */
 export async function runOnHost(
   connection: Connection,
-  { command, stdin, deadline = DEADLINE, ...options }: RunArgs,
+  { command, stdin, isResident, deadline = DEADLINE, ...options }: RunArgs,
   context?: DialContext,
 ): Promise<RunResult> {
   const dialContext = context ?? makeDialContext();
   const budget = new Budget(deadline);
   try {
     const run = (client: Client) =>
-      dialContext.scripts(() => execute(client, { command, stdin }, budget, deadline), budget);
+      dialContext.scripts(
+        () => execute(client, { command, stdin, isResident }, budget, deadline),
+        budget,
+      );
     const result = await withLogin(connection, dialContext, budget, run, options);
     return { ok: true, milliseconds: budget.spent, ...result };
   } catch (error) {

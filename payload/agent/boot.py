@@ -1,10 +1,10 @@
-"""Loads the other modules. `s` is this text, a zero character and the JSON list [[path, source], ...] of the others; `p` is `s`, packed."""
-import _thread, gc, marshal, os, sys, time, zlib
+"""Loads the other modules. `p` is the packed agent: this text, a zero character and the JSON list [[path, source], ...] of the others."""
+import _thread, binascii, gc, marshal, os, sys, time, zlib
 
 
-def show_life():
+def show_life(is_over):
     """Sends an empty line every second: as long as these arrive, the controller gives a busy host more time."""
-    while True:
+    while not is_over:
         try:
             os.write(2, b"\n")
         except BrokenPipeError:
@@ -16,7 +16,7 @@ def show_life():
 
 
 def compiled():
-    """Path -> code, as `stage` compiled them on this host; empty where its Python is another one by now."""
+    """Path -> code, or the text of another file, as `stage` stored them on this host; empty where its Python is another one by now."""
     try:
         # The packed text of a staged agent, with the code beside it.
         with open(os.path.dirname(sys.argv[2]) + "/code", "rb") as stream:
@@ -24,21 +24,45 @@ def compiled():
     except (IndexError, OSError):
         return {}
     # Code of another version, or half a file, would end the interpreter.
-    return marshal.loads(data) if b"%08x" % zlib.crc32(sys.version.encode() + data) == check else {}
+    return marshal.loads(data) if b"%08x" % zlib.crc32((sys.version + p).encode() + data) == check else {}  # noqa: F821
 
 
+class Sources:
+    """Path -> text. The packed agent is unpacked only for a text that the compiled code lacks, which most commands never need."""
+    texts = None
+
+    def unpacked(self):
+        import json
+        self.texts = self.texts or dict(json.loads(zlib.decompress(binascii.a2b_base64(p)).partition(b"\0")[2]))  # noqa: F821
+        return self.texts
+
+    def __contains__(self, path):
+        return path in (codes or self.unpacked())
+
+    def __getitem__(self, path):
+        return codes[path] if isinstance(codes.get(path), str) else self.unpacked()[path]
+
+    def items(self):
+        return self.unpacked().items()
+
+
+phase, is_loaded = sys.argv[1], []
 codes = compiled()
-if sys.argv[1] == "facts":
+if phase in ("facts", "resident"):
     # A probe is over before its garbage matters.
     gc.disable()
-    _thread.start_new_thread(show_life, ())
-import json
-m = json.loads(s.partition("\0")[2])  # noqa: F821
-hook = {}
-exec(codes.get("import_hook.py") or dict(m)["import_hook.py"], hook)
-hook["install"](dict(m), codes)
+    _thread.start_new_thread(show_life, (is_loaded,))
+m, hook = Sources(), {}
+exec(codes.get("import_hook.py") or m["import_hook.py"], hook)
+hook["install"](m, codes)
 from agent import main
-main.run(sys.argv[1], m, p)  # noqa: F821
+if phase == "resident":
+    from agent import resident
+    is_loaded.append(True)
+    phase = resident.next_command(sys.argv[2])
+    if phase == "facts":
+        _thread.start_new_thread(show_life, ([],))
+main.run(phase, m, p)  # noqa: F821
 # The answer is sent and all files are closed, so the interpreter need not clean up.
 try:
     sys.stderr.flush()

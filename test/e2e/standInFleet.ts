@@ -167,6 +167,12 @@ export class StandInFleet {
     let stdin = "";
     channel.on("error", () => undefined);
     channel.on("data", (chunk: Buffer) => (stdin += chunk.toString()));
+    // These hosts keep no agent running, so each command comes on a channel of its own.
+    if (command.includes(" resident ")) {
+      channel.exit(1);
+      channel.end();
+      return;
+    }
     channel.on("end", () => {
       channel.write(`${JSON.stringify(this.reply(command, stdin))}\n`);
       channel.exit(0);

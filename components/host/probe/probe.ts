@@ -2,7 +2,7 @@
 
 import { type Client } from "ssh2";
 import { FAULT_SIGNS } from "../facts/codeFaults";
-import { briefProbeScript, probeScript } from "../remoteText";
+import { briefProbeScript, probeScript, residentRequest } from "../remoteText";
 import { clean } from "../../untrusted";
 import { parseFacts } from "../verdict";
 import { type Budget, budgetOf, type TimeLimits } from "../../ssh/budget";
@@ -19,16 +19,18 @@ import { type ProbeOptions, type ProbeResult, type ProbeTarget } from "./types";
  * one gateway are dialled one at a time. These waits do not count against a host's deadline, and stalled hosts do not
  * prolong them. A host that keeps responding gets more time.
  *
+ * @param keepsAgent true to leave each host's agent running for the later commands on its connection
  * @returns one result for each target, in the targets' order; never rejects
  */
 export async function probeFleet(
   targets: readonly ProbeTarget[],
   options: ProbeOptions = {},
+  keepsAgent = false,
 ): Promise<Map<string, ProbeResult>> {
   const dialContext = makeDialContext(options.parallel);
   const results = await Promise.all(
     targets.map(async (target): Promise<readonly [string, ProbeResult]> => {
-      const result = await probeOn(dialContext, target, budgetOf(options));
+      const result = await probeOn(dialContext, target, budgetOf(options), keepsAgent);
       options.onResult?.(target.name, result);
       return [target.name, result];
     }),
@@ -50,10 +52,11 @@ async function probeOn(
   dialContext: DialContext,
   target: ProbeTarget,
   budget: Budget,
+  keepsAgent: boolean,
 ): Promise<ProbeResult> {
   try {
     return await withLogin(target.connection, dialContext, budget, (client) =>
-      dialContext.scripts(() => collectFacts(client, target, budget), budget),
+      dialContext.scripts(() => collectFacts(client, target, budget, keepsAgent), budget),
     );
   } catch (error) {
     const milliseconds = budget.spent;
@@ -78,10 +81,14 @@ async function collectFacts(
   client: Client,
   target: ProbeTarget,
   budget: Budget,
+  keepsAgent: boolean,
 ): Promise<ProbeResult> {
   const limit = Math.ceil(budget.longest / 1000);
   const request = { ...target.request, faults: FAULT_SIGNS };
-  let result = await execute(client, briefProbeScript(request, limit), budget);
+  const brief = keepsAgent
+    ? residentRequest("facts", JSON.stringify(request), limit)
+    : briefProbeScript(request, limit);
+  let result = await execute(client, brief, budget);
   let parsed = parseFacts(result.stdout);
   if (!parsed.ok) {
     result = await execute(client, probeScript(request, limit), budget);

@@ -9,26 +9,25 @@ MAIN = """import binascii, sys, zlib
 sys.argv.append(sys.argv[0] + "/packed")
 with open(sys.argv[2]) as stream:
     p = stream.read()
-s = zlib.decompress(binascii.a2b_base64(p)).decode()
-exec(s.split(chr(0))[0])
+exec(zlib.decompressobj().decompress(binascii.a2b_base64(p[:8000])).split(bytes(1))[0])
 """
 
 
-def content(modules, packed):
-    """Returns {file name: text}. `packed` is kept so that later probes need not send the agent again."""
-    return dict(modules, packed=packed, **{"__main__.py": MAIN})
+def starters(modules, packed):
+    """Returns {file name: text} of what a command starts from. The sources beside them are only for people to read."""
+    return {"packed": packed, "__main__.py": MAIN, "start.sh": modules["start.sh"]}
 
 
-def code(modules):
+def code(modules, packed):
     """Compiled modules for boot.py. Without them, compiling would take a third of a probe's processor time, and more of a phase's."""
-    data = marshal.dumps({name: compile(text, name, "exec", optimize=2) for name, text in modules if name.endswith(".py")})
-    return b"%08x" % zlib.crc32(sys.version.encode() + data) + data
+    data = marshal.dumps({name: compile(text, name, "exec", optimize=2) if name.endswith(".py") else text for name, text in modules.items()})
+    return b"%08x" % zlib.crc32((sys.version + packed).encode() + data) + data
 
 
 def installed(digest, modules, packed):
-    """True when every file is complete and unchanged."""
+    """True when every file that a command starts from is complete and unchanged."""
     folder = "%s/%s" % (AGENTS, digest)
-    return all(files.text_of("%s/%s" % (folder, name)) == text for name, text in content(modules, packed).items())
+    return all(files.text_of("%s/%s" % (folder, name)) == text for name, text in starters(modules, packed).items())
 
 
 def install(digest, modules, packed):
@@ -41,8 +40,8 @@ def install(digest, modules, packed):
     aside = folder + ".new"
     shutil.rmtree(aside, ignore_errors=True)
     os.mkdir(aside)
-    parts = {name: text.encode() for name, text in content(modules, packed).items()}
-    for name, data in dict(parts, code=code(modules)).items():
+    parts = {name: text.encode() for name, text in [*modules.items(), *starters(modules, packed).items()]}
+    for name, data in dict(parts, code=code(modules, packed)).items():
         os.makedirs(os.path.dirname("%s/%s" % (aside, name)), exist_ok=True)
         # Not synced to the disk, which would take longer than all else here: what a crash damages, the next run finds.
         with open("%s/%s" % (aside, name), "wb") as stream:

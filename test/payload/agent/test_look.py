@@ -1,4 +1,5 @@
 """What keeps a probe of a host cheap, and its fallbacks. Run by agentUnits.test.ts."""
+import base64, zlib
 import glob
 import json
 import os
@@ -151,7 +152,7 @@ class ReplacedLibraryParts(unittest.TestCase):
 
 
 class CompiledModules(unittest.TestCase):
-    def load(self, code):
+    def load(self, code, packed=None):
         """What boot.py runs, with a module whose compiled form differs from its source."""
         folder = ROOT + "/compiled"
         os.makedirs(folder, exist_ok=True)
@@ -159,13 +160,19 @@ class CompiledModules(unittest.TestCase):
             stream.write(code)
         with open(PAYLOAD + "/agent/boot.py") as stream:
             boot = stream.read()
+        program = "import sys; sys.argv = ['', 'facts', %r]; p = %r; exec(%r)"
+        return subprocess.run([sys.executable, "-c", program % (folder + "/packed", packed or self.packed("text"), boot)], stdout=subprocess.PIPE, stderr=subprocess.DEVNULL).stdout
+
+    def sources(self, word):
         with open(PAYLOAD + "/import_hook.py") as stream:
-            sources = [("import_hook.py", stream.read()), ("agent/__init__.py", ""), ("agent/main.py", "def run(*_): print('text')")]
-        program = "import sys; sys.argv = ['', 'facts', %r]; p = ''; s = chr(0) + %r; exec(%r)"
-        return subprocess.run([sys.executable, "-c", program % (folder + "/packed", json.dumps(sources), boot)], stdout=subprocess.PIPE, stderr=subprocess.DEVNULL).stdout
+            return {"import_hook.py": stream.read(), "agent/__init__.py": "", "agent/main.py": "def run(*_): print(%r)" % word}
+
+    def packed(self, word):
+        return base64.b64encode(zlib.compress(b"\0" + json.dumps(list(self.sources(word).items())).encode())).decode()
 
     def test_are_used_when_they_are_complete_and_for_this_python(self):
-        code = stage.code([("agent/main.py", "def run(*_): print('compiled')")])
+        code = stage.code(self.sources("compiled"), self.packed("text"))
+        self.assertEqual(self.load(code, self.packed("another agent")), b"another agent\n")
         self.assertEqual(self.load(code), b"compiled\n")
         self.assertEqual(self.load(code[:-1]), b"text\n")
         self.assertEqual(self.load(b""), b"text\n")
