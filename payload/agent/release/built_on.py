@@ -20,6 +20,8 @@ if TYPE_CHECKING:
     from typing import Any
 
 RECORD = STATE + "/built-on.json"
+# The imports of each source. They are kept apart from the record, which every probe reads.
+PARSED = STATE + "/parsed-imports.json"
 ENTRY = "scripts/p2p_orchestrator.py"
 PARTS = {"packages": "interpreter and packages", "sources": "sources and their imports"}
 
@@ -44,9 +46,9 @@ def changed(part: dict[str, Any]) -> list[str]:
     return [path for path, known in part["stamps"].items() if stamp(path) != known]
 
 
-def load() -> dict[str, Any]:
+def load(path: str = RECORD) -> dict[str, Any]:
     try:
-        return dict(json.loads(files.text_of(RECORD)))
+        return dict(json.loads(files.text_of(path)))
     except (TypeError, ValueError):
         return {}
 
@@ -137,6 +139,7 @@ def walk_sources(content: dict[str, Any], known: list[str]) -> dict[str, Any]:
     # It runs in the daemon's interpreter, which cannot import the agent.
     script = source_of(start_check)
     asked = {"folder": launch["workingDirectory"], "entry": ENTRY, "known": known}
+    asked["parsed"] = load(PARSED).get(content["user"], {})
     code, output = shell.run(
         [PYTHON, "-Bc", script],
         timeout=120,
@@ -147,7 +150,9 @@ def walk_sources(content: dict[str, Any], known: list[str]) -> dict[str, Any]:
     )
     if code:
         raise Failed(f"{PYTHON} as {content['user']}: {shell.last_words(output)}")
-    return dict(json.loads(output.splitlines()[-1]))
+    found = dict(json.loads(output.splitlines()[-1]))
+    files.write(PARSED, json.dumps({content["user"]: found.pop("parsed")}).encode(), 0o600)
+    return found
 
 
 def check_sources(has_started: bool = False) -> tuple[str, str] | None:

@@ -2,9 +2,11 @@
 Checks that the daemon's sources could be imported, without running any of them. The agent starts
 this text with the daemon's interpreter and user.
 
-Input: `folder`, the `entry` script in it, and the modules that were `known` at the last check.
+Input: `folder`, the `entry` script in it, the modules that were `known` at the last check, and the
+imports that it has `parsed`.
 Output: the `files` that a start reads, the modules now `known`, `faults` of files, imports of
-`missing` modules, and the `unknown` packages, which were never found, each with an importer.
+`missing` modules, the `unknown` packages, which were never found, each with an importer, and
+`parsed` for the next check.
 """
 
 from __future__ import annotations
@@ -15,6 +17,7 @@ import sys
 TYPE_CHECKING = False
 if TYPE_CHECKING:
     from collections.abc import Iterator
+    from typing import Any
 
 
 def imports_of(path: str, package: str) -> Iterator[tuple[str, bool]]:
@@ -53,7 +56,12 @@ def installed(name: str) -> str | None:
 
 
 class Walk:
-    def __init__(self, folder: str, entry: str, known: set[str]) -> None:
+    def __init__(
+        self, folder: str, entry: str, known: set[str], parsed: dict[str, Any] | None = None
+    ) -> None:
+        # Both map a file's path to its stamp and its imports.
+        self.parsed_before = parsed or {}
+        self.parsed: dict[str, Any] = {}
         self.roots = [folder, os.path.dirname(entry)]
         self.known_before = known
         self.found: set[str] = set()
@@ -82,8 +90,18 @@ class Walk:
         self.files.update([path] if path else [])
         return True
 
+    def imports(self, path: str, package: str) -> list[tuple[str, bool]]:
+        """Parses only a file that has changed. Its ctime also shows a change of its permissions."""
+        info = os.stat(path)
+        stamp = [sys.hexversion, package, info.st_ino, info.st_size, info.st_ctime_ns]
+        before, imports = self.parsed_before.get(path, (None, []))
+        if before != stamp:
+            imports = list(imports_of(path, package))
+        self.parsed[path] = stamp, imports
+        return list(imports)
+
     def read(self, path: str, package: str) -> None:
-        for module, is_module in imports_of(path, package):
+        for module, is_module in self.imports(path, package):
             if not module or self.visit(module):
                 continue
             if is_module:
@@ -134,10 +152,12 @@ def main() -> None:
     import json
 
     asked = json.load(sys.stdin)
-    walk = Walk(asked["folder"], os.path.join(asked["folder"], asked["entry"]), set(asked["known"]))
+    entry = os.path.join(asked["folder"], asked["entry"])
+    walk = Walk(asked["folder"], entry, set(asked["known"]), asked["parsed"])
     walk.run()
     found: dict[str, object] = {"files": sorted(walk.files), "known": sorted(walk.found)}
     found.update(faults=walk.faults, missing=sorted(set(walk.missing)), unknown=walk.unknown)
+    found["parsed"] = walk.parsed
     sys.stdout.write("\n" + json.dumps(found) + "\n")
 
 

@@ -1,5 +1,6 @@
 """The image's supervisord, out-of-memory scores, and the check of the daemon's sources."""
 
+import json
 import os
 import subprocess
 import tempfile
@@ -175,6 +176,21 @@ class Sources(unittest.TestCase):
         walk, faults = self.walk(SOURCES)
         self.assertEqual(faults, [])
         self.assertEqual(walk.found, {"os", "app", "app.core", "app.core.jobs", "app.base"})
+
+    def test_only_changed_files_are_parsed_again(self):
+        folder = tree(SOURCES)
+        entry = folder + "/scripts/main.py"
+        first = start_check.Walk(folder, entry, set())
+        first.run()
+        with open(folder + "/app/base.py", "a") as stream:
+            stream.write("import app.gone\n")
+        second = start_check.Walk(folder, entry, first.found, json.loads(json.dumps(first.parsed)))
+        with mock.patch.object(start_check, "imports_of", wraps=start_check.imports_of) as parse:
+            second.run()
+        self.assertEqual([call[0][0] for call in parse.call_args_list], [folder + "/app/base.py"])
+        self.assertEqual(second.found, first.found)
+        missing = f"{folder}/app/base.py imports app.gone, which is missing"
+        self.assertEqual(second.missing, [missing])
 
     def test_a_missing_module_is_named_with_its_importer(self):
         for prefix, importer, module in (
