@@ -99,14 +99,17 @@ def lasting_fault(service, node, address, port):
     return fault(service, node, address, port) if seen and seen.startswith("/") else seen
 
 
-def pause(port):
+def pause(port, pid, end):
     """
-    Half a second; while nothing listens on the port, up to a second, until something does. That is the last thing that a daemon
-    does at its start, and to ask its manager costs far more than to ask the kernel.
+    Half a second; while nothing listens on the port, until something does. That is the last thing that a daemon does at its
+    start, and to ask its manager costs far more than to ask the kernel. So that wait lasts a second, or up to five while
+    the process `pid` lives and the time `end` has not come.
     """
     if listens(port):
         return time.sleep(0.5)
-    for _ in range(10):
+    for turn in range(50):
+        if turn >= 10 and (not pid or inspection.stat_of(pid)[0] is None or time.monotonic() > end):
+            return
         time.sleep(0.1)
         if listens(port):
             return
@@ -127,4 +130,4 @@ def wait(service, node, address, port, seconds):
         if seen is None:
             return
         patience.spend(seen, 0, fact)
-        pause(port)
+        pause(port, (fact or {}).get("pid"), patience.end)

@@ -108,11 +108,10 @@ def stop(service: Any) -> None:
 
 
 def restart(service: Any) -> tuple[str, str]:
-    before = (service.fact() or {}).get("detail", "absent")
     handover.reclaim(service)
     switch_journal.allow_starts()
     service.restart()
-    return before, "restarted"
+    return "due", "restarted"
 
 
 def wait_for_health(service: Any, spec: dict[str, Any]) -> None:

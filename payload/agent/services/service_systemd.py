@@ -35,6 +35,8 @@ class Systemd:
     def __init__(self, name=SERVICE):
         self.unit = name + ".service"
         self.path = "/etc/systemd/system/" + self.unit
+        # What `install` has seen of the unit, for the restart that follows it.
+        self.installed = {}
 
     def show(self):
         if self.unit in SHOWN:
@@ -95,7 +97,7 @@ class Systemd:
         if is_new:
             # systemd reads a unit that it does not know when it is asked for it.
             run(["systemctl", "--no-reload", "enable", self.unit])
-        now = self.show()
+        now = self.installed = self.show()
         enabled, stale = now.get("UnitFileState"), now.get("NeedDaemonReload") == "yes"
         # It still knows one that failed and was deleted, and cannot load the new one until it reads its files again.
         is_loaded = now.get("LoadState") == "loaded"
@@ -109,7 +111,9 @@ class Systemd:
         return None if enabled == "enabled" else (enabled or "not enabled", "enabled")
 
     def restart(self):
-        run(["systemctl", "reset-failed", self.unit], quiet=True)
+        seen, self.installed = self.installed, {}
+        if (seen.get("Result"), seen.get("NRestarts")) != ("success", "0"):
+            run(["systemctl", "reset-failed", self.unit], quiet=True)
         must(["systemctl", "restart", self.unit], timeout=120)
 
     def stop(self):
