@@ -1,20 +1,16 @@
 /** Runs `pulumi up` or `pulumi preview` on the terminal, with the settings that a fleet needs, and prints the recap last. */
 
 import { hasSwitch, parseArguments, valuesOf, wordsOf } from "../components/fleet/pulumiArguments";
-import { SAVE_ONCE } from "../components/fleet/report/stateSaves";
 import { interruptedText } from "../components/fleet/report/stepNotes";
+import { engineSettings } from "./engineSettings";
 import { foreground } from "./foreground";
 import { clearPendingCreates } from "./pendingCreates";
 import { type ProgramRun, recapLast } from "./recapLast";
-import { savesOnce } from "./savesOnce";
 import { stackForPulumi } from "./stack/choice";
 import { choosePulumi, runPulumi } from "./stack/pulumi";
 import { withCurrentUrns } from "./targets/arguments";
 import { upEnvironment } from "./upEnvironment";
 import { showsProgress, withProgress } from "./upProgress";
-
-/** The CLI and Go plugins collect garbage earlier, which costs them next to no time. */
-const SMALLER_HEAP = { GOGC: "25" };
 
 export interface RunOptions {
   /** False if the caller prints a recap of its own. @default true */
@@ -52,8 +48,8 @@ export async function runProgram(
     runPulumi(asked, undefined, "no state"),
   );
   const env = {
-    ...SMALLER_HEAP,
-    ...(verb === "up" && updateSettings(place)),
+    ...(place.folder === undefined && engineSettings(verb, place.stack)),
+    ...(verb === "up" && upEnvironment(place.stack, place.folder)),
     ...pulumi.env,
   };
   const run = (ofProgress: Record<string, string>): Promise<ProgramRun> =>
@@ -83,11 +79,6 @@ function placeOf(args: readonly string[]): Place {
   const chosen = named === undefined ? stackForPulumi(folder) : undefined;
   const added = chosen?.option === undefined ? [] : ["--stack", chosen.option];
   return { stack: named ?? chosen?.name, folder, given: wordsOf(parsed, "stack"), added };
-}
-
-function updateSettings({ stack, folder }: Place): Record<string, string> {
-  const isSavedOnce = folder === undefined && savesOnce(stack);
-  return { ...(isSavedOnce && { [SAVE_ONCE]: "true" }), ...upEnvironment(stack, folder) };
 }
 
 function tidyState({ given, added, folder }: Place): Promise<void> {

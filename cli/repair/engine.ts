@@ -5,12 +5,11 @@ import { existsSync, mkdtempSync, readFileSync, rmSync } from "node:fs";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { type Recap } from "../../components/fleet/report/report";
-import { SAVE_ONCE } from "../../components/fleet/report/stateSaves";
 import { LOCK_TEST_VARIABLE, REPAIR_VARIABLE } from "../../components/fleet/unattended";
 import { type PassResult } from "../../components/repair/state";
 import { foreground } from "../foreground";
 import { recapOf } from "../recapLast";
-import { savesOnce } from "../savesOnce";
+import { engineSettings } from "../engineSettings";
 import { choosePulumi } from "../stack/pulumi";
 import { upEnvironment } from "../upEnvironment";
 import { lockIn } from "./lock";
@@ -80,7 +79,7 @@ export async function runUnattended(
         env: {
           ...upEnvironment(stack),
           ...engineEnvironment(argv.slice(1)),
-          ...(savesOnce(stack) && { [SAVE_ONCE]: "true" }),
+          ...engineSettings("up", stack),
           ...env,
           ...forRecap,
           [REPAIR_VARIABLE]: file,

@@ -8,6 +8,8 @@ import { recapVariable } from "./recapFile";
 
 /** With this variable of its own, the CLI saves once, at the end. */
 export const SAVE_ONCE = "PULUMI_SKIP_CHECKPOINTS";
+/** From this many hosts on, `fleet up` has the state saved once. */
+export const SAVE_ONCE_HOSTS = 20;
 /** From this many hosts on, saving once spares much time, and a run has to be careful with memory. */
 export const MANY_HOSTS = 100;
 

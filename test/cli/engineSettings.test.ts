@@ -35,8 +35,8 @@ async function setting(...run: Parameters<typeof said>) {
 
 describe("fleet up", () => {
   it("has the state of many hosts saved once, where the program is ours", async () => {
-    expect(await setting(100, `${PROGRAM}\n`)).toBe("true");
-    expect(await setting(99, `${PROGRAM}\n`)).toBe("");
+    expect(await setting(20, `${PROGRAM}\n`)).toBe("true");
+    expect(await setting(19, `${PROGRAM}\n`)).toBe("");
     expect(await setting(100, `${PROGRAM}\nnew aws.s3.Bucket("ours");\n`)).toBe("");
   });
 
@@ -46,8 +46,9 @@ describe("fleet up", () => {
     expect(await setting(100, PROGRAM, {}, ["preview", "-s", "prod"])).toBe("");
   });
 
-  it("has the CLI collect garbage earlier, unless the user has said when", async () => {
-    expect(await said(1, PROGRAM)).toContain("GOGC: 25\n");
-    expect(await said(1, PROGRAM, { GOGC: "200" })).toContain("GOGC: 200\n");
+  it("has the CLI collect garbage earlier for a large fleet, unless the user has said when", async () => {
+    expect(await said(100, PROGRAM)).toContain("GOGC: 25\n");
+    expect(await said(99, PROGRAM)).toContain("GOGC: \n");
+    expect(await said(100, PROGRAM, { GOGC: "200" })).toContain("GOGC: 200\n");
   });
 });
