@@ -61,6 +61,11 @@ config:
     type: integer
     default: 120
     description: A release that is not healthy by then is rolled back to the previous one.
+  stopSeconds:
+    type: integer
+    default: 20
+    description: >-
+      Time between SIGTERM and SIGKILL when the daemon is stopped. A change restarts the daemons.
   rollout:
     type: object
     default: {}

@@ -45,6 +45,8 @@ export interface Settings {
   }>;
   /** A release that is not healthy by then is rolled back to the previous one. */
   readonly healthSeconds?: Input<number>;
+  /** Time between SIGTERM and SIGKILL when the daemon is stopped. A change restarts the daemons. */
+  readonly stopSeconds?: Input<number>;
   /** `{soakSeconds, drainSeconds, endJobs}`: how long the canary has to stay healthy, and what happens to running training ([docs/operate/releases.md](docs/operate/releases.md)). */
   readonly rollout?: Input<{
     /** Time for which the canary has to stay healthy before any other host gets new code, packages or an interpreter. */

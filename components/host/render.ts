@@ -56,6 +56,8 @@ export interface RenderOptions {
   readonly takeover?: boolean;
   /** The daemon has to be healthy within this time. @default 120 */
   readonly deadlineSeconds?: number;
+  /** `p2p:stopSeconds`. @default 20 */
+  readonly stopSeconds?: number;
   /** What features add to the host. @default [] */
   readonly parts?: readonly HostPart[];
   /** @default null: no rule of ours */
@@ -222,7 +224,7 @@ function renderRelease(plan: DeployHostPlan, options: RenderOptions): Release {
     user,
     startScript: startScriptOf(plan, manager),
     launch: renderLaunch(plan, options),
-    service: renderService(manager, user, part.limits),
+    service: renderService(manager, user, part.limits, options.stopSeconds),
     files: [
       plainFile(NODE_CONF, `${MANAGED}\n${renderNodeConf(plan.nodeConf)}`),
       plainFile(NODE_ID, `${plan.name}\n`),

@@ -37,10 +37,18 @@ const LOGIN_NAME = /^[A-Za-z_][A-Za-z0-9_.-]{0,31}$/;
 /**
  * Renders the daemon's unit, program or job. Everything that comes from the inventory stays out of it: the launcher
  * reads that as JSON, so no quoting rule of any manager can turn a value into something else.
+ * @param stopSeconds the time between SIGTERM and SIGKILL
  * @throws when `user` is not a portable login name
  */
-export function renderService(manager: ServiceManager, user: string, limits?: Limits): string {
-  const text = readSource(TEMPLATES[manager]).replace("@USER@", loginName(user));
+export function renderService(
+  manager: ServiceManager,
+  user: string,
+  limits?: Limits,
+  stopSeconds = 20,
+): string {
+  const text = readSource(TEMPLATES[manager])
+    .replace("@USER@", loginName(user))
+    .replace("@STOP_SECONDS@", String(stopSeconds));
   return withUnitLines(text, limits ? unitLines(limits) : []);
 }
 

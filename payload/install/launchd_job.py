@@ -11,8 +11,8 @@ from agent.system import files, shell
 
 JOBS = "/Library/LaunchDaemons"
 PREFIX = "com.ringrift.p2p-"
-# launchd kills a job 20 s after SIGTERM.
-STOP_SECONDS = 40
+# launchd kills a job at most 60 s after SIGTERM (p2p:stopSeconds).
+STOP_SECONDS = 80
 
 
 class Job:

@@ -135,6 +135,7 @@ export function presentGoal(
     source: config.source,
     takeover: config.takeover,
     deadlineSeconds: config.healthSeconds,
+    stopSeconds: config.stopSeconds,
   };
   const rendered = renderSecrets(host, token, parts);
   // Without a secrets phase, `prepare` has to remove secret files of an earlier run.

@@ -84,6 +84,10 @@ export const SETTINGS = z.object({
   healthSeconds: count(120, 800).meta({
     description: "A release that is not healthy by then is rolled back to the previous one.",
   }),
+  stopSeconds: count(20, 60).meta({
+    description:
+      "Time between SIGTERM and SIGKILL when the daemon is stopped. A change restarts the daemons.",
+  }),
   rollout: rollout.meta({
     description:
       "`{soakSeconds, drainSeconds, endJobs}`: how long the canary has to stay healthy, and what happens to running training ([docs/operate/releases.md](docs/operate/releases.md)).",

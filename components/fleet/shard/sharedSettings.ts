@@ -18,7 +18,7 @@ import { type SecretName } from "../settings/secrets";
 const OWN: ReadonlySet<string> = new Set([
   ...["inventory", "probe", "probeParallel", "probeSeconds", "limit", "maxParallel", "policy"],
   ...["allowQuorumLoss", "healthSeconds", "voterReturnSeconds", "takeover", "state", "shard"],
-  "rollout",
+  ...["rollout", "stopSeconds"],
 ]);
 
 /** Every stack needs these secrets. Those of the monitors stay with the voters. */

@@ -5,7 +5,7 @@ from agent.journal import Failed, Run
 from agent.network import ports
 from agent.python import runtime_switch
 from agent.release import health, history, release, restore_watch, running_jobs, switching, versions
-from agent.services import services
+from agent.services import program_text, services
 from agent.system import host_keys
 from agent.takeover import competitors
 
@@ -65,7 +65,8 @@ def plan(run: Run, spec: dict, target: dict, venv: "str | None") -> dict:
 
 def within_time_limit(spec: dict) -> dict:
     """Shortens the wait for training to what the command's time limit leaves of it."""
-    left = COMMAND_SECONDS - 60 - spec["health"]["deadlineSeconds"] - spec.get("soakSeconds", 0)
+    stop = program_text.stop_seconds((release.load(release.current()) or {}).get("service", ""))
+    left = COMMAND_SECONDS - 40 - stop - spec["health"]["deadlineSeconds"] - spec.get("soakSeconds", 0)
     return dict(spec, drainSeconds=max(0, min(spec.get("drainSeconds", 0), left)))
 
 

@@ -10,7 +10,7 @@ import os
 from agent import state
 from agent.services import program_text
 from agent.services.service_own import Own
-from agent.services.service_supervisord import Supervisord
+from agent.services.service_supervisord import STOP_TIMEOUT, Supervisord
 from agent.system import files, inspection
 
 TYPE_CHECKING = False
@@ -34,8 +34,8 @@ def leave_image(service: Own) -> None:
         if service.boot:
             files.put_back(path)
         if image.conf:
-            image.call("stop", service.name, timeout=60)
-            image.call("remove", service.name, timeout=60)
+            image.call("stop", service.name, timeout=STOP_TIMEOUT)
+            image.call("remove", service.name, timeout=STOP_TIMEOUT)
     if program_text.is_linked(service.log):
         os.unlink(service.log)
 

@@ -84,3 +84,10 @@ def logs() -> list[str]:
 def remove_logs() -> None:
     for path in logs():
         files.remove_tree(path)
+
+
+def stop_seconds(text: str) -> int:
+    """Returns the time between SIGTERM and SIGKILL in the text of a program or unit."""
+    keys = ("stopwaitsecs=", "TimeoutStopSec=")
+    values = [line.partition("=")[2] for line in text.splitlines() if line.startswith(keys)]
+    return int(values[-1]) if values and values[-1].isdigit() else 20

@@ -149,7 +149,7 @@ class Own(Supervisord):
         if self.running():
             return self.stop()
         for pid in self.processes():
-            inspection.end(pid, 20)
+            inspection.end(pid, self.stop_seconds())
 
     def restart(self):
         if self.running():
@@ -158,7 +158,7 @@ class Own(Supervisord):
         # which waits for training.
         for pid in self.processes():
             if self.name == SERVICE or CONF in inspection.argv_of(pid) or inspection.service_of(pid):
-                inspection.end(pid, 20)
+                inspection.end(pid, self.stop_seconds())
         # It outlives this run, and must not keep the proxy's password.
         must([START], env={name: value for name, value in environment().items() if not name.lower().endswith("_proxy")}, timeout=30)
         for _ in range(50):
@@ -172,7 +172,7 @@ class Own(Supervisord):
             return self.remove_program()
         result = None
         for pid in self.processes() if os.path.exists(CONF) else []:
-            inspection.end(pid, 30)
+            inspection.end(pid, max(30, self.stop_seconds() + 10))
             result = "running", "stopped"
         # The image's supervisord may have been killed.
         result = self.end_strays() or result

@@ -9,6 +9,8 @@ from agent.system.shell import run
 STATES = {"RUNNING": "running", "STARTING": "starting", "BACKOFF": "restarting", "FATAL": "failed"}
 # No refusals: the program has the state already, or it has crashed and its log has the reason.
 ABOUT_PROGRAM = ("(not running)", "(already started)", "(spawn error)", "(abnormal termination)")
+# For commands that stop a program, which takes up to the 60 s of the longest p2p:stopSeconds.
+STOP_TIMEOUT = 120
 
 
 def log_of(name):
@@ -45,7 +47,7 @@ class Supervisord:
     def call(self, *words, **options):
         return run(self.ctl + list(words), **options)
 
-    def command(self, *words: str, timeout: int = 60) -> str:
+    def command(self, *words: str, timeout: int = STOP_TIMEOUT) -> str:
         """Like `call`, but raises Failed with what supervisord said if it refuses."""
         code, output = self.call(*words, timeout=timeout)
         said = refusal(code, output)
@@ -63,6 +65,9 @@ class Supervisord:
     def text(self) -> str:
         """Of its file, as the controller renders it."""
         return program_text.plain(files.text_of(self.path)) if self.path else ""
+
+    def stop_seconds(self) -> int:
+        return program_text.stop_seconds(self.text())
 
     def look(self, wanted: "str | None") -> "dict | None":
         """Like `files.look`, with the digest of `text`."""
@@ -151,7 +156,7 @@ class Supervisord:
         found = self.strays()
         for pid in found:
             say("ending pid %d of %s, which runs without its supervisor" % (pid, self.name))
-            inspection.end(pid, 20)
+            inspection.end(pid, self.stop_seconds())
             try:
                 os.killpg(pid, signal.SIGKILL)
             except ProcessLookupError:
@@ -186,7 +191,7 @@ class Supervisord:
             self.command("restart", self.name)
 
     def stop(self):
-        self.call("stop", self.name, timeout=60)
+        self.call("stop", self.name, timeout=STOP_TIMEOUT)
 
     def halt(self) -> None:
         """Stops it until the next `restart` or boot."""

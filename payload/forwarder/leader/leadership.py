@@ -15,7 +15,8 @@ from forwarder.events import write_whole
 from forwarder.leader import fence, leader_record, tenure
 from forwarder.leader.leader_record import Assignment, Record
 
-# The daemon may work on for minutes after SIGTERM. Its supervisors wait equally long.
+# The daemon may work on for minutes after SIGTERM. p2p:stopSeconds does not prolong this time,
+# in which two daemons lead.
 STOP_SECONDS = 20.0
 # A leader that hears from no voter for this long asks other nodes: the voters may have changed.
 ALONE_SECONDS = 30.0

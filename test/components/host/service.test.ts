@@ -29,6 +29,18 @@ describe("renderService", () => {
     },
   );
 
+  it.each([
+    ["systemd", "\nTimeoutStopSec=#\n"],
+    ["supervisord", "\nstopwaitsecs=#\n"],
+    ["launchd", "<key>ExitTimeOut</key>\n\t<integer>#<"],
+  ] as const)(
+    "gives the daemon 20 s to stop under %s, or the time of the setting",
+    (kind, line) => {
+      expect(renderService(kind, "root")).toContain(line.replace("#", "20"));
+      expect(renderService(kind, "root", undefined, 45)).toContain(line.replace("#", "45"));
+    },
+  );
+
   it(`names the program ${SERVICE}`, () => {
     expect(renderService("own", "root")).toBe(renderService("supervisord", "root"));
     expect(renderService("own", "root")).toContain(

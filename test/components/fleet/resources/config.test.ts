@@ -43,6 +43,7 @@ describe("readConfig", () => {
       failover: null,
       policy: { workers: policy, voters: policy },
       takeover: false,
+      stopSeconds: 20,
       transfers: true,
       state: "present",
       source: null,
