@@ -1,7 +1,7 @@
 /** A repository of the stand-in daemon, which gets a new commit before each run. Every host fetches from its own copy. */
 
 import { execFileSync } from "node:child_process";
-import { cpSync, readFileSync, writeFileSync } from "node:fs";
+import { cpSync, existsSync, mkdirSync, readFileSync, writeFileSync } from "node:fs";
 import { join } from "node:path";
 import { parseDocument } from "yaml";
 import { projectRoot } from "../../../cli/projectRoot";
@@ -14,6 +14,10 @@ export const CHECKOUT = "/root/ringrift";
 const STARTED = "/run/started-commit";
 const MAIN = "scripts/p2p_orchestrator.py";
 const STAND_IN = join(projectRoot(), "lab", "daemon");
+
+/** The package with the additional sources of the realistic daemon. */
+const MANY = "app/many";
+const REALISTIC = { sources: 400, functions: 40, startSeconds: 3, stopSeconds: 10 };
 
 const workTree = ({ folder }: BenchLab): string => join(folder, "repo");
 
@@ -33,7 +37,12 @@ export function publishCommit(bench: BenchLab): void {
   const record = `Path("${STARTED}").write_text("${commitCount(bench) + 1}")`;
   const main = readFileSync(join(STAND_IN, MAIN), "utf8");
   const changed = main.replace(/^( +)set_up_logging\(\)$/m, `$&\n$1${record}`);
-  writeFileSync(join(workTree(bench), "ai-service", MAIN), changed);
+  const isRealistic = existsSync(join(workTree(bench), "ai-service", MANY));
+  const imports = isRealistic ? "import app.many\n" : "";
+  writeFileSync(
+    join(workTree(bench), "ai-service", MAIN),
+    changed.replace(/^import asyncio\n/m, `$&${imports}`),
+  );
   git(bench, "add", "-A");
   git(bench, "commit", "-qm", "Change the daemon");
   git(bench, "repack", "-qd");
@@ -45,6 +54,7 @@ export function publishCommit(bench: BenchLab): void {
   const settings = parseDocument(readFileSync(file, "utf8"));
   settings.setIn(["config", "p2p:source"], { repository: REPOSITORY, commit: latestCommit(bench) });
   settings.setIn(["config", "p2p:rollout"], { soakSeconds: 0 });
+  if (isRealistic) settings.setIn(["config", "p2p:stopSeconds"], REALISTIC.stopSeconds);
   writeFileSync(file, settings.toString({ lineWidth: 0 }));
 }
 
@@ -69,6 +79,29 @@ export async function useRepository(bench: BenchLab): Promise<void> {
   await installGit(bench);
   const steps = ["git init -q", `git fetch -q ${REPOSITORY}`, "git checkout -qf FETCH_HEAD"];
   await onHosts(bench, bench.names, `cd ${CHECKOUT} && ${steps.join(" && ")}`);
+}
+
+/** Publishes a daemon that imports many sources, takes seconds to start, and does not stop before it is killed. */
+export async function useRealisticDaemon(bench: BenchLab): Promise<void> {
+  const lines = (count: number, line: (index: number) => string): string =>
+    Array.from({ length: count }, (_, index) => `${line(index)}\n`).join("");
+  const folder = join(workTree(bench), "ai-service", MANY);
+  mkdirSync(folder, { recursive: true });
+  writeFileSync(
+    join(folder, "__init__.py"),
+    lines(REALISTIC.sources, (n) => `import app.many.m${n}`),
+  );
+  for (let source = 0; source < REALISTIC.sources; source += 1) {
+    const text = lines(
+      REALISTIC.functions,
+      (n) => `def f${n}(x):\n    return x * ${source} + ${n}`,
+    );
+    writeFileSync(join(folder, `m${source}.py`), `import os\n${text}`);
+  }
+  publishCommit(bench);
+  const knobs = `RINGRIFT_STANDIN_START_SECONDS=${REALISTIC.startSeconds}\\nRINGRIFT_STANDIN_STOP_SECONDS=120`;
+  const edit = `s/^RINGRIFT_STANDIN_STOP_SECONDS=.*/${knobs}/`;
+  await onHosts(bench, bench.names, `sed -i '${edit}' ${CHECKOUT}/ai-service/.env.local`);
 }
 
 /** @throws Error unless every host has the latest commit checked out, and a daemon of that code answers */

@@ -3,6 +3,7 @@
 import { existsSync, mkdirSync, writeFileSync } from "node:fs";
 import { join } from "node:path";
 import { stringify } from "yaml";
+import { SAVE_ONCE, SAVE_ONCE_HOSTS } from "../../../components/fleet/report/stateSaves";
 import { PARALLELISM } from "../../../components/fleet/report/stepNotes";
 import { chooseLabEngine } from "../../../lab/fleet/labEngine";
 import { linkProgram, programCommands } from "../../../lab/fleet/program";
@@ -149,8 +150,8 @@ export function ours(
   cli: string,
   { flags = [], isPlain = false, checkout }: Variant = {},
 ): Required<Contender> {
-  const saving = names.length < 100 ? {} : { PULUMI_SKIP_CHECKPOINTS: "true" };
-  const settings = isPlain ? {} : { ...PARALLELISM, ...saving };
+  const saving = names.length < SAVE_ONCE_HOSTS ? {} : { [SAVE_ONCE]: "true" };
+  const settings = isPlain ? {} : { ...PARALLELISM, ...saving, FLEET_SKIP_SDK_DEBUG: "1" };
   const commands = (...words: string[]): readonly Command[] => {
     chooseLabEngine(lab.directory, cli);
     const all = programCommands(lab, words);
@@ -158,11 +159,7 @@ export function ours(
     return all.map((one) => ({ ...one, env: { ...one.env, ...settings } }));
   };
   const apply = () => commands("up", "--yes", "--skip-preview", "--suppress-outputs", ...flags);
-  const status = (): Command[] => {
-    const { env, cwd } = commands().at(-1) ?? {};
-    const fleet = [process.execPath, join(projectRoot(), "bin", "fleet.js")];
-    return [{ argv: lab.argv([...fleet, "status", "--stack", "lab"]), env, cwd }];
-  };
+  const status = () => fleetCommand(lab, cli, "status");
   return {
     name: OURS,
     status,
@@ -171,4 +168,18 @@ export function ours(
     roll: apply,
     ship: apply,
   };
+}
+
+/** `fleet up --yes` as users run it, which makes a preview first. */
+export function fleetUp({ lab }: BenchLab, cli: string): Contender {
+  const apply = () => fleetCommand(lab, cli, "up", "--yes");
+  return { name: `${OURS} (fleet up --yes)`, apply, roll: apply, ship: apply };
+}
+
+function fleetCommand(lab: BenchLab["lab"], cli: string, ...words: string[]): Command[] {
+  chooseLabEngine(lab.directory, cli);
+  const { env, cwd } = programCommands(lab, []).at(-1) ?? {};
+  const fleet = [process.execPath, join(projectRoot(), "bin", "fleet.js")];
+  const argv = lab.argv([...fleet, ...words, "--stack", "lab"]);
+  return [{ argv, env: { ...env, FLEET_PULUMI: cli }, cwd }];
 }

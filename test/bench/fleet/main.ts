@@ -9,7 +9,7 @@
  *
  * `--against` adds the program of another checkout of this project, with its node_modules, under its commit ID.
  * `--only` takes beginnings of scenario names. `--without pyinfra:nothing` leaves a tool out of one scenario.
- * Default: 10, 50 and 100 hosts with systemd, then 50 and 200 containers; 3 rounds. What takes more than 200 s is done once.
+ * Default: 10, 50 and 100 hosts with systemd, then 50 and 200 containers; 3 rounds. What takes more than 300 s is done once.
  * Containers have no service manager, so more of them fit on a machine; only plain ssh and this project look at those.
  *
  * Writes its results into docs/internals/performance.md, replacing older ones of the same kind, and redraws the picture.
@@ -24,19 +24,35 @@ import { format } from "prettier";
 import { silent } from "../../../lab/fleet/progress";
 import { projectRoot } from "../../../cli/projectRoot";
 import { ensurePulumi } from "../../../lab/fleet/pulumiCli";
-import { useRepository } from "./commits";
-import { ansible, type Contender, installTools, ours, plainSsh, pyinfra } from "./contenders";
+import { useRealisticDaemon, useRepository } from "./commits";
+import {
+  ansible,
+  type Contender,
+  fleetUp,
+  installTools,
+  ours,
+  plainSsh,
+  pyinfra,
+} from "./contenders";
 import { type BenchLab, startLab, swapVoter } from "./hosts";
 import { measure, type Measured, settled } from "./measure";
 import { reportOf } from "./report";
 import { OURS, type Result } from "./result";
-import { COMMIT, CONTAINERS, DEAD, type Scenario, SCENARIOS, SETTING } from "./scenarios";
+import {
+  COMMIT,
+  CONTAINERS,
+  DEAD,
+  REALISTIC_COMMIT,
+  type Scenario,
+  SCENARIOS,
+  SETTING,
+} from "./scenarios";
 import { copyWanted } from "./wanted";
 
 const say = (text: string): void => void process.stderr.write(`${text}\n`);
 
 /** Seconds of a run that is not repeated. */
-const TOO_LONG = 200;
+const TOO_LONG = 300;
 
 async function rounds(
   bench: BenchLab,
@@ -89,14 +105,18 @@ interface Options {
   readonly against: string | undefined;
 }
 
-/** What our own runs are compared with: plain `pulumi up`, and another version. */
+/** What our own runs are compared with: `fleet up --yes`, plain `pulumi up`, and another version. */
 function variants(bench: BenchLab, cli: string, against: string | undefined): Contender[] {
   const { apply, roll, ship } = ours(bench, cli, { isPlain: true });
-  const plain = { name: `${OURS}, plain pulumi up`, apply, roll, ship };
-  if (against === undefined) return [plain];
+  const plain = { name: `${OURS} (plain pulumi up)`, apply, roll, ship };
+  if (against === undefined) return [fleetUp(bench, cli), plain];
   const commit = execFileSync("git", ["-C", against, "rev-parse", "--short", "HEAD"]).toString();
   const other = ours(bench, cli, { checkout: resolve(against) });
-  return [plain, { ...other, status: undefined, name: `${OURS} of ${commit.trim()}` }];
+  return [
+    fleetUp(bench, cli),
+    plain,
+    { ...other, status: undefined, name: `${OURS} of ${commit.trim()}` },
+  ];
 }
 
 function isLeftOut(without: readonly string[], tool: string, scenario: Scenario): boolean {
@@ -143,10 +163,15 @@ async function compare(
     const others = [plainSsh(bench), pyinfra(bench, tools), ansible(bench, tools)];
     const contenders = [...others, own, ...variants(bench, cli, against)];
     await report(SCENARIOS, contenders);
-    if (isWanted(COMMIT)) {
+    if ([COMMIT, REALISTIC_COMMIT].some(isWanted)) {
       await useRepository(bench);
       await converge();
       await report([COMMIT], contenders);
+    }
+    if (isWanted(REALISTIC_COMMIT)) {
+      await useRealisticDaemon(bench);
+      await converge();
+      await report([REALISTIC_COMMIT], contenders);
     }
     if (!isWanted(DEAD)) return;
     const dead = bench.names.slice(-Math.ceil(count / 10));

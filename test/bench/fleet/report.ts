@@ -133,26 +133,27 @@ export function reportOf(
       : `\n\n**Other programs used ${Math.round(others * 100)} % of the cores, so all times are too long.** Compare the ratios instead.`;
   const head = `# Performance
 
-Run times of ${LABEL}, with the Pulumi CLI, beside plain ssh, pyinfra and Ansible. \`npm run bench -- fleet\` measures them and writes this page.
+Run times of ${LABEL}, with the Pulumi CLI, beside other tools. \`npm run bench -- fleet\` measures them and writes this page.
 
 ![Seconds to check all hosts when there is nothing to change](performance.svg)
 
 ## Method
 
-- The controller and all lab hosts share one machine. Hosts run systemd; the "containers" scenarios use lighter containers without it.
-- All tools apply the same configuration, take turns on the same hosts, and check at least 50 at a time. Plain ssh only logs in and runs \`true\`.
-- Real daemons do not use the controller's cores. So the lab's daemons call each other less often and stop at once, and a run starts when they are idle.
-- p2p-fleet runs with the parallelism that \`fleet up\` sets. "Plain pulumi up" has [Pulumi's own](../reference/runners.md#parallelism): 8 steps at a time on 2 cores. A row with a commit ID is that version's program (\`--against\`).
-- From 100 hosts on, Pulumi [saves its state once](../reference/scale.md#size-of-the-state), at the end.
-- "One setting" replaces a voter, so every daemon restarts. All tools restart one worker first, then voters one at a time and workers eight at a time, and wait until each answers. p2p-fleet also checks the quorum around each voter, and restarts workers meanwhile.
-- In "a new commit", every host fetches from a repository on its own disk, then checks out and restarts in the same waves. p2p-fleet runs without the canary's soak (\`soakSeconds: 0\`), which by default adds 60 s. After each run, the benchmark checks that every daemon runs the new code.
-- "Status" is \`fleet status\`, which reads the stack's settings from its file and does not start Pulumi.
-- In "a file and the daemon", a file was edited and the daemon stopped, so all daemons can start at once.
-- The ratio compares a median with the fastest one of the same scenario and benchmark run. A row marked as earlier keeps the ratio of its own run. Different scenarios and sizes may come from machines of different speed.
-- "CPU per host" includes the login and the host's daemon. Memory is the sum of the controller's processes.
-- The figures for p2p-fleet were measured with the SDK's debug messages suppressed, as under \`fleet up\`.${busy}`;
+- The controller and all lab hosts share one machine, and the hosts run systemd. All tools apply the same configuration, take turns on the same hosts, and check at least 50 at a time. Plain ssh only logs in and runs \`true\`.
+- Real daemons do not use the controller's cores. So the lab's daemons call each other less often, and a run starts when they are idle. The quick daemon stops at once.
+- The realistic daemon imports 400 more sources, waits 3 s before it listens, and is killed 10 s after SIGTERM (\`p2p:stopSeconds\`). Its sources have 0.5 MB, and the real ones 11 MB. Both tools restart the same unit.
+- For a new commit, every host fetches from a repository on its own disk. Both tools restart one worker first, then the five voters one at a time and the workers eight at a time. p2p-fleet restarts workers during the voters' turns, and pyinfra after them.
+- pyinfra's script only fetches, checks out, restarts and waits for an answer. It has no probe, no check of the quorum or of running training, and no rollback, and a failed canary does not stop it.
+- The row "p2p-fleet" is Pulumi with the settings of \`fleet up\`, without a preview. \`fleet up --yes\` makes a preview first. Neither has the canary's soak, which by default adds 60 s.
+- The ratio compares a median with the fastest one of the same scenario and run. A row that is marked as earlier comes from another run, perhaps on another machine, and keeps the ratio that it had there.
+- "CPU per host" includes the login and the host's daemon. Memory is the sum of the controller's processes.${busy}`;
   return {
     page: [head, ...parts, profileOf(profile, results)].join("\n\n"),
-    picture: picture(all.filter(({ scenario }) => scenario === "nothing to change")),
+    picture: picture(
+      all.filter(
+        ({ scenario, contender }) =>
+          scenario === "nothing to change" && !contender.endsWith(EARLIER),
+      ),
+    ),
   };
 }

@@ -57,11 +57,14 @@ export const SCENARIOS: readonly Scenario[] = [
 
 /** Needs `useRepository`. */
 export const COMMIT: Scenario = {
-  name: "a new commit on all hosts",
+  name: "a new commit (quick daemon)",
   does: "ship",
   prepare: publishCommit,
   check: allRunLatest,
 };
+
+/** Also needs `useRealisticDaemon`. */
+export const REALISTIC_COMMIT: Scenario = { ...COMMIT, name: "a new commit (realistic daemon)" };
 
 export const DEAD: Scenario = { name: "a tenth of the hosts is dead", does: "look" };
 
