@@ -1,6 +1,7 @@
 /** Renders the lines with which `fleet deploy` ends: the verdict, the problems, and what is left to do. Pure. */
 
 import { hostList } from "../../components/fleet/report/hostList";
+import { describeTimes } from "../../components/fleet/report/progress";
 import { type Deployment, type Ending, hostsOn } from "./deployment";
 import { clip, counted, lightOf, problemsOf, short, titleOf } from "./lines";
 
@@ -12,6 +13,8 @@ export function renderEnding(deployment: Deployment, ending: Ending, width: numb
     headline(deployment, ending),
     // After the way back, the colour of the first run is no longer the fleet's.
     ...(ending.pin === "new" ? [`Fleet: ${lightOf(ending.result)}`] : []),
+    // The rows are needed for the problems of a fleet that is not green.
+    ...(recap?.times && recap.light === "green" ? [`Time: ${describeTimes(recap.times)}`] : []),
   ].map((line) => clip(line, width));
   const advice = adviceOf(deployment, ending);
   const rows = [...head, ...advice].reduce((sum, line) => sum + Math.ceil(line.length / width), 0);

@@ -1,6 +1,6 @@
 /**
  * Shortens a spec to the input of its command: what a person compares in a preview, and what policies read. Pulumi's
- * state keeps inputs twice for each host, so the whole spec, with its secrets, is copied with the agent instead.
+ * state keeps inputs twice for each host, so the whole spec, with its secrets, is sent to the host beside that input.
  */
 
 import { sha256, shortened } from "./digest";

@@ -400,6 +400,8 @@ export interface FactsRequest {
   readonly proxy?: ProxyRequest;
   /** Ping the paths, and report only `checks` and `paths`. With `run`, earlier requests do not count. */
   readonly check?: { readonly run?: string };
+  /** Report only the daemon's state and its contact with its peers. @default false */
+  readonly daemonOnly?: boolean;
   /** Ask tailscaled. @default false */
   readonly tailnet?: boolean;
   readonly transfers?: TransfersSpec;

@@ -15,7 +15,6 @@ def run(phase, modules, packed):
     os.umask(0o022)
     os.chdir("/")
     request = json.loads(sys.stdin.read() or "{}")
-    modules = [(name, source) for name, source in modules] if modules else None
     if phase == "facts":
         reply = os.fdopen(os.dup(1), "w")
         os.dup2(os.open(os.devnull, os.O_WRONLY), 1)
@@ -60,6 +59,10 @@ def perform(doing, request, modules, packed):
             doing.step("content " + digest[:12], contents.keep, digest, packed)
         doing.step("old contents", contents.prune, request["contents"])
         return
+    if "enclosed" in request:
+        guard(doing, lambda run, spec: contents.receive(request.pop("enclosed")), {})
+        if doing.error:
+            return
     from agent.phases import activate, join, prepare, rollback, secrets_files
     from agent.release import switching
     # Phases that first undo a switch that was interrupted.

@@ -22,6 +22,14 @@ export interface Surroundings {
 }
 
 export function factsOf(host: SimulatedHost, request: FactsRequest, around: Surroundings): Facts {
+  const all = allFacts(host, request, around);
+  if (!request.daemonOnly) return all;
+  const { node, service, port, health, status, paths } = all;
+  const nothing = factsSchema.parse({ ...SOUND_HOST, ...NOTHING_FOUND, node, error: null });
+  return { ...nothing, service, port, health, status, paths };
+}
+
+function allFacts(host: SimulatedHost, request: FactsRequest, around: Surroundings): Facts {
   const { prepared, agent, commit } = host;
   const isMoving = commit !== null && request.commit !== undefined && request.commit !== commit;
   return factsSchema.parse({

@@ -1,5 +1,6 @@
 /** One host in memory: what is installed on it, and what the agent's phases do to that. contract.test.ts holds it to a real one. */
 
+import { inflateSync } from "node:zlib";
 import { packAgent } from "../../components/host/agent";
 import { type RunningJob } from "../../components/host/facts/jobs";
 import { type JoinSpec } from "../../components/host/join";
@@ -40,7 +41,10 @@ export interface Device {
 /** The part of a verdict that a phase decides. */
 export type Answer = Readonly<Record<string, unknown>>;
 
-type Request = Readonly<Record<string, unknown>> & { readonly details?: string };
+type Request = Readonly<Record<string, unknown>> & {
+  readonly details?: string;
+  readonly enclosed?: Readonly<Record<string, string>>;
+};
 
 const failed = (error: string): Answer => ({ ok: false, error });
 
@@ -94,12 +98,26 @@ export class SimulatedHost {
     return this.secrets.find((one) => one.path === path)?.content;
   }
 
+  /** Keeps packed texts. Of the earlier ones, only those stay from which a file was made. */
+  receive(contents: Readonly<Record<string, string>>): void {
+    const placed = this.prepared?.files.map(({ digest }) => digest) ?? [];
+    for (const digest of this.contents.keys())
+      if (!placed.includes(digest)) this.contents.delete(digest);
+    for (const [digest, packed] of Object.entries(contents))
+      this.contents.set(digest, inflateSync(Buffer.from(packed, "base64")).toString());
+  }
+
   async run(phase: Phase, request: Request): Promise<Answer> {
     if (this.agent !== packAgent().digest) return failed("the agent was not staged");
+    if (request.enclosed) this.receive(request.enclosed);
     const details = this.contents.get(request.details ?? "");
     if (request.details !== undefined && details === undefined)
       return failed("its details were not staged");
-    const spec: unknown = { ...request, ...(JSON.parse(details ?? "{}") as object) };
+    const spec: unknown = {
+      ...request,
+      enclosed: undefined,
+      ...(JSON.parse(details ?? "{}") as object),
+    };
     if (phase === "prepare") return this.prepare(spec as PrepareSpec);
     if (phase === "secrets") return this.writeSecrets(spec as SecretsSpec);
     if (phase === "join") return this.join(spec as JoinSpec & { key: string | null });

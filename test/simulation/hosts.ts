@@ -1,6 +1,5 @@
 /** Hosts in memory behind the connector. They learn of a run only what real hosts would: its scripts and their input. */
 
-import { inflateSync } from "node:zlib";
 import { type Connection } from "../../hosts/plan/types";
 import {
   type Connector,
@@ -73,8 +72,7 @@ export class SimulatedHosts implements Connector {
     if (command === phaseText("stage") && host.agent !== digest)
       return Promise.resolve("the agent was not staged");
     host.agent = digest;
-    for (const [key, packed] of Object.entries(contents))
-      host.contents.set(key, inflateSync(Buffer.from(packed, "base64")).toString());
+    host.receive(contents);
     return Promise.resolve(undefined);
   }
 

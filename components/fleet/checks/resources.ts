@@ -53,7 +53,7 @@ export async function checkFleet(
       ask: (hosts) => ask(hosts, check, start, end),
       sleep: (seconds) => setTimeout(seconds * 1000),
       now: () => performance.now() / 1000,
-      onWait: (waiting) => progress.begin("checks", waitsOf(waiting)),
+      onWait: (waiting) => progress.waitFor(waitsOf(waiting)),
     },
   );
   return groupChecks(open);

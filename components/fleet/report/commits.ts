@@ -1,5 +1,6 @@
 /** Describes what a run does about the commit of `p2p:source`. `fleet deploy` reads it from the recap's file. */
 
+import { type StepTimes } from "./progress";
 import { type Recap } from "./report";
 
 export interface HostCommit {
@@ -12,10 +13,12 @@ export interface HostCommit {
   readonly endedJobs: string;
 }
 
-/** Adds the commits to the recap. The stack's outputs lack them, because the jobs' ages differ in every run. */
+/** Adds the commits and the times to the recap. The stack's outputs lack them, because they differ in every run. */
 export interface RunRecap extends Recap {
   /** The commit that the program was given; null without `p2p:source`. */
   readonly wanted?: string | null;
   /** Every host that the run may log in to, and that is meant to run a daemon. */
   readonly commits?: readonly HostCommit[];
+  /** Where the time went. Only an update that had work on a host has it. */
+  readonly times?: StepTimes;
 }

@@ -1,9 +1,11 @@
 /** Renders the recap as text for a terminal. */
 
 import { describeCheck } from "../checks/text";
+import { type RunRecap } from "./commits";
 import { ALIKE, foldRecap } from "./foldRecap";
 import { groupBy } from "./groupBy";
 import { hostList } from "./hostList";
+import { describeTimes } from "./progress";
 import { adviceOf, describeVoters, type Recap, type RetryWith } from "./report";
 import { shortNote } from "./shortNotes";
 
@@ -22,7 +24,7 @@ const SHOWN_DETAIL = 400;
  * @param details lists files and steps instead of the summary of a change, and all notes in full
  */
 export function renderText(
-  whole: Recap,
+  whole: RunRecap,
   width: number,
   retryWith?: RetryWith,
   details = false,
@@ -36,6 +38,7 @@ export function renderText(
     ...wrap(`Voters: ${describeVoters(recap)}`, width, "", "  "),
     ...(recap.leader ? wrap(`Leader: ${recap.leader.text}`, width, "", "  ") : []),
     ...(recap.version ? [`Version: p2p-fleet ${recap.version}`] : []),
+    ...(whole.times ? wrap(`Time: ${describeTimes(whole.times)}`, width, "", "  ") : []),
     ...groupsOf(recap, width, indent, details ? Infinity : SHOWN_DETAIL),
     ...section(
       "Not working",

@@ -21,6 +21,7 @@ import { strayNames } from "../settings/strayNames";
 import { type CommonOutputs, type Feature, Features, type RunStart } from "./feature";
 import { settleToken, tokenOf } from "./fleetToken";
 import { probeAgain, probeHosts } from "./probe";
+import { progress } from "./progress";
 import { hasWork, stageAll } from "./stage";
 import { resultsWithoutProbe } from "./withoutProbe";
 import { findPartialRun, type PartialRun } from "./partialRun";
@@ -59,7 +60,8 @@ export function convergeFleet(
     converge(await beginRun(config, planned, chosen), features);
   if (connector) return runWith(connector);
   reportWaitsTo((message) => void pulumi.log.info(message));
-  return withConnectionPool(() => withSsh(runWith));
+  // A preview has only one command for most hosts, so it gains nothing from agents that stay.
+  return withConnectionPool(() => withSsh(runWith, !pulumi.runtime.isDryRun()));
 }
 
 async function converge(start: RunStart, all: readonly Feature[]): Promise<CommonOutputs> {
@@ -155,12 +157,14 @@ async function makeTasks(
   features: Features,
   { goals, probes, atOnce }: Found,
 ): Promise<readonly Task[]> {
+  progress.begin("planning");
   const decided = goals.map((goal) =>
     makeTask(goal, probes.get(goal.name) ?? NOT_PROBED, config, config.scope.nonce, atOnce),
   );
   const own = withoutSplit(onOwnMachines(decided, plan), partial);
   const registered = keepRunningWork(await features.register(own), config.rollout);
-  return pulumi.runtime.isDryRun() ? registered : stageAll(registered, connector);
+  if (pulumi.runtime.isDryRun()) return registered;
+  return stageAll(registered, connector, config.commandRunner === "plugin");
 }
 
 /** Holds all tasks if daemons have to change together, but the run leaves some of them out: they would lose contact. */

@@ -32,6 +32,8 @@ export interface Call {
   readonly row: () => pulumi.Resource;
   /** The program sends these values to the agent beside `stdin`, so they stay out of the state. */
   readonly extra?: object;
+  /** The packed texts whose digests are in `stdin`. They are sent in the same way. */
+  readonly enclosed?: Readonly<Record<string, string>>;
   /** Is called when the step begins. If it returns a reason, the command does not run. */
   readonly whyNot?: () => Promise<string | undefined>;
   /** Is called right after the command, and may change its result. */
@@ -119,10 +121,14 @@ export class HostCommands {
     return why;
   }
 
-  private async send({ phase, stdin, extra }: Call): Promise<CommandResult> {
+  private async send({ phase, stdin, extra, enclosed }: Call): Promise<CommandResult> {
     const input = JSON.parse((await valueOf(pulumi.output(stdin))) ?? "{}") as object;
     return steps().whileRunning({ host: this.host, phase }, () =>
-      this.connector.runPhase(this.connection, phase, JSON.stringify({ ...input, ...extra })),
+      this.connector.runPhase(
+        this.connection,
+        phase,
+        JSON.stringify({ ...input, ...extra, enclosed }),
+      ),
     );
   }
 

@@ -43,6 +43,9 @@ export interface Step<Spec> {
   readonly decision: CommandDecision;
 }
 
+/** Holds the packed texts that each phase needs on the host, by digest. */
+export type Enclosed = ReadonlyMap<Phase, Readonly<Record<string, string>>>;
+
 /**
  * These options belong to one run. The program sends them beside the spec, so they are neither in the state nor in a
  * diff.
@@ -78,6 +81,7 @@ export class P2pHost {
     private readonly runner: Runner,
     /** True if the inputs in the state may have passwords. They are then replaced, and no diff shows them. */
     private readonly replacesInputs = false,
+    private readonly enclosed: Enclosed = new Map(),
   ) {
     this.commands = new HostCommands(name, connection, runner.connector);
   }
@@ -166,7 +170,8 @@ export class P2pHost {
   private call(phase: Phase, stdin: pulumi.Input<string>): Call {
     const name = `${this.parent.scope.prefix}${this.name}-${phase}`;
     const row = () => rowOf(name, "command:remote:Command", this.parent);
-    return { name, phase, stdin, row, isByPlugin: this.runner.commandRunner === "plugin" };
+    const isByPlugin = this.runner.commandRunner === "plugin";
+    return { name, phase, stdin, row, isByPlugin, enclosed: this.enclosed.get(phase) };
   }
 
   private run(call: Call, decision: CommandDecision): Promise<CommandResult> {

@@ -5,17 +5,24 @@ import { type RunStart } from "./feature";
 import { progress } from "./progress";
 import { factsOf } from "../commandDecision";
 import { type Facts } from "../../host/facts";
-import { type ProbeAgain, type ProbeResult, withoutGpuCheck } from "../../host/probe/types";
+import {
+  daemonOnly,
+  type ProbeAgain,
+  type ProbeOptions,
+  type ProbeResult,
+  withoutGpuCheck,
+} from "../../host/probe/types";
 import { withPython } from "./withoutPython";
 import { correctedGoal, type HostGoal, type GoalOptions } from "./goals";
 
 async function probe(
   goals: readonly HostGoal[],
   { connector, config: { probeParallel, probeSeconds } }: RunStart,
+  onResult?: ProbeOptions["onResult"],
 ): Promise<ReadonlyMap<string, ProbeResult>> {
   return connector.probe(
     goals.map((goal) => goal.target),
-    { parallel: probeParallel, longest: probeSeconds * 1000 },
+    { parallel: probeParallel, longest: probeSeconds * 1000, onResult },
   );
 }
 
@@ -25,8 +32,12 @@ export async function probeHosts(
   start: RunStart,
   options: GoalOptions,
 ) {
-  const probeGoals = (goals: readonly HostGoal[]) => probe(goals, start);
-  progress.begin("probe", [{ what: "the hosts' state", hosts: [] }]);
+  const probeGoals = (goals: readonly HostGoal[]) =>
+    probe(goals, start, (name) => progress.finish(name));
+  progress.begin(
+    "probe",
+    guesses.map(({ name }) => name),
+  );
   const probes = await withPython(guesses, await probeGoals(guesses), start, probeGoals);
   const corrected = new Map(
     guesses.flatMap((goal) => {
@@ -47,11 +58,12 @@ export async function probeHosts(
 
 /** Returns a function that probes some hosts again during the run, and gives the facts of those that answered. */
 export function probeAgain(goals: readonly HostGoal[], start: RunStart): ProbeAgain {
-  return async (names: readonly string[]): Promise<ReadonlyMap<string, Facts>> => {
+  return async (names, scope): Promise<ReadonlyMap<string, Facts>> => {
+    const narrow = scope === "daemon" ? daemonOnly : withoutGpuCheck;
     const found = await probe(
       goals
         .filter((goal) => names.includes(goal.name))
-        .map((goal) => ({ ...goal, target: withoutGpuCheck(goal.target) })),
+        .map((goal) => ({ ...goal, target: narrow(goal.target) })),
       start,
     );
     return new Map(

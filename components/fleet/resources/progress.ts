@@ -1,13 +1,16 @@
-/** Records what `up` is doing, for the line that `fleet up` shows on a terminal. */
+/** Records what `up` is doing, for the line that `fleet up` shows on a terminal, and for the times in the recap. */
 
 import { renameSync, writeFileSync } from "node:fs";
 import * as pulumi from "@pulumi/pulumi";
 import { groupBy } from "../report/groupBy";
-import { type Progress, PROGRESS_VARIABLE } from "../report/progress";
+import { type Progress, PROGRESS_VARIABLE, type StepTimes } from "../report/progress";
 import { type RunningCommand } from "../report/stepNotes";
 
 /** The file is written this long after an event, so that the events of many hosts are written together. */
 const WRITE_MILLISECONDS = 100;
+
+/** These waves run side by side, so the recap has one time for both. */
+const RESTARTS: readonly string[] = ["voters", "workers"];
 
 interface Wait {
   readonly host: string;
@@ -16,23 +19,46 @@ interface Wait {
 }
 
 class RunProgress {
-  private step: Pick<Progress, "wave" | "waits"> | null = null;
+  private step: string | null = null;
+  private stepWaits: Progress["waits"] = [];
   private changing: ReadonlySet<string> = new Set();
   private readonly finished = new Set<string>();
   private readonly waits = new Set<Wait>();
   private running: Iterable<RunningCommand> = [];
   private timer: NodeJS.Timeout | undefined;
+  /** When each host's wait ends, where that is known. */
+  private readonly ends = new Map<string, number>();
+  private readonly seconds = new Map<string, number>();
+  /** The step whose time is running. */
+  private timed: { readonly step: string; readonly since: number } | undefined;
 
-  /** Begins a step of the run. It is shown while no host has its turn in a wave. */
-  begin(wave: string, waits: Progress["waits"] = []): void {
-    this.step = { wave, waits };
+  /** Is true if `fleet up` reads the progress. */
+  get isRead(): boolean {
+    return progressFile() !== undefined;
+  }
+
+  /**
+   * Begins a step of the run. It is shown while no host has its turn in a wave.
+   * @param hosts those that the line counts from now on
+   */
+  begin(step: string, hosts: readonly string[] = []): void {
+    this.step = step;
+    this.stepWaits = [];
+    this.changing = new Set(hosts);
+    this.finished.clear();
     this.changed();
   }
 
-  /** Sets the hosts that the run changes, which the line counts. */
-  expect(hosts: readonly string[]): void {
-    this.changing = new Set(hosts);
-    this.finished.clear();
+  /** Shows what the step as a whole waits for. */
+  waitFor(waits: Progress["waits"]): void {
+    this.stepWaits = waits;
+    this.changed();
+  }
+
+  /** Shows the time that is left of a host's present wait. */
+  countDown(host: string, seconds: number): void {
+    this.ends.set(host, Date.now() + seconds * 1000);
+    this.changed();
   }
 
   /** Shows that a host waits for something until the promise settles. */
@@ -45,6 +71,7 @@ class RunProgress {
       return await promise;
     } finally {
       this.waits.delete(wait);
+      this.ends.delete(wait.host);
       this.changed();
     }
   }
@@ -60,15 +87,31 @@ class RunProgress {
     this.changed();
   }
 
-  /** Removes the line at once, before Pulumi prints its summary. */
-  end(): void {
+  /** Removes the line at once, before Pulumi prints its summary, and returns where the time went. */
+  end(): StepTimes {
     this.step = null;
+    this.countTime();
     this.write();
+    const times = [...this.seconds].map(([step, seconds]) => ({ step, seconds }));
+    this.seconds.clear();
+    return times;
   }
 
   private changed(): void {
-    if (progressFile() !== undefined)
-      this.timer ??= setTimeout(() => this.write(), WRITE_MILLISECONDS).unref();
+    this.countTime();
+    if (this.isRead) this.timer ??= setTimeout(() => this.write(), WRITE_MILLISECONDS).unref();
+  }
+
+  /** Adds the time since the last change to its step, and starts the time of the present one. */
+  private countTime(): void {
+    const now = performance.now();
+    if (this.timed) {
+      const { step, since } = this.timed;
+      this.seconds.set(step, (this.seconds.get(step) ?? 0) + (now - since) / 1000);
+    }
+    const wave = [...this.waits].find((wait) => wait.wave)?.wave;
+    const step = wave !== undefined && RESTARTS.includes(wave) ? "restarts" : (wave ?? this.step);
+    this.timed = step === null ? undefined : { step, since: now };
   }
 
   private current(): (Progress & { running: RunningCommand[] }) | null {
@@ -79,13 +122,17 @@ class RunProgress {
     const waits = groupBy(
       all,
       ({ what }) => what,
-      ([{ what }], members) => ({ what, hosts: members.map(({ host }) => host) }),
+      ([first], members) => ({
+        what: first.what,
+        hosts: members.map(({ host }) => host),
+        end: this.ends.get(first.host),
+      }),
     );
     return {
-      wave: waves.join(" + ") || this.step.wave,
+      wave: waves.join(" + ") || this.step,
       total: this.changing.size,
       done: this.finished.size,
-      waits: [...this.step.waits, ...waits],
+      waits: [...this.stepWaits, ...waits],
       running: [...this.running],
     };
   }

@@ -37,6 +37,7 @@ import { progress } from "./progress";
 import { writeRecap } from "./recapOutput";
 import { type Task, type TaskResult } from "../rollout/resources/rollout";
 import { shownAction } from "../../../hosts/plan/selfManaged";
+import { hasWork } from "./stage";
 import { failRun, logError } from "./stackRun";
 
 export interface FleetEnd extends RunEnd {
@@ -94,7 +95,7 @@ export async function report(
     start,
     end,
   );
-  progress.end();
+  const times = progress.end();
   const waiting = start.partial
     .reasons()
     .map((text): Notice => ({ light: "yellow", reason: text }));
@@ -124,7 +125,9 @@ export async function report(
     notices: notices.flatMap(({ light, reason }) => (light === "green" ? [reason] : [])),
   });
   const commits = hostCommits(end, outcomes, config.rollout.endJobs);
-  writeRecap({ ...recap, wanted: config.source?.commit ?? null, commits }, config.scope);
+  const hasChanged = !pulumi.runtime.isDryRun() && [...tasks.values()].some(hasWork);
+  const wanted = config.source?.commit ?? null;
+  writeRecap({ ...recap, wanted, commits, ...(hasChanged && { times }) }, config.scope);
   return features.outputs(end, {
     ...planOutputs(plan, inventory, features.addresses(end)),
     exposed: exposedHosts(plan, tasks),

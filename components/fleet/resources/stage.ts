@@ -1,14 +1,15 @@
 /**
- * Copies the host agent, and what the commands need, to hosts that have work. It is large or secret, so it is sent over
- * SSH instead of being stored in every resource's state.
+ * Gets the host agent, and the texts that the commands need, to hosts that have work. These are large or secret, so they
+ * are sent over SSH instead of being stored in every resource's state.
  */
 
 import { allowsDowngrade, FORMAT } from "../../version";
 import { nonceOf } from "../commandDecision";
 import { packAgent } from "../../host/agent";
-import { briefOf, joinDetails } from "../../host/brief";
+import { briefOf, type Details as Content, joinDetails } from "../../host/brief";
 import { type Connector } from "../../host/connector";
-import { briefStageScript, packContent, stageScript } from "../../host/remoteText";
+import { briefStageScript, packContent, type Phase, stageScript } from "../../host/remoteText";
+import { progress } from "./progress";
 import { type Task } from "./task";
 
 /** Copying may take this many milliseconds. A host without Python gets longer, because Python is installed first. */
@@ -29,46 +30,59 @@ function isDowngrade({ facts }: Task): boolean {
   return allowsDowngrade() && (facts?.writtenBy?.format ?? 0) > FORMAT;
 }
 
-/** Returns the texts, by digest, that the host's commands will need in this run. */
-export function missingContents(task: Task): ReadonlyMap<string, string> {
-  const { prepare, secrets, join, activate, contents, facts } = task;
-  const details = [
-    ...[prepare, secrets, activate].flatMap((step) =>
-      step?.decision.kind === "needed" ? (briefOf(step.spec).details ?? []) : [],
-    ),
-    ...(join?.decision.kind === "needed" ? [joinDetails(join.spec, nonceOf(join.decision))] : []),
-  ];
-  const files =
-    prepare.decision.kind === "needed" && "files" in prepare.spec ? prepare.spec.files : [];
-  const differing = files.filter(({ path, digest }) => facts?.files[path]?.digest !== digest);
-  return new Map([
-    ...details.map(({ digest, text }) => [digest, text] as const),
-    ...differing.flatMap(({ digest }) => {
-      const text = contents.get(digest);
-      return text === undefined ? [] : [[digest, text] as const];
-    }),
+/** Returns the texts that each of the host's commands will need in this run. */
+export function missingContents(task: Task): ReadonlyMap<Phase, readonly Content[]> {
+  const { prepare, secrets, join, activate } = task;
+  const details = (step: Task["prepare" | "secrets" | "activate"]): Content[] =>
+    [step?.decision.kind === "needed" ? (briefOf(step.spec).details ?? []) : []].flat();
+  const isJoining = join?.decision.kind === "needed";
+  return new Map<Phase, Content[]>([
+    ["prepare", [...details(prepare), ...differingFiles(task)]],
+    ["secrets", details(secrets)],
+    ["join", isJoining ? [joinDetails(join.spec, nonceOf(join.decision))] : []],
+    ["activate", details(activate)],
   ]);
 }
 
+function differingFiles({ prepare, contents, facts }: Task): Content[] {
+  const files =
+    prepare.decision.kind === "needed" && "files" in prepare.spec ? prepare.spec.files : [];
+  return files.flatMap(({ path, digest }) => {
+    const text = contents.get(digest);
+    return text === undefined || facts?.files[path]?.digest === digest ? [] : [{ digest, text }];
+  });
+}
+
 /**
- * Copies what each host's commands need, and returns the tasks. If that fails, the host's work waits for the next run.
+ * Copies the agent to the hosts that lack it, and returns the tasks with the texts that their commands take along. The
+ * plugin sends only a command's input, so for it the texts are copied now. If a copy fails, the host's work waits for
+ * the next run.
  */
-export async function stageAll(tasks: readonly Task[], connector: Connector): Promise<Task[]> {
+export async function stageAll(
+  tasks: readonly Task[],
+  connector: Connector,
+  isByPlugin: boolean,
+): Promise<Task[]> {
   const packed = new Map<string, string>();
-  const pack = (digest: string, text: string): string => {
-    const known = packed.get(digest) ?? packContent(text);
-    packed.set(digest, known);
-    return known;
+  const pack = (contents: readonly Content[]): Record<string, string> => {
+    for (const { digest, text } of contents)
+      if (!packed.has(digest)) packed.set(digest, packContent(text));
+    return Object.fromEntries(contents.map(({ digest }) => [digest, packed.get(digest) ?? ""]));
   };
+  progress.begin(
+    "agent",
+    tasks.filter(needsAgent).map(({ name }) => name),
+  );
   return Promise.all(
     tasks.map(async (task) => {
-      const missing = missingContents(task);
-      if (missing.size === 0 && !needsAgent(task)) return task;
-      const contents = Object.fromEntries(
-        [...missing].map(([digest, text]) => [digest, pack(digest, text)]),
-      );
-      const failure = await stage(task, contents, connector);
-      return failure === undefined ? task : postpone(task, failure);
+      const missing = [...missingContents(task)].filter(([, contents]) => contents.length > 0);
+      const ahead = isByPlugin ? missing.flatMap(([, contents]) => contents) : [];
+      const isDue = ahead.length > 0 || needsAgent(task);
+      const failure = isDue ? await stage(task, pack(ahead), connector) : undefined;
+      progress.finish(task.name);
+      if (failure !== undefined) return postpone(task, failure);
+      if (isByPlugin) return task;
+      return { ...task, enclosed: new Map(missing.map(([phase, texts]) => [phase, pack(texts)])) };
     }),
   );
 }

@@ -10,7 +10,7 @@ import { type VoterStep } from "../membership/voterStep";
 import { type JoinSpec } from "../../host/join";
 import { type ProbeAgain, type ProbeTarget } from "../../host/probe/types";
 import { type CommandResult } from "./commandResult";
-import { type Step } from "./p2pHost";
+import { type Enclosed, type Step } from "./p2pHost";
 
 /** Holds all decisions about one host. */
 export interface Task {
@@ -62,8 +62,10 @@ export interface Task {
   readonly skipped?: string;
   /** True if the daemon keeps running, because `activate` only changes files beside it. @default false */
   readonly keepsRunning?: boolean;
-  /** `prepare` needs these texts. They are copied with the agent, because its input has only their digests. */
+  /** `prepare` needs these texts. Its input has only their digests. */
   readonly contents: ReadonlyMap<string, string>;
+  /** The packed texts that each command takes along, by digest. @default none */
+  readonly enclosed?: Enclosed;
   /** Says what the host does not get in this run, and why. Everything else is applied. @default nothing */
   readonly waits?: string;
   /** These logins are secret: they are sent with `prepare`, and are in no resource. @default none */

@@ -16,7 +16,7 @@ export interface VoterWatchOptions {
   readonly probe: ProbeAgain;
 }
 
-const POLL_MS = 1000;
+const POLL_MS = 500;
 /** A voter may be silent for this long before it counts as down. */
 const TIMEOUT_MS = 30_000;
 
@@ -115,7 +115,7 @@ export class VoterWatch {
 
   private async poll(skipsGone: boolean): Promise<ReadonlyMap<string, Facts>> {
     const asked = skipsGone ? this.names.filter((name) => !this.gone.has(name)) : this.names;
-    const facts = await this.options.probe(asked);
+    const facts = await this.options.probe(asked, "daemon");
     for (const name of facts.keys()) this.gone.delete(name);
     return facts;
   }

@@ -40,10 +40,21 @@ export interface ProbeOptions extends TimeLimits {
   readonly onResult?: (name: string, result: ProbeResult) => void;
 }
 
-/** Probes hosts during the run. Those that do not answer are left out. */
-export type ProbeAgain = (names: readonly string[]) => Promise<ReadonlyMap<string, Facts>>;
+/**
+ * Probes hosts during the run. Those that do not answer are left out.
+ * @param scope `daemon` asks only for `service`, `port`, `health`, `status` and `paths`, which costs a host far less
+ */
+export type ProbeAgain = (
+  names: readonly string[],
+  scope?: "daemon",
+) => Promise<ReadonlyMap<string, Facts>>;
 
-/** Returns the same target without the GPU check, for repeated probes that only ask about the daemon. */
+/** Returns the same target without the GPU check, which repeated probes do not need. */
 export function withoutGpuCheck(target: ProbeTarget): ProbeTarget {
   return { ...target, request: { ...target.request, gpus: undefined } };
+}
+
+/** Returns the same target for a probe that asks only about the daemon and its contact with its peers. */
+export function daemonOnly(target: ProbeTarget): ProbeTarget {
+  return { ...target, request: { ...withoutGpuCheck(target).request, daemonOnly: true } };
 }

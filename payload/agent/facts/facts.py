@@ -104,6 +104,31 @@ def uptime():
     return float(files.text_of("/proc/uptime").split()[0])
 
 
+def port_holders(service, port: int, listeners: list) -> list:
+    return [{"pid": pid, "ours": bool(service.owns(pid) or inspection.is_support_process(pid)), "name": ports.name_of(pid)} for pid in ports.holders(port, listeners)]
+
+
+def ask_daemon(facts: dict, request: dict) -> dict:
+    """Adds `status` and `health`, and returns the daemon's whole answers."""
+    answers = {}
+    # In this order, so that a peer seen since the start never seems older than the process.
+    guarded(facts, "status", lambda: health.status_fact(request["address"], request["port"], answers=answers))
+    guarded(facts, "health", lambda: health.health_fact(request["address"], request["port"], answers=answers))
+    return answers
+
+
+def daemon_only(facts: dict, request: dict) -> dict:
+    """Adds only what decides whether a voter has its vote."""
+    guarded(facts, "paths", forwarder_status.fact)
+    service = lambda: services.of(request["manager"], request["startScript"])
+    if request["manager"]:
+        guarded(facts, "service", lambda: service().fact())
+        guarded(facts, "port", lambda: port_holders(service(), request["port"], ports.listeners()))
+    if facts["port"]:
+        ask_daemon(facts, request)
+    return facts
+
+
 def collect(request, modules, packed):
     uid = os.geteuid()
     # nvidia-smi runs beside the other checks.
@@ -124,6 +149,8 @@ def collect(request, modules, packed):
     guarded(facts, "container", inspection.is_container)
     guarded(facts, "tun", inspection.tun_opens)
     guarded(facts, "python", python)
+    if request.get("daemonOnly"):
+        return daemon_only(facts, request)
     guarded(facts, "checks", lambda: checks.fact(request.get("check")))
     guarded(facts, "paths", forwarder_status.fact)
     guarded(facts, "writtenBy", written_by.fact)
@@ -145,17 +172,14 @@ def collect(request, modules, packed):
         guarded(facts, "service", service.fact)
         pid = (facts["service"] or {}).get("pid")
         guarded(facts, "release", lambda: dict(facts["release"], runs=release.runs(facts["release"]["current"], pid)))
-        guarded(facts, "port", lambda: [{"pid": pid, "ours": bool(service.owns(pid) or inspection.is_support_process(pid)), "name": ports.name_of(pid)} for pid in ports.holders(request["port"], listeners)])
+        guarded(facts, "port", lambda: port_holders(service, request["port"], listeners))
         if facts["service"]:
             guarded(facts, "service", lambda: dict(facts["service"], alterations=(handover.alterations(service, [one["pid"] for one in facts["port"]]) + facts["service"]["alterations"])[:8]))
         if facts["service"] and facts["elevated"]:
             guarded(facts, "service", lambda: dict(facts["service"], edited=release.is_service_edited(service), startedEdited=release.is_started_edited(facts["service"]["startedAt"], service)))
         guarded(facts, "oldDaemon", lambda: competitors.old_daemon([owner["pid"] for owner in facts["port"] if not owner["ours"]]))
         if facts["port"]:
-            answers = {}
-            # In this order, so that a peer seen since the start never seems older than the process.
-            guarded(facts, "status", lambda: health.status_fact(request["address"], request["port"], answers=answers))
-            guarded(facts, "health", lambda: health.health_fact(request["address"], request["port"], answers=answers))
+            answers = ask_daemon(facts, request)
             if "work" in request and (facts["health"] or {}).get("nodeId") == request["node"]:
                 guarded(facts, "work", lambda: workload.fact(request, answers, [one["pid"] for one in facts["port"]]))
         # Also of one that runs and does not listen: it may be between two crashes.

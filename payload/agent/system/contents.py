@@ -26,6 +26,13 @@ def keep(digest, packed):
     return "absent", digest[:12]
 
 
+def receive(enclosed: dict) -> None:
+    """Keeps the contents that came with a command, in place of those of earlier commands."""
+    prune(enclosed)
+    for digest, packed in enclosed.items():
+        keep(digest, packed)
+
+
 def put(spec):
     """Data of a managed file: its text is in the spec, or was staged."""
     if "text" in spec:

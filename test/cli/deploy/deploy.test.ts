@@ -41,7 +41,8 @@ let instead: ((up: typeof simulate) => ReturnType<typeof runProgram>) | undefine
 const text = () => readFileSync(FILE, "utf8");
 const commits = () => HOSTS.map((name) => stack.hosts.host(name).commit);
 const confirmed = () => repairStateIn(stack.outputs).confirmed?.inputs;
-const golden = (name: string, screen: string) => expectGolden(`${name}.txt`, screen, __dirname);
+const golden = (name: string, screen: string) =>
+  expectGolden(`${name}.txt`, screen.replace(/^Time: \d+ s \(.* s\)$/m, "Time: …"), __dirname);
 
 async function simulate(verb: "up" | "preview", args: readonly string[]) {
   const file = args.includes("--config-file")

@@ -66,7 +66,7 @@ describe("a rollout", () => {
   it("counts its vote without probing it", async () => {
     const { voters, probe } = watch({});
     expect(await voters.whyRefused("h2")).toBeUndefined();
-    expect(probe.mock.calls).toEqual([[["h2", "h3"]]]);
+    expect(probe.mock.calls).toEqual([[["h2", "h3"], "daemon"]]);
   });
 
   it("holds a voter whose restart needs that vote while it is down", async () => {

@@ -32,7 +32,8 @@ export class HostRun {
     parent: HostParent,
     runner: Runner,
   ) {
-    const host = new P2pHost(task.name, task.connection, parent, runner, task.replacesInputs);
+    const { name, connection, replacesInputs, enclosed } = task;
+    const host = new P2pHost(name, connection, parent, runner, replacesInputs, enclosed);
     this.host = host;
     for (const warning of task.warnings) this.log("warn", warning);
     const guarded = mayCutOff(task.prepare.spec);

@@ -30,8 +30,10 @@ export async function rollOut(
   tasks: readonly Task[],
   options: RolloutOptions,
 ): Promise<ReadonlyMap<string, TaskResult>> {
-  progress.expect(tasks.filter(hasWork).map(({ name }) => name));
-  progress.begin("prepare");
+  progress.begin(
+    "prepare",
+    tasks.filter(hasWork).map(({ name }) => name),
+  );
   // Every `prepare` is registered before the first wait: they restart nothing, and if the program stopped before
   // registering them, the engine would delete them.
   const shared = options.stateFormat === 1 ? undefined : new HostParent("hosts", options.scope);

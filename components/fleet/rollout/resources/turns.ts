@@ -11,6 +11,7 @@ import { hold, type CommandDecision } from "../../commandDecision";
 import { type HostRun, LEFT_OUT } from "./hostRun";
 import { progress } from "../../resources/progress";
 import { restartOf } from "./soak";
+import { withSoakClock } from "./soakClock";
 import { type RolloutOptions } from "./rolloutOptions";
 import { isActivated, type Task } from "../../resources/task";
 
@@ -92,9 +93,15 @@ export class Turns {
     const lateRefusal = async (): Promise<CommandDecision | undefined> =>
       this.stopRefusal(host, wave) ??
       (performance.now() - checked > QUORUM_CHECK_MS ? this.quorumRefusal(host, wave) : undefined);
+    const options = { soakSeconds, drainSeconds, endJobs, operator, runStart };
     const result = await progress.during(
       { host: host.name, wave: WAVES[wave], what: drainSeconds > 0 ? "training to end" : soak },
-      host.activate({ soakSeconds, drainSeconds, endJobs, operator, runStart }, lateRefusal),
+      withSoakClock(
+        host.task,
+        soakSeconds,
+        this.options.probe,
+        host.activate(options, lateRefusal),
+      ),
     );
     const turned = await this.judge(host, wave, result);
     if (isTrial && turned === "done") this.recordTrial(host, result);

@@ -1,5 +1,5 @@
 import { type HostChange, summarizeChange } from "../../../../components/fleet/report/changes";
-import { progressLine } from "../../../../components/fleet/report/progress";
+import { describeTimes, progressLine } from "../../../../components/fleet/report/progress";
 import { type Recap } from "../../../../components/fleet/report/report";
 import { renderText } from "../../../../components/fleet/report/text";
 import { NO_TORCH } from "../../../../components/host/notes/jobs";
@@ -120,4 +120,17 @@ it("the progress line names the wave, the count and what is awaited", () => {
   expect(progressLine({ wave: "workers", total: 9, done: 3, waits })).toBe(
     "workers: 3 of 9 hosts done; waiting for a healthy daemon (a, b and 2 more)",
   );
+});
+
+it("the progress line counts a soak down to zero", () => {
+  const waits = [{ what: "60 s of health", hosts: ["a"], end: 60_000 }];
+  const at = (now: number) => progressLine({ wave: "canary", total: 9, done: 0, waits }, now);
+  expect(at(18_500)).toBe("canary: 0 of 9 hosts done; waiting for 60 s of health (a, 42 s left)");
+  expect(at(70_000)).toContain("(a, 0 s left)");
+});
+
+it("the times of a run name the steps that matter, and add up all of them", () => {
+  const seconds = { probe: 6.2, planning: 0.3, canary: 64, restarts: 24, checks: 1 };
+  const times = Object.entries(seconds).map(([step, value]) => ({ step, seconds: value }));
+  expect(describeTimes(times)).toBe("96 s (probe 6 s, canary 64 s, restarts 24 s)");
 });

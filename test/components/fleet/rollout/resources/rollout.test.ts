@@ -478,7 +478,9 @@ describe("rollOut", () => {
     const command = registered.find(({ name }) => name === "w1-secrets");
     const given = JSON.parse(String(command?.inputs["stdin"])) as { readonly details: string };
     expect(given).toMatchObject({ node: "w1", files: [{ path: "/etc/x", digest: "d" }] });
-    expect(JSON.parse(missingContents(host).get(given.details) ?? "")).toEqual(secrets.spec);
+    expect(missingContents(host).get("secrets")).toEqual([
+      { digest: given.details, text: JSON.stringify(secrets.spec) },
+    ]);
     expect(JSON.stringify(registered)).not.toContain("planted");
   });
 
