@@ -27,7 +27,9 @@ function recordCpuTime(file, environment) {
 function cpuTimes() {
   const times = new Map();
   const text = fs.existsSync(RECORD) ? fs.readFileSync(RECORD, "utf8") : "";
-  for (const [, seconds, file] of text.matchAll(/^([\d.]+) (.+)$/gm))
+  // Two processes may clean up after one lab, and then write the same line.
+  const lines = [...new Set(text.split("\n"))].join("\n");
+  for (const [, seconds, file] of lines.matchAll(/^([\d.]+) (.+)$/gm))
     times.set(file, (times.get(file) ?? 0) + Number(seconds));
   return times;
 }

@@ -9,7 +9,10 @@ run=$1 id=$2
 if net=$(cat "$run/netns" 2> /dev/null) && [ -n "$net" ]; then
   find /proc/[0-9]*/ns/net -maxdepth 0 -printf '%l %h\n' 2> /dev/null | while read -r namespace folder; do
     pid=${folder#/proc/}
-    [ "$namespace" != "$net" ] || kill -KILL "${pid%%/*}" 2> /dev/null
+    pid=${pid%%/*}
+    [ "$namespace" = "$net" ] || continue
+    # Once the lab's network is gone, another namespace may have its number, but not its mark.
+    [[ $(nsenter -t "$pid" -n ip -o link show lo 2> /dev/null) != *"alias $run" ]] || kill -KILL "$pid" 2> /dev/null
   done
 fi
 

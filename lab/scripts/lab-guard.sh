@@ -32,6 +32,8 @@ set -u
   done
   read -r init < "/proc/$unshare/task/$unshare/children"
   identify "$init" > "$run/init.new"
+  # The kernel gives a namespace's number to the next one, so lab-clean.sh also looks for this mark.
+  nsenter -t "$init" -n ip link set lo alias "$run"
   readlink "/proc/$init/ns/net" > "$run/netns"
   mv "$run/init.new" "$run/init"
 
