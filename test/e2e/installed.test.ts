@@ -113,7 +113,8 @@ onLab(title, () => {
   const others = commandsToRun("fleet", "lab", names)
     .map((words) => [words.join(" "), words] as const)
     .filter(([text, words]) => !isShown.has(text) && !words.includes(OTHER_FLEET))
-    .filter(([, words]) => !words.includes(OWN_DAEMON));
+    // rehearsal.test.ts runs the rehearsal, which boots a lab of its own.
+    .filter(([, words]) => !words.includes(OWN_DAEMON) && !words.includes("rehearse"));
   const needServices = ([, words]: (typeof others)[number]): boolean =>
     words.some((word) => SERVICES.includes(word));
 
