@@ -210,9 +210,10 @@ it("is detected on every object and repaired, and foreign objects are not change
   await ask("PUT", `${TUNNELS}/${tunnels[name("h2")]}/configurations`, { config: {} });
   for (const path of [APPS, POLICIES, TOKENS])
     await ask("DELETE", `${path}/${Object.values(await ours(path))[0]}`);
-  const open = `open to everybody who knows the name: ${NAMES.join(", ")}`;
+  const open = (names: string[]) => `open to everybody who knows the name: ${names.join(", ")}`;
   const deleted = [
-    open,
+    // A name without its record leads nowhere.
+    open(NAMES.filter((one) => one !== name("h1"))),
     "the Access application 1 was deleted",
     "the Access policy was deleted",
     "the Access service token was deleted",
@@ -247,7 +248,7 @@ it("is detected on every object and repaired, and foreign objects are not change
   });
   expect(said(await must("preview"))).toEqual(
     [
-      open,
+      open(NAMES),
       "the Access policy was changed: it lets in more than the fleet's service token",
       "the Access service token was turned off",
       `the Access application 1 was changed: it misses ${NAMES[0]}`,

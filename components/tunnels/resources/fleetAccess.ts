@@ -46,6 +46,8 @@ export class FleetAccess implements TunnelAccessControl {
   /** The names that Cloudflare's API has shown to be guarded in this run; undefined before it was asked. */
   private guarded: ReadonlySet<string> | undefined;
   private guard: AccessGuard | undefined;
+  /** The leaving names that this run has taken out of service. */
+  private readonly takenDown = new Set<string>();
 
   constructor(
     private readonly args: TunnelsArgs,
@@ -105,15 +107,20 @@ export class FleetAccess implements TunnelAccessControl {
     seen: ReadonlyMap<string, Facts | undefined>,
   ): Promise<Guards> {
     const { guard } = this;
-    if (!guard) return new Map();
+    const { api } = this.args;
+    const { survey } = this.ownership;
+    if (!guard) {
+      // An open name fails the run, and the engine would then never delete one that is leaving.
+      if (this.exposed.length > 0 && !pulumi.runtime.isDryRun() && api && survey)
+        await this.takeDown(api, survey, names);
+      return new Map();
+    }
     // One name with another owner's application would make Cloudflare refuse the whole application.
     const all = [...names, ...this.namesElsewhere(names)];
     const own = all.filter((name) => this.ownership.foreignGuard(name) === undefined);
     const others = this.args.others?.tunnels.nodes.size ? [ELSEWHERE] : [];
     const given = new Map([...nodes, ...others].map((node) => [node, seen.get(node)]));
     const apply = () => guard.applyPolicy(own, this.secret()?.digest, given);
-    const { api } = this.args;
-    const { survey } = this.ownership;
     if (pulumi.runtime.isDryRun() && maySkipAccess(this.args)) this.tellUnguarded(names);
     if (pulumi.runtime.isDryRun() || !api || !survey) return apply();
     own.push(...(await this.takeDown(api, survey, all)));
@@ -185,6 +192,7 @@ export class FleetAccess implements TunnelAccessControl {
         if (!found || found.proxied === false) return [];
         try {
           await api.editRecord(zoneId, found.id, { proxied: false });
+          this.takenDown.add(hostname);
           return [];
         } catch (error) {
           report(messageOf(error));
@@ -231,7 +239,7 @@ export class FleetAccess implements TunnelAccessControl {
   exposure(): Notice | null {
     const { exposed } = this;
     if (exposed.length === 0) return null;
-    const isClosed = exposed.every((name) => this.guarded?.has(name));
+    const isClosed = exposed.every((name) => this.takenDown.has(name) || this.guarded?.has(name));
     if (isClosed)
       return { light: "yellow", reason: `open to everybody until this run: ${exposed.join(", ")}` };
     // The team has had these names open on purpose, and is turning Access on.
