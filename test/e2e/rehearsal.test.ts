@@ -10,7 +10,7 @@ import { configOf } from "../../lab/rehearsal/rounds";
 import { fleetAsync, root } from "../cli/run";
 import { isSoak } from "./soak";
 
-const ID = "rehearsal";
+const ID = "rehtest";
 const ROUND = LINKS.map(({ name }) => name);
 const [OPTIONS, EXPECTED] = isSoak
   ? [

@@ -30,7 +30,15 @@ export async function serveConnector(connector: Connector, socket: string): Prom
 
 export function remoteConnector(socketPath: string): Connector {
   const call = async <T>(method: Method, words: readonly unknown[]): Promise<T> => {
-    const asked = request({ socketPath, method: "POST", path: `/${method}`, agent: false });
+    // The client closes the connection. If the server did, the last write of a long request could fail.
+    const headers = { connection: "keep-alive" };
+    const asked = request({
+      socketPath,
+      method: "POST",
+      path: `/${method}`,
+      headers,
+      agent: false,
+    });
     const [reply] = await once(asked.end(JSON.stringify(words)), "response");
     const { result, error } = (await json(reply)) as { result: T; error?: string };
     if (error !== undefined) throw new Error(error);
