@@ -93,7 +93,7 @@ module.exports = {
       ...common,
       displayName: "unit",
       testMatch: unitFiles.map((name) => `<rootDir>/test/${name}`),
-      testPathIgnorePatterns: ignoring(notUnit),
+      testPathIgnorePatterns: ignoring([...notUnit, ...leftOut]),
     },
     {
       ...common,

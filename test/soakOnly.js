@@ -3,13 +3,29 @@
  * comment names what CI runs for the same feature. jest by itself runs any of them.
  */
 module.exports = [
-  // e2e/converge, e2e/faults, e2e/probe, cli/deploy
+  // e2e/converge, e2e/contract, e2e/probe, cli/deploy, components/host/resident
+  "test/e2e/faults.test.ts",
   "test/e2e/busy.test.ts",
   "test/e2e/stalls.test.ts",
   "test/e2e/support.test.ts",
   "test/e2e/twoScreens.test.ts",
   // e2e/failover, simulation/rollout
   "test/e2e/leader.test.ts",
+  "test/e2e/leaderAndContainer.test.ts",
+  // e2e/source, components/host/releases, simulation/rollout
+  "test/e2e/releases.test.ts",
+  // e2e/tunnels, e2e/tunnelDrift, e2e/partialRuns
+  "test/e2e/tunnelResources.test.ts",
+  // e2e/installed, e2e/engineOptions, package/package, docs/commands, cli/workflowLint
+  "test/e2e/teamProject.test.ts",
+  "test/e2e/component.test.ts",
+  "test/e2e/documentedPulumi.test.ts",
+  "test/package/gitUrl.test.ts",
+  "test/cli/workflowRun.test.ts",
+  // components/host/otherHosts/volume
+  "test/e2e/volume.test.ts",
+  // Every other test on a lab, and the other files of lab/hosts
+  "test/lab/hosts/lab.test.ts",
   // e2e/paths, components/paths
   "test/e2e/forwarderFaults.test.ts",
   "test/e2e/pathsMesh.test.ts",

@@ -2,6 +2,7 @@
 
 import { projectRoot } from "../../cli/projectRoot";
 import { machineFacts, whyNoLab } from "../../lab/fleet/machineCheck";
+import { isSoak } from "../e2e/soak";
 import { remediesFor, titleOf } from "./exceptions";
 import { bootLab, restoreHosts, waitForStatus, watchingDaemons } from "./hosts";
 import { projectsOf, versions } from "./releases";
@@ -12,7 +13,9 @@ const why = whyNoLab(machineFacts());
 const withLab = why === null ? describe : describe.skip;
 const title =
   why === null ? "the hosts of a release" : `the hosts of a release (skipped here: ${why})`;
+// CI tries the hosts of the newest release. projects.test.ts opens the stacks of all releases.
 const projects = versions()
+  .slice(isSoak ? 0 : -1)
   .flatMap(projectsOf)
   .filter(({ lab }) => lab.length > 0);
 
