@@ -11,7 +11,6 @@ const transform = {
 
 /** Benchmarks, which run alone. */
 const alone = [
-  "test/hosts/costly.test.ts",
   "test/components/host/probe/cost.test.ts",
   // Uses every core.
   "test/e2e/busy.test.ts",
@@ -42,9 +41,10 @@ const heavy = [
   "test/lab/engine/crypto.test.ts",
   "test/components/tailnet/mergePolicy.test.ts",
   "test/hosts/properties.test.ts",
+  "test/hosts/costly.test.ts",
 ];
 
-/** Patterns for the unit tests that only `npm run test:all` runs: they wait long for servers, or need Go or other Pythons. */
+/** Patterns for the unit tests that only `npm run test:all` runs: they take long, or need Go or other Pythons. */
 const long = [
   "test/cli/(doctor|monitors|operate|pin|restartService|statusRound|why).test.ts",
   "test/cli/workflow(Lint|Run).test.ts",
@@ -58,6 +58,7 @@ const long = [
   "test/components/services/releases.test.ts",
   "test/components/transfers/rsync.test.ts",
   "test/components/watchdog/watchdog.test.ts",
+  "test/hosts/costly.test.ts",
   "test/lab/cloudflare/(connector|edge).test.ts",
   "test/lab/providers/command/hang.test.ts",
   "test/package/",

@@ -1,0 +1,1 @@
+require(require("../../bin/runtime/bundle.js").bundle("test/bench/costly.ts"));
