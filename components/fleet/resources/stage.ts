@@ -33,8 +33,10 @@ function isDowngrade({ facts }: Task): boolean {
 /** Returns the texts that each of the host's commands will need in this run. */
 export function missingContents(task: Task): ReadonlyMap<Phase, readonly Content[]> {
   const { prepare, secrets, join, activate } = task;
-  const details = (step: Task["prepare" | "secrets" | "activate"]): Content[] =>
-    [step?.decision.kind === "needed" ? (briefOf(step.spec).details ?? []) : []].flat();
+  const details = (step: Task["prepare" | "secrets" | "activate"]): Content[] => {
+    const found = step?.decision.kind === "needed" ? briefOf(step.spec).details : null;
+    return found ? [found] : [];
+  };
   const isJoining = join?.decision.kind === "needed";
   return new Map<Phase, Content[]>([
     ["prepare", [...details(prepare), ...differingFiles(task)]],
@@ -64,11 +66,12 @@ export async function stageAll(
   isByPlugin: boolean,
 ): Promise<Task[]> {
   const packed = new Map<string, string>();
-  const pack = (contents: readonly Content[]): Record<string, string> => {
-    for (const { digest, text } of contents)
-      if (!packed.has(digest)) packed.set(digest, packContent(text));
-    return Object.fromEntries(contents.map(({ digest }) => [digest, packed.get(digest) ?? ""]));
+  const packOnce = ({ digest, text }: Content): [string, string] => {
+    const known = packed.get(digest) ?? packContent(text);
+    packed.set(digest, known);
+    return [digest, known];
   };
+  const pack = (contents: readonly Content[]) => Object.fromEntries(contents.map(packOnce));
   progress.begin(
     "agent",
     tasks.filter(needsAgent).map(({ name }) => name),

@@ -104,6 +104,15 @@ def uptime():
     return float(files.text_of("/proc/uptime").split()[0])
 
 
+def service_of(facts: dict, request: dict):
+    """The daemon's service; None if the request names no manager, or one that cannot run here."""
+    try:
+        return services.of(request["manager"], request["startScript"]) if request["manager"] else None
+    except Exception as error:
+        facts["error"] = str(error)[:500]
+        return None
+
+
 def port_holders(service, port: int, listeners: list) -> list:
     return [{"pid": pid, "ours": bool(service.owns(pid) or inspection.is_support_process(pid)), "name": ports.name_of(pid)} for pid in ports.holders(port, listeners)]
 
@@ -120,10 +129,10 @@ def ask_daemon(facts: dict, request: dict) -> dict:
 def daemon_only(facts: dict, request: dict) -> dict:
     """Adds only what decides whether a voter has its vote."""
     guarded(facts, "paths", forwarder_status.fact)
-    service = lambda: services.of(request["manager"], request["startScript"])
-    if request["manager"]:
-        guarded(facts, "service", lambda: service().fact())
-        guarded(facts, "port", lambda: port_holders(service(), request["port"], ports.listeners()))
+    service = service_of(facts, request)
+    if service:
+        guarded(facts, "service", service.fact)
+        guarded(facts, "port", lambda: port_holders(service, request["port"], ports.listeners()))
     if facts["port"]:
         ask_daemon(facts, request)
     return facts
@@ -159,13 +168,10 @@ def collect(request, modules, packed):
     guarded(facts, "disk", lambda: disk(["/", BASE, request["aiServicePath"] or "/"]))
     guarded(facts, "installedAgent", lambda: request["agent"] if stage.installed(request["agent"], modules, packed) else None)
     guarded(facts, "release", lambda: dict(release.fact(), **versions.fact()))
-    listeners, service = ports.listeners(), None
+    listeners = ports.listeners()
     if facts["init"] == "systemd":
         service_systemd.show_ahead([SERVICE, firewall.NAME] + [support.PREFIX + name for name in support.known()])
-    try:
-        service = services.of(request["manager"], request["startScript"]) if request["manager"] else None
-    except Exception as error:
-        facts["error"] = str(error)[:500]
+    service = service_of(facts, request)
     guarded(facts, "files", lambda: wanted_files(request, service))
     guarded(facts, "secrets", lambda: secret_facts(request["secrets"]))
     if service:

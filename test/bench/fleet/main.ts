@@ -109,14 +109,11 @@ interface Options {
 function variants(bench: BenchLab, cli: string, against: string | undefined): Contender[] {
   const { apply, roll, ship } = ours(bench, cli, { isPlain: true });
   const plain = { name: `${OURS} (plain pulumi up)`, apply, roll, ship };
-  if (against === undefined) return [fleetUp(bench, cli), plain];
+  const own = [fleetUp(bench, cli), plain];
+  if (against === undefined) return own;
   const commit = execFileSync("git", ["-C", against, "rev-parse", "--short", "HEAD"]).toString();
   const other = ours(bench, cli, { checkout: resolve(against) });
-  return [
-    fleetUp(bench, cli),
-    plain,
-    { ...other, status: undefined, name: `${OURS} of ${commit.trim()}` },
-  ];
+  return [...own, { ...other, status: undefined, name: `${OURS} of ${commit.trim()}` }];
 }
 
 function isLeftOut(without: readonly string[], tool: string, scenario: Scenario): boolean {
