@@ -133,7 +133,7 @@ onLab(`${title}, seed ${seed}`, () => {
     const begun = Date.now();
     const trouble = await tryOut(fleet, observer, WATCHED, disturbanceOf(one));
     if (isSoak) {
-      // The whole isSoak test may take hours.
+      // The long form may take hours.
       const said = summary(observer.between(begun, Date.now()), VOTERS, WATCHED.quorum);
       const ended = trouble.length === 0 ? "well" : `NOT WELL: ${trouble.join("\n")}`;
       const seconds = Math.round((Date.now() - begun) / 1000);
