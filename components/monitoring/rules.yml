@@ -36,8 +36,10 @@ groups:
         annotations:
           summary: "none of its {{ $value }} hosts answers"
       - alert: NodeDown
+        # Monitors learn of a new host while it is still being installed, so it has 40 scrapes, or ten minutes, for its first answer.
         expr: >-
           up{job="node"} == 0
+          and on (node) (max_over_time(up{job="node"}[1h]) == 1 or count_over_time(up{job="node"}[1h]) >= 40)
           unless on (node) label_replace(p2p_monitor_sees{node="@OTHER@"} == 1, "node", "$1", "seen", "(.+)")
           unless on () p2p:blind == 1
         for: 15s

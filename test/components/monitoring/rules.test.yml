@@ -110,7 +110,7 @@ tests:
       - &h2 { series: 'up{job="node",node="h2",provider="hetzner",role="voter"}', values: 1x60 }
       - { series: 'up{job="node",node="v1",provider="vast",role="worker"}', values: 1x3 0x19 1x40 }
       # The other monitor reaches it: it is this one's path that is down.
-      - { series: 'up{job="node",node="v2",provider="vast",role="worker"}', values: 0x60 }
+      - { series: 'up{job="node",node="v2",provider="vast",role="worker"}', values: 1 0x59 }
       - { series: 'p2p_monitor_sees{job="node",node="h1",seen="v2"}', values: 1x60 }
       - { series: 'p2p_monitor_sees{job="node",node="h1",seen="v1"}', values: 1x4 0x60 }
     alert_rule_test:
@@ -126,6 +126,21 @@ tests:
                 runbook_url: "https://example.com/r#nodedown",
               }
       - { alertname: NodeDown, eval_time: 8m, exp_alerts: [] }
+
+  - name: a new host has ten minutes for its first answer
+    interval: 15s
+    input_series:
+      - { series: 'p2p_forwarder_ready{job="node",node="h2"}', values: 1x480 }
+      - { series: 'up{job="node",node="h1"}', values: 1x480 }
+      - { series: 'up{job="node",node="h2"}', values: 1x480 }
+      - { series: 'up{job="node",node="installed"}', values: _x8 0x30 1x450 }
+      - { series: 'up{job="node",node="dead"}', values: _x8 0x480 }
+    promql_expr_test:
+      - expr: &fired count by (node) (last_over_time(ALERTS{alertname="NodeDown",alertstate="firing"}[15m]))
+        eval_time: 11m
+        exp_samples: []
+      - { expr: *fired, eval_time: 13m, exp_samples: [{ labels: '{node="dead"}', value: 1 }] }
+      - { expr: *fired, eval_time: 2h, exp_samples: [{ labels: '{node="dead"}', value: 1 }] }
 
   - name: a provider is down
     interval: 15s
