@@ -24,6 +24,8 @@ interface World {
   stop(host: string): Promise<unknown>;
   /** Keeps a release with the variable `BAD` from starting. */
   refuseBadRelease(host: string): Promise<unknown>;
+  fillDisk(host: string): Promise<unknown>;
+  freeDisk(host: string): Promise<unknown>;
   close(): Promise<void>;
 }
 
@@ -35,6 +37,8 @@ function simulation(): Promise<World> {
     stack,
     stop: (host) => Promise.resolve(faults.set(host, "stopped")),
     refuseBadRelease: (host) => Promise.resolve(faults.set(host, "bad release")),
+    fillDisk: (host) => Promise.resolve(faults.set(host, "full disk")),
+    freeDisk: (host) => Promise.resolve(faults.delete(host)),
     close: () => Promise.resolve(),
   });
 }
@@ -70,6 +74,8 @@ async function lab(): Promise<World> {
         host,
         `mkdir ${dropIns} && printf '[Service]\\n%s\\n' 'ExecStartPre=/bin/sh -c "${check}"' > ${dropIns}/test.conf && systemctl daemon-reload`,
       ),
+    fillDisk: (host) => fleet.lab.break(host, "disk-full"),
+    freeDisk: (host) => fleet.lab.heal(host),
     async close() {
       server.stdin.end();
       await fleet.lab.down();
@@ -168,6 +174,14 @@ for (const [title, start, obstacle] of [
           health: null,
         });
         expect(await up()).toEqual(["activate ok"]);
+      });
+
+      it("get no command while their disk is full", async () => {
+        await world.fillDisk("h2");
+        world.stack.edit("h2", { p2p_env: { FULL: "1" } });
+        expect([await up(), world.stack.states()["h2"]]).toEqual([[], "unreachable"]);
+        world.stack.edit("h2", { p2p_env: undefined });
+        await world.freeDisk("h2");
       });
 
       it("go back to the last release if a new one does not start, and remember the failure", async () => {

@@ -43,6 +43,7 @@ function allFacts(host: SimulatedHost, request: FactsRequest, around: Surroundin
     ),
     source: request.source === null || commit === null ? null : { commit, dirty: false },
     obstacles: host.fault === "lock" && isMoving ? [LOCK] : [],
+    ...(host.fault === "full disk" && { disk: [{ path: "/", freeBytes: 0, totalBytes: 1e9 }] }),
     // A probe of a leaving host does not look at its daemon.
     ...(request.manager === null && { service: null, port: [], health: null, status: null }),
   });

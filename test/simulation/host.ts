@@ -25,8 +25,10 @@ export type Fault =
   /** The session ends during `activate`, which goes on. */
   | "lost session"
   /** New firewall rules keep the controller out. */
-  | "locked out";
+  | "locked out"
+  | "full disk";
 
+export const NO_SPACE = "No space left on device";
 export const LOCK = ".git/index.lock belongs to another git";
 export const TRAINING: RunningJob = {
   ...{ pid: 9, kind: "training", program: "app.training.train", startedAt: SOUND_HOST.at },
@@ -109,6 +111,7 @@ export class SimulatedHost {
 
   async run(phase: Phase, request: Request): Promise<Answer> {
     if (this.agent !== packAgent().digest) return failed("the agent was not staged");
+    if (this.fault === "full disk") return failed(NO_SPACE);
     if (request.enclosed) this.receive(request.enclosed);
     const details = this.contents.get(request.details ?? "");
     if (request.details !== undefined && details === undefined)

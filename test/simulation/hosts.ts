@@ -12,7 +12,7 @@ import { type ProbeResult, type ProbeTarget } from "../../components/host/probe/
 import { type Phase, phaseText } from "../../components/host/remoteText";
 import { verdictSchema } from "../../components/host/verdict";
 import { factsOf } from "./facts";
-import { type Fault, SimulatedHost } from "./host";
+import { type Fault, NO_SPACE, SimulatedHost } from "./host";
 import { hostKeyOf } from "./inventory";
 
 /** Returns a command's output, or undefined for a command that is not its own. */
@@ -71,6 +71,7 @@ export class SimulatedHosts implements Connector {
     };
     if (command === phaseText("stage") && host.agent !== digest)
       return Promise.resolve("the agent was not staged");
+    if (host.fault === "full disk") return Promise.resolve(NO_SPACE);
     host.agent = digest;
     host.receive(contents);
     return Promise.resolve(undefined);

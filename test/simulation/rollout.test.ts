@@ -81,6 +81,14 @@ describe("a run", () => {
     expect(stack.hosts.host("h4").answers).toBe(true);
   });
 
+  it("takes another canary in place of a host whose disk is full", async () => {
+    stack.hosts.faults.set("h4", "full disk");
+    stack.settings["source"] = sourceAt(2);
+    const { recap, said } = await stack.up();
+    expect([recap.light, started()]).toEqual(["yellow", ["h1", "h2", "h3", "h5"]]);
+    expect(said).toMatch(/h4 .*No space left on device/);
+  });
+
   it("fails only the host whose session is lost, if the policy allows one", async () => {
     stack.settings["policy"] = { maxFailed: 1 };
     stack.hosts.faults.set("h5", "lost session");

@@ -16,6 +16,9 @@ import { type Task } from "./task";
 const STAGE_DEADLINE = 60_000;
 export const STAGE_DEADLINE_WITHOUT_PYTHON = 320_000;
 
+/** A disk with this many free bytes certainly has room for the texts of one run. */
+const ROOM_FOR_TEXTS = 64 << 20;
+
 /** Returns whether any of the host's commands has to run. */
 export function hasWork({ prepare, secrets, join, activate }: Task): boolean {
   return [prepare, secrets, join, activate].some((step) => step?.decision.kind === "needed");
@@ -28,6 +31,10 @@ function needsAgent(task: Task): boolean {
 
 function isDowngrade({ facts }: Task): boolean {
   return allowsDowngrade() && (facts?.writtenBy?.format ?? 0) > FORMAT;
+}
+
+function mayRefuseTexts({ facts }: Task): boolean {
+  return (facts?.disk ?? []).some((disk) => disk.refusesFiles || disk.freeBytes < ROOM_FOR_TEXTS);
 }
 
 /** Returns the texts that each of the host's commands will need in this run. */
@@ -58,7 +65,7 @@ function differingFiles({ prepare, contents, facts }: Task): Content[] {
 /**
  * Copies the agent to the hosts that lack it, and returns the tasks with the texts that their commands take along. The
  * plugin sends only a command's input, so for it the texts are copied now. If a copy fails, the host's work waits for
- * the next run.
+ * the next run. So a host whose disk may be full gets its texts now too: as a failed canary, it would hold all others.
  */
 export async function stageAll(
   tasks: readonly Task[],
@@ -79,12 +86,13 @@ export async function stageAll(
   return Promise.all(
     tasks.map(async (task) => {
       const missing = [...missingContents(task)].filter(([, contents]) => contents.length > 0);
-      const ahead = isByPlugin ? missing.flatMap(([, contents]) => contents) : [];
+      const isAhead = isByPlugin || mayRefuseTexts(task);
+      const ahead = isAhead ? missing.flatMap(([, contents]) => contents) : [];
       const isDue = ahead.length > 0 || needsAgent(task);
       const failure = isDue ? await stage(task, pack(ahead), connector) : undefined;
       progress.finish(task.name);
       if (failure !== undefined) return postpone(task, failure);
-      if (isByPlugin) return task;
+      if (isAhead) return task;
       return { ...task, enclosed: new Map(missing.map(([phase, texts]) => [phase, pack(texts)])) };
     }),
   );

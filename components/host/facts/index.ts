@@ -88,7 +88,16 @@ export const factsSchema = z.object({
   runner: text(300).nullable(),
   missing: record(text(300), 64),
   jobs: jobs.default(NO_JOB_FACTS),
-  disk: list(z.object({ path: text(300), freeBytes: count, totalBytes: count }), 8),
+  disk: list(
+    z.object({
+      path: text(300),
+      freeBytes: count,
+      totalBytes: count,
+      /** The file system is read-only, or has hardly any inodes left. */
+      refusesFiles: z.boolean().optional(),
+    }),
+    8,
+  ),
   /** Digest of the installed agent, if it is complete. */
   installedAgent: text(64).nullable(),
   /** The version of p2p-fleet that has last changed the host, or null if none has recorded itself. */

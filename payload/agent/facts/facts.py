@@ -60,6 +60,9 @@ def disk(paths):
             seen.add(device)
             there = os.statvfs(path)
             found.append({"path": path, "freeBytes": there.f_bavail * there.f_frsize, "totalBytes": there.f_blocks * there.f_frsize})
+            # A file system without a fixed number of inodes reports none at all.
+            if there.f_flag & os.ST_RDONLY or there.f_favail < 100 < there.f_files:
+                found[-1]["refusesFiles"] = True
     return found
 
 

@@ -9,11 +9,13 @@ import subprocess
 import sys
 import threading
 import unittest
+from unittest import mock
 
 import private
 from private import PAYLOAD, ROOT
 
 from agent import state
+from agent.facts import facts
 from agent.network import http_get, ports
 from agent.phases import stage
 from agent.python import venv
@@ -57,6 +59,17 @@ class SmallAnswers(unittest.TestCase):
         for answer, why in (("", "without an answer"), ("SSH-2.0-x\r\n", "is not HTTP"), ("HTTP/1.1 200 OK\r\nContent-Length: 9\r\n\r\n{", "is incomplete")):
             with self.assertRaisesRegex(ValueError, why):
                 self.ask(answer)
+
+
+class Disks(unittest.TestCase):
+    def test_one_that_is_read_only_or_out_of_inodes_refuses_files(self):
+        def refuses(inodes, free, flags=0):
+            found = os.statvfs_result((4096, 4096, 9000, 8000, 8000, inodes, free, free, flags, 255))
+            with mock.patch("os.statvfs", return_value=found):
+                return "refusesFiles" in facts.disk(["/"])[0]
+
+        self.assertEqual([refuses(5000, 0), refuses(5000, 4000, os.ST_RDONLY)], [True, True])
+        self.assertEqual([refuses(5000, 4000), refuses(0, 0)], [False, False])
 
 
 class ASupervisord(unittest.TestCase):
