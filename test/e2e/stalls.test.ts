@@ -47,6 +47,14 @@ const STAGES = [
   ],
 ] as const;
 
+/** As `.bashrc`, this passes the requests on to the connection's agent, but kills the session's sshd at `activate`. */
+const LOSE_SESSION = `case $BASH_EXECUTION_STRING in *" resident "*)
+  exec < <(while IFS= read -r line; do
+    case $line in activate*) kill -KILL $PPID; exit;; esac
+    printf "%s\\n" "$line"
+  done);;
+esac`;
+
 const NAMES = STAGES.map(([stage]) => `stalls-${stage}`);
 const addressOf = (index: number): string => `10.77.0.${101 + index}`;
 
@@ -121,10 +129,7 @@ onLab(title, () => {
 
   it("fails one host when its session is lost, and updates the others within the policy", async () => {
     fleet.configure("p2p:policy", { maxFailed: 1 });
-    await fleet.on(
-      "h2",
-      "echo 'case $BASH_EXECUTION_STRING in *.sh?activate*) exit 255;; esac' > .bashrc",
-    );
+    await fleet.on("h2", `echo '${LOSE_SESSION}' > .bashrc`);
     const before = await fleet.startTimes(HOSTS);
     changeEveryHost(fleet);
     fleet.environment = { P2P_ALLOW_QUORUM_LOSS: "true" };

@@ -95,12 +95,13 @@ export class StandInFleet {
     const text = stringify(this.inventory(ports));
     const file = join(this.#folder, "hosts.yaml");
     writeFileSync(file, text);
-    // Minimal hosts: without our firewall, the watchdog, or a copy of the inventory.
+    // Minimal hosts: without our firewall, the watchdog, a copy of the inventory, or the files that withhold providers.
     const config = {
       "p2p:inventory": file,
       "p2p:firewall": "off",
       "p2p:inventoryCopy": "none",
       "p2p:watchdog": "off",
+      "p2p:providerAccess": true,
     };
     writeFileSync(join(project, "Pulumi.lab.yaml"), stringify({ config }));
     this.#facts = soundFacts(text);

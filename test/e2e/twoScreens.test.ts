@@ -31,7 +31,7 @@ describe.each(engines)("D the output for 50 hosts, on $name", (engine) => {
     for (const host of changed) fleet.down.add(host);
     for (const [args, kind, summary] of [
       [["preview", "--stack", "lab"], "planned", "start"],
-      [["up", "--stack", "lab", "--yes"], "changed", "started"],
+      [["up", "--stack", "lab", "--yes"], "Time: .*\nchanged", "started"],
     ] as const) {
       const { code, stdout, stderr } = await fleet.fleet(...args);
       expect([code, stderr]).toEqual([0, expect.any(String)]);
