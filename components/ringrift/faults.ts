@@ -258,6 +258,21 @@ export const FAULTS: readonly Fault[] = [
     changes: [{ find: /(model_id=)f"\{config_key\}_\{model_stem\}"/, put: "$1config_key" }],
   },
   {
+    id: "held-lock",
+    link: "promotion",
+    file: "app/training/promotion_controller.py",
+    sign: String.raw`def _execute_promotion_locked\((?:(?!\n    def )[\s\S])*?self\._notify_promotion\(decision\)`,
+    consequence:
+      "A promotion sometimes hangs while it announces the new champion, and keeps its lock. Later candidates of that configuration are then not promoted.",
+    edit: "In `_execute_promotion_locked`, run `_notify_promotion` in a daemon thread, and wait at most 30 s for it.",
+    changes: [
+      {
+        find: /( +)self\._notify_promotion\(decision\)\n/,
+        put: "$1from threading import Thread\n$1notifier = Thread(target=self._notify_promotion, args=(decision,), daemon=True)\n$1notifier.start()\n$1notifier.join(30)\n",
+      },
+    ],
+  },
+  {
     id: "rating-scan",
     link: "promotion",
     file: PROMOTER,

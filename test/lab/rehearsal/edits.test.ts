@@ -63,6 +63,16 @@ it("names a fault whose edit no longer fits, and keeps the other edits", () => {
   expect(stdout.match(/^\+\+\+ .*/gm)).toEqual([`+++ b/ai-service/${PROMOTER}`]);
 });
 
+it("finds an announcement only where it holds the promotion's lock", () => {
+  const file = "app/training/promotion_controller.py";
+  const locked = "class C:\n    def _execute_promotion_locked(self, decision):\n        copy()\n";
+  const announce = "        self._notify_promotion(decision)\n";
+  write(file, `${locked}\n    def later(self, decision):\n${announce}`);
+  expect(planEdits(service()).found.map(({ id }) => id)).not.toContain("held-lock");
+  write(file, locked + announce);
+  expect(planEdits(service()).files.get(file)?.after).toContain("\n        notifier.join(30)\n");
+});
+
 it("refuses bad input before it boots a lab", () => {
   write("app/training/train.py", "");
   const said = (...args: string[]) => {
