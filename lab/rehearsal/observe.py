@@ -70,11 +70,15 @@ def jobs(status: dict[str, Any]) -> list[dict[str, object]]:
     ]
 
 
-def last_rejection() -> str | None:
-    """Returns why the loop last refused a promotion."""
+def last_rejection(champion: str | None) -> str | None:
+    """Returns why the loop last refused a promotion. `champion` is that model's checksum."""
     with suppress(OSError, IndexError, ValueError):
         line = Path("data/promotion_rejections.jsonl").read_text().splitlines()[-1]
-        return str(json.loads(line).get("reason"))
+        rejection = json.loads(line)
+        model = Path(rejection.get("model_path") or "")
+        # The loop handles a result twice, and so rejects the file that it has just promoted.
+        if not model.is_file() or checksum(model) != champion:
+            return str(rejection.get("reason"))
     return None
 
 
@@ -92,15 +96,16 @@ def main(config: str) -> None:
     health = ask("/health")
     leads = health.get("role") == "leader"
     queue = ask("/work/status") if leads else {}
+    checksums = models()
     view = {
         "leader": health.get("leader_id"),
         "runsLoop": runs_loop(),
         "games": games(),
         "dataBytes": unpacked_size(f"data/training/{config}.npz"),
-        "models": models(),
+        "models": checksums,
         "queued": queue.get("by_type", {}),
         "jobs": jobs(queue) if leads else [],
-        "rejection": last_rejection(),
+        "rejection": last_rejection(checksums.get(f"canonical_{config}.pth")),
         "notes": notes(),
     }
     print(json.dumps(view))

@@ -43,6 +43,9 @@ def large_machine(module: ModuleType) -> None:
 def export_few_games(module: ModuleType) -> None:
     """The games of one job are enough for an export."""
     override_fields(module.AutoExportConfig, min_games_threshold=GAMES)
+    # A second limit applies once a configuration has some samples.
+    if getattr(module, "ExportValidationDefaults", None):
+        module.ExportValidationDefaults.MIN_GAMES = GAMES
 
 
 def wanted_now(work_type: str) -> bool:
@@ -134,7 +137,7 @@ def record_what_is_played(module: ModuleType) -> None:
 
 @after_import("app.coordination.auto_promotion_daemon")
 def promote_on_few_games(module: ModuleType) -> None:
-    """Overrules the gates that need real games or a history, and notes what the match decides."""
+    """Overrules the gates that need real games or a history, and notes a match that was won."""
     override_fields(
         module.AutoPromotionConfig,
         quality_gate_enabled=False,
@@ -146,7 +149,8 @@ def promote_on_few_games(module: ModuleType) -> None:
 
     async def noted_gate(self: object, candidate: object) -> tuple[bool, str]:
         passed, reason = await gate(self, candidate)
-        note("match", text=reason)
+        if passed:
+            note("match", text=reason)
         return passed, reason
 
     module.AutoPromotionDaemon._check_head_to_head_gate = noted_gate
