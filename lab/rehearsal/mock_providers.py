@@ -61,7 +61,7 @@ def serve() -> None:
 def run_command(words: list[str]) -> None:
     """The mock of `aws` has no bucket, so it fails as the real one would."""
     note("provider", text=" ".join(words))
-    if words[0] == "aws" and "s3" in words:
+    if words[0] == "aws" and {"s3", "s3api"} & set(words):
         sys.exit("The bucket does not exist.")
     print(json.dumps(COMMAND_ANSWERS.get(" ".join(words[1:3]), [])))
 
