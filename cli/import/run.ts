@@ -1,8 +1,8 @@
 /** Converts another tool's file to an inventory. */
 
-import { linkSync, renameSync, rmSync, writeFileSync } from "node:fs";
 import { userInfo } from "node:os";
 import { Document } from "yaml";
+import { atomicWrite } from "../../components/atomicWrite";
 import { whyUnreadable } from "../../hosts/unreadable";
 import { readForeignText } from "../inventoryFile";
 import { printJson } from "../terminal";
@@ -80,19 +80,14 @@ function withHosts(file: string, read: () => Imported): Imported {
 
 /** Saves the inventory through a temporary file, so that a full disk does not destroy an existing one. */
 function save(text: string, output: string, force = false): void {
-  const aside = `${output}.${process.pid}`;
   try {
-    writeFileSync(aside, text, { flag: "wx" });
-    if (force) renameSync(aside, output);
-    else linkSync(aside, output);
+    atomicWrite(output, text, { exclusive: !force });
   } catch (error) {
     const exists = (error as NodeJS.ErrnoException).code === "EEXIST";
     throw new UsageError(
       exists ? `${output} exists` : `cannot write ${output}: ${whyUnreadable(error)}`,
       exists ? "--force replaces it" : undefined,
     );
-  } finally {
-    rmSync(aside, { force: true });
   }
 }
 

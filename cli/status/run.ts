@@ -1,7 +1,8 @@
 /** Shows the fleet or one host, once or until Ctrl-C. */
 
-import { existsSync, renameSync, statSync, writeFileSync } from "node:fs";
+import { existsSync, statSync } from "node:fs";
 import { setTimeout as sleep } from "node:timers/promises";
+import { atomicWrite } from "../../components/atomicWrite";
 import { suggestFrom } from "../../hosts/suggestions";
 import { positive } from "../positive";
 import { printJson, safeJson, tableWidth } from "../terminal";
@@ -52,7 +53,9 @@ async function showFleet(
   refresh: number | undefined,
 ): Promise<void> {
   const { status, adviser, tellMistakes } = await loadStatus(file, options);
-  if (options.html !== undefined) writePage(options.html, renderPage(status, new Date(), refresh));
+  // A web server may be reading the page.
+  if (options.html !== undefined)
+    atomicWrite(options.html, renderPage(status, new Date(), refresh));
   const isShort = process.stdout.isTTY && !options.full;
   print({ ...status, providers: byProvider(status.hosts) }, options, () =>
     isShort ? renderScreen(status, adviser, tableWidth()) : renderStatus(status, tableWidth()),
@@ -98,10 +101,4 @@ function print(value: object, { json, watch }: StatusOptions, text: () => string
     if (watch && process.stdout.isTTY) process.stdout.write("\u001b[H\u001b[2J\u001b[3J");
     process.stdout.write(`${text()}${watch ? "\n" : ""}`);
   }
-}
-
-/** Replaces the page by a rename, because a web server may be reading the file. */
-function writePage(file: string, page: string): void {
-  writeFileSync(`${file}.${process.pid}`, page);
-  renameSync(`${file}.${process.pid}`, file);
 }

@@ -4,10 +4,11 @@
  */
 
 import { createHash } from "node:crypto";
-import { mkdirSync, readFileSync, renameSync, writeFileSync } from "node:fs";
+import { mkdirSync, readFileSync } from "node:fs";
 import { homedir } from "node:os";
 import { dirname, join, resolve } from "node:path";
 import * as z from "zod";
+import { atomicWrite } from "../../components/atomicWrite";
 import { type HostStatus } from "./fleetStatus";
 
 const memory = z.record(z.string(), z.object({ state: z.string(), since: z.string() }));
@@ -50,8 +51,7 @@ export function remember(file: string | null, hosts: readonly HostStatus[]): voi
   const entries = hosts.map(({ host, state, since }) => [host, { state, since }]);
   try {
     mkdirSync(dirname(file), { recursive: true, mode: 0o700 });
-    writeFileSync(`${file}.${process.pid}`, JSON.stringify(Object.fromEntries(entries)));
-    renameSync(`${file}.${process.pid}`, file);
+    atomicWrite(file, JSON.stringify(Object.fromEntries(entries)));
   } catch {
     // Without a writable cache there are no earlier results.
   }

@@ -4,11 +4,12 @@
  */
 
 import { createHash } from "node:crypto";
-import { mkdirSync, readFileSync, renameSync, writeFileSync } from "node:fs";
+import { mkdirSync, readFileSync } from "node:fs";
 import { homedir } from "node:os";
 import { dirname, join } from "node:path";
 import * as z from "zod";
 import { type Connection } from "../../hosts/plan/types";
+import { atomicWrite } from "../atomicWrite";
 import { REMEMBERED } from "./limits";
 
 /** Identifies an sshd. The key is part of it, because private addresses repeat from one network to another. */
@@ -84,8 +85,7 @@ function store(): void {
   try {
     const file = cacheFile();
     mkdirSync(dirname(file), { recursive: true, mode: 0o700 });
-    writeFileSync(`${file}.${process.pid}`, JSON.stringify(Object.fromEntries(recent)));
-    renameSync(`${file}.${process.pid}`, file);
+    atomicWrite(file, JSON.stringify(Object.fromEntries(recent)));
   } catch {
     // Without a writable cache, only this process knows who has answered.
   }

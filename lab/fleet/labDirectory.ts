@@ -11,6 +11,7 @@ import {
   writeFileSync,
 } from "node:fs";
 import { join } from "node:path";
+import { atomicWrite } from "../../components/atomicWrite";
 import { type Machine } from "../hosts/machine";
 import { LabError } from "./labError";
 import { identify, isRunning, parseIdentity, type ProcessIdentity } from "./processes";
@@ -104,10 +105,8 @@ export class LabDirectory {
     }
   }
 
-  /** Written to another file and renamed, so that other processes read all of it or nothing. */
   writeRecord(record: LabRecord): void {
-    writeFileSync(this.file("lab.json.new"), JSON.stringify(record, null, 2), { mode: 0o600 });
-    renameSync(this.file("lab.json.new"), this.file("lab.json"));
+    atomicWrite(this.file("lab.json"), JSON.stringify(record, null, 2), { mode: 0o600 });
   }
 
   readRecord(): LabRecord | null {

@@ -65,6 +65,14 @@ it("has the commits, the rollout and the last pass in the JSON, and they change 
   expect(code).toBe(0);
 });
 
+it.each([
+  ["missing/page.html", "no such file"],
+  ["Pulumi.prod.yaml/page.html", "a part of the path is not a directory"],
+])("names the page %s if it cannot be written", async (page, reason) => {
+  const { code, stderr } = await status("--html", page);
+  expect([code, stderr]).toEqual([1, expect.stringContaining(`fleet: ${page}: ${reason}\n`)]);
+});
+
 it("fleet logs asks every deployed host if none is named", async () => {
   const { code, stdout } = await run([...FLEET.slice(0, 2), "logs"], { cwd: hosts.folder, env });
   expect([code, stdout.match(/^\w+/gm)?.sort()]).toEqual([0, NAMES]);

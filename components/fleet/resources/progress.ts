@@ -1,7 +1,7 @@
 /** Records what `up` is doing, for the line that `fleet up` shows on a terminal, and for the times in the recap. */
 
-import { renameSync, writeFileSync } from "node:fs";
 import * as pulumi from "@pulumi/pulumi";
+import { atomicWrite } from "../../atomicWrite";
 import { groupBy } from "../report/groupBy";
 import { type Progress, PROGRESS_VARIABLE, type StepTimes } from "../report/progress";
 import { type RunningCommand } from "../report/stepNotes";
@@ -143,8 +143,7 @@ class RunProgress {
     const file = progressFile();
     if (file === undefined) return;
     try {
-      writeFileSync(`${file}.new`, JSON.stringify(this.current()), { mode: 0o600 });
-      renameSync(`${file}.new`, file);
+      atomicWrite(file, JSON.stringify(this.current()), { mode: 0o600 });
     } catch {
       // A run must not fail for its display.
     }
