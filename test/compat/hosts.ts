@@ -32,7 +32,8 @@ const NOT_STORED = [
     "*.sock",
     "*.pid",
   ],
-  ...["data", "logs", "p2p_state"].map((name) => `*/ai-service/${name}`),
+  // The hidden marker in `data` stays, or the leader would count as having lost its data.
+  ...["data/[!.]*", "logs", "p2p_state"].map((name) => `*/ai-service/${name}`),
 ];
 
 export async function bootLab(): Promise<OnLab> {
