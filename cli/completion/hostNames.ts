@@ -9,7 +9,7 @@ import { chosenStack } from "../stack/choice";
 import { readOwnFiles } from "../stack/files";
 import { UsageError } from "../usageError";
 
-/** Only such names are offered: bash expands its candidates, so a name like `$(command)` would be run. */
+/** Only such names are offered: bash inserts a candidate without quotes, so Enter would run a name like `$(command)`. */
 const PLAIN_NAME = /^\w[\w.-]*$/;
 
 /**

@@ -1,13 +1,14 @@
-/** Describes our commands to @bomb.sh/tab, which has the shells' scripts and finds the candidates for a word. */
+/** Describes our commands to @bomb.sh/tab, which has the script for fish and finds the candidates for a word. */
 
 import * as tab from "@bomb.sh/tab";
 import { type Command } from "commander";
 import { hostNames } from "./hostNames";
+import { OWN_SCRIPTS } from "./scripts";
 
 export function printScript(shell: string): void {
-  tab.script(shell, "fleet", "fleet");
-  // Without this option, bash offers no file names where we have no candidates.
-  if (shell === "bash") process.stdout.write("complete -o default -F __fleet_complete fleet\n");
+  const own = OWN_SCRIPTS[shell];
+  if (own === undefined) tab.script(shell, "fleet", "fleet");
+  else process.stdout.write(own);
 }
 
 /** The hosts of these commands are not those of the project's inventory. */

@@ -1,5 +1,13 @@
 import { spawnSync } from "node:child_process";
-import { existsSync, mkdirSync, mkdtempSync, rmSync, symlinkSync, writeFileSync } from "node:fs";
+import {
+  existsSync,
+  mkdirSync,
+  mkdtempSync,
+  readFileSync,
+  rmSync,
+  symlinkSync,
+  writeFileSync,
+} from "node:fs";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { fromDebian } from "../payload/otherPrograms";
@@ -72,3 +80,70 @@ echo "\${COMPREPLY[@]}"`;
   expect(stdout).toBe("hub-1 hub-2 gpu-1\n");
   expect(existsSync(join(project, "ran"))).toBe(false);
 });
+
+const zsh = fromDebian(["zsh", "zsh-common"]);
+const fish = fromDebian(["fish", "fish-common", "libpcre2-32-0"]);
+const SHELLS = {
+  bash: helpers && [
+    "bash --norc -i",
+    `source ${helpers}/usr/share/bash-completion/bash_completion; source <(fleet completion bash); bind -x '"\\C-t": echo "$READLINE_LINE" > typed; READLINE_LINE='`,
+  ],
+  zsh: zsh && [
+    `$(find ${zsh} -path '*/bin/zsh') -di`,
+    // With its default binding of Tab, zsh itself expands the current word, after any command.
+    "autoload compinit; compinit -uD; source <(fleet completion zsh); show() { print -r -- $BUFFER > typed; BUFFER= }; zle -N show; bindkey -e '^T' show '^I' complete-word",
+  ],
+  fish: fish && [
+    `env LD_LIBRARY_PATH=$(echo ${fish}/usr/lib/*-gnu) ${fish}/usr/bin/fish -i`,
+    "fleet completion fish | source; bind \\ct 'commandline > typed; commandline \"\"'",
+  ],
+};
+const COMPLETED = {
+  "fleet roll": "fleet rollback",
+  "fleet up --limit hub-1,g": "fleet up --limit hub-1,gpu-1",
+  "fleet up --limit=g": "fleet up --limit=gpu-1",
+  "fleet check bro": "fleet check broken.yaml",
+  "fleet status > bro": "fleet status > broken.yaml",
+};
+const DANGEROUS = [
+  "fleet import ssh_config > prod.yaml",
+  "fleet status 2>ran --js",
+  'fleet silence hub-1 2h "after $(touch ran) `touch ran`" --st',
+  "fleet why (touch ran) g",
+  'fleet up --limit "$(:>ran)",g',
+  "fleet up --x$(:>ran)=",
+];
+
+for (const [name, words] of Object.entries(SHELLS))
+  (words ? it : it.skip)(`completes with Tab in ${name}, which writes and runs nothing`, () => {
+    rmSync(join(project, "ran"), { force: true });
+    const home = mkdtempSync(join(project, "home-"));
+    // The shells are unpacked and not installed, so zsh has to be told where its parts are.
+    writeFileSync(
+      join(home, ".zshenv"),
+      `module_path=(${zsh}/usr/lib/*/zsh/*) fpath=(${zsh}/usr/share/zsh/functions/**/*(/))`,
+    );
+    // Without this folder, fish reads all manual pages in the background.
+    mkdirSync(join(home, ".local/share/fish/generated_completions"), { recursive: true });
+    const lines = [...DANGEROUS, ...Object.keys(COMPLETED)];
+    const { stdout, stderr } = spawnSync(
+      "python3",
+      [join(__dirname, "pressTab.py"), ...(words || []), ...lines],
+      {
+        cwd: project,
+        encoding: "utf8",
+        env: {
+          ...env,
+          HOME: home,
+          TERM: "xterm",
+          PATH: `${join(project, "bin")}:${process.env["PATH"]}`,
+        },
+      },
+    );
+    expect(stderr).toBe("");
+    expect(existsSync(join(project, "ran"))).toBe(false);
+    expect(readFileSync(join(project, "prod.yaml"), "utf8")).toBe(FILES["prod.yaml"]);
+    expect((JSON.parse(stdout) as string[]).slice(DANGEROUS.length)).toEqual(
+      Object.values(COMPLETED),
+    );
+  });
