@@ -105,6 +105,7 @@ export function start(options: StartOptions = {}): StandIn {
         RINGRIFT_P2P_PORT: "1",
         // However full this machine's disk is.
         RINGRIFT_P2P_DISK_WARNING_THRESHOLD: "101",
+        RINGRIFT_STANDIN_CLEAN_UP_SECONDS: "86400",
         ...options.env,
       },
       stdio: ["ignore", "pipe", "pipe"],

@@ -10,6 +10,7 @@ import time
 from aiohttp import web
 
 from scripts.p2p import knobs, tailnet
+from scripts.p2p.clean_up import run_clean_up
 from scripts.p2p.client import Client
 from scripts.p2p.deployer import run_deployer
 from scripts.p2p.guard import Guard
@@ -18,7 +19,7 @@ from scripts.p2p.http_api import HttpApi
 from scripts.p2p.jobs import Jobs
 from scripts.p2p.leadership import Leadership
 from scripts.p2p.members import Members
-from scripts.p2p.orphans import reap_orphans
+from scripts.p2p.orphans import reap_orphans, run_kills
 from scripts.p2p.populator import run_populator
 from scripts.p2p.registry import Registry
 from scripts.p2p.relay_queue import RelayQueue
@@ -172,6 +173,8 @@ async def run(settings: Settings, guard: Guard) -> None:
         give_selfplay(settings, members, client),
         run_populator(members, queue),
         run_scaler(members),
+        run_clean_up(settings),
+        run_kills(),
     ]
     if knobs.is_on("GOSSIP"):
         background.append(heartbeat.run_gossip())
