@@ -10,6 +10,7 @@ import { assignLeader } from "../fleet/state/leader";
 import { VENV_PYTHON } from "../host/names";
 import { type ProbeAgain } from "../host/probe/types";
 import { type Connector } from "../host/connector";
+import { withoutFatalWords } from "../ringrift/fatalWords";
 import { parseOutput, singleLine, text } from "../untrusted";
 import { dataNotices, gamesWarning } from "./notices";
 import { COPIER } from "./part";
@@ -61,7 +62,7 @@ async function prefetch(
 ): Promise<string | undefined> {
   for (const old of leaders) {
     // Standard error has a line for each file, and at its end the reason for a failure.
-    const command = `{ ${VENV_PYTHON} -IB ${COPIER} prefetch -- '${old}' 2>&1 || true; } | tail -n 1`;
+    const command = `{ ${VENV_PYTHON} -IB ${COPIER} prefetch -- '${withoutFatalWords(old)}' 2>&1 || true; } | tail -n 1`;
     const script = { command, stdin: "", deadline: DEADLINE_MILLISECONDS };
     const result = await connector.run(task.connection, script);
     if (!result.ok) return result.reason;

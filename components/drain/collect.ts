@@ -5,6 +5,7 @@ import { type DeployHostPlan } from "../../hosts/plan/types";
 import { COPIER } from "../copies/part";
 import { VENV_PYTHON } from "../host/names";
 import { type Connector } from "../host/connector";
+import { withoutFatalWords } from "../ringrift/fatalWords";
 import { count, list, parseOutput, singleLine, text } from "../untrusted";
 
 /** The copier ends a copy that stalls; this only has to outlast 100 GB on a slow line. */
@@ -38,11 +39,11 @@ export async function collectAt(
   const copier = `${VENV_PYTHON} -IB ${COPIER} collect`;
   if (leader.selfManaged)
     return notCollected(
-      `nothing logs in to the leader; run this on ${leader.name} as ${leader.connection.user}: ${copier} ${node}`,
+      `nothing logs in to the leader; run this on ${leader.name} as ${leader.connection.user}: ${copier} ${withoutFatalWords(node)}`,
     );
   const shared = paths.filter((path) => SHARED.test(path));
   // Standard error has a line for each file, and at its end the reason for a failure.
-  const command = `{ ${copier} --only -- '${node}' 2>&1 || true; } | tail -n 1`;
+  const command = `{ ${copier} --only -- '${withoutFatalWords(node)}' 2>&1 || true; } | tail -n 1`;
   const script = { command, stdin: `${shared.join("\n")}\n`, deadline: DEADLINE_MILLISECONDS };
   const result = await connector.run(leader.connection, script);
   if (!result.ok) return notCollected(`${leader.name}: ${result.reason}`);

@@ -8,6 +8,7 @@ import os
 import signal
 import sys
 import time
+from urllib.parse import unquote
 
 from copies.copy_host import Host
 from copies.copy_job import Job
@@ -102,11 +103,11 @@ def main(argv: list[str]) -> None:
     commands = parser.add_subparsers(dest="command", required=True)
     commands.add_parser("run", help="follow this host's rules; its service does this")
     once = commands.add_parser("collect", help="fetch a node's games and models to data/collected")
-    once.add_argument("node")
+    once.add_argument("node", type=unquote)
     once.add_argument("--only", action="store_true", help="only the paths on standard input")
     commands.add_parser("accept", help="take the leader's data as it is, after a loss")
     ahead = commands.add_parser("prefetch", help="copy the leader's data; a run does this")
-    ahead.add_argument("node")
+    ahead.add_argument("node", type=unquote)
     restore = commands.add_parser(
         "restore", help="take the data over; the leader's start does this"
     )
@@ -121,7 +122,7 @@ def main(argv: list[str]) -> None:
         host = Host(os.path.dirname(os.path.abspath(sys.argv[0])))
         if options.command == "send":
             path, terms, *rsync = options.words
-            sys.exit(send(host, path, terms, rsync))
+            sys.exit(send(host, unquote(path), terms, rsync))
         if options.command == "run":
             Schedule(host).run()
         if os.stat(host.forwarder_state).st_uid != os.geteuid():

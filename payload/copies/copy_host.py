@@ -6,18 +6,20 @@ import contextlib
 import ipaddress
 import json
 import os
-import shutil
 from typing import Any
 
-from copies.copy_rules import Problem, size_text
 from forwarder.leader import leader_record
 from forwarder.transfers import data_marks
 from forwarder.transfers.rsync_command import Access, read_access
 
 FIRST_ADDRESS = ipaddress.IPv4Address("127.64.0.0")
 DISK_VARIABLE, DEFAULT_DISK_PERCENT = "RINGRIFT_P2P_DISK_WARNING_THRESHOLD", 70
-# The standby's databases leave this much free for the daemon's writes, or 5 % of a smaller disk.
-RESERVE = 1 << 30
+
+
+def log(line: str) -> None:
+    """Writes a line to the copier's log. A full disk under that log stops no copy."""
+    with contextlib.suppress(OSError):
+        os.write(2, os.fsencode(line + "\n"))
 
 
 class Host:
@@ -68,30 +70,3 @@ class Host:
             return int(values[0].strip().strip("\"'"))
         except (IndexError, ValueError):
             return DEFAULT_DISK_PERCENT
-
-    def disk_room(self, path: str, needed: int, promised: int = 0, is_vital: bool = False) -> int:
-        """
-        The bytes that may be written at a path. Raises Problem if they are fewer than needed.
-        `promised` are those of copies that are under way. A vital file may exceed the disk's limit.
-        """
-        while not os.path.exists(path):
-            path = os.path.dirname(path)
-        usage, percent = shutil.disk_usage(path), self.disk_percent()
-        if is_vital:
-            reserve = min(RESERVE, usage.total // 20)
-            if usage.free - reserve - promised < needed:
-                raise Problem(
-                    "disk",
-                    f"{size_text(needed)} more would leave less than {size_text(reserve)} free"
-                    f" on the disk of {self.name}; free some space",
-                )
-            return usage.free - reserve - promised
-        room = min(usage.free, usage.total * percent // 100 - usage.used - 1) - promised
-        if room < needed:
-            raise Problem(
-                "disk",
-                f"{size_text(needed)} more would take the disk of {self.name} from"
-                f" {100 * usage.used // usage.total} % to the limit of {percent} %;"
-                f" free some space, or raise {DISK_VARIABLE}",
-            )
-        return room

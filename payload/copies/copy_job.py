@@ -5,14 +5,14 @@ from __future__ import annotations
 import contextlib
 import glob
 import os
-import threading
 import time
 from typing import Iterator, NamedTuple
 
 from copies import copy_landing as landing
 from copies import copy_receipts
-from copies.copy_host import Host
+from copies.copy_host import Host, log
 from copies.copy_receipts import Receipt, stamp_of
+from copies.copy_room import Limit, reserve
 from copies.copy_rules import Problem, Rule, size_text
 from copies.copy_source import Listing, Source
 from copies.copy_staging import staging
@@ -25,12 +25,10 @@ DAEMON_SYNCS, DAEMON_SYNC_SECONDS = "data/selfplay/", 900
 # What a database may grow between its listing and its snapshot.
 GROWTH = 8 << 20
 CHECKSUM = ".sha256"
+CHAMPIONS = "models/canonical_"
 MAX_TWINS = 3
 # Copying a database of at least this size takes at most this share of the time.
 LARGE_DATABASE, TIME_SHARE = 32 << 20, 0.05
-
-_promised: list[int] = []
-_promising = threading.Lock()
 
 
 class Trouble(NamedTuple):
@@ -40,8 +38,8 @@ class Trouble(NamedTuple):
 
 
 class Job:
-    # Whether its databases need only free bytes, and have a turn of their own at the source.
-    is_vital = False
+    # The standby's databases have a turn and a disk limit of their own at the source.
+    is_for_standby = False
 
     def __init__(self, host: Host, rule: Rule, source: Source) -> None:
         self.host, self.rule, self.source = host, rule, source
@@ -64,7 +62,7 @@ class Job:
         self._costs: dict[str, tuple[float, float]] = {}
         # The large databases that have changed and wait, with the time of their last copy.
         self.paced: dict[str, float] = {}
-        self.longest_pause = float("inf") if rule.interval else 0.0
+        self.longest_pause = 0.0 if rule.is_rescue else float("inf")
 
     @property
     def place(self) -> str | None:
@@ -86,6 +84,11 @@ class Job:
         if self.place is None and not listing.leads:
             raise Problem("leader", "it does not lead; nothing is copied until a node does")
         return listing
+
+    def disk_limit(self, path: str) -> Limit:
+        """Returns how full a file may make this host's disk."""
+        is_champion = self.rule.into is None and path.startswith(CHAMPIONS)
+        return Limit.TEAM if is_champion or self.rule.is_rescue else Limit.CAP
 
     def report(self) -> object:
         """Returns what the source is told with the request for its list."""
@@ -248,7 +251,7 @@ class Job:
             return False
         with staging(self.host.state, self.host.state) as folder:
             try:
-                return self.source.has_same(entry, os.path.realpath(full), folder)
+                return self.source.has_same(self._request(entry), os.path.realpath(full), folder)
             except Problem as problem:
                 if entry.is_database and problem.kind in ("changing", "size"):
                     return False
@@ -276,7 +279,7 @@ class Job:
 
     def _require_whole(self, entry: Entry, part: str, target: str) -> None:
         # A collection before a host is retired takes whatever replaces nothing.
-        is_collected = not self.rule.interval and not os.path.exists(target)
+        is_collected = self.rule.is_rescue and not os.path.exists(target)
         if is_collected or os.path.islink(part) or stamp_of(part) is None:
             return
         try:
@@ -293,14 +296,18 @@ class Job:
                 os.link(target, part)
         # Without a file of this name, rsync would make a folder for a source that sends many.
         os.close(os.open(part, os.O_RDONLY | os.O_CREAT, 0o600))
-        prefix = FOR_STANDBY if self.is_vital and entry.is_database else ""
         try:
-            self.source.fetch(entry._replace(version=prefix + entry.version), most, part)
+            self.source.fetch(self._request(entry), most, part)
         except Problem as problem:
             if not entry.is_database or problem.kind != "changing":
                 raise
             # No file has this version, so the source makes a snapshot.
-            self.source.fetch(entry._replace(version=prefix + "+"), most, part)
+            self.source.fetch(self._request(entry._replace(version="+")), most, part)
+
+    def _request(self, entry: Entry) -> Entry:
+        """Returns the entry as the source is asked for it."""
+        prefix = FOR_STANDBY if self.is_for_standby and entry.is_database else ""
+        return entry._replace(version=prefix + entry.version)
 
     @contextlib.contextmanager
     def _room(self, entry: Entry, target: str) -> Iterator[tuple[int, Problem]]:
@@ -321,15 +328,12 @@ class Job:
         most, limit = min(limits, key=lambda one: one[0])
         if entry.size > most:
             raise limit
-        with _promising:
-            is_vital = self.is_vital and entry.is_database
-            most = min(most, self.host.disk_room(target, entry.size, sum(_promised), is_vital))
-            _promised.append(most)
-        try:
-            yield most, limit
-        finally:
-            with _promising:
-                _promised.remove(most)
+        disk_limit, needed = self.disk_limit(entry.path), self._needed_bytes(entry)
+        with reserve(self.host, target, disk_limit, needed, most - entry.size) as growth:
+            yield entry.size + growth, limit
+
+    def _needed_bytes(self, entry: Entry) -> int:
+        return entry.size
 
     def _folders_size(self, entry: Entry) -> int:
         return landing.BLOCK * (entry.path.count("/") + 1)
@@ -341,5 +345,4 @@ class Job:
         return f"{self.host.state}/{self.rule.name}@{self.place.replace('/', '@')}.json"
 
     def _say(self, text: str) -> None:
-        with contextlib.suppress(OSError):
-            os.write(2, os.fsencode(f"{self.rule.name} from {self.source.name}: {text}\n"))
+        log(f"{self.rule.name} from {self.source.name}: {text}")

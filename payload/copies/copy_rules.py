@@ -19,6 +19,11 @@ class Rule(NamedTuple):
     # A rule for trainers, on a host whose entry names no GPU.
     needs_gpu: bool = False
 
+    @property
+    def is_rescue(self) -> bool:
+        """Tells whether the rule runs only once, to collect the files of a host that will leave."""
+        return not self.interval
+
 
 class Standby(NamedTuple):
     """`p2p:standby`, as the standby and the leader get it."""

@@ -9,17 +9,20 @@ import sys
 from urllib.parse import quote
 
 from copies.copy_host import Host
+from copies.copy_room import Limit, reserve
 from copies.copy_rules import Problem, size_text
 from copies.copy_staging import locked, staging, sweep
 from copies.open_files import is_open
+from forwarder.transfers import data_marks, fatal_words
 from forwarder.transfers.rsync_command import FOR_STANDBY
-from forwarder.transfers.transfer_listing import entry_of, log_of
+from forwarder.transfers.transfer_listing import Patterns, entry_of, log_of
 
 # Begins the line of standard error from which the receiver reads a problem's kind and text.
 MARK = "p2p-copy:"
 LOCK_SECONDS = 30
 # A database of up to this many bytes does not wait for the snapshot of a large one.
 SMALL = 64 << 20
+GAME_FOLDERS = ("data/games/", "data/selfplay/")
 
 
 def send(host: Host, path: str, terms: str, rsync: list[str]) -> int:
@@ -41,24 +44,44 @@ def send(host: Host, path: str, terms: str, rsync: list[str]) -> int:
 
 
 def send_version(host: Host, path: str, version: str, most: int, rsync: list[str]) -> int:
-    service, is_vital = host.access().service, version.startswith(FOR_STANDBY)
-    version = version[len(FOR_STANDBY) :] if is_vital else version
+    service, is_for_standby = host.access().service, version.startswith(FOR_STANDBY)
+    version = version[len(FOR_STANDBY) :] if is_for_standby else version
     real, entry = os.path.realpath(os.path.join(service, path)), entry_of(service, path)
     is_at_rest = entry.version == version and entry.is_quiet and not is_open(real, for_writing=True)
     if entry.is_database and (not is_at_rest or log_of(real) or has_journal(real)):
         sweep(host.state)
+        limit = limit_for_standby(host, path) if is_for_standby else Limit.TEAM
         with staging(host.state, os.path.dirname(real)) as folder:
             # One at a time, so that each sees the space that the others take.
             lock = "small-snapshot.lock" if entry.size <= SMALL else "snapshot.lock"
             with locked(f"{host.state}/{lock}"):
-                snapshot(host, real, folder + "/snapshot", most, is_vital)
-            return subprocess.call([*rsync, folder + "/snapshot"])
+                snapshot(host, real, folder + "/snapshot", most, limit)
+            return run_sender(rsync, folder + "/snapshot")
     if not is_at_rest:
         raise Problem("changing", "it is still being written at the source")
-    code = subprocess.call([*rsync, real])
+    code = run_sender(rsync, real)
     if entry_of(service, path).version != version:
         raise Problem("changing", "it changed at the source during the copy")
     return code
+
+
+def limit_for_standby(host: Host, path: str) -> Limit:
+    """Returns how full the snapshot of a database for the standby may make this host's disk."""
+    standby = data_marks.read(host.folder + "/copies.json").get("standby", {})
+    is_small = Patterns(standby.get("databases", []), []).matches(path)
+    return Limit.CAP if path.startswith(GAME_FOLDERS) and not is_small else Limit.FREE_SPACE
+
+
+def run_sender(rsync: list[str], file: str) -> int:
+    """Sends a file, with no fatal word in rsync's command line. Returns rsync's exit code."""
+    folder, name = os.path.split(file)
+    if not fatal_words.find(name):
+        return subprocess.call([*rsync, "./" + name], cwd=folder)
+    # A descriptor needs no room, so the games of a worker with a full disk still get out.
+    with open(file, "rb") as stream:
+        *options, dot = rsync
+        command = [*options, "--copy-links", dot, f"/dev/fd/{stream.fileno()}"]
+        return subprocess.call(command, pass_fds=[stream.fileno()])
 
 
 def has_journal(database: str) -> bool:
@@ -68,7 +91,7 @@ def has_journal(database: str) -> bool:
         return False
 
 
-def snapshot(host: Host, database: str, target: str, most: int, is_vital: bool) -> None:
+def snapshot(host: Host, database: str, target: str, most: int, limit: Limit) -> None:
     """Writes the database as of one moment, with what is only in its log. Raises Problem."""
     # Not at the top: a Python without this module still copies all other files.
     try:
@@ -87,8 +110,8 @@ def snapshot(host: Host, database: str, target: str, most: int, is_vital: bool) 
             size = pages * source.execute("PRAGMA page_size").fetchone()[0]
             if size > most:
                 raise Problem("size", f"the database has {size_text(size)}")
-            host.disk_room(target, size, is_vital=is_vital)
-            with contextlib.closing(sqlite3.connect(target)) as copy:
+            room = reserve(host, target, limit, size)
+            with room, contextlib.closing(sqlite3.connect(target)) as copy:
                 copy.execute("PRAGMA journal_mode=OFF")
                 copy.execute("PRAGMA synchronous=OFF")
                 source.backup(copy)

@@ -11,12 +11,13 @@ import signal
 import subprocess
 import time
 from typing import NamedTuple
-from urllib.parse import quote
 
 from copies.copy_host import Host
 from copies.copy_rules import Busy, Problem, Rule
 from copies.copy_send import MARK
+from copies.copy_staging import staging
 from forwarder.leader.tenure import Tenure
+from forwarder.transfers import fatal_words
 from forwarder.transfers.rsync_command import SYSTEM_PATH, find_rsync
 from forwarder.transfers.transfer_listing import MAX_FILES, MAX_PROBLEMS, Entry, Patterns
 from transfers.transfer_client import Channel, TransferError
@@ -91,6 +92,7 @@ class Source:
     def __init__(self, host: Host, name: str, address: tuple[str, int]) -> None:
         self.name, self.address = name, address
         self._ssh = os.path.join(host.folder, "bin", "ssh")
+        self._state = host.state
 
     def list_files(self, rule: Rule, report: object = None) -> Listing:
         """Raises Problem and Busy. The standby sends a report of what it has confirmed."""
@@ -122,17 +124,27 @@ class Source:
     def has_same(self, entry: Entry, local: str, folder: str) -> bool:
         """Compares checksums; no contents travel. `folder` is for rsync's messages."""
         options = ["--dry-run", "--checksum", "--out-format=differs"]
-        return "differs" not in self._rsync(entry, 2 * entry.size, options, local, folder)
+        with contextlib.ExitStack() as held:
+            if fatal_words.find(os.path.basename(local)):
+                # Where no link can be made, the comparison has to end within the daemon's time.
+                with contextlib.suppress(OSError):
+                    stage = held.enter_context(staging(self._state, os.path.dirname(local)))
+                    os.link(local, stage + "/same")
+                    local = stage + "/same"
+            return "differs" not in self._rsync(entry, 2 * entry.size, options, local, folder)
 
     def _rsync(self, entry: Entry, most: int, options: list[str], target: str, folder: str) -> str:
         """Without -r, -l and -D, rsync makes nothing but a regular file. Returns its output."""
-        copy = f"rsync --copy={quote(entry.path, safe='')},{entry.version},{most}"
+        copy = f"rsync --copy={fatal_words.encode(entry.path)},{entry.version},{most}"
         rsync = [find_rsync(), *options, "-e", self._ssh, "--rsync-path", copy]
+        # The target's folders may have a fatal word, so they stay out of the command line.
+        rsync += [f"{self.address[0]}:*", "./" + os.path.basename(target)]
         blocks = max(most, MAX_OUTPUT) // BLOCK + 1
         seconds = START_SECONDS + most / LEAST_BYTES_PER_SECOND
         with open(os.path.join(folder, "output"), "w+b") as output:
             process = subprocess.Popen(
-                ["/bin/sh", "-c", LIMITED, str(blocks), *rsync, f"{self.address[0]}:*", target],
+                ["/bin/sh", "-c", LIMITED, str(blocks), *rsync],
+                cwd=os.path.dirname(target),
                 stdin=subprocess.DEVNULL,
                 stdout=output,
                 stderr=output,

@@ -11,6 +11,7 @@ from typing import Iterator
 from copies.copy_host import Host
 from copies.copy_job import Job
 from copies.copy_receipts import stamp_of
+from copies.copy_room import Limit
 from copies.copy_rules import Busy, Problem, Rule, Standby
 from copies.copy_source import Listing, Source
 from copies.standby_manifest import Manifest, remove
@@ -21,18 +22,21 @@ from forwarder.transfers.transfer_listing import Entry, Patterns
 
 # These problems of a database are its own. Any other may mean that no database can be copied.
 OF_ONE_FILE = ("damaged", "size", "changing")
+# Another attempt would not bring files with these problems, so they do not hold up a move.
+HOPELESS = ("emptied", "damaged")
 
 
 class StoreJob(Job):
     """Copies into `latest/`."""
 
-    is_vital = True
+    is_for_standby = True
 
     def __init__(self, host: Host, rule: Rule, source: Source, is_move: bool = False) -> None:
         """`is_move`: this host is about to take over from the source."""
         super().__init__(host, rule, source)
         self.is_move = is_move
         self.longest_pause = 0.0 if is_move else self.longest_pause
+        self._bytes_before_pass = 0
 
     @property
     def place(self) -> str:
@@ -43,6 +47,7 @@ class StoreJob(Job):
 
     def admit(self, listing: Listing) -> Listing:
         store, source = self.store(), listing.tenure
+        self._bytes_before_pass = self.copied_bytes
         if not self.is_move and not source.serves:
             raise Problem("leader", "it does not lead; nothing is copied until a node does")
         if source.led < max(1, store.term, self.host.marks().term):
@@ -63,6 +68,12 @@ class StoreJob(Job):
         if not self.listing.problems:
             known = {*manifest.files, *self.listing.inherited, *self._arrived()} - self.listed
             manifest.delete(filter(Patterns(self.rule.files, self.rule.exclude).matches, known))
+
+    def _needed_bytes(self, entry: Entry) -> int:
+        """Without hard links, the manifest takes a second copy of all that this pass brings."""
+        if self.disk_limit(entry.path) is not Limit.CAP or self.store().has_hard_links():
+            return entry.size
+        return 2 * entry.size + self.copied_bytes - self._bytes_before_pass
 
     def _arrived(self) -> list[str]:
         latest = self.store().latest
@@ -120,6 +131,17 @@ class StandbyJob(StoreJob):
         self._lasting = Patterns(standby.lasting, [])
         # The files that another pass is fetching, while this one copies only the databases.
         self._awaited: list[str] = []
+
+    def disk_limit(self, path: str) -> Limit:
+        return Limit.FREE_SPACE if self._small.matches(path) else super().disk_limit(path)
+
+    def obstacle(self) -> str | None:
+        """Returns the first error that holds up a move. No room for a large file is none."""
+        for path, trouble in sorted(self.troubles.items()):
+            is_capped = trouble.kind == "disk" and self.disk_limit(path) is Limit.CAP
+            if trouble.kind not in HOPELESS and not is_capped:
+                return trouble.error
+        return None
 
     def report(self) -> object:
         store = self.store()

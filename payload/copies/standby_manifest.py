@@ -11,8 +11,10 @@ import os
 import shutil
 from typing import Any, Iterable, NamedTuple
 
+from copies.copy_host import log
 from copies.copy_landing import is_database
 from copies.copy_receipts import stamp_of
+from copies.copy_room import CAP_PERCENT, room_below_cap
 from copies.standby_store import Store, link_or_copy, sync
 from forwarder.transfers import data_marks
 from forwarder.transfers.transfer_listing import COMPANIONS, Patterns
@@ -93,10 +95,7 @@ class Manifest:
     def save(self) -> None:
         """Also keeps the previous version of all but databases, and removes what nothing lists."""
         for path, item in self._dropped.items():
-            previous = os.path.join(self._store.folder, "previous", path)
-            if os.path.exists(self.object_of(item)) and not is_database(self.object_of(item)):
-                remove(previous)
-                link_or_copy(self.object_of(item), previous)
+            self._keep_previous(path, self.object_of(item))
         self.deleted = [path for path in self.deleted if path not in self.files][-MAX_DELETED:]
         os.makedirs(self._objects, exist_ok=True)
         sync(self._objects)
@@ -108,6 +107,17 @@ class Manifest:
         self._dropped = {}
         for name in set(os.listdir(self._objects)) - {one.sha256 for one in self.files.values()}:
             remove(os.path.join(self._objects, name))
+
+    def _keep_previous(self, path: str, file: str) -> None:
+        """Keeps a replaced or deleted version, unless that adds to a disk above the cap."""
+        if not os.path.exists(file) or is_database(file):
+            return
+        previous = os.path.join(self._store.folder, "previous", path)
+        if path in self.files and not os.path.exists(previous) and room_below_cap(previous) < 0:
+            log(f"{path}: its previous version is not kept: the disk is over {CAP_PERCENT} % full")
+            return
+        remove(previous)
+        link_or_copy(file, previous)
 
     def adopt_store(self, databases: Patterns) -> None:
         """Lists whatever has arrived, for a store without a current manifest."""

@@ -9,7 +9,6 @@ import time
 from typing import Iterator, NamedTuple
 
 from copies.copy_host import Host
-from copies.copy_job import Trouble
 from copies.copy_rules import Busy, Problem, Standby
 from copies.copy_source import Source
 from copies.copy_staging import sweep
@@ -24,8 +23,6 @@ from forwarder.transfers.transfer_listing import QUIET_SECONDS
 ANSWER_SECONDS, STOP_SECONDS = 15, 90
 LOCK_SECONDS, GAMES_SECONDS = 20, 180
 ATTEMPTS = 3
-# Another attempt would not bring these files, so they do not hold up a move.
-HOPELESS = ("emptied", "damaged")
 
 
 class Asked(NamedTuple):
@@ -66,17 +63,17 @@ def latest_leader(host: Host, standby: Standby, names: list[str], known: int) ->
         time.sleep(1)
 
 
-def complete_pass(job: StandbyJob, store: Store) -> list[Trouble]:
-    """What is still in the way after a few attempts."""
+def complete_pass(job: StandbyJob, store: Store) -> str | None:
+    """Runs the job up to a few times, and returns what still holds up the move."""
     for _ in range(ATTEMPTS):
         try:
             job.run_locked(store)
-            if all(one.kind in HOPELESS for one in job.troubles.values()):
+            if job.obstacle() is None:
                 break
         except Busy:
             job.note("", Problem("unreachable", "it is busy with other copies"))
         time.sleep(QUIET_SECONDS)
-    return [job.troubles[path] for path in sorted(job.troubles)]
+    return job.obstacle()
 
 
 def copy_games(host: Host, standby: Standby, source: Source, deadline: float) -> list[str]:
@@ -103,8 +100,7 @@ def prefetch(host: Host, standby: Standby, old: str) -> str | None:
         return None
     sweep(host.state)
     with store.locked():
-        troubles = complete_pass(StandbyJob(host, standby, found.source, is_move=True), store)
-        obstacle = next((one.error for one in troubles if one.kind not in HOPELESS), None)
+        obstacle = complete_pass(StandbyJob(host, standby, found.source, is_move=True), store)
         if obstacle is None:
             copy_games(host, standby, found.source, float("inf"))
     return obstacle
@@ -117,8 +113,7 @@ def last_copy(host: Host, standby: Standby, store: Store, old: Asked) -> list[st
         time.sleep(0.5)
         old = ask(host, standby, name) or old
     job = StandbyJob(host, standby, old.source, is_move=True)
-    troubles = complete_pass(job, store)
-    obstacle = next((one.error for one in troubles if one.kind not in HOPELESS), None)
+    obstacle = complete_pass(job, store)
     age = store.age(name)
     # No single file stops the standby. Another host does not lead without the ratings.
     lacks_ratings = host.name != standby.host and job.lacks_lasting(store)
@@ -126,7 +121,7 @@ def last_copy(host: Host, standby: Standby, store: Store, old: Asked) -> list[st
         raise Problem(
             "error", f"the last copy from {name} failed, and no other is fresh: {obstacle}"
         )
-    problems = [one.error for one in troubles]
+    problems = [one.error for _, one in sorted(job.troubles.items())]
     if not old.tenure.stopped:
         problems.append(f"{name} had not stopped after {STOP_SECONDS} s")
     if obstacle is None:

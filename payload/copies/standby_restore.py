@@ -10,6 +10,7 @@ import time
 from copies.copy_host import Host
 from copies.copy_landing import is_database, require_whole
 from copies.copy_receipts import given_out
+from copies.copy_room import Limit, reserve
 from copies.copy_rules import Problem, Standby
 from copies.copy_staging import staging
 from copies.open_files import is_open
@@ -180,9 +181,9 @@ class Restore:
             if not path.startswith(TRAINING_FILES) or not os.path.isfile(own) or is_database(own):
                 continue
             try:
-                self._host.disk_room(kept, os.path.getsize(own), is_vital=True)
-                os.makedirs(os.path.dirname(kept), exist_ok=True)
-                shutil.copy2(own, kept + ".new")
+                with reserve(self._host, kept, Limit.CAP, os.path.getsize(own)):
+                    os.makedirs(os.path.dirname(kept), exist_ok=True)
+                    shutil.copy2(own, kept + ".new")
                 os.replace(kept + ".new", kept)
             except (Problem, OSError) as error:
                 self.problems.append(f"no second copy of {path} is kept: {error}")

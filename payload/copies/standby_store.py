@@ -177,6 +177,16 @@ class Store:
         for old in set(outdated(loose, keep)) - {name}:
             shutil.rmtree(os.path.join(self.generations, old))
 
+    def has_hard_links(self) -> bool:
+        """Tries whether the store's file system can make a hard link."""
+        trial = f"{self.folder}/.link-{os.urandom(8).hex()}"
+        try:
+            os.link(self.folder + "/.lock", trial)
+        except OSError:
+            return False
+        os.unlink(trial)
+        return True
+
     def pin(self) -> None:
         if "generation" in self.record:
             with contextlib.suppress(FileNotFoundError), open(self.current(PINNED), "ab"):

@@ -24,6 +24,7 @@ from agent.release import daemon_env
 from agent.services import service_record
 from agent.system import atomic
 from forwarder.leader import fence, leader_start, tenure
+from forwarder.transfers import fatal_words
 from services import family
 
 UNIT_PREFIX = "ringrift-p2p-"
@@ -135,19 +136,33 @@ def relay(source: IO[bytes], kept: bytearray) -> None:
                 data = data[os.write(1, data) :]
 
 
-def describe(status: int) -> str:
+def fatal_word_of(pid: int) -> str | None:
+    """Returns the word for which the daemon would kill a process, where /proc shows it."""
+    with contextlib.suppress(OSError), open(f"/proc/{pid}/cmdline", "rb") as stream:
+        return fatal_words.find(os.fsdecode(stream.read()))
+    return None
+
+
+def describe(status: int, fatal_word: str | None = None) -> str:
     if status >= 0:
         return f"exited with status {status}"
-    return f"was killed by signal {-status}" + " (out of memory?)" * (-status == signal.SIGKILL)
+    ending = f"was killed by signal {-status}"
+    if -status != signal.SIGKILL:
+        return ending
+    if fatal_word:
+        return f'{ending} (after 15 minutes, the daemon kills a command that has "{fatal_word}")'
+    return f"{ending} (out of memory?)"
 
 
 def watch(child: subprocess.Popen[bytes], program: dict[str, Any]) -> str | None:
     """Returns how the program has ended; None after a step-down, and if it is fenced."""
-    fenced_polls = 0
+    fenced_polls, fatal_word = 0, fatal_words.find(" ".join(program["argv"]))
     try:
         while successor(program) is None and fenced_polls < FENCE_POLLS:
             with contextlib.suppress(subprocess.TimeoutExpired):
-                return describe(child.wait(POLL_SECONDS))
+                return describe(child.wait(POLL_SECONDS), fatal_word)
+            # A wrapper script may have replaced itself with another command.
+            fatal_word = fatal_word or fatal_word_of(child.pid)
             fenced_polls = fenced_polls + 1 if is_fenced(program) else 0
         return None
     finally:

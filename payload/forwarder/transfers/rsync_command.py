@@ -12,6 +12,7 @@ import sys
 from typing import NamedTuple
 from urllib.parse import unquote
 
+from forwarder.transfers import fatal_words
 from forwarder.transfers.rsync_links import leads_inside
 
 SYSTEM_PATH = "/usr/local/sbin:/usr/local/bin:/opt/homebrew/bin:/usr/sbin:/usr/bin:/sbin:/bin"
@@ -116,9 +117,9 @@ def copy_sender_for(command: str, access: Access, folder: str) -> Sender | None:
     sender = sender_for(f"rsync {options} . {shlex.quote(full)}", access)
     if sender.paths != [full]:
         raise Denied("a copy has one file")
-    copier = [sys.executable, "-IB", os.path.join(folder, COPIER_FILE), "send", "--", path, terms]
-    argv, is_for_standby = copier + sender.argv[:-1], terms.startswith(FOR_STANDBY)
-    return sender._replace(argv=argv, is_copy=True, is_for_standby=is_for_standby)
+    copier = [sys.executable, "-IB", os.path.join(folder, COPIER_FILE), "send", "--"]
+    argv = [*copier, fatal_words.encode(path), terms, *sender.argv[:-1]]
+    return sender._replace(argv=argv, is_copy=True, is_for_standby=terms.startswith(FOR_STANDBY))
 
 
 def find_rsync() -> str:

@@ -329,6 +329,30 @@ describe("from workers", () => {
     expect(l.files({ hidden: true })).toEqual([]);
   });
 
+  it("shows the daemon no word for which it would kill a copy or a comparison", async () => {
+    const { l, w } = (await startNodes("l", "w")).all;
+    const [same, other] = ["data/games/gumbel.jsonl", "data/games/run_self_play %41.jsonl"];
+    for (const node of [l, w]) {
+      node.write(same, "same");
+      node.write(other, `of ${node.forwarder.name}`);
+      // Each copier notes its own command line, and those of the programs that it starts.
+      const file = join(node.folder, "copier.py");
+      const spy = `import sys
+note = lambda words: print(*words, file=open(${JSON.stringify(join(l.home, "commands"))}, "a"), flush=True)
+note(sys.argv); sys.addaudithook(lambda event, args: event == "subprocess.Popen" and note(args[1]))
+`;
+      write(file, spy + fs.readFileSync(file, "utf8"));
+    }
+    await connect(w.path(DB), `PRAGMA journal_mode=wal; ${TABLE} ${GAME}`);
+    expect(await l.collect("%77")).toMatchObject({ code: 0, result: { files: 2 } });
+    await l.gets(`data/collected/w/${other}`, "of w");
+    expect(l.files({ hidden: true }).filter((one) => one.includes(".p2p-copy"))).toEqual([]);
+    const commands = fs.readFileSync(join(l.home, "commands"), "utf8");
+    for (const part of ["copier.py send", "--sender", "--checksum"])
+      expect(commands).toContain(part);
+    expect(commands).not.toMatch(/selfplay|gumbel|run_self_play/);
+  });
+
   it("collects the named files once, and names those that it cannot", async () => {
     const { l, w } = (await startNodes("l", "w")).all;
     w.write("models/candidate_x.pth", "model");

@@ -2,6 +2,7 @@
 
 import { type ChildProcess, execFile, execFileSync, spawn } from "node:child_process";
 import * as fs from "node:fs";
+import { tmpdir } from "node:os";
 import { dirname, join } from "node:path";
 import { copierProgram, renderRules } from "../../../components/copies/part";
 import { copiesSettings } from "../../../components/fleet/settings/features/copies";
@@ -60,8 +61,14 @@ export async function end(child: ChildProcess, signal: NodeJS.Signals = "SIGTERM
   await ended;
 }
 
+/** No setting lifts the copier's cap of 85 %, so on a nearly full machine the nodes live in memory. */
+function roomyFolder(): string {
+  const { bavail, blocks } = fs.statfsSync(tmpdir());
+  return bavail < 0.17 * blocks && fs.existsSync("/dev/shm") ? "/dev/shm" : tmpdir();
+}
+
 export class Node {
-  readonly home = temporaryFolder();
+  readonly home = temporaryFolder(roomyFolder());
   readonly service = join(this.home, "ringrift/ai-service");
   readonly folder: string;
 

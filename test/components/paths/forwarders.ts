@@ -39,8 +39,8 @@ export function atTheEnd(close: () => Promise<void> | void): void {
   closers.push(close);
 }
 
-export function temporaryFolder(): string {
-  const folder = fs.mkdtempSync(path.join(os.tmpdir(), "forwarder-"));
+export function temporaryFolder(parent = os.tmpdir()): string {
+  const folder = fs.mkdtempSync(path.join(parent, "forwarder-"));
   closers.push(() => fs.rmSync(folder, { recursive: true, force: true }));
   return folder;
 }

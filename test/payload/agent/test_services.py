@@ -115,6 +115,18 @@ class Runner(unittest.TestCase):
         with open(WORK + "/seen") as stream:
             self.assertEqual(stream.read(), "own planted-value 1 \n")
 
+    def test_a_death_by_name_is_not_blamed_on_memory(self):
+        write(WORK + "/wrapper", "exec sh -c 'sleep 4; kill -9 $$' gumbel")
+        by_name = 'after 15 minutes, the daemon kills a command that has "{}"'
+        for argv, cause in (
+            (["sh", "-c", "kill -9 $$"], "out of memory?"),
+            (["sh", "-c", "kill -9 $$", "data/selfplay"], by_name.format("selfplay")),
+            (["sh", "wrapper"], by_name.format("gumbel")),
+        ):
+            self.start(argv).wait()
+            ending = service_record.load(NAME)["ending"]
+            self.assertEqual(ending, f"was killed by signal 9 ({cause})")
+
     def seen_unless_fault(self):
         offered = {"URL": "offered", "A": "offered", "KEY": "offered"}
         fault = {"id": "x", "file": "job.py", "sign": r"use\(other\)", "environment": offered}

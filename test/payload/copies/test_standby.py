@@ -9,6 +9,7 @@ import sqlite3
 import sys
 import tempfile
 import time
+import types
 import unittest
 from unittest import mock
 
@@ -67,6 +68,13 @@ class OnStandby(unittest.TestCase):
         self.put("transfers.json", {"folders": list(map(str, folders)), "home": str(self.root)})
         self.put("copies.json", {"rules": [], "standby": {"host": "s", "maxAge": 600}})
         self.host, self.store = Host(str(self.root)), Store(str(self.service))
+        disk = mock.patch("shutil.disk_usage", self.disk_usage)
+        disk.start()
+        self.addCleanup(disk.stop)
+
+    def disk_usage(self, _path):
+        """Stands for an empty disk, however full this machine's is."""
+        return types.SimpleNamespace(total=1 << 40, used=0, free=1 << 40)
 
     def put(self, name, value):
         (self.root / name).write_text(json.dumps(value))

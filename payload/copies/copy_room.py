@@ -1,0 +1,108 @@
+"""Decides how full a copy may make a disk, and reserves that room among the host's processes."""
+
+from __future__ import annotations
+
+import contextlib
+import enum
+import fcntl
+import os
+import shutil
+from typing import Iterator
+
+from copies.copy_host import DISK_VARIABLE, Host
+from copies.copy_rules import Problem, size_text
+from copies.copy_staging import locked
+
+# components/ringrift/cleanUp.ts has the same figures.
+CLEAN_UP_PERCENT, CAP_PERCENT = 88, 85
+# The standby's databases leave this much free for the daemon's writes, or 5 % of a smaller disk.
+RESERVE = 1 << 30
+# A reservation is an empty, locked file named reserved-LIMIT-BYTES-KEY in the state folder.
+RESERVATION = "reserved-"
+
+
+class Limit(enum.Enum):
+    """What limits a file's use of the disk."""
+
+    # The standby's small databases need only free bytes.
+    FREE_SPACE = enum.auto()
+    # Champions, and the rescue of a worker's files, stop where the daemon gives a node no work.
+    TEAM = enum.auto()
+    # All other files stop there too, and at CAP_PERCENT at the latest.
+    CAP = enum.auto()
+
+
+def disk_usage(path: str) -> tuple[int, int, int]:
+    """Returns the total, used and available bytes of the disk on which a path would be made."""
+    while not os.path.exists(path):
+        path = os.path.dirname(path)
+    usage = shutil.disk_usage(path)
+    return usage.total, usage.used, usage.free
+
+
+def room_below_cap(path: str) -> int:
+    """Returns the bytes left below the cap. Reserved blocks count as used, as for the clean-up."""
+    total, _, available = disk_usage(path)
+    return total * CAP_PERCENT // 100 - (total - available)
+
+
+def bounds(host: Host, path: str, limit: Limit) -> Iterator[tuple[int, str]]:
+    """Yields each bound on the bytes at a path, with what a larger file would do."""
+    total, used, available = disk_usage(path)
+    disk = f"the disk of {host.name}"
+    if limit is Limit.FREE_SPACE:
+        kept = min(RESERVE, total // 20)
+        yield available - kept, f"leave less than {size_text(kept)} free on {disk}; free some space"
+        return
+    if limit is Limit.CAP:
+        yield (
+            room_below_cap(path),
+            f"take {disk} from {100 * (total - available) // total} % past the cap of"
+            f" {CAP_PERCENT} %, and the daemon deletes games from {CLEAN_UP_PERCENT} %;"
+            " free some space",
+        )
+    # For this limit, the daemon does not count reserved blocks.
+    percent, used_percent = host.disk_percent(), 100 * used // total
+    may_raise = max(percent, used_percent) < CAP_PERCENT
+    yield (
+        min(available, total * percent // 100 - used - 1),
+        f"take {disk} from {used_percent} % to the limit of {percent} %; free some space"
+        + (f", or raise {DISK_VARIABLE} to at most {CAP_PERCENT}" if may_raise else ""),
+    )
+
+
+def reserved_bytes(state: str, limit: Limit) -> int:
+    """Sums up the reservations that count for a limit, and removes those of ended processes."""
+    total = 0
+    for name in os.listdir(state):
+        if not name.startswith(RESERVATION):
+            continue
+        path, (_, kind, size, _) = os.path.join(state, name), name.split("-")
+        with contextlib.suppress(FileNotFoundError), open(path, "rb") as reservation:
+            try:
+                fcntl.flock(reservation, fcntl.LOCK_EX | fcntl.LOCK_NB)
+                os.unlink(path)
+            except BlockingIOError:
+                # A large file stays below the cap, so it must not hold up a small database.
+                if limit is not Limit.FREE_SPACE or kind != Limit.CAP.name:
+                    total += int(size)
+    return total
+
+
+@contextlib.contextmanager
+def reserve(host: Host, path: str, limit: Limit, needed: int, spare: int = 0) -> Iterator[int]:
+    """
+    Reserves `needed` bytes at a path, and as many of `spare` more as fit. Yields the spare bytes
+    that it got. Raises Problem if the needed ones do not fit.
+    """
+    with contextlib.ExitStack() as held:
+        with locked(host.state + "/room.lock"):
+            taken = reserved_bytes(host.state, limit) + needed
+            for room, consequence in bounds(host, path, limit):
+                if room < taken:
+                    raise Problem("disk", f"{size_text(needed)} more would {consequence}")
+                spare = min(spare, room - taken)
+            file = f"{host.state}/{RESERVATION}{limit.name}-{needed + spare}-{os.urandom(8).hex()}"
+            fcntl.flock(held.enter_context(open(file, "wb")), fcntl.LOCK_EX)
+            held.callback(os.unlink, file)
+        yield spare

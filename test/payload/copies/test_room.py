@@ -1,0 +1,147 @@
+"""How full each kind of copy may make a disk that has reserved blocks, as ext4 does."""
+
+import types
+from unittest import mock
+
+from test_manifest import SAMPLES, STANDBY, WithLeader, archive
+from test_standby import ELO, make_database
+
+from copies import copier, copy_send, standby_manifest, standby_move
+from copies.copy_job import Job
+from copies.copy_room import Limit, reserve
+from copies.copy_rules import Problem, Rule
+from copies.standby_job import GamesJob, StandbyJob
+from forwarder.leader.tenure import Tenure
+
+PERCENT, RESERVED = 1 << 20, 5
+CHAMPION, CANDIDATE = "models/canonical_a.pth", "models/candidate_a.pth"
+GAMES, SELFPLAY = "data/games/canonical_a.db", "data/selfplay/a.db"
+GAMES_RULE = Rule("standby_games", [GAMES], [], 60, 1 << 30)
+
+
+class Room(WithLeader):
+    other_files = 0
+
+    def disk_usage(self, _path):
+        files = [one.stat() for one in self.service.rglob("*") if one.is_file()]
+        used = self.other_files + sum({one.st_ino: one.st_size for one in files}.values())
+        free = (100 - RESERVED) * PERCENT - used
+        return types.SimpleNamespace(total=100 * PERCENT, used=used, free=free)
+
+    def percent(self):
+        """Returns the use of the disk as the clean-up sees it."""
+        return 100 - self.disk_usage("").free / PERCENT
+
+    def fill(self, percent, limit=95):
+        self.other_files += int((percent - self.percent()) * PERCENT)
+        (self.service / ".env.local").write_text(f"RINGRIFT_P2P_DISK_WARNING_THRESHOLD={limit}")
+
+    def refusal(self, path, rule=None, into=None):
+        """Copies a file of 2 % of the disk, and returns why that has failed."""
+        self.leader.write(path, archive("x" * 2 * PERCENT))
+        job = Job(self.host, rule or Rule("one", [path], [], 60, 0, into, 1 << 30), self.leader)
+        job.run(float("inf"))
+        return job.troubles[path].error if path in job.troubles else None
+
+    def test_large_files_stop_at_the_cap_although_the_limit_was_raised(self):
+        for path, into in ((SAMPLES, None), (SELFPLAY, "data/in"), (CANDIDATE, "data/in")):
+            self.fill(83.5)
+            self.assertEqual(
+                self.refusal(path, into=into),
+                f"{path}: 2.0 MiB more would take the disk of s from 83 % past the cap of 85 %,"
+                " and the daemon deletes games from 88 %; free some space",
+            )
+            self.fill(82.5)
+            self.assertIsNone(self.refusal(path, into=into))
+
+    def test_a_lower_limit_holds_and_no_higher_one_than_the_cap_is_advised(self):
+        self.fill(74.5, limit=70)
+        self.assertRegex(self.refusal(SAMPLES), "from 69 % to the limit of 70 %.* to at most 85$")
+        self.fill(94.5, limit=90)
+        self.assertRegex(self.refusal(CHAMPION), "limit of 90 %; free some space$")
+
+    def test_champions_and_a_rescue_pass_the_cap(self):
+        self.fill(90)
+        self.assertIsNone(self.refusal(SELFPLAY, copier.COLLECT))
+        self.assertIsNone(self.refusal(CHAMPION))
+
+    def test_a_worker_cannot_pass_a_file_off_as_a_champion(self):
+        self.fill(90)
+        self.assertIn("past the cap", self.refusal(CHAMPION, into="data/in"))
+
+    def test_what_the_cap_refuses_is_named_and_blocks_no_confirmation_or_move(self):
+        self.fill(90)
+        self.leader.write(SAMPLES, archive("samples"))
+        self.leader.write(GAMES, 3)
+        self.assertTrue(self.confirm())
+        self.assertRegex(self.store.record["error"], f"^{SAMPLES}: .* past the cap")
+        standby = STANDBY._replace(games=GAMES_RULE, host="another")
+        old = standby_move.Asked(self.leader, Tenure(1, False, True))
+        with mock.patch.object(standby_move, "latest_leader", return_value=old):
+            self.assertIsNone(standby_move.prefetch(self.host, standby, "l"))
+            standby_move.take_over(self.host, standby, 2)
+        problems = self.host.read("state/copies/restore.json")["problems"]
+        self.assertLessEqual({SAMPLES, GAMES}, {one.partition(":")[0] for one in problems})
+        self.assertEqual(self.rows(self.service / ELO), 5)
+
+    def test_a_restore_passes_the_cap_but_its_second_copy_does_not(self):
+        self.leader.write(SAMPLES, archive("samples"))
+        self.confirm()
+        self.fill(90)
+        self.assertIn(f"no second copy of {SAMPLES} is kept", self.restore())
+        self.assertTrue((self.service / SAMPLES).exists())
+        self.assertFalse((self.service / "data/standby/moves").exists())
+
+    def test_above_the_cap_only_a_deleted_file_keeps_its_previous_version(self):
+        for path in (CHAMPION, SAMPLES):
+            self.leader.write(path, archive(path))
+        self.confirm()
+        self.fill(90)
+        self.leader.write(CHAMPION, archive("second"))
+        (self.leader.folder / SAMPLES).unlink()
+        with mock.patch.object(standby_manifest, "log") as log:
+            self.assertTrue(self.confirm())
+        self.assertIn(f"{CHAMPION}: its previous version is not kept", log.call_args[0][0])
+        kept = (self.service / "data/standby/previous").rglob("*.*")
+        self.assertEqual([one.name for one in kept], ["a.npz"])
+
+    def test_a_store_without_hard_links_counts_its_second_copies(self):
+        self.fill(76)
+        for name in "abcd":
+            self.leader.write(f"data/training/{name}.npz", archive(name * 2 * PERCENT))
+        with mock.patch("os.link", side_effect=PermissionError):
+            self.assertTrue(self.confirm())
+        self.assertEqual(int(self.percent()), 84)
+
+    def test_only_the_standby_s_snapshot_of_games_stops_at_the_cap(self):
+        def send(path, version):
+            make_database(self.service / path, 3, leaves_log=True)
+            with mock.patch.object(copy_send, "run_sender", return_value=0):
+                return copy_send.send_version(self.host, path, version, PERCENT, [])
+
+        self.fill(86)
+        self.assertRaisesRegex(Problem, "past the cap", send, GAMES, "s+")
+        self.assertEqual([send(ELO, "s+"), send(SELFPLAY, "+")], [0, 0])
+        self.put("copies.json", {"standby": {"databases": ["data/games/index.db"]}})
+        self.assertEqual(send("data/games/index.db", "s+"), 0)
+
+    def test_a_comparison_of_games_is_marked_too_because_it_may_take_a_snapshot(self):
+        self.leader.write(GAMES, 3)
+        make_database(self.service / GAMES, 3)
+        StandbyJob(self.host, STANDBY, self.leader).run(float("inf"))
+        with mock.patch.object(self.leader, "has_same") as has_same:
+            GamesJob(self.host, GAMES_RULE, self.leader, is_move=True).run(float("inf"))
+        self.assertEqual(has_same.call_args[0][0].version[0], "s")
+
+    def test_copies_under_way_share_the_room_but_hold_up_no_small_database(self):
+        def take(limit, percent):
+            return reserve(self.host, str(self.service), limit, percent * PERCENT)
+
+        self.fill(80)
+        # A killed process has left this reservation.
+        (self.state / f"copies/reserved-CAP-{50 * PERCENT}-0").touch()
+        with take(Limit.CAP, 3):
+            self.assertRaises(Problem, take(Limit.CAP, 3).__enter__)
+            with take(Limit.FREE_SPACE, 14):
+                self.assertEqual(len(list(self.state.glob("copies/reserved-*"))), 2)
+        self.assertEqual(list(self.state.glob("copies/reserved-*")), [])
