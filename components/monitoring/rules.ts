@@ -3,6 +3,7 @@
 import { parse, stringify } from "yaml";
 import { type FleetPlan } from "../../hosts/plan/types";
 import { DISK_FREE_SHARE } from "../host/notes/disk";
+import { CLEAN_UP_DELETES } from "../ringrift/cleanUp";
 import { readSource } from "../host/sources";
 import { type AlertedMember, memberRules } from "../selfManaged/alertRules";
 import { GPU_IDLE_PERCENT, GPU_STALLED_PERCENT } from "../fleet/work/judge";
@@ -81,6 +82,7 @@ function fillIn(text: string, options: RulesOptions): string {
     VOTERS: String(voters.declared.length),
     QUORUM: String(voters.quorum),
     DISK_FREE_SHARE: String(DISK_FREE_SHARE),
+    CLEAN_UP_DELETES,
     IDLE_PERCENT: String(GPU_IDLE_PERCENT),
     STALLED_PERCENT: String(GPU_STALLED_PERCENT),
     NO_WORK_SECONDS: String(alerts.noWorkMinutes * 60),

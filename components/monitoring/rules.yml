@@ -59,6 +59,7 @@ groups:
         labels: { severity: warning, scope: node }
         annotations:
           summary: "{{ $labels.path }} has {{ $value | humanizePercentage }} left"
+          description: "@CLEAN_UP_DELETES@"
       - alert: GpuUnavailable
         expr: p2p_gpu_healthy == 0
         for: 3m

@@ -128,8 +128,8 @@ work     no jobs, GPU 0 %, memory 35 % of 64 GB, disk 72 %, newest game 20 s old
 jobs     no job process
 no work  disk 72 % full (limit 70 %)
 
-Next:  delete old games and checkpoints, or raise RINGRIFT_P2P_DISK_WARNING_THRESHOLD in p2p:env; to
-       see the disks:
+Next:  delete old games and checkpoints, or raise RINGRIFT_P2P_DISK_WARNING_THRESHOLD in p2p:env to
+       at most 85 (the daemon deletes games from 88 %); to see the disks:
   npx fleet ssh w1 df -h
 `),
     );

@@ -204,7 +204,7 @@ tests:
       - *h1
       - *h2
       - { series: 'p2p_exporter_up{job="node",node="v1"}', values: 0x60 }
-      - { series: 'p2p_disk_free_bytes{job="node",node="v1",path="/"}', values: 5x60 }
+      - { series: 'p2p_disk_free_bytes{job="node",node="v1",path="/"}', values: 14x60 }
       - { series: 'p2p_disk_size_bytes{job="node",node="v1",path="/"}', values: 100x60 }
       - { series: 'p2p_gpu_healthy{job="node",node="v1"}', values: 0x60 }
       - { series: 'p2p_gpu_healthy{job="node",node="h1"}', values: 1x60 }
@@ -254,7 +254,9 @@ tests:
         exp_alerts:
           - exp_labels: { severity: warning, scope: node, job: node, node: v1, path: / }
             exp_annotations:
-              { summary: / has 5% left, runbook_url: "https://example.com/r#disknearlyfull" }
+              summary: / has 14% left
+              description: from 88 % of its data's disk, the daemon deletes selfplay older than seven days, copied or not, and small or merged folders of data/games/synced
+              runbook_url: https://example.com/r#disknearlyfull
       - alertname: GpuUnavailable
         eval_time: 10m
         exp_alerts:

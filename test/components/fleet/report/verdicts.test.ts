@@ -26,11 +26,13 @@ describe("status, preview and the exporter", () => {
   );
 });
 
-it("a disk is nearly full below a tenth of free space", () => {
+it("a disk is nearly full before the daemon's clean-up begins", () => {
   const disk = [
-    { path: "/", freeBytes: 100, totalBytes: 1000 },
-    { path: "/workspace", freeBytes: 99, totalBytes: 1000 },
+    { path: "/", freeBytes: 150, totalBytes: 1000 },
+    { path: "/workspace", freeBytes: 149, totalBytes: 1000 },
     { path: "/virtual", freeBytes: 0, totalBytes: 0 },
   ];
-  expect(diskWarnings({ disk })).toEqual(["the disk of /workspace has less than 10 % free"]);
+  expect(diskWarnings({ disk })).toEqual([
+    "the disk of /workspace has less than 15 % free: from 88 % of its data's disk, the daemon deletes selfplay older than seven days, copied or not, and small or merged folders of data/games/synced",
+  ]);
 });
