@@ -27,7 +27,7 @@ import { describeDrain } from "../../components/drain/text";
 import { type GpuStatus, gpuStatus } from "../../components/host/facts/gpu";
 import { failedChecks } from "../../components/fleet/checks/judge";
 import { type FailedCheck, groupChecks } from "../../components/fleet/checks/text";
-import { diskWarnings } from "../../components/host/notes/disk";
+import { diskWarnings, NO_DATA_GUARD } from "../../components/host/notes/disk";
 import { type DrainFact } from "../../components/host/facts/drain";
 import { type Facts } from "../../components/host/facts";
 import { lacksStartFiles, startWarnings } from "../../components/host/notes/start";
@@ -278,6 +278,7 @@ function warningsOf(
   if (!facts) return first;
   return [
     ...first,
+    ...(facts.lacksDataGuard ? [`${NO_DATA_GUARD}: run up`] : []),
     ...startWarnings(facts),
     ...diskWarnings(facts),
     ...jobWarnings(host, facts),

@@ -104,6 +104,7 @@ export function comparePrepare(spec: PrepareSpec, facts: Facts): Drift[] {
   if (facts.runner !== VENV_PYTHON) {
     drift.push({ what: "interpreter", want: VENV_PYTHON, is: facts.runner ?? "none" });
   }
+  if (facts.lacksDataGuard) drift.push({ what: "data guard", want: "installed", is: "missing" });
   if (facts.lacksRootVenv) drift.push({ what: "root's venv", want: "present", is: "absent" });
   if (facts.isCopy)
     drift.push({ what: "identity", want: "its own", is: "copied with another machine's disk" });

@@ -5,6 +5,9 @@ import { selfManagedHosts } from "../../hosts/plan/selfManaged";
 import { type Feature, type FeatureRun, type Notice } from "../fleet/resources/feature";
 import { type GoalOptions, presentGoal } from "../fleet/resources/goals";
 import { wasDeployed } from "../fleet/membership/dropped";
+import { fatalCommandWarnings } from "../fleet/report/fatalCommands";
+import { NO_DATA_GUARD } from "../host/notes/disk";
+import { writtenBySchema } from "../version";
 import { renderFolder } from "./resources/folder";
 import { awaitingFolders } from "./resources/handover";
 import { judgeMember } from "./member";
@@ -13,6 +16,9 @@ import { type NodeFolder, packFolder } from "./packedFolder";
 import { assumedMachine, macPart } from "./part";
 import { sightingOf } from "./sighting";
 
+/** The folders of these versions install no data guard. */
+const BEFORE_DATA_GUARD = /^0\.[0-5]\./;
+
 export const selfManagedFeature: Feature = (start): Promise<FeatureRun> => {
   const { config, plan, part, previous, now } = start;
   const hosts = config.state === "present" ? selfManagedHosts(part) : [];
@@ -20,8 +26,11 @@ export const selfManagedFeature: Feature = (start): Promise<FeatureRun> => {
   const { paths } = config;
   const folders = new Map<string, NodeFolder>();
   const members = new Map<string, Member>();
+  const lastVersion = writtenBySchema.safeParse(config.scope.lastOutputs["writtenBy"]).data
+    ?.version;
+  const predatesGuard = !lastVersion || BEFORE_DATA_GUARD.test(lastVersion);
   let latest: GoalOptions;
-  const incomplete: string[] = [];
+  const warnings: string[] = [];
   return Promise.resolve({
     part: (host) =>
       host.selfManaged && host.supervisor === "launchd" && paths
@@ -36,7 +45,8 @@ export const selfManagedFeature: Feature = (start): Promise<FeatureRun> => {
         const machine = assumedMachine(host, previous.machines[name], hasDevice);
         const goal = presentGoal(host, latest, machine);
         if (goal.waits !== undefined)
-          incomplete.push(`the folder of ${name} lacks its ${goal.waits}`);
+          warnings.push(`the folder of ${name} lacks its ${goal.waits}`);
+        warnings.push(...fatalCommandWarnings([goal]));
         const folder = renderFolder(host, goal, config);
         folders.set(name, folder);
         const member = judgeMember({
@@ -50,13 +60,15 @@ export const selfManagedFeature: Feature = (start): Promise<FeatureRun> => {
           isPreview: pulumi.runtime.isDryRun(),
         });
         members.set(name, member);
+        if (predatesGuard && previous.hosts[name]?.folder)
+          warnings.push(`until ${name} is installed again, ${NO_DATA_GUARD}`);
       }
       return members;
     },
     register: (tasks) =>
       Promise.resolve(awaitingFolders(tasks, members, plan.coordinator, paths !== null)),
     notices: () =>
-      [...[...members.values()].flatMap(({ advice }) => advice ?? []), ...incomplete].map(
+      [...[...members.values()].flatMap(({ advice }) => advice ?? []), ...warnings].map(
         (reason): Notice => ({ light: "yellow", reason }),
       ),
     outputs(_end, common) {

@@ -5,6 +5,7 @@ from agent.facts import facts
 from agent.journal import MOST_OF_SUCCESS, MOST_OF_VERDICT, Failed, OutOfTime, Run, brief, now, open_log, reply_with
 from agent.network import firewall
 from agent.phases import drain, stage
+from agent.python import data_guard
 from agent.release import built_on, running_jobs
 from agent.services import deadman, undo
 from agent.system import contents, files, machine
@@ -51,6 +52,9 @@ def perform(doing, request, modules, packed):
         guard(doing, lambda run, spec: written_by.admit(run, request.get("allowDowngrade", False)), {})
         if doing.error:
             return
+    # This comes before anything that can fail or be held, such as the check for free space.
+    if doing.phase in ("stage", "prepare"):
+        doing.step(data_guard.STEP, data_guard.converge)
     if doing.node and not machine.is_copy(doing.node):
         machine.remember()
     if doing.phase == "stage":

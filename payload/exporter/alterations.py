@@ -2,6 +2,7 @@
 import sys, time
 from agent import state
 from agent.network import firewall
+from agent.python import data_guard
 from agent.release import release
 from agent.services import support
 from agent.system import contents, files, tools
@@ -56,10 +57,14 @@ def of_firewall():
     return ["firewall rules"] if fact and fact["able"] and fact["state"] != "intact" else []
 
 
+def of_venvs() -> list:
+    return [data_guard.STEP] if data_guard.unguarded_venvs() else []
+
+
 def search(service: "dict | None") -> list:
     """If one check fails, the others still count."""
     found = []
-    for kind in (lambda: of_daemon(service), of_services, of_files, of_tools, of_firewall):
+    for kind in (lambda: of_daemon(service), of_services, of_files, of_tools, of_firewall, of_venvs):
         try:
             found += kind()
         except Exception as error:

@@ -19,7 +19,7 @@ from agent.journal import Failed, Run
 from agent.network import transfers
 from agent.paths import BASE, BIN, DAEMON_LOG, LOG_DIR, PYTHON, VENV
 from agent.phases import absent, secrets_files
-from agent.python import runtime, runtime_build, runtime_switch, venv, wheels
+from agent.python import data_guard, runtime, runtime_build, runtime_switch, venv, wheels
 from agent.release import health, leadership, release, restore_watch
 from agent.services import services, support
 from agent.services.readiness import unready
@@ -34,7 +34,8 @@ def install(run: Run, folder: NodeFolder, python: str, end_jobs: bool) -> None:
     spec = folder.prepare
     programs: dict[str, str] = {}
     is_ready = (
-        run.step("checkout", check_checkout, spec["source"])
+        run.step(data_guard.STEP, data_guard.converge)
+        and run.step("checkout", check_checkout, spec["source"])
         and run.step("programs", find_programs, spec, programs)
         and may_stop(run, folder, end_jobs or not is_restart_due(folder, python))
     )

@@ -45,6 +45,14 @@ it("finds nothing wrong with a new fleet", async () => {
   expect([code, flat.includes("problems")]).toEqual([0, false]);
 });
 
+it("names a host without the data guard, and what a full disk loses all the same", async () => {
+  hosts.change("w1", { lacksDataGuard: true });
+  hosts.change("w2", { disk: [{ path: "/", freeBytes: 14, totalBytes: 100 }] });
+  const { flat } = await fleet("status");
+  expect(flat).toContain("the data guard is missing, so at 88 % disk the daemon can delete all");
+  expect(flat).toContain("from 88 % of its data's disk, the daemon deletes selfplay");
+});
+
 it("fails for a fleet whose jobs all fail only with --strict", async () => {
   lead("a fleet whose jobs all fail");
   const [plain, strict] = await Promise.all([

@@ -9,6 +9,7 @@ import { projectRoot } from "../../cli/projectRoot";
 import { type Connector } from "../../components/host/connector";
 import { type Facts } from "../../components/host/facts";
 import { type ProbeTarget } from "../../components/host/probe/types";
+import { stageScript } from "../../components/host/remoteText";
 import { machineFacts, whyNoLab } from "../../lab/fleet/machineCheck";
 import { eventually } from "../eventually";
 import { remoteConnector } from "../simulation/bridge";
@@ -24,6 +25,7 @@ interface World {
   stop(host: string): Promise<unknown>;
   /** Keeps a release with the variable `BAD` from starting. */
   refuseBadRelease(host: string): Promise<unknown>;
+  removeGuard(host: string): Promise<unknown>;
   fillDisk(host: string): Promise<unknown>;
   freeDisk(host: string): Promise<unknown>;
   close(): Promise<void>;
@@ -37,6 +39,7 @@ function simulation(): Promise<World> {
     stack,
     stop: (host) => Promise.resolve(faults.set(host, "stopped")),
     refuseBadRelease: (host) => Promise.resolve(faults.set(host, "bad release")),
+    removeGuard: (host) => Promise.resolve((stack.hosts.host(host).lacksDataGuard = true)),
     fillDisk: (host) => Promise.resolve(faults.set(host, "full disk")),
     freeDisk: (host) => Promise.resolve(faults.delete(host)),
     close: () => Promise.resolve(),
@@ -74,6 +77,8 @@ async function lab(): Promise<World> {
         host,
         `mkdir ${dropIns} && printf '[Service]\\n%s\\n' 'ExecStartPre=/bin/sh -c "${check}"' > ${dropIns}/test.conf && systemctl daemon-reload`,
       ),
+    removeGuard: (host) =>
+      fleet.on(host, "rm /opt/ringrift-p2p/venv/lib/*/site-packages/p2p_fleet_*"),
     fillDisk: (host) => fleet.lab.break(host, "disk-full"),
     freeDisk: (host) => fleet.lab.heal(host),
     async close() {
@@ -174,6 +179,16 @@ for (const [title, start, obstacle] of [
           health: null,
         });
         expect(await up()).toEqual(["activate ok"]);
+      });
+
+      it("get a missing data guard from prepare, or with the agent", async () => {
+        await world.removeGuard("h2");
+        expect(await up()).toEqual(["prepare ok"]);
+        expect((await factsOfWorker()).lacksDataGuard).toBe(false);
+        await world.removeGuard("h2");
+        expect((await factsOfWorker()).lacksDataGuard).toBe(true);
+        await world.stack.hosts.stage(target.connection, { ...stageScript(), deadline: 60_000 });
+        expect(await world.stack.pending()).toEqual([]);
       });
 
       it("get no command while their disk is full", async () => {

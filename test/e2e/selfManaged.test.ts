@@ -143,6 +143,9 @@ onLab(title, () => {
     await atConsole(`rm ${MODEL}`);
     expect(await trainOnce(fleet.lab, "c1")).toMatchObject({ leader: "h4" });
     expect(await install()).not.toContain("changed");
+    const removeGuard = "rm /opt/ringrift-p2p/venv/lib/*/site-packages/p2p_fleet_data_guard.pth";
+    expect(await atConsole(removeGuard)).toMatch(/exit 0$/);
+    expect(await install()).toContain("install: changed data guard\n");
     expect(await services()).toBe("1");
     expect(await install("--uninstall --end-jobs")).toMatch(/exit 0$/);
     expect(await services()).toBe("0");

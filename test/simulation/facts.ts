@@ -75,7 +75,7 @@ function preparedFacts(host: SimulatedHost): object {
   const { tools = [], services = [], firewall, transfers } = host.prepared ?? {};
   const has = (name: string) => services.some((service) => service.name === name);
   return {
-    ...{ runner: VENV_PYTHON, writtenBy: THIS_VERSION },
+    ...{ runner: VENV_PYTHON, writtenBy: THIS_VERSION, lacksDataGuard: host.lacksDataGuard },
     tools: Object.fromEntries(
       tools.map(({ name, version, sources, wheel }) => [
         name,

@@ -52,6 +52,8 @@ const failed = (error: string): Answer => ({ ok: false, error });
 
 export class SimulatedHost {
   agent: string | null = null;
+  /** True for a venv of 0.5.0, until the agent is staged or `prepare` begins. */
+  lacksDataGuard = false;
   /** Staged texts by digest. */
   readonly contents = new Map<string, string>();
   prepared: PreparePresent | undefined;
@@ -129,6 +131,7 @@ export class SimulatedHost {
   }
 
   private prepare(spec: PrepareSpec): Answer {
+    this.lacksDataGuard = false;
     if (spec.state === "absent") return { ok: true };
     const wanted = spec.source?.commit ?? null;
     if (this.fault === "lock" && this.commit !== null && wanted !== this.commit)

@@ -73,6 +73,7 @@ export class SimulatedHosts implements Connector {
       return Promise.resolve("the agent was not staged");
     if (host.fault === "full disk") return Promise.resolve(NO_SPACE);
     host.agent = digest;
+    host.lacksDataGuard = false;
     host.receive(contents);
     return Promise.resolve(undefined);
   }

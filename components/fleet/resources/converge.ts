@@ -22,7 +22,7 @@ import { type CommonOutputs, type Feature, Features, type RunStart } from "./fea
 import { settleToken, tokenOf } from "./fleetToken";
 import { probeAgain, probeHosts } from "./probe";
 import { progress } from "./progress";
-import { hasWork, stageAll } from "./stage";
+import { guardHeldHosts, hasWork, stageAll } from "./stage";
 import { resultsWithoutProbe } from "./withoutProbe";
 import { findPartialRun, type PartialRun } from "./partialRun";
 import { type PreviousRun, previousRun } from "./previousRun";
@@ -163,8 +163,10 @@ async function makeTasks(
   );
   const own = withoutSplit(onOwnMachines(decided, plan), partial);
   const registered = keepRunningWork(await features.register(own), config.rollout);
-  if (pulumi.runtime.isDryRun()) return registered;
-  return stageAll(registered, connector, config.commandRunner === "plugin");
+  const isPreview = pulumi.runtime.isDryRun();
+  const guarded = await guardHeldHosts(registered, connector, { limit: config.limit, isPreview });
+  if (isPreview) return guarded;
+  return stageAll(guarded, connector, config.commandRunner === "plugin");
 }
 
 /** Holds all tasks if daemons have to change together, but the run leaves some of them out: they would lose contact. */

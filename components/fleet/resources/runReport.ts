@@ -31,6 +31,7 @@ import { TOKEN_MISSING } from "./fleetToken";
 import { judgeLeader } from "../leader/resources/recap";
 import { outcomesOf, withMember } from "./outcomes";
 import { type FleetOutputs, planOutputs } from "./outputs";
+import { fatalCommandWarnings } from "../report/fatalCommands";
 import { predictLeader, retryNotices } from "./predictedEnd";
 import { type PreviousRun } from "./previousRun";
 import { progress } from "./progress";
@@ -96,10 +97,14 @@ export async function report(
     end,
   );
   const times = progress.end();
-  const waiting = start.partial
-    .reasons()
-    .map((text): Notice => ({ light: "yellow", reason: text }));
-  const notices = [...features.notices(), ...waiting];
+  const specs = [...tasks.values()].map(({ prepare, activate }) => ({
+    prepare: prepare.spec,
+    activate: activate.spec,
+  }));
+  const warnings = [...start.partial.reasons(), ...fatalCommandWarnings(specs)].map(
+    (text): Notice => ({ light: "yellow", reason: text }),
+  );
+  const notices = [...features.notices(), ...warnings];
   const problems: Notice[] = reason === undefined ? [] : [{ light: "red", reason }];
   const notWorking = summarizeChecks(failedChecks);
   if (notWorking !== undefined) problems.unshift({ light: "yellow", reason: notWorking });

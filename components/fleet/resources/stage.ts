@@ -5,6 +5,8 @@
 
 import { allowsDowngrade, FORMAT } from "../../version";
 import { nonceOf } from "../commandDecision";
+import { matchesLimit } from "../limit";
+import { NO_DATA_GUARD } from "../../host/notes/disk";
 import { packAgent } from "../../host/agent";
 import { briefOf, type Details as Content, joinDetails } from "../../host/brief";
 import { type Connector } from "../../host/connector";
@@ -29,9 +31,9 @@ function needsAgent(task: Task): boolean {
   return hasWork(task) && (task.facts?.installedAgent !== packAgent().digest || isDowngrade(task));
 }
 
-function isDowngrade({ facts }: Task): boolean {
-  return allowsDowngrade() && (facts?.writtenBy?.format ?? 0) > FORMAT;
-}
+const hasNewerFormat = ({ facts }: Task): boolean => (facts?.writtenBy?.format ?? 0) > FORMAT;
+
+const isDowngrade = (task: Task): boolean => allowsDowngrade() && hasNewerFormat(task);
 
 function mayRefuseTexts({ facts }: Task): boolean {
   return (facts?.disk ?? []).some((disk) => disk.refusesFiles || disk.freeBytes < ROOM_FOR_TEXTS);
@@ -95,6 +97,37 @@ export async function stageAll(
       if (isAhead) return task;
       return { ...task, enclosed: new Map(missing.map(([phase, texts]) => [phase, pack(texts)])) };
     }),
+  );
+}
+
+/**
+ * Gives the data guard to hosts whose `prepare` is held, by copying the agent, which installs it. A host outside the
+ * limit stays untouched. Each of these hosts gets a warning that says what has happened.
+ */
+export function guardHeldHosts(
+  tasks: readonly Task[],
+  connector: Connector,
+  { limit, isPreview }: { readonly limit: readonly string[]; readonly isPreview: boolean },
+): Promise<Task[]> {
+  const guard = async ({ name, connection }: Task): Promise<string> => {
+    if (!matchesLimit(name, limit)) return `${NO_DATA_GUARD}; run up with this host`;
+    if (isPreview) return "up installs the data guard, although the host is held";
+    const failure = await connector.stage(connection, {
+      ...stageScript(),
+      deadline: STAGE_DEADLINE,
+    });
+    return failure === undefined
+      ? "the data guard was installed, although the host is held"
+      : `${NO_DATA_GUARD}; it could not be installed: ${failure}`;
+  };
+  const isDue = (task: Task): boolean =>
+    task.facts?.lacksDataGuard === true &&
+    task.prepare.decision.kind === "waiting" &&
+    !hasNewerFormat(task);
+  return Promise.all(
+    tasks.map(async (task) =>
+      isDue(task) ? { ...task, warnings: [...task.warnings, await guard(task)] } : task,
+    ),
   );
 }
 

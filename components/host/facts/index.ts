@@ -200,6 +200,8 @@ export const factsSchema = z.object({
   checks: checksFact,
   work: workFact,
   proxy: proxyFact,
+  /** One of our venvs would let the daemon's clean-up remove the data folder. */
+  lacksDataGuard: z.boolean().optional(),
   /** Our own supervisord would run on the venv of a user other than root. */
   lacksRootVenv: z.boolean().optional(),
   /** Its firewall counts new connections by address, as for `ufw limit ssh`. */

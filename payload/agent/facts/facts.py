@@ -9,7 +9,7 @@ from agent.journal import now
 from agent.network import firewall, ports, proxy_services, tailnet, transfers
 from agent.paths import BASE, LOG_DIR, MARK, PYTHON, SERVICE, START_SCRIPTS, UNIT
 from agent.phases import drain, stage
-from agent.python import root_python, runtime, venv
+from agent.python import data_guard, root_python, runtime, venv
 from agent.release import built_on, health, history, provider_access, release, running_jobs, upkeep, versions
 from agent.services import handover, linger, program_text, service_systemd, services, support, team_services
 from agent.services.service_own import OPEN
@@ -209,6 +209,7 @@ def collect(request, modules, packed):
     except Exception as error:
         facts["error"] = "imports: %s" % error
     guarded(facts, "jobs", lambda: dict(runtime.fact(request), linger=linger.fact(request["user"])))
+    guarded(facts, "lacksDataGuard", lambda: bool(data_guard.unguarded_venvs()))
     guarded(facts, "lacksRootVenv", lambda: "python" in request and root_python.is_missing(request["python"]))
     guarded(facts, "source", lambda: inspection.commit(request["source"] or request["aiServicePath"], contents.ours(), request["user"]))
     if facts["source"] and "commit" in request and {facts["source"]["commit"], facts["release"].get("goodCommit")} - {None, request["commit"]}:
