@@ -2,12 +2,21 @@
 
 import { faultyCode, rememberedCheckouts } from "../../components/faults/checkouts";
 import { describeCode } from "../../components/faults/notices";
-import { FAULTS } from "../../components/ringrift/faults";
+import {
+  adviceFor,
+  countDiagnosed,
+  idsOf,
+  MEND_TOGETHER,
+  OLD_PATCH_HARM,
+  OLD_PATCH_REMEDY,
+  whyUnmended,
+} from "../../components/ringrift/advice";
+import { type Fault, OLD_PATCH } from "../../components/ringrift/faults";
 import { type Check, reasonOf, skipped, warning } from "./check";
 import { lastOutputs } from "./lastRuns";
 import { type PulumiCall } from "./pulumiCall";
 
-/** Returns one warning for each fault. */
+/** Returns a warning for the patch of 0.5.0, one for each fault that has an edit, and one for all others. */
 export async function checkCode(
   pulumi: PulumiCall,
   stack: string,
@@ -20,10 +29,18 @@ export async function checkCode(
     return [skipped("code", `needs the stack's last run: ${reasonOf(error)}`)];
   }
   const groups = faultyCode(rememberedCheckouts(outputs));
-  return FAULTS.flatMap(({ id, file, consequence, edit }) => {
-    const having = groups.filter(({ faults }) => faults.includes(id));
-    if (having.length === 0) return [];
-    const message = `at the last up, ${describeCode(having)} had the fault ${id}. ${consequence}`;
-    return [warning("code", message, `in ${file}: ${edit}`)];
-  });
+  const { edits, withheld, diagnosed, hasOldPatch } = adviceFor(
+    groups.flatMap(({ faults }) => faults),
+  );
+  const had = (ids: readonly string[], what: string, fix: string): Check =>
+    warning("code", `at the last up, ${describeCode(groups, ids)} had ${what}`, fix);
+  const hadFault = ({ id, consequence }: Fault, fix: string): Check =>
+    had([id], `the fault ${id}. ${consequence}`, fix);
+  const diagnosis = `${countDiagnosed(diagnosed)}: ${idsOf(diagnosed).join(", ")}`;
+  return [
+    ...(hasOldPatch ? [had([OLD_PATCH], OLD_PATCH_HARM, OLD_PATCH_REMEDY)] : []),
+    ...edits.map((fault) => hadFault(fault, `in ${fault.file}: ${fault.edit.text}`)),
+    ...withheld.map((fault) => hadFault(fault, whyUnmended([fault]))),
+    ...(diagnosed.length > 0 ? [had(idsOf(diagnosed), diagnosis, MEND_TOGETHER)] : []),
+  ];
 }

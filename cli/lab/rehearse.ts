@@ -1,4 +1,6 @@
-import { type Command } from "commander";
+import { type Command, Option } from "commander";
+import { adviceFor, idsOf } from "../../components/ringrift/advice";
+import { CLEAN_UP_PERCENT } from "../../components/ringrift/cleanUp";
 import { type Lab } from "../../lab/fleet/lab";
 import { LabError } from "../../lab/fleet/labError";
 import { type Progress } from "../../lab/fleet/progress";
@@ -14,34 +16,47 @@ interface RehearseOptions {
   readonly rounds: string;
   readonly longTraining?: boolean;
   readonly loseLeader?: boolean;
+  readonly fillDisk?: string;
   readonly keep?: boolean;
   readonly json?: boolean;
 }
 
 const MAX_ROUNDS = 10;
+const [MIN_FILL, MAX_FILL] = [CLEAN_UP_PERCENT + 1, 99];
 
 const AFTER = `
 It prints one line for each link: games, export, queued training, candidate,
 evaluation, promotion, model on the workers, and no call to a provider. Your
 checkout is only read.
 
+It shows that jobs run and files move, not that the better model wins. Where
+known faults of your code stop evaluation or promotion, the link is bridged:
+the rehearsal puts the candidate in place itself.
+
 Examples:
   fleet lab rehearse --checkout ../RingRift --python ../ringrift-env
   fleet lab rehearse --checkout ../RingRift --python ../ringrift-env --edit
   fleet lab rehearse --checkout ../RingRift --patch > edits.patch
 
-Exit codes: 0 every link works, 1 a link or the deployment has failed; others as
-for fleet lab.`;
+Exit codes: 0 every link works, or is bridged with --edit; 1 a link or the
+deployment has failed, a link is bridged without --edit, or an edit of --patch
+does not fit; others as for fleet lab.`;
 
 export function rehearseCommand(): Command {
   return labSubcommand("rehearse", "run the daemon and the training loop round on a small lab")
     .option("--checkout <folder>", "your own ai-service (default: the stand-in)")
     .option("--python <folder>", "a venv or conda environment with torch and your packages")
-    .option("--edit", "mend the checkout's known faults in the lab's copy")
-    .option("--patch", "only print these edits as a patch for git apply; needs no lab")
-    .option("--rounds <count>", "how many models are trained and promoted", "1")
+    .option("--edit", "make the edits for the clean-up and for long trainings in the lab's copy")
+    .option("--patch", "only print the advised edits as a patch for git apply; needs no lab")
+    .option("--rounds <count>", "how many models are trained", "1")
     .option("--long-training", "let the first training take over five minutes")
-    .option("--lose-leader", "destroy the leader at the end, and let the standby take over")
+    .addOption(
+      new Option(
+        "--fill-disk [percent]",
+        "fill the disks of leader and standby, and check their data after the daemon's clean-up",
+      ).preset(String(MIN_FILL)),
+    )
+    .option("--lose-leader", "destroy the leader at the end, and play and train with the standby")
     .option("--keep", "leave the lab up afterwards, to read its logs")
     .option("--json", "print the result as JSON")
     .addHelpText("after", AFTER)
@@ -53,22 +68,36 @@ export function rehearseCommand(): Command {
 async function printPatch({ checkout, json }: RehearseOptions): Promise<void> {
   if (checkout === undefined) throw new LabError("input", "--patch needs --checkout");
   const { findAiService } = await import("../../lab/fleet/checkout");
-  const { planEdits, renderPatch } = await import("../../lab/rehearsal/edits");
+  const { findFaults, planEdits, renderPatch } = await import("../../lab/rehearsal/edits");
+  const { renderCautions } = await import("../../lab/rehearsal/report");
   const folder = findAiService(checkout);
-  const edits = planEdits(folder);
-  const patch = renderPatch(edits, folder);
-  const faults = edits.found.map(({ id }) => id);
-  const unfit = edits.unfit.map(({ id }) => id);
-  process.stdout.write(json ? `${JSON.stringify({ faults, unfit, patch }, null, 2)}\n` : patch);
-  if (faults.length === 0) process.stderr.write("The checkout has none of the known faults.\n");
+  const faults = findFaults(folder);
+  const advice = adviceFor(faults);
+  const edits = planEdits(folder, advice.edits);
+  const unfit = idsOf(edits.unfit);
+  const patch = unfit.length === 0 ? renderPatch(edits, folder) : "";
+  const result = { faults, unfit, withheld: idsOf(advice.withheld), patch };
+  process.stdout.write(json ? `${JSON.stringify(result, null, 2)}\n` : patch);
+  const say = (line: string) => process.stderr.write(`${line}\n`);
+  if (faults.length === 0) say("The checkout has none of the known faults.");
+  else if (advice.edits.length === 0) say("No edit is advised for this checkout.");
   for (const { id, file, edit } of edits.unfit)
-    process.stderr.write(`The patch lacks ${id}, because ${file} has changed around it. ${edit}\n`);
+    say(`No patch is printed, because ${file} has changed around ${id}. ${edit.text}`);
+  renderCautions(advice).forEach(say);
   if (unfit.length > 0) process.exitCode = 1;
+}
+
+function fillPercent(text: string): number {
+  const percent = positive("--fill-disk", text);
+  if (percent < MIN_FILL || percent > MAX_FILL)
+    throw new LabError("input", `--fill-disk: expected ${MIN_FILL} to ${MAX_FILL}, got ${text}`);
+  return percent;
 }
 
 async function rehearseOnLab(options: RehearseOptions): Promise<void> {
   const rounds = positive("--rounds", options.rounds);
   if (rounds > MAX_ROUNDS) throw new LabError("input", `--rounds: expected at most ${MAX_ROUNDS}`);
+  const diskPercent = options.fillDisk === undefined ? undefined : fillPercent(options.fillDisk);
   const { findAiService } = await import("../../lab/fleet/checkout");
   const { readPython } = await import("../../lab/fleet/python");
   const { rehearse } = await import("../../lab/rehearsal/rehearse");
@@ -83,7 +112,7 @@ async function rehearseOnLab(options: RehearseOptions): Promise<void> {
     process.exit(130);
   });
   const result = await rehearse({
-    ...{ id: options.id, checkout, python, rounds, progress: shown },
+    ...{ id: options.id, checkout, python, rounds, diskPercent, progress: shown },
     edits: options.edit === true,
     longTraining: options.longTraining === true,
     losesLeader: options.loseLeader === true,
@@ -94,7 +123,8 @@ async function rehearseOnLab(options: RehearseOptions): Promise<void> {
     options.json ? `${JSON.stringify(result, null, 2)}\n` : renderRehearsal(result),
   );
   if (options.keep) process.stderr.write("The lab is still up. End it with: npx fleet lab down\n");
-  else if (!result.ok) process.stderr.write("To read the hosts' logs, run it again with --keep.\n");
+  else if (result.links.some(({ state }) => state === "failed"))
+    process.stderr.write("To read the hosts' logs, run it again with --keep.\n");
   if (!result.ok) process.exitCode = 1;
 }
 

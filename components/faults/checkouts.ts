@@ -9,7 +9,7 @@ import { text } from "../untrusted";
 export interface Checkout {
   /** The commit; null where the folder is not in a git repository. */
   readonly commit: string | null;
-  /** IDs of `FAULTS`. */
+  /** IDs of `FAULT_SIGNS`. */
   readonly faults: readonly string[];
 }
 

@@ -1,11 +1,16 @@
 /** Names the known faults of the team's code, and gives the loop its evaluations where the code allows that. */
 
 import { type DeployHostPlan, type FleetPlan } from "../../hosts/plan/types";
-import { type Feature, type FeatureRun, type RunStart } from "../fleet/resources/feature";
+import {
+  type Feature,
+  type FeatureRun,
+  type Notice,
+  type RunStart,
+} from "../fleet/resources/feature";
 import { type Facts } from "../host/facts";
 import { checkoutOf, type Checkouts, faultyCode, rememberedCheckouts } from "./checkouts";
 import { daemonUrl, withEvaluations, withholdingHosts } from "./evaluations";
-import { evaluationNotices, faultNotices } from "./notices";
+import { evaluationNotices, faultNotices, oldPatchWarnings } from "./notices";
 import { checkoutsAfterRun } from "./resources";
 
 type Seen = ReadonlyMap<string, Facts | undefined>;
@@ -47,7 +52,10 @@ export const faultsFeature: Feature = (start): Promise<FeatureRun> => {
       const unknown = deployedIn(plan).flatMap(({ name }) => (checkouts.has(name) ? [] : name));
       const state = { config, plan, leader, checkouts, withheldFor, unknown };
       const reasons = [...faultNotices(checkouts), ...evaluationNotices(state)];
-      return reasons.map((reason) => ({ light: "green", reason }));
+      return [
+        ...oldPatchWarnings(checkouts).map((reason): Notice => ({ light: "yellow", reason })),
+        ...reasons.map((reason): Notice => ({ light: "green", reason })),
+      ];
     },
     // Also an empty list: an output that only the update has would violate a saved plan.
     outputs: () => Promise.resolve({ codeFaults: faultyCode(checkouts) }),

@@ -6,30 +6,56 @@ import { hostsOf } from "../fleet/settings/features/serviceWarnings";
 import { type FleetSettings } from "../fleet/settings/fleetSettings";
 import { isLoop } from "../host/notes/loop";
 import { LEADER_URL, QUEUE_FILE } from "../ringrift/evaluations";
-import { WRONG_FILE } from "../ringrift/faults";
+import {
+  adviceFor,
+  countDiagnosed,
+  FAULTS_PAGE,
+  idsOf,
+  MEND_TOGETHER,
+  OLD_PATCH_HARM,
+  OLD_PATCH_REMEDY,
+  whyUnmended,
+} from "../ringrift/advice";
+import { OLD_PATCH, WRONG_FILE } from "../ringrift/faults";
 import { type Checkouts, faultyCode, type FaultyCode } from "./checkouts";
 import { daemonUrl, withWrongFile } from "./evaluations";
-
-export const FAULTS_PAGE = "docs/troubleshoot/ringrift.md";
 
 const SETTING = "p2p:ringrift.evaluations";
 const names = (hosts: readonly string[]): string => hostList([...hosts].sort(), 3);
 
-/** Returns a text such as `commit 2aa9f89b0c1d on h1, h2`. */
-export function describeCode(groups: readonly FaultyCode[]): string {
+/** Names the code that has any of these faults, such as `commit 2aa9f89b0c1d on h1, h2`. */
+export function describeCode(all: readonly FaultyCode[], ids: readonly string[]): string {
+  const groups = all.filter(({ faults }) => ids.some((id) => faults.includes(id)));
   const commits = new Set(groups.map(({ commit }) => commit));
   const [commit] = commits;
   const code = commits.size === 1 && commit ? `commit ${commit.slice(0, 12)}` : "the code";
   return `${code} on ${names(groups.flatMap(({ hosts }) => hosts))}`;
 }
 
-/** Returns one line, or none if no host has a known fault. */
+/** Returns at most one line each for the advised edits, the withheld ones, and the diagnosis. */
 export function faultNotices(checkouts: Checkouts): string[] {
   const groups = faultyCode(checkouts);
-  const ids = [...new Set(groups.flatMap(({ faults }) => faults))];
-  if (ids.length === 0) return [];
-  const count = ids.length === 1 ? "a known fault" : `${ids.length} known faults`;
-  return [`${describeCode(groups)} has ${count}: ${ids.join(", ")}; see ${FAULTS_PAGE}`];
+  // A worker's edit does harm if the leader's code has the scan, so all hosts are judged together.
+  const { edits, withheld, diagnosed } = adviceFor(groups.flatMap(({ faults }) => faults));
+  const lines: string[] = [];
+  if (edits.length > 0)
+    lines.push(
+      `${describeCode(groups, idsOf(edits))} needs an edit for ${idsOf(edits).join(", ")}; see ${FAULTS_PAGE}`,
+    );
+  if (withheld.length > 0)
+    lines.push(`in ${describeCode(groups, idsOf(withheld))}, ${whyUnmended(withheld)}`);
+  if (diagnosed.length > 0)
+    lines.push(
+      `${describeCode(groups, idsOf(diagnosed))} has ${countDiagnosed(diagnosed)}: ${hostList(idsOf(diagnosed), 3)}; ${MEND_TOGETHER}`,
+    );
+  return lines;
+}
+
+/** Returns a warning if any host's code has the patch of 0.5.0. */
+export function oldPatchWarnings(checkouts: Checkouts): string[] {
+  const groups = faultyCode(checkouts);
+  if (!groups.some(({ faults }) => faults.includes(OLD_PATCH))) return [];
+  return [`${describeCode(groups, [OLD_PATCH])} has ${OLD_PATCH_HARM}; ${OLD_PATCH_REMEDY}`];
 }
 
 export interface EvaluationState {
@@ -54,7 +80,7 @@ export function evaluationNotices(state: EvaluationState): string[] {
   const faulty = withWrongFile(checkouts);
   if (loops.some(({ env }) => ({ ...leader.environment, ...env })[LEADER_URL]) && faulty.length > 0)
     return [
-      `your ${LEADER_URL} sends the loop's evaluations to code that evaluates the wrong file (${WRONG_FILE} on ${names(faulty)}), so a model that nobody has played can be promoted; remove the variable, or make the edit in ${FAULTS_PAGE}`,
+      `your ${LEADER_URL} sends the loop's evaluations to code that evaluates the wrong file (${WRONG_FILE} on ${names(faulty)}), so a model that nobody has played can be promoted; remove the variable (${FAULTS_PAGE})`,
     ];
   if (!config.ringrift?.evaluations) return [];
   if (loops.length === 0)

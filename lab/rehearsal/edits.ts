@@ -3,45 +3,44 @@
 import { readFileSync, statSync, writeFileSync } from "node:fs";
 import { basename, join } from "node:path";
 import { createTwoFilesPatch } from "diff";
-import { type Fault, FAULTS } from "../../components/ringrift/faults";
+import { type EditableFault } from "../../components/ringrift/advice";
+import { FAULT_SIGNS, type Sign } from "../../components/ringrift/faults";
 
 export interface Edits {
-  /** The faults that the checkout has. */
-  readonly found: readonly Fault[];
   /** The faults whose edit does not fit the file, because the code around them has changed. */
-  readonly unfit: readonly Fault[];
+  readonly unfit: readonly EditableFault[];
   /** The text of each edited file, by its path below `ai-service`. */
   readonly files: ReadonlyMap<string, { readonly before: string; readonly after: string }>;
 }
 
-const hasFault = (text: string, { sign }: Fault): boolean => new RegExp(sign).test(text);
+/** Line endings are read as a probe reads them. */
+const matches = (text: string, { sign }: Sign): boolean =>
+  new RegExp(sign).test(text.replaceAll("\r\n", "\n"));
 
-/** Returns the text without the fault, or null if one of the changes does not fit. */
-function mend(text: string, fault: Fault): string | null {
-  let result = text;
-  for (const { find, put } of fault.changes) {
-    if (!find.test(result)) return null;
-    result = result.replace(find, put);
-  }
-  return hasFault(result, fault) ? null : result;
+/** Returns the IDs that a probe would report for this `ai-service` folder. */
+export function findFaults(folder: string): string[] {
+  const found = FAULT_SIGNS.filter((sign) => {
+    const path = join(folder, sign.file);
+    return (
+      statSync(path, { throwIfNoEntry: false })?.isFile() &&
+      matches(readFileSync(path, "utf8"), sign)
+    );
+  });
+  return [...new Set(found.map(({ id }) => id))];
 }
 
-/** Reads an `ai-service` folder, and changes nothing in it. */
-export function planEdits(folder: string, faults: readonly Fault[] = FAULTS): Edits {
-  const found: Fault[] = [];
-  const unfit: Fault[] = [];
+/** Makes the edits of faults that an `ai-service` folder has, in memory. */
+export function planEdits(folder: string, faults: readonly EditableFault[]): Edits {
+  const unfit: EditableFault[] = [];
   const files = new Map<string, { before: string; after: string }>();
   for (const fault of faults) {
-    const path = join(folder, fault.file);
-    if (!statSync(path, { throwIfNoEntry: false })?.isFile()) continue;
-    const before = readFileSync(path, "utf8");
-    if (!hasFault(before, fault)) continue;
-    found.push(fault);
-    const after = mend(files.get(fault.file)?.after ?? before, fault);
-    if (after === null) unfit.push(fault);
-    else files.set(fault.file, { before, after });
+    const { file, edit } = fault;
+    const before = readFileSync(join(folder, file), "utf8");
+    const after = (files.get(file)?.after ?? before).replace(edit.find, edit.put);
+    if (matches(after, fault)) unfit.push(fault);
+    else files.set(file, { before, after });
   }
-  return { found, unfit, files };
+  return { unfit, files };
 }
 
 export function applyEdits({ files }: Edits, copy: string): void {

@@ -8,7 +8,7 @@ import { RINGRIFT_COPIES } from "../../components/ringrift/copies";
 import { type Lab } from "../fleet/lab";
 import { LabError } from "../fleet/labError";
 import { inCheckout } from "../fleet/onHosts";
-import { type HostView, type Views } from "./links";
+import { type HostView, type Round, type Views } from "./links";
 import {
   API_CERTIFICATE,
   HOST_FOLDER,
@@ -60,12 +60,15 @@ const REAL_PROGRAMS = {
 const REAL_START_SECONDS = 400;
 const STAND_IN = {
   RINGRIFT_STANDIN_CLAIM_SECONDS: "2",
+  RINGRIFT_STANDIN_CLEAN_UP_SECONDS: "2",
   RINGRIFT_STANDIN_JOBS_SECONDS: "3",
+  RINGRIFT_STANDIN_KILL_AGE_SECONDS: "3",
+  RINGRIFT_STANDIN_KILL_SECONDS: "2",
   RINGRIFT_STANDIN_LOOP_SECONDS: "1",
   RINGRIFT_STANDIN_RENT_SECONDS: "10",
   RINGRIFT_STANDIN_STOP_SECONDS: "1",
   RINGRIFT_STANDIN_PROVIDER_URL: PLAIN_API,
-  // The stand-in is rehearsed as the team's code is with its edits.
+  // The stand-in is rehearsed as the team's code is with the edit for long jobs.
   RINGRIFT_STANDIN_JOB_WAIT_SECONDS: "30000",
 };
 
@@ -107,6 +110,13 @@ export function announce(lab: Lab, turn: Turn): Promise<void> {
     const text = JSON.stringify({ ...turn, plays: host === TRAINER });
     return `echo '${text}' > ${file}.new; mv ${file}.new ${file}`;
   });
+}
+
+/** Makes the leader's candidate its champion, in place of the team's promotion. Returns whether that worked. */
+export async function promoteCandidate(lab: Lab, { leader, config }: Round): Promise<boolean> {
+  const champion = `canonical_${config}.pth`;
+  const script = `cd models && cp candidate_${config}.pth .bridged && mv .bridged ${champion} && sha256sum ${champion} > ${champion}.sha256`;
+  return (await inCheckout(lab, lab.machine(leader), script)) !== null;
 }
 
 /** Looks at every running host. One that cannot be read keeps its view of `earlier`. */

@@ -59,7 +59,7 @@ export interface Round {
 
 /** A link that is `waiting` fails with this text when its time is over. */
 export interface Verdict {
-  readonly state: "ok" | "waiting" | "failed";
+  readonly state: "ok" | "bridged" | "waiting" | "failed";
   readonly text: string;
   readonly found?: Partial<Round>;
 }
@@ -182,17 +182,16 @@ function evaluation(views: Views, round: Round): Verdict {
 export function unplayedChampion(views: Views, round: Round): Verdict | null {
   const champion = championOf(viewOf(views, round.leader), round);
   const isPlayed = notesOf(views, "played").some(({ sha256 }) => sha256 === champion);
-  if (champion === undefined || isPlayed) return null;
+  // An earlier round has judged its own champion, or has put it in place itself.
+  if (champion === undefined || isPlayed || champion === championOf(round.before, round))
+    return null;
   return failed(`${short(champion)} was promoted, but was never played`);
 }
 
 function promotion(views: Views, round: Round): Verdict {
   const view = viewOf(views, round.leader);
-  const match = notedNow(views, round, "match").at(-1);
   if (championOf(view, round) === round.candidate)
-    return ok(
-      `the champion is ${short(round.candidate)}, the file that was played${match ? ` (${match.text})` : ""}`,
-    );
+    return ok(`the champion is ${short(round.candidate)}, the file that was played`);
   const misnamed = Object.keys(view.models).find(
     (name) => name.startsWith("canonical_") && view.models[name] === round.candidate,
   );

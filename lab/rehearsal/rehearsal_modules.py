@@ -137,7 +137,7 @@ def record_what_is_played(module: ModuleType) -> None:
 
 @after_import("app.coordination.auto_promotion_daemon")
 def promote_on_few_games(module: ModuleType) -> None:
-    """Overrules the gates that need real games or a history, and notes a match that was won."""
+    """Overrules the gates that need real games or a history."""
     override_fields(
         module.AutoPromotionConfig,
         quality_gate_enabled=False,
@@ -145,12 +145,3 @@ def promote_on_few_games(module: ModuleType) -> None:
         velocity_gate_enabled=False,
         promotion_cooldown_seconds=0.0,
     )
-    gate = module.AutoPromotionDaemon._check_head_to_head_gate
-
-    async def noted_gate(self: object, candidate: object) -> tuple[bool, str]:
-        passed, reason = await gate(self, candidate)
-        if passed:
-            note("match", text=reason)
-        return passed, reason
-
-    module.AutoPromotionDaemon._check_head_to_head_gate = noted_gate

@@ -3,14 +3,16 @@
 import { existsSync } from "node:fs";
 import { join } from "node:path";
 import { projectRoot } from "../../cli/projectRoot";
+import { adviceFor, idsOf } from "../../components/ringrift/advice";
+import { FAULTS } from "../../components/ringrift/faults";
 import { Lab } from "../fleet/lab";
 import { LabError } from "../fleet/labError";
 import { type Progress } from "../fleet/progress";
 import { withDaemonPackages } from "../fleet/requirements";
 import { type SharedPython } from "../fleet/sharedPython";
-import { applyEdits, planEdits } from "./edits";
+import { applyEdits, findFaults, planEdits } from "./edits";
 import { addToCheckout, announce, ownFile, stackSettings, startProviders } from "./hosts";
-import { type Rehearsal, SMALLER } from "./report";
+import { describeFault, hasPassed, type Rehearsal, SMALLER } from "./report";
 import { configOf, Rounds } from "./rounds";
 
 export interface RehearsalOptions {
@@ -22,6 +24,8 @@ export interface RehearsalOptions {
   readonly edits: boolean;
   readonly rounds: number;
   readonly longTraining: boolean;
+  /** How full the disks are made for the daemon's clean-up. @default they are not filled */
+  readonly diskPercent?: number;
   readonly losesLeader: boolean;
   /** Whether the lab stays up afterwards. */
   readonly keepsLab: boolean;
@@ -46,8 +50,13 @@ export async function rehearse(options: RehearsalOptions): Promise<Rehearsal> {
       "input",
       "--python: the checkout trains with torch, so name an environment that has it (docs/start/lab.md)",
     );
-  const edits = planEdits(checkout);
-  const open = options.edits ? edits.unfit : edits.found;
+  const ids = findFaults(checkout);
+  const advice = adviceFor(ids);
+  const tried = options.edits ? [...advice.edits, ...advice.withheld] : [];
+  const edits = planEdits(checkout, tried);
+  const applied = idsOf(tried.filter((fault) => !edits.unfit.includes(fault)));
+  const found = FAULTS.filter(({ id }) => ids.includes(id));
+  const open = found.filter(({ id }) => !applied.includes(id));
   const trainingSeconds = options.longTraining ? LONG_TRAINING_SECONDS : 0;
 
   const lab = await Lab.up({
@@ -56,7 +65,7 @@ export async function rehearse(options: RehearsalOptions): Promise<Rehearsal> {
     requirements: isReal ? withDaemonPackages([]) : [],
     settings: stackSettings(isReal),
     adjustCheckout: (copy) => {
-      if (options.edits) applyEdits(edits, copy);
+      applyEdits(edits, copy);
       addToCheckout(copy);
     },
   });
@@ -66,18 +75,16 @@ export async function rehearse(options: RehearsalOptions): Promise<Rehearsal> {
     const config = configOf(isReal);
     await announce(lab, { round: 1, link: "games", config, dataBytes: 0, trainingSeconds });
     await options.deploy(lab);
-    const { rounds, losesLeader } = options;
-    const plan = { isReal, rounds, losesLeader, trainingSeconds, faults: open };
+    const { rounds, diskPercent, losesLeader } = options;
+    const plan = { isReal, rounds, diskPercent, losesLeader, trainingSeconds, faults: open };
     const links = await new Rounds(lab, plan, progress).run();
     return {
-      ok: links.every(({ state }) => state === "ok"),
+      ok: hasPassed(links, options.edits),
       checkout: options.checkout ?? null,
       seconds: Math.round((performance.now() - began) / 1000),
       links,
-      faults: edits.found.map((fault) => {
-        const { id, link, file, consequence, edit } = fault;
-        return { id, link, file, consequence, edit, applied: !open.includes(fault) };
-      }),
+      faults: found.map((fault) => describeFault(fault, advice, applied.includes(fault.id))),
+      hasOldPatch: advice.hasOldPatch,
       smaller: isReal ? SMALLER.real : SMALLER.standIn,
     };
   } finally {

@@ -9,8 +9,12 @@ import { programCommands } from "../fleet/program";
 import { type Progress } from "../fleet/progress";
 import { run } from "../fleet/run";
 import { until } from "../fleet/until";
-import { announce, LEADER, observe, STANDBY, TRAINER } from "./hosts";
+import { bridgeAtOnce, bridgeIfStalled } from "./bridge";
+import { survivesCleanUp } from "./cleanUp";
+import { announce, LEADER, observe, promoteCandidate, STANDBY, TRAINER } from "./hosts";
 import {
+  type HostView,
+  type Link,
   LINKS,
   NO_VIEW,
   type Round,
@@ -27,6 +31,7 @@ export interface RoundsPlan {
   readonly rounds: number;
   /** How long the first training lasts at least. */
   readonly trainingSeconds: number;
+  readonly diskPercent: number | undefined;
   readonly losesLeader: boolean;
   /** The faults that the hosts' code still has. */
   readonly faults: readonly Fault[];
@@ -34,6 +39,13 @@ export interface RoundsPlan {
 
 const STAND_IN_SECONDS = 180;
 const TAKEOVER_SECONDS = 900;
+const CLEAN_UP_SECONDS = 900;
+/** After the loss of the leader, these links go round once more. */
+const UP_TO_CANDIDATE = LINKS.slice(0, LINKS.findIndex(({ name }) => name === "candidate") + 1);
+const NO_COPY: Verdict = {
+  state: "failed",
+  text: `${STANDBY} has confirmed no new copy of the leader's data`,
+};
 const LOSS = "loss of the leader";
 const NOT_REACHED = { state: "skipped", text: "an earlier link has failed" } as const;
 
@@ -53,11 +65,24 @@ export class Rounds {
   ) {}
 
   async run(): Promise<LinkResult[]> {
-    let round = await this.goRound(1);
-    while (round.number < this.plan.rounds && !this.hasFailed())
-      round = await this.goRound(round.number + 1);
-    if (this.plan.losesLeader)
+    const { rounds, diskPercent, losesLeader } = this.plan;
+    // The first round has begun with the deployment, so it starts from nothing.
+    let round = await this.goRound(1, NO_VIEW);
+    while (round.number < rounds && !this.hasFailed())
+      round = await this.goRound(round.number + 1, this.viewOf(LEADER));
+    if (diskPercent !== undefined)
+      this.record(
+        null,
+        "clean-up",
+        this.hasFailed() ? NOT_REACHED : await this.fillDisks(diskPercent),
+      );
+    if (losesLeader) {
+      // The new leader has yet to fetch the earlier games, and they must not count as new ones.
+      const { games } = this.viewOf(LEADER);
       this.record(null, LOSS, this.hasFailed() ? NOT_REACHED : await this.loseLeader(round));
+      const before = { ...this.viewOf(STANDBY), games };
+      await this.goRound(round.number + 1, before, STANDBY, UP_TO_CANDIDATE);
+    }
     await this.look();
     this.record(
       null,
@@ -67,13 +92,16 @@ export class Rounds {
     return this.results;
   }
 
-  private async goRound(number: number): Promise<Round> {
+  private async goRound(
+    number: number,
+    before: HostView,
+    leader = LEADER,
+    links: readonly Link[] = LINKS,
+  ): Promise<Round> {
     const config = configOf(this.plan.isReal);
-    // The first round has begun with the deployment, so it starts from nothing.
-    const before = number === 1 ? NO_VIEW : (this.views.get(LEADER) ?? NO_VIEW);
     const trainingSeconds = number === 1 ? this.plan.trainingSeconds : 0;
-    let round: Round = { number, config, leader: LEADER, trainer: TRAINER, before };
-    for (const { name, judge, seconds } of LINKS) {
+    let round: Round = { number, config, leader, trainer: TRAINER, before };
+    for (const { name, judge, seconds } of links) {
       if (this.hasFailed()) {
         const unplayed = name === "promotion" ? unplayedChampion(this.views, round) : null;
         this.record(number, name, unplayed ?? NOT_REACHED);
@@ -83,20 +111,47 @@ export class Rounds {
       await announce(this.lab, { round: number, link: name, config, dataBytes, trainingSeconds });
       const limit = this.plan.isReal ? seconds : STAND_IN_SECONDS;
       const extra = name === "candidate" ? trainingSeconds : 0;
-      const verdict = await this.waitFor(name, limit + extra, (views) => judge(views, round));
+      const { faults } = this.plan;
+      let verdict =
+        bridgeAtOnce(name, faults, this.results.at(-1)?.state === "bridged") ??
+        bridgeIfStalled(
+          name,
+          faults,
+          await this.waitFor(name, limit + extra, (views) => judge(views, round)),
+        );
+      if (name === "promotion" && verdict.state === "bridged")
+        verdict = await this.promote(round, verdict);
       round = { ...round, ...verdict.found };
       this.record(number, name, verdict);
     }
     return round;
   }
 
+  /** Does the work of a bridged promotion, unless the team's code has promoted a model unplayed. */
+  private async promote(round: Round, { text }: Verdict): Promise<Verdict> {
+    const unplayed = unplayedChampion(await this.look(), round);
+    if (unplayed) return unplayed;
+    return (await promoteCandidate(this.lab, round))
+      ? { state: "bridged", text: `${text}, so the rehearsal has made the candidate the champion` }
+      : { state: "failed", text: `the candidate could not be put in place on ${round.leader}` };
+  }
+
+  private async fillDisks(percent: number): Promise<Verdict> {
+    if (!(await this.standbyCopies())) return NO_COPY;
+    this.progress.detail(`waiting for the daemon's clean-up at ${percent} %`);
+    return survivesCleanUp(
+      this.lab,
+      percent,
+      this.plan.isReal ? CLEAN_UP_SECONDS : STAND_IN_SECONDS,
+    );
+  }
+
   /** Destroys the leader once the standby has a copy, and runs `fleet repair` as a timer would. */
   private async loseLeader(round: Round): Promise<Verdict> {
-    const before = this.views.get(LEADER) ?? NO_VIEW;
-    if (!(await this.standbyCopies()))
-      return { state: "failed", text: `${STANDBY} has confirmed no new copy of the leader's data` };
+    const before = this.viewOf(LEADER);
+    if (!(await this.standbyCopies())) return NO_COPY;
     await this.look();
-    this.lost = new Map([[LEADER, this.views.get(LEADER) ?? NO_VIEW]]);
+    this.lost = new Map([[LEADER, this.viewOf(LEADER)]]);
     await this.lab.recreate(LEADER);
     await this.lab.break(LEADER, "off");
     return this.waitFor(LOSS, TAKEOVER_SECONDS, async (views) => {
@@ -152,6 +207,10 @@ export class Rounds {
   private async look(): Promise<Views> {
     this.views = await observe(this.lab, configOf(this.plan.isReal), this.views);
     return this.views;
+  }
+
+  private viewOf(host: string): HostView {
+    return this.views.get(host) ?? NO_VIEW;
   }
 
   private hasFailed(): boolean {

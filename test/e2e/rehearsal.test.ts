@@ -1,23 +1,37 @@
 /** `fleet lab rehearse` on the stand-in, which has the behaviours of the team's daemon and loop that the round depends on. */
 
+import { cpSync, mkdirSync, mkdtempSync, rmSync, writeFileSync } from "node:fs";
+import { tmpdir } from "node:os";
+import { join } from "node:path";
+import { COPIER } from "../../components/copies/part";
+import { VENV_PYTHON } from "../../components/host/names";
 import { Lab } from "../../lab/fleet/lab";
 import { machineFacts, whyNoLab } from "../../lab/fleet/machineCheck";
-import { LEADER, observe } from "../../lab/rehearsal/hosts";
+import { inCheckout } from "../../lab/fleet/onHosts";
+import { survivesCleanUp } from "../../lab/rehearsal/cleanUp";
+import { LEADER, observe, STANDBY, TRAINER } from "../../lab/rehearsal/hosts";
 import { LINKS } from "../../lab/rehearsal/links";
 import { judgeProviders } from "../../lab/rehearsal/providers";
 import { type Rehearsal } from "../../lab/rehearsal/report";
 import { configOf } from "../../lab/rehearsal/rounds";
 import { fleetAsync, root } from "../cli/run";
-import { isSoak } from "./soak";
+import { soakIt } from "./soak";
 
 const ID = "rehtest";
 const ROUND = LINKS.map(({ name }) => name);
-const [OPTIONS, EXPECTED] = isSoak
-  ? [
-      ["--rounds", "2", "--long-training", "--lose-leader"],
-      [...ROUND, ...ROUND, "loss of the leader"],
-    ]
-  : [[], ROUND];
+const LAST = "no call to a provider";
+
+async function rehearse(...options: string[]) {
+  const words = ["lab", "rehearse", "--id", ID, "--json", ...options];
+  const { code, stdout, stderr } = await fleetAsync(words, root, process.env);
+  const links = stdout === "" ? [] : (JSON.parse(stdout) as Rehearsal).links;
+  return { code, stderr, states: links.map(({ link, state }) => [link, state]) };
+}
+
+function on(host: string, script: string): Promise<string | null> {
+  const lab = Lab.attach(ID);
+  return inCheckout(lab, lab.machine(host), script);
+}
 
 const why = whyNoLab(machineFacts());
 const title = why === null ? "the rehearsal" : `the rehearsal (skipped here: ${why})`;
@@ -26,13 +40,34 @@ const title = why === null ? "the rehearsal" : `the rehearsal (skipped here: ${w
   afterAll(() => Lab.find(ID)?.down());
 
   it("goes round, and no program calls a provider although the hosts have keys", async () => {
-    const words = ["lab", "rehearse", "--id", ID, "--keep", "--json", ...OPTIONS];
-    const { code, stdout, stderr } = await fleetAsync(words, root, process.env);
+    const { code, stderr, states } = await rehearse("--keep", "--fill-disk");
     expect(code === 0 ? "" : stderr).toBe("");
-    const { links } = JSON.parse(stdout) as Rehearsal;
-    expect(links.map(({ link, state }) => [link, state])).toEqual(
-      [...EXPECTED, "no call to a provider"].map((link) => [link, "ok"]),
+    expect(states).toEqual([...ROUND, "clean-up", LAST].map((link) => [link, "ok"]));
+  });
+
+  it("finishes a slow copy of games, while the daemons kill by name", async () => {
+    const hosts = [LEADER, TRAINER];
+    // Each rsync waits until the daemon has killed a younger process that has the word.
+    const slow = `#!/bin/bash\n(exec -a selfplay sleep 100) && exit 1\nexec /usr/bin/rsync "$@"`;
+    for (const host of hosts)
+      await on(host, `cd /usr/local/bin; echo '${slow}' > rsync; chmod +x rsync`);
+    const file = "data/selfplay/gumbel.jsonl";
+    await on(TRAINER, `echo games > ${file}; touch -d '1 minute ago' ${file}`);
+    await on(LEADER, `echo ${file} > wanted`);
+    const result = await on(
+      LEADER,
+      `${VENV_PYTHON} -IB ${COPIER} collect --only ${TRAINER} < wanted; true`,
     );
+    for (const host of hosts) await on(host, "rm /usr/local/bin/rsync");
+    expect(JSON.parse(result ?? "")).toMatchObject({ files: 1, problems: [] });
+  });
+
+  it("would have noticed a clean-up without the data guard", async () => {
+    await on(STANDBY, "rm /opt/ringrift-p2p/venv/lib/*/site-packages/p2p_fleet_data_guard.pth");
+    expect(await survivesCleanUp(Lab.attach(ID), 97, 180)).toEqual({
+      state: "failed",
+      text: `the clean-up at 97 % has deleted the data folder of ${STANDBY}`,
+    });
   });
 
   it("would have noticed a call to a provider", async () => {
@@ -42,6 +77,42 @@ const title = why === null ? "the rehearsal" : `the rehearsal (skipped here: ${w
     expect(judgeProviders(await observe(lab, configOf(false)))).toMatchObject({
       state: "failed",
       text: expect.stringContaining(`${host}: vastai create instance 1`) as unknown,
+    });
+  });
+
+  describe("on a new lab", () => {
+    beforeEach(() => Lab.find(ID)?.down());
+
+    soakIt(
+      "goes round twice with a long training, and once more after the loss of the leader",
+      async () => {
+        const { code, stderr, states } = await rehearse(
+          "--rounds",
+          "2",
+          "--long-training",
+          "--lose-leader",
+        );
+        expect(code === 0 ? "" : stderr).toBe("");
+        const links = [...ROUND, ...ROUND, "loss of the leader", ...ROUND.slice(0, 4), LAST];
+        expect(states).toEqual(links.map((link) => [link, "ok"]));
+      },
+    );
+
+    it("bridges what a known fault stops, and goes on to the workers", async () => {
+      const checkout = mkdtempSync(join(tmpdir(), "faulty-"));
+      cpSync(join(root, "lab/daemon"), checkout, { recursive: true });
+      const folder = join(checkout, "scripts/p2p/work_executors");
+      mkdirSync(folder);
+      // These lines are the sign of wrong-file, for which the loop's evaluations are withheld.
+      writeFileSync(
+        join(folder, "gauntlet_executor.py"),
+        "no_model_path\nreturn False\nlogger.info\n",
+      );
+      const { code, states } = await rehearse("--checkout", checkout).finally(() =>
+        rmSync(checkout, { recursive: true }),
+      );
+      const stateOf = (link: string) => (/evaluation|promotion/.test(link) ? "bridged" : "ok");
+      expect([code, states]).toEqual([1, [...ROUND, LAST].map((link) => [link, stateOf(link)])]);
     });
   });
 });

@@ -4,7 +4,7 @@ import { daemonUrl } from "../../../components/faults/evaluations";
 import { evaluationNotices } from "../../../components/faults/notices";
 import { FLEET_TYPE, packRecord } from "../../../components/fleet/record";
 import { codeFaultsFact, FAULT_SIGNS } from "../../../components/host/facts/codeFaults";
-import { FAULTS, WRONG_FILE } from "../../../components/ringrift/faults";
+import { FAULTS, OLD_PATCH, RATING_SCAN, WRONG_FILE } from "../../../components/ringrift/faults";
 import { type DeployHostPlan, type FleetPlan } from "../../../hosts/plan/types";
 import { planOf } from "../host/plans";
 import { readServices } from "../services/read";
@@ -18,7 +18,7 @@ it("has only signs that Python compiles, because a probe would fail on another",
 print(len([re.compile(one["sign"]) for one in json.load(sys.stdin)]))`;
   const input = JSON.stringify(FAULT_SIGNS);
   const count = execFileSync("python3", ["-W", "error", "-c", script], { input, encoding: "utf8" });
-  expect(Number(count)).toBe(FAULTS.length);
+  expect(Number(count)).toBe(FAULT_SIGNS.length);
 });
 
 describe("the loop's evaluations", () => {
@@ -60,16 +60,31 @@ describe("fleet doctor", () => {
   };
 
   it("gives the consequence and the edit of each fault that the last run has found", async () => {
-    const fault = FAULTS.find(({ id }) => id === WRONG_FILE)!;
-    const found = { commit: "c".repeat(40), faults: [WRONG_FILE, "gone"], hosts: ["h1", "h2"] };
+    const fault = FAULTS.find(({ id }) => id === "clean-up")!;
+    const found = { commit: "c".repeat(40), faults: [fault.id, "gone"], hosts: ["h1", "h2"] };
     expect(await checksOf({ codeFaults: [found] })).toEqual([
       {
         name: "code",
         status: "warning",
-        message: `at the last up, commit cccccccccccc on h1, h2 had the fault ${WRONG_FILE}. ${fault.consequence}`,
-        fix: `in ${fault.file}: ${fault.edit}`,
+        message: `at the last up, commit cccccccccccc on h1, h2 had the fault clean-up. ${fault.consequence}`,
+        fix: `in ${fault.file}: ${fault.edit?.text}`,
       },
     ]);
+  });
+
+  it("warns of the old patch, and orders no edit that would decide which model wins", async () => {
+    const faults = [WRONG_FILE, "long-jobs", RATING_SCAN, OLD_PATCH];
+    expect(await checksOf({ codeFaults: [{ commit: null, faults, hosts: ["h1"] }] })).toMatchObject(
+      [
+        { status: "warning", fix: expect.stringMatching(/^take all of it back, which revives/) },
+        { fix: expect.stringMatching(/^leave long-jobs unmended while the code has rating-scan/) },
+        {
+          message:
+            "at the last up, the code on h1 had 2 known faults of evaluation and promotion: wrong-file, rating-scan",
+          fix: "such faults have to be mended together; see docs/troubleshoot/ringrift.md",
+        },
+      ],
+    );
   });
 
   it("is silent without faults, and goes on without the state", async () => {

@@ -1,7 +1,7 @@
 /** Whole runs on simulated hosts, whose checkouts have the faults of their commits. */
 
 import { type ActivatePresent } from "../../../components/host/spec";
-import { WRONG_FILE } from "../../../components/ringrift/faults";
+import { OLD_PATCH, RATING_SCAN, WRONG_FILE } from "../../../components/ringrift/faults";
 import { SimulatedStack, withoutWaiting } from "../../simulation/stack";
 
 const [SOUND, FAULTY] = ["a".repeat(40), "b".repeat(40)];
@@ -81,7 +81,7 @@ it("names the faults of the commit that it has just deployed, and leaves them to
   await run(SOUND);
   const { notices, offered, codeFaults } = await settle(FAULTY);
   expect(notices).toEqual([
-    `commit bbbbbbbbbbbb on h1, h2, h3 and 2 more has a known fault: ${WRONG_FILE}; see docs/troubleshoot/ringrift.md`,
+    `commit bbbbbbbbbbbb on h1, h2, h3 and 2 more has a known fault of evaluation and promotion: ${WRONG_FILE}; such faults have to be mended together; see docs/troubleshoot/ringrift.md`,
     withheldFor("h1, h2, h3 and 2 more"),
   ]);
   expect(offered).toEqual(["h1 team-own"]);
@@ -158,4 +158,24 @@ it("warns of the user's own variables", async () => {
 it("says so if no service runs the loop on the leader", async () => {
   const { offered, notices } = await run(SOUND, { services: { own: { ...LOOP, hosts: "h4" } } });
   expect([offered, notices]).toEqual([[], [expect.stringContaining("has no effect")]]);
+});
+
+it("advises the edit for long jobs only once no host has the scan of ratings", async () => {
+  const adviceWith = async (...ofLeader: string[]) => {
+    stack.hosts.moreFacts = (name) => ({
+      codeFaults: name === "h1" ? ofLeader : ["clean-up", "long-jobs"],
+    });
+    return (await stack.up()).said;
+  };
+  const withScan = await adviceWith(RATING_SCAN);
+  expect(withScan).toContain("needs an edit for clean-up; see");
+  expect(withScan).toContain("leave long-jobs unmended while the code has rating-scan: a long");
+  expect(await adviceWith()).toContain("needs an edit for clean-up, long-jobs; see");
+});
+
+it("is yellow while a host has the patch of 0.5.0", async () => {
+  stack.hosts.moreFacts = (name) => ({ codeFaults: name === "h2" ? [OLD_PATCH] : [] });
+  const { recap, said } = await stack.up();
+  expect(recap.light).toBe("yellow");
+  expect(said).toContain("the code on h2 has the patch of p2p-fleet 0.5.0, with which chance");
 });

@@ -3,13 +3,17 @@ import { mkdirSync, mkdtempSync, readFileSync, rmSync, writeFileSync } from "nod
 import { tmpdir } from "node:os";
 import { dirname, join } from "node:path";
 import { projectRoot } from "../../../cli/projectRoot";
-import { planEdits } from "../../../lab/rehearsal/edits";
+import { findFaults } from "../../../lab/rehearsal/edits";
 
-// These invented files have only the lines by which three faults are recognised.
+// These invented files have only the lines by which five faults are recognised.
 const LOOPS = "scripts/p2p/loops/job_loops.py";
 const PROMOTER = "app/coordination/auto_promotion_daemon.py";
 const FILES = {
   "scripts/p2p_orchestrator.py": "",
+  "scripts/disk_monitor.py":
+    'deprecated_dirs = [\n    "old",\n    os.path.join(ringrift_path, "data"),  # x\n]\n',
+  "scripts/p2p/work_executors/training_executor.py":
+    "def run():\n    model_file = folder / model_filename\n    if model_file.exists():\n        pass\n",
   [LOOPS]:
     'class Puller:\n    def __init__(self):\n        super().__init__(\n            name="worker_pull",\n        )\n',
   [PROMOTER]: `async def scan(self, models_dir):
@@ -37,30 +41,59 @@ beforeEach(() => {
 });
 afterEach(() => rmSync(root, { recursive: true }));
 
-it("prints a patch that git applies, after which no fault is left", () => {
-  expect(planEdits(service()).found.map(({ id }) => id)).toEqual([
+/** Applies the printed patch, and returns what was said beside it. */
+function applyPatch(): string {
+  const before = findFaults(service());
+  const { stdout, stderr, status } = rehearse("--checkout", root, "--patch");
+  expect([status, findFaults(service())]).toEqual([0, before]);
+  const applied = spawnSync("git", ["apply"], { cwd: root, input: stdout, encoding: "utf8" });
+  expect(applied).toMatchObject({ status: 0, stderr: "" });
+  return stderr;
+}
+
+it("patches only the clean-up while the code has the scan of ratings, and says why", () => {
+  expect(applyPatch()).toContain("leave long-jobs and old-candidate unmended while the code has");
+  expect(findFaults(service())).toEqual([
     "long-jobs",
+    "old-candidate",
     "wrong-name",
     "rating-scan",
   ]);
-  const { stdout, status } = rehearse("--checkout", root, "--patch");
-  expect(status).toBe(0);
-  expect(readFileSync(join(service(), LOOPS), "utf8")).toBe(FILES[LOOPS]);
+  expect(readFileSync(join(service(), PROMOTER), "utf8")).toBe(FILES[PROMOTER]);
+});
 
-  const applied = spawnSync("git", ["apply"], { cwd: root, input: stdout, encoding: "utf8" });
-  expect(applied).toMatchObject({ status: 0, stderr: "" });
+it("patches all three without that scan", () => {
+  write(PROMOTER, "");
+  expect([applyPatch(), findFaults(service())]).toEqual(["", []]);
   expect(readFileSync(join(service(), LOOPS), "utf8")).toContain(
     "            run_timeout=30000,\n",
   );
-  expect(planEdits(service()).found).toEqual([]);
 });
 
-it("names a fault whose edit no longer fits, and keeps the other edits", () => {
+it("prints no patch if one edit does not fit", () => {
+  write(PROMOTER, "");
   write(LOOPS, 'super().__init__(name="worker_pull")\n');
-  const { stdout, stderr, status } = rehearse("--checkout", root, "--patch");
-  expect(status).toBe(1);
-  expect(stderr).toContain(`The patch lacks long-jobs, because ${LOOPS} has changed around it.`);
-  expect(stdout.match(/^\+\+\+ .*/gm)).toEqual([`+++ b/ai-service/${PROMOTER}`]);
+  expect(rehearse("--checkout", root, "--patch")).toMatchObject({
+    status: 1,
+    stdout: "",
+    stderr: expect.stringContaining(`No patch is printed, because ${LOOPS} has changed around`),
+  });
+  const { stdout } = rehearse("--checkout", root, "--patch", "--json");
+  expect(JSON.parse(stdout)).toMatchObject({ unfit: ["long-jobs"], patch: "" });
+});
+
+it("takes a line that is commented out for mended", () => {
+  write("scripts/disk_monitor.py", FILES["scripts/disk_monitor.py"].replace("os.", "# os."));
+  expect(findFaults(service())).not.toContain("clean-up");
+});
+
+it.each([
+  [PROMOTER, "return  # A rating belongs to a name, so it says nothing about this file.\n"],
+  [PROMOTER, "effective_min_elo > 0\r\n    and not self.config.head_to_head_enabled\r\n"],
+  ["app/training/game_gauntlet.py", "a_is_alone = index % 2 == 0\n"],
+])("recognises a part of the patch of 0.5.0 in %s", (file, text) => {
+  write(file, text);
+  expect(applyPatch()).toContain("The checkout has the patch of p2p-fleet 0.5.0");
 });
 
 it("finds an announcement only where it holds the promotion's lock", () => {
@@ -68,9 +101,9 @@ it("finds an announcement only where it holds the promotion's lock", () => {
   const locked = "class C:\n    def _execute_promotion_locked(self, decision):\n        copy()\n";
   const announce = "        self._notify_promotion(decision)\n";
   write(file, `${locked}\n    def later(self, decision):\n${announce}`);
-  expect(planEdits(service()).found.map(({ id }) => id)).not.toContain("held-lock");
+  expect(findFaults(service())).not.toContain("held-lock");
   write(file, locked + announce);
-  expect(planEdits(service()).files.get(file)?.after).toContain("\n        notifier.join(30)\n");
+  expect(findFaults(service())).toContain("held-lock");
 });
 
 it("refuses bad input before it boots a lab", () => {
@@ -81,5 +114,6 @@ it("refuses bad input before it boots a lab", () => {
   };
   expect(said("--checkout", root)).toMatch(/^2 --python: the checkout trains with torch/);
   expect(said("--rounds", "0")).toBe("2 --rounds: expected a positive integer, got 0\n");
+  expect(said("--fill-disk", "80")).toBe("2 --fill-disk: expected 89 to 99, got 80\n");
   expect(said("--patch")).toBe("2 --patch needs --checkout\n");
 });

@@ -1,3 +1,5 @@
+import { FAULTS } from "../../../components/ringrift/faults";
+import { bridgeAtOnce, bridgeIfStalled } from "../../../lab/rehearsal/bridge";
 import {
   type HostView,
   type Job,
@@ -9,7 +11,7 @@ import {
   unplayedChampion,
 } from "../../../lab/rehearsal/links";
 import { changesMachine, judgeProviders } from "../../../lab/rehearsal/providers";
-import { renderRehearsal } from "../../../lab/rehearsal/report";
+import { hasPassed, type LinkResult, renderRehearsal } from "../../../lab/rehearsal/report";
 
 const [OLD, NEW, NEXT] = ["a", "b", "c"].map((digit) => digit.repeat(64)) as [
   string,
@@ -157,24 +159,76 @@ it("prints the verdict, a line for each link, the edits and what was made small"
     consequence: "Bad.",
   } as const;
   const text = renderRehearsal({
-    ...{ ok: false, checkout: "/team", seconds: 600, smaller: ["Eight games."] },
+    ...{
+      ok: false,
+      checkout: "/team",
+      seconds: 600,
+      hasOldPatch: false,
+      smaller: ["Eight games."],
+    },
     links: [
       { ...link, link: "candidate", state: "ok", text: "it is there" },
       { ...link, link: "evaluation", state: "failed", text: "none came", faults: ["wrong-file"] },
       { ...link, link: "promotion", state: "skipped", text: "an earlier link has failed" },
     ],
-    faults: [{ ...fault, edit: "Fetch it.", applied: false }],
+    faults: [fault.id, "clean-up"].map((id) => ({ ...fault, id, edit: "", applied: false })),
   });
   expect(text).toBe(`The rehearsal has failed at: evaluation (10:00 minutes in all).
 
 ok      1. candidate              1:05  it is there
-FAILED  1. evaluation             1:05  none came; edits: wrong-file
+FAILED  1. evaluation             1:05  none came; known faults: wrong-file
 skipped 1. promotion                    an earlier link has failed
 
 The checkout needs these edits; --edit tries them, and --patch prints them:
-  wrong-file (a.py): Fetch it.
+  clean-up (scripts/disk_monitor.py): In \`cleanup_deprecated_data\`, delete \`data\` from the list of old folders.
+The checkout has a known fault of evaluation and promotion; such faults have to be mended together; see docs/troubleshoot/ringrift.md
 
-Made small or overruled:
+A rehearsal cannot show that the better model wins. It replaces or overrules this:
   Eight games.
 `);
+});
+
+describe("a bridge", () => {
+  const having = (...ids: string[]) => FAULTS.filter(({ id }) => ids.includes(id));
+
+  it("spans only a link that cannot work", () => {
+    const spanned = (...ids: string[]) =>
+      LINKS.flatMap(({ name }) => (bridgeAtOnce(name, having(...ids), false) ? name : []));
+    expect(spanned("wrong-file", "no-games", "long-jobs")).toEqual(["evaluation", "promotion"]);
+    expect(spanned("unused-network", "held-lock", "rating-scan")).toEqual([]);
+    expect(bridgeAtOnce("promotion", [], true)?.state).toBe("bridged");
+    expect(bridgeAtOnce("model on the workers", FAULTS, true)).toBeUndefined();
+  });
+
+  it.each([
+    ["promotion", "held-lock", "waiting", "bridged"],
+    ["promotion", "held-lock", "failed", "failed"],
+    ["promotion", "held-lock", "ok", "ok"],
+    ["promotion", "few-games", "waiting", "waiting"],
+    ["evaluation", "held-lock", "waiting", "waiting"],
+    ["candidate", "long-jobs", "waiting", "waiting"],
+  ] as const)("at the %s, with %s, turns %s into %s", (link, id, state, expected) => {
+    expect(bridgeIfStalled(link, having(id), { state, text: "" }).state).toBe(expected);
+  });
+
+  it("is never shown as working, and passes only with --edit", () => {
+    const link: LinkResult = {
+      round: 1,
+      link: "promotion",
+      state: "bridged",
+      seconds: 0,
+      text: "x",
+      faults: [],
+    };
+    expect([hasPassed([link], true), hasPassed([link], false)]).toEqual([true, false]);
+    expect(hasPassed([link, { ...link, state: "failed" }], true)).toBe(false);
+    const rest = { ok: true, checkout: null, seconds: 0, faults: [], smaller: [] };
+    expect(renderRehearsal({ ...rest, hasOldPatch: false, links: [link] })).toMatch(
+      /^Jobs run and files move, but promotion had to be bridged .*\n\nbridged 1. promotion/,
+    );
+  });
+
+  it("leaves a champion that the next round does not take for promoted unplayed", () => {
+    expect(unplayedChampion(new Map([["hub", before]]), round)).toBeNull();
+  });
 });

@@ -1,0 +1,49 @@
+/** What we advise for the faults of a checkout. The recap, `fleet doctor`, the rehearsal and the manual share it. Pure. */
+
+import { type Edit, type Fault, FAULTS, OLD_PATCH, RATING_SCAN } from "./faults";
+
+export const FAULTS_PAGE = "docs/troubleshoot/ringrift.md";
+
+export type EditableFault = Fault & { readonly edit: Edit };
+
+export interface Advice {
+  /** The faults whose edits we advise. */
+  readonly edits: readonly EditableFault[];
+  /** The faults whose edits would do harm in this code. */
+  readonly withheld: readonly EditableFault[];
+  /** The faults of evaluation and promotion, for which we have no edit. */
+  readonly diagnosed: readonly Fault[];
+  readonly hasOldPatch: boolean;
+}
+
+/** @param ids what `FAULT_SIGNS` has found in a checkout */
+export function adviceFor(ids: readonly string[]): Advice {
+  const found = FAULTS.filter(({ id }) => ids.includes(id));
+  const editable = found.filter((fault): fault is EditableFault => fault.edit !== undefined);
+  const withheld = editable.filter(({ link }) => link === "candidate" && ids.includes(RATING_SCAN));
+  return {
+    edits: editable.filter((fault) => !withheld.includes(fault)),
+    withheld,
+    diagnosed: found.filter(({ edit }) => edit === undefined),
+    hasOldPatch: ids.includes(OLD_PATCH),
+  };
+}
+
+export const idsOf = (faults: readonly Pick<Fault, "id">[]): string[] => faults.map(({ id }) => id);
+
+/** Says why the edits of these faults are not advised. */
+export function whyUnmended(faults: readonly Fault[]): string {
+  return `leave ${idsOf(faults).join(" and ")} unmended while the code has ${RATING_SCAN}: a long training would replace the leader's candidate, which that scan can promote unplayed`;
+}
+
+/** Returns a text such as `3 known faults of evaluation and promotion`. */
+export function countDiagnosed({ length }: readonly Fault[]): string {
+  return `${length === 1 ? "a known fault" : `${length} known faults`} of evaluation and promotion`;
+}
+
+export const MEND_TOGETHER = `such faults have to be mended together; see ${FAULTS_PAGE}`;
+
+export const OLD_PATCH_HARM =
+  "the patch of p2p-fleet 0.5.0, with which chance decides who becomes champion, and no model for three or four players is promoted";
+
+export const OLD_PATCH_REMEDY = `take all of it back, which revives the scan of ratings; see ${FAULTS_PAGE}`;
