@@ -119,6 +119,7 @@ if (obstacle !== null) {
       const staged = parseVerdict(box.exec(stageScript(contents)));
       expect(staged.ok && staged.value.steps.map(({ status }) => status)).toEqual([
         "ok",
+        "ok",
         "changed",
         "changed",
         "ok",

@@ -86,6 +86,8 @@ print(json.dumps(${expression}))`;
     cwd: join(__dirname, "..", "..", "..", "payload"),
     input: JSON.stringify(a),
     encoding: "utf8",
+    // The answer has several releases with their programs, which exceed the default of 1 MiB.
+    maxBuffer: 16 << 20,
   });
   expect(stderr).toBe("");
   return JSON.parse(stdout);

@@ -94,7 +94,7 @@ describe("flags", () => {
     expect(node.stdout()).toContain("STAND-IN for the P2P orchestrator");
     const readme = fs.readFileSync(path.join(node.dir, "README.md"), "utf8");
     expect(knobs(readme)).toEqual(knobs(node.stdout()));
-    expect(knobs(readme).length).toBe(36);
+    expect(knobs(readme).length).toBe(39);
   });
 
   it("include every flag of the real daemon", async () => {
