@@ -2,6 +2,7 @@
 
 import { isDeepStrictEqual } from "node:util";
 import { parseDocument } from "yaml";
+import { yamlScalar } from "../hosts/yamlText";
 import { eolAt, eolOf } from "./yamlEdit/change";
 import { indentOf, isJson, written } from "./yamlEdit/setKey";
 import {
@@ -44,7 +45,7 @@ function insert({ text, hosts }: InventoryText, added: ReadonlyMap<string, HostE
   const newline = text[end - 1] === "\n" ? end - 1 : text.indexOf("\n", end);
   const eol = newline < 0 ? eolOf(text) : eolAt(text, newline);
   const lines = [...added].flatMap(([name, entry]) => [
-    `${indent}${name}:`,
+    `${indent}${yamlScalar(name)}:`,
     ...Object.entries(entry).map(([key, value]) => `${indent}  ${key}: ${written(value, hosts)}`),
   ]);
   return newline < 0
@@ -55,7 +56,7 @@ function insert({ text, hosts }: InventoryText, added: ReadonlyMap<string, HostE
 }
 
 function renderFlow(name: string, entry: HostEntry, hosts: Mapping): string {
-  const label = (key: string) => (isJson(hosts) ? JSON.stringify(key) : key);
+  const label = (key: string) => (isJson(hosts) ? JSON.stringify(key) : yamlScalar(key));
   const values = Object.entries(entry).map(([key, value]) => {
     const isWord = value === "true" || value === "false";
     return `${label(key)}: ${isWord ? value : written(value, hosts)}`;
@@ -68,7 +69,7 @@ export function renderHosts(added: ReadonlyMap<string, HostEntry>): string {
   const empty = parseDocument("{}").contents as unknown as Mapping;
   return [...added]
     .flatMap(([name, entry]) => [
-      `  ${name}:`,
+      `  ${yamlScalar(name)}:`,
       ...Object.entries(entry).map(([key, value]) => `    ${key}: ${written(value, empty)}`),
     ])
     .map((line) => `${line}\n`)

@@ -1,7 +1,7 @@
 /** `fleet outputs` prints the stack's outputs in the orchestrator's formats. */
 
 import { Command, Option } from "commander";
-import { stringify } from "yaml";
+import { toYaml } from "../hosts/yamlText";
 import { renderNodeConf } from "../hosts/plan/nodeConf";
 import { wantsDetails } from "../components/fleet/report/recapFile";
 import { type Recap } from "../components/fleet/report/report";
@@ -100,7 +100,7 @@ export function renderOutputs(outputs: StackOutputs, format: Format, host?: stri
     case "env":
       return renderNodeConf(fleetEnvironment(outputs));
     case "p2p-discovery":
-      return stringify(discoveryYaml(outputs), { lineWidth: 0 });
+      return toYaml(discoveryYaml(outputs));
     case "recap":
       return renderText(recapOf(outputs), tableWidth(), undefined, wantsDetails());
     case "report":

@@ -1,16 +1,14 @@
 /** Renders a plain text table. Columns have their natural width, and the last one is wrapped. */
 
 import Table from "cli-table3";
+import { columnsOf, divide, pad } from "../components/columns";
 
 const GAP = 2;
 const NARROWEST_LAST = 20;
 const NARROWEST = 8;
 const WIDEST = 26;
-/** Names up to this width are not cut: a cut name cannot be copied, and may look like another. */
+/** Names up to this width stay on one line, so that they can be copied. */
 const WIDEST_NAME = 40;
-
-const withoutColour = (text: string): string => text.replace(/\u001b\[[0-9;]*m/g, "");
-const visibleLength = (text: string): number => withoutColour(text).length;
 
 type Rows = readonly (readonly string[])[];
 
@@ -25,7 +23,7 @@ function columnWidths(rows: Rows, measure: (cell: string) => number): number[] {
 }
 
 function longestWord(cell: string): number {
-  return Math.max(...cell.split(" ").map(visibleLength));
+  return Math.max(...cell.split(" ").map(columnsOf));
 }
 
 /** Returns the total width of all columns except the last. */
@@ -34,7 +32,7 @@ function widthOfOthers(widths: readonly number[]): number {
 }
 
 /**
- * Folds some columns into the last one, in front of its text, if words would otherwise be cut at this width.
+ * Folds some columns into the last one, in front of its text, if words would otherwise be divided at this width.
  * @param folded indices of those columns; a cell `-` is left out
  */
 export function foldColumns(rows: Rows, folded: readonly number[], width: number): Rows {
@@ -55,11 +53,11 @@ export function foldColumns(rows: Rows, folded: readonly number[], width: number
  */
 export function renderTable(rows: Rows, width: number): string {
   const columns = rows[0]?.length ?? 0;
-  const widths = columnWidths(rows, visibleLength);
+  const widths = columnWidths(rows, columnsOf);
   const words = columnWidths(rows, longestWord);
   const others = () => widthOfOthers(widths);
   for (let excess = others() + NARROWEST_LAST - width; excess > 0; excess -= 1) {
-    // First takes width from columns that can be wrapped, then from the widest, whose words are cut.
+    // First takes width from columns that can be wrapped, then from the widest, whose words are divided.
     const slack = widths.slice(0, -1).map((each, column) => each - (words[column] ?? 0));
     const most = Math.max(...slack);
     const widest = Math.max(...widths.slice(0, -1));
@@ -75,16 +73,11 @@ export function renderTable(rows: Rows, width: number): string {
     .join("\n");
 }
 
-/**
- * Returns the row as one line, or null if a cell has to be wrapped, or has characters that may be wider than others.
- */
+/** Returns the row as one line, or null if a cell has to be wrapped. */
 function oneLine(row: readonly string[], colWidths: readonly number[]): string | null {
-  const gaps = row.map((cell, column) => {
-    const text = withoutColour(cell);
-    return /^[ -~]*$/.test(text) ? (colWidths[column] ?? 0) - text.length : 0;
-  });
-  if (gaps.some((gap) => gap < GAP)) return null;
-  return row.map((cell, column) => cell + " ".repeat(gaps[column] ?? 0)).join("");
+  const fits = (cell: string, column: number): boolean =>
+    !cell.includes("\n") && columnsOf(cell) + GAP <= (colWidths[column] ?? 0);
+  return row.every(fits) ? row.map((cell, at) => pad(cell, colWidths[at] ?? 0)).join("") : null;
 }
 
 const BORDER = Object.fromEntries(
@@ -105,7 +98,10 @@ function wrapped(row: readonly string[], colWidths: readonly number[]): string[]
     wordWrap: true,
     wrapOnWordBoundary: true,
   });
-  table.push([...row]);
+  // The library would cut a word that is wider than its column.
+  const divided = (cell: string, column: number): string =>
+    cell.replace(/\S+/g, (word) => [...divide(word, (colWidths[column] ?? 0) - GAP)].join("\n"));
+  table.push(row.map(divided));
   return table.toString().split("\n");
 }
 
@@ -115,7 +111,7 @@ export function renderList(label: string, words: readonly string[], width: numbe
   for (const word of words.length > 0 ? words : ["none"]) {
     const last = lines.length - 1;
     const line = `${lines[last]}${lines[last] === label ? "" : " "}${word}`;
-    if (line.length <= width || lines[last]?.trim() === "") lines[last] = line;
+    if (columnsOf(line) <= width || lines[last]?.trim() === "") lines[last] = line;
     else lines.push(" ".repeat(label.length) + word);
   }
   return lines.join("\n");

@@ -1,8 +1,8 @@
 /** Knows the terminal's colours and width, and makes text safe to print there. */
 
 import picocolors from "picocolors";
-import { oneLine } from "../components/drain/text";
-import { escapeControls } from "../hosts/finding";
+import { clip } from "../components/columns";
+import { singleLine } from "../components/untrusted";
 
 /** Colours text on a terminal, and respects NO_COLOR, --no-color and FORCE_COLOR. */
 export const colour = picocolors.createColors(
@@ -20,8 +20,7 @@ const MAX_LINE_LENGTH = 240;
 
 /** Makes one short line of a text from a host or the inventory, which must not fake a row, or steer the terminal. */
 export function safeLine(text: string): string {
-  const line = escapeControls(oneLine(text));
-  return line.length > MAX_LINE_LENGTH ? `${line.slice(0, MAX_LINE_LENGTH - 1)}…` : line;
+  return clip(singleLine(text), MAX_LINE_LENGTH);
 }
 
 /** Matches the characters that `JSON.stringify` leaves as they are, and that a terminal or a CI runner obeys. */

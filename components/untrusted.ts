@@ -3,6 +3,9 @@ import { maskLogins } from "../hosts/logins";
 
 /** Makes the output of hosts safe to print, and schema parts that do so and limit its size. */
 
+/** Matches whole escape sequences: colours and cursor movements, titles and links, and the choice of a character set. */
+const SEQUENCE =
+  /(?:\u001b\[|\u009b)[0-?]{0,64}(?:[ -/]{0,4}[@-~]|$)|\u001b\][^\u0007\u001b\n]{0,2048}(?:\u0007|\u001b\\)|\u001b(?:[()][0-Z]|[78=>cM])/g;
 /** Control characters but newline and tab, direction marks, and invisible characters that no script needs. */
 const CONTROL =
   /[\u0000-\u0008\u000b-\u001f\u007f-\u009f\u061c\u200b\u200e\u200f\u2028-\u202e\u2060-\u206f\ufeff\u{e0000}-\u{e007f}]/gu;
@@ -20,7 +23,7 @@ const DIRECTIVE = /(?<=##)(?=(?:vso|teamcity)?\[)|(?<=<\{)(?=%)/gi;
  * and tab stay.
  */
 export function clean(value: string): string {
-  const visible = value.replace(CONTROL, "");
+  const visible = value.replace(SEQUENCE, "").replace(CONTROL, "");
   return maskLogins(visible).replace(WORKFLOW_COMMAND, " ").replace(DIRECTIVE, " ");
 }
 
@@ -31,12 +34,16 @@ export function singleLine(value: string): string {
   return clean(value).replace(/[\n\t]+/g, " ");
 }
 
+/** Returns the first `max` code units of a text, without half a character at the end. */
+const startOf = (value: string, max: number): string =>
+  value.slice(0, max).replace(/[\ud800-\udbff]$/, "");
+
 /** Accepts a text, and makes it one clean line of at most `max` characters. */
 export const text = (max: number) =>
-  z.string().transform((value) => singleLine(value).slice(0, max));
+  z.string().transform((value) => startOf(singleLine(value), max));
 
 /** Accepts a text like `text`, but keeps its line breaks: for the content of a file, or a diff. */
-export const lines = (max: number) => z.string().transform((value) => clean(value).slice(0, max));
+export const lines = (max: number) => z.string().transform((value) => startOf(clean(value), max));
 
 /** Accepts a whole number from 0 to 2^53. */
 export const count = z.int().nonnegative();

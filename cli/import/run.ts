@@ -1,7 +1,7 @@
 /** Converts another tool's file to an inventory. */
 
 import { userInfo } from "node:os";
-import { Document } from "yaml";
+import { toYaml } from "../../hosts/yamlText";
 import { atomicWrite } from "../../components/atomicWrite";
 import { whyUnreadable } from "../../hosts/unreadable";
 import { readForeignText } from "../inventoryFile";
@@ -97,7 +97,5 @@ const HEADER = ` Nothing is deployed yet. Switch hosts on with: fleet enable HOS
 /** Renders the inventory with every host disabled, because the other file does not say where the daemon should run. */
 export function renderInventory(hosts: readonly ImportedHost[]): string {
   const bodies = hosts.map(({ name, ...keys }) => [name, { ...keys, p2p_enabled: false }] as const);
-  const document = new Document(new Map([["hosts", new Map(bodies)]]), { compat: "yaml-1.1" });
-  document.commentBefore = HEADER;
-  return document.toString({ lineWidth: 0 });
+  return toYaml({ hosts: new Map(bodies) }, { comment: HEADER });
 }

@@ -1,6 +1,6 @@
 /** Writes the first inventory of a new project. */
 
-import { Document } from "yaml";
+import { toYaml } from "../../hosts/yamlText";
 import { matchesLimit, uselessPatterns, splitPatterns } from "../../components/fleet/limit";
 import { loadInventory } from "../../hosts/inventory";
 import { suggestFrom } from "../../hosts/suggestions";
@@ -142,7 +142,5 @@ function usable(
 /** Renders an inventory in which every host is switched off. */
 function render(hosts: readonly ImportedHost[]): string {
   const bodies = hosts.map(({ name, ...keys }) => [name, { ...keys, p2p_enabled: false }] as const);
-  const document = new Document(new Map([["hosts", new Map(bodies)]]), { compat: "yaml-1.1" });
-  document.commentBefore = HEADER;
-  return document.toString({ lineWidth: 0 });
+  return toYaml({ hosts: new Map(bodies) }, { comment: HEADER });
 }

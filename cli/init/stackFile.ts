@@ -1,6 +1,7 @@
 /** Creates a stack's settings file that lists every setting with its meaning, and with its default where it is not set. */
 
-import { Document, isMap, parse, visit } from "yaml";
+import { parse } from "yaml";
+import { toYaml } from "../../hosts/yamlText";
 import { SECRETS } from "../../components/fleet/settings/secrets";
 import { DEFAULT_INVENTORY } from "../inventoryFile";
 
@@ -50,9 +51,7 @@ export function renderStackFile(
 }
 
 function renderSetting(name: string, value: unknown): string {
-  const document = new Document({ [`p2p:${name}`]: value }, { compat: "yaml-1.1" });
-  visit(document, { Seq: (_, list) => void (list.flow = !list.items.some(isMap)) });
-  return document.toString({ lineWidth: 0, flowCollectionPadding: false }).trim();
+  return toYaml({ [`p2p:${name}`]: value }, { hasShortLists: true }).trim();
 }
 
 /** Wraps a text into comment lines, none of which begins like a setting that could be uncommented. */

@@ -10,9 +10,6 @@ import { type Stream } from "../../components/host/connector";
  */
 const HELD = 1024 * 1024;
 
-/** Matches colours and cursor movements. Of other escape sequences, the text stays. */
-const CSI = /\u001b\[[0-?]{0,64}[ -/]{0,4}[@-~]/g;
-
 /** Returns whether stdout takes data for a file or another program, and is read by no terminal or CI runner. */
 export function isDataOutput(): boolean {
   const isLog = ["GITHUB_ACTIONS", "GITLAB_CI", "TF_BUILD"].some((name) => process.env[name]);
@@ -56,7 +53,7 @@ export class HostOutput {
 
   private hold(stream: Stream, lines: readonly string[]): void {
     if (lines.length === 0) return;
-    const text = lines.map((line) => `${this.label}${clean(line.replace(CSI, ""))}\n`).join("");
+    const text = lines.map((line) => `${this.label}${clean(line)}\n`).join("");
     this.#held.push({ stream, text });
     this.#length += text.length;
   }

@@ -66,4 +66,6 @@ ${key}${certificateFiles.map((file) => `  CertificateFile ${quoted(file)}\n`).jo
 
 /** Escapes `%`, which starts a token in ssh_config. */
 const plain = (text: string): string => text.replaceAll("%", "%%");
-const quoted = (text: string): string => `"${plain(text)}"`;
+
+/** Quotes an argument. OpenSSH reads escapes since 8.7, so a backslash gets one only where it would begin one itself. */
+const quoted = (text: string): string => `"${plain(text).replace(/"|\\(?=["'\\]|$)/g, "\\$&")}"`;

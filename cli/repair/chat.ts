@@ -3,28 +3,31 @@
 import { sendRequest } from "../../components/http";
 import { whyNoAnswer } from "../../components/httpErrors";
 import { type StackConfig } from "../stack/config";
+import { discordText, slackText } from "./chatText";
 
 const DEADLINE_MS = 15_000;
-/** Discord refuses a longer message. */
-const DISCORD_LENGTH = 2000;
+/** Discord refuses more than 2,000 characters, and counts the escapes. */
 const MAX_LENGTH = 1900;
+/** Matches a piece of a long line that fits into a message with its escapes, and ends at a space if it can. */
+const PIECE = /.{1,400}(?:\s|$)|.{1,400}/gsu;
 
 /** Texts come partly from hosts, which must not be able to mention anybody or hide a link. */
 const BODIES = {
   "p2p:slackWebhook": (text: string) => ({
-    text: text.replaceAll("&", "&amp;").replaceAll("<", "&lt;").replaceAll(">", "&gt;"),
+    text: slackText(text),
     mrkdwn: false,
     unfurl_links: false,
   }),
   "p2p:discordWebhook": (text: string) => ({
-    content: text.replaceAll("](", "] (").slice(0, DISCORD_LENGTH),
+    content: discordText(text),
     allowed_mentions: { parse: [] },
   }),
 };
 
 /** @returns why a service did not take the message, a line each */
 export async function tellChat(config: StackConfig, message: string): Promise<string[]> {
-  const text = message.length > MAX_LENGTH ? `${message.slice(0, MAX_LENGTH)}…` : message;
+  const [first] = inParts([message], MAX_LENGTH);
+  const text = first?.wholeLines === 0 ? `${first.text}…` : message;
   const sent = Object.entries(BODIES).map(([key, bodyOf]) => post(config, key, bodyOf(text)));
   return (await Promise.all(sent)).flat();
 }
@@ -38,7 +41,7 @@ export async function tellInParts(
   heading: string,
   lines: readonly string[],
 ): Promise<{ readonly arrived: number; readonly failures: readonly string[] }> {
-  const room = MAX_LENGTH - heading.length - 1;
+  const room = MAX_LENGTH - lengthOf(heading) - 1;
   let arrived = 0;
   for (const { text, wholeLines } of inParts(lines, room)) {
     const failures = await tellChat(config, `${heading}\n${text}`);
@@ -48,18 +51,19 @@ export async function tellInParts(
   return { arrived, failures: [] };
 }
 
+const lengthOf = (text: string): number => discordText(text).length;
+
 /** A line is only divided if it needs more than one part. `wholeLines` counts from the first part. */
 function inParts(lines: readonly string[], room: number) {
   const parts: { text: string; wholeLines: number }[] = [];
-  const piece = new RegExp(`.{1,${room}}(?:\\s|$)|.{1,${room}}`, "gs");
   lines.forEach((line, index) => {
-    const pieces = line.match(piece) ?? [];
-    pieces.forEach((text, at) => {
+    const pieces = lengthOf(line) <= room ? [line] : (line.match(PIECE) ?? []);
+    pieces.forEach((piece, at) => {
       const wholeLines = index + Number(at === pieces.length - 1);
       const last = parts.at(-1);
-      if (last && last.text.length + text.length < room)
-        Object.assign(last, { text: `${last.text}\n${text}`, wholeLines });
-      else parts.push({ text: text.trimEnd(), wholeLines });
+      const text = `${last?.text}${at === 0 ? "\n" : ""}${piece}`;
+      if (last && lengthOf(text) <= room) Object.assign(last, { text, wholeLines });
+      else parts.push({ text: piece, wholeLines });
     });
   });
   return parts;

@@ -2,6 +2,7 @@
 
 import { isDeepStrictEqual } from "node:util";
 import { isAlias, isMap, isScalar, type Pair, type Scalar } from "yaml";
+import { yamlScalar } from "../../hosts/yamlText";
 import { type Mapping, pairOf, rangeOf, readInventoryText, startOf } from "../inventoryText";
 import { applyChanges, type Change, eolAt, eolOf, withValue } from "./change";
 
@@ -66,8 +67,8 @@ export function isJson({ flow, items: [first] }: Mapping): boolean {
   return flow === true && isScalar(first?.key) && first.key.type === "QUOTE_DOUBLE";
 }
 
-/** Matches texts that need no quotes in any YAML reader, also inside `{}`. */
-const PLAIN = /^[\w/~.@+][\w ./~@+=:;()-]*$/;
+/** Matches the values that callers mean as a number or a boolean. */
+const LITERAL = /^((0|[1-9]\d*)(\.\d+)?|true|false)$/;
 
 /**
  * Returns a value in the notation of its mapping, with quotes where they are needed.
@@ -78,8 +79,8 @@ export function written(value: string, entry: Mapping, quotes?: Scalar["type"]):
   if (isJson(entry))
     return /^([1-9]\d{0,14}|true|false)$/.test(value) ? value : JSON.stringify(value);
   if (quotes === "QUOTE_SINGLE") return `'${value.replaceAll("'", "''")}'`;
-  const isPlain = PLAIN.test(value) && !/: | #|[: ]$/.test(value);
-  return isPlain && quotes !== "QUOTE_DOUBLE" ? value : JSON.stringify(value);
+  if (quotes === "QUOTE_DOUBLE") return JSON.stringify(value);
+  return LITERAL.test(value) ? value : yamlScalar(value);
 }
 
 export function replacement(

@@ -1,20 +1,18 @@
 /** Sets a nested value in a stack's settings file, written as Pulumi reads it, and leaves all other text alone. */
 
-import { isCollection, isMap, isPair, isScalar, type Pair, parseDocument, stringify } from "yaml";
+import { isCollection, isMap, isPair, isScalar, type Pair, parseDocument } from "yaml";
+import { toYaml, yamlScalar } from "../../hosts/yamlText";
 import { type Mapping, pairOf, rangeOf, startOf } from "../inventoryText";
 import { eolOf } from "./change";
 
-/** Pulumi reads YAML 1.1, in which more plain texts are numbers. */
-const STYLE = { compat: "yaml-1.1", lineWidth: 0 } as const;
-
 const block = (value: unknown, indent: number): string[] =>
-  stringify(value, STYLE)
+  toYaml(value)
     .trimEnd()
     .split("\n")
     .map((line) => " ".repeat(indent) + line);
 
 const flow = (value: unknown): string =>
-  stringify(value, { ...STYLE, collectionStyle: "flow" })
+  toYaml(value, { collectionStyle: "flow" })
     .trim()
     .replace(/\s*\n\s*/g, " ");
 
@@ -53,8 +51,9 @@ function replaceValue(text: string, map: Mapping, pair: Pair, value: unknown): s
   const start = isEmpty ? colon : startOf(pair.value);
   // A block scalar includes its last line break.
   const end = isEmpty ? colon : text.slice(0, endOf(pair.value)).trimEnd().length;
+  const written = map.flow && typeof value === "string" ? yamlScalar(value) : flow(value);
   if (map.flow || typeof value !== "object")
-    return text.slice(0, start) + (isEmpty ? " " : "") + flow(value) + text.slice(end);
+    return text.slice(0, start) + (isEmpty ? " " : "") + written + text.slice(end);
   const before = text.slice(0, start).replace(/ +$/, "");
   return insertLines(
     before + text.slice(end),

@@ -1,6 +1,6 @@
 /** Alertmanager's configuration: receivers, grouping and inhibition. Pure. */
 
-import { stringify } from "yaml";
+import { toYaml } from "../../hosts/yamlText";
 
 export const SLACK_WEBHOOK = "/etc/ringrift/slack-webhook";
 export const DISCORD_WEBHOOK = "/etc/ringrift/discord-webhook";
@@ -29,91 +29,86 @@ const OWN = ["Watchdog", "StandBy", "PrometheusSilent"];
 export function renderAlertmanager(options: AlertmanagerOptions): string {
   const { watchdog, templates, paired } = options;
   const silent = ["StandBy", ...(paired ? ["PrometheusSilent"] : [])];
-  return stringify(
-    {
-      templates: [templates],
-      route: {
-        receiver: "people",
-        // One message for all hosts of a provider.
-        group_by: ["alertname", "provider"],
-        group_wait: "30s",
-        group_interval: "1m",
-        repeat_interval: "4h",
-        routes: [
-          {
-            matchers: ['alertname="Watchdog"'],
-            receiver: watchdog ? "watchdog" : "nobody",
-            ...{ group_wait: "0s", group_interval: "30s", repeat_interval: "30s" },
-          },
-          { matchers: [`alertname=~"${silent.join("|")}"`], receiver: "nobody" },
-          // Not urgent: once a day is enough.
-          { matchers: ['severity="info"'], group_wait: "5m", repeat_interval: "24h" },
-        ],
-      },
-      inhibit_rules: [
+  return toYaml({
+    templates: [templates],
+    route: {
+      receiver: "people",
+      // One message for all hosts of a provider.
+      group_by: ["alertname", "provider"],
+      group_wait: "30s",
+      group_interval: "1m",
+      repeat_interval: "4h",
+      routes: [
         {
-          source_matchers: ['alertname="ProviderDown"'],
-          target_matchers: ['scope="node"'],
-          equal: ["provider"],
+          matchers: ['alertname="Watchdog"'],
+          receiver: watchdog ? "watchdog" : "nobody",
+          ...{ group_wait: "0s", group_interval: "30s", repeat_interval: "30s" },
         },
-        {
-          source_matchers: ['alertname="DaemonCrashLoop"'],
-          target_matchers: ['alertname=~"Daemon(Hung|MissingModule|NotRunning)"'],
-          equal: ["node"],
-        },
-        {
-          source_matchers: ['alertname="DaemonMissingModule"'],
-          target_matchers: ['alertname="DaemonNotRunning"'],
-          equal: ["node"],
-        },
-        // These say why the GPU is idle.
-        {
-          source_matchers: [
-            'alertname=~"NodeGetsNoWork|JobsStalled|GpuUnavailable|DaemonSeesNoGpu"',
-          ],
-          target_matchers: ['alertname="GpuIdle"'],
-          equal: ["node"],
-        },
-        // Copies and results wait for a leader.
-        {
-          source_matchers: ['alertname=~"NoLeader|QuorumLost"'],
-          target_matchers: ['alertname=~"CopyFails|ResultNotDelivered|QueueUnreadable"'],
-        },
-        // Without enough voters there is no leader, and every host is cut off from them.
-        {
-          source_matchers: ['alertname="QuorumLost"'],
-          target_matchers: ['alertname=~"NoLeader|CutOff|OneFailureFromCutOff"'],
-        },
-        {
-          source_matchers: ['alertname="QuorumMarginZero"'],
-          target_matchers: ['alertname="OneFailureFromCutOff"'],
-        },
-        // Inhibited if the other monitor works and sends the messages; only this one can report that the other has recovered.
-        {
-          source_matchers: ['alertname="StandBy"'],
-          target_matchers: [`alertname!~"${[...OWN, "OtherMonitorDown"].join("|")}"`],
-        },
-        // Inhibited if this monitor's Prometheus is silent, because its last alerts would be reported as resolved.
-        {
-          source_matchers: ['alertname="PrometheusSilent"'],
-          target_matchers: [`alertname!~"${OWN.join("|")}"`],
-        },
-      ],
-      receivers: [
-        { name: "people", ...people(options) },
-        { name: "nobody" },
-        ...(watchdog
-          ? [
-              {
-                name: "watchdog",
-                webhook_configs: [{ url_file: WATCHDOG_URL, send_resolved: false }],
-              },
-            ]
-          : []),
+        { matchers: [`alertname=~"${silent.join("|")}"`], receiver: "nobody" },
+        // Not urgent: once a day is enough.
+        { matchers: ['severity="info"'], group_wait: "5m", repeat_interval: "24h" },
       ],
     },
-    { lineWidth: 0 },
-  );
+    inhibit_rules: [
+      {
+        source_matchers: ['alertname="ProviderDown"'],
+        target_matchers: ['scope="node"'],
+        equal: ["provider"],
+      },
+      {
+        source_matchers: ['alertname="DaemonCrashLoop"'],
+        target_matchers: ['alertname=~"Daemon(Hung|MissingModule|NotRunning)"'],
+        equal: ["node"],
+      },
+      {
+        source_matchers: ['alertname="DaemonMissingModule"'],
+        target_matchers: ['alertname="DaemonNotRunning"'],
+        equal: ["node"],
+      },
+      // These say why the GPU is idle.
+      {
+        source_matchers: ['alertname=~"NodeGetsNoWork|JobsStalled|GpuUnavailable|DaemonSeesNoGpu"'],
+        target_matchers: ['alertname="GpuIdle"'],
+        equal: ["node"],
+      },
+      // Copies and results wait for a leader.
+      {
+        source_matchers: ['alertname=~"NoLeader|QuorumLost"'],
+        target_matchers: ['alertname=~"CopyFails|ResultNotDelivered|QueueUnreadable"'],
+      },
+      // Without enough voters there is no leader, and every host is cut off from them.
+      {
+        source_matchers: ['alertname="QuorumLost"'],
+        target_matchers: ['alertname=~"NoLeader|CutOff|OneFailureFromCutOff"'],
+      },
+      {
+        source_matchers: ['alertname="QuorumMarginZero"'],
+        target_matchers: ['alertname="OneFailureFromCutOff"'],
+      },
+      // Inhibited if the other monitor works and sends the messages; only this one can report that the other has recovered.
+      {
+        source_matchers: ['alertname="StandBy"'],
+        target_matchers: [`alertname!~"${[...OWN, "OtherMonitorDown"].join("|")}"`],
+      },
+      // Inhibited if this monitor's Prometheus is silent, because its last alerts would be reported as resolved.
+      {
+        source_matchers: ['alertname="PrometheusSilent"'],
+        target_matchers: [`alertname!~"${OWN.join("|")}"`],
+      },
+    ],
+    receivers: [
+      { name: "people", ...people(options) },
+      { name: "nobody" },
+      ...(watchdog
+        ? [
+            {
+              name: "watchdog",
+              webhook_configs: [{ url_file: WATCHDOG_URL, send_resolved: false }],
+            },
+          ]
+        : []),
+    ],
+  });
 }
 
 function people({ slack, discord, receiver }: AlertmanagerOptions): Record<string, unknown> {

@@ -1,6 +1,6 @@
 /** Prometheus' configuration: targets and retention. Pure. */
 
-import { stringify } from "yaml";
+import { toYaml } from "../../hosts/yamlText";
 import { type DeployHostPlan, type FleetPlan } from "../../hosts/plan/types";
 import { MONITOR_METRICS, NODE_METRICS, sampleLimit, scrapeLimits } from "./metrics";
 import { metricsAddress, type Reach } from "./reach";
@@ -97,5 +97,5 @@ export function renderPrometheus(
       { job_name: "alertmanager", static_configs: own(ALERTMANAGER_PORT) },
     ],
   };
-  return stringify(config, { aliasDuplicateObjects: false, lineWidth: 0 });
+  return toYaml(config);
 }

@@ -1,6 +1,7 @@
 /** The rules of one monitor, from rules.yml and workRules.yml. Pure. */
 
-import { parse, stringify } from "yaml";
+import { parse } from "yaml";
+import { toYaml } from "../../hosts/yamlText";
 import { type FleetPlan } from "../../hosts/plan/types";
 import { DISK_FREE_SHARE } from "../host/notes/disk";
 import { CLEAN_UP_DELETES } from "../ringrift/cleanUp";
@@ -129,7 +130,7 @@ export function renderRules(options: RulesOptions): string {
   if (members.length > 0) linked.push({ name: "self-managed", rules: members });
   const credentials = credentialRules(expiries);
   if (credentials.length > 0) linked.push({ name: "credentials", rules: credentials });
-  return stringify({ groups: linked }, { lineWidth: 0 });
+  return toYaml({ groups: linked });
 }
 
 /** Records when the fleet's credentials expire, in the same metric as on hosts, so that one alert covers both. */

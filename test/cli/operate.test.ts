@@ -305,7 +305,7 @@ describe("fleet drain", () => {
     expect(stdout).toContain(`
 w1: 1 model and 1 game file (20 B) exist only there; compared with v1, v2, v3, w2
   models/candidate.pth (11 B)
-  data/games/line break[2J.db (9 B)
+  data/games/line break.db (9 B)
 `);
   });
 
@@ -359,7 +359,7 @@ describe("fleet status --history without monitors", () => {
     expect([code, stderr]).toEqual([0, ""]);
     expect(stdout).toContain(`
 TIME                  COMMIT   OPERATOR  OUTCOME
-2026-01-02 00:00 UTC  ccccccc  eve[2J    up rolled-back: crashloop
+2026-01-02 00:00 UTC  ccccccc  eve       up rolled-back: crashloop
 2026-01-01 00:00 UTC  bbbbbbb  ada       up ok
 `);
   });

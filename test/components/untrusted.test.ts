@@ -8,9 +8,11 @@ import { clean, lines, text } from "../../components/untrusted";
 
 describe("a host's text on a terminal", () => {
   it.each([
-    ["\u001b[31mred\u001b[0m", "[31mred[0m"],
-    ["\u001b]0;title\u0007", "]0;title"],
-    ["\u009b2J\u0085", "2J"],
+    ["\u001b[31mred\u001b[0m", "red"],
+    ["\u001b]0;title\u0007", ""],
+    ["\u001b]0;never ended", "]0;never ended"],
+    ["cut short\u001b[3", "cut short"],
+    ["\u009b2J\u0085", ""],
     ["failed\rhealthy", "failedhealthy"],
     ["a\u202eb\u2066c\u200fd\u061ce\u{e0041}", "abcde"],
     ["::error file=a::boom", ": :error file=a::boom"],
@@ -30,7 +32,7 @@ describe("a host's text on a terminal", () => {
 
   it("adds no line, unless it is the content of a file", () => {
     expect(text(99).parse("boom\nFleet: green")).toBe("boom Fleet: green");
-    expect(new DialFailure("closed", "bye\n\u001b[2Jok").message).toBe("bye [2Jok");
+    expect(new DialFailure("closed", "bye\n\u001b[2Jok").message).toBe("bye ok");
     expect(lines(99).parse("a\nb")).toBe("a\nb");
   });
 

@@ -6,9 +6,11 @@ import { join } from "node:path";
 import { parseInventory } from "../../hosts/document";
 import { loadInventory } from "../../hosts/inventory";
 import { readPlainWord } from "../../hosts/plainWord";
+import { toYaml, yamlScalar } from "../../hosts/yamlText";
 import { ensurePython } from "../lab/daemon/venv";
 import { RUN } from "./support/arbitrary";
 import { plainWord, yamlText } from "./support/yamlTexts";
+import { anyText } from "./support/userTexts";
 
 type Scalar = readonly [kind: string, text: string];
 type Value = Scalar | { readonly map: [Value, Value][] } | { readonly list: Value[] };
@@ -125,3 +127,20 @@ const title = "the daemon's reader";
     });
   },
 );
+
+(python ? it : it.skip)("PyYAML reads every text that we write as that text", () => {
+  const cases = fc.sample(anyText, { seed, numRuns: 1000 }).flatMap((text) => {
+    const [value, scalar] = [{ [text]: [text] }, yamlScalar(text)];
+    const documents = [
+      toYaml(value),
+      toYaml(value, { collectionStyle: "flow" }),
+      ` ${scalar}: [${scalar}]`,
+    ];
+    return documents.map((document) => ({ text, document }));
+  });
+  const answers = askDaemon(cases.map(({ document }) => document));
+  cases.forEach(({ text, document }, index) => {
+    const value = { map: [[["text", text], { list: [["text", text]] }]] };
+    expect([document, answers[index]]).toEqual([document, { value }]);
+  });
+});

@@ -1,6 +1,6 @@
 /** Words what preview and recap say about a change of voters. Pure. */
 
-import { stringify } from "yaml";
+import { yamlScalar } from "../../../hosts/yamlText";
 import { neededFor } from "./lease";
 import { type UnsafeChange } from "./voterChange";
 
@@ -17,8 +17,7 @@ export function waitsForVoters({ detail }: { readonly detail?: string }): boolea
 
 /** Returns the inventory's line for these voters. Names that YAML would read as something else are quoted. */
 export function votersLine(voters: readonly string[]): string {
-  const names = voters.map((name) => stringify(name, { version: "1.1" }).trimEnd());
-  return `p2p_voters: [${names.join(", ")}]`;
+  return `p2p_voters: [${voters.map(yamlScalar).join(", ")}]`;
 }
 
 export function describeLoss({ voters, granting }: UnsafeChange): string {

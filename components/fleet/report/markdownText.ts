@@ -11,11 +11,14 @@ const PLAIN = /^[\p{L}\p{N} ,.;:()'"/=+?%\u2192\u2026\\|<>_-]*$/u;
  * actions.
  */
 const ACTIVE = /:\/\/|www\.|GH-\d|:[a-z+-][\w+-]*:|%[\w"]|\/[\w.-]+>|^\//i;
+/** Matches what would begin a list or a rule, and runs of spaces, of which running text keeps only one. */
+const LAYOUT = /^(?:[-+]|\d+[.)])(?: |$)|^[-= ]+$| {2}/;
 
 /** Returns a text as one line: escaped if that makes it harmless, and otherwise as a code span. */
 export function inline(given: string, isInTable = false): string {
-  const text = singleLine(given).replace(/ +/g, " ").trim();
-  if (PLAIN.test(text) && !ACTIVE.test(text)) return text.replace(/[\\|<>_]/g, "\\$&");
+  const text = singleLine(given).trim();
+  if (PLAIN.test(text) && !ACTIVE.test(text) && !LAYOUT.test(text))
+    return text.replace(/[\\|<>_]/g, "\\$&");
   // `|` ends a cell even inside a code span. Renderers differ on a backslash before its escape.
   const code = isInTable ? text.replaceAll("\\|", "\\ |").replaceAll("|", "\\|") : text;
   const ticks = longerTicks(text, 1);

@@ -1,5 +1,6 @@
 /** Renders the recap as text for a terminal. */
 
+import { clip, columnsOf, wrap } from "../../columns";
 import { describeCheck } from "../checks/text";
 import { type RunRecap } from "./commits";
 import { ALIKE, foldRecap } from "./foldRecap";
@@ -9,6 +10,7 @@ import { describeTimes } from "./progress";
 import { adviceOf, describeVoters, type Recap, type RetryWith } from "./report";
 import { shortNote } from "./shortNotes";
 
+export { wrap } from "../../columns";
 export { type RetryWith } from "./report";
 
 /** At most this many groups of one kind, or entries of any other list, are shown. The JSON has all of them. */
@@ -100,7 +102,7 @@ function notesOf({ notes, notices = [] }: Recap, width: number, details: boolean
 function noteLine(note: string, hosts: readonly string[], width: number): string {
   for (let shown = SHOWN_HOSTS; shown > 0; shown--) {
     const line = `${hostList(hosts, shown)}: ${note}`;
-    if (line.length + 2 <= width) return line;
+    if (columnsOf(line) + 2 <= width) return line;
   }
   return `${named(hosts)}: ${note}`;
 }
@@ -142,7 +144,7 @@ function withoutKind(kind: string, detail: string, longest: number): string {
   const text = detail.startsWith(`${kind}: `) ? detail.slice(kind.length + 2) : detail;
   const alike = text.endsWith(ALIKE) ? ALIKE : "";
   const own = text.slice(0, text.length - alike.length);
-  return own.length <= longest ? text : `${own.slice(0, longest)}…${alike}`;
+  return clip(own, longest + 1) + alike;
 }
 
 const named = (hosts: readonly string[]): string => hostList(hosts, SHOWN_HOSTS);
@@ -163,25 +165,4 @@ function section(title: string, entries: readonly string[], width: number): stri
     ...entries.slice(0, shown).flatMap((entry) => wrap(entry, width, "  ", "    ")),
     ...(more > 0 ? [`  and ${more} more`] : []),
   ];
-}
-
-/** Wraps a text into lines of at most `width` columns. A word that is longer is broken. */
-export function wrap(text: string, width: number, first: string, rest: string): string[] {
-  const lines: string[] = [];
-  let line = first;
-  let isEmpty = true;
-  const room = Math.max(8, width - rest.length);
-  const words = text
-    .split(/\s+/)
-    .flatMap((word) => word.match(new RegExp(`.{1,${room}}`, "gu")) ?? []);
-  for (const word of words) {
-    if (!isEmpty && line.length + 1 + word.length > width) {
-      lines.push(line);
-      line = rest;
-      isEmpty = true;
-    }
-    line = isEmpty ? line + word : `${line} ${word}`;
-    isEmpty = false;
-  }
-  return [...lines, line];
 }

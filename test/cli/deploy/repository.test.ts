@@ -38,7 +38,7 @@ it.each([
 
 it("lists what a branch takes back, without the control characters of a subject", async () => {
   expect((await findTarget(URL, "trial", second)).between).toEqual({
-    added: [line(branch, "Try [31ma thing")],
+    added: [line(branch, "Try a thing")],
     dropped: [line(second, "Second")],
   });
 });

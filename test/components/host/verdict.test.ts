@@ -49,7 +49,7 @@ describe("parseVerdict", () => {
     const result = parseVerdict(
       withChange({ error: `\u001b[2Jgone\u0007\u202e${"x".repeat(5000)}` }),
     );
-    expect(result.ok && result.value.error).toBe(`[2Jgone${"x".repeat(1193)}`);
+    expect(result.ok && result.value.error).toBe(`gone${"x".repeat(1196)}`);
   });
 
   it("drops steps beyond a limit, and unknown keys", () => {

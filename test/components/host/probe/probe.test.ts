@@ -176,11 +176,11 @@ describe("D probeHost, after the login", () => {
   ])("is degraded without facts: %s", async (reason, run) => {
     const server = await serve("127.1.0.3", { run });
     const result = await probe(sshTo("127.1.0.3", server.port));
-    const expected = `logged in, but the script gave no facts: ${reason.replace("\u001b", "")}`;
+    const expected = `logged in, but the script gave no facts: ${reason}`;
     expect(timeless(result)).toEqual({
       class: "degraded",
       facts: null,
-      reason: expected.replace("nothing here", "nothing[2J here"),
+      reason: expected,
     });
   });
 
