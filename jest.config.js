@@ -31,6 +31,7 @@ const slow = [
   "test/components/host/otherHosts/",
   "test/components/jobs/host.test.ts",
   "test/compat/hosts.e2e.test.ts",
+  "test/package/ownSdk.test.ts",
 ];
 
 /** They start no programs, but compute for too long for `npm run test:quick`. */

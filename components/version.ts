@@ -5,6 +5,10 @@ import { version } from "../package.json";
 
 export const VERSION: string = version;
 
+/** Returns whether the first of two versions, such as `3.99.0` and `3.248.0`, is the older one. */
+export const isOlder = (one: string, other: string): boolean =>
+  one.localeCompare(other, "en", { numeric: true }) < 0;
+
 /**
  * Raise it whenever an older version would misread or destroy something that this one stores. 0.1.0 wrote format 1,
  * 0.2.0 format 2 and 0.3.0 format 5, all without recording it.

@@ -2,6 +2,7 @@
 
 import { spawnSync } from "node:child_process";
 import { existsSync, readFileSync } from "node:fs";
+import { createRequire } from "node:module";
 import { dirname, join } from "node:path";
 import { UsageError } from "../usageError";
 
@@ -33,6 +34,12 @@ export function readManifest(folder: string): Manifest | undefined {
 
 export function specOf(manifest: Manifest | undefined, name: string): string | undefined {
   return manifest?.dependencies?.[name] ?? manifest?.devDependencies?.[name];
+}
+
+/** Returns the version of the SDK that the package loads. A project that names the same one has a single copy. */
+export function sdkVersionOf(root: string): string {
+  const load = createRequire(join(root, "package.json"));
+  return (load(`${SDK}/package.json`) as { version: string }).version;
 }
 
 /**

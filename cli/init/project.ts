@@ -28,7 +28,7 @@ export interface NewProject {
     /** For GitHub: the workflow and its shared steps. */
     readonly workflow: string;
     readonly action: string;
-    /** Exact version of the Pulumi SDK that the program was built with. */
+    /** Exact version of the Pulumi SDK that the package loads. */
     readonly sdk: string;
   };
 }

@@ -22,6 +22,7 @@ import {
   PACKAGE,
   readManifest,
   SDK,
+  sdkVersionOf,
   specOf,
 } from "./packages";
 import { mainFile, projectFiles } from "./project";
@@ -58,7 +59,7 @@ export async function runInit(given: string, options: InitOptions): Promise<void
   const hosts = await firstHosts(folder, options);
   const inventory = firstInventory(hosts, options);
   const source = findSource(options.repository, options.commit);
-  const sdk = specOf(readManifest(ROOT), SDK) ?? "";
+  const sdk = sdkVersionOf(ROOT);
   const dependency = specOf(before, PACKAGE) ?? dependencyFor(installation(), folder);
   const ringrift = presetFor(existsSync(join(folder, DEFAULT_INVENTORY)));
   const files = projectFiles({

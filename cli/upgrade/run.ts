@@ -2,6 +2,7 @@
 
 import { existsSync, readFileSync } from "node:fs";
 import { join } from "node:path";
+import { isOlder } from "../../components/version";
 import { foreground } from "../foreground";
 import { stackForPulumi } from "../stack/choice";
 import { UsageError } from "../usageError";
@@ -90,8 +91,13 @@ async function install(folder: string, wanted: string): Promise<number> {
   // The program and its runner need the same SDK: outputs of one copy are not recognized by another.
   const sdk = readManifest(join(folder, "node_modules", PACKAGE)).dependencies?.[SDK];
   const pinned = readManifest(folder).dependencies?.[SDK];
-  const isOther = sdk !== undefined && pinned !== undefined && pinned !== sdk;
-  return isOther ? add("--save-exact", `${SDK}@${sdk}`) : 0;
+  if (sdk === undefined || pinned === undefined) return 0;
+  const oldest = sdk.replace("^", "");
+  const sdkFolder = join(folder, "node_modules", SDK);
+  const own = (existsSync(sdkFolder) ? readManifest(sdkFolder).version : undefined) ?? pinned;
+  // Versions before 0.6.0 ask for exactly one SDK.
+  const fits = sdk === oldest ? pinned === sdk : !isOlder(own, oldest);
+  return fits ? 0 : add("--save-exact", `${SDK}@${oldest}`);
 }
 
 function readManifest(folder: string): Manifest {

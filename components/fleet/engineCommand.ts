@@ -34,6 +34,9 @@ export interface EngineCommand {
 
 export const PLAIN_UPDATE: EngineCommand = { skipsUpdates: false, usesPlan: false };
 
+export const NO_ENGINE_FOUND =
+  "the Pulumi CLI was not found in this machine's list of processes, so this run is taken for a plain update or preview. Do not use --target, --exclude, saved plans or --run-program this way; `npx fleet up` and `npx fleet preview` pass their options on";
+
 const UPDATING = ["up", "update", "preview", "pre", "watch"];
 const NOT_UPDATING = ["refresh", "destroy", "down", "dn"];
 /** The language host is looked for among this many ancestors: it is the program's parent, unless there is a wrapper. */

@@ -184,7 +184,7 @@ describe("fleet init", () => {
       const { stdout } = fleet(["init", "--json", ...args], "", folder, { PATH: folder });
       return (JSON.parse(stdout) as { next: string[] }).next[0];
     };
-    const add = `add --save-exact @pulumi/pulumi@${dependencies["@pulumi/pulumi"]}`;
+    const add = `add --save-exact @pulumi/pulumi@${dependencies["@pulumi/pulumi"].slice(1)}`;
     expect([next(0, "--no-install"), next(1), next(0)]).toEqual([
       `pnpm ${add}`,
       `pnpm ${add}`,

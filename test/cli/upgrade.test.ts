@@ -118,6 +118,18 @@ describe("fleet upgrade", () => {
     expect(asked()).toBe(`install ../p2p-fleet-0.2.0.tgz\ninstall --save-exact ${SDK}@3.2.0\n`);
   });
 
+  it.each([
+    ["3.10.0", ""],
+    ["3.1.0", `install --save-exact ${SDK}@3.2.0\n`],
+  ])("replaces the team's SDK %s only if the package needs a newer one", (version, added) => {
+    project(GIT);
+    const next = { version: "0.6.0", dependencies: { [SDK]: "^3.2.0" } };
+    write("node_modules/p2p-fleet/package.json", JSON.stringify(next));
+    write(`node_modules/${SDK}/package.json`, JSON.stringify({ version }));
+    upgrade(["next.tgz"]);
+    expect(asked()).toBe(`install next.tgz\n${added}`);
+  });
+
   it("prints a summary and the recap, and exits like the preview", () => {
     project(GIT);
     const preview = JSON.stringify({ changeSummary: { update: 3 } });

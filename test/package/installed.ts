@@ -17,13 +17,7 @@ export function installPackage(folder: string, source = root): string[] {
   const modules = join(folder, "node_modules");
   const target = join(modules, "p2p-fleet");
   mkdirSync(target, { recursive: true });
-  const pack = ["pack", source, "--json", "--prefer-offline", "--pack-destination", folder];
-  const packed = command("npm", pack, root);
-  // npm prints the output of the `prepare` script before the JSON.
-  const [{ filename, files }] = JSON.parse(packed.slice(packed.indexOf("[\n"))) as [
-    { filename: string; files: { path: string }[] },
-  ];
-  const archive = join(folder, filename);
+  const { archive, files } = packInto(folder, source);
   command("tar", ["-xzf", archive, "-C", target, "--strip-components=1"], folder);
   rmSync(archive);
   const { packages } = JSON.parse(readFileSync(join(root, "package-lock.json"), "utf8")) as {
@@ -34,7 +28,20 @@ export function installPackage(folder: string, source = root): string[] {
     mkdirSync(dirname(join(folder, path)), { recursive: true });
     symlinkSync(join(root, path), join(folder, path));
   }
-  return files.map(({ path }) => path);
+  return files;
+}
+
+/** Packs the package into a folder, and returns the tarball's path and the paths in it. */
+export function packInto(folder: string, source = root): { archive: string; files: string[] } {
+  const pack = ["npm", "pack", source, "--json", "--prefer-offline", "--pack-destination", folder];
+  // Packing rebuilds dist/, so two tests must not do it at once. Only Linux, which has flock, runs several such tests.
+  const [program = "", ...words] = process.platform === "linux" ? ["flock", root, ...pack] : pack;
+  const packed = command(program, words, root);
+  // npm prints the output of the `prepare` script before the JSON.
+  const [{ filename, files }] = JSON.parse(packed.slice(packed.indexOf("[\n"))) as [
+    { filename: string; files: { path: string }[] },
+  ];
+  return { archive: join(folder, filename), files: files.map(({ path }) => path) };
 }
 
 /** Runs a command of the installed package in the user's folder. */

@@ -7,8 +7,11 @@ import { type AsyncLocalStorage } from "node:async_hooks";
 import * as pulumi from "@pulumi/pulumi";
 import { version as installedVersion } from "@pulumi/pulumi/package.json";
 import { dependencies } from "../../../package.json";
+import { isOlder } from "../../version";
 
-const TESTED_VERSION = dependencies["@pulumi/pulumi"];
+/** Most tests run with the oldest version that package.json allows. test/package/ownSdk.test.ts takes the newest. */
+const OLDEST_TESTED = dependencies["@pulumi/pulumi"].replace("^", "");
+const NEWEST_TESTED = "3.280.0";
 
 interface OutputInternals<T> {
   readonly isKnown: Promise<boolean>;
@@ -97,12 +100,12 @@ export function requireSdkMembers(): void {
   if (!isInline() && pulumi.runtime.hasEngine()) process.exitCode = 1;
   preventDeletions();
   throw new pulumi.RunError(
-    `p2p-fleet cannot run with @pulumi/pulumi ${installedVersion}, which lacks ${missing.join(", ")}. Nothing was changed. Install @pulumi/pulumi ${TESTED_VERSION}`,
+    `p2p-fleet cannot run with @pulumi/pulumi ${installedVersion}, which lacks ${missing.join(", ")}. Nothing was changed. Install @pulumi/pulumi ${OLDEST_TESTED}`,
   );
 }
 
-/** Returns a warning, unless the SDK has the version that the tests run with. */
+/** Returns a warning if the SDK is older or newer than the versions that were tested. */
 export function untestedSdkWarning(version: string = installedVersion): string | undefined {
-  if (version === TESTED_VERSION) return undefined;
-  return `p2p-fleet is tested with @pulumi/pulumi ${TESTED_VERSION}, and this program runs with ${version}; if the run misbehaves, install ${TESTED_VERSION}`;
+  if (!isOlder(version, OLDEST_TESTED) && !isOlder(NEWEST_TESTED, version)) return undefined;
+  return `p2p-fleet is tested with @pulumi/pulumi ${OLDEST_TESTED} to ${NEWEST_TESTED}, and this program runs with ${version}; if the run misbehaves, install one of those`;
 }

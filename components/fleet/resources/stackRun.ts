@@ -7,6 +7,7 @@ import * as pulumi from "@pulumi/pulumi";
 import { runningProcesses } from "../../processes";
 import {
   ARGUMENTS_VARIABLE,
+  NO_ENGINE_FOUND,
   engineAbove,
   type EngineCommand,
   enginesBelow,
@@ -108,6 +109,9 @@ function engineLines(): (readonly string[])[] {
 function findEngineCommand(): EngineCommand {
   const stack = pulumi.getStack();
   const commands = engineLines().map((line) => readEngineCommand(line, process.env));
+  // The embedded engine has none of the options in question, and mocks have no engine.
+  const isRealEngine = pulumi.runtime.getEngine() && process.env["PULUMI_ENGINE"] !== "embedded";
+  if (commands.length === 0 && isRealEngine) void pulumi.log.warn(NO_ENGINE_FOUND);
   if (new Set(commands.map(({ skipsUpdates }) => skipsUpdates)).size > 1)
     throw new pulumi.RunError(
       `this process updates a stack named ${stack} while it refreshes or destroys another of that name with runProgram. Nothing was changed. Run one after the other`,

@@ -124,7 +124,12 @@ func (host *host) programArguments(request *pulumirpc.RunRequest) ([]string, err
 
 // programEnvironment has the variables that the SDK reads.
 func programEnvironment(request *pulumirpc.RunRequest) ([]string, error) {
-	config, err := json.Marshal(request.GetConfig())
+	settings := request.GetConfig()
+	if settings == nil {
+		// A nil map would be written as null, which the SDK cannot read.
+		settings = map[string]string{}
+	}
+	config, err := json.Marshal(settings)
 	if err != nil {
 		return nil, err
 	}

@@ -93,7 +93,9 @@ describe("the tested SDK", () => {
 });
 
 describe("another version of the SDK", () => {
-  it("gets a warning", () => {
+  it("gets a warning only outside the tested versions", () => {
+    expect(untestedSdkWarning("3.260.1")).toBeUndefined();
+    expect(untestedSdkWarning("3.99.0")).toContain("runs with 3.99.0");
     expect(untestedSdkWarning("3.999.0")).toMatch(
       /tested with .* 3\.\d+\.\d+, .* runs with 3\.999\.0/,
     );

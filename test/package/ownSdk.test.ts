@@ -1,0 +1,104 @@
+/** The package in a team's own project, where npm chooses the versions. It needs the npm registry. */
+
+import { mkdirSync, mkdtempSync, readFileSync, rmSync, writeFileSync } from "node:fs";
+import { tmpdir } from "node:os";
+import { join } from "node:path";
+import { stringify } from "yaml";
+import { projectRoot } from "../../cli/projectRoot";
+import { pathForRealCli } from "../../lab/engine/launch/plugins";
+import { silent } from "../../lab/fleet/progress";
+import { ensurePulumi } from "../../lab/fleet/pulumiCli";
+import { run } from "../../lab/fleet/run";
+import { fromCondaForge } from "../payload/otherPrograms";
+import { entryOf } from "../simulation/inventory";
+import { itUnless } from "../skip";
+import { packInto } from "./installed";
+
+const folder = mkdtempSync(join(tmpdir(), "own-sdk-"));
+const isNewNode = Number.parseInt(process.versions.node) >= 22;
+const newNode = isNewNode ? join(process.execPath, "../..") : fromCondaForge("nodejs", "22");
+const FLEET = 'new Fleet("a", { inventory: "hosts.yaml", probe: "off" })';
+
+let tarball: string;
+let pulumi: string;
+beforeAll(async () => {
+  tarball = packInto(folder).archive;
+  pulumi = await ensurePulumi(silent);
+});
+afterAll(() => rmSync(folder, { recursive: true }));
+
+/** Creates a project, and returns a function that runs a script in it. */
+function project(
+  name: string,
+  files: Record<string, string>,
+  node = join(process.execPath, "../.."),
+) {
+  const cwd = join(folder, name);
+  const inventory = {
+    p2p_voters: ["h1"],
+    hosts: { h1: { ...entryOf("h1"), role: "coordinator" } },
+  };
+  mkdirSync(cwd);
+  for (const [file, text] of Object.entries({ "hosts.yaml": stringify(inventory), ...files }))
+    writeFileSync(join(cwd, file), text);
+  const ownFolder = join(projectRoot(), "lab", "bin");
+  const environment = { ...process.env, PATH: `${ownFolder}:${process.env.PATH}` };
+  const plugins = pathForRealCli({ environment, folder: projectRoot(), ownFolder });
+  const env = {
+    ...process.env,
+    PATH: [join(node, "bin"), join(pulumi, ".."), plugins].join(":"),
+    PULUMI_BACKEND_URL: `file://${cwd}`,
+    PULUMI_CONFIG_PASSPHRASE: "passphrase of a test",
+    PULUMI_SKIP_UPDATE_CHECK: "true",
+    PULUMI_DISABLE_AUTOMATIC_PLUGIN_ACQUISITION: "true",
+  };
+  return async (script: string): Promise<string> => {
+    const { code, stdout, stderr } = await run(["sh", "-ec", script], { cwd, env });
+    expect(code === 0 ? "" : stdout + stderr).toBe("");
+    return stdout;
+  };
+}
+
+const INSTALL = "npm install --save-exact --ignore-scripts --no-audit --prefer-offline";
+
+/** Returns the version of each copy of the SDK in a project. */
+function sdksOf(name: string): string[] {
+  const { packages } = JSON.parse(
+    readFileSync(join(folder, name, "package-lock.json"), "utf8"),
+  ) as {
+    packages: Record<string, { version: string }>;
+  };
+  const copies = Object.entries(packages).filter(([path]) => path.endsWith("/@pulumi/pulumi"));
+  return copies.map(([, { version }]) => version);
+}
+
+itUnless(newNode === null && "needs Node 22 or micromamba")(
+  "shares the newest SDK with an inline program",
+  async () => {
+    const inline = `const { LocalWorkspace } = require("@pulumi/pulumi/automation");
+      const { Fleet } = require("p2p-fleet");
+      const program = async () => ({ peers: ${FLEET}.peers });
+      LocalWorkspace.createStack({ projectName: "own", stackName: "dev", program })
+        .then((stack) => stack.preview())
+        .then(({ stdout }) => console.log(stdout));`;
+    const sh = project("newest", { "package.json": "{}", "own.js": inline }, newNode ?? "");
+    await sh(`${INSTALL} @pulumi/pulumi@latest ${tarball}`);
+    expect(sdksOf("newest")).toEqual([expect.not.stringMatching(/^3\.248\./)]);
+    const printed = await sh("node own.js");
+    expect(printed).toContain("Fleet: ");
+    expect(printed).not.toContain("list of processes");
+  },
+);
+
+it("runs a project of an earlier release that has no settings, and no TypeScript of its own", async () => {
+  const dependencies = { "@pulumi/pulumi": "3.248.0", "p2p-fleet": `file:${tarball}` };
+  const sh = project("earlier", {
+    "package.json": JSON.stringify({ dependencies }),
+    "Pulumi.yaml": "name: own\nruntime: nodejs\n",
+    // The SDK's fallback, TypeScript 3.8, does not know `satisfies`.
+    "index.ts": `import { Fleet } from "p2p-fleet";\nexport const { peers } = ${FLEET} satisfies object;`,
+  });
+  await sh(`${INSTALL} --engine-strict`);
+  expect(sdksOf("earlier")).toEqual(["3.248.0"]);
+  expect(await sh("pulumi stack init dev; pulumi preview")).toContain("Fleet: ");
+});
