@@ -29,6 +29,7 @@ import { failedChecks } from "../../components/fleet/checks/judge";
 import { type FailedCheck, groupChecks } from "../../components/fleet/checks/text";
 import { diskWarnings, NO_DATA_GUARD } from "../../components/host/notes/disk";
 import { type DrainFact } from "../../components/host/facts/drain";
+import { type Connector } from "../../components/host/connector";
 import { type Facts } from "../../components/host/facts";
 import { lacksStartFiles, startWarnings } from "../../components/host/notes/start";
 import { volumeWarnings } from "../../components/host/notes/volume";
@@ -124,6 +125,7 @@ export function exitCodeOf(status: FleetStatus, isStrict = false): number {
 export async function probeFleetStatus(
   { plan, fleet }: Inventory,
   options: Pick<ProbeOptions, "parallel" | "longest" | "onResult"> & JudgeOptions,
+  connector?: Pick<Connector, "probe">,
 ): Promise<HostsStatus> {
   const deployed = [...(plan as FleetPlan).hosts.values()].filter(
     (host): host is DeployHostPlan => host.action === "deploy",
@@ -149,7 +151,7 @@ export async function probeFleetStatus(
     progress.one();
     options.onResult?.(name, result);
   };
-  const { probes } = await probeHosts(managed, withWork, { ...options, onResult });
+  const { probes } = await probeHosts(managed, withWork, { ...options, onResult }, connector);
   progress.end();
   const status = judgeFleet(deployed, probes, plan as FleetPlan, options);
   const whole = withIdleCoordinators(withCost(status, { plan, fleet }), { plan, fleet });

@@ -1,5 +1,6 @@
 /** Reads the inventory and the stack, and asks the hosts for everything that `fleet status` shows. */
 
+import { type Connector } from "../../components/host/connector";
 import { keepersOf, readNotes } from "../../components/repair/notes";
 import { findOpenNames } from "../../components/tunnels/openNames";
 import { loadInventory } from "../../hosts/inventory";
@@ -23,6 +24,8 @@ export interface LoadStatusOptions {
   readonly stack?: string;
   readonly parallel: string;
   readonly seconds?: string;
+  /** Probes the hosts. @default SSH */
+  readonly connector?: Pick<Connector, "probe">;
 }
 
 interface LoadedStatus {
@@ -48,7 +51,7 @@ export async function loadStatus(
   const alerts = settings.monitoring?.alerts;
   const names = guardedNames(plan);
   const [observed, tunnels] = await Promise.all([
-    observeFleet({ ...inventory, plan }, { parallel, longest, alerts }),
+    observeFleet({ ...inventory, plan }, { parallel, longest, alerts }, options.connector),
     names.length > 0 ? findOpenNames(names) : null,
   ]);
   const memory = stateFile(file);

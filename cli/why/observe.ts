@@ -15,10 +15,11 @@ import { type Invocation } from "./next";
 export async function observeFleet(
   inventory: Inventory,
   options: Parameters<typeof probeFleetStatus>[1],
+  connector?: Parameters<typeof probeFleetStatus>[2],
 ): Promise<Observation> {
   const probes = new Map<string, ProbeResult>();
   const onResult = (name: string, result: ProbeResult): void => void probes.set(name, result);
-  const status = await probeFleetStatus(inventory, { ...options, onResult });
+  const status = await probeFleetStatus(inventory, { ...options, onResult }, connector);
   const facts = new Map([...probes].map(([name, probe]) => [name, factsOf(probe)]));
   return { status, probes, facts };
 }

@@ -1,3 +1,4 @@
+import { spawnSync } from "node:child_process";
 import { existsSync, readFileSync } from "node:fs";
 import { isAbsolute, join } from "node:path";
 import { LabError } from "./labError";
@@ -33,6 +34,11 @@ export function whyNoLab(facts: MachineFacts): string | null {
   return `The lab boots real hosts, for which it needs ${reasons.join(" and ")}. Nothing was changed.`;
 }
 
+/** Returns false where even root may not create namespaces, as in an unprivileged container. */
+export function canCreateNamespaces(): boolean {
+  return spawnSync("unshare", ["--mount", "--net", "true"]).status === 0;
+}
+
 function onPath(command: string): boolean {
   if (isAbsolute(command)) return existsSync(command);
   const dirs = `${process.env.PATH ?? ""}:/usr/local/sbin:/usr/sbin:/sbin`.split(":");
@@ -58,7 +64,8 @@ export function machineFacts(): MachineFacts {
 export async function prepareMachine({ step, detail }: Progress): Promise<void> {
   const facts = machineFacts();
   const why = whyNoLab(facts);
-  if (why !== null) throw new LabError("machine", why);
+  const instead = "In a clone of the repository, `npm start` runs the program on simulated hosts.";
+  if (why !== null) throw new LabError("machine", `${why} ${instead}`);
   if (facts.missing.length === 0) return;
   step(`packages: installing ${facts.missing.join(" ")}`);
   const env = { ...process.env, DEBIAN_FRONTEND: "noninteractive", LC_ALL: "C.UTF-8" };

@@ -1,0 +1,60 @@
+/** `npm start` for an ordinary user. As root, the test becomes nobody, in a network that has only loopback. */
+
+import { spawnSync } from "node:child_process";
+import { chmodSync, mkdirSync, mkdtempSync, readdirSync, rmdirSync, rmSync } from "node:fs";
+import { tmpdir } from "node:os";
+import { join } from "node:path";
+import { projectRoot } from "../../cli/projectRoot";
+import { canCreateNamespaces } from "../../lab/fleet/machineCheck";
+import { read } from "../docs/pages";
+
+/** The checkout and Node are mounted at $1 and $2, because they may be in a folder that only root can enter. */
+const AS_NOBODY = `ip link set lo up && mount --rbind . "$1" && mount --rbind "$3" "$2" && cd "$1" &&
+  PATH=$2/bin:$PATH setpriv --reuid 65534 --regid 65534 --clear-groups npm start --silent`;
+
+const places = ["home", "checkout", "node"].map((name) => mkdtempSync(join(tmpdir(), `${name}-`)));
+const [home = "", ...mountPoints] = places;
+const temporary = join(home, "tmp");
+let steps: string[];
+
+beforeAll(() => {
+  mkdirSync(temporary);
+  for (const folder of [home, temporary]) chmodSync(folder, 0o777);
+  const script = ["sh", "-c", AS_NOBODY, "-", ...mountPoints, join(process.execPath, "../..")];
+  const [program = "", ...words] = canCreateNamespaces()
+    ? ["unshare", "--mount", "--net", ...script]
+    : ["npm", "start", "--silent"];
+  // The variables of the user's own fleet must not reach the tour.
+  const env = { PATH: process.env.PATH, HOME: home, TMPDIR: temporary, P2P_LIMIT: "h2" };
+  const done = spawnSync(program, words, { cwd: projectRoot(), env, encoding: "utf8" });
+  expect(done.status === 0 ? "" : `${done.status} ${done.stdout}${done.stderr}`).toBe("");
+  steps = done.stdout.split(/^(?=\d\. )/m);
+}, 600_000);
+
+afterAll(() => {
+  rmSync(home, { recursive: true });
+  for (const folder of mountPoints) rmdirSync(folder);
+});
+
+it("shows a first run, a fault, its repair, status and the peers", () => {
+  expect(steps).toEqual(
+    [
+      /^.*simulated, and train nothing/,
+      /changed +5 /,
+      /planned +1 gpu-1/,
+      /changed +1 gpu-1/,
+      /gpu-1 .* HEALTHY/,
+      /198\.51\.100\.1:8770/,
+    ].map((pattern) => expect.stringMatching(pattern) as unknown),
+  );
+});
+
+it("prints the lines that the README shows", () => {
+  const [, shown = "none"] = /^```console\n([^]*?)\n```$/m.exec(read("README.md")) ?? [];
+  const lines = shown.split("\n").filter((line) => line !== "…");
+  expect(steps.join("").split("\n")).toEqual(expect.arrayContaining(lines));
+});
+
+it("removes its project", () => {
+  expect(readdirSync(temporary).filter((name) => name.startsWith("tour-"))).toEqual([]);
+});
