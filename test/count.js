@@ -59,9 +59,39 @@ function merged(first, second) {
   return { ...second, assertionResults: tests };
 }
 
+const isSkipped = (test) => ["pending", "todo"].includes(test.status);
+
+/** Returns why a test was skipped. The reason stands in parentheses at the end of its title, or of its group's. */
+function whySkipped({ ancestorTitles = [], fullName }, file) {
+  const pattern = /\((?:skipped(?: here)?: (.+)|((?:needs|npm run) .+))\)$/;
+  const found = [...ancestorTitles, fullName].map((title) => pattern.exec(title)).find(Boolean);
+  const reason = found?.[1] ?? found?.[2] ?? `see the condition in ${file}`;
+  return reason.replace(/^npm run /, "left to $&").replace(/ Nothing was changed\.$/, "");
+}
+
+/** Returns a map from each reason to the files and names of the tests that were skipped for it. */
+function skippedByReason(suites) {
+  const byReason = new Map();
+  for (const suite of suites)
+    for (const test of suite.assertionResults.filter(isSkipped)) {
+      const file = path.relative(".", suite.name);
+      const reason = whySkipped(test, file);
+      byReason.set(reason, [...(byReason.get(reason) ?? []), `${file}: ${test.fullName}`]);
+    }
+  return byReason;
+}
+
+/** Prints each reason once, and writes the names into a file. */
+function reportSkipped(byReason, file) {
+  const sections = [...byReason].map(([reason, names]) => `${reason}\n  ${names.join("\n  ")}\n`);
+  fs.writeFileSync(file, sections.join("\n"));
+  for (const [reason, names] of byReason) console.log(`${names.length} skipped: ${reason}`);
+  console.log(`The names of the skipped tests are in ${file}.`);
+}
+
 /**
  * @param results output of `jest --json`, the earlier run first
- * @returns the counts, and a line for every test that failed, was flaky, or was skipped
+ * @returns the counts, the skipped tests by reason, and a line for every test that failed or was flaky
  */
 function tally(results) {
   const byFile = new Map();
@@ -73,14 +103,13 @@ function tally(results) {
   const tests = suites.flatMap((suite) => suite.assertionResults);
   const failed = suites.flatMap(failures);
   const flaky = tests.filter((test) => test.status === "flaky");
-  const skipped = tests.filter((test) => ["pending", "todo"].includes(test.status));
   return {
     passed: tests.filter((test) => test.status === "passed").length,
     failed: failed.length,
     flaky: flaky.length,
-    skipped: skipped.length,
+    skipped: tests.filter(isSkipped).length,
+    byReason: skippedByReason(suites),
     lines: [
-      ...skipped.map((test) => `skipped: ${test.fullName}`),
       ...flaky.map((test) => `flaky: ${test.fullName}${test.reason}`),
       ...failed.map((name) => `failed: ${name}`),
     ],
@@ -118,7 +147,8 @@ if (args[0] === "--failed-files") {
 } else if (args[0] === "--slowest") {
   for (const line of slowest(results)) console.log(line);
 } else {
-  const { passed, failed, flaky, skipped, lines } = tally(results);
+  const { passed, failed, flaky, skipped, byReason, lines } = tally(results);
+  if (skipped > 0) reportSkipped(byReason, path.join(path.dirname(args[0]), "skipped.txt"));
   for (const line of lines) console.log(line);
   if (flaky > 0) console.log(`${flaky} flaky (passed only on the second try; not counted below)`);
   console.log(`${passed} passed, ${failed} failed, ${skipped} skipped`);

@@ -1,5 +1,5 @@
 import { spawnSync } from "node:child_process";
-import { mkdtempSync, rmSync, writeFileSync } from "node:fs";
+import { mkdtempSync, readFileSync, rmSync, writeFileSync } from "node:fs";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
 
@@ -33,15 +33,21 @@ describe("D the summary of a full run", () => {
     return { code: ran.status, lines: ran.stdout.trimEnd().split("\n") };
   }
 
-  it("adds up files, and names failed and skipped tests", () => {
+  it("adds up files, and names failed tests, and gives each reason for skipping once", () => {
     const first = [
       suite("/a", { "a one": "passed", "a two": "failed" }),
-      suite("/b", { "b one": "pending", "b two": "todo" }),
+      suite("/b", { "b one (needs root)": "pending", "b two (skipped here: needs root)": "todo" }),
     ];
     expect(counted([first, [suite("/c", { "c one": "passed" })]])).toEqual({
       code: 1,
-      lines: ["skipped: b one", "skipped: b two", "failed: a two", "2 passed, 1 failed, 2 skipped"],
+      lines: [
+        "2 skipped: needs root",
+        `The names of the skipped tests are in ${folder}/skipped.txt.`,
+        "failed: a two",
+        "2 passed, 1 failed, 2 skipped",
+      ],
     });
+    expect(readFileSync(join(folder, "skipped.txt"), "utf8")).toMatch(/b: b one.*\n.*b: b two/);
     expect(counted([first], "--failed-files")).toEqual({ code: 0, lines: ["/a"] });
   });
 

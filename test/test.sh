@@ -9,14 +9,16 @@
 #   1. unit tests with servers, beside the lab's set-up and the Go builds
 #   2. end-to-end tests, beside the other unit tests
 #   3. tests that measure, and the second try of failed files, with nothing beside them
+#
+# It has to run with the bash 3.2 of macOS, which has no mapfile, and takes an empty array for unset.
 set -uo pipefail
 cd "$(dirname "$0")/.." || exit 1
 . lab/scripts/common.sh
 
 part=${1:-short}
 case $part in
-  short) services=() compute_workers=2 ;;
-  all | unit | e2e) services=(--with "tailnet,pulumi,monitoring") compute_workers=1 ;;
+  short) services="" compute_workers=2 ;;
+  all | unit | e2e) services=--with=tailnet,pulumi,monitoring compute_workers=1 ;;
   *) echo "usage: $0 [all|unit|e2e]" >&2 && exit 2 ;;
 esac
 export TEST_SIZE=$part
@@ -54,7 +56,7 @@ timed() {
 # Tests ask nobody but package registries. Less garbage collection makes the Go compiler faster.
 build() {
   FLEET_PULUMI_DOWNLOAD=off GOGC=400 GOMEMLIMIT=1500MiB \
-    node bin/fleet.js lab setup "${services[@]}" >.cache/setup.txt 2>&1 </dev/null
+    node bin/fleet.js lab setup ${services:+"$services"} >.cache/setup.txt 2>&1 </dev/null
 }
 
 # run_jest NAME OPTION...: NAME is a project of jest.config.js, or a group of its unit tests (test/groups.js).
@@ -75,10 +77,10 @@ run() { timed "$1" run_jest "$@" --outputFile=".cache/results-$1.json"; }
 # settle NAME EXIT_CODE: if at most three files have failed, they run once more, alone. A test that passes only then is
 # reported as flaky (docs/decisions/0025-once-more-alone.md).
 settle() {
-  local name=$1 result=.cache/results-$1.json more=.cache/results-$1.once-more.json failed
+  local name=$1 result=.cache/results-$1.json more=.cache/results-$1.once-more.json failed=() file
   results+=("$result")
   [ "$2" != 0 ] || return 0
-  mapfile -t failed < <(node test/count.js --failed-files "$result")
+  while IFS= read -r file; do failed+=("$file"); done < <(node test/count.js --failed-files "$result")
   if [ "${#failed[@]}" = 0 ] || [ "${#failed[@]}" -gt 3 ]; then
     say "$name: jest ended with exit code $2 and ${#failed[@]} failed files; no second try"
     status=1
@@ -94,7 +96,7 @@ if [ "$part" = unit ]; then
   run unit --maxWorkers=2
   settle unit $?
 else
-  say "in the background: fleet lab setup ${services[*]} (minutes, once; .cache/setup.txt)"
+  say "in the background: fleet lab setup $services (minutes, once; .cache/setup.txt)"
   timed builds build &
   builds=$!
   if [ "$part" != e2e ]; then
@@ -129,5 +131,5 @@ say "slowest files"
 node test/count.js --slowest "${results[@]}"
 say "phases, $SECONDS s in all"
 cat .cache/phases.txt
-node test/count.js "${results[@]}" || status=1
+node test/count.js "${results[@]}" .cache/results-python-*.json || status=1
 exit "$status"

@@ -12,6 +12,7 @@ import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { fromDebian } from "../payload/otherPrograms";
 import { fleet, root } from "./run";
+import { itUnless } from "../skip";
 
 const project = mkdtempSync(join(tmpdir(), "completion-"));
 const hosts = (...names: string[]): string =>
@@ -66,20 +67,23 @@ it("refuses an unknown shell", () => {
 
 const helpers = fromDebian(["bash-completion"]);
 
-(helpers ? it : it.skip)("completes host names in bash, and runs none of them", () => {
-  const script = `source ${helpers}/usr/share/bash-completion/bash_completion
+itUnless(!helpers && "needs bash-completion")(
+  "completes host names in bash, and runs none of them",
+  () => {
+    const script = `source ${helpers}/usr/share/bash-completion/bash_completion
 source <(fleet completion bash)
 COMP_LINE="fleet why " COMP_POINT=10 COMP_WORDS=(fleet why "") COMP_CWORD=2
 $(complete -p fleet | sed 's/.*-F //')
 echo "\${COMPREPLY[@]}"`;
-  const { stdout } = spawnSync("bash", ["-c", script], {
-    cwd: project,
-    encoding: "utf8",
-    env: { ...env, PATH: `${join(project, "bin")}:${process.env["PATH"]}` },
-  });
-  expect(stdout).toBe("hub-1 hub-2 gpu-1\n");
-  expect(existsSync(join(project, "ran"))).toBe(false);
-});
+    const { stdout } = spawnSync("bash", ["-c", script], {
+      cwd: project,
+      encoding: "utf8",
+      env: { ...env, PATH: `${join(project, "bin")}:${process.env["PATH"]}` },
+    });
+    expect(stdout).toBe("hub-1 hub-2 gpu-1\n");
+    expect(existsSync(join(project, "ran"))).toBe(false);
+  },
+);
 
 const zsh = fromDebian(["zsh", "zsh-common"]);
 const fish = fromDebian(["fish", "fish-common", "libpcre2-32-0"]);
@@ -115,35 +119,38 @@ const DANGEROUS = [
 ];
 
 for (const [name, words] of Object.entries(SHELLS))
-  (words ? it : it.skip)(`completes with Tab in ${name}, which writes and runs nothing`, () => {
-    rmSync(join(project, "ran"), { force: true });
-    const home = mkdtempSync(join(project, "home-"));
-    // The shells are unpacked and not installed, so zsh has to be told where its parts are.
-    writeFileSync(
-      join(home, ".zshenv"),
-      `module_path=(${zsh}/usr/lib/*/zsh/*) fpath=(${zsh}/usr/share/zsh/functions/**/*(/))`,
-    );
-    // Without this folder, fish reads all manual pages in the background.
-    mkdirSync(join(home, ".local/share/fish/generated_completions"), { recursive: true });
-    const lines = [...DANGEROUS, ...Object.keys(COMPLETED)];
-    const { stdout, stderr } = spawnSync(
-      "python3",
-      [join(__dirname, "pressTab.py"), ...(words || []), ...lines],
-      {
-        cwd: project,
-        encoding: "utf8",
-        env: {
-          ...env,
-          HOME: home,
-          TERM: "xterm",
-          PATH: `${join(project, "bin")}:${process.env["PATH"]}`,
+  itUnless(!words && `needs ${name}`)(
+    `completes with Tab in ${name}, which writes and runs nothing`,
+    () => {
+      rmSync(join(project, "ran"), { force: true });
+      const home = mkdtempSync(join(project, "home-"));
+      // The shells are unpacked and not installed, so zsh has to be told where its parts are.
+      writeFileSync(
+        join(home, ".zshenv"),
+        `module_path=(${zsh}/usr/lib/*/zsh/*) fpath=(${zsh}/usr/share/zsh/functions/**/*(/))`,
+      );
+      // Without this folder, fish reads all manual pages in the background.
+      mkdirSync(join(home, ".local/share/fish/generated_completions"), { recursive: true });
+      const lines = [...DANGEROUS, ...Object.keys(COMPLETED)];
+      const { stdout, stderr } = spawnSync(
+        "python3",
+        [join(__dirname, "pressTab.py"), ...(words || []), ...lines],
+        {
+          cwd: project,
+          encoding: "utf8",
+          env: {
+            ...env,
+            HOME: home,
+            TERM: "xterm",
+            PATH: `${join(project, "bin")}:${process.env["PATH"]}`,
+          },
         },
-      },
-    );
-    expect(stderr).toBe("");
-    expect(existsSync(join(project, "ran"))).toBe(false);
-    expect(readFileSync(join(project, "prod.yaml"), "utf8")).toBe(FILES["prod.yaml"]);
-    expect((JSON.parse(stdout) as string[]).slice(DANGEROUS.length)).toEqual(
-      Object.values(COMPLETED),
-    );
-  });
+      );
+      expect(stderr).toBe("");
+      expect(existsSync(join(project, "ran"))).toBe(false);
+      expect(readFileSync(join(project, "prod.yaml"), "utf8")).toBe(FILES["prod.yaml"]);
+      expect((JSON.parse(stdout) as string[]).slice(DANGEROUS.length)).toEqual(
+        Object.values(COMPLETED),
+      );
+    },
+  );

@@ -14,6 +14,7 @@ import {
   read,
   ROOT,
 } from "./pages";
+import { itUnless } from "../skip";
 
 const manual = filesIn("docs", ".md");
 const pages = [
@@ -75,7 +76,7 @@ describe("the pages", () => {
 describe("messages, comments and templates", () => {
   const git = (...args: string[]) => execFileSync("git", args, { cwd: ROOT, encoding: "utf8" });
   // An unpacked archive has no list of its files.
-  const inCheckout = existsSync(join(ROOT, ".git")) ? it : it.skip;
+  const inCheckout = itUnless(!existsSync(join(ROOT, ".git")) && "needs a clone");
 
   inCheckout("name existing pages and headings", () => {
     // Fixtures are as earlier versions wrote them, and this file has broken examples.

@@ -2,11 +2,11 @@ import { spawnSync } from "node:child_process";
 import { chmodSync, copyFileSync, mkdirSync, mkdtempSync, rmSync } from "node:fs";
 import { tmpdir } from "node:os";
 import { dirname, join } from "node:path";
+import { describeUnless, NEEDS_ROOT } from "../../skip";
 
 const NOBODY = 65_534;
-const asRoot = process.getuid?.() === 0 ? describe : describe.skip;
 
-asRoot("the cache of a user without a home (needs root to become that user)", () => {
+describeUnless(NEEDS_ROOT)("the cache of a user without a home", () => {
   let folder = "";
   beforeEach(() => {
     folder = mkdtempSync(join(tmpdir(), "fleet-cache-"));

@@ -1,13 +1,5 @@
-import { spawnSync } from "node:child_process";
-import { join } from "node:path";
+import { expectPythonTestsToPass } from "../../payload/unittest";
 
 describe("the copier's modules", () => {
-  it("pass their own tests", () => {
-    const done = spawnSync("python3", ["-m", "unittest", "discover", "-s", "."], {
-      cwd: join(__dirname, "../../payload/copies"),
-      encoding: "utf8",
-    });
-    expect(done.stderr).toMatch(/\nOK\n$/);
-    expect(done.status).toBe(0);
-  }, 120_000);
+  it("pass their own tests", () => expectPythonTestsToPass("copies"));
 });

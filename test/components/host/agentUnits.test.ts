@@ -13,16 +13,10 @@ import { factsRequest } from "../../../components/host/compare";
 import { renderAbsent } from "../../../components/host/render";
 import { elevated, startFile } from "../../../components/host/shell";
 import { listPythonFiles, readSource } from "../../../components/host/sources";
+import { expectPythonTestsToPass } from "../../payload/unittest";
 
 describe("the agent's modules", () => {
-  it("pass their own tests", () => {
-    const done = spawnSync("python3", ["-m", "unittest", "discover", "-s", "."], {
-      cwd: join(__dirname, "..", "..", "payload", "agent"),
-      encoding: "utf8",
-    });
-    expect(done.stderr).toMatch(/\nOK\n$/);
-    expect(done.status).toBe(0);
-  }, 120_000);
+  it("pass their own tests", () => expectPythonTestsToPass("agent"));
 
   it("are all packed", () => {
     const packed = packPython("agent.boot").map(([path]) => path);

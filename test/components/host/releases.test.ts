@@ -23,6 +23,7 @@ import { parseFacts, parseVerdict, type Verdict } from "../../../components/host
 import { secretEnvPart } from "../../../components/jobs/part";
 import { Box } from "./box";
 import { planOf } from "./plans";
+import { describeUnless } from "../../skip";
 
 // The tests end on their own; this limit only allows for a busy machine.
 jest.setTimeout(900_000);
@@ -54,7 +55,7 @@ const TWO = "two two 5.0 two two";
 
 const obstacle = Box.obstacle();
 
-(obstacle === null ? describe : describe.skip)(`releases on one host ${obstacle ?? ""}`, () => {
+describeUnless(obstacle)("releases on one host", () => {
   let box: Box;
   const commitOf = (tag: string): string => box.sh(`git -C /srv/origin rev-parse ${tag}`).trim();
 

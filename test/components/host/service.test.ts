@@ -5,6 +5,7 @@ import { join } from "node:path";
 import { LAUNCHD_LABEL, LAUNCHER, SERVICE } from "../../../components/host/names";
 import { renderService } from "../../../components/host/renderService";
 import { canRun } from "./tools";
+import { itUnless } from "../../skip";
 
 const KNOWN_DIFFERENCE = "Command /opt/ringrift-p2p/current/run is not executable";
 
@@ -48,7 +49,7 @@ describe("renderService", () => {
     );
   });
 
-  const withSystemd = canRun("systemd-analyze", ["--version"]) ? it : it.skip;
+  const withSystemd = itUnless(!canRun("systemd-analyze", ["--version"]) && "needs systemd");
   withSystemd("passes systemd-analyze verify", () => {
     const dir = mkdtempSync(join(tmpdir(), "p2p-unit-"));
     try {

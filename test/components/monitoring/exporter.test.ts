@@ -4,6 +4,7 @@ import fc from "fast-check";
 import { pathsOf } from "../../../components/paths/health";
 import { exporterProgram } from "../../../components/monitoring/exporter";
 import { type Facts } from "../../../components/host/facts";
+import { expectPythonTestsToPass } from "../../payload/unittest";
 
 const folder = join(__dirname, "../../payload/exporter");
 
@@ -12,11 +13,7 @@ function python(args: readonly string[], input = "") {
 }
 
 describe("the exporter's modules", () => {
-  it("pass their own tests", () => {
-    const done = python(["-m", "unittest", "discover", "-s", "."]);
-    expect(done.stderr).toMatch(/\nOK\n$/);
-    expect(done.status).toBe(0);
-  });
+  it("pass their own tests", () => expectPythonTestsToPass("exporter"));
 
   it("load as one file", () => {
     // Without the last line, which would start to inspect this machine.

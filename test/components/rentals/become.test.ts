@@ -30,6 +30,7 @@ import { readPaths } from "../fleet/settings/readers";
 import { planOptionsOf } from "../../../components/fleet/settings/planOptions";
 import { Box } from "../host/box";
 import { NO_SETTINGS } from "../noSettings";
+import { describeUnless } from "../../skip";
 
 // Runs what a voter sends to a new node in an empty container. startKey.test.ts covers the transfer.
 const FLEET = `p2p_voters: [h1]
@@ -39,7 +40,7 @@ hosts:
 const NAME = "vast-4711003";
 const SECRET = "a fleet secret that was planted";
 const obstacle = Box.obstacle();
-const inBox = obstacle === null ? describe : describe.skip;
+const inBox = describeUnless(obstacle);
 jest.setTimeout(900_000);
 
 async function fleet(text: string, changes: Partial<FleetConfig> = {}) {
@@ -217,7 +218,7 @@ describe("selfProvisioning with identities", () => {
   });
 });
 
-inBox(obstacle ? `a container that becomes a node (not here: ${obstacle})` : "a container", () => {
+inBox("a container", () => {
   let box: Box;
   beforeAll(async () => {
     box = await Box.create();

@@ -15,6 +15,7 @@ import { isSoak } from "../../e2e/soak";
 import { Box } from "../host/box";
 import { planOf } from "../host/plans";
 import { specsWith } from "./read";
+import { describeUnless } from "../../skip";
 
 jest.setTimeout(900_000);
 
@@ -37,7 +38,7 @@ commit broken tqdm==4.0 "time.sleep(0.5); raise RuntimeError('planted')"`;
 const LOOP = { command: "python loop.py", hosts: "all", startSeconds: 2 };
 const obstacle = Box.obstacle();
 
-(obstacle === null ? describe : describe.skip)(`a service on one host ${obstacle ?? ""}`, () => {
+describeUnless(obstacle)("a service on one host", () => {
   let box: Box;
 
   function specsOf(tag: string, services: object = { loop: LOOP }) {

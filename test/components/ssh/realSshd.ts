@@ -8,11 +8,12 @@ import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { type Connection } from "../../../hosts/plan/types";
 import { fromDebian } from "../../payload/otherPrograms";
+import { describeUnless, NEEDS_ROOT } from "../../skip";
 import { connectionTo, makeKeys, pinOf } from "./sshServer";
 
 const unpacked = process.getuid?.() === 0 ? fromDebian(["openssh-server", "libwrap0"]) : null;
 
-export const describeWithSshd = unpacked ? describe : describe.skip;
+export const describeWithSshd = describeUnless(NEEDS_ROOT || (!unpacked && "needs apt"));
 
 export interface RealSshd {
   connection(keyPath: string | null): Connection;

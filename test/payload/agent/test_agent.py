@@ -250,6 +250,7 @@ class Releases(unittest.TestCase):
     content = {"manager": "own", "user": ME, "launch": {"argv": ["é\n"]}, "files": [], "service": "s", "secrets": {}}
     digest = files.sha('{"files":[],"launch":{"argv":["é\\n"]},"manager":"own","secrets":{},"service":"s","user":"%s"}'.replace("%s", ME).encode())[:16]
 
+    @private.needs_root
     def test_are_stored_once_and_repaired_when_edited(self):
         self.assertEqual(release.store(self.digest, self.content), ("absent", self.digest))
         self.assertIsNone(release.store(self.digest, self.content))
@@ -303,6 +304,7 @@ class Releases(unittest.TestCase):
         self.assertIsNone(runs())
         self.assertIsNone(release.runs("digest", None))
 
+    @private.needs_root
     def test_restart_the_daemon_only_for_what_it_reads(self):
         def stored(argv=("python", "daemon.py"), files_of=(), **more):
             content = dict(self.content, launch={"argv": list(argv), "environment": {}}, files=list(files_of), **more)

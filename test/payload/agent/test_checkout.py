@@ -8,7 +8,7 @@ import unittest
 from pathlib import Path
 from unittest import mock
 
-from private import ROOT
+from private import ROOT, needs_root
 
 # isort: split
 from agent import state
@@ -141,6 +141,7 @@ class Checkout(unittest.TestCase):
         checkout.move(self.repository, self.old, self.new)
         self.assertEqual(self.texts(), {**NEW, "config": "ours"})
 
+    @needs_root
     def test_only_the_locks_of_our_killed_git_are_removed(self):
         def killed(*words, **options):
             write(self.top, {".git/shallow.lock": ""})
@@ -163,7 +164,7 @@ class Checkout(unittest.TestCase):
             self.prepare("1" * 40)
 
 
-@unittest.skipUnless(os.getuid() == 0, "the agent's files belong to root")
+@unittest.skipUnless(os.getuid() == 0, "needs root")
 class Venvs(unittest.TestCase):
     def test_a_switch_and_its_reversal_also_without_the_system_call(self):
         self.addCleanup(state.save, state.load())

@@ -27,7 +27,7 @@ def make_venv(folder):
     subprocess.run([sys.executable, "-m", "venv", "--without-pip", folder], check=True)
 
 
-@unittest.skipUnless(os.geteuid() == 0, "the guard's files belong to root")
+@unittest.skipUnless(os.geteuid() == 0, "needs root")
 class Guard(unittest.TestCase):
     def setUp(self):
         self.root = pathlib.Path(tempfile.mkdtemp())

@@ -9,7 +9,7 @@ import threading
 import unittest
 from unittest import mock
 
-from private import ROOT
+from private import ROOT, needs_root
 from agent import paths
 from agent.release import launcher, release
 from agent.services import readiness, service_own, support
@@ -75,6 +75,7 @@ class EarlierVersion(unittest.TestCase):
         self.check(ROOT + "/opt/a/run", support.runner(self.SPEC), support.runner(self.SPEC, inherits=True))
         self.check(ROOT + "/opt/a/start", service_own.STARTER, service_own.FORMAT_1)
 
+    @needs_root
     def test_a_release(self):
         content = {"launch": {}, "secrets": {}}
         digest = files.sha(json.dumps(content, sort_keys=True, separators=(",", ":")).encode())[:16]

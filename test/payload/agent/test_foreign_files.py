@@ -7,7 +7,7 @@ import unittest
 from pathlib import Path
 from unittest import mock
 
-from private import ROOT
+from private import ROOT, needs_root
 
 # isort: split
 from agent import state
@@ -40,6 +40,7 @@ class Edits(InFolder):
     def edit(self, path=None):
         self.assertTrue(foreign_files.edit(str(path or self.file), lambda text: text + " new"))
 
+    @needs_root
     def test_keep_mode_group_attributes_and_an_owner_without_a_name(self):
         os.chown(self.file, 54321, 54322)
         os.chmod(self.file, 0o2750)
@@ -57,6 +58,7 @@ class Edits(InFolder):
         self.assertEqual(os.readlink(self.top / "link"), "onstart.sh")
         self.assertTrue(self.file.read_bytes().endswith(b"new"))
 
+    @needs_root
     def test_do_not_follow_a_users_link_to_a_file_of_another(self):
         (self.top / "link").symlink_to("onstart.sh")
         os.lchown(self.top / "link", 54321, 54321)
@@ -163,6 +165,7 @@ class Takeover(InFolder):
             competitors.give_back()
             self.assertEqual(self.file.read_text(), text)
 
+    @needs_root
     def test_keeps_the_other_bytes_and_the_group_of_a_crontab(self):
         text = b"# \xe9\n@reboot /x/p2p_keepalive.sh\n0 1 * * * backup\n"
         self.file.write_bytes(text)

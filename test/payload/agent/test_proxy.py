@@ -75,7 +75,7 @@ class Downloads(OnAHost):
         self.assertEqual(found, [True] * 5 + [False])
 
 
-@unittest.skipUnless(os.geteuid() == 0, "files get root as their owner")
+@unittest.skipUnless(os.geteuid() == 0, "needs root")
 class Services(OnAHost):
     def converge(self, spec):
         services = [

@@ -134,7 +134,7 @@ class Commits(Case):
 
 
 class BeforeTheStop(Case):
-    @unittest.skipUnless(IS_ROOT, "needs a second user")
+    @unittest.skipUnless(IS_ROOT, "needs root")
     def test_files_of_root_are_named_where_the_release_needs_them(self):
         host, commits = self.start(owner=OTHER)
         os.chown(host.top / "notes", 0, 0)
@@ -148,7 +148,7 @@ class BeforeTheStop(Case):
         os.chown(host.top / ".git/logs/HEAD", 0, 0)
         self.assert_held(commits[2], "logs/HEAD, owned by root")
 
-    @unittest.skipUnless(IS_ROOT, "needs a second user")
+    @unittest.skipUnless(IS_ROOT, "needs root")
     def test_after_a_pull_by_root_the_way_back_is_checked_too(self):
         host, commits = self.start(owner=OTHER)
         host.git("fetch", "-q", host.url, commits[2])

@@ -1,6 +1,6 @@
 import unittest
 
-import private  # noqa: F401
+import private
 
 # isort: split
 from agent import state
@@ -26,18 +26,21 @@ class RecordsOfAnEarlierAgent(unittest.TestCase):
         state.update(good=now, previous=previous)
         release.switch(now)
 
+    @private.needs_root
     def test_a_move_alone_leaves_nothing_to_roll_back(self):
         self.record(stored("a"), stored("b"))
         self.assertIsNone(versions.fact()["previous"])
         with self.assertRaisesRegex(Failed, "differs only in who leads"):
             versions.must_have_previous()
 
+    @private.needs_root
     def test_a_move_with_a_release_rolls_back_the_release_alone(self):
         self.record(stored("a"), stored("b", "new"))
         self.assertEqual(versions.fact()["previous"]["digest"], stored("b"))
 
 
 class Moves(unittest.TestCase):
+    @private.needs_root
     def test_losing_the_leaders_name_needs_no_restart_but_getting_it_does(self):
         self.assertTrue(release.starts_alike(stored(None), stored("b")))
         self.assertFalse(release.starts_alike(stored("b"), stored(None)))
