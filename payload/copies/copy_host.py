@@ -42,7 +42,7 @@ class Host:
         return read_access(self.folder)
 
     def marks(self) -> data_marks.Marks:
-        return data_marks.Marks(self.forwarder_state, self.access().service)
+        return data_marks.Marks(self.forwarder_state, self.access().service, self.name)
 
     def peers(self) -> dict[str, tuple[str, int]]:
         """The loopback address and the port of every other node."""

@@ -12,6 +12,8 @@ from typing import Iterator
 from copies.copy_host import DISK_VARIABLE, Host
 from copies.copy_rules import Problem, size_text
 from copies.copy_staging import locked
+from copies.standby_store import STORE, Store
+from copies.standby_trash import DELETED, Trash
 
 # components/ringrift/cleanUp.ts has the same figures.
 CLEAN_UP_PERCENT, CAP_PERCENT = 88, 85
@@ -32,11 +34,15 @@ class Limit(enum.Enum):
     CAP = enum.auto()
 
 
-def disk_usage(path: str) -> tuple[int, int, int]:
-    """Returns the total, used and available bytes of the disk on which a path would be made."""
+def nearest_existing(path: str) -> str:
     while not os.path.exists(path):
         path = os.path.dirname(path)
-    usage = shutil.disk_usage(path)
+    return path
+
+
+def disk_usage(path: str) -> tuple[int, int, int]:
+    """Returns the total, used and available bytes of the disk on which a path would be made."""
+    usage = shutil.disk_usage(nearest_existing(path))
     return usage.total, usage.used, usage.free
 
 
@@ -71,6 +77,21 @@ def bounds(host: Host, path: str, limit: Limit) -> Iterator[tuple[int, str]]:
     )
 
 
+def make_room(host: Host, path: str, limit: Limit, needed: int) -> int:
+    """
+    Discards files that the standby keeps, if that makes `needed` bytes fit at a path. With 0, it
+    brings the disk as close to its limit as it can. Returns the kept bytes that are in the way.
+    """
+    lacking = needed - min(room for room, _ in bounds(host, path, limit))
+    if lacking <= 0:
+        return 0
+    trash = Trash(Store(host.access().service))
+    if not trash.files or os.stat(trash.place()).st_dev != os.stat(nearest_existing(path)).st_dev:
+        return 0
+    trash.make_room(lacking, all_or_nothing=needed > 0)
+    return sum({one.sha256: one.size for one in trash.files}.values())
+
+
 def reserved_bytes(state: str, limit: Limit) -> int:
     """Sums up the reservations that count for a limit, and removes those of ended processes."""
     total = 0
@@ -98,9 +119,11 @@ def reserve(host: Host, path: str, limit: Limit, needed: int, spare: int = 0) ->
     with contextlib.ExitStack() as held:
         with locked(host.state + "/room.lock"):
             taken = reserved_bytes(host.state, limit) + needed
+            kept = make_room(host, path, limit, taken)
+            hint = f" ({STORE}/{DELETED} keeps {size_text(kept)})" if kept else ""
             for room, consequence in bounds(host, path, limit):
                 if room < taken:
-                    raise Problem("disk", f"{size_text(needed)} more would {consequence}")
+                    raise Problem("disk", f"{size_text(needed)} more would {consequence}{hint}")
                 spare = min(spare, room - taken)
             file = f"{host.state}/{RESERVATION}{limit.name}-{needed + spare}-{os.urandom(8).hex()}"
             fcntl.flock(held.enter_context(open(file, "wb")), fcntl.LOCK_EX)

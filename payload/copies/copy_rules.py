@@ -5,6 +5,7 @@ from __future__ import annotations
 from typing import Any, NamedTuple
 
 MAX_ERROR = 300
+DAY, KEEP_DAYS = 86_400, 14
 
 
 class Rule(NamedTuple):
@@ -38,6 +39,8 @@ class Standby(NamedTuple):
     max_age: int
     # The leaders before the last move.
     former: list[str]
+    # For how long a file is kept that the leader no longer has.
+    keep_days: int = KEEP_DAYS
 
 
 def parse_rule(one: Any) -> Rule:
@@ -61,7 +64,7 @@ def parse_standby(document: Any) -> Standby | None:
         parse_rule(one["rule"]),
         one["games"] and parse_rule(one["games"]),
         *(one[key] for key in ("databases", "lasting", "generations", "maxAge", "former")),
-    )
+    )._replace(keep_days=one.get("keepDays", KEEP_DAYS))
 
 
 class Problem(Exception):

@@ -19,6 +19,7 @@ from copies.copy_source import Source
 from copies.copy_staging import sweep
 from copies.standby_job import GamesJob, StandbyJob
 from copies.standby_store import Store
+from copies.store_job import StoreJob
 from forwarder.leader import tenure
 from forwarder.leader.leader_record import Record
 from forwarder.transfers.rsync_command import Denied
@@ -77,6 +78,7 @@ def rule_status(rule: Rule, jobs: list[Job], idle: Trouble | None, now: float) -
         "copiedBytes": sum(job.copied_bytes for job in jobs),
         "failingSources": sum(one["persists"] is True for one in problems),
         "problems": problems[:SHOWN_PROBLEMS],
+        "overdue": next((job.overdue() for job in jobs if isinstance(job, StoreJob)), None),
     }
 
 
@@ -169,15 +171,14 @@ class Schedule:
             return Job(self._host, rule, source)
         if rule == self._standby.rule:
             return StandbyJob(self._host, self._standby, source)
-        return GamesJob(self._host, rule, source)
+        return GamesJob(self._host, rule, source, max_age=self._standby.max_age)
 
     def _assign(self, peers: dict[str, tuple[str, int]]) -> None:
         own, record = self._host.name, self._host.leader()
         leader = record.leader.node if record else None
         leads = leader == own and record is not None and record.confirmed
-        if leads and tenure.has_data(self._host.forwarder_state, own):
-            with contextlib.suppress(Denied):
-                self._host.marks().begin()
+        with contextlib.suppress(Denied):
+            self._host.marks().refresh(leads and tenure.has_data(self._host.forwarder_state, own))
         old, self._jobs = self._jobs, {}
         idle, self._idle = self._idle, {}
         for rule in self._rules:

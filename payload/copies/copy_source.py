@@ -17,7 +17,7 @@ from copies.copy_rules import Busy, Problem, Rule
 from copies.copy_send import MARK
 from copies.copy_staging import staging
 from forwarder.leader.tenure import Tenure
-from forwarder.transfers import fatal_words
+from forwarder.transfers import data_marks, fatal_words
 from forwarder.transfers.rsync_command import SYSTEM_PATH, find_rsync
 from forwarder.transfers.transfer_listing import MAX_FILES, MAX_PROBLEMS, Entry, Patterns
 from transfers.transfer_client import Channel, TransferError
@@ -45,6 +45,8 @@ class Listing(NamedTuple):
     is_accepted: bool = False
     # The paths that the source took over from earlier leaders.
     inherited: tuple[str, ...] = ()
+    # The IDs of the source's data. It is None if its marker, or its forwarder, knows of none.
+    ids: list[str] | None = None
 
 
 def parse_listing(text: bytes, patterns: Patterns) -> Listing:
@@ -71,7 +73,8 @@ def parse_listing(text: bytes, patterns: Patterns) -> Listing:
             raise Problem("error", f"it lists what was not asked for: {entry.path!r:.100}")
     unique = sorted({entry.path: entry for entry in entries}.values())
     is_accepted = answer.get("isAccepted") is True
-    return Listing(leads, unique, problems, tenure, order, loss, is_accepted, inherited)
+    ids = None if answer.get("ids") is None else data_marks.parse_ids(answer["ids"])
+    return Listing(leads, unique, problems, tenure, order, loss, is_accepted, inherited, ids)
 
 
 def failure_in(output: str, code: int) -> Problem | Busy:

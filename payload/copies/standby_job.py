@@ -9,13 +9,15 @@ import time
 from typing import Iterator
 
 from copies.copy_host import Host
-from copies.copy_job import Job
 from copies.copy_receipts import stamp_of
-from copies.copy_room import Limit
-from copies.copy_rules import Busy, Problem, Rule, Standby
+from copies.copy_room import Limit, make_room
+from copies.copy_rules import DAY, Busy, Problem, Rule, Standby
 from copies.copy_source import Listing, Source
-from copies.standby_manifest import Manifest, remove
-from copies.standby_store import LATEST, Database, Store, count_ratings, has_halved
+from copies.standby_manifest import Manifest
+from copies.standby_retention import expired
+from copies.standby_store import Database, Store, count_ratings, has_halved
+from copies.standby_trash import Trash
+from copies.store_job import StoreJob
 from forwarder.leader import tenure
 from forwarder.transfers.rsync_command import Access, Denied
 from forwarder.transfers.transfer_listing import Entry, Patterns
@@ -26,85 +28,19 @@ OF_ONE_FILE = ("damaged", "size", "changing")
 HOPELESS = ("emptied", "damaged")
 
 
-class StoreJob(Job):
-    """Copies into `latest/`."""
-
-    is_for_standby = True
-
-    def __init__(self, host: Host, rule: Rule, source: Source, is_move: bool = False) -> None:
-        """`is_move`: this host is about to take over from the source."""
-        super().__init__(host, rule, source)
-        self.is_move = is_move
-        self.longest_pause = 0.0 if is_move else self.longest_pause
-        self._bytes_before_pass = 0
-
-    @property
-    def place(self) -> str:
-        return LATEST
-
-    def store(self) -> Store:
-        return Store(self.host.access().service)
-
-    def admit(self, listing: Listing) -> Listing:
-        store, source = self.store(), listing.tenure
-        self._bytes_before_pass = self.copied_bytes
-        if not self.is_move and not source.serves:
-            raise Problem("leader", "it does not lead; nothing is copied until a node does")
-        if source.led < max(1, store.term, self.host.marks().term):
-            raise Problem("leader", "its data is of an earlier term than what is here")
-        # Each daemon's own view of the mesh, wherever the team keeps it.
-        states = {f"{node}_state.db" for node in [self.host.name, *self.host.peers()]}
-        entries = [one for one in listing.entries if os.path.basename(one.path) not in states]
-        return listing._replace(entries=entries)
-
-    def list_arrivals(self, manifest: Manifest, paths: set[str]) -> None:
-        """Puts those of these files into the manifest that are as the latest list has them."""
-        service = self.host.access().service
-        for path in paths - set(self.behind) - set(self.paced) - set(self.troubles):
-            manifest.add(path, os.path.join(service, self._receipts[path].file), self.given)
-
-    def list_deletions(self, manifest: Manifest) -> None:
-        # A list with problems may have left files out.
-        if not self.listing.problems:
-            known = {*manifest.files, *self.listing.inherited, *self._arrived()} - self.listed
-            manifest.delete(filter(Patterns(self.rule.files, self.rule.exclude).matches, known))
-
-    def _needed_bytes(self, entry: Entry) -> int:
-        """Without hard links, the manifest takes a second copy of all that this pass brings."""
-        if self.disk_limit(entry.path) is not Limit.CAP or self.store().has_hard_links():
-            return entry.size
-        return 2 * entry.size + self.copied_bytes - self._bytes_before_pass
-
-    def _arrived(self) -> list[str]:
-        latest = self.store().latest
-        return [
-            os.path.relpath(os.path.join(folder, name), latest)
-            for folder, _, names in os.walk(latest)
-            for name in names
-        ]
-
-    def _has(self, service: str, entry: Entry) -> bool:
-        """Nothing opens a database here, so any change is a reason to copy it again."""
-        receipt = self._receipts.get(entry.path)
-        if receipt is None or not (self.is_move or receipt.file.startswith(LATEST)):
-            return False
-        stamp = stamp_of(os.path.join(service, receipt.file))
-        return (receipt.version, receipt.stamp) == (entry.version, stamp)
-
-    def _twin(self, access: Access, entry: Entry, own: str) -> str | None:
-        """A move does not fetch what the new leader has in place already."""
-        if not self.is_move or not self._is_same(access, entry, entry.path):
-            return None
-        remove(os.path.join(access.service, own))
-        return entry.path
-
-
 class GamesJob(StoreJob):
     """Games follow the other data at their own pace. In a move, the caller has the store's lock."""
 
+    def __init__(
+        self, host: Host, rule: Rule, source: Source, is_move: bool = False, max_age: int = 0
+    ) -> None:
+        # A copy that has failed gets its next attempt only after the interval.
+        super().__init__(host, rule, source, is_move, rule.interval + max_age)
+
     def admit(self, listing: Listing) -> Listing:
         store = self.store()
-        if store.term != listing.tenure.led or store.record.get("isEmptied") or listing.loss:
+        loss = store.record.get("isEmptied") or listing.loss or self.why_other_data(store, listing)
+        if store.term != listing.tenure.led or loss:
             raise Problem("leader", "it waits until the leader's databases are accepted")
         return super().admit(listing)
 
@@ -112,18 +48,20 @@ class GamesJob(StoreJob):
         checked = self.checked_at
         is_in_time = super().run(deadline)
         if self.checked_at != checked and not self.is_cancelled:
+            self.end_delays()
             store = self.store()
             with contextlib.nullcontext() if self.is_move else store.locked():
                 manifest = Manifest(store)
                 self.list_arrivals(manifest, self.listed)
                 self.list_deletions(manifest)
+                manifest.keep_dropped(Patterns([], []), self.listing.entries)
                 manifest.save()
         return is_in_time
 
 
 class StandbyJob(StoreJob):
     def __init__(self, host: Host, standby: Standby, source: Source, is_move: bool = False) -> None:
-        super().__init__(host, standby.rule, source, is_move)
+        super().__init__(host, standby.rule, source, is_move, standby.max_age)
         self.standby = standby
         # The rest of `maxAge` is left for the interval, and for the next pass.
         self.longest_pause = min(self.longest_pause, standby.max_age / 2 - standby.rule.interval)
@@ -147,7 +85,8 @@ class StandbyJob(StoreJob):
         store = self.store()
         loss = store.record.get("loss") if store.record.get("isEmptied") else None
         accepts = bool(store.record.get("isAccepting"))
-        return {"ratings": sorted(self._ratings(store)), "loss": loss, "accepts": accepts}
+        ratings = sorted(self._ratings(store))
+        return {"ratings": ratings, "loss": loss, "accepts": accepts, "ids": store.ids}
 
     def _ratings(self, store: Store) -> dict[str, int]:
         """Returns the number of ratings in each database of the copy that has some."""
@@ -189,6 +128,7 @@ class StandbyJob(StoreJob):
             if self._is_superseded():
                 return True
             found = self._publish(store)
+            self.end_delays()
         if found is not None:
             with self._keeping_fresh(store) as has_refreshed:
                 is_in_time = self._copy_files(lacking, deadline)
@@ -260,6 +200,7 @@ class StandbyJob(StoreJob):
             manifest.adopt_store(self._small)
         self.list_arrivals(manifest, (self.listed - small) | (small & set(found)))
         self.list_deletions(manifest)
+        manifest.keep_dropped(self._lasting, self.listing.entries)
         late = {*self.behind, *self._awaited}
         waiting = {path: f"{path} had not arrived yet" for path in late}
         troubles = {path: one.error for path, one in self.troubles.items()}
@@ -268,6 +209,16 @@ class StandbyJob(StoreJob):
         manifest.head = {"source": self.source.name, "term": self.given[0], "at": at}
         manifest.save()
         store.update(confirmed=manifest.head, error=error)
+        if not self.is_move:
+            self._expire(store, manifest)
+
+    def _expire(self, store: Store, manifest: Manifest) -> None:
+        """Discards the kept files that are due. No pass gets here during a loss."""
+        days = self.standby.keep_days
+        with Trash(store).editing() as trash:
+            trash.adopt(manifest.files, self._lasting)
+            trash.discard(expired(trash.files, time.time() - days * DAY), f"{days} days are over")
+        make_room(self.host, store.folder, Limit.CAP, 0)
 
     def _confirm_files(self, store: Store) -> None:
         manifest = Manifest(store)
@@ -276,6 +227,7 @@ class StandbyJob(StoreJob):
             self.list_arrivals(manifest, files)
             for path in files - set(self.behind):
                 manifest.older.pop(path, None)
+            manifest.keep_dropped(self._lasting, self.listing.entries)
             manifest.save()
 
     def _is_superseded(self) -> bool:
@@ -289,7 +241,9 @@ class StandbyJob(StoreJob):
         if self.listing.problems:
             found = {**store.databases(), **found}
         ratings = {path: one.rows for path, one in found.items()}
-        loss = self._loss(store, ratings) or self.listing.loss
+        is_accepted, ids = bool(store.record.get("isAccepting")), self.listing.ids
+        other_data = None if is_accepted else self.why_other_data(store, self.listing)
+        loss = self._loss(store, ratings) or self.listing.loss or other_data
         halved = (has_halved(ratings.get(path, 0), n) for path, n in self._ratings(store).items())
         gone = filter(self._lasting.matches, set(store.databases()) - set(found))
         if loss or any(halved) or any(gone):
@@ -298,6 +252,15 @@ class StandbyJob(StoreJob):
             store.update(isEmptied=True, loss=loss)
             self.note("", Problem("emptied", loss))
             return None
+        if is_accepted or (ids and store.ids and ids[0] != store.ids[0]):
+            manifest = Manifest(store)
+            manifest.lost = dict.fromkeys(manifest.files, is_accepted)
+            manifest.save()
+        # A marker without an ID says nothing against the IDs that its leader has named before.
+        if ids is None:
+            ids = store.ids if self.source.name == store.record.get("source") else []
+        if ids != store.ids:
+            store.update(ids=ids)
         store.publish(self.source.name, self.given[0], found, self.standby.generations)
         if store.record.get("isEmptied") or store.record.get("isAccepting"):
             store.update(isEmptied=False, isAccepting=False, loss=None)

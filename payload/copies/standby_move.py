@@ -23,6 +23,8 @@ from forwarder.transfers.transfer_listing import QUIET_SECONDS
 ANSWER_SECONDS, STOP_SECONDS = 15, 90
 LOCK_SECONDS, GAMES_SECONDS = 20, 180
 ATTEMPTS = 3
+# The report of a restore names at most this many of the files that vanished before it.
+MAX_VANISHED = 100
 
 
 class Asked(NamedTuple):
@@ -135,12 +137,12 @@ def take_over(host: Host, standby: Standby, term: int) -> None:
     led = marks.term
     sweep(host.state)
     with store.locked(LOCK_SECONDS):
-        is_newer = store.term > led
+        is_newer = store.is_newer_than(led)
         names = [*standby.former, *([store.record["source"]] if is_newer else [])]
         old = latest_leader(host, standby, names, max(led + 1, store.term))
         problems = last_copy(host, standby, store, old) if old else []
         report: dict[str, object] = {}
-        work = Restore(host, standby, store, led) if store.term > led else None
+        work = Restore(host, standby, store, led) if store.is_newer_than(led) else None
         if work:
             report = restore(work, store, old, problems)
         elif silent := [name for name in names if ask(host, standby, name) is None]:
@@ -157,7 +159,9 @@ def take_over(host: Host, standby: Standby, term: int) -> None:
         # a new stack, which counts its terms from the beginning.
         own_term = max(term, led, store.term + 1)
         if work and report["outcome"] != "none":
-            marks.mark_restored(own_term, [*work.manifest.files, *work.manifest.deleted])
+            marks.mark_restored(own_term, [*work.manifest.files, *work.manifest.deleted], store.ids)
+            # The marker does not suffice, since it proves nothing on a copy of this folder.
+            store.update(restoredTerm=store.term)
             work.manifest.give_up_files()
         elif not marks.missing_marker():
             marks.mark(own_term, marks.inherited)
@@ -174,11 +178,14 @@ def restore(
     if old is None:
         problems = [f"{source} does not answer"]
     problems = list(dict.fromkeys([*problems, *work.problems]))
+    vanished = work.vanished()
     return {
         "source": source,
         "outcome": "last" if old and not problems else "earlier",
         "ageSeconds": store.age(),
         "problems": problems,
         "older": work.older,
+        "vanished": vanished[:MAX_VANISHED],
+        "vanishedFiles": len(vanished),
         "replaced": work.replaced if work.has_replaced else None,
     }

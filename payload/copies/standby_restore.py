@@ -11,16 +11,25 @@ from copies.copy_host import Host
 from copies.copy_landing import is_database, require_whole
 from copies.copy_receipts import given_out
 from copies.copy_room import Limit, reserve
-from copies.copy_rules import Problem, Standby
+from copies.copy_rules import DAY, Problem, Standby
 from copies.copy_staging import staging
 from copies.open_files import is_open
-from copies.standby_manifest import Item, Manifest, hash_of
-from copies.standby_store import STORE, Store, count_ratings, has_halved, link_or_copy, sync
+from copies.standby_manifest import Item, Manifest
+from copies.standby_retention import TRAINING_FILES
+from copies.standby_store import (
+    STORE,
+    Store,
+    count_ratings,
+    has_halved,
+    hash_of,
+    link_or_copy,
+    sync,
+)
+from copies.standby_trash import Trash
 from forwarder.transfers.transfer_listing import COMPANIONS, Patterns
 
 # For the processes that the daemon of a follower has left.
 CLOSE_SECONDS = 20
-TRAINING_FILES = "data/training/"
 
 
 class Restore:
@@ -34,6 +43,7 @@ class Restore:
         store.recount()
         if not self.manifest.is_current:
             self.manifest.adopt_store(self._small)
+            self.manifest.keep_dropped(Patterns(standby.lasting, []), [])
         # Each attempt has a folder of its own, so that none overwrites what another has kept.
         moment = time.strftime("%Y%m%dT%H%M%SZ", time.gmtime())
         self.replaced = f"{STORE}/replaced/{moment}-{os.getpid()}"
@@ -72,6 +82,13 @@ class Restore:
             self._set_aside(self._own(path), path)
             os.unlink(self._own(path))
         self._keep_training_files()
+
+    def vanished(self) -> list[str]:
+        """Returns the kept paths of the copy's last day and of large deletions, the worst first."""
+        since = (self.manifest.head["at"] or time.time()) - DAY
+        kept = [one for one in Trash(self._store).files if one.unaccepted or one.vanished > since]
+        kept.sort(key=lambda one: (not one.irreplaceable, -one.vanished, one.path))
+        return list(dict.fromkeys(one.path for one in kept))
 
     def _own(self, path: str) -> str:
         return os.path.join(self._service, path)

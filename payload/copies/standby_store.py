@@ -8,6 +8,7 @@ from __future__ import annotations
 
 import contextlib
 import fcntl
+import hashlib
 import os
 import shutil
 import time
@@ -18,6 +19,7 @@ from copies.copy_landing import is_database
 from copies.copy_receipts import stamp_of
 from copies.copy_rules import Problem
 from forwarder.transfers import data_marks
+from forwarder.transfers.transfer_listing import COMPANIONS
 
 STORE = "data/standby"
 LATEST = STORE + "/latest"
@@ -58,6 +60,62 @@ def count_ratings(path: str, is_snapshot: bool = True) -> int:
 
 def has_halved(rows: int, before: int) -> bool:
     return 2 * rows < before
+
+
+def estimate_rows(path: str) -> int:
+    """Returns the sum of the highest row numbers of a database's tables, without a full read."""
+    import sqlite3
+
+    total, uri = 0, f"file:{quote(os.fsencode(path))}?immutable=1"
+    tables = "SELECT name FROM sqlite_master WHERE type = 'table'"
+    with contextlib.suppress(sqlite3.Error):
+        with contextlib.closing(sqlite3.connect(uri, uri=True)) as database:
+            for name in [name.replace('"', '""') for (name,) in database.execute(tables)]:
+                query = f'SELECT max(_rowid_) FROM "{name}"'
+                # A table need not have row numbers.
+                with contextlib.suppress(sqlite3.Error):
+                    total += database.execute(query).fetchone()[0] or 0
+    return total
+
+
+def is_emptied(new: str, old: str) -> bool:
+    """Tells whether `old` is a database, and `new` has less than half of its bytes or rows."""
+    measures = os.path.getsize, estimate_rows
+    return is_database(old) and any(has_halved(one(new), one(old)) for one in measures)
+
+
+def hash_of(path: str) -> str:
+    digest = hashlib.sha256()
+    with open(path, "rb") as stream:
+        while block := stream.read(1 << 20):
+            digest.update(block)
+    return digest.hexdigest()
+
+
+def files_in(root: str) -> Iterator[str]:
+    """Yields the paths below a folder, except hidden ones and the logs that readers leave."""
+    for folder, _, names in os.walk(root):
+        for name in names:
+            path = os.path.relpath(os.path.join(folder, name), root)
+            if "/." not in "/" + path and not name.endswith(COMPANIONS):
+                yield path
+
+
+def remove(path: str) -> None:
+    with contextlib.suppress(FileNotFoundError):
+        os.unlink(path)
+
+
+def replace_with_link(source: str, target: str) -> None:
+    """Gives `source` a further name atomically, as a copy where there are no hard links."""
+    new = os.path.join(os.path.dirname(target), ".new")
+    remove(new)
+    try:
+        link_or_copy(source, new)
+        os.replace(new, target)
+    finally:
+        # A rename between two links of one file leaves both.
+        remove(new)
 
 
 def link_or_copy(source: str, target: str) -> None:
@@ -122,6 +180,15 @@ class Store:
     def term(self) -> int:
         """Of the leader that the current generation is from; 0 without one."""
         return int(self.record.get("term", 0))
+
+    @property
+    def ids(self) -> list[str]:
+        """The IDs of the data that this is a copy of. It is empty if the leader has named none."""
+        return data_marks.parse_ids(self.record.get("ids"))
+
+    def is_newer_than(self, term: int) -> bool:
+        """Tells whether the copy is newer than data of a term. One that was restored is not."""
+        return self.term > term and self.record.get("restoredTerm") != self.term
 
     def age(self, source: str | None = None) -> float | None:
         """Since the last complete pass began; None if there is none, or none from this source."""

@@ -14,7 +14,8 @@ if TYPE_CHECKING:
 # The forwarder's folder.
 PATHS = "/opt/ringrift-p2p/paths"
 NO_RULES = b'{"rules": []}'
-MAX_BYTES = 1 << 20
+MAX_BYTES, MAX_LIST_BYTES = 1 << 20, 32 << 20
+SHOWN_PATHS = 3
 # The copier writes its status every 15 s at least.
 SILENT_SECONDS = 60
 CLOCK_SLACK_SECONDS = 5
@@ -40,15 +41,15 @@ def loss(folder: str = PATHS) -> str | None:
         # Not at the top: only a leader needs it.
         from forwarder.transfers.data_marks import Marks
 
-        return Marks(folder + "/state", service).loss() if _leads(folder, node) else None
+        return Marks(folder + "/state", service, node).loss() if _leads(folder, node) else None
     except (OSError, ValueError, LookupError, TypeError):
         return None
 
 
-def read(path: str) -> Any:
+def read(path: str, most: int = MAX_BYTES) -> Any:
     """The file may belong to the daemon's user, and root may be reading it."""
     with open(os.open(path, os.O_RDONLY | os.O_NONBLOCK | os.O_NOFOLLOW), "rb") as stream:
-        return json.loads(stream.read(MAX_BYTES))
+        return json.loads(stream.read(most))
 
 
 def _standby(folder: str, now: float) -> dict[str, Any] | None:
@@ -80,8 +81,46 @@ def _standby(folder: str, now: float) -> dict[str, Any] | None:
             copy.update(source=source, term=term, ageSeconds=age)
     except (OSError, ValueError, KeyError, TypeError, AttributeError):
         pass
-    leads = {"error": LEADS} if _leads(folder, settings["host"]) else {}
-    return {**copy, **leads, "maxAgeSeconds": settings["maxAge"]}
+    if _leads(folder, settings["host"]):
+        copy["error"] = LEADS
+    else:
+        copy.update({**_kept(store, now), **_behind(folder, now)})
+    return {**copy, "maxAgeSeconds": settings["maxAge"]}
+
+
+def _kept(store: str, now: float) -> dict[str, Any]:
+    """Sums up the kept files (payload/copies/standby_trash.py), and those of large deletions."""
+
+    def total(files: list[dict[str, Any]]) -> dict[str, int]:
+        sizes = {one["sha256"]: int(one["size"]) for one in files}
+        return {"files": len(files), "bytes": sum(sizes.values())}
+
+    try:
+        kept = read(store + "/deleted.json", MAX_LIST_BYTES)["files"]
+        found: dict[str, Any] = {"kept": total(kept)} if kept else {}
+        if large := [one for one in kept if one["unaccepted"]]:
+            # The latest come first, so that a further deletion is news to the chat.
+            large.sort(key=lambda one: (-one["vanished"], not one["irreplaceable"], one["path"]))
+            paths = [one["path"] for one in large[:SHOWN_PATHS]]
+            seconds = max(0, int(now - large[0]["vanished"]))
+            found["deletion"] = {**total(large), "paths": paths, "seconds": seconds}
+        return found
+    except (OSError, ValueError, KeyError, TypeError):
+        return {}
+
+
+def _behind(folder: str, now: float) -> dict[str, Any]:
+    """Sums up the files that have been behind for longer than they may be."""
+    try:
+        rules = read(folder + "/state/copies/status.json")["rules"]
+        overdue = [rule["overdue"] for rule in rules if rule.get("overdue")]
+        if not overdue:
+            return {}
+        oldest = min(overdue, key=lambda one: one["since"])
+        files, seconds = sum(one["files"] for one in overdue), max(0, int(now - oldest["since"]))
+        return {"behind": {"files": files, "seconds": seconds, "error": oldest["error"]}}
+    except (OSError, ValueError, KeyError, TypeError, AttributeError):
+        return {}
 
 
 def _leads(folder: str, node: str) -> bool:

@@ -11,6 +11,7 @@ from agent.services import linger, service_own, services, support
 from agent.source import doubled, next_source, source
 from agent.system import contents, files, host_keys, logins, machine, needrestart, tools
 from agent.takeover import competitors
+from forwarder.transfers import data_marks
 
 
 def room(path):
@@ -113,6 +114,7 @@ def own_identity(run, node):
         return True
     if machine.shows_copied_keys():
         run.note("it has the SSH host keys of the machine that it was copied from; fleet trust --renew %s makes new ones" % node)
+    data_marks.disown(BASE + "/paths/state", node)
     return run.step("identity", tailnet.begin_anew, node)
 
 

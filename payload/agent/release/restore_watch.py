@@ -32,7 +32,8 @@ def note(run: Run, since: float) -> None:
     try:
         report = copy_status.read(STATE + "/copies/restore.json")
         if report["at"] >= since and "outcome" in report:
-            run.note(describe(**report))
+            for line in describe(**report).splitlines():
+                run.note(line)
     except (OSError, ValueError, KeyError, TypeError):
         return
 
@@ -42,11 +43,23 @@ def describe(source: str, outcome: str, problems: list[str], **more: object) -> 
     if outcome == "none":
         return f"{INCOMPLETE}nothing of {source} was restored: {why}"
     kept = f"; the replaced files are in {more['replaced']}" if more["replaced"] else ""
+    # It gets a line of its own, because a long note is cut off.
+    kept += vanished(more)
     if outcome == "last":
         return f"restored the data of {source} from a last copy{kept}"
     age = more["ageSeconds"]
     which = f"a copy of {age:.0f} s ago" if isinstance(age, float) else "a partial copy"
     return f"{INCOMPLETE}that of {source} was restored from {which} ({why}){older(more)}{kept}"
+
+
+def vanished(report: dict[str, object]) -> str:
+    """Names the files that were not restored because the leader no longer had them."""
+    paths, count = report.get("vanished"), report.get("vanishedFiles")
+    if not isinstance(paths, list) or not paths or not isinstance(count, int):
+        return ""
+    rest = f" and {count - SHOWN} more" if count > SHOWN else ""
+    names = ", ".join(paths[:SHOWN]) + rest
+    return f"\nfiles vanished before the restore, and are kept in data/standby/deleted: {names}"
 
 
 def older(report: dict[str, object]) -> str:

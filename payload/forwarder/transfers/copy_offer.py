@@ -8,7 +8,7 @@ import threading
 import time
 
 from forwarder.leader import leader_record, tenure
-from forwarder.transfers.data_marks import Marks, read
+from forwarder.transfers.data_marks import Marks, parse_ids, read
 from forwarder.transfers.rsync_command import Access, Denied
 from forwarder.transfers.transfer_listing import MAX_PATH, Patterns, listing, parse_request
 
@@ -37,16 +37,15 @@ class Offer:
         leads = is_chosen and tenure.has_data(state, node)
         is_standby = report is not None and asker == standby_of(os.path.dirname(state))
         with self._lock:
-            marks = Marks(state, access.service)
-            if leads:
-                marks.begin()
+            marks = Marks(state, access.service, node)
+            marks.refresh(leads)
             is_accepted = is_standby and marks.hear_standby(*parse_report(report))
             # It tells which of two lists of one term was given out later.
             self._order = order = max(self._order + 1, time.time_ns() // 1000)
         own = tenure.tenure_of(state, node)._replace(led=marks.term)
         # The standby judges the ratings itself, and has to see them come back.
         loss = marks.missing_marker() if is_standby else marks.loss()
-        more: dict[str, object] = {"order": order, "isAccepted": is_accepted}
+        more: dict[str, object] = {"order": order, "isAccepted": is_accepted, "ids": marks.ids}
         if report is not None:
             more["inherited"] = marks.inherited
         if loss is not None and (leads or report is not None):
@@ -56,11 +55,11 @@ class Offer:
         return listing(body, access, leads, own, **more)
 
 
-def parse_report(report: object) -> tuple[list[str], str | None, bool]:
+def parse_report(report: object) -> tuple[list[str], str | None, bool, list[str]]:
     """Reads what the standby says with its request. Raises Denied."""
     if not isinstance(report, dict) or not isinstance(report.get("ratings"), list):
         raise Denied("this is no report of a standby")
     in_data = Patterns(["data/**", "models/**"], [])
     ratings = [one for one in report["ratings"] if isinstance(one, str) and in_data.matches(one)]
     loss = str(report["loss"])[:MAX_PATH] if report.get("loss") else None
-    return ratings[:MAX_RATINGS], loss, report.get("accepts") is True
+    return ratings[:MAX_RATINGS], loss, report.get("accepts") is True, parse_ids(report.get("ids"))

@@ -3,21 +3,28 @@ Tells whether a leader still has its data, and which term that data is of.
 
 A leader puts a marker file into `data` and `models`, and notes in the forwarder's state that it
 has done so. The markers stay with the data through a reinstall, and go with it if it is lost.
+
+A marker names the node that wrote it, and has the data's IDs. The first is the data's own. Each
+restore adds one, and so does an accepted loss, which adds those of the data that was lost.
 """
 
 from __future__ import annotations
 
 import contextlib
+import fcntl
 import json
 import os
 
 # Importing `typing` would slow every probe down.
 TYPE_CHECKING = False
 if TYPE_CHECKING:
-    from typing import Any
+    from typing import Any, Sequence
 
 MARKERS = ("data/.p2p-marker", "models/.p2p-marker")
 EXPECTED_FILE = "expected.json"
+# Has the name and the IDs with which this host last marked its data.
+MARKED_FILE = "marked.json"
+MAX_IDS, MAX_ID_LENGTH = 200, 64
 MAX_BYTES = 32 << 20
 
 
@@ -45,10 +52,33 @@ def write(path: str, value: object) -> None:
             os.unlink(new)
 
 
+def new_id() -> str:
+    return os.urandom(8).hex()
+
+
+def parse_ids(value: object) -> list[str]:
+    """Returns the IDs in a list that another node may have written, each once."""
+    texts = [one for one in value if isinstance(one, str)] if isinstance(value, list) else []
+    return list(dict.fromkeys(one[:MAX_ID_LENGTH] for one in texts))[:MAX_IDS]
+
+
+def ids_in(marker: dict[str, Any]) -> list[str]:
+    return parse_ids([marker["id"], *parse_ids(marker.get("history"))]) if "id" in marker else []
+
+
+def disown(state: str, node: str) -> None:
+    """Removes the claims to a term that came with an image of another node's disk."""
+    if read(os.path.join(state, MARKED_FILE)).get("node", node) != node:
+        for name in ("led.json", EXPECTED_FILE, MARKED_FILE):
+            with contextlib.suppress(FileNotFoundError):
+                os.unlink(os.path.join(state, name))
+
+
 class Marks:
     """The marks of one host. `state` is the forwarder's state folder."""
 
-    def __init__(self, state: str, service: str) -> None:
+    def __init__(self, state: str, service: str, node: str) -> None:
+        self._state, self._node = state, node
         self._service, self._file = service, os.path.join(state, EXPECTED_FILE)
         led = 0
         with contextlib.suppress(OSError, ValueError, TypeError):
@@ -57,17 +87,29 @@ class Marks:
         self._led = led
         self._marker = read(os.path.join(service, MARKERS[0]))
         self._expected = read(self._file)
+        self._marked = read(os.path.join(state, MARKED_FILE))
+
+    def _own_marker(self) -> dict[str, Any]:
+        """Returns the marker, unless another node has written it. This one may have a new name."""
+        names = self._node, self._marked.get("node")
+        return self._marker if "id" not in self._marker or self._marker.get("node") in names else {}
+
+    @property
+    def ids(self) -> list[str] | None:
+        """The data's IDs. The list is empty without a marker, and None if the marker has no ID."""
+        has_marker = os.path.exists(os.path.join(self._service, MARKERS[0]))
+        return ids_in(self._marker) or (None if has_marker else [])
 
     @property
     def term(self) -> int:
         """The term of this host's own data, or 0 if it has never led."""
-        marked = self._marker.get("term")
+        marked = self._own_marker().get("term")
         return max(self._led, marked if isinstance(marked, int) else 0)
 
     @property
     def inherited(self) -> list[str]:
         """The paths that earlier leaders had, as the restore of this term found them."""
-        return list(self._marker.get("inherited", []))
+        return list(self._own_marker().get("inherited", []))
 
     def missing_marker(self) -> str | None:
         gone = [one for one in MARKERS if not os.path.exists(os.path.join(self._service, one))]
@@ -81,33 +123,60 @@ class Marks:
                 return f"{path} is gone or empty"
         return self.missing_marker() or self._expected.get("reported")
 
-    def mark(self, term: int, inherited: list[str]) -> None:
-        """Declares the data in place to be that of a term. Raises OSError."""
-        self._marker = {"term": term, "inherited": inherited}
-        write(os.path.join(self._service, MARKERS[1]), {"term": term})
-        write(os.path.join(self._service, MARKERS[0]), self._marker)
+    def mark(
+        self, term: int, inherited: list[str], ids: Sequence[str] = (), lost: Sequence[str] = ()
+    ) -> None:
+        """
+        Declares the data in place to be this node's, of a term. `ids` come before the IDs that it
+        has, and `lost` after its first. Raises OSError.
+        """
+        data, models = (os.path.join(self._service, one) for one in MARKERS)
+        # The forwarder and the copier must not each give new data an ID.
+        with open(os.path.join(self._state, "marks.lock"), "ab") as lock:
+            fcntl.flock(lock, fcntl.LOCK_EX)
+            # An earlier version drops the IDs when it writes a marker.
+            known = (ids_in(read(data)) or ids_in(self._marked)) if os.path.exists(data) else []
+            first, *others = [*ids, *known] or [new_id()]
+            history = parse_ids([first, *lost, *others])[1:]
+            marked = {"id": first, "node": self._node, "history": history}
+            marker = {**marked, "term": term, "inherited": inherited}
+            write(models, {"id": first, "node": self._node, "term": term})
+            write(data, marker)
+            write(os.path.join(self._state, MARKED_FILE), marked)
+        self._marker, self._marked = marker, marked
 
-    def mark_restored(self, term: int, inherited: list[str]) -> None:
-        """A restore also ends a loss of an earlier term. Raises OSError."""
-        self.mark(term, inherited)
+    def mark_restored(self, term: int, inherited: list[str], ids: list[str]) -> None:
+        """Marks restored data with its IDs, and ends a loss of an earlier term. Raises OSError."""
+        self.mark(term, inherited, [*ids[:1], new_id(), *ids[1:]])
         with contextlib.suppress(FileNotFoundError):
             os.unlink(self._file)
         self._expected = {}
 
-    def begin(self) -> None:
-        """Marks a leader's data once in each term. On a full disk, a later call does it."""
-        if self._led and self._expected.get("led") != self._led and not self.missing_marker():
+    def refresh(self, leads: bool) -> None:
+        """
+        Marks a leader's data once in each term, and rewrites any node's own marker after a rename.
+        On a full disk, a later call does it.
+        """
+        is_named = self._marker.get("node") == self._marked.get("node") == self._node
+        if leads:
+            is_due = self._led > 0 and (self._expected.get("led") != self._led or not is_named)
+        else:
+            is_due = "id" in self._own_marker() and not is_named
+        if is_due and not self.missing_marker():
             with contextlib.suppress(OSError):
                 self.mark(self.term, self.inherited)
-                self._expect()
+                if leads:
+                    self._expect()
 
-    def accept(self, tells_standby: bool) -> None:
-        """Takes the data as it is now for the leader's data. Raises OSError."""
-        self.mark(self.term, self.inherited)
+    def accept(self, tells_standby: bool, lost: Sequence[str] = ()) -> None:
+        """Takes the data as it is now in place of the data with these IDs. Raises OSError."""
+        self.mark(self.term, self.inherited, lost=lost)
         self._expected = {}
         self._expect(isAccepted=tells_standby)
 
-    def hear_standby(self, ratings: list[str], loss: str | None, accepts: bool) -> bool:
+    def hear_standby(
+        self, ratings: list[str], loss: str | None, accepts: bool, ids: list[str]
+    ) -> bool:
         """
         Notes the ratings that the standby has confirmed, and a loss that it has found.
         Returns True once after a person has accepted a loss on this host.
@@ -115,7 +184,7 @@ class Marks:
         was_accepted = bool(self._expected.get("isAccepted"))
         with contextlib.suppress(OSError):
             if accepts or was_accepted:
-                self.accept(tells_standby=False)
+                self.accept(tells_standby=False, lost=ids)
             elif self._expected:
                 self._expect(ratings=ratings, reported=loss)
         return was_accepted

@@ -19,7 +19,7 @@ GAMES, SELFPLAY = "data/games/canonical_a.db", "data/selfplay/a.db"
 GAMES_RULE = Rule("standby_games", [GAMES], [], 60, 1 << 30)
 
 
-class Room(WithLeader):
+class OnSmallDisk(WithLeader):
     other_files = 0
 
     def disk_usage(self, _path):
@@ -36,6 +36,8 @@ class Room(WithLeader):
         self.other_files += int((percent - self.percent()) * PERCENT)
         (self.service / ".env.local").write_text(f"RINGRIFT_P2P_DISK_WARNING_THRESHOLD={limit}")
 
+
+class Room(OnSmallDisk):
     def refusal(self, path, rule=None, into=None):
         """Copies a file of 2 % of the disk, and returns why that has failed."""
         self.leader.write(path, archive("x" * 2 * PERCENT))
@@ -92,7 +94,7 @@ class Room(WithLeader):
         self.assertTrue((self.service / SAMPLES).exists())
         self.assertFalse((self.service / "data/standby/moves").exists())
 
-    def test_above_the_cap_only_a_deleted_file_keeps_its_previous_version(self):
+    def test_above_the_cap_neither_a_first_previous_version_nor_a_training_file_stays(self):
         for path in (CHAMPION, SAMPLES):
             self.leader.write(path, archive(path))
         self.confirm()
@@ -102,8 +104,8 @@ class Room(WithLeader):
         with mock.patch.object(standby_manifest, "log") as log:
             self.assertTrue(self.confirm())
         self.assertIn(f"{CHAMPION}: its previous version is not kept", log.call_args[0][0])
-        kept = (self.service / "data/standby/previous").rglob("*.*")
-        self.assertEqual([one.name for one in kept], ["a.npz"])
+        for folder in ("previous", "deleted"):
+            self.assertEqual(list((self.service / "data/standby" / folder).rglob("*.*")), [])
 
     def test_a_store_without_hard_links_counts_its_second_copies(self):
         self.fill(76)

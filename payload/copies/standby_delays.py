@@ -1,0 +1,81 @@
+"""Tracks since when each of the standby's files is behind, and which have used up their time."""
+
+from __future__ import annotations
+
+import contextlib
+import glob
+import os
+import time
+from typing import Callable, Iterable, Iterator
+
+from forwarder.transfers import data_marks
+
+
+class Delays:
+    """A pass writes to it, while the copier's main thread asks it for the status."""
+
+    def __init__(self, file: str, allowance: float) -> None:
+        """`file` keeps the times through a restart. `allowance` is in seconds."""
+        self._file, self._allowance = file, allowance
+        self._saved: dict[str, float] = data_marks.read(file)
+        self._since = dict(self._saved)
+        # By path: when its copy last failed, and why.
+        self._failures: dict[str, tuple[float, str]] = {}
+        # The path that is being fetched, and the folder in which it arrives.
+        self._transfer: tuple[str, str] | None = None
+        self._progressed_at = 0.0
+
+    def begin(self, paths: Iterable[str]) -> None:
+        for path in paths:
+            self._since.setdefault(path, time.time())
+
+    def fail(self, path: str, error: str) -> None:
+        self.begin([path])
+        self._failures[path] = time.time(), error
+
+    def progress(self) -> None:
+        """Notes that a large file has arrived, which gives the files that wait more time."""
+        self._progressed_at = time.time()
+
+    def keep_only(self, paths: set[str]) -> None:
+        """Ends the delays of all other files."""
+        self._since = {path: at for path, at in self._since.items() if path in paths}
+        self._failures = {path: one for path, one in self._failures.items() if path in paths}
+        if self._since != self._saved:
+            with contextlib.suppress(OSError):
+                data_marks.write(self._file, self._since)
+                self._saved = dict(self._since)
+
+    @contextlib.contextmanager
+    def transferring(self, path: str, folder: str) -> Iterator[None]:
+        self._transfer = path, folder
+        try:
+            yield
+        finally:
+            self._transfer = None
+
+    def overdue(self, is_large: Callable[[str], bool]) -> list[tuple[float, str, str | None]]:
+        """Returns since when each overdue file is behind, its path and its error, oldest first."""
+        fetched, folder = self._transfer or (None, None)
+        written_at = last_write(folder) if folder else 0.0
+        if fetched and is_large(fetched):
+            self._progressed_at = max(self._progressed_at, written_at)
+        found = []
+        for path, since in dict(self._since).items():
+            failed_at, error = self._failures.get(path, (0.0, None))
+            # Large files wait for each other. Small databases have turns of their own.
+            own_progress = written_at if path == fetched else 0.0
+            progressed_at = self._progressed_at if is_large(path) else own_progress
+            is_stalled = time.time() - max(since, progressed_at) > self._allowance
+            if is_stalled or failed_at - since > self._allowance:
+                found.append((since, path, error))
+        return sorted(found)
+
+
+def last_write(folder: str) -> float:
+    """Returns when rsync last wrote to its hidden file in a folder, or 0 if it has not."""
+    for file in glob.glob(glob.escape(folder) + "/.*"):
+        with contextlib.suppress(OSError):
+            if os.path.getsize(file):
+                return os.path.getmtime(file)
+    return 0.0
