@@ -50,6 +50,8 @@ export interface Recap {
   readonly notes: readonly { readonly note: string; readonly hosts: readonly string[] }[];
   /** Notes about the whole fleet; missing in the recap of an older version. */
   readonly notices?: readonly string[];
+  /** The reasons that no run can mend; left out if there are none. */
+  readonly forOperator?: readonly string[];
   /** Paths, relays and monitors that carry no requests; left out if there are none. */
   readonly failedChecks?: readonly FailedCheck[];
   /** Pending hosts, since when and why; oldest first. */
@@ -64,7 +66,7 @@ export interface Recap {
 
 export interface RecapInput extends Pick<
   Recap,
-  "version" | "leader" | "notices" | "failedChecks" | "badCommit"
+  "version" | "leader" | "notices" | "forOperator" | "failedChecks" | "badCommit"
 > {
   readonly outcomes: readonly Outcome[];
   readonly debts: Readonly<Record<string, Debt>>;
@@ -164,6 +166,7 @@ export function makeRecap(input: RecapInput): Recap {
       }),
     ).sort((a, b) => compare(a.note, b.note)),
     notices,
+    ...(input.forOperator?.length ? { forOperator: input.forOperator } : {}),
     ...(input.failedChecks?.length ? { failedChecks: input.failedChecks } : {}),
     debts: groupBy(
       pending,
