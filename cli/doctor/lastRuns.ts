@@ -6,6 +6,7 @@ import { lastSignOfLife, readNotes } from "../../components/repair/notes";
 import { type DeployHostPlan } from "../../hosts/plan/types";
 import { chooseFleet, recordedOutputs } from "../stack/fleetOutputs";
 import { parsePulumi } from "../stack/pulumi";
+import { type Situation } from "./production";
 import { type PulumiCall } from "./pulumiCall";
 
 /** Reads the state, which unlike the outputs needs no passphrase. @throws Error */
@@ -18,16 +19,14 @@ export async function lastOutputs(
   return chooseFleet(recordedOutputs(state), env["P2P_FLEET"]) ?? {};
 }
 
-/**
- * Asks the hosts that keep the passes' notes, because a pass without work leaves nothing in the backend.
- * @returns null if no pass could have acted yet; undefined if no host answers
- */
-export async function minutesSincePass(
+/** Asks the hosts that keep the passes' notes, because a pass without work leaves nothing in the backend. */
+export async function askOfPasses(
   keepers: readonly DeployHostPlan[],
   connector?: Connector,
-): Promise<number | null | undefined> {
+): Promise<Pick<Situation, "passMinutes" | "notes">> {
   const notes = await readNotes(keepers, connector);
-  if (!notes) return undefined;
+  if (!notes) return { passMinutes: undefined };
   const at = lastSignOfLife(notes);
-  return at === null ? null : Math.max(0, Math.floor((Date.now() - Date.parse(at)) / 60_000));
+  if (at === null) return { notes, passMinutes: null };
+  return { notes, passMinutes: Math.max(0, Math.floor((Date.now() - Date.parse(at)) / 60_000)) };
 }

@@ -7,9 +7,11 @@ import { whyNoStandby } from "../../components/fleet/settings/features/standby";
 import { type FleetSettings } from "../../components/fleet/settings/fleetSettings";
 import { type SecretName } from "../../components/fleet/settings/secrets";
 import { NO_TORCH } from "../../components/host/notes/jobs";
+import { type Notes } from "../../components/repair/notes";
 import { repairStateIn } from "../../components/repair/state";
 import { pathsTo } from "../../hosts/plan/addresses";
 import { type DeployHostPlan, type FleetPlan } from "../../hosts/plan/types";
+import { describePasses, remedyFor, suspensionOf } from "../status/lastPass";
 import { type Check, failed, ok, skipped, warning } from "./check";
 
 export interface Situation {
@@ -24,6 +26,8 @@ export interface Situation {
   readonly outputs: Outputs;
   /** Minutes since the last pass that could have acted; null if there was none, and undefined if no host has told. */
   readonly passMinutes: number | null | undefined;
+  /** The passes' notes. They are missing if no host has told. */
+  readonly notes?: Notes;
 }
 
 const PAGE = "docs/start/production.md";
@@ -174,7 +178,7 @@ function alerts(situation: Situation): Check[] {
 }
 
 function repair(situation: Situation): Check[] {
-  const { settings, outputs, passMinutes } = situation;
+  const { settings, outputs, passMinutes, notes = {} } = situation;
   const noTimer = (message: string): Check =>
     failed(
       "timer",
@@ -189,6 +193,12 @@ function repair(situation: Situation): Check[] {
   const confirmed = repairStateIn(outputs).confirmed
     ? ok("repair", "an up is confirmed")
     : failed("repair", "no up on all hosts is confirmed", commands(situation, UP));
+  const suspension = suspensionOf(notes);
+  if (suspension) {
+    const [advice, ...words] = remedyFor(suspension, notes.pause?.isPaused === true);
+    const fix = `${advice}: ${commands(situation, `fleet ${words.join(" ")}`)}`;
+    return [confirmed, failed("timer", `${describePasses(suspension)}: ${suspension.why}`, fix)];
+  }
   const { silentMinutes } = settings.repair;
   if (passMinutes === undefined)
     return [confirmed, skipped("timer", "no voter has told when the last pass ran")];
@@ -202,6 +212,15 @@ function repair(situation: Situation): Check[] {
 
 function failover(situation: Situation): Check {
   const given = situation.settings.failover;
+  const suspension = suspensionOf(situation.notes ?? {});
+  if (given && suspension)
+    return failed(
+      "failover",
+      `failover is off, because ${describePasses(suspension)}`,
+      "correct the timer's failure above",
+    );
+  if (given?.fence && repair(situation).some(({ status }) => status === "failed"))
+    return skipped("failover", "failover is off until passes of fleet repair run");
   if (given?.fence)
     return ok("failover", "the standby replaces a lost leader, with one training loop at most");
   const fence = `${SET} --path p2p:failover.fence true`;

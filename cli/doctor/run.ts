@@ -2,7 +2,6 @@
 
 import { type FleetSettings } from "../../components/fleet/settings/fleetSettings";
 import { keepersOf } from "../../components/repair/notes";
-import { repairStateIn } from "../../components/repair/state";
 import { type CheckedInventory } from "../../hosts/checkedInventory";
 import { type ProviderName } from "../../hosts/providers";
 import { DEFAULT_INVENTORY } from "../inventoryFile";
@@ -15,7 +14,7 @@ import { checkCloudflare, checkProvider, checkTailscale } from "./apis";
 import { type BackendChecks, checkBackend, type OpenConfig } from "./backend";
 import { type Check, failed, reasonOf, renderCheck, skipped, withoutSecrets } from "./check";
 import { checkCode } from "./code";
-import { lastOutputs, minutesSincePass } from "./lastRuns";
+import { askOfPasses, lastOutputs } from "./lastRuns";
 import { checkProduction, type Situation } from "./production";
 import { checkNode, checkPackages, checkPlugins, checkPulumi } from "./programs";
 import {
@@ -116,9 +115,9 @@ async function withLastRuns(
   } catch (error) {
     return [failed("production", reasonOf(error), `see: pulumi stack export --stack ${stack}`)];
   }
-  const isAsked = !offline && settings.repair && repairStateIn(outputs).confirmed;
+  const isAsked = !offline && settings.repair && "repair" in outputs;
   const keepers = isAsked ? keepersOf(plan, settings.monitoring?.hosts) : [];
-  return checkProduction({ ...known, outputs, passMinutes: await minutesSincePass(keepers) });
+  return checkProduction({ ...known, outputs, ...(await askOfPasses(keepers)) });
 }
 
 /** Starts the checks of all APIs at once. */

@@ -2,6 +2,7 @@ export interface RepairOptions {
   readonly stack?: string;
   readonly json?: boolean;
   readonly dryRun?: boolean;
+  readonly fetch?: boolean;
   readonly pause?: boolean;
   readonly resume?: boolean;
   readonly printUnits?: boolean;

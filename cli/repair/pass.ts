@@ -1,5 +1,6 @@
 /** One pass: the checks that need no run, the run, and the messages. The program makes every check again under the lock. */
 
+import { hostname } from "node:os";
 import { dirname } from "node:path";
 import { type RepairSettings } from "../../components/fleet/settings/features/repair";
 import {
@@ -25,16 +26,19 @@ import { UsageError } from "../usageError";
 import { pingWatchdog, tellInParts } from "./chat";
 import { type RepairOptions } from "./options";
 import { type EngineRun, runIfNeeded, runUnattended } from "./engine";
+import { takeConfirmedFiles } from "./fetch";
 import { lockedSince, lockIn } from "./lock";
 import { keepersIn } from "./pause";
 import {
   couldAct,
   exitCodeOf,
+  hindranceOf,
   newsOf,
   type PassReport,
   renderReport,
   reportOf,
   toldAfter,
+  withFetched,
   withoutRun,
 } from "./report";
 
@@ -47,7 +51,10 @@ export async function runPass(options: RepairOptions): Promise<void> {
   const { json = false, dryRun = false } = options;
   const { stack, settings } = loadStackContext(undefined, options, ["repair"]);
   if (stack === undefined) throw new UsageError("no stack is selected", "name it with --stack");
-  const { repair } = settings;
+  const update = options.fetch ? updateFiles(stack, dryRun) : undefined;
+  const { repair } = update
+    ? loadStackContext(undefined, { stack }, ["repair"]).settings
+    : settings;
   if (!repair)
     throw new UsageError(
       "p2p:repair is off",
@@ -55,7 +62,7 @@ export async function runPass(options: RepairOptions): Promise<void> {
     );
   const fleet = HostSelection.open([], { stack });
   if (!fleet) return;
-  const outputs = lastOutputs(stack);
+  const outputs = update?.outputs ?? lastOutputs(stack);
   // An address that nobody has confirmed is not dialled.
   const known = Object(outputs["sshHosts"]) as Record<string, string>;
   const keepers = keepersIn(fleet).filter(
@@ -75,9 +82,11 @@ export async function runPass(options: RepairOptions): Promise<void> {
     first.report.movedLeader && !dryRun
       ? after(first, await run(() => runUnattended(stack, "up"), repair, notes))
       : first;
-  const { report } = ended;
+  const report = update?.fetched ? withFetched(ended.report, update.fetched) : ended.report;
   process.stdout.write(
-    json ? `${JSON.stringify({ stack, dryRun, ...report }, null, 2)}\n` : renderReport(report),
+    json
+      ? `${JSON.stringify({ stack, dryRun, ...report }, null, 2)}\n`
+      : renderReport(report, dryRun),
   );
   process.exitCode = exitCodeOf(report);
   if (dryRun || report.outcome === "interrupted") return;
@@ -88,9 +97,18 @@ export async function runPass(options: RepairOptions): Promise<void> {
     kind: "pass",
     at,
     told,
+    machine: hostname(),
+    hindrance: hindranceOf(report, notes?.pass?.hindrance),
     lockedSince: ended.lockedSince ?? null,
     ...(!couldAct(report) && { actedAt: lastSignOfLife(notes) }),
   });
+}
+
+/** Takes the files that the last `up` has confirmed, and returns that run's outputs too. */
+function updateFiles(stack: string, isDryRun: boolean) {
+  const outputs = lastOutputs(stack);
+  const { confirmed } = repairStateIn(outputs);
+  return { outputs, fetched: confirmed && takeConfirmedFiles(stack, confirmed, isDryRun) };
 }
 
 function after({ report: first }: Ended, second: Ended): Ended {

@@ -4,7 +4,9 @@ import { hostList } from "../../components/fleet/report/hostList";
 import { type OutcomeKind } from "../../components/fleet/report/outcome";
 import { type Recap } from "../../components/fleet/report/report";
 import { shortDigest } from "../../components/host/digest";
+import { type Hindrance } from "../../components/repair/notes";
 import { type FinishedPass } from "../../components/repair/state";
+import { type Fetched } from "./fetch";
 
 export interface HostGroup {
   readonly hosts: readonly string[];
@@ -22,6 +24,10 @@ export interface PassReport {
   readonly repaired: readonly HostGroup[];
   readonly left: readonly HostGroup[];
   readonly movedLeader: FinishedPass["movedLeader"];
+  /** What a person has to renew. It is left out if there is nothing. */
+  readonly renewals?: readonly string[];
+  /** What `--fetch` has done. */
+  readonly fetched?: Fetched;
 }
 
 const SHOWN = 8;
@@ -37,7 +43,8 @@ export function withoutRun(
   return { outcome, needsPerson, reasons: [why], repaired: [], left: [], movedLeader: null };
 }
 
-export function reportOf(recap: Recap, { kept, movedLeader }: FinishedPass): PassReport {
+export function reportOf(recap: Recap, pass: FinishedPass): PassReport {
+  const { kept, movedLeader, renewals = [] } = pass;
   const groups = (kinds: readonly OutcomeKind[]): HostGroup[] =>
     recap.groups
       .map(({ hosts, kind, summary, detail }): HostGroup => {
@@ -55,11 +62,31 @@ export function reportOf(recap: Recap, { kept, movedLeader }: FinishedPass): Pas
   return {
     outcome: "done",
     needsPerson: isRed || groups(FAULTS).length > 0,
-    reasons,
+    reasons: reasons.filter((reason) => !renewals.includes(reason)),
     repaired: groups(["changed", "planned"]),
     left: groups([...FAULTS, ...WAITING]),
     movedLeader,
+    ...(renewals.length > 0 && { renewals }),
   };
+}
+
+/** Adds the result of `--fetch`. Its problem is a reason only if the pass could not go on with the files that it has. */
+export function withFetched(report: PassReport, fetched: Fetched): PassReport {
+  const isReason = fetched.problem !== null && !couldAct(report) && report.needsPerson;
+  const reasons = [...report.reasons, ...(isReason ? [`--fetch: ${fetched.problem}`] : [])];
+  return { ...report, reasons, fetched };
+}
+
+/**
+ * Returns what keeps the passes from acting, for readers on other machines.
+ * @param last stays if another run has the lock, because this pass has then learnt nothing
+ */
+export function hindranceOf(report: PassReport, last?: Hindrance): Hindrance | undefined {
+  const { outcome, needsPerson, reasons } = report;
+  if (outcome === "done") return undefined;
+  if (outcome === "interrupted" || (outcome === "locked" && !needsPerson)) return last;
+  // The advice after a semicolon is for the machine of the pass.
+  return { outcome, why: reasons.map((reason) => reason.split("; ")[0]).join("; ") };
 }
 
 export function exitCodeOf({ outcome, needsPerson }: PassReport): number {
@@ -82,10 +109,13 @@ const moveLines = ({ movedLeader: moved }: PassReport): string[] =>
 const reasonLines = ({ outcome, reasons }: PassReport): string[] =>
   reasons.map((reason) => (outcome === "done" ? reason : `${outcome}: ${reason}`));
 
-export function renderReport(report: PassReport): string {
+export function renderReport(report: PassReport, isDryRun = false): string {
+  const { renewals = [], fetched } = report;
+  const verb = isDryRun ? "would take" : "took";
+  const taken = (fetched?.taken ?? []).map((file) => `${verb} the confirmed ${file}`);
   const hosts = [...report.repaired, ...report.left].map((group) => lineOf(group, SHOWN));
   const lines = [...moveLines(report), ...hosts, ...reasonLines(report)];
-  return `${lines.join("\n") || "Nothing to repair."}\n`;
+  return [...taken, lines.join("\n") || "Nothing to repair.", ...renewals, ""].join("\n");
 }
 
 export interface News {
@@ -112,7 +142,13 @@ export function newsOf(report: PassReport, told: readonly string[]): News {
   const fresh = faults
     .map((one) => ({ ...one, hosts: one.hosts.filter((host) => !known.has(keyOf(host, one))) }))
     .filter(({ hosts }) => hosts.length > 0);
-  const reasons = reasonLines(report).map((line) => ({ line, keys: [shortDigest(steady(line))] }));
+  const reasons = [
+    ...reasonLines(report).map((line) => ({ line, keys: [shortDigest(steady(line))] })),
+    // Its day tells one credential from the next.
+    ...(report.renewals ?? []).map((line) => ({ line, keys: [shortDigest(line)] })),
+  ];
+  // A pass that could not act does not know whether a problem is over.
+  const unchecked = couldAct(report) ? [] : told;
   const items = [
     ...moveLines(report).map((line) => ({ line, keys: [] })),
     ...reasons.filter(({ keys }) => !keys.some((key) => known.has(key))),
@@ -122,7 +158,9 @@ export function newsOf(report: PassReport, told: readonly string[]): News {
   return {
     lines: items.map(({ line }) => line),
     keys: items.map(({ keys }) => keys),
-    told: [...reasons.flatMap(({ keys }) => keys), ...faults.flatMap(keysOf)],
+    told: [
+      ...new Set([...unchecked, ...reasons.flatMap(({ keys }) => keys), ...faults.flatMap(keysOf)]),
+    ],
   };
 }
 

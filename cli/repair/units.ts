@@ -33,7 +33,9 @@ export function renderUnits(found: Installation): string {
     const value = environment[name];
     return value && !URL_WITH_LOGIN.test(value) ? [`${name}=${value}`] : [];
   });
-  const words = [fleet, "repair", "--stack", stack].map((word) => word.split("$").join("$$"));
+  const words = [fleet, "repair", "--stack", stack, "--fetch"].map((word) =>
+    word.split("$").join("$$"),
+  );
   return [
     "# /etc/systemd/system/fleet-repair.service",
     "[Unit]",

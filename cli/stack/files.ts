@@ -87,11 +87,12 @@ export const peekStackFiles = (stack: string): StackFiles => readStackFiles(stac
 
 /**
  * Reads the settings without the stack's environments, for a stack that may not exist yet.
+ * @param text takes the place of the stack's file
  * @throws UsageError
  */
-export function readOwnFiles(stack: string): StackFiles {
+export function readOwnFiles(stack: string, text?: string): StackFiles {
   return inStackFile(stack, () => {
-    const files = findFiles(stack);
+    const files = findFiles(stack, text);
     return settingsOf(files, files.own, importsEnvironment(files.content) ? IGNORE : undefined);
   });
 }
@@ -130,7 +131,7 @@ export function importCredentials(stack: string): Record<string, string> {
   return variables;
 }
 
-function findFiles(stack: string) {
+function findFiles(stack: string, text?: string) {
   const here = process.cwd();
   const projectFile = findProjectFile(here);
   const root = projectFile === undefined ? here : dirname(projectFile);
@@ -140,7 +141,7 @@ function findFiles(stack: string) {
   const { stackConfigFolder, config } = readSettingsBlock(name, root, raw);
   const file = relative(here, join(stackConfigFolder, fileName(stack)));
   const project = { name, file: projectFile ?? "Pulumi.yaml", config };
-  const content = readYaml(file);
+  const content = text === undefined ? readYaml(file) : parseYaml(file, text);
   const own = isRecord(content["config"]) ? content["config"] : {};
   return { file, folder: relative(here, root), project, content, own };
 }

@@ -16,7 +16,7 @@ import { describeIdentity } from "../../components/identity/status";
 import { describePaths } from "../../components/paths/health";
 import { type NextStep } from "../why/next";
 import { type FleetStatus, type HostStatus } from "./fleetStatus";
-import { describeRepair, isRepairing, type RepairStatus } from "./lastPass";
+import { describeRepair, isRepairing, remedyFor, type RepairStatus } from "./lastPass";
 import { REMEDIES } from "./problems";
 import { byNumber } from "./providers";
 import { describeRollout } from "./rollout";
@@ -176,7 +176,10 @@ function workConcerns(problems: readonly Problem[], { forHosts, command }: Advis
 
 function repairConcern(repair: RepairStatus, { command }: Adviser): Concern {
   const text = `fleet repair: ${describeRepair(repair)}`;
-  if (repair.pause) return concern(text, "end the pause", command("repair", "--resume"));
+  if (repair.suspension) {
+    const [remedy, ...words] = remedyFor(repair.suspension, repair.pause !== null);
+    return concern(text, remedy, command(...words));
+  }
   const advice = repair.isOverdue ? "check the timer that runs it; to try a pass" : "see them";
   return concern(text, advice, command("repair", "--dry-run"));
 }

@@ -12,8 +12,9 @@ import { describeRelayed } from "../../components/relay/relayed";
 import { minute } from "../../components/fleet/report/text";
 import { describeUnmanaged } from "../../components/rentals/unmanaged";
 import { type OpenNames } from "../../components/tunnels/openNames";
+import { singleLine } from "../../components/untrusted";
 import { foldColumns, renderTable } from "../table";
-import { colour, safeLine } from "../terminal";
+import { colour } from "../terminal";
 import { type FleetStatus, type HostStatus, type LeaderStatus } from "./fleetStatus";
 import { describeRepair } from "./lastPass";
 import { problemLines } from "./problems";
@@ -67,9 +68,9 @@ export function renderStatus(status: FleetStatus, width: number): string {
     ...problemLines(status.problems ?? [], width),
     `voters   ${alive} of ${declared} alive, quorum ${quorum}, margin ${margin}`,
     ...(leader ? leaderLines(leader) : []),
-    ...labelled("commit", [describeCommits(hosts)].filter(Boolean).map(safeLine), width),
+    ...labelled("commit", [describeCommits(hosts)].filter(Boolean).map(singleLine), width),
     ...labelled("rollout", status.rollout ? [describeRollout(status.rollout)] : [], width),
-    ...labelled("repair", status.repair ? [safeLine(describeRepair(status.repair))] : [], width),
+    ...labelled("repair", status.repair ? [describeRepair(status.repair)] : [], width),
     ...(withPaths ? [`paths    ${thinPaths(hosts)}`] : []),
     ...(status.failedChecks ?? []).map(
       (check, index) =>

@@ -17,6 +17,7 @@ import { providerAccessFeature } from "../providerAccess/feature";
 import { presetFeature } from "../preset/feature";
 import { proxyFeature } from "../proxy/feature";
 import { relayFeature } from "../relay/feature";
+import { renewalsFeature } from "../renewals/feature";
 import { rentalsFeature } from "../rentals/feature";
 import { repairEndFeature, repairFeature } from "../repair/feature";
 import { selfManagedFeature } from "../selfManaged/feature";
@@ -55,6 +56,7 @@ export const FEATURES: readonly Feature[] = [
   shardFeature,
   drainFeature,
   gpuFeature,
+  renewalsFeature,
   repairEndFeature,
   // Last, because its folders contain what all others add to a host.
   selfManagedFeature,

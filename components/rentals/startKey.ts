@@ -6,6 +6,7 @@
 
 import { createHmac } from "node:crypto";
 import { deriveBytes, secretLines } from "../identity/keys";
+import { type Credential } from "../renewals/notice";
 import { type StartProvider } from "./startScript";
 
 /** Days between two changes of the key, and the number of such periods until it expires. */
@@ -38,6 +39,18 @@ export function startKey(options: StartKeyOptions, now: Date): string {
   const lastDay = expires ? dayOf((span + SPANS) * SPAN * DAY) : NEVER;
   const name = `${provider}-${generation}-${lastDay}`;
   return [name, keyOf(name, secret), ...headersOf(access)].join(":");
+}
+
+/** Describes the start key that expires next. No run can see which one a provider's template has. */
+export function oldestStartKey(now: Date): Credential {
+  const lastDay = (Math.floor(now.getTime() / DAY / SPAN) + 1) * SPAN * DAY;
+  const replaced = new Date(lastDay - (SPANS - 1) * SPAN * DAY).toISOString().slice(0, 10);
+  return {
+    name: `a P2P_START_KEY from before ${replaced}`,
+    end: new Date(lastDay).toISOString(),
+    remedy: "npx fleet outputs --format onstart-env prints the current one",
+    isReplaced: true,
+  };
 }
 
 /**

@@ -36,7 +36,7 @@ import {
 } from "./state";
 import { pendingDeletions } from "./resources/deletions";
 import { guardTasks, type GuardRules } from "./resources/guard";
-import { inputsOf } from "./resources/inputs";
+import { inputsOf, stackFileDigest } from "./resources/inputs";
 import { afterPass, afterUp } from "./resources/memory";
 
 /** The first feature: a pass that may not run ends before any resource is registered, or any API is asked. */
@@ -62,7 +62,7 @@ export const repairEndFeature: Feature = (start, before = []) => {
     pass
       ? {
           register: (tasks) => pass.register(tasks),
-          outputs: (end, outputs) => endPass(start, end, outputs),
+          outputs: (end, outputs) => endPass(start, end, outputs, before),
         }
       : {},
   );
@@ -102,6 +102,7 @@ async function endPass(
   { config, previous, now }: RunStart,
   end: RunEnd,
   { leader, recap }: CommonOutputs,
+  features: readonly FeatureRun[],
 ): Promise<{ readonly repair: RepairState }> {
   const kept = await pendingDeletions(config.scope);
   // The only way to keep the engine from deleting.
@@ -109,13 +110,17 @@ async function endPass(
   const [from, to] = [previous.leader?.node, leader?.node];
   const movedLeader = from && to && from !== to ? { from, to } : null;
   const hasWork = stackRun().hasOwnWork || recap.groups.some(({ kind }) => kind === "planned");
-  tell({ outcome: "finished", hasFailed: hasRunFailed(), hasWork, kept, movedLeader });
+  const renewals = features
+    .flatMap((feature) => feature.notices?.() ?? [])
+    .flatMap(({ reason, isRenewal }) => (isRenewal ? [reason] : []));
+  tell({ outcome: "finished", hasFailed: hasRunFailed(), hasWork, kept, renewals, movedLeader });
   return { repair: afterPass(repairStateIn(config.scope.lastOutputs), end, now) };
 }
 
 /** The outputs of a preview, or of an `up` that is interrupted, are not saved, so those confirm nothing. */
 function confirming(start: RunStart, inputs: Inputs): FeatureRun {
   const { config, now } = start;
+  const stackFile = stackFileDigest();
   const notes = config.probe ? notesOf(start) : undefined;
   return {
     async outputs(end) {
@@ -127,7 +132,8 @@ function confirming(start: RunStart, inputs: Inputs): FeatureRun {
         process.env["P2P_LIMIT"] !== undefined ||
         engineCommand().selection !== undefined ||
         [...end.results.values()].some(({ activateDecision }) => activateDecision === LEFT_OUT);
-      const run = { inputs, now, isPartial, hasSource: config.source !== null, rollbacks };
+      const hasSource = config.source !== null;
+      const run = { inputs, stackFile, now, isPartial, hasSource, rollbacks };
       return { repair: afterUp(repairStateIn(config.scope.lastOutputs), end, run) };
     },
   };

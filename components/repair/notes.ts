@@ -32,10 +32,17 @@ const note = z.discriminatedUnion("kind", [
     lockedSince: at.nullable(),
     /** Only after a pass that could not act: the time of the last one that could; null if there was none. */
     actedAt: at.nullable().optional(),
+    /** The name of the machine that ran the pass. */
+    machine: text(128).optional(),
+    /** What keeps the passes from acting. */
+    hindrance: z
+      .object({ outcome: z.enum(["refused", "paused", "locked", "failed"]), why: text(600) })
+      .optional(),
   }),
 ]);
 
 export type Note = z.infer<typeof note>;
+export type Hindrance = NonNullable<Extract<Note, { kind: "pass" }>["hindrance"]>;
 export type Notes = { readonly [Kind in Note["kind"]]?: Extract<Note, { kind: Kind }> };
 
 /**

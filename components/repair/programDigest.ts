@@ -5,8 +5,12 @@ import { dirname, join, relative, resolve } from "node:path";
 import { parse } from "yaml";
 import { sha256, shortDigest } from "../host/digest";
 
-/** Its name among the inputs. */
+/** The names of two of the inputs. */
 export const PROGRAM = "the program";
+export const INVENTORY = "the inventory";
+
+/** Returns the digest of a stack file or an inventory, whatever its line ends. */
+export const fileDigest = (text: string): string => shortDigest(text.replaceAll("\r\n", "\n"));
 
 const PROJECT_FILES = ["Pulumi.yaml", "Pulumi.yml"];
 const MANIFESTS = [

@@ -7,6 +7,8 @@ export interface Confirmation {
   /** Start of the first `up` with these inputs since the last rollback. ISO 8601. */
   readonly at: string;
   readonly inputs: Inputs;
+  /** The digest by which `fleet repair --fetch` finds the stack's file. It is no input: a new comment stops no pass. */
+  readonly stackFile?: string;
   /** Times of the rollbacks that it has overruled, by clocks that may be ahead. */
   readonly rollbacks: readonly string[];
   /** The commit of each host's checkout; empty with `p2p:source`. */
@@ -46,6 +48,8 @@ export interface FinishedPass {
   readonly hasWork: boolean;
   /** Names of the resources that an ordinary `up` would delete. */
   readonly kept: readonly string[];
+  /** The recap's sentences about credentials that a person has to renew. @default none */
+  readonly renewals?: readonly string[];
   readonly movedLeader: { readonly from: string; readonly to: string } | null;
 }
 

@@ -35,11 +35,12 @@ export async function readKeyFile(keyPath: string): Promise<KeyFile> {
 
 /**
  * Reads the certificate that lies beside a key as `KEY-cert.pub`, or that `keyPath` itself names.
+ * @param publicKey the key that it has to certify; by default any
  * @returns a text that says why the file cannot be used; undefined if there is no such file
  */
 export async function readCertificate(
   keyPath: string,
-  publicKey: Buffer,
+  publicKey?: Buffer,
 ): Promise<Certificate | string | undefined> {
   const path = `${keyPath.replace(/(-cert)?\.pub$/, "")}-cert.pub`;
   const label = `the certificate ${path}`;
@@ -48,7 +49,8 @@ export async function readCertificate(
     return text.kind === "missing" ? undefined : `${label} is not used: ${text.why}`;
   const certificate = parseCertificate(keyOfLine(text), label);
   if (!certificate) return `${path} is no certificate that can be read`;
-  return certificate.publicKey.equals(publicKey) ? certificate : `${label} is for another key`;
+  const fits = publicKey === undefined || certificate.publicKey.equals(publicKey);
+  return fits ? certificate : `${label} is for another key`;
 }
 
 function notRead({ code }: NodeJS.ErrnoException): UnusableKeyFile {

@@ -157,6 +157,23 @@ export class TailnetApi {
     }
   }
 
+  /** Returns when the API key expires. It is undefined for other credentials, and if the API does not tell. */
+  async ownExpiry(): Promise<string | undefined> {
+    const { credentials } = this.access;
+    const id = credentials.kind === "key" && /^tskey-api-(\w+)-/.exec(credentials.key)?.[1];
+    if (!id) return undefined;
+    try {
+      const response = await this.http.request("GET", this.path(`keys/${id}`), "auth_keys");
+      const { created, expires } = authKeySchema.safeParse(await jsonOf(response)).data ?? {};
+      // A person's key lasts a day at least. A shorter one is an OAuth client's, and a program renews it.
+      const isBrief = Date.parse(expires ?? "") - Date.parse(created ?? "") < 12 * 3_600_000;
+      return isBrief ? undefined : (expires ?? undefined);
+    } catch (error) {
+      if (error instanceof TailnetApiError) return undefined;
+      throw error;
+    }
+  }
+
   /** Returns the auth keys that may still be valid. A key is requested individually if the list has no details. */
   async authKeys(): Promise<AuthKey[]> {
     const read = async (path: string): Promise<unknown> =>

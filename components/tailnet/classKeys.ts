@@ -5,6 +5,7 @@
 
 import { type ApiResult } from "./survey";
 import { type KnownKey } from "../fleet/state/tailnet";
+import { type Credential } from "../renewals/notice";
 
 export interface KeyClass {
   readonly class: string;
@@ -90,6 +91,19 @@ export function expiriesOf(keys: readonly WantedKey[]): Record<string, string> {
       new Date(expiryOf({ generation, expires: null }, days)).toISOString(),
     ]),
   );
+}
+
+/** Returns the keys that have a successor. Start scripts keep them until a person puts in the new one. */
+export function replacedKeys(keys: readonly WantedKey[], known: readonly KnownKey[]): Credential[] {
+  const replaced = keys.filter(({ isNewest }) => !isNewest).map(keyName);
+  return known
+    .filter((key) => replaced.includes(keyName(key)))
+    .map((key) => ({
+      name: `the tailnet's auth key ${keyName(key)}`,
+      end: key.expires,
+      remedy: "give start scripts its successor, from the output startKeys",
+      isReplaced: true,
+    }));
 }
 
 export type AskedKey = KnownKey & { readonly id: string };

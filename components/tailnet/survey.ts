@@ -16,6 +16,8 @@ export interface Survey {
   readonly goneKeys: ApiResult<readonly string[]>;
   /** The DNS settings; null if the stack does not manage them. */
   readonly dns: ApiResult<LiveDns> | null;
+  /** When the API key expires, if that is known. */
+  readonly ownExpiry?: string;
 }
 
 const NO_CREDENTIALS =
@@ -36,14 +38,15 @@ export async function surveyTailnet(
     const dns = withDns ? nothing : null;
     return { policy: nothing, devices: nothing, keys: nothing, goneKeys: nothing, dns };
   }
-  const [policy, devices, keys, goneKeys, dns] = await Promise.all([
+  const [policy, devices, keys, goneKeys, dns, ownExpiry] = await Promise.all([
     resultOf(api.policy()),
     resultOf(api.devices()),
     resultOf(api.allowsKeys()),
     resultOf(api.goneKeys(keyIds)),
     withDns ? resultOf(api.dns()) : null,
+    api.ownExpiry(),
   ]);
-  return { policy, devices, keys, goneKeys, dns };
+  return { policy, devices, keys, goneKeys, dns, ownExpiry };
 }
 
 /** Returns a request's result, or the API's reason why there is none. */

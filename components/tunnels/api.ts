@@ -4,7 +4,7 @@
  * developers.cloudflare.com/api/resources/zero_trust/subresources/tunnels, …/access, …/dns/subresources/records.
  */
 
-import { type ApiCredentials, CloudflareHttp, type FindCreated } from "./http";
+import { type ApiCredentials, CloudflareError, CloudflareHttp, type FindCreated } from "./http";
 import { type IngressRule } from "./ingress";
 
 export interface FoundTunnel {
@@ -80,6 +80,20 @@ export class CloudflareApi {
     const path = `zones?name=${encodeURIComponent(zone)}`;
     const zones = await this.http.call<{ id: string; name: string }[]>("GET", path);
     return zones.find(({ name }) => name === zone)?.id;
+  }
+
+  /** Returns when the API token expires; undefined if it never does, or Cloudflare does not tell. */
+  async tokenExpiry(account: string): Promise<string | undefined> {
+    // A token belongs to a user or to an account, and only its owner's path knows it.
+    for (const owner of ["user", `accounts/${account}`]) {
+      try {
+        const path = `${owner}/tokens/verify`;
+        return (await this.http.call<{ expires_on?: string } | null>("GET", path))?.expires_on;
+      } catch (error) {
+        if (!(error instanceof CloudflareError && [400, 401, 403].includes(error.status))) break;
+      }
+    }
+    return undefined;
   }
 
   /** Lists the account's tunnels, without deleted ones. */

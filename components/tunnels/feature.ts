@@ -1,9 +1,11 @@
 /** A Cloudflare tunnel and a DNS name for every node. */
 
-import { type Feature, type FeatureRun } from "../fleet/resources/feature";
+import { type Feature, type FeatureRun, type RunStart } from "../fleet/resources/feature";
 import { isUnattended } from "../fleet/unattended";
 import { isChangeHeld } from "../fleet/membership/feature";
 import { revocationsIn } from "../identity/resources/revoked";
+import { renewalNotices } from "../renewals/notice";
+import { cloudflareApi } from "./resources/connections";
 import { openFleetTunnels } from "./resources/fleetTunnels";
 import { hasRunFailed } from "../fleet/resources/stackRun";
 
@@ -18,10 +20,26 @@ export function accessTokenOf(runs: readonly FeatureRun[]): string | null {
 
 export const tunnelsFeature: Feature = async (start, before = []): Promise<TunnelsRun> => {
   const { config, plan, part, previous, partial } = start;
-  const tunnels = await openFleetTunnels(config, { plan, part, partial }, previous.tunnels);
+  const [tunnels, apiEnd] = await Promise.all([
+    openFleetTunnels(config, { plan, part, partial }, previous.tunnels),
+    apiTokenExpiry(start),
+  ]);
   const end = tunnels.access?.expiresAt;
   const expiries: Readonly<Record<string, string>> =
     end === undefined ? {} : { "the fleet's service token at Cloudflare": end };
+  const next = (config.cloudflare?.access?.generation ?? 0) + 1;
+  const credentials = [
+    {
+      name: "the fleet's service token",
+      end,
+      remedy: `set p2p:cloudflare.accessGeneration to ${next}`,
+    },
+    {
+      name: "Cloudflare's API token",
+      end: apiEnd,
+      remedy: "extend it, or set a new one as cloudflare:apiToken",
+    },
+  ];
   return {
     expiries,
     part: (host) => tunnels.part(host),
@@ -34,7 +52,10 @@ export const tunnelsFeature: Feature = async (start, before = []): Promise<Tunne
       await tunnels.close((node) => isKept(node) && !isRevoked(node), isRevoked);
     },
     accessToken: () => tunnels.access?.secret()?.content ?? null,
-    notices: () => [tunnels.exposure()].filter((notice) => notice !== null),
+    notices: () =>
+      [tunnels.exposure(), ...renewalNotices(credentials, start.now)].filter(
+        (notice) => notice !== null,
+      ),
     addresses: () => tunnels.urls(),
     async outputs() {
       // The engine deletes nothing after a run that has failed its policy.
@@ -44,3 +65,8 @@ export const tunnelsFeature: Feature = async (start, before = []): Promise<Tunne
     },
   };
 };
+
+async function apiTokenExpiry({ config }: RunStart): Promise<string | undefined> {
+  if (!config.cloudflare) return undefined;
+  return (await cloudflareApi(config.scope))?.tokenExpiry(config.cloudflare.accountId);
+}

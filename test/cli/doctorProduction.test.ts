@@ -1,7 +1,7 @@
 /** What `fleet doctor --production` finds. test/e2e/tutorial.ts follows the page that it belongs to. */
 
 import { stringify } from "yaml";
-import { minutesSincePass } from "../../cli/doctor/lastRuns";
+import { askOfPasses } from "../../cli/doctor/lastRuns";
 import { checkProduction, type Situation } from "../../cli/doctor/production";
 import { readSettings } from "../../components/fleet/settings/fleetSettings";
 import { planOptionsOf } from "../../components/fleet/settings/planOptions";
@@ -97,12 +97,25 @@ it("asks for the fence, and keeps the failover's other keys", () => {
 it("counts only a pass that could have acted, by the notes on the hosts", async () => {
   const ago = (minutes: number) => new Date(Date.now() - minutes * 60_000).toISOString();
   const keepers = [{ name: "h1" } as DeployHostPlan];
-  const since = (more?: object) => {
+  const since = async (more?: object) => {
     const note = more && { kind: "pass", at: ago(2), told: [], lockedSince: null, ...more };
     const run = () => Promise.resolve({ ok: true, stdout: `${JSON.stringify(note)}\nnotes-done` });
-    return minutesSincePass(keepers, { run } as unknown as Connector);
+    return (await askOfPasses(keepers, { run } as unknown as Connector)).passMinutes;
   };
   const notes = [undefined, {}, { actedAt: ago(7) }, { actedAt: null }];
   expect(await Promise.all(notes.map(since))).toEqual([null, 2, 7, null]);
-  expect(await minutesSincePass([])).toBeUndefined();
+  expect(await askOfPasses([])).toEqual({ passMinutes: undefined });
+});
+
+it("says that failover is off as soon as a pass is refused, with the reason and the machine", () => {
+  const hindrance = { outcome: "refused", why: "p2p:source has changed" } as const;
+  const ran = { at: "2026-01-01T00:00:00Z", told: [], lockedSince: null, machine: "ops-1" };
+  expect(lacks(COMPLETE, { notes: { pass: { kind: "pass", ...ran, hindrance } } })).toMatchObject([
+    {
+      name: "timer",
+      message: "passes on ops-1 are refused: p2p:source has changed",
+      fix: expect.stringMatching(/on ops-1, .*fleet repair --fetch --stack prod$/) as string,
+    },
+    { status: "failed", message: "failover is off, because passes on ops-1 are refused" },
+  ]);
 });

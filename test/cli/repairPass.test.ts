@@ -3,6 +3,7 @@
 import { once } from "node:events";
 import { createServer } from "node:http";
 import { type AddressInfo } from "node:net";
+import { hostname } from "node:os";
 import { json } from "node:stream/consumers";
 import { writeFileSync } from "node:fs";
 import { runPass } from "../../cli/repair/pass";
@@ -164,10 +165,17 @@ describe("a sign of life", () => {
     // The monitors go by this file's time.
     expect(files["pass.json"]).toBe(old);
     expect(status().isOverdue).toBe(true);
+    // A young lock belongs to a run that is at work.
+    expect(status().suspension).toEqual(
+      outcome === "locked"
+        ? undefined
+        : { outcome, machine: hostname(), why: expect.any(String) as string },
+    );
 
     endings = { look: finished({ light: "red", reasons: ["a host is down"] }) };
     delete files["pause.json"];
     expect([await pass(), pings, status().isOverdue]).toEqual(["done", 1, false]);
+    expect(status().suspension).toBeUndefined();
   });
 });
 
@@ -219,6 +227,25 @@ describe("the chat", () => {
     endings["look"] = finished({ light: "yellow", reasons: [...told, "1 worker is deferred"] });
     await pass();
     expect(chat).toEqual([["fleet repair (prod)", ...told].join("\n")]);
+  });
+
+  it("hears of a renewal once, whatever the light, and whichever passes are refused in between", async () => {
+    const expiring = (light: string, day: string) => {
+      const renewals = [`the token expires on ${day}`];
+      return finished({ light, reasons: renewals }, { renewals });
+    };
+    const heard = [];
+    for (const look of [
+      expiring("yellow", "2027-01-20"),
+      REFUSED,
+      expiring("red", "2027-01-20"),
+      expiring("yellow", "2027-02-19"),
+    ]) {
+      endings["look"] = look;
+      await pass();
+      heard.push(chat.join().match(/(?<=expires on )\S+/g));
+    }
+    expect(heard).toEqual([["2027-01-20"], null, null, ["2027-02-19"]]);
   });
 
   it("tells problems apart by a host's number, but not by a time or a count", async () => {

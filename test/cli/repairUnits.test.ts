@@ -21,7 +21,7 @@ it("keeps a folder's name in one piece, and systemd from expanding it", () => {
   expect(lines(text, /^(Work|Exec|Environment=)/)).toEqual([
     'WorkingDirectory=/srv/a "b" 5%%h $HOME',
     "Environment=PATH=/opt/node/bin:/usr/bin:/usr/local/bin:/bin",
-    'ExecStart=/opt/node/bin/node "/srv/a \\"b\\" 5%%h $$HOME/fleet.js" repair --stack prod',
+    'ExecStart=/opt/node/bin/node "/srv/a \\"b\\" 5%%h $$HOME/fleet.js" repair --stack prod --fetch',
   ]);
 });
 
@@ -56,7 +56,7 @@ describe("the command, in a folder below a project without p2p:repair", () => {
     expect(lines(printed, /^(Work|Exec|Environment=PATH)/)).toEqual([
       `WorkingDirectory=${project}`,
       expect.stringContaining(":/opt/p:"),
-      `ExecStart=${process.execPath} ${FLEET} repair --stack prod`,
+      `ExecStart=${process.execPath} ${FLEET} repair --stack prod --fetch`,
     ]);
   });
 

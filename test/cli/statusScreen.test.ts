@@ -206,6 +206,33 @@ describe("the problems", () => {
       "4 min ago, and reported problems Next: see them: npx fleet repair --dry-run",
     ],
     [
+      "a refused pass",
+      {
+        notes: {
+          pass: { ...PASS, machine: "ops-1", hindrance: { outcome: "refused", why: "an edit" } },
+        },
+      },
+      0,
+      "failover is off, because passes on ops-1 are refused: an edit Next: in the timer's checkout on ops-1",
+    ],
+    [
+      "a refused pass of an older version",
+      { notes: { pass: { ...PASS, actedAt: PASS.at } } },
+      0,
+      "failover is off, because passes are refused",
+    ],
+    [
+      "a rollback that no pass has met yet",
+      {
+        notes: {
+          pass: PASS,
+          rollback: { kind: "rollback", at: "2026-12-01T09:27:00Z", operator: "ada" },
+        },
+      },
+      0,
+      "failover is off, because passes are paused: ada ran fleet rollback",
+    ],
+    [
       "a pause",
       {
         notes: {

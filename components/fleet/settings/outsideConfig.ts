@@ -63,13 +63,8 @@ function findKeys(
  * @param folder of Pulumi.yaml
  */
 export function outsideConfigOf(folder: string, stack: string): Finding[] {
-  const read = (file: string): string => (existsSync(file) ? readFileSync(file, "utf8") : "");
-  const project = join(folder, "Pulumi.yaml");
-  const { name = "", stackConfigDir = "." } = (parse(read(project)) ?? {}) as Record<
-    string,
-    string
-  >;
-  return [project, resolve(folder, stackConfigDir, `Pulumi.${stack}.yaml`)].flatMap((path) => {
+  const { name = "" } = projectIn(folder);
+  return [join(folder, "Pulumi.yaml"), stackFileOf(folder, stack)].flatMap((path) => {
     const [text, file] = [read(path), relative(".", path)];
     return [
       ...settingsOutsideConfig(text, file),
@@ -77,3 +72,14 @@ export function outsideConfigOf(folder: string, stack: string): Finding[] {
     ];
   });
 }
+
+/** Returns the path of a stack's own file, which may not exist. */
+export function stackFileOf(folder: string, stack: string): string {
+  return resolve(folder, projectIn(folder).stackConfigDir ?? ".", `Pulumi.${stack}.yaml`);
+}
+
+function projectIn(folder: string): { readonly name?: string; readonly stackConfigDir?: string } {
+  return (parse(read(join(folder, "Pulumi.yaml"))) ?? {}) as Record<string, string>;
+}
+
+const read = (file: string): string => (existsSync(file) ? readFileSync(file, "utf8") : "");

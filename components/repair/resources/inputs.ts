@@ -8,11 +8,12 @@ import { type RunStart } from "../../fleet/resources/feature";
 import { isConfigSecret } from "../../fleet/resources/sdk";
 import { textOf } from "../../fleet/resources/secretText";
 import { stackSource } from "../../fleet/resources/source";
+import { stackFileOf } from "../../fleet/settings/outsideConfig";
 import { SECRETS } from "../../fleet/settings/secrets";
 import { packAgent } from "../../host/agent";
 import { canonicalJson, shortDigest } from "../../host/digest";
 import { VERSION } from "../../version";
-import { PROGRAM, programDigest } from "../programDigest";
+import { fileDigest, INVENTORY, PROGRAM, programDigest } from "../programDigest";
 import { type Inputs } from "../state";
 
 export async function inputsOf({ config, text }: RunStart): Promise<Inputs> {
@@ -32,7 +33,7 @@ export async function inputsOf({ config, text }: RunStart): Promise<Inputs> {
   return {
     [PROGRAM]: programDigest(stackSource().directory),
     "the version of p2p-fleet": shortDigest([VERSION, packAgent().digest]),
-    "the inventory": shortDigest(text.replaceAll("\r\n", "\n")),
+    [INVENTORY]: fileDigest(text),
     ...Object.fromEntries(
       settings.flatMap(({ key, value, isSecret }) => (isSecret ? [] : [[key, shortDigest(value)]])),
     ),
@@ -48,6 +49,12 @@ export async function inputsOf({ config, text }: RunStart): Promise<Inputs> {
       ]),
     }),
   };
+}
+
+/** Returns the digest of the stack's own file, or undefined if it has none. */
+export function stackFileDigest(): string | undefined {
+  const file = stackFileOf(stackSource().directory, pulumi.getStack());
+  return existsSync(file) ? fileDigest(readFileSync(file, "utf8")) : undefined;
 }
 
 const textIn = (secret: pulumi.Output<string> | undefined) => secret && textOf(secret);

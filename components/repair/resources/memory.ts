@@ -37,6 +37,7 @@ export function afterPass(last: RepairState, end: End, now: string): RepairState
 
 export interface AttendedRun {
   readonly inputs: Inputs;
+  readonly stackFile?: string;
   readonly now: string;
   /** `--target`, `--exclude` or `P2P_LIMIT` has left something out. */
   readonly isPartial: boolean;
@@ -57,7 +58,8 @@ export function afterUp(last: RepairState, end: End, run: AttendedRun): RepairSt
   const isAsBefore = same && !run.rollbacks.some((at) => isStanding(at, same));
   const { at, rollbacks } = isAsBefore ? same : { at: run.now, rollbacks: run.rollbacks };
   const checkouts = run.hasSource ? {} : checkoutsOf(end, last.confirmed);
-  const confirmed = { at, inputs: run.inputs, rollbacks, checkouts };
+  const { inputs, stackFile } = run;
+  const confirmed = { at, inputs, ...(stackFile && { stackFile }), rollbacks, checkouts };
   // An `up` that has not reached the host with the failure has learnt nothing about the release.
   const unseen = Object.entries(same ? last.withheld : {}).filter(
     ([, failedOn]) => !end.tasks.get(failedOn)?.facts,

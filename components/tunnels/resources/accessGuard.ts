@@ -13,10 +13,6 @@ import { type FoundAccess } from "../survey";
 import { type Guards, roleOf, type ServiceToken, TunnelAccess } from "./access";
 import { type Scope } from "../../fleet/resources/scope";
 
-const DAY_MS = 86_400_000;
-/** Days before a service token's expiry from which there is a warning. */
-const EXPIRY_DAYS = 30;
-
 export interface GuardArgs {
   readonly accountId: string;
   readonly zone: string;
@@ -48,12 +44,6 @@ export class AccessGuard {
   async createToken(): Promise<void> {
     const { generation } = this.args.settings;
     this.token = await this.access.serviceToken(generation);
-    const days = Math.floor((Date.parse(this.token?.expiresAt ?? "") - Date.now()) / DAY_MS);
-    if (days < EXPIRY_DAYS)
-      void pulumi.log.warn(
-        `the fleet's service token expires in ${days} days: set p2p:cloudflare.accessGeneration to ${generation + 1}`,
-        this.access,
-      );
   }
 
   /** Returns when the wanted token expires (ISO 8601); undefined if that is not known yet. */
