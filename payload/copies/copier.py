@@ -3,6 +3,7 @@
 from __future__ import annotations
 
 import argparse
+import contextlib
 import json
 import os
 import signal
@@ -10,6 +11,7 @@ import sys
 import time
 from urllib.parse import unquote
 
+from agent.system import mounts
 from copies.copy_host import Host
 from copies.copy_job import Job
 from copies.copy_rules import Busy, Problem, Rule, parse_standby
@@ -124,6 +126,9 @@ def main(argv: list[str]) -> None:
             path, terms, *rsync = options.words
             sys.exit(send(host, unquote(path), terms, rsync))
         if options.command == "run":
+            # While transfers are off, the copier writes to no folder of the daemon.
+            with contextlib.suppress(Denied):
+                mounts.wait_for_mounts(host.access().service)
             Schedule(host).run()
         if os.stat(host.forwarder_state).st_uid != os.geteuid():
             sys.exit("error: run this as the daemon's user, who has to own the copies")

@@ -22,7 +22,7 @@ from agent.facts import code_faults
 from agent.paths import CURRENT, SWITCH_JOURNAL, SWITCH_TRIAL
 from agent.release import daemon_env
 from agent.services import service_record
-from agent.system import atomic
+from agent.system import atomic, mounts
 from forwarder.leader import fence, leader_start, tenure
 from forwarder.transfers import fatal_words
 from services import family
@@ -236,6 +236,10 @@ def serve(name: str) -> None:
     ending = None
     while ending is None:
         release, program = wait_for_release(name)
+        folder = release["launch"]["workingDirectory"]
+        if mounts.why_wait(folder):
+            mounts.wait_for_mounts(folder, lambda why: tell_pause(name, "waiting", why))
+            continue
         if why_not_yet(program):
             wait_for_leadership(name, program)
             # The release may have changed meanwhile.

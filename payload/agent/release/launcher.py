@@ -1,7 +1,8 @@
 """`current/run`, which every supervisor starts. It execs the daemon that release.json describes."""
 from agent.paths import BASE, PYTHON, SECRET_ENV, SWITCH, SWITCH_JOURNAL, SWITCH_TRIAL, VENV, VENV_RECORD
 from agent.release.daemon_env import ABOUT_MACHINE, SECRET_WORDS
-from agent.services import oom
+from agent.services import descent, oom
+from agent.system import causes, files, mounts
 
 # Daemons from before 21 January 2026 refuse this flag, so it is only used if the checkout's sources contain it.
 NEWER_FLAG = "--ignore-supervisor"
@@ -79,11 +80,40 @@ said=
 %sexec %s -IB "$0"
 '''
 """ % (RECOVERY, PYTHON) + FORMAT_3.partition("\n")[2]
-TEXT = FORMAT_4.replace("exec %s " % PYTHON, "%s\nexec %s " % (oom.RAISE, PYTHON))
+# The fifth version waited for no mount, and left the jobs of a crashed daemon running.
+FORMAT_5 = FORMAT_4.replace("exec %s " % PYTHON, "%s\nexec %s " % (oom.RAISE, PYTHON))
 # The second version knew only the variables that its supervisor had.
 FORMAT_2 = BEGINNING + """\
 machine = {name: value for name, value in os.environ.items() if name.startswith(('CUDA_', 'LD_LIBRARY_PATH', 'NVIDIA_', 'RUNPOD_POD_ID', 'VAST_CONTAINERLABEL'))}
 """ + COMMAND_LINE + "os.execve(argv[0], argv, {**machine, **launch['environment']})\n"
 # The first version of the agent passed on the supervisor's whole environment.
 FORMAT_1 = BEGINNING + "os.execve(launch['argv'][0], launch['argv'], {**os.environ, **launch['environment']})\n"
-EARLIER = (FORMAT_1, FORMAT_2, FORMAT_3, FORMAT_4)
+EARLIER = (FORMAT_1, FORMAT_2, FORMAT_3, FORMAT_4, FORMAT_5)
+FUTURE = "from __future__ import annotations\n"
+BEFORE_START = """\
+if release.get('manager') in ('supervisord', 'own'):
+    end_orphans()
+    mark(os.getpid(), os.getpid())
+wait_for_mounts(launch['workingDirectory'])
+"""
+CHECKSUM = "# sha256: "
+
+
+def with_checksum(text: str) -> str:
+    return "%s%s%s\n" % (text, CHECKSUM, files.sha(text.encode()))
+
+
+def render() -> str:
+    """Returns the launcher. It contains the modules that it uses, so that a start depends on no other file of ours."""
+    sources = [module.__loader__.get_source(module.__name__).replace(FUTURE, "") for module in (descent, mounts)]
+    text = FORMAT_5.replace("said=\n", causes.LOG_START + "\nsaid=\n").replace("os.chdir(", BEFORE_START + "os.chdir(")
+    return with_checksum(text.replace("\n'''\n", "\n'''\n" + "\n\n".join([FUTURE, *sources, ""])))
+
+
+def other_versions(path: str) -> tuple:
+    """Returns the texts that are no edits by hand. From the sixth version on, the file's checksum shows that."""
+    text = files.text_of(path)
+    return EARLIER + ((text,) if text != TEXT and text == with_checksum(text.rpartition(CHECKSUM)[0]) else ())
+
+
+TEXT = render()

@@ -5,7 +5,7 @@ from agent.journal import Failed
 from agent.paths import BASE, CURRENT, LOG_DIR, PYTHON, RELEASES, SECRET_ENV
 from agent.python import venv
 from agent.release import leadership
-from agent.release.launcher import EARLIER, NEWER_FLAG, TEXT
+from agent.release.launcher import NEWER_FLAG, TEXT, other_versions
 from agent.system import contents, files, inspection
 
 # Each token has its own file, so that a rotation never changes a file that a running daemon may read.
@@ -52,7 +52,8 @@ def gives_its_name(digest):
 
 def altered(digest):
     """Changed files of the release, except release.json, whose text only the controller knows."""
-    found = [contents.alteration("%s/%s/run" % (RELEASES, digest), TEXT, "0755", earlier=EARLIER)]
+    path = "%s/%s/run" % (RELEASES, digest)
+    found = [contents.alteration(path, TEXT, "0755", earlier=other_versions(path))]
     found += [closed(folder) for folder in folders(digest)]
     return [one for one in found if one]
 
@@ -169,7 +170,7 @@ def store(digest, release):
     import shutil
     folder = "%s/%s" % (RELEASES, digest)
     if intact(digest):
-        contents.put_text(folder + "/run", TEXT, "0755", EARLIER)
+        update_launcher(digest)
         return None
     before = "edited" if os.path.isdir(folder) else "absent"
     files.make_dirs(RELEASES)

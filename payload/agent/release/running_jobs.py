@@ -14,6 +14,7 @@ from agent import state
 from agent.journal import Run, say
 from agent.phases import drain
 from agent.release import health
+from agent.services import descent
 from agent.system import inspection
 
 # Importing `typing` would slow every probe down.
@@ -110,7 +111,7 @@ def job_of(pid: int, names: list[str], daemons: set[int]) -> dict[str, Any] | No
         "ageSeconds": max(0, int(time.time() - started)),
         "accounted": accounted,
         # At its start, the daemon kills jobs whose parent is process 1.
-        "endsWithDaemon": accounted or ancestors[:1] == [1],
+        "endsWithDaemon": accounted or ancestors[:1] == [1] or bool(descent.daemon_of(pid)),
     }
 
 

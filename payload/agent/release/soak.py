@@ -14,24 +14,16 @@ if TYPE_CHECKING:
     from typing import Any
 
 
-def added(before: str, after: str) -> str:
-    """The new lines of a log's tail. Older ones may have the error of another release."""
-    old, new = before.splitlines(), after.splitlines()
-    common = next(size for size in range(len(old), -1, -1) if old[len(old) - size :] == new[:size])
-    return "\n".join(new[common:])
-
-
 def watch(service: Any, spec: dict[str, Any], seconds: float) -> None:
     """The same process has to run throughout, and to answer at the end, however slowly."""
     where = spec["health"]
     pid, began = (service.fact() or {}).get("pid"), time.monotonic()
-    log = service.tail()
     while True:
         elapsed = time.monotonic() - began
         if not pid or inspection.stat_of(pid)[0] is None:
             # Its manager needs a moment to record how it ended.
             time.sleep(0.5)
-            error = services.why_ended(service, added(log, service.tail()))
+            error = services.why_ended(service)
             detail = f"; last error: {error}" if error else ""
             raise Failed(f"the daemon ended after {elapsed:.0f} of {seconds} s{detail}")
         if elapsed >= seconds:

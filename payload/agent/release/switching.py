@@ -16,6 +16,7 @@ from agent.python import runtime_switch
 from agent.release import health, history, release, running_jobs, soak, switch_journal, versions
 from agent.services import handover, services, team_control, team_services
 from agent.source import checkout, git, next_source, obstacles
+from agent.system import mounts
 
 TYPE_CHECKING = False
 if TYPE_CHECKING:
@@ -32,6 +33,15 @@ def repository_of(content: dict[str, Any]) -> git.Repository:
 def is_code_new(switch: dict[str, Any]) -> bool:
     target, fallback = switch["target"], switch["fallback"]
     return bool(target["venv"] or target["commit"] not in (None, fallback["commit"]))
+
+
+def check_mounts(run: Run, digest: str) -> bool:
+    """Blocks the host, and returns False, if a program of this release would wait for a mount."""
+    why = mounts.why_wait(release.load(digest)["launch"]["workingDirectory"])
+    if why:
+        remedy = "mount it, or remove it from /etc/fstab or disable its unit"
+        run.outcome, run.error = "blocked", f"nothing was restarted, because {why}: {remedy}"
+    return not why
 
 
 def check_checkout(switch: dict[str, Any]) -> None:
@@ -281,6 +291,9 @@ def recover(run: Run, starts: bool) -> bool:
         # Somebody has deleted releases; `activate` stores the wanted one again.
         switch_journal.close()
         return True
+    # A checkout whose volume is late would be taken for a deleted one, and left half switched.
+    for point in mounts.missing([content["launch"]["workingDirectory"]]):
+        raise Failed(f"{point} is not mounted, so the interrupted switch cannot be undone yet")
     service = services.of(content["manager"], content["startScript"])
     is_done = undo(run, switch, service, starts and switch["restarts"])
     if switch_journal.load() is None:

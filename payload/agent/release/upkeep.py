@@ -8,13 +8,14 @@ from agent import state
 from agent.journal import Run
 from agent.paths import CURRENT, SERVICE
 from agent.release import launcher, release
-from agent.services import oom, program_text, services, support
+from agent.services import descent, oom, program_text, service_own, services, support
 from agent.system import files, inspection, machine
 
 TYPE_CHECKING = False
 if TYPE_CHECKING:
     from typing import Any
 
+LAUNCHER = CURRENT + "/run"
 CGROUPS = "/sys/fs/cgroup"
 CONTROLLERS = {"memory": "memory", "processes": "pids"}
 REFUSED = "the kernel refuses to change which process is killed first for lack of memory"
@@ -95,6 +96,37 @@ def score_changes(facts: dict[str, Any]) -> list[dict[str, str]]:
     return [] if found and state.load().get("oomRefused") == facts["bootId"] else found
 
 
+def outdated_starters() -> list[str]:
+    """Returns those of the launcher and our supervisord's starter that another version wrote."""
+    others = {
+        LAUNCHER: set(launcher.other_versions(LAUNCHER)),
+        service_own.START: set(service_own.EARLIER) - {service_own.starter()},
+    }
+    return [path for path, texts in others.items() if files.text_of(path) in texts]
+
+
+def update_starters() -> tuple[str, str] | None:
+    outdated = outdated_starters()
+    if LAUNCHER in outdated:
+        release.update_launcher(release.current())
+    if service_own.START in outdated:
+        service_own.Own().update_starter()
+    return ("outdated", ", ".join(outdated)) if outdated else None
+
+
+def mark_running_daemon() -> None:
+    """Marks a daemon that an earlier launcher has started, and its jobs, without a restart."""
+    commands = {} if inspection.init() == "systemd" else dict(inspection.processes())
+    daemons = [pid for pid, argv in commands.items() if inspection.is_daemon(argv)]
+    unmarked = {pid for pid in daemons if not descent.daemon_of(pid)}
+    for pid in commands if unmarked else ():
+        # A fork of the daemon has the same command line, so the oldest ancestor counts.
+        ancestors = [one for one in inspection.lineage(pid) if one in unmarked]
+        if ancestors:
+            descent.mark(ancestors[-1], ancestors[-1])
+            descent.mark(pid, ancestors[-1])
+
+
 def changes(facts: dict[str, Any]) -> list[dict[str, str]]:
     programs = [
         drift(program.path, "independent of our user and log folder", "depends on them")
@@ -104,7 +136,8 @@ def changes(facts: dict[str, Any]) -> list[dict[str, str]]:
     ]
     names = sorted(set(leftovers(facts["init"]).values()))
     copies = [drift(name, "one copy", "another has outlived its supervisord") for name in names]
-    return programs + copies + score_changes(facts)
+    starters = [drift(path, "up to date", "of another version") for path in outdated_starters()]
+    return programs + copies + starters + score_changes(facts)
 
 
 def repair_programs() -> tuple[str, str] | None:
@@ -117,8 +150,6 @@ def repair_programs() -> tuple[str, str] | None:
 
 def repair_scores(run: Run) -> tuple[str, str] | None:
     results = []
-    if files.text_of(CURRENT + "/run") in launcher.EARLIER:
-        release.update_launcher(release.current())
     for pid, argv in inspection.processes():
         if inspection.is_daemon(argv) and is_favoured(pid):
             results.append(oom.raise_family(pid))
@@ -136,4 +167,6 @@ def repair_scores(run: Run) -> tuple[str, str] | None:
 def converge(run: Run) -> None:
     run.step("supervisord programs", repair_programs)
     run.step("unsupervised processes", end_leftovers)
+    run.step("launcher", update_starters)
+    mark_running_daemon()
     run.step("out-of-memory order", repair_scores, run)

@@ -44,8 +44,32 @@ FORMAT_1 = "\n".join([
 # -E: ignore PYTHONPATH and PYTHONHOME, which the container's owner may have set.
 FORMAT_2 = FORMAT_1.replace(PYTHON + " -m", PYTHON + " -E -m")
 # supervisord runs on the venv, which an interrupted switch may have left half done.
-STARTER = FORMAT_2.replace("rm -f ", "[ ! -e %s ] || sh %s/start.sh recover </dev/null\nrm -f " % (SWITCH_JOURNAL, SWITCH))
-EARLIER = (FORMAT_1, FORMAT_2, STARTER)
+FORMAT_3 = FORMAT_2.replace("rm -f ", "[ ! -e %s ] || sh %s/start.sh recover </dev/null\nrm -f " % (SWITCH_JOURNAL, SWITCH))
+STARTER = """\
+#!/bin/sh
+# Managed by p2p-fleet: starts our supervisord, unless it runs. After a failure, it keeps trying in the background.
+answers() { [ -e %(socket)s ] && %(python)s -E -m supervisor.supervisorctl -c %(conf)s pid >/dev/null 2>&1; }
+start() {
+  # Two starts at once would remove each other's socket.
+  flock 9 2>/dev/null
+  answers && return
+  rm -f %(socket)s %(folder)s/supervisord.pid
+  mkdir -p %(logs)s
+  # supervisord needs a temporary folder that takes files. This one is in memory; /tmp is its next choice.
+  env -u SUPERVISOR_ENABLED TMPDIR=/dev/shm %(python)s -E -m supervisor.supervisord -c %(conf)s 9<&-
+}
+exec </dev/null
+[ ! -e %(journal)s ] || answers || sh %(switch)s/start.sh recover
+said=$(start 2>&1 9<%(folder)s) && exit 0
+printf '%%s\\n' "$said" >&2
+# The argument is the error that was logged last.
+logged=$1
+[ "$said" = "$logged" ] || { (printf '%%s supervisord did not start: %%s\\n' "$(date '+%%F %%T')" "$said" >>%(logs)s/supervisord.log) && logged=$said; } 2>/dev/null
+[ $# = 0 ] || { sleep 5; exec %(start)s "$logged"; }
+(trap '' HUP; sleep 5; exec %(start)s "$logged") >/dev/null 2>&1 &
+exit 1
+""" % {"python": PYTHON, "conf": CONF, "socket": SOCKET, "folder": SUPERVISOR, "start": START, "logs": LOG_DIR, "journal": SWITCH_JOURNAL, "switch": SWITCH}
+EARLIER = (FORMAT_1, FORMAT_2, FORMAT_3, FORMAT_3.replace(PYTHON + " -E", root_python.OWN + " -I"), STARTER)
 BLOCK = "\n".join([OPEN, "[ -x %s ] && %s >/dev/null 2>&1 || true" % (START, START), CLOSE, ""])
 
 
@@ -150,6 +174,7 @@ class Own(Supervisord):
             return self.stop()
         for pid in self.processes():
             inspection.end(pid, self.stop_seconds())
+        self.end_jobs()
 
     def restart(self):
         if self.running():
@@ -163,7 +188,7 @@ class Own(Supervisord):
         must([START], env={name: value for name, value in environment().items() if not name.lower().endswith("_proxy")}, timeout=30)
         for _ in range(50):
             if self.running():
-                return None
+                return self.confirm_start()
             time.sleep(0.1)
         raise Failed("our supervisord did not start; see %s/supervisord.log" % LOG_DIR)
 

@@ -1,9 +1,9 @@
 """The daemon or a support service as a program of the container's own supervisord."""
-import os, re
+import os, re, time
 from agent.journal import Failed, say
 from agent.paths import DAEMON_LOG, LOG_DIR, SERVICE
-from agent.services import image_supervisord, program_text, supervisord_socket
-from agent.system import files, inspection
+from agent.services import descent, image_supervisord, program_text, supervisord_socket
+from agent.system import causes, files, inspection
 from agent.system.shell import run
 
 STATES = {"RUNNING": "running", "STARTING": "starting", "BACKOFF": "restarting", "FATAL": "failed"}
@@ -11,6 +11,9 @@ STATES = {"RUNNING": "running", "STARTING": "starting", "BACKOFF": "restarting",
 ABOUT_PROGRAM = ("(not running)", "(already started)", "(spawn error)", "(abnormal termination)")
 # For commands that stop a program, which takes up to the 60 s of the longest p2p:stopSeconds.
 STOP_TIMEOUT = 120
+# In these states, supervisord runs a program or starts it again by itself.
+STARTED = ("STARTING", "RUNNING", "BACKOFF", "EXITED")
+START_ATTEMPTS = 3
 
 
 def log_of(name):
@@ -129,10 +132,16 @@ class Supervisord:
         log = self.main_log()
         return len(exits(self.name, log)) if "spawned: " in log else self.tail(200).count(error)
 
-    def ending(self) -> "str | None":
-        """How the program last ended, unless it was stopped on purpose since."""
-        found = re.search(r"terminated by (\w+)|exit status (\d+)", "".join(exits(self.name, self.main_log())[-1:]))
-        return found and ("killed by " + found[1] if found[1] else "exited with status " + found[2])
+    def last_exit(self) -> "tuple[str, str | None]":
+        """Returns the output before the last exit, and how the program ended, unless it was stopped on purpose since."""
+        log = self.main_log()
+        found = re.search(r"terminated by (\w+)|exit status (\d+)", "".join(exits(self.name, log)[-1:]))
+        ending = found and ("killed by " + found[1] if found[1] else "exited with status " + found[2])
+        starts = causes.split_starts(self.tail(2000))
+        pid = starts[-1][0]
+        # Where supervisord keeps no log, any earlier start may have crashed.
+        is_restarted = pid and inspection.stat_of(pid)[1] and (ending or "spawned: " not in log)
+        return "\n".join(starts[-2 if is_restarted else -1][1].splitlines()[-200:]), ending
 
     def main_log(self):
         return self.call("maintail", "-20000", quiet=True, timeout=15)[1]
@@ -161,7 +170,13 @@ class Supervisord:
                 os.killpg(pid, signal.SIGKILL)
             except ProcessLookupError:
                 continue
+        self.end_jobs()
         return ("running", "stopped") if found else None
+
+    def end_jobs(self) -> None:
+        """Ends what a stopped daemon has left running."""
+        if self.name == SERVICE:
+            descent.end_orphans()
 
     def supervises(self, pid: "int | None") -> bool:
         """The program's process and its children."""
@@ -184,14 +199,41 @@ class Supervisord:
         result = files.put(self.path, program_text.safe(text))
         return None if is_same else result
 
+    def state_after(self, state: str, seconds: float) -> "str | None":
+        """Waits for the program to leave a state, and returns the one that it has then."""
+        end = time.monotonic() + seconds
+        while (now := (self.status() or [None])[0]) == state and time.monotonic() < end:
+            time.sleep(0.2)
+        return now
+
+    def finish_stopping(self) -> "str | None":
+        """Waits for a stop that somebody else has begun: supervisord ignores commands meanwhile, and reports success."""
+        return self.state_after("STOPPING", STOP_TIMEOUT)
+
+    def confirm_start(self) -> None:
+        """Starts the program again if a start was lost. Raises Failed if it stays down."""
+        # A new program is started in supervisord's next round, within a second.
+        self.state_after("STOPPED", 2)
+        for attempt in range(START_ATTEMPTS + 1):
+            state = self.finish_stopping()
+            if state in STARTED:
+                return
+            if state == "STOPPING" or attempt == START_ATTEMPTS:
+                raise Failed("supervisord (%s) has not started %s, which is %s" % (self.conf, self.name, state or "unknown to it"))
+            self.command("start", self.name)
+
     def restart(self):
+        self.finish_stopping()
         # `update` also starts programs that are new or changed, and leaves unchanged ones running.
         output = self.command("update", self.name)
         if "added process group" not in output and "updated process group" not in output:
             self.command("restart", self.name)
+        self.confirm_start()
 
     def stop(self):
         self.call("stop", self.name, timeout=STOP_TIMEOUT)
+        self.finish_stopping()
+        self.end_jobs()
 
     def halt(self) -> None:
         """Stops it until the next `restart` or boot."""
@@ -202,7 +244,8 @@ class Supervisord:
         return " ".join(map(shlex.quote, self.ctl + list(words)))
 
     def restart_text(self):
-        return "%s; %s" % (self.control("update", self.name), self.control("restart", self.name))
+        wait = "while %s | grep -qw STOPPING; do sleep 1; done" % self.control("status", self.name)
+        return "%s; %s; %s" % (wait, self.control("update", self.name), self.control("restart", self.name))
 
     def stop_text(self):
         return self.control("stop", self.name)
@@ -225,7 +268,7 @@ class Supervisord:
     def tail(self, lines=200):
         try:
             with open(self.log, "rb") as stream:
-                stream.seek(max(0, os.path.getsize(self.log) - 32768))
+                stream.seek(max(0, os.path.getsize(self.log) - 256 * lines))
                 return "\n".join(stream.read().decode("utf-8", "replace").splitlines()[-lines:])
         except OSError:
             return ""

@@ -3,14 +3,16 @@ import os
 from agent.journal import say
 from agent.network import ports
 from agent.paths import SERVICE
+from agent.services import unit_journal
 from agent.system import contents, files
 from agent.system.inspection import stat_of
 from agent.system.shell import must, run
 
-SHOW = "LoadState,ActiveState,SubState,Result,MainPID,NRestarts,UnitFileState,ExecMainStatus,NeedDaemonReload"
+SHOW = "LoadState,ActiveState,SubState,Result,MainPID,NRestarts,UnitFileState,ExecMainPID,ExecMainStatus,NeedDaemonReload,DropInPaths"
 # Folders of drop-ins: from editors or `systemctl edit`, and from `systemctl set-property`.
 PLACES = ["/etc/systemd/system", "/etc/systemd/system.control", "/run/systemd/system", "/run/systemd/system.control"]
-
+# systemd renews these whenever it reads all units. Older versions have only the second.
+RELOAD_MARKS = ["/run/systemd/systemd-units-load", "/run/systemd/generator"]
 
 # What one call said of several units, each for the first question about it.
 SHOWN = {}
@@ -27,6 +29,14 @@ def show_ahead(names):
     blocks = output.strip().split("\n\n")
     if code == 0 and len(blocks) == len(units):
         SHOWN.update(zip(units, map(values_of, blocks)))
+
+
+def changed_at(path: str) -> int:
+    """Returns when a file or link was last written or replaced, in nanoseconds; 0 if it is missing."""
+    try:
+        return os.lstat(path).st_ctime_ns
+    except OSError:
+        return 0
 
 
 class Systemd:
@@ -58,7 +68,23 @@ class Systemd:
         fact = {"manager": "systemd", "state": state, "enabled": now["UnitFileState"] == "enabled", "pid": pid}
         fact.update(startedAt=stat_of(pid)[1] if pid else None, restarts=int(now["NRestarts"]), detail=detail, boot=self.path)
         fact.update(alterations=[self.override(path) for path in self.overrides()][:8])
-        return dict(fact, stale=now.get("NeedDaemonReload") == "yes")
+        return dict(fact, stale=self.is_stale(now))
+
+    def is_stale(self, shown: dict) -> bool:
+        """
+        Returns whether this unit's own files have changed since systemd read them. NeedDaemonReload alone does not tell:
+        a drop-in for all services sets it too, and from 255 on so does `enable --no-reload` of any unit.
+        """
+        if shown.get("NeedDaemonReload") != "yes":
+            return False
+        folders = ["%s/%s.d" % (place, self.unit) for place in PLACES]
+        loaded = [path for path in shown.get("DropInPaths", "").split() if os.path.dirname(path) in folders]
+        if loaded or self.overrides():
+            return True
+        reloaded_at = next(filter(None, map(changed_at, RELOAD_MARKS)), 0)
+        # A new unit is read without a reload, right after `install` has enabled it.
+        enabled_at = min(map(changed_at, files.matching("%s/*.wants/%s" % os.path.split(self.path))), default=0)
+        return not 0 < changed_at(self.path) <= max(reloaded_at, enabled_at)
 
     def starts(self):
         """Not needed: systemd counts restarts itself."""
@@ -98,10 +124,12 @@ class Systemd:
             # systemd reads a unit that it does not know when it is asked for it.
             run(["systemctl", "--no-reload", "enable", self.unit])
         now = self.installed = self.show()
-        enabled, stale = now.get("UnitFileState"), now.get("NeedDaemonReload") == "yes"
+        enabled, stale = now.get("UnitFileState"), self.is_stale(now)
+        # A unit whose file was deleted keeps its old text for as long as it runs.
+        was_known = not is_new or now.get("ActiveState", "inactive") != "inactive"
         # It still knows one that failed and was deleted, and cannot load the new one until it reads its files again.
         is_loaded = now.get("LoadState") == "loaded"
-        if (changed and not is_new) or stale or not is_loaded or enabled != "enabled":
+        if (changed and was_known) or stale or not is_loaded or enabled != "enabled":
             # This also makes systemd read all its files again, which takes it a quarter of a second of processor time.
             must(["systemctl", "enable", self.unit])
         if changed:
@@ -141,5 +169,6 @@ class Systemd:
         run(["systemctl", "reset-failed", self.unit], quiet=True)
         return "present", "absent"
 
-    def tail(self, lines=200):
-        return run(["journalctl", "-u", self.unit, "-n", str(lines), "-o", "cat", "--no-pager", "-q"], quiet=True, timeout=15)[1]
+    def last_exit(self) -> "tuple[str, str | None]":
+        """Returns the output before the last exit, and how the process ended."""
+        return unit_journal.last_exit(unit_journal.read(self.unit), self.show().get("ExecMainPID", ""))

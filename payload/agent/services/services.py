@@ -32,9 +32,9 @@ def here(name=SERVICE):
     return [kind(name=name) for kind in kinds.get(inspection.init(), [])]
 
 
-def why_ended(service: "Systemd | Supervisord", log: "str | None" = None) -> "str | None":
-    """The cause of a service's last failure. systemd's journal says how a process ended; supervisord has that in a log of its own."""
-    return last_error(service.tail() if log is None else log, service.ending() if isinstance(service, Supervisord) else None)
+def why_ended(service: "Systemd | Supervisord") -> "str | None":
+    """Returns the cause of a service's last exit."""
+    return last_error(*service.last_exit())
 
 
 def failure(service: "Systemd | Supervisord", fact: "dict | None") -> dict:

@@ -5,7 +5,7 @@ from agent.journal import Failed
 from agent.paths import BIN, MARK, SUPPORT
 from agent.services import deadman, handover, oom, service_record, services, undo
 from agent.services.readiness import unready
-from agent.system import contents, files
+from agent.system import causes, contents, files
 
 PREFIX = "ringrift-p2p-"
 
@@ -36,13 +36,14 @@ def service_for(spec):
     return services.of(spec["manager"], spec["startScript"], PREFIX + spec["name"])
 
 
-def runner(spec, inherits=False, protects=True):
+def runner(spec, inherits=False, protects=True, logs_start=True):
     """
     Text of `run`, which the manager starts. Values are quoted for sh, so that they are only data. It
     is sh and not Python, because access to the host must not depend on the daemon's venv. The service gets only these
     variables: a container's own ones belong to its owner.
     @param inherits as in the first version: the service also gets the manager's variables
     @param protects False as in earlier versions: no protection from the out-of-memory killer
+    @param logs_start False as in earlier versions: supervisord's log does not show where a start begins
     """
     import shlex
     # The runner of a team's service chooses among the container's variables, as the daemon's launcher does.
@@ -58,13 +59,15 @@ def runner(spec, inherits=False, protects=True):
         variables.append("%s=%s" % (name, shlex.quote(value)))
     lines += ["export " + variable for variable in variables] if inherits else []
     lines += [oom.LOWER] if protects and not inherits and spec["name"] in oom.SERVICES else []
+    lines += [causes.LOG_START] if logs_start and spec.get("manager") in ("supervisord", "own") else []
     lines += ['ulimit -n 65536 2>/dev/null || ulimit -n "$(ulimit -Hn)"', "cd /"]
     words = ["exec"] + ([] if inherits else ["/usr/bin/env", "-i"] + variables) + [shlex.quote(word) for word in spec["argv"]]
     return "\n".join(lines + [" ".join(words), ""])
 
 
 def earlier_runners(spec: dict) -> tuple:
-    return tuple({runner(spec, inherits=True), runner(spec, protects=False)} - {runner(spec)})
+    versions = ({"inherits": True}, {"protects": False}, {})
+    return tuple({runner(spec, logs_start=False, **options) for options in versions} - {runner(spec)})
 
 
 def install(service, text: str) -> "tuple | None":

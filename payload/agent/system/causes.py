@@ -33,14 +33,15 @@ CHATTER = (
 )
 NONE, WEAK, PLAIN, GRAVE = range(4)
 
-SYSTEMD = r"(\S+\.service: |(Started|Starting|Stopped|Stopping) (\S+\.service|.*p2p-fleet))"
-EXIT = r"\S+\.service: Main process exited, code=(\w+), status=(\d+)(?:/(\S+))?"
+# A service logs this with its process ID, so that the output of two starts can be told apart.
+START_LINE = "p2p-fleet: starting as process "
+LOG_START = f'echo "{START_LINE}$$" >&2'
 
 
 def lines_of(text: str) -> list[str]:
     """Without times, so that the same error has the same text on all hosts and at each start."""
     lines = (re.sub(TIME, "", line).rstrip() for line in re.sub(COLOUR, "", text).splitlines())
-    return [line for line in lines if line]
+    return [line for line in lines if line and not line.startswith(START_LINE)]
 
 
 def level_of(line: str) -> str:
@@ -107,41 +108,18 @@ def killed_by(number: int) -> str:
     return f"killed by {names.get(number, f'signal {number}')}"
 
 
-def last_run(lines: list[str]) -> tuple[list[str], str | None]:
-    """From a journal: the output of the last start that has failed, and how it ended."""
-    own: list[str] = []
-    failed: tuple[list[str], str | None] | None = None
-    is_stopping = is_automatic = is_oom = False
-    for line in lines:
-        ended = re.match(EXIT, line)
-        if "Failed at step " in line or not re.match(SYSTEMD, line):
-            own.append(line)
-        elif "OOM killer" in line:
-            is_oom = True
-        elif line.startswith("Stopping"):
-            is_stopping = True
-        elif "Scheduled restart job" in line:
-            is_automatic = True
-        elif line.startswith("Started") or (is_automatic and line.startswith("Stopped")):
-            is_stopping = is_automatic = False
-        elif line.startswith("Stopped"):
-            # After a stop on purpose, earlier errors may be those of another release.
-            own, failed, is_stopping = [], None, False
-        elif not is_stopping and (ended or line.endswith(": Deactivated successfully.")):
-            how = f"exited with status {ended[2] if ended else 0}"
-            if ended and ended[1] != "exited":
-                how = killed_by(int(ended[2])) + (" (out of memory)" if is_oom else "")
-            own, failed, is_oom = [], (own, how), False
-    return failed or (own, None)
+def split_starts(log: str) -> list[tuple[int | None, str]]:
+    """Returns the process ID and the output of each start. The first part has no ID."""
+    first, *rest = re.split(START_LINE + r"(\d+)$", log, flags=re.MULTILINE)
+    return [(None, first), *zip(map(int, rest[::2]), rest[1::2])]
 
 
 def last_error(text: str, ending: str | None = None) -> str | None:
     """
-    Why a service has ended, from its log or journal; None if nothing tells.
-    `ending`: as `killed by SIGKILL` or `exited with status 1`, where the text does not have it.
+    Returns why a program has ended, from its output; None if nothing tells.
+    `ending` is a text such as `killed by SIGKILL` or `exited with status 1`.
     """
-    lines, told = last_run(lines_of(text))
-    ending = ending or told
+    lines = lines_of(text)
     if ending and ending.startswith("killed"):
         # What it has logged while it ran is not the cause.
         fatal = [line.strip() for line in lines[-AFTERMATH:] if re.search(FATAL, line.strip())]

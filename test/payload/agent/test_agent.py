@@ -513,7 +513,7 @@ class WaitLimit(unittest.TestCase):
     def service(self, *facts):
         left = list(facts)
         fact = lambda: left.pop(0) if len(left) > 1 else left[0]
-        return unittest.mock.Mock(fact=fact, tail=lambda: "OSError: no room", starts=lambda: [])
+        return unittest.mock.Mock(fact=fact, last_exit=lambda: ("OSError: no room", None), starts=lambda: [])
 
     def test_ends_after_three_restarts_which_are_a_crash_loop(self):
         patience = services.Patience(self.service(*({"state": "running", "restarts": n} for n in range(4))), 60, "ready")

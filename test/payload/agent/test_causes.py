@@ -1,17 +1,16 @@
 """Why a program has ended."""
 
+import json
+import os
 import sys
 import unittest
 
 import private  # noqa: F401
 
 from agent import journal
-from agent.services import services
+from agent.services import services, unit_journal
 from agent.system import causes, shell
 
-UNIT = "ringrift-p2p-node.service"
-STARTED = f"Started {UNIT} - P2P orchestrator (p2p-fleet).\n"
-STOPPED = f"Stopped {UNIT} - P2P orchestrator (p2p-fleet).\n"
 CHATTER = (
     "2026-01-02 03:04:06,001 INFO closing the database\n" * 70
     + "2026-01-02 03:04:06,002 ERROR asyncio: Unclosed client session\n"
@@ -21,12 +20,47 @@ CHATTER = (
 )
 
 
-def crash(output, how="code=exited, status=1/FAILURE"):
-    return (
-        f"{STARTED}{output}{UNIT}: Main process exited, {how}\n"
-        f"{UNIT}: Failed with result 'exit-code'.\n"
-        f"{UNIT}: Scheduled restart job, restart counter is at 1.\n{STOPPED}"
-    )
+# The message IDs are those of systemd's catalog. No entry of systemd has a text here.
+STARTED = {"_PID": "1", "MESSAGE_ID": "39f53479d3a045ac8e11786248231fbf"}
+STOPPING = {"_PID": "1", "MESSAGE_ID": "de5b426a63be47a7b6ac3eaac82e2f6f"}
+STOPPED = {"_PID": "1", "MESSAGE_ID": "9d1aaa27d60140bd96365438aad20286"}
+SCHEDULED = {"_PID": "1", "MESSAGE_ID": "5eb03494b6584870a536b337290809b3"}
+SUCCEEDED = {"_PID": "1", "MESSAGE_ID": "7ad2d189f7e94e70a38c781354912448"}
+OOM = {"_PID": "1", "MESSAGE_ID": "fe6faa94e7774663a0da52717891d8ef"}
+EXITED = {"_PID": "1", "MESSAGE_ID": "98e322203f7a4ed290d09fe03c09fe15"}
+
+
+def said(output, pid="7"):
+    return [{"_PID": pid, "MESSAGE": line} for line in output.splitlines()]
+
+
+def start(output=""):
+    return [STARTED, *said(f"{causes.START_LINE}7\n{output}")]
+
+
+def ended(code="exited", status=1):
+    return dict(EXITED, EXIT_CODE=code, EXIT_STATUS=str(status))
+
+
+def crash(output, *how):
+    return [*start(output), ended(*how), SCHEDULED]
+
+
+def from_journal(*starts):
+    """Returns the last error of a journal with these starts, and one entry per second."""
+    lines = ["Journal file system.journal~ is truncated, ignoring file."]
+    for number, entries in enumerate(starts):
+        for entry in entries:
+            key = "INVOCATION_ID" if entry["_PID"] == "1" else "_SYSTEMD_INVOCATION_ID"
+            more = {key: str(number), "__MONOTONIC_TIMESTAMP": str(len(lines) * 10**6)}
+            lines.append(json.dumps({**more, **entry}))
+    return causes.last_error(*unit_journal.last_exit("\n".join(lines)))
+
+
+def from_supervisord(log, output):
+    service = services.Supervisord()
+    service.tail, service.main_log = lambda lines: output, lambda: log
+    return services.why_ended(service)
 
 
 class Causes(unittest.TestCase):
@@ -43,7 +77,7 @@ class Causes(unittest.TestCase):
         ):
             log = f"INFO starts\n2026-01-02 03:04:05,678 {line}\n{CHATTER}"
             self.assertEqual(causes.last_error(log), line)
-            self.assertEqual(causes.last_error(crash(log) + STARTED + "INFO starts\n"), line)
+            self.assertEqual(from_journal(crash(log), start("INFO starts")), line)
             self.assertEqual(shell.last_words(log)[-len(line) :], line)
 
     def test_exception_of_any_name(self):
@@ -57,30 +91,53 @@ class Causes(unittest.TestCase):
         self.assertEqual(causes.last_error(log + "ERROR new\n" * 2), "ERROR new")
 
     def test_signal(self):
-        log = crash("ERROR a peer is away\n", "code=killed, status=9/KILL")
-        self.assertEqual(causes.last_error(log), "killed by SIGKILL")
-        oom = f"{UNIT}: A process of this unit has been killed by the OOM killer.\n"
-        log = crash(oom, "code=killed, status=9/KILL")
-        self.assertEqual(causes.last_error(log), "killed by SIGKILL (out of memory)")
-        log = crash("Fatal Python error: Aborted\n  File x\n", "code=dumped, status=6/ABRT")
-        self.assertEqual(causes.last_error(log), "killed by SIGABRT: Fatal Python error: Aborted")
+        log = crash("ERROR a peer is away", "killed", 9)
+        self.assertEqual(from_journal(log), "killed by SIGKILL")
+        log = crash("Fatal Python error: Aborted\n  File x", "dumped", 6)
+        self.assertEqual(from_journal(log), "killed by SIGABRT: Fatal Python error: Aborted")
+
+    def test_lack_of_memory_counts_only_at_the_time_of_the_exit(self):
+        killed = ended("killed", 9)
+        for end in ([OOM, killed], [killed, OOM]):
+            self.assertEqual(from_journal(start() + end), "killed by SIGKILL (out of memory)")
+        log = [*start(), OOM, *said("INFO works\n" * 10), killed]
+        self.assertEqual(from_journal(log), "killed by SIGKILL")
 
     def test_plain_words_and_no_error_of_an_earlier_start(self):
-        log = crash("KeyError: 1\n") + crash("set RINGRIFT_DB first\n")
-        self.assertEqual(causes.last_error(log), "exited with status 1: set RINGRIFT_DB first")
-        self.assertIsNone(causes.last_error(log + STOPPED + STARTED))
+        for stop in ([], [STOPPED]):
+            starts = crash("KeyError: 1") + stop, crash("set RINGRIFT_DB first") + stop, start()
+            self.assertEqual(from_journal(*starts), "exited with status 1: set RINGRIFT_DB first")
+        log = [*start(), SUCCEEDED]
+        self.assertEqual(from_journal(crash("KeyError: 1"), log), "exited with status 0")
+
+    def test_error_of_a_child_counts_only_if_the_main_process_is_silent(self):
+        end = [*said("KeyError: 1", pid="8"), ended()]
+        self.assertEqual(from_journal(start("INFO up") + end), "exited with status 1")
+        self.assertEqual(from_journal(start() + end), "KeyError: 1")
+
+    def test_coloured_line_that_arrives_after_the_exit(self):
+        line = {"_PID": "7", "MESSAGE": list(b"\x1b[31mERROR late"), "_SYSTEMD_INVOCATION_ID": None}
+        self.assertEqual(from_journal([*start(), ended(), line], start()), "ERROR late")
 
     def test_stop_on_purpose_is_no_failure(self):
-        killed = f"{UNIT}: Main process exited, code=killed, status=9/KILL\n"
-        self.assertIsNone(causes.last_error(f"{STARTED}Stopping {UNIT}...\n{killed}{STOPPED}"))
+        for end in ([STOPPING, ended("killed", 9), STOPPED], [ended(), STOPPED]):
+            starts = crash("KeyError: 1"), start("KeyError: 2") + end
+            self.assertIsNone(from_journal(*starts))
+            self.assertIsNone(from_journal(*starts, start()))
 
     def test_signal_under_supervisord(self):
-        service = services.Supervisord()
         log = "exited: ringrift-p2p-node (terminated by SIGSEGV (core dumped); not expected)\n"
-        service.tail, service.main_log = lambda: "INFO up\n", lambda: log
-        self.assertEqual(services.why_ended(service), "killed by SIGSEGV")
+        self.assertEqual(from_supervisord(log, "INFO up\n"), "killed by SIGSEGV")
         log += "stopped: ringrift-p2p-node (terminated by SIGKILL)\n"
-        self.assertIsNone(services.why_ended(service))
+        self.assertIsNone(from_supervisord(log, "INFO up\n"))
+
+    def test_no_error_of_another_start_under_supervisord(self):
+        log = "spawned: 'ringrift-p2p-node'\nexited: ringrift-p2p-node (exit status 3)\n"
+        gone, running = (f"{causes.START_LINE}{pid}\n" for pid in (1 << 23, os.getpid()))
+        output = f"{gone}KeyError: 1\n{gone}no database\n"
+        for text in (output, f"{output}{running}ERROR a peer is away\n"):
+            self.assertEqual(from_supervisord(log, text), "exited with status 3: no database")
+        self.assertIsNone(from_supervisord(log + "stopped: ringrift-p2p-node ", output + running))
 
     def test_program_of_the_agent_that_is_killed(self):
         with self.assertRaisesRegex(journal.Failed, "killed by SIGKILL"):
