@@ -4,7 +4,7 @@ import { type Variables } from "./ansibleInventory";
 import { resolveValue } from "./ansibleValues";
 import { type ImportedHost, importedHost } from "./importedHost";
 import { formatJump, jumpOf } from "./jump";
-import { applyOption, type Login, parseArguments } from "./sshOptions";
+import { applyOption, keysLeftOut, type Login, parseArguments } from "./sshOptions";
 import { shellWords } from "./words";
 
 /** Each part of a login has two variables. If both are set, the first wins. */
@@ -62,7 +62,7 @@ export function hostOf(name: string, { hosts, localUser, ignored }: Context): Im
   if (keyFile !== undefined) login.keys.push(keyFile);
   applyArguments("ansible_ssh_common_args");
   applyArguments("ansible_ssh_extra_args");
-  if (new Set(login.keys).size > 1) ignored.add("identityfile (all but the first of a host)");
+  for (const remark of keysLeftOut(login)) ignored.add(remark);
 
   const connection = textOf(["ansible_connection"]) ?? "ssh";
   const isLocal = /^(ansible\.builtin\.)?local$/.test(connection);

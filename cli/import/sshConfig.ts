@@ -3,7 +3,7 @@
 import { type Imported, type ImportedHost, importedHost } from "./importedHost";
 import { formatJump, type JumpHost, jumpOf } from "./jump";
 import { parseSshConfig, type Section } from "./sshConfigFile";
-import { applyOption, type Login } from "./sshOptions";
+import { applyOption, keysLeftOut, type Login } from "./sshOptions";
 import { criteriaOf, matchesList, resolveHost, type Resolver } from "./sshResolve";
 
 type Tokens = Readonly<Record<string, string | undefined>>;
@@ -61,7 +61,7 @@ function hostOf(name: string, names: ReadonlySet<string>, resolver: Resolver): I
     return result ?? undefined;
   };
   const key = expanded("key", login.keys[0]);
-  if (login.keys.length > 1) ignored.add("identityfile (all but the first of a host)");
+  for (const remark of keysLeftOut(login)) ignored.add(remark);
 
   const written = jumpOf(login.proxy);
   const jump = written && jumpAddress(written, { name, key, tokens }, names, resolver);

@@ -18,6 +18,7 @@ export interface Login {
   /** ProxyJump or ProxyCommand: the first one turns the other off. */
   proxy?: SshOption;
   readonly keys: string[];
+  identitiesonly?: string;
 }
 
 const FLAGS_WITH_VALUE = "BbcDEeFIiJLlmOoPpQRSWw";
@@ -69,8 +70,21 @@ export function applyOption(login: Login, option: SshOption): boolean {
   const { keyword, words } = option;
   const [value = ""] = words;
   if (keyword === "hostname" || keyword === "port" || keyword === "user") login[keyword] ??= value;
+  else if (keyword === "identitiesonly") login.identitiesonly ??= value;
   else if (keyword === "proxyjump" || keyword === "proxycommand") login.proxy ??= option;
   else if (keyword !== "identityfile") return false;
   else if (value !== "none" && !login.keys.includes(value)) login.keys.push(value);
   return true;
+}
+
+/** Describes the keys that ssh would offer beside a login's first one, which alone becomes `ssh_key`. */
+export function keysLeftOut({ keys, identitiesonly = "no" }: Login): string[] {
+  const remarks: string[] = [];
+  if (new Set(keys).size > 1)
+    remarks.push("identityfile (all but the first of a host; if it needs another: change ssh_key)");
+  if (keys.length > 0 && !/^(yes|true)$/i.test(identitiesonly))
+    remarks.push(
+      "the keys of the ssh agent (ssh offers them too but a run offers only ssh_key; if a host needs one: remove its ssh_key or name that key's .pub file)",
+    );
+  return remarks;
 }

@@ -36,7 +36,12 @@ export async function renewHostKeys(name: string, options: InventoryOptions): Pr
   };
   // Checks first that the new key could be recorded; otherwise the host is not changed.
   withKey("ssh-ed25519 AAAA");
-  const key = bestOf(await ask(target, renewHostKeysText()), name);
+  const printed = await ask(target, renewHostKeysText());
+  for (const [, kept = ""] of printed.matchAll(/^not renewed: (.*)/gm))
+    process.stderr.write(
+      `warning: ${name}: sshd may still offer the old key ${singleLine(kept)}; replace or delete that file, and reload sshd\n`,
+    );
+  const key = bestOf(printed, name);
   const after = withKey(key);
   replaceFile(file, text, after);
   try {

@@ -19,7 +19,16 @@ interface Extras {
   readonly leftOut: readonly string[];
 }
 
+interface Named {
+  /**
+   * Returns whether the ssh agent holds keys beside the one that `ssh_key` names. Only a refused login asks, so that
+   * no other waits for the agent.
+   */
+  readonly hasAgentMore?: () => Promise<boolean>;
+}
+
 export type Credential = Extras &
+  Named &
   (
     | { readonly kind: "key"; readonly keys: readonly ParsedKey[]; readonly label: string }
     | {
@@ -43,6 +52,8 @@ const DEFAULT_KEYS = ["rsa", "ecdsa", "ecdsa_sk", "ed25519", "ed25519_sk"].map(
 );
 const FIDO_IN_AGENT = `the ssh agent holds ${FIDO_KEY}`;
 const NO_AGENT = "SSH_AUTH_SOCK names no ssh agent";
+export const MORE_IN_AGENT =
+  "unlike ssh, a run offers no other key of the ssh agent: remove ssh_key, or set it to the right key's .pub file";
 
 /** Reads each key file, and queries the agent, once for all hosts. */
 export class Credentials {
@@ -73,7 +84,8 @@ export class Credentials {
     const file = await readKeyFile(keyPath);
     if (file.kind === "private") {
       const extras = await beside(keyPath, file.key.getPublicSSH(), file.key);
-      return { kind: "key", keys: [file.key], label: keyPath, ...extras };
+      const hasAgentMore = () => this.#hasAgentMore(file.key.getPublicSSH());
+      return { kind: "key", keys: [file.key], label: keyPath, hasAgentMore, ...extras };
     }
     const loaded = await (this.#agent ??= loadAgent());
     if (typeof loaded === "string") throw unusable(keyPath, file, loaded);
@@ -83,14 +95,23 @@ export class Credentials {
     const key = findKey(loaded.keys, publicKey);
     const held = loaded.certified.filter((one) => one.certificate.publicKey.equals(publicKey));
     const signer = key ?? held[0];
-    if (!signer) throw unusable(keyPath, file, "the ssh agent does not hold it");
+    if (!signer) {
+      const { kind, message } = unusable(keyPath, file, "the ssh agent does not hold it");
+      throw new DialFailure(kind, `${message}; ${MORE_IN_AGENT}`);
+    }
     const extras = merged([
       await beside(keyPath, publicKey, signer),
       { certified: held, leftOut: [] },
     ]);
     const agent = new AgentKeys(loaded.agent, key ? [key] : []);
     const label = `${keyPath} from the ssh agent`;
-    return { kind: "agent", agent, keys: [], isPicked: true, label, ...extras };
+    const hasAgentMore = () => this.#hasAgentMore(publicKey);
+    return { kind: "agent", agent, keys: [], isPicked: true, label, hasAgentMore, ...extras };
+  }
+
+  async #hasAgentMore(named: Buffer): Promise<boolean> {
+    const loaded = await (this.#agent ??= loadAgent());
+    return typeof loaded === "object" && holdsOthers(loaded, named);
   }
 
   /**
@@ -129,6 +150,13 @@ export class Credentials {
     const reasons = [why, ...merged(extras).leftOut].join("; ");
     throw new DialFailure("login-refused", `no key to log in with: ${reasons}`);
   }
+}
+
+function holdsOthers({ keys, certified }: Identities, named: Buffer): boolean {
+  return (
+    keys.some((key) => !key.getPublicSSH().equals(named)) ||
+    certified.some(({ certificate }) => !certificate.publicKey.equals(named))
+  );
 }
 
 /** Reads the certificate beside a key's file. */

@@ -11,7 +11,7 @@ import {
 import { clean } from "../untrusted";
 import { type Budget } from "./budget";
 import { type CertifiedKey, whyInvalid, whyRefused } from "./certificate";
-import { type Credential } from "./credentials";
+import { type Credential, MORE_IN_AGENT } from "./credentials";
 import { DialFailure, seconds } from "./failure";
 import { algorithmsOf, fingerprint, type HostKey, hostKeyFromWire } from "./hostKey";
 import { DEADLINE } from "./limits";
@@ -93,7 +93,14 @@ export async function login(
     if (credential.certified.length > 0) allowCertificates(client);
     onRefusal(client, (refusal) => refusals.push(refusal));
   });
-  await until("ready", "during the login");
+  try {
+    await until("ready", "during the login");
+  } catch (error) {
+    const isRefused = error instanceof DialFailure && error.kind === "login-refused";
+    if (isRefused && !otherDemand(refusals) && (await credential.hasAgentMore?.()))
+      throw new DialFailure(error.kind, `${error.message}; ${MORE_IN_AGENT}`);
+    throw error;
+  }
   return client;
 }
 
@@ -121,11 +128,17 @@ function validFirst(keys: readonly CertifiedKey[]): CertifiedKey[] {
   return [...keys].sort((a, b) => rank(a) - rank(b));
 }
 
+/** Returns the refusal by which the host asks for something other than a key. */
+function otherDemand(refusals: readonly Refusal[]): Refusal | undefined {
+  return (
+    refusals.find(({ isPartial }) => isPartial) ??
+    refusals.find(({ methods }) => methods.length > 0 && !methods.includes("publickey"))
+  );
+}
+
 /** Returns what is known about why the host has let none of the keys in. Each cause follows a semicolon. */
 function causesOf(user: string, credential: Credential, refusals: readonly Refusal[]): string {
-  const demand =
-    refusals.find(({ isPartial }) => isPartial) ??
-    refusals.find(({ methods }) => methods.length > 0 && !methods.includes("publickey"));
+  const demand = otherDemand(refusals);
   if (demand) {
     const methods = clean(demand.methods.join(" or ")).slice(0, 80);
     const what = demand.isPartial ? "accepts the key, but also asks" : "takes no keys, and asks";

@@ -32,7 +32,7 @@ describe("an Ansible inventory", () => {
         { name: "web02.example", ssh_host: "203.0.113.1", ssh_port: 2222, ...shared },
         { name: "six", ssh_host: "2001:db8::1", ...shared, ssh_jump: "root@203.0.113.9:2200" },
       ],
-      ignored: ["ansible_become"],
+      ignored: ["ansible_become", expect.stringContaining("ssh agent")],
     });
   });
 
@@ -103,7 +103,7 @@ Host *
         { name: "gpu-1", ssh_host: "gpu-1.example.com", ...shared, ssh_jump: "hub" },
         { name: "gpu-9", ssh_host: "gpu-9.example.com", ...shared },
       ],
-      ignored: ["forwardagent", "match exec"],
+      ignored: ["forwardagent", "match exec", expect.stringContaining("ssh agent")],
     });
     expect(existsSync(mark)).toBe(false);
   });
@@ -129,7 +129,9 @@ describe("fleet import", () => {
     try {
       const output = join(folder, "hosts.yaml");
       const run = (...more: string[]) => fleet(["import", "-", "--output", output, ...more], INI);
-      const told = "not taken over: ansible_become\n";
+      const told = expect.stringMatching(
+        /^not taken over: ansible_become, the keys of the ssh agent .*\n$/,
+      );
       expect(run()).toEqual({ code: 0, stdout: "", stderr: told });
       const written = readFileSync(output, "utf8");
       expect(written).toContain(

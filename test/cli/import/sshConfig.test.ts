@@ -151,11 +151,12 @@ Match localnetwork 192.0.2.0/24
   expect(importSshConfig(config).ignored).toEqual([
     "certificatefile",
     "host rack-* (a pattern that matches no named host)",
-    "identityfile (all but the first of a host)",
+    "identityfile (all but the first of a host; if it needs another: change ssh_key)",
     "include /nonexistent/*.conf (no such file)",
     "match localnetwork",
     "the key for the jump host of a",
     "the key of a (an unknown token or variable)",
+    expect.stringContaining("the keys of the ssh agent"),
     "the port of a (not a port number)",
   ]);
 });
@@ -171,4 +172,14 @@ it.each([
   ['Host a\n  User "ops\n', 'line 2 is no option of an ssh_config: "User …"'],
 ])("refuses %j", (config, message) => {
   expect(() => importFile(join(folderWith({ config }), "config"))).toThrow(message);
+});
+
+it.each([
+  ["Host *\n IdentityFile ~/.ssh/personal", true],
+  ["IdentityFile /key\n IdentitiesOnly no\nHost *\n IdentitiesOnly yes", true],
+  ["IdentityFile /key\nHost *\n IdentitiesOnly yes", false],
+  ["User ops", false],
+])("says whether ssh would also offer the agent's keys with %j", (lines, offersMore) => {
+  const remarks = offersMore ? [expect.stringMatching(/ssh agent.*remove its ssh_key/)] : [];
+  expect(importSshConfig(`Host a\n ${lines}\n`).ignored).toEqual(remarks);
 });

@@ -5,6 +5,8 @@ import { join } from "node:path";
 import { boundToLogin, logsText } from "../../../components/host/operatorText";
 import { readSource } from "../../../components/host/sources";
 import { eventually } from "../../eventually";
+import { soakIt } from "../../e2e/soak";
+import { fromCondaForge } from "../../payload/otherPrograms";
 
 const sh = (command: string, input = "") =>
   spawnSync("sh", ["-c", command], { input, encoding: "utf8" });
@@ -53,18 +55,53 @@ describe("logsText", () => {
 });
 
 describe("new SSH host keys", () => {
+  const script = readSource("components/host/templates/renew-host-keys.sh");
+  const make = (type: string, name = type) =>
+    `ssh-keygen -q -N "" -t ${type} -f ssh_host_${name}_key\n`;
+  const UNKNOWN = "echo private > ssh_host_future_key\n";
+
+  /** Renews the keys that `setup` makes, and waits until the old ones are back. */
+  async function renew(setup: string, programs = ".") {
+    const cwd = mkdtempSync(join(tmpdir(), "keys-"));
+    const PATH = `${programs}:${process.env["PATH"]}`;
+    const env = { PATH, KEYS: cwd, PATIENCE: "0.5", SSHD_PID: join(cwd, "none") };
+    const run = (text: string) => spawnSync("sh", ["-ec", text], { cwd, env, encoding: "utf8" });
+    expect(run(setup).status).toBe(0);
+    const contents = () => run("ls; cat ssh_host_*").stdout;
+    const before = contents();
+    const { status, stdout, stderr } = run(script);
+    const lines = (stdout + stderr).replaceAll(cwd, "").trim().split("\n");
+    expect(lines.filter((line) => before.includes(line))).toEqual([]);
+    await eventually(() => contents() === before || undefined);
+    rmSync(cwd, { recursive: true });
+    return [status, ...lines.map((line) => line.replace(/ AAAA.*/, ""))];
+  }
+
   it("are reverted unless a login with them succeeds", async () => {
-    const folder = mkdtempSync(join(tmpdir(), "keys-"));
-    const key = join(folder, "ssh_host_ed25519_key");
-    sh(`ssh-keygen -q -t ed25519 -N "" -f ${key}`);
-    const old = readFileSync(`${key}.pub`, "utf8");
-    const env = { ...process.env, KEYS: folder, PATIENCE: "0.5", SSHD_PID: join(folder, "none") };
-    const script = readSource("components/host/templates/renew-host-keys.sh");
-    const { status, stdout } = spawnSync("sh", ["-c", script], { env, encoding: "utf8" });
-    expect(status).toBe(0);
-    expect(stdout).toMatch(/^ssh-ed25519 /);
-    expect(stdout).not.toBe(old);
-    await eventually(() => readFileSync(`${key}.pub`, "utf8") === old || undefined);
-    rmSync(folder, { recursive: true });
+    expect(await renew(make("ed25519"))).toEqual([0, "ssh-ed25519"]);
+  });
+
+  it("have the types of the old ones, whatever their names, and those that stay are named", async () => {
+    const sshd = `echo 'echo hostkey $KEYS/ssh_host_a_b_key; echo hostkey /srv/key' > sshd; chmod +x sshd`;
+    expect(await renew(make("ecdsa", "a_b") + UNKNOWN + sshd)).toEqual([
+      0,
+      "not renewed: /ssh_host_future_key (unknown key type future)",
+      expect.stringContaining("not renewed: /srv/key"),
+      "ecdsa-sha2-nistp256",
+    ]);
+  });
+
+  it("are an error if none can be made", async () => {
+    expect(await renew(UNKNOWN)).toEqual([
+      1,
+      expect.any(String),
+      expect.stringContaining("no host key"),
+    ]);
+  });
+
+  soakIt("include the new kind of OpenSSH 10.5", async () => {
+    const setup = make("ed25519") + make("mldsa44-ed25519", "mldsa44_ed25519");
+    const result = await renew(setup, `${fromCondaForge("openssh", "10.5p1")}/bin`);
+    expect(result).toEqual([0, "ssh-ed25519", expect.stringMatching(/^ssh-mldsa44/)]);
   });
 });

@@ -15,6 +15,9 @@ const stranger = makeKeys();
 const ONE_KEY = ["publickey root", "publickey signed root"];
 let agent: RealAgent;
 
+const REMEDY =
+  "unlike ssh, a run offers no other key of the ssh agent: remove ssh_key, or set it to the right key's .pub file";
+
 function file(name: string, content: string): string {
   writeFileSync(join(home, name), content, { mode: 0o600 });
   return `~/${name}`;
@@ -69,7 +72,7 @@ describe("ssh_key picks one of the agent's keys", () => {
 
   it("and offers no other if the host refuses it", async () => {
     expect(await login(file("rsa.pub", rsa.public))).toEqual({
-      reason: "login refused for root with ~/rsa.pub from the ssh agent",
+      reason: `login refused for root with ~/rsa.pub from the ssh agent; ${REMEDY}`,
       attempts: ["publickey root"],
     });
   });
@@ -79,10 +82,21 @@ describe("ssh_key picks one of the agent's keys", () => {
     [() => file("other.pub", stranger.public), "~/other.pub: it is a public key"],
   ])("and says how to load one that the agent lacks", async (make, why) => {
     expect(await login(make())).toEqual({
-      reason: `no login with ${why}, and the ssh agent does not hold it; load it: ssh-add ~/other`,
+      reason: `no login with ${why}, and the ssh agent does not hold it; load it: ssh-add ~/other; ${REMEDY}`,
       attempts: [],
     });
   });
+});
+
+it("offers only a named key file, and says so if ssh would have offered the agent's keys too", async () => {
+  const path = file("personal", stranger.private);
+  const refusal = "login refused for root with ~/personal";
+  expect(await login(path)).toEqual({
+    reason: `${refusal}; ${REMEDY}`,
+    attempts: ["publickey root"],
+  });
+  delete process.env["SSH_AUTH_SOCK"];
+  expect((await login(path)).reason).toBe(refusal);
 });
 
 describe("a key file that is missing, as in CI", () => {
