@@ -72,6 +72,8 @@ def within_time_limit(spec: dict) -> dict:
 
 def may_switch(run: Run, switch: dict, spec: dict, service) -> bool:
     """False where the host has to stay as it is. Local changes are looked for last, because training may take long."""
+    if not switching.check_mounts(run, switch["target"]["digest"]):
+        return False
     # An edit of our own program may be what supervisord refuses, and the switch repairs that.
     is_checked = switch["restarts"] and service.manager == "supervisord" and service.text() in ("", release.load(switch["target"]["digest"])["service"])
     if is_checked and not run.step("supervisord", service.check):

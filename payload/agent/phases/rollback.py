@@ -81,6 +81,8 @@ def rollback(run: Run, request: dict[str, Any]) -> None:
 def restart(run: Run, request: dict[str, Any]) -> None:
     service = service_in_use()
     run.more["release"] = release.current()
+    if not switching.check_mounts(run, release.current()):
+        return
     if "service" in request:
         team_control.restart_one(run, request["service"])
         return

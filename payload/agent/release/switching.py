@@ -13,7 +13,16 @@ import time
 from agent import state
 from agent.journal import Failed, Held, Run
 from agent.python import runtime_switch
-from agent.release import health, history, release, running_jobs, soak, switch_journal, versions
+from agent.release import (
+    health,
+    history,
+    leadership,
+    release,
+    running_jobs,
+    soak,
+    switch_journal,
+    versions,
+)
 from agent.services import handover, services, team_control, team_services
 from agent.source import checkout, git, next_source, obstacles
 from agent.system import mounts
@@ -37,7 +46,11 @@ def is_code_new(switch: dict[str, Any]) -> bool:
 
 def check_mounts(run: Run, digest: str) -> bool:
     """Blocks the host, and returns False, if a program of this release would wait for a mount."""
-    why = mounts.why_wait(release.load(digest)["launch"]["workingDirectory"])
+    content, in_use = release.load(digest), release.load(release.current())
+    # A leader whose volume is gone has to be able to give up its role.
+    if in_use and leadership.leads(in_use) and not leadership.leads(content):
+        return True
+    why = mounts.why_wait(content["launch"]["workingDirectory"])
     if why:
         remedy = "mount it, or remove it from /etc/fstab or disable its unit"
         run.outcome, run.error = "blocked", f"nothing was restarted, because {why}: {remedy}"

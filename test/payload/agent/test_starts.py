@@ -78,15 +78,19 @@ class Mounts(InFolder):
         (self.top / "units/remote-fs.target.wants/home.mount").symlink_to("../home.mount")
         self.assertEqual(self.awaited(""), ["home"])
 
-    def test_a_missing_one_blocks_a_restart(self):
-        content = {"launch": {"workingDirectory": str(self.service)}}
-        self.patch(switching.release, load=lambda digest: content)
+    def test_a_missing_one_blocks_a_restart_unless_the_leader_steps_down(self):
+        def load(digest):
+            environment = {"RINGRIFT_IS_COORDINATOR": "false" if digest == "follower" else "true"}
+            return {"launch": {"workingDirectory": str(self.service), "environment": environment}}
+
+        self.patch(switching.release, load=load)
         run = mock.Mock()
         self.assertTrue(switching.check_mounts(run, "digest"))
         self.write("fstab", "a @/home ext4")
         self.assertFalse(switching.check_mounts(run, "digest"))
         self.assertEqual(run.outcome, "blocked")
         self.assertIn(f"{self.top}/home is not mounted", run.error)
+        self.assertTrue(switching.check_mounts(run, "follower"))
 
     def test_the_launcher_enters_the_checkout_after_its_mount(self):
         launch = {"argv": ["/bin/ls"], "workingDirectory": "@/late", "environment": {}}
