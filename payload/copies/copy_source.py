@@ -24,8 +24,13 @@ from transfers.transfer_client import Channel, TransferError
 
 MAX_LISTING, LISTING_SECONDS = 12 << 20, 120
 VERSION = re.compile(r"[0-9a-f+-]{1,120}")
-# A copy has this long to begin, which includes a snapshot, and then has to keep this speed.
-START_SECONDS, LEAST_BYTES_PER_SECOND = 600, 20 << 10
+# A copy may stand still for this long, and for as long as its source takes to read the file at this
+# speed: the source sends nothing while it makes a snapshot, or compares unchanged blocks.
+STILL_SECONDS, SOURCE_BYTES_PER_SECOND = 600, 512 << 10
+PROGRESS_POLL_SECONDS = 30
+# Before 3.4.4, a sender that uses zlib aborts on a larger block that does not compress. rsync's own
+# choice is the square root of the old copy's size.
+MAX_DELTA_BLOCK = 32 << 10
 # The kernel stops an rsync that is sent more than was announced, or an endless list of files.
 LIMITED = 'ulimit -c 0; ulimit -f "$0" || exit; ulimit -v 2097152 2>/dev/null; exec "$@"'
 BLOCK, MAX_OUTPUT = 512, 8192
@@ -122,6 +127,8 @@ class Source:
     def fetch(self, entry: Entry, most: int, target: str) -> None:
         """A file that is at `target` is the basis, so only the differences travel."""
         options = ["--ignore-times", "-z" if entry.is_database else "--whole-file"]
+        if os.path.isfile(target) and os.path.getsize(target) > MAX_DELTA_BLOCK**2:
+            options.append(f"--block-size={MAX_DELTA_BLOCK}")
         self._rsync(entry, most, options, target, os.path.dirname(target))
 
     def has_same(self, entry: Entry, local: str, folder: str) -> bool:
@@ -143,7 +150,7 @@ class Source:
         # The target's folders may have a fatal word, so they stay out of the command line.
         rsync += [f"{self.address[0]}:*", "./" + os.path.basename(target)]
         blocks = max(most, MAX_OUTPUT) // BLOCK + 1
-        seconds = START_SECONDS + most / LEAST_BYTES_PER_SECOND
+        seconds = STILL_SECONDS + most / SOURCE_BYTES_PER_SECOND
         with open(os.path.join(folder, "output"), "w+b") as output:
             process = subprocess.Popen(
                 ["/bin/sh", "-c", LIMITED, str(blocks), *rsync],
@@ -156,9 +163,7 @@ class Source:
             )
             self.running.add(process.pid)
             try:
-                code = process.wait(seconds)
-            except subprocess.TimeoutExpired as error:
-                raise Problem("unreachable", f"the copy took more than {seconds:.0f} s") from error
+                code = wait_while_progressing(process, folder, seconds)
             finally:
                 end_group(process.pid)
                 process.wait()
@@ -168,6 +173,28 @@ class Source:
         if code != 0 or MARK in text:
             raise failure_in(text, code)
         return text
+
+
+def progress_of(pid: int, folder: str) -> list[object]:
+    """Returns a value that changes while rsync writes to a folder or, on Linux, reads its basis."""
+    signs: list[object] = []
+    with contextlib.suppress(OSError):
+        signs.append(sum(one.stat().st_size for one in list(os.scandir(folder))))
+    with contextlib.suppress(OSError), open(f"/proc/{pid}/io", "rb") as stream:
+        signs.append(stream.readline())
+    return signs
+
+
+def wait_while_progressing(process: subprocess.Popen[bytes], folder: str, seconds: float) -> int:
+    """Returns rsync's exit code. Raises Problem once it has made no progress for `seconds`."""
+    seen, since = None, time.monotonic()
+    while time.monotonic() - since < seconds:
+        with contextlib.suppress(subprocess.TimeoutExpired):
+            return process.wait(PROGRESS_POLL_SECONDS)
+        progress = progress_of(process.pid, folder)
+        if progress != seen:
+            seen, since = progress, time.monotonic()
+    raise Problem("unreachable", f"the copy made no progress for {seconds:.0f} s")
 
 
 def end_group(pid: int) -> None:

@@ -5,6 +5,7 @@ from __future__ import annotations
 import contextlib
 import http.client
 import json
+import math
 import os
 import sys
 import threading
@@ -15,6 +16,8 @@ INPUT_BYTES, OUTPUT_BYTES = 60 << 10, 256 << 10
 OPEN_PATIENCE, PATIENCE = 15.0, 90.0
 # Seconds without a byte, after which the request is repeated on a new connection.
 SILENCE = 30.0
+# Seconds between two signs of life. That keeps the sender's session, but not its turn.
+KEEP_ALIVE = 25.0
 # The forwarders' answers while no path works or a node is busy.
 TEMPORARY = (429, 502, 503, 504)
 
@@ -79,7 +82,17 @@ def transfer(address: str, port: int, command: str) -> int:
     os.set_blocking(0, True)
     os.set_blocking(1, True)
     threading.Thread(target=send_input, args=(up,), daemon=True).start()
+    threading.Thread(target=keep_alive, args=(Channel(address, port, target),), daemon=True).start()
     return receive_output(down)
+
+
+def keep_alive(channel: Channel) -> None:
+    """Keeps the session open: rsync reads no input while it rewrites a file's unchanged blocks."""
+    while True:
+        time.sleep(KEEP_ALIVE)
+        with contextlib.suppress(TransferError):
+            channel.send("PUT", 0, b"")
+        channel.connection.close()
 
 
 def send_input(channel: Channel) -> None:
@@ -88,7 +101,8 @@ def send_input(channel: Channel) -> None:
     with contextlib.suppress(TransferError, OSError):
         while data:
             data = os.read(0, INPUT_BYTES)
-            channel.send("POST", offset, data)
+            # The sender reads nothing for as long as a slow receiver holds up its output.
+            channel.send("POST", offset, data, patience=math.inf)
             offset += len(data)
 
 

@@ -18,13 +18,19 @@ from forwarder.transfers.rsync_links import leads_inside
 SYSTEM_PATH = "/usr/local/sbin:/usr/local/bin:/opt/homebrew/bin:/usr/sbin:/usr/bin:/sbin:/bin"
 # Without those that follow links (L, k, K), read further files (C), or move the arguments into
 # the data stream (s). After "e" come the client's capabilities.
-SHORT_OPTIONS = re.compile(r"-([cdgilmnopqrtuvxzADEHIJNOSUWX]*)(?:e(\d*\.\d*)([A-Za-z]*))?")
+SHORT_OPTIONS = re.compile(r"-([bcdgilmnopqrtuvxyzADEHIJNOSUWX]*)(?:e(\d*\.\d*)([A-Za-z]*))?")
 # Others could change the opening of the protocol, which rsync_opening.py has to follow.
 CAPABILITIES = "iLsfxCIvu"
 LONG_OPTIONS = re.compile(
     r"--(timeout|bwlimit)=\d{1,9}|--(min|max)-size=[\w.]{1,20}|--log-format=(%[a-z]|X)"
     r"|--(list-only|numeric-ids|safe-links|size-only|inplace|append|partial|stats|no-r)"
+    r"|--((no-)?specials|ignore-errors|(ignore|delete)-missing-args|(no-)?msgs2stderr|use-qsort)"
+    r"|--(compress-level|checksum-seed)=-?\d{1,10}|--(info|debug)=[\w,]{1,200}"
 )
+# Some versions pass these on, although they act only at the receiver. The sender never sees them.
+RECEIVER_OPTIONS = re.compile(r"-B\d+|-@-?\d+|--(suffix|modify-window|max-alloc)=.*")
+# The same holds for this one, whose value is the next word.
+BACKUP_FOLDER = "--backup-dir"
 MAX_PATHS = 1000
 # Beside the list of nodes; the agent writes it while transfers are on.
 ACCESS_FILE = "transfers.json"
@@ -87,6 +93,7 @@ def sender_for(command: str, access: Access) -> Sender:
         raise Denied("only rsync is allowed; there is no shell")
     if words[2:3] != ["--sender"]:
         raise Denied("access is read-only")
+    words = without_receiver_options(words)
     if "." not in words[:-1] or "\0" in command:
         raise Denied("the command names no path")
     dot = words.index(".")
@@ -99,6 +106,20 @@ def sender_for(command: str, access: Access) -> Sender:
         raise Denied(f"more than {MAX_PATHS} paths; ask for their folder")
     argv = [find_rsync(), "--server", "--sender", *options, ".", *paths]
     return Sender(argv, paths, "z" in letters)
+
+
+def without_receiver_options(words: list[str]) -> list[str]:
+    """Returns a command without the options that a sender does not need. Paths follow the dot."""
+    kept: list[str] = []
+    rest = iter(words)
+    for word in rest:
+        if word == ".":
+            return [*kept, word, *rest]
+        if word == BACKUP_FOLDER:
+            next(rest, None)
+        elif not RECEIVER_OPTIONS.fullmatch(word):
+            kept.append(word)
+    return kept
 
 
 def copy_sender_for(command: str, access: Access, folder: str) -> Sender | None:

@@ -7,6 +7,8 @@ it in an error message. Only include and exclude patterns pass.
 
 from __future__ import annotations
 
+import re
+
 from forwarder.transfers.rsync_command import Denied
 
 MAX_OPENING = 64 << 10
@@ -17,6 +19,8 @@ NEGOTIATES = 0x80
 DATA_FRAME = 7
 # Enough of the sender's output for its protocol version and flags.
 SENDER_BYTES = 6
+# A pattern may have modifiers, such as the "p" that --partial-dir adds. "C" would read files.
+PATTERN_RULE = re.compile(rb"[+-][/!xsrp]{0,6} ")
 
 
 def checked_length(client: bytes, sender: bytes, compresses: bool) -> int | None:
@@ -69,8 +73,8 @@ def rules_end(data: bytes) -> bool:
         length = number(data[at : at + 4])
         if length == 0:
             return True
-        prefix = data[at + 4 : at + 6]
-        if length < 3 or (len(prefix) == 2 and prefix not in (b"+ ", b"- ")):
+        rule = data[at + 4 : at + 4 + length]
+        if length < 3 or (len(rule) == length and not PATTERN_RULE.match(rule)):
             raise Denied("only --include and --exclude patterns are allowed as filters")
         at += 4 + length
     return False

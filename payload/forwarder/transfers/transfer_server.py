@@ -38,7 +38,7 @@ SHARED_WINDOW, MIN_WINDOW = 4 << 20, 128 << 10
 WAIT, EXPIRY = 10.0, 120.0
 # Copies and listings at a time: in all, and for one node. The daemon's transfers do not wait.
 MAX_COPIES, MAX_COPIES_PER_NODE = 4, 2
-# Seconds without a request, after which a copy loses its turn: its receiver is probably gone.
+# Seconds without a request, after which a copy loses its turn: its receiver is busy or gone.
 IDLE = 20.0
 CHUNK = 64 << 10
 
@@ -81,7 +81,7 @@ class TransferServer:
             raise Unanswered(400, "this is no request of a transfer")
         key, offset = (who.sender, target[1]), int(target[2] or 0)
         body = await read_body(exchange)
-        if request.method == b"PUT" and key not in self.sessions:
+        if request.method == b"PUT" and body and key not in self.sessions:
             await self._open(key, os.fsdecode(body))
         session = self.sessions.get(key)
         if session is None:

@@ -123,6 +123,16 @@ withRsync(`over the direct path${skipped}`, () => {
     expect(await a.fetch(b, path, ...options)).toMatchObject({ code: 0, text: "", files });
   });
 
+  it.each([
+    "--partial-dir=.rsync-partial",
+    "--delay-updates --delete --ignore-errors",
+    "--backup --backup-dir=. --suffix=.old",
+    "--block-size=4096 --modify-window=1 --fuzzy --no-specials --info=stats2",
+  ])("fetches with the receiver's options %s", async (options) => {
+    const fetched = await a.fetch(b, `${service}/data/training/`, ...options.split(" "));
+    expect(fetched).toMatchObject({ code: 0, files: ["hex 2p.npz", "notes.txt"] });
+  });
+
   it("updates an older copy, for which rsync sends checksums the other way", async () => {
     const target = join(temporaryFolder(), "candidate.pth");
     write(target, Buffer.concat([randomBytes(1000), MODEL.subarray(5000)]));
