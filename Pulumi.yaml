@@ -46,6 +46,12 @@ config:
     description: >-
       Who runs a host's commands: this program over its own SSH connections, or the command plugin. The plugin
       waits for no training, and a lost session fails its run.
+  showInputs:
+    type: boolean
+    default: false
+    description: >-
+      Show the changes of the commands' stdin in pulumi preview --diff. They are hidden by default, because
+      the plan says what changes.
   allowQuorumLoss:
     type: boolean
     default: false

@@ -44,7 +44,7 @@ declare namespace program {
 
   /** The stack's outputs. */
   interface FleetOutputs {
-    /** Addresses that a new node gives as `--peers`: effective voters and relays. */
+    /** Addresses that a new node gives as `--peers`: effective voters and relays. With path forwarders, they work only on the fleet's hosts. */
     readonly peers: readonly string[];
     /** Addresses tried first: effective voters. */
     readonly seeds: readonly string[];
@@ -101,6 +101,8 @@ declare namespace program {
     readonly detail: string;
     /** Digest of the release that was last seen healthy; null if unknown. */
     readonly release: string | null;
+    /** The commit that it was last seen to run; null if that is unknown, and left out before 0.6.0. */
+    readonly commit?: string | null;
     /** What was last found there and decides, with the inventory, what the host gets; null if nothing ever was. */
     readonly machine?: {
       readonly init: "systemd" | "supervisord" | "launchd" | "none";

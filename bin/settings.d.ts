@@ -20,6 +20,8 @@ export interface Settings {
   readonly maxParallel?: Input<number>;
   /** Who runs a host's commands: this program over its own SSH connections, or the `command` plugin. The plugin waits for no training, and a lost session fails its run. */
   readonly commandRunner?: Input<"program" | "plugin">;
+  /** Show the changes of the commands' `stdin` in `pulumi preview --diff`. They are hidden by default, because the plan says what changes. */
+  readonly showInputs?: Input<boolean>;
   /** Restart voters even if that breaks the quorum. `P2P_ALLOW_QUORUM_LOSS` sets it for one run. */
   readonly allowQuorumLoss?: Input<boolean>;
   /** How many hosts may be unreachable or failed before the run fails. */

@@ -12,8 +12,10 @@ import { engineEnvironment } from "../components/fleet/engineCommand";
 import { hasSwitch, parseArguments } from "../components/fleet/pulumiArguments";
 import { type RunRecap } from "../components/fleet/report/commits";
 import { failsPreview, type Recap } from "../components/fleet/report/report";
-import { renderText, type RetryWith } from "../components/fleet/report/text";
+import { type RetryWith } from "../components/fleet/report/text";
 import { tableWidth } from "./terminal";
+import { renderRun } from "../components/fleet/plan/outlook";
+import { type RunningCommand } from "../components/fleet/report/stepNotes";
 
 type RunKind = "preview" | "up";
 type Recaps = Partial<Record<RunKind, RunRecap>>;
@@ -24,6 +26,8 @@ export interface ProgramRun {
   readonly recap: string;
   /** What that text is made from. */
   readonly result?: RunRecap;
+  /** Has the commands that were at work when a signal interrupted the run; undefined if none did. */
+  readonly interrupted?: readonly RunningCommand[];
 }
 
 /** With this variable, `fleet preview` exits as `pulumi preview` does, whatever the fleet's colour. */
@@ -58,7 +62,7 @@ export async function recapLast(
   const isJudged = kind === "preview" && code === 0 && !process.env[PULUMI_EXIT_CODE];
   return {
     code: isJudged && recap !== undefined && failsPreview(recap) ? 1 : code,
-    recap: recap === undefined ? "" : renderText(recap, tableWidth(), retry, details),
+    recap: recap === undefined ? "" : renderRun(recap, tableWidth(), retry, details),
     result: recap,
   };
 }
@@ -80,7 +84,7 @@ function recapOfUp(code: number, { preview, up }: Recaps): RunRecap | undefined 
 export async function recapOf(
   kind: RunKind,
   run: (environment: Record<string, string>) => Promise<number>,
-): Promise<{ readonly code: number; readonly recap: Recap | null }> {
+): Promise<{ readonly code: number; readonly recap: RunRecap | null }> {
   const { code, recaps } = await recapsOf([kind], run);
   return { code, recap: recaps[kind] ?? null };
 }

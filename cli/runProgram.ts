@@ -16,7 +16,7 @@ export interface RunOptions {
   /** False if the caller prints a recap of its own. @default true */
   readonly showsRecap?: boolean;
   /** Gets Pulumi's output, which is then not shown. */
-  readonly collect?: (text: Buffer) => void;
+  readonly collect?: (text: Buffer, stream: "stdout" | "stderr") => void;
 }
 
 /** The stack and the folder of a run. */
@@ -56,21 +56,22 @@ export async function runProgram(
     recapLast([verb, ...words], retry, (all, ofRecap) =>
       foreground([pulumi.command, ...all], {
         env: { ...env, ...ofRecap, ...ofProgress },
-        print: collect && ((_, text) => collect(text)),
+        print: collect && ((stream, text) => collect(text, stream)),
       }),
     );
-  let lastWords = "";
+  let interrupted: ProgramRun["interrupted"];
   const result = await (verb === "up"
     ? withProgress(run, showsProgress(args) ? process.stdout : null, (running) => {
-        lastWords = `${interruptedText(running, retry.up)}\n`;
+        interrupted = running;
       })
     : run({}));
   if (verb === "up" && result.recap !== "") await tidyState(place);
   // With --json, standard output contains nothing else.
   if (showsRecap)
     process[hasSwitch(parseArguments(args), "json") ? "stderr" : "stdout"].write(result.recap);
-  if (result.code !== 0) process.stderr.write(lastWords);
-  return result;
+  if (showsRecap && interrupted && result.code !== 0)
+    process.stderr.write(`${interruptedText(interrupted, retry.up)}\n`);
+  return { ...result, interrupted };
 }
 
 function placeOf(args: readonly string[]): Place {

@@ -10,6 +10,7 @@ import {
 } from "../components/fleet/report/progress";
 import { hasSwitch, parseArguments } from "../components/fleet/pulumiArguments";
 import { type RunningCommand } from "../components/fleet/report/stepNotes";
+import { SIGNALS } from "./foreground";
 
 /** Pulumi erases the row when its table grows into it, so the line is drawn again and again. */
 const DRAW_MILLISECONDS = 50;
@@ -32,7 +33,7 @@ export function showsProgress(
  * Shows the program's progress while it runs. No terminal mode is changed, so there is nothing to restore after a kill.
  * @param run starts Pulumi with these additional environment variables
  * @param terminal null: nothing is shown
- * @param onInterrupt gets the commands that are at work at the moment of Ctrl-C
+ * @param onInterrupt gets the commands that are at work at the moment of Ctrl-C, or of another signal
  */
 export async function withProgress<T>(
   run: (environment: Record<string, string>) => Promise<T>,
@@ -62,11 +63,11 @@ export async function withProgress<T>(
     stop();
     onInterrupt?.(progressIn(file)?.running ?? []);
   };
-  process.once("SIGINT", interrupted);
+  for (const signal of SIGNALS) process.once(signal, interrupted);
   try {
     return await run({ [PROGRESS_VARIABLE]: file });
   } finally {
-    process.off("SIGINT", interrupted);
+    for (const signal of SIGNALS) process.off(signal, interrupted);
     stop();
     rmSync(folder, { recursive: true, force: true });
   }

@@ -2,36 +2,21 @@
 
 import { createReadStream, existsSync } from "node:fs";
 import { createInterface } from "node:readline";
-
-type Inputs = Readonly<Record<string, unknown>>;
-
-/** A resource that the next `up` makes, changes or deletes. */
-export interface PlannedStep {
-  readonly op: string;
-  readonly type: string;
-  readonly urn: string;
-  readonly name: string;
-  readonly before: Inputs;
-  readonly after: Inputs;
-}
+import { type PlannedStep } from "../../components/fleet/plan/steps";
 
 interface State {
-  readonly inputs?: Inputs;
+  readonly inputs?: PlannedStep["before"];
 }
 interface EngineEvent {
   readonly resourcePreEvent?: {
     readonly metadata: {
       readonly op: string;
-      readonly type: string;
       readonly urn: string;
       readonly old?: State | null;
       readonly new?: State | null;
     };
   };
 }
-
-/** A replacement is three steps; the one named `replace` stands for all. */
-const CHANGES: readonly string[] = ["create", "update", "delete", "replace"];
 
 /** Returns the flag and the variable that make Pulumi write the event log, as its Automation API uses them. */
 export const recordTo = (file: string) => ({
@@ -45,11 +30,9 @@ export async function readSteps(file: string): Promise<PlannedStep[]> {
   const steps: PlannedStep[] = [];
   for await (const line of createInterface({ input: createReadStream(file) })) {
     const metadata = readEvent(line)?.resourcePreEvent?.metadata;
-    if (metadata === undefined || !CHANGES.includes(metadata.op)) continue;
-    const { op, type, urn } = metadata;
-    const name = urn.split("::").slice(3).join("::");
-    const [before, after] = [metadata.old, metadata.new].map((state) => state?.inputs ?? {});
-    steps.push({ op, type, urn, name, before: before ?? {}, after: after ?? {} });
+    if (metadata === undefined || metadata.op === "same") continue;
+    const { op, urn } = metadata;
+    steps.push({ op, urn, before: metadata.old?.inputs, after: metadata.new?.inputs });
   }
   return steps;
 }

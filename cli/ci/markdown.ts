@@ -1,20 +1,20 @@
 /** Renders the result of a preview, also of a failed one, as Markdown for a comment or an issue. */
 
-import { renderMarkdown } from "../../components/fleet/report/markdown";
 import { fenced, harmlessLines } from "../../components/fleet/report/markdownText";
-import { type Recap } from "../../components/fleet/report/report";
 import { hiddenReview } from "./review";
+import { besidePlan, noticeLines, outlookLines } from "../../components/fleet/plan/outlook";
+import { planLines, summarizePlan } from "../../components/fleet/plan/text";
+import { type RunRecap } from "../../components/fleet/report/commits";
+import { renderText } from "../../components/fleet/report/text";
 
 export interface PreviewResult {
   readonly stack: string;
   /** Pulumi's exit code. With --expect-no-changes, 7 means that there are changes. */
   readonly code: number;
   /** Null if the program did not finish. */
-  readonly recap: Recap | null;
+  readonly recap: RunRecap | null;
   /** The output, or the end of it. */
   readonly output: string;
-  /** Old and new values by host, in words. */
-  readonly changes: string;
 }
 
 /** Says how a preview after the merge differs from the reviewed one. */
@@ -26,6 +26,9 @@ export interface Since {
 
 /** GitHub's limit for a comment is 65,536 characters, and it counts some twice. */
 const MAX_COMMENT_LENGTH = 60_000;
+/** A code block of this many columns needs no scrolling in a comment. */
+const WIDTH = 96;
+const IN_PREVIEW = "npx fleet preview shows the rest";
 
 /** Returns the indented lines of a section of Pulumi's summary, such as `Policies` or `Resources`. */
 const block = (output: string, title: string): string[] => {
@@ -45,14 +48,9 @@ export function headline(result: PreviewResult): string {
   const { code, recap } = result;
   if (recap === null) return code === 0 ? "nothing to report" : "preview failed";
   const failed = code !== 0 && code !== 7;
-  const planned = recap.groups.filter(({ kind }) => kind === "planned");
-  const hosts = planned.reduce((sum, group) => sum + group.hosts.length, 0);
   const change =
-    hosts > 0
-      ? `${hosts} ${hosts === 1 ? "host" : "hosts"} to change`
-      : hasChanges(result)
-        ? "changes outside the hosts"
-        : "no changes";
+    (recap.plan && summarizePlan(recap.plan)) ??
+    (hasChanges(result) ? "changes outside the hosts" : "no changes");
   if (recap.light === "red") return `red, ${change}`;
   return failed ? `preview failed, ${change}` : change;
 }
@@ -68,7 +66,7 @@ export function renderPreview(
   result: PreviewResult,
   since?: Since,
 ): string {
-  const { stack, recap, output, changes } = result;
+  const { stack, recap, output } = result;
   const policies = block(output, "Policies");
   const head = [
     marker(kind, stack),
@@ -76,9 +74,9 @@ export function renderPreview(
     ...(recap === null || kind !== "preview" ? [] : [hiddenReview(recap)]),
     "",
     ...(since === undefined ? [] : renderSince(since)),
-    ...(recap === null ? [] : [renderMarkdown(recap)]),
-    ...(changes === "" ? [] : ["**What changes**", "", ...fenced(changes), ""]),
+    ...(recap === null ? [] : [...fenced(shortened(openLines(recap).join("\n"), IN_PREVIEW)), ""]),
     ...(policies.length === 0 ? [] : ["**Policies**", "", ...fenced(policies.join("\n")), ""]),
+    ...(recap === null ? [] : foldedRecap(recap)),
   ].join("\n");
   // At the end of a line: half a code span would be markup again.
   if (head.length > MAX_COMMENT_LENGTH)
@@ -97,6 +95,21 @@ export function renderPreview(
     "</details>",
     "",
   ].join("\n");
+}
+
+/** Returns the plan and what needs attention. If hosts leave, the notices say what that costs. */
+function openLines(recap: RunRecap): string[] {
+  const { plan } = recap;
+  return [
+    ...(plan ? planLines(plan, WIDTH) : []),
+    ...outlookLines(recap, WIDTH),
+    ...(plan?.leaving.length ? noticeLines(recap, WIDTH) : []),
+  ];
+}
+
+function foldedRecap(recap: RunRecap): string[] {
+  const text = shortened(renderText(besidePlan(recap), WIDTH), IN_PREVIEW);
+  return ["<details><summary>Recap and notes</summary>", "", ...fenced(text), "</details>", ""];
 }
 
 function renderSince({ summary, differences }: Since): string[] {
@@ -128,9 +141,9 @@ export function renderCheck(stack: string, findings: string, plan: string): stri
   ].join("\n");
 }
 
-/** Cuts a long output at its end, because the errors are at the beginning. */
-function shortened(output: string): string {
+/** Cuts a long output at its end, because what matters most is at the beginning. */
+function shortened(output: string, rest = "the rest is in the job's log"): string {
   const text = output.trimEnd();
   const room = MAX_COMMENT_LENGTH / 2 - 1000;
-  return text.length <= room ? text : `${text.slice(0, room)}\n(the rest is in the job's log)`;
+  return text.length <= room ? text : `${text.slice(0, room)}\n(${rest})`;
 }

@@ -12,7 +12,6 @@ import { ESC_OPTIONAL } from "../stack/mistakes";
 import { choosePulumi, runPulumi } from "../stack/pulumi";
 import { withCurrentUrns } from "../targets/arguments";
 import { UsageError } from "../usageError";
-import { describeChanges } from "./changes";
 import { readSteps, recordTo } from "./events";
 import { type Forge, ForgeError } from "./forge";
 import { forgeOf } from "./forgeOf";
@@ -26,6 +25,7 @@ import {
   type Since,
 } from "./markdown";
 import { sinceReview } from "./review";
+import { withOtherSteps } from "../../components/fleet/plan/steps";
 
 export interface CiOptions {
   readonly stack: string;
@@ -186,13 +186,14 @@ async function preview(args: readonly string[], stack: string): Promise<PreviewR
         onOutput,
       }),
     );
-    return { stack, code, recap, output, changes: describeChanges(await readSteps(record)) };
+    const plan = recap?.plan && withOtherSteps(recap.plan, await readSteps(record));
+    return { stack, code, recap: recap && { ...recap, plan }, output };
   } catch (error) {
     if (!(error instanceof UsageError)) throw error;
     // Published as a failed preview, so that the comment of an earlier push does not stay.
     const message = `fleet: ${error.message}${error.hint ? `\n  ${error.hint}` : ""}\n`;
     process.stderr.write(message);
-    return { stack, code: 2, recap: null, output: message, changes: "" };
+    return { stack, code: 2, recap: null, output: message };
   } finally {
     rmSync(folder, { recursive: true, force: true });
   }

@@ -15,8 +15,8 @@ export function deployCommand(): Command {
     .addHelpText(
       "after",
       notes(
-        "Shows the new commits, the hosts that restart and the jobs that end, and asks. Then it writes the commit into p2p:source in Pulumi.<stack>.yaml, and runs `up`. If no host runs the commit in the end, the old one is written back.",
-        "Exit codes: 0 deployed, 1 not confirmed, no host runs the commit, or `up` has failed, 2 wrong usage, 130 interrupted.",
+        "Shows the plan, with the commits that it adds to those that the hosts run and those that it takes back, and asks. Without a ref it takes none back. Then it writes the commit into p2p:source in Pulumi.<stack>.yaml, and runs `up`. If no host runs the commit in the end, the old one is written back.",
+        "Exit codes: 0 deployed, 1 not confirmed, no host runs the commit, or `up` has failed, 2 wrong usage or refused, 130 interrupted.",
         "Example: fleet deploy faster-search",
       ),
     )

@@ -13,6 +13,8 @@ export interface Deployment {
   readonly stackFlag: string;
   /** The patterns of `--limit` or `P2P_LIMIT`; null without them. */
   readonly limit: readonly string[] | null;
+  /** The hosts that leave the fleet, according to the plan. @default none */
+  readonly leaving?: readonly string[];
   readonly hasRepair: boolean;
   /** Other stacks take their commit from this one (`p2p:shard`). */
   readonly hasOtherStacks: boolean;
@@ -22,7 +24,7 @@ export interface Deployment {
 export type Ending =
   | { readonly pin: "new"; readonly result: RunRecap }
   /** The run has not finished, and hosts may run either commit. The file has the new one. */
-  | { readonly pin: "undecided" }
+  | { readonly pin: "undecided"; readonly switching?: readonly string[] }
   | {
       readonly pin: "old";
       /** This is undefined if the run has not finished. */

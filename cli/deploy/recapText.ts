@@ -3,19 +3,23 @@
 import { hostList } from "../../components/fleet/report/hostList";
 import { describeTimes } from "../../components/fleet/report/progress";
 import { type Deployment, type Ending, hostsOn } from "./deployment";
-import { clip, counted, lightOf, problemsOf, short, titleOf } from "./lines";
+import { problemsOf, short, titleOf } from "./lines";
+import { clip } from "../../components/columns";
+import { lightOf } from "../../components/fleet/plan/outlook";
+import { counted } from "../../components/fleet/plan/text";
+import { type Recap } from "../../components/fleet/report/report";
 
 const MOST_ROWS = 10;
 
 export function renderEnding(deployment: Deployment, ending: Ending, width: number): string {
   const recap = ending.pin === "undecided" ? undefined : ending.result;
-  const head = [
-    headline(deployment, ending),
+  const facts = [
     // After the way back, the colour of the first run is no longer the fleet's.
     ...(ending.pin === "new" ? [`Fleet: ${lightOf(ending.result)}`] : []),
     // The rows are needed for the problems of a fleet that is not green.
     ...(recap?.times && recap.light === "green" ? [`Time: ${describeTimes(recap.times)}`] : []),
   ].map((line) => clip(line, width));
+  const head = [headline(deployment, ending), ...departures(deployment, recap), ...facts];
   const advice = adviceOf(deployment, ending);
   const rows = [...head, ...advice].reduce((sum, line) => sum + Math.ceil(line.length / width), 0);
   const problems = fit(recap ? problemsOf(recap) : [], Math.max(2, MOST_ROWS - rows), width);
@@ -24,7 +28,10 @@ export function renderEnding(deployment: Deployment, ending: Ending, width: numb
 
 function headline({ target }: Deployment, ending: Ending): string {
   const title = titleOf(target);
-  if (ending.pin === "undecided") return `The run has not finished. Some hosts may run ${title}.`;
+  if (ending.pin === "undecided")
+    return ending.switching?.length
+      ? `The run has not finished. These hosts were switching to ${title}, and finish by themselves: ${ending.switching.join(", ")}. Others may run it already.`
+      : `The run has not finished. Some hosts may run ${title}.`;
   const count = hostsOn(target.commit, ending.result).length;
   if (count === 0)
     return `Not deployed: no host runs ${title}.${ending.result ? "" : " The run has ended early; see above."}`;
@@ -34,10 +41,17 @@ function headline({ target }: Deployment, ending: Ending): string {
     : `Deployed ${title} to ${count} of ${counted(all, "host")}.`;
 }
 
+/** Names the hosts that have left. A host whose removal has failed or waits is among the problems instead. */
+function departures({ leaving = [] }: Deployment, recap: Recap | undefined): string[] {
+  const staying = recap?.groups.flatMap(({ kind, hosts }) => (kind === "absent" ? [] : hosts));
+  const left = leaving.filter((host) => staying?.includes(host) === false);
+  return left.length > 0 ? [`Left the fleet: ${hostList(left, 6)}.`] : [];
+}
+
 /** Fits the problems into the rows. The worst one gets a spare row, because its cause is often at its end. */
 function fit(problems: readonly string[], rows: number, width: number): string[] {
   if (problems.length > rows) {
-    const more = `  and ${problems.length - rows + 1} other outcomes; see above`;
+    const more = `  and ${problems.length - rows + 1} other outcomes: npx fleet status`;
     return [...problems.slice(0, rows - 1).map((line) => clip(line, width)), more];
   }
   const spare = problems.length < rows ? width : 0;

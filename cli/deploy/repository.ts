@@ -1,8 +1,6 @@
-/** Asks the daemon's repository for a commit, and for what lies between it and the pinned one. */
+/** Asks the daemon's repository for a commit, and for what lies between it and those that run. */
 
-import { mkdtempSync, rmSync } from "node:fs";
-import { tmpdir } from "node:os";
-import { join } from "node:path";
+import { Clone, FULL_ID, type GitRunner } from "../../components/gitClone";
 import { singleLine } from "../../components/untrusted";
 import { encodeLogin, splitLogins } from "../../hosts/logins";
 import { foreground } from "../foreground";
@@ -12,35 +10,41 @@ export interface Target {
   readonly commit: string;
   /** The branch or tag; null for a commit's ID. */
   readonly name: string | null;
-  /** Each commit as its short ID and its subject, newest first; null if the repository cannot tell. */
-  readonly between: { readonly added: string[]; readonly dropped: string[] } | null;
 }
 
-const FULL_ID = /^[0-9a-f]{40}$/i;
+/** Has each commit as its short ID and its subject, newest first. */
+export interface Between {
+  readonly added: readonly string[];
+  readonly dropped: readonly string[];
+}
 
-/** Gives git the login from two variables, so that it is in no command line and no file. */
-const LOGIN_HELPER = `!f() { printf 'username=%s\\npassword=%s\\n' "$FLEET_GIT_USER" "$FLEET_GIT_PASSWORD"; }; f`;
+/** Compares the target with another commit, and returns null if the repository cannot tell. */
+export type Compare = (commit: string) => Promise<Between | null>;
 
 /**
- * Finds the commit that a ref names, and the commits between it and the pinned one.
+ * Finds the commit that a ref names, and keeps a clone for comparisons while `work` runs.
  * @param address may have a login
  * @param ref undefined means the head of the main branch
  * @throws UsageError
  */
-export async function findTarget(
+export async function withTarget<T>(
   address: string,
   ref: string | undefined,
-  pinned: string,
-): Promise<Target> {
+  work: (target: Target, compare: Compare) => Promise<T>,
+): Promise<T> {
   if (ref !== undefined && !/^[^-^\s]\S*$/.test(ref))
     throw new UsageError(`expected a branch, a tag or a commit's ID, got ${JSON.stringify(ref)}`);
-  const clone = new Clone(address);
+  const { text, logins } = splitLogins(encodeLogin(address));
+  const clone = new Clone(text, logins[0], gitOnTerminal);
   try {
     const failure = await clone.create();
-    if (failure === undefined) return await targetIn(clone, ref, pinned);
+    if (failure === undefined) {
+      const target = await targetIn(clone, ref);
+      return await work(target, (commit) => between(clone, commit, target.commit));
+    }
     // The hosts may reach a repository that this machine does not.
     if (ref !== undefined && FULL_ID.test(ref))
-      return { commit: ref.toLowerCase(), name: null, between: null };
+      return await work({ commit: ref.toLowerCase(), name: null }, () => Promise.resolve(null));
     throw new UsageError(
       `cannot read ${clone.url}: ${failure}`,
       "a full ID of 40 digits needs no answer from the repository",
@@ -50,101 +54,48 @@ export async function findTarget(
   }
 }
 
-async function targetIn(clone: Clone, ref: string | undefined, pinned: string): Promise<Target> {
+/** Matches what a checkout puts before the name of a remote branch. The repository itself has no such names. */
+const REMOTE = /^((refs\/)?remotes\/)?origin\/(?=\w)/;
+
+async function targetIn(clone: Clone, ref: string | undefined): Promise<Target> {
   const commit = await clone.commitOf(ref ?? "HEAD");
-  if (commit === undefined)
-    throw ref === undefined
-      ? new UsageError(`${clone.url} has no main branch`, "name a branch: fleet deploy BRANCH")
-      : new UsageError(
-          `${clone.url} has no branch, tag or single commit ${JSON.stringify(ref)}`,
-          "hosts fetch from there, so push it first",
-        );
-  const name = singleLine(ref ?? (await clone.mainBranch()));
-  const between =
-    (await clone.commitOf(pinned)) === undefined
-      ? null
-      : { added: await clone.log(pinned, commit), dropped: await clone.log(commit, pinned) };
-  // Somebody may have shipped a branch on purpose.
-  if (ref === undefined && between?.dropped.length !== 0)
+  if (commit !== undefined) {
+    const name = singleLine(ref ?? (await clone.mainBranch()));
+    return { commit, name: commit.startsWith(name.toLowerCase()) ? null : name };
+  }
+  if (ref === undefined)
     throw new UsageError(
-      `the head of ${name} does not descend from the pinned commit ${pinned.slice(0, 7)}, so it may take changes back`,
-      `to see them, and to ship it all the same: fleet deploy ${name}`,
+      `${clone.url} has no main branch`,
+      "name a branch: npx fleet deploy BRANCH",
     );
-  return { commit, name: commit.startsWith(name.toLowerCase()) ? null : name, between };
+  if (REMOTE.test(ref)) return targetIn(clone, ref.replace(REMOTE, ""));
+  throw new UsageError(
+    `${clone.url} has no branch, tag or single commit ${JSON.stringify(ref)}`,
+    "check the name, or push it first: hosts fetch from there",
+  );
 }
 
-/** A temporary clone. It has only the commits, without their files, if the server can do that. */
-class Clone {
-  /** The repository's address without its login. */
-  readonly url: string;
-  private readonly folder = mkdtempSync(join(tmpdir(), "fleet-source-"));
-  private readonly settings = ["http.lowSpeedLimit=1", "http.lowSpeedTime=60"];
-  private readonly env = { ...process.env };
-
-  constructor(address: string) {
-    const { text, logins } = splitLogins(encodeLogin(address));
-    const [login] = logins;
-    this.url = text;
-    if (!login) return;
-    // The empty value turns off the user's own helpers, which would store the login.
-    this.settings.push("credential.helper=", `credential.helper=${LOGIN_HELPER}`);
-    Object.assign(this.env, { FLEET_GIT_USER: login.user, FLEET_GIT_PASSWORD: login.password });
-  }
-
-  /** Clones the repository, and returns the reason if that fails. */
-  async create(): Promise<string | undefined> {
-    const options = ["--quiet", "--bare", "--origin=origin", "--filter=tree:0"];
-    const { failure } = await this.git("clone", ...options, "--", this.url, this.folder);
-    return failure;
-  }
-
-  /** Resolves a ref. A missing full ID is fetched, because it may be on no branch, like the head of a pull request. */
-  async commitOf(ref: string): Promise<string | undefined> {
-    const find = async () =>
-      (await this.inClone("rev-parse", "--quiet", "--verify", `${ref}^{commit}`)).output.trim();
-    let found = await find();
-    if (found === "" && FULL_ID.test(ref)) {
-      await this.inClone("fetch", "--quiet", "origin", ref);
-      found = await find();
-    }
-    return FULL_ID.test(found) ? found : undefined;
-  }
-
-  async mainBranch(): Promise<string> {
-    return (await this.inClone("symbolic-ref", "--short", "HEAD")).output.trim() || "HEAD";
-  }
-
-  /** Lists the commits that `to` has and `from` lacks. */
-  async log(from: string, to: string): Promise<string[]> {
-    const options = ["--no-show-signature", "--format=%h %s", "--abbrev=7"];
-    const { output, failure } = await this.inClone("log", ...options, `${from}..${to}`);
-    if (failure !== undefined) throw new UsageError(`cannot read ${this.url}: ${failure}`);
-    return output.split("\n").filter(Boolean).map(singleLine);
-  }
-
-  remove(): void {
-    rmSync(this.folder, { recursive: true, force: true });
-  }
-
-  private inClone(...args: string[]) {
-    return this.git(`--git-dir=${this.folder}`, ...args);
-  }
-
-  private async git(...args: string[]): Promise<{ output: string; failure?: string }> {
-    const printed = { stdout: [] as Buffer[], stderr: [] as Buffer[] };
-    const argv = ["git", ...this.settings.flatMap((one) => ["-c", one]), ...args];
-    const code = await foreground(argv, {
-      env: this.env,
-      print: (stream, text) => printed[stream].push(text),
-    }).catch((error: Error) => {
-      printed.stderr.push(Buffer.from(`git cannot be started (${error.message})`));
-      return 1;
-    });
-    if (code === 130 || code === 143) throw new UsageError("interrupted; nothing was changed");
-    const output = Buffer.concat(printed.stdout).toString();
-    if (code === 0) return { output };
-    const lines = Buffer.concat(printed.stderr).toString().trim().split("\n");
-    const reason = lines.find((line) => !/^warning: /i.test(line)) ?? "";
-    return { output, failure: singleLine(reason).replace(/^fatal: /, "") };
-  }
+async function between(clone: Clone, from: string, to: string): Promise<Between | null> {
+  // A host has reported `from`, so git gets it only if it is an ID.
+  if (!FULL_ID.test(from) || (await clone.commitOf(from)) === undefined) return null;
+  const [added, dropped] = [await clone.log(from, to), await clone.log(to, from)];
+  return added && dropped ? { added, dropped } : null;
 }
+
+/** Runs git so that it can ask the user for a login. */
+const gitOnTerminal: GitRunner = async (args, env) => {
+  const printed = { stdout: [] as Buffer[], stderr: [] as Buffer[] };
+  const code = await foreground(["git", ...args], {
+    env,
+    print: (stream, text) => printed[stream].push(text),
+  }).catch((error: Error) => {
+    printed.stderr.push(Buffer.from(`git cannot be started (${error.message})`));
+    return 1;
+  });
+  if (code === 130 || code === 143) throw new UsageError("interrupted; nothing was changed");
+  const output = Buffer.concat(printed.stdout).toString();
+  if (code === 0) return { output };
+  const lines = Buffer.concat(printed.stderr).toString().trim().split("\n");
+  const reason = lines.find((line) => !/^warning: /i.test(line)) ?? "";
+  return { output, failure: singleLine(reason).replace(/^fatal: /, "") };
+};

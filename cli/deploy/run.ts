@@ -1,25 +1,27 @@
 /** Runs `fleet deploy`: finds the commit, previews it, asks, pins it, runs `up`, and goes back if no host runs it. */
 
-import { mkdtempSync, rmSync, writeFileSync } from "node:fs";
-import { tmpdir } from "node:os";
-import { basename, join } from "node:path";
-import { splitPatterns } from "../../components/fleet/limit";
+import { splitPatterns, uselessPatterns } from "../../components/fleet/limit";
+import { noticeLines, outlookLines } from "../../components/fleet/plan/outlook";
+import { planLines } from "../../components/fleet/plan/text";
 import { type RunRecap } from "../../components/fleet/report/commits";
+import { suggestFrom } from "../../hosts/suggestions";
+import { hostNames } from "../completion/hostNames";
 import { canAsk, confirm } from "../confirm";
 import { applyLimit, type LimitOptions } from "../limitOption";
 import { interruptibly } from "../operate/approval";
 import { INTERRUPTED } from "../operate/results";
-import { runProgram } from "../runProgram";
-import { askIfLocked } from "../secrets/session";
+import { type ProgramRun } from "../recapLast";
 import { stackForPulumi } from "../stack/choice";
 import { loadStackContext } from "../stack/settings";
 import { tableWidth } from "../terminal";
 import { UsageError } from "../usageError";
 import { type Deployment, type Ending, hostsOn, unaskedChanges } from "./deployment";
-import { renderPlan } from "./planText";
+import { preview, up } from "./engine";
+import { historyLines, mayTakeBack, type Replaced, runningCommits } from "./history";
 import { renderEnding } from "./recapText";
-import { findTarget } from "./repository";
-import { readPin, repositoryOf, withCommit, writeCommit } from "./sourcePin";
+import { type Compare, withTarget } from "./repository";
+import { readPin, repositoryOf, type SourcePin, withCommit, writeCommit } from "./sourcePin";
+import { wantsDetails } from "../../components/fleet/report/recapFile";
 
 export interface DeployOptions extends LimitOptions {
   readonly stack?: string;
@@ -37,8 +39,7 @@ export async function deploy(ref: string | undefined, options: DeployOptions): P
   const pin = readPin(stack);
   const { settings } = loadStackContext(undefined, { stack }, "all");
   const limit = process.env["P2P_LIMIT"];
-  const deployment: Deployment = {
-    target: await findTarget(await repositoryOf(stack), ref, pin.commit),
+  const given = {
     pinned: pin.commit,
     file: pin.file,
     stackFlag: options.stack === undefined ? "" : ` --stack ${options.stack}`,
@@ -46,60 +47,129 @@ export async function deploy(ref: string | undefined, options: DeployOptions): P
     hasRepair: settings.repair !== null,
     hasOtherStacks: settings.shard !== null,
   };
+  const address = await repositoryOf(stack);
+  const deployment = await withTarget(address, ref, (target, compare) =>
+    showPlan({ stack, pin, compare, isNamed: ref !== undefined }, { ...given, target }),
+  );
+  if (typeof deployment === "number") return deployment;
   const { commit } = deployment.target;
-
-  tell(`Previewing ${commit.slice(0, 7)} on the hosts...`);
-  const plan = await preview(stack, pin.file, withCommit(pin, commit));
-  if (plan === undefined) {
-    tell("fleet: the preview has failed; nothing was changed");
-    return 1;
-  }
-  if (plan.wanted !== commit)
-    throw new UsageError(
-      `the program does not take its commit from p2p:source in ${pin.file}; nothing was changed`,
-      "pass Fleet.stackSettings() to the fleet: docs/reference/component.md",
-    );
-  process.stdout.write(renderPlan(deployment, plan, tableWidth()));
   const asks = !options.yes && canAsk();
   if (!options.yes && !(asks && (await confirm(`Deploy ${commit.slice(0, 7)}?`)))) {
     tell(`fleet: nothing was changed${asks ? "" : "; --yes carries out the plan"}`);
     return 1;
   }
 
-  return interruptibly("hosts that have begun finish, and no other begins", async (signal) => {
+  const ship = async (signal: AbortSignal): Promise<number> => {
     writeCommit(pin, commit);
-    const args = upArguments(stack, `fleet deploy ${commit.slice(0, 7)}`);
-    const { code, result } = await runProgram("up", args, { showsRecap: false });
-    const ending = await settle(stack, deployment, result, signal);
+    tell(`Deploying ${commit.slice(0, 7)}...`);
+    const run = await up(stack, `fleet deploy ${commit.slice(0, 7)}`);
+    const ending = await settle(stack, deployment, run, signal);
     process.stdout.write(`\n${renderEnding(deployment, ending, tableWidth())}`);
     if (signal.aborted) return INTERRUPTED;
-    return code === 0 && ending.pin === "new" && hostsOn(commit, result).length > 0 ? 0 : 1;
-  });
+    return run.code === 0 && ending.pin === "new" && hostsOn(commit, run.result).length > 0 ? 0 : 1;
+  };
+  // The second Ctrl-C ends Pulumi at once, and the verdict has to follow that.
+  return interruptibly("hosts that have begun finish, and no other begins", ship, 3);
 }
 
-const upArguments = (stack: string, message: string): string[] => [
-  "--stack",
-  stack,
-  "--yes",
-  "--skip-preview",
-  "--message",
-  message,
-];
+interface PlanRequest {
+  readonly stack: string;
+  readonly pin: SourcePin;
+  readonly compare: Compare;
+  /** This is true if the user has named a ref. */
+  readonly isNamed: boolean;
+}
+
+/**
+ * Previews the deployment, and prints its plan.
+ * @returns the deployment with what the plan adds, or an exit code if there is no plan
+ * @throws UsageError if it would take commits back although the user has named no ref
+ */
+async function showPlan(
+  { stack, pin, compare, isNamed }: PlanRequest,
+  deployment: Deployment,
+): Promise<Deployment | number> {
+  const { target, stackFlag, limit } = deployment;
+  tell(`Previewing ${target.commit.slice(0, 7)} on the hosts...`);
+  const previewed = await interruptibly("interrupted; nothing was changed", async (signal) => {
+    const result = await preview(stack, pin.file, withCommit(pin, target.commit));
+    return signal.aborted ? INTERRUPTED : result;
+  });
+  if (typeof previewed === "number") return previewed;
+  if (previewed === undefined) {
+    checkLimit(stack, limit ?? []);
+    tell("fleet: the preview has failed; nothing was changed");
+    return 1;
+  }
+  if (previewed.wanted !== target.commit)
+    throw new UsageError(
+      `the program does not take its commit from p2p:source in ${pin.file}; nothing was changed`,
+      "pass Fleet.stackSettings() to the fleet: docs/reference/component.md",
+    );
+  const replaced: Replaced[] = [];
+  for (const running of runningCommits(deployment, previewed))
+    replaced.push({ ...running, between: await compare(running.commit) });
+  process.stderr.write(previewed.warnings);
+  process.stdout.write(planText(deployment, previewed, replaced));
+  // Somebody may have shipped a branch on purpose.
+  if (!isNamed && replaced.some(mayTakeBack)) {
+    const name = target.name ?? target.commit;
+    const limitFlag = limit ? ` --limit '${limit.join()}'` : "";
+    throw new UsageError(
+      `the head of ${name} does not descend from every commit that the hosts run, so it would take changes back; nothing was changed`,
+      `to ship it all the same: npx fleet deploy ${name}${limitFlag}${stackFlag}`,
+    );
+  }
+  return { ...deployment, leaving: previewed.plan?.leaving };
+}
+
+function planText(
+  { target, hasRepair, limit }: Deployment,
+  recap: RunRecap,
+  replaced: readonly Replaced[],
+): string {
+  const width = tableWidth();
+  const lines = [
+    ...(recap.plan ? planLines(recap.plan, width, wantsDetails()) : []),
+    ...historyLines(target, replaced, width),
+    ...outlookLines(recap, width),
+    ...noticeLines(recap, width),
+    ...(hasRepair && limit
+      ? ["With a limit, a new pin suspends fleet repair and failover until a run on all hosts."]
+      : []),
+  ];
+  return `${lines.join("\n")}\n`;
+}
+
+/**
+ * Explains a failed preview by a limit that matches no host. It is not checked earlier, because a team's program may
+ * have another inventory than the stack's file names.
+ * @throws UsageError
+ */
+function checkLimit(stack: string, limit: readonly string[]): void {
+  const [first] = limit;
+  const names = first === undefined ? [] : hostNames(["--stack", stack]);
+  if (names.length === 0 || uselessPatterns(limit, names).length < limit.length) return;
+  throw new UsageError(
+    "--limit matches no host; nothing was changed",
+    suggestFrom(names)(first ?? "").hint,
+  );
+}
 
 /**
  * Puts the old pin back if no host runs the new commit. The run has confirmed the new pin for `fleet repair`, so
  * another `up` has to confirm the old one.
- * @param recap undefined if the run has not finished
  */
 async function settle(
   stack: string,
   deployment: Deployment,
-  recap: RunRecap | undefined,
+  { result: recap, interrupted = [] }: ProgramRun,
   signal: AbortSignal,
 ): Promise<Ending> {
   const { target, pinned } = deployment;
   const isAborted = (): boolean => signal.aborted;
-  if (isAborted()) return { pin: "undecided" };
+  const activating = interrupted.filter(({ phase }) => phase === "activate");
+  if (isAborted()) return { pin: "undecided", switching: activating.map(({ host }) => host) };
   if (recap && (target.commit === pinned || hostsOn(target.commit, recap).length > 0))
     return { pin: "new", result: recap };
   if (target.commit === pinned) return { pin: "undecided" };
@@ -112,6 +182,10 @@ async function settle(
   const now = await preview(stack, pin.file, withCommit(pin, pinned));
   if (isAborted() || !(now ?? recap)) return { pin: "undecided" };
   // A host whose session was lost finishes by itself.
+  const switching = (now?.commits ?? []).flatMap((one) =>
+    one.isSwitching && (!recap || one.checkout === target.commit) ? one.host : [],
+  );
+  if (switching.length > 0) return { pin: "undecided", switching };
   if (hostsOn(target.commit, now).length > 0)
     return recap
       ? { pin: "new", result: { ...recap, commits: now?.commits } }
@@ -124,38 +198,7 @@ async function settle(
   if (!changed) return { pin: "old", result: recap, unconfirmed: "its preview has failed" };
   if (changed.length > 0) return { pin: "old", result: recap, unconfirmed: changed };
   tell(`Confirming ${pinned.slice(0, 7)} again...`);
-  const args = upArguments(stack, `fleet deploy: back to ${pinned.slice(0, 7)}`);
-  const isConfirmed = (await quietly("up", args)) !== undefined && !isAborted();
+  const { result } = await up(stack, `fleet deploy: back to ${pinned.slice(0, 7)}`);
+  const isConfirmed = result !== undefined && !isAborted();
   return { pin: "old", result: recap, unconfirmed: isConfirmed ? null : "its up has not finished" };
-}
-
-/** Previews the stack with other settings, so that its own file stays as it is until the user agrees. */
-async function preview(stack: string, file: string, text: string): Promise<RunRecap | undefined> {
-  const folder = mkdtempSync(join(tmpdir(), "fleet-deploy-"));
-  const copy = join(folder, basename(file));
-  try {
-    writeFileSync(copy, text);
-    return await quietly("preview", ["--stack", stack, "--config-file", copy]);
-  } finally {
-    rmSync(folder, { recursive: true, force: true });
-  }
-}
-
-/** Runs Pulumi and returns the recap. Pulumi's output is shown only if the run does not finish. */
-async function quietly(verb: "up" | "preview", args: string[]): Promise<RunRecap | undefined> {
-  const chunks: Buffer[] = [];
-  const { code, result } = await runProgram(verb, [...args, "--non-interactive"], {
-    showsRecap: false,
-    collect: (text) => chunks.push(text),
-  });
-  if (result && (code === 0 || result.light === "red")) return result;
-  const output = Buffer.concat(chunks).toString();
-  if (await askIfLocked(output)) return quietly(verb, args);
-  process.stderr.write(output);
-  if (code === 0)
-    throw new UsageError(
-      "the stack does not have exactly one fleet",
-      "set p2p:source.commit by hand, and run fleet up",
-    );
-  return undefined;
 }

@@ -31,14 +31,18 @@ const SIGNALS = ["SIGINT", "SIGTERM", "SIGHUP"] as const;
  * Runs work that the first Ctrl-C asks to stop. The second ends the process, which is safe too: a host's agent finishes
  * its phase without the connection.
  * @param notice printed at the first one
+ * @param endsAt the number of the signal that ends the process, if that is not the second
  */
 export async function interruptibly<T>(
   notice: string,
   work: (signal: AbortSignal) => Promise<T>,
+  endsAt = 2,
 ): Promise<T> {
   const controller = new AbortController();
+  let signals = 0;
   const onSignal = (): void => {
-    if (controller.signal.aborted) process.exit(INTERRUPTED);
+    if (++signals >= endsAt) process.exit(INTERRUPTED);
+    if (controller.signal.aborted) return;
     process.stderr.write(`\nfleet: ${notice}\n`);
     controller.abort();
   };

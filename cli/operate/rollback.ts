@@ -8,6 +8,7 @@ import { applyChange, type Change, surveyWithVoters, WAVE_SETTINGS } from "./res
 import { type HostResult, printReport } from "./results";
 import {
   adviceAfter,
+  adviceWithoutMove,
   commitAfter,
   describeMove,
   type Move,
@@ -24,9 +25,8 @@ export async function rollback(
   const probes = await surveyWithVoters(selection);
   const { reached, unusable } = partition(selection.chosen, probes);
   const isNamed = patterns.length > 0;
-  const wanted = isNamed
-    ? reached.map(({ host }) => host.name)
-    : onNewestRelease(new Map(reached.map(({ host, facts }) => [host.name, facts])));
+  const found = new Map(reached.map(({ host, facts }) => [host.name, facts]));
+  const wanted = isNamed ? reached.map(({ host }) => host.name) : onNewestRelease(found);
   const moves = new Map<string, Move>();
   // A host without any release has not got the bad one either.
   const others = unusable.map((one): HostResult =>
@@ -53,6 +53,7 @@ export async function rollback(
   const commit = written?.commit ?? selection.settings.source?.commit ?? null;
   const advice = [
     ...(written?.advice ?? []),
+    ...(moves.size === 0 && reached.length > 0 ? adviceWithoutMove(found, options) : []),
     ...adviceAfter(made, { stack: options.stack, commit }),
   ];
   if (options.json) {

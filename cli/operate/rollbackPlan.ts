@@ -5,6 +5,7 @@ import { hostList } from "../../components/fleet/report/hostList";
 import { shortCommit } from "../../components/fleet/report/versions";
 import { type Facts } from "../../components/host/facts";
 import { type HistoryEntry } from "../../components/host/facts/history";
+import { shellWord } from "../../hosts/finding";
 
 type HostFacts = Pick<Facts, "release" | "source" | "history">;
 
@@ -124,6 +125,31 @@ function changesCommit({ from, to }: Move): boolean {
 export function commitAfter(moves: readonly Move[]): string | undefined {
   const [commit, ...others] = new Set(moves.filter(changesCommit).map(({ to }) => to.commit));
   return others.length === 0 ? (commit ?? undefined) : undefined;
+}
+
+/** Says which commands would take the hosts back, after a rollback that has found nothing to do. */
+export function adviceWithoutMove(
+  hosts: ReadonlyMap<string, HostFacts>,
+  { stack, file }: { readonly stack?: string; readonly file?: string },
+): string[] {
+  const stackFlag = stack === undefined ? "" : ` --stack ${stack}`;
+  const fileFlag = file === undefined ? "" : ` --file ${shellWord(file)}`;
+  const possible = [...hosts].flatMap(([name, facts]) => {
+    const move = moveOf(facts);
+    if (!move) return [];
+    return { name, way: changesCommit(move) ? describeMove(move) : "to the previous settings" };
+  });
+  const offers = groupBy(
+    possible,
+    ({ way }) => way,
+    ([{ way }], alike) =>
+      `To go back ${way}: npx fleet rollback ${alike.map(({ name }) => shellWord(name)).join(" ")}${fileFlag}${stackFlag}`,
+  );
+  return [
+    "Nothing was rolled back.",
+    ...offers,
+    `To ship any earlier commit: npx fleet deploy COMMIT${stackFlag}`,
+  ];
 }
 
 /**

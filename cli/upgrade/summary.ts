@@ -1,17 +1,7 @@
 /** Sums up `pulumi preview --json` in a few lines, however many hosts there are. Pure. */
 
-import * as z from "zod";
 import { nameInUrn } from "../../components/fleet/record";
-
-const previewSchema = z.object({
-  steps: z.array(z.object({ op: z.string(), urn: z.string() })).default([]),
-  diagnostics: z
-    .array(z.object({ urn: z.string().default(""), message: z.string(), severity: z.string() }))
-    .default([]),
-  changeSummary: z.record(z.string(), z.number()).default({}),
-});
-
-type Preview = z.infer<typeof previewSchema>;
+import { parsePreview, type Preview } from "../previewJson";
 
 /** Matches our components and the hosts' commands, whose deletion removes nothing. They are named last. */
 const ONLY_IN_STATE = /p2p:components:\w+(\$command:remote:Command)?::/;
@@ -36,16 +26,10 @@ export function summarizePreview(json: string): string[] | undefined {
     ...shortened(messages(preview, "warning")),
     ...shortened(messages(preview, "error")),
     // The recaps of a program with several fleets.
-    ...diagnostics.flatMap(({ message }) => (/^Fleet: /.test(message) ? message.trimEnd() : [])),
+    ...diagnostics.flatMap(({ message }) =>
+      /^(Plan|Fleet): /.test(message) ? message.trimEnd() : [],
+    ),
   ];
-}
-
-function parsePreview(json: string): Preview | undefined {
-  try {
-    return previewSchema.parse(JSON.parse(json));
-  } catch {
-    return undefined;
-  }
 }
 
 const typeIn = (urn: string): string => urn.split("::")[2]?.split(":").at(-1) ?? "";

@@ -14,4 +14,8 @@ export const isServiceName = (name: string): boolean => /^[a-z][a-z0-9-]{0,31}$/
 /** Returns the name of a service's folder and log, which is also the end of its unit's name. */
 export const installedName = (name: string): string => PREFIX + name;
 
+/** Returns the name by which users know a service: a support service's own, or the team's name for theirs. */
+export const shownName = (installed: string): string =>
+  installed.startsWith(PREFIX) ? teamName(installed) : installed;
+
 export const teamName = (installed: string): string => installed.slice(PREFIX.length);

@@ -1,6 +1,5 @@
 /** A certificate and a role for every node. The paths feature brings them to the hosts. */
 
-import * as pulumi from "@pulumi/pulumi";
 import { isGone } from "../../hosts/plan/action";
 import { type Feature, type FeatureRun, type RunStart } from "../fleet/resources/feature";
 import { isChangeHeld } from "../fleet/membership/feature";
@@ -8,6 +7,7 @@ import { splitWarning } from "./cutOff";
 import { rentedVotersWarning, workerRelaysWarning } from "./warnings";
 import { openAuthorities } from "./resources/authorities";
 import { FleetIdentity } from "./resources/fleetIdentity";
+import { warn } from "../fleet/plan/resources/previewLog";
 
 /**
  * @param runs the features before the caller
@@ -24,7 +24,7 @@ export const identityFeature: Feature = async (start, before = []) => {
       ? [splitWarning(start.previous.identity, undefined, new Map())]
       : [rentedVotersWarning(start.part), workerRelaysWarning(start.plan)];
   for (const warning of start.config.state === "present" ? warnings : [])
-    if (warning !== undefined) void pulumi.log.warn(warning);
+    if (warning !== undefined) warn(warning);
   if (trust.mode === "off") return withoutIdentity(start);
   return FleetIdentity.open(start, trust, () => isChangeHeld(before));
 };

@@ -24,6 +24,7 @@ import { type Feature } from "../fleet/resources/feature";
 import { keyedSecret } from "../fleet/resources/secretText";
 import { selfManagedHosts } from "../../hosts/plan/selfManaged";
 import { type DeployHostPlan } from "../../hosts/plan/types";
+import { warn } from "../fleet/plan/resources/previewLog";
 
 type Expiries = Readonly<Record<string, string>>;
 
@@ -37,7 +38,7 @@ export const monitoringFeature: Feature = async ({ config, plan }, before = []) 
   if (unusable.length > 0) throw new MonitorError(unusable.join("\n"));
   const monitors = chooseMonitors(plan, settings.hosts);
   const reach = reachOf(plan, monitors, { paths: config.paths, monitoring: settings });
-  for (const line of monitoringNotes(plan, monitors, reach)) void pulumi.log.warn(line);
+  for (const line of monitoringNotes(plan, monitors, reach)) warn(line);
   const names = monitors.map(({ name }) => name);
   const paired = names.length > 1;
   const secrets = await withSecretConfig(

@@ -6,6 +6,7 @@ import { templateWarning } from "./guestList";
 import { describeUnmanaged, unmanagedNodes } from "./unmanaged";
 import { planGuests } from "./resources/guests";
 import { selfProvisioning } from "./resources/selfProvisioning";
+import { warn } from "../fleet/plan/resources/previewLog";
 
 const KEYS_EXPIRE =
   "p2p:selfProvisioning.keysExpire: has no effect without p2p:identity, because such start keys buy the fleet's secret";
@@ -16,8 +17,8 @@ export const rentalsFeature: Feature = async (start) => {
   const { guests, joining } = await planGuests(start);
   const isNew = Object.keys(previous.hosts).length === 0 || previous.identity?.mode === "required";
   const warning = guests && templateWarning(guests, previous.guests, isNew);
-  if (warning !== undefined && config.state === "present") void pulumi.log.warn(warning);
-  if (!joining && config.selfProvisioning?.keysExpire === false) void pulumi.log.warn(KEYS_EXPIRE);
+  if (warning !== undefined && config.state === "present") warn(warning);
+  if (!joining && config.selfProvisioning?.keysExpire === false) warn(KEYS_EXPIRE);
   let keys: Readonly<Record<string, unknown>> = {};
   return {
     extend: (wanted) => {

@@ -9,11 +9,12 @@ import { type CommonOutputs, type Feature, type FeatureRun } from "../fleet/reso
 import { textOf } from "../fleet/resources/secretText";
 import { accessTokenOf } from "../tunnels/feature";
 import { type Shared } from "../fleet/shard/resources/types";
+import { warn } from "../fleet/plan/resources/previewLog";
 
 export const shardFeature: Feature = ({ config, plan, part }, before = []) => {
   const { shard } = config;
   if (shard === null) return Promise.resolve({});
-  for (const fault of shardFaults(plan, config, pulumi.getStack())) void pulumi.log.warn(fault);
+  for (const fault of shardFaults(plan, config, pulumi.getStack())) warn(fault);
   const ownOnly = <T>(all: Readonly<Record<string, T>>): Record<string, T> =>
     Object.fromEntries(Object.entries(all).filter(([host]) => part.hosts.has(host)));
   return Promise.resolve({

@@ -17,11 +17,11 @@ export interface LiveDns extends DnsSettings {
   readonly withExitNode: readonly string[];
 }
 
-/** Describes each setting that differs from the wanted one, as in `nameservers 192.0.2.53 → 192.0.2.99`. */
+/** Describes each setting that differs, from its present to its wanted value, as in `nameservers 192.0.2.53 → 192.0.2.99`. */
 export function dnsDifferences(settings: DnsSettings, live: DnsSettings): string[] {
   return (Object.keys(settings) as (keyof DnsSettings)[]).flatMap((key) => {
     const [want, is] = [normalized(settings[key]), normalized(live[key])];
-    return want === is ? [] : [`${key} ${want} → ${is}`];
+    return want === is ? [] : [`${key} ${is} → ${want}`];
   });
 }
 

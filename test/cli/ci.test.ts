@@ -2,12 +2,15 @@ import { mkdtempSync, readFileSync, rmSync, writeFileSync } from "node:fs";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { headline, type PreviewResult, renderPreview } from "../../cli/ci/markdown";
-import { type Recap } from "../../components/fleet/report/report";
 import { run } from "../../lab/fleet/run";
 import { GitHubServer } from "./githubServer";
 import { root } from "./run";
+import { type ChangePlan } from "../../components/fleet/plan/types";
+import { type RunRecap } from "../../components/fleet/report/commits";
 
-const GREEN: Recap = {
+const IDLE: ChangePlan = { hosts: ["a", "b", "c"], leaving: [], entries: [], coveredNotes: [] };
+const GREEN: RunRecap = {
+  plan: IDLE,
   light: "green",
   reasons: [],
   voters: { declared: 3, effective: 3, quorum: 2, margin: 1 },
@@ -18,11 +21,15 @@ const GREEN: Recap = {
   paid: [],
   retry: null,
 };
-const DRIFT: Recap = {
+const DRIFT: RunRecap = {
   ...GREEN,
+  plan: {
+    ...IDLE,
+    entries: [{ section: "values", hosts: ["b"], name: "--port", text: "8770 → 8780" }],
+  },
   groups: [{ kind: "planned", detail: "service: active → failed", hosts: ["b"] }],
 };
-const DEAD: Recap = {
+const DEAD: RunRecap = {
   ...GREEN,
   light: "red",
   reasons: ["3 of 6 workers unreachable, 2 allowed"],
@@ -54,7 +61,6 @@ const result = (change: Partial<PreviewResult>): PreviewResult => ({
   code: 0,
   recap: GREEN,
   output: UNCHANGED,
-  changes: "",
   ...change,
 });
 
@@ -77,15 +83,14 @@ describe("the text for a pull request", () => {
   it("lists unreachable hosts and policy violations above the output", () => {
     const text = renderPreview("preview", result({ recap: DEAD, output: POLICIES, code: 1 }));
     const [above = ""] = text.split("<details>");
-    expect(above).toContain("| unreachable | 3 | x, y, z | no answer within 10 s |");
+    expect(above).toContain("unreachable x, y, z: no answer within 10 s");
     expect(above).toContain("b: no host key is pinned");
   });
 
   it("lists old and new values above the output", () => {
-    const changes = "b\n  --port: 8770 → 8780";
-    const text = renderPreview("preview", result({ recap: DRIFT, output: CHANGED, changes }));
+    const text = renderPreview("preview", result({ recap: DRIFT, output: CHANGED }));
     const [above = ""] = text.split("<details>");
-    expect(above).toContain(`**What changes**\n\n\`\`\`text\n${changes}\n\`\`\`\n`);
+    expect(above).toContain("Changed values:\n  b: --port: 8770 → 8780\n");
   });
 
   it("shows the error where there is no recap", () => {
@@ -119,13 +124,13 @@ describe("fleet ci", () => {
   /** Runs the command with a fake Pulumi that prints this output, writes this recap and exits with this code. */
   const ci = (
     args: string[],
-    { recap, output, code, changes }: PreviewResult,
+    { recap, output, code, events = "" }: PreviewResult & { events?: string },
     job: NodeJS.ProcessEnv | null = {},
   ) => {
     const pulumi = join(folder, "pulumi");
     writeFileSync(join(folder, "recap"), JSON.stringify(recap));
     writeFileSync(join(folder, "printed"), output);
-    writeFileSync(join(folder, "events"), changes === DELETED ? EVENT : "");
+    writeFileSync(join(folder, "events"), events);
     const leave = recap === null ? "" : `cat ${folder}/recap > "$P2P_PREVIEW_RECAP"\n`;
     const script = `#!/bin/sh\necho "$@" > ${folder}/args\ncat ${folder}/printed\n${leave}until [ "$1" = --event-log ]; do shift; done\ncat ${folder}/events > "$2"\nexit ${code}\n`;
     writeFileSync(pulumi, script, { mode: 0o755 });
@@ -151,15 +156,15 @@ describe("fleet ci", () => {
     for (let index = 0; index < 120; index += 1)
       github.addComment(request, `> <!-- fleet:preview:prod -->\n${index}`);
     request.comments.push(own as (typeof request.comments)[number]);
-    const red = result({ recap: DEAD, code: 1, changes: DELETED });
+    const red = { ...result({ recap: DEAD, code: 1 }), events: `${EVENT}\n{"cut off` };
     const second = await ci(["preview", "-s", "prod", "--", "--policy-pack", "p"], red);
     expect(second.code).toBe(1);
     expect(github.writes).toEqual(["POST issues/1/comments", `PATCH issues/comments/${own?.id}`]);
-    expect(request.comments.at(-1)?.body).toBe(renderPreview("preview", red));
+    expect(request.comments.at(-1)?.body).toContain(`Cannot be undone:\n  ${DELETED}\n`);
     expect(readFileSync(join(folder, "args"), "utf8")).toMatch(
       /^preview --suppress-outputs --non-interactive --color never --stack prod --event-log \S+ --policy-pack p\n$/,
     );
-    expect(readFileSync(join(folder, "summary.md"), "utf8")).toContain("red, no changes");
+    expect(readFileSync(join(folder, "summary.md"), "utf8")).toContain("red, 1 change outside");
   });
 
   it("after the merge, lists the differences from the reviewed preview", async () => {

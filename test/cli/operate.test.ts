@@ -214,6 +214,17 @@ describe("fleet rollback", () => {
     );
   });
 
+  it("names the command that goes back if the newest release has started nowhere", async () => {
+    const at = "2026-01-03T00:00:00Z";
+    const failed = { ...entry("d".repeat(40), at), outcome: "rolled-back" as const };
+    hosts.change("w2", { history: [failed] });
+    const { stdout } = await fleet("rollback", "--yes", "--stack", "prod");
+    expect(hosts.calls).toEqual([]);
+    expect(stdout).toContain(
+      "from commit ccccccc to bbbbbbb: npx fleet rollback v2 w1 --stack prod\n",
+    );
+  });
+
   it("keeps to --limit, which names no empty list and goes without names", async () => {
     for (const wrong of [
       ["--limit", ""],

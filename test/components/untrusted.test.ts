@@ -108,15 +108,14 @@ describe("a host's text in a comment", () => {
       code: 1,
       recap: null,
       output,
-      changes: "",
     });
     expect(comment).toContain("````text\na\n ```\n /merge\n <!-- fleet:review AAAA -->\n````");
   });
 
-  it("does not leave its code span where a long comment is cut", () => {
-    const recap = recapWith("@evil ".repeat(700), 19);
-    const comment = renderPreview("drift", { stack: "s", code: 1, recap, output: "", changes: "" });
-    expect(comment).toContain("(cut:");
-    expect(outsideCode(comment)).not.toContain("evil");
+  it("does not leave its code block where a long comment is cut", () => {
+    const recap = recapWith("@evil ".repeat(7000), 19);
+    const comment = renderPreview("drift", { stack: "s", code: 1, recap, output: "" });
+    expect(comment).toContain("(npx fleet preview shows the rest)");
+    expect(comment.replace(/^```text\n[^]*?^```$/gm, "")).not.toContain("evil");
   });
 });

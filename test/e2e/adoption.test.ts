@@ -71,9 +71,9 @@ withSharedLab("a running fleet", { hosts, voters: ["h1", "h2"] }, (lab) => {
   it("is taken over by `up`, and the old unit stays disabled", async () => {
     expect(await fleet.pulumi("config", "set", "p2p:takeover", "true")).toMatchObject({ code: 0 });
     const { stdout } = await fleet.pulumi("preview", "--diff");
-    expect(stdout).toContain("10.77.0.12:8770 → 10.77.0.99:8770");
+    expect(stdout).toContain("10.77.0.99:8770 → 10.77.0.12:8770");
     expect(stdout).toContain(
-      "disabled, without stopping model-copier.service → competes for the daemon",
+      "competes for the daemon → disabled, without stopping model-copier.service",
     );
     expect(stdout).not.toContain("planted-token");
     const processes = `systemctl show --value -p MainPID ${OTHERS}`;

@@ -163,6 +163,14 @@ for (const [title, start, obstacle] of [
         expect(await world.stack.pending()).toEqual([]);
       });
 
+      it("report the values that they run, which a plan starts from", async () => {
+        const { stack } = world;
+        stack.settings["env"] = { THREADS: "2" };
+        const { said } = await stack.preview();
+        delete stack.settings["env"];
+        expect(said).toContain("Changed values: h2: THREADS: (not set) → 2 Fleet:");
+      });
+
       it("refuse a command whose details were not staged", async () => {
         const request = JSON.stringify({ state: "present", node: "h2", details: "0".repeat(16) });
         expect(

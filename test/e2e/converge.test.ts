@@ -212,13 +212,11 @@ journalctl --sync`,
     expect(preview.stdout).toContain("-# by hand");
     expect(preview.stdout).toContain("-# in the copy");
     expect(preview.stdout).toMatch(
-      /"\/opt\/ringrift-p2p\/releases\/[0-9a-f]{16}\/run mode: 0644 root"/,
+      /\/opt\/ringrift-p2p\/releases\/[0-9a-f]{16}\/run mode: 0644 root/,
     );
-    expect(preview.stdout).toMatch(
-      /a\.conf\s*: \[\n.*"absent → overrides the unit"\n.*\n.*"-Nice=5"/,
-    );
-    expect(preview.stdout).toMatch(/service\s*: "running → (stopped|failed)/);
-    expect(preview.stdout).toMatch(/import psutil\s*: "works → ModuleNotFoundError/);
+    expect(preview.stdout).toMatch(/a\.conf: removed\n.*\n +-Nice=5/);
+    expect(preview.stdout).toMatch(/service: (stopped|failed).* → running/);
+    expect(preview.stdout).toMatch(/import psutil: ModuleNotFoundError.* → works/);
     const steps = await fleet.onBothEngines(() => fleet.steps());
     expect(steps.map(({ op, urn }) => `${op} ${urn.split("::").at(-1)}`)).toEqual([
       "update c1-activate",

@@ -42,11 +42,19 @@ it("ships a branch", async () => {
   const [before, words] = [file(), ["deploy", "trial", "--yes", "--stack", "lab"]];
   expect(await stack.command(...words)).toMatchObject({
     code: 0,
-    stdout: expect.stringMatching(/adds 1 commit[^]*Deployed trial \(\w+\) to all 3 hosts/),
+    stdout: expect.stringMatching(
+      /^Plan: [^]*adds 1 commit.*\n.*Second\nFleet: green\n(Note: .*\n(  .*\n)*)*\nDeployed trial \(\w+\) to all 3 hosts/,
+    ),
   });
   expect(file()).toBe(before.replace(stack.first, commit));
   expect(commits()).toEqual([commit, commit, commit]);
 }, 600_000);
+
+soakIt("explains a typing error in --limit in a few lines", async () => {
+  const { code, stderr } = await stack.command("deploy", "--limit", "g11", "--stack", "lab");
+  expect([code, stderr]).toEqual([2, expect.stringContaining("--limit matches no host")]);
+  expect(stderr.split("\n").length).toBeLessThan(8);
+});
 
 soakIt("shows the plan of each documented command, and changes nothing", async () => {
   stack.repository.commit("Second", "trial");

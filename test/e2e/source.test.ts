@@ -172,7 +172,7 @@ ls /usr/lib/python3.11/EXTERNALLY-MANAGED; python3 -m pip --version`,
     await fleet.on("h1", `mv ${setting} /root; /usr/sbin/needrestart`);
     expect(await fleet.startTimes(["h1"])).not.toEqual(before);
     const preview = await fleet.pulumi("preview", "--diff");
-    expect(preview.stdout).toMatch(new RegExp(`${setting}\\s*: "as written → absent"`));
+    expect(preview.stdout).toMatch(new RegExp(`${setting}: absent → as written`));
   });
 
   soakIt("only lists differing versions when no source is set", async () => {

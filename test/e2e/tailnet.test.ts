@@ -195,7 +195,7 @@ onLab(title, () => {
       (await fleet.on("h2", "/opt/ringrift-p2p/bin/tailscale status --json")).includes("elsewhere");
     expect(await until(knows, 300_000, 500)).toBe(true);
     const preview = await fleet.pulumi("preview", "--diff");
-    expect(both(preview)).toContain("tailnet login: joined → logged out (NeedsLogin)");
+    expect(both(preview)).toContain("tailnet login: logged out (NeedsLogin) → joined");
     expect(both(preview)).toMatch(/the tailnet calls it elsewhere\.\S+, not h2:/);
     await rename("");
     const healed = await fleet.mustUp();
@@ -359,7 +359,7 @@ onLab(title, () => {
     await fleet.on("h3", "systemctl daemon-reload; systemctl start ringrift-p2p-tailscaled");
     fleet.edit(["hosts", "h3", "status"], "ready");
     expect(both(await fleet.pulumi("preview", "--diff"))).toContain(
-      "its own → copied with another machine's disk",
+      "copied with another machine's disk → its own",
     );
     await fleet.mustUp();
     const { h2, h3 } = await tailnet.devices();

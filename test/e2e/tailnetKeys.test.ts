@@ -55,7 +55,7 @@ const title = `a tailnet with joined hosts${why === null ? "" : ` (skipped here:
     const set = await ask<object>(DNS);
     const nameservers = [{ address: "192.0.2.53" }, { address: "192.0.2.99" }];
     await stack.tailnet.request("POST", DNS, JSON.stringify({ ...set, nameservers }));
-    expect(await up()).toContain("nameservers 192.0.2.53 → 192.0.2.53,192.0.2.99");
+    expect(await up()).toContain("nameservers 192.0.2.53,192.0.2.99 → 192.0.2.53");
     expect(await ask(DNS)).toEqual(set);
   });
 

@@ -205,7 +205,7 @@ onLab(title, () => {
   it("removes hosts and their devices from the tailnet when it is turned off", async () => {
     settings({ enabled: false });
     expect(both(await fleet.pulumi("preview", "--diff"))).toContain(
-      "none → joined as c1.lab.ts.net",
+      "joined as c1.lab.ts.net → none",
     );
     await fleet.mustUp();
     expect(Object.keys(await tailnet.devices())).toEqual(["x1"]);

@@ -75,6 +75,7 @@ interface Key {
       expect(await stack.mustUp()).toMatch(NOTHING);
       const preview = await stack.pulumi("preview", "--expect-no-changes");
       expect([preview.code, preview.code === 0 ? "" : both(preview)]).toEqual([0, ""]);
+      expect(preview.stdout).toContain("Plan: no changes");
     };
 
     it("replaces a saved policy that allows everything only when configured", async () => {
@@ -101,9 +102,9 @@ interface Key {
       // The default policy, without any of our rules.
       await ask("POST", "/acl", ALLOWS_ALL);
       const preview = both(await stack.pulumi("preview"));
-      expect(preview).toContain("searchPaths lab.example → none");
+      expect(preview).toContain("searchPaths none → lab.example");
       expect(preview).toContain("split DNS for corp.example, more.example");
-      expect(preview).toMatch(/Acl tailnet-policy.*update/);
+      expect(preview).toMatch(/Outside the hosts:[^]*Acl tailnet-policy: updated\n +acl:/);
       await stack.mustUp();
       expect(await dns()).toEqual(edited);
       expect(await ask("GET", "/acl")).toContain("tcp:8770");
@@ -123,7 +124,7 @@ interface Key {
       await ask("POST", "/dns/configuration", "{}");
       const preview = await must("preview", "--save-plan", plan());
       expect(preview).toMatch(/vast-nodes-\S+ was revoked or deleted/);
-      expect(preview).toContain("searchPaths lab.example → none");
+      expect(preview).toContain("searchPaths none → lab.example");
       await must("up", "--yes", "--skip-preview", "--plan", plan());
       expect(await ask("GET", "/acl")).toContain(THEIR_RULE);
       expect(await ask("GET", "/acl")).toContain("tcp:8770");

@@ -203,8 +203,7 @@ onLab(title, () => {
       });
       expect(comment).toContain("### Fleet `prod`: 3 hosts to change\n");
       // For the other host, this is a change of a peer's port.
-      expect(comment).toMatch(/\| planned \| 1 \| h2 \| .*firewall, release, /);
-      expect(comment).toMatch(/^h2\n(?: {2}.*\n)*? {2}--port, .*: 8770 → 8780\n/m);
+      expect(comment).toMatch(/^ {2}h2:\n(?: {4}.*\n)*? {4}--port: 8770 → 8780\n/m);
       expect(code).toBe(0);
     });
 
@@ -213,7 +212,7 @@ onLab(title, () => {
         for (const host of DEAD) project.edit(INVENTORY, ["hosts", host, "p2p_enabled"], true);
       });
       expect(comment).toContain("### Fleet `prod`: red, ");
-      expect(comment).toMatch(/\| unreachable \| 3 \| h4, h5, h6 \| unreachable: no route to it /);
+      expect(comment).toMatch(/unreachable h4, h5, h6: no route to it /);
       expect(code).toBe(1);
     });
 

@@ -30,8 +30,8 @@ describe.each(engines)("D the output for 50 hosts, on $name", (engine) => {
     const changed = ["gpu-12", "gpu-24", "gpu-36"];
     for (const host of changed) fleet.down.add(host);
     for (const [args, kind, summary] of [
-      [["preview", "--stack", "lab"], "planned", "start"],
-      [["up", "--stack", "lab", "--yes"], "Time: .*\nchanged", "started"],
+      [["preview", "--stack", "lab"], "planned", ""],
+      [["up", "--stack", "lab", "--yes"], "Time: .*\nchanged", " +started\n"],
     ] as const) {
       const { code, stdout, stderr } = await fleet.fleet(...args);
       expect([code, stderr]).toEqual([0, expect.any(String)]);
@@ -41,7 +41,7 @@ describe.each(engines)("D the output for 50 hosts, on $name", (engine) => {
       // The summary is the end of the output.
       expect(stdout.slice(stdout.indexOf("\nFleet: "))).toMatch(
         new RegExp(
-          `^\nFleet: green\nVoters: .*\nLeader: .*\nVersion: .*\n${kind} +3 ${changed.join(", ")}\n +${summary}\nhealthy +47 .*\n`,
+          `^\nFleet: green\nVoters: .*\nLeader: .*\nVersion: .*\n${kind} +3 ${changed.join(", ")}\n${summary}healthy +47 .*\n`,
         ),
       );
     }

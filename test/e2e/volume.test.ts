@@ -62,7 +62,7 @@ onLab(title, () => {
     const own = await folderOf("c2");
     await fleet.on("c2", `rm ${own}/ssh/ssh_host_ed25519_key`);
     const preview = await fleet.pulumi("preview", "--diff");
-    expect(preview.stdout).toContain(`"kept in ${own} → another set is kept"`);
+    expect(preview.stdout).toContain(`another set is kept → kept in ${own}`);
     expect(await fleet.mustUp()).toMatch(/Resources:\n\s+~ 1 updated\n/);
     expect(await settled()).toBe(0);
   });

@@ -13,6 +13,7 @@ import { VENV_PYTHON } from "../../components/host/names";
 import { factsInOrder } from "../components/host/facts";
 import { SOUND_HOST } from "../soundHost";
 import { LOCK, type SimulatedHost, TRAINING } from "./host";
+import { installedFrom } from "../../components/host/facts/installed";
 
 /** The rest of the fleet, as far as a daemon sees it. */
 export interface Surroundings {
@@ -136,6 +137,7 @@ function releaseFacts(host: SimulatedHost, around: Surroundings): object {
       ...{ requires: requiredToken(active.release), goodCommit: commitOf(active.release) },
       failed: host.failed.filter(({ digest }) => digest !== active.digest),
     },
+    installed: installedFrom(prepared, active.release),
     teamServices: Object.fromEntries(services),
     runningJobs: fault === "training" ? [TRAINING] : [],
     ...daemonFacts(host, sound, around),

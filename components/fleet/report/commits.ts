@@ -2,6 +2,7 @@
 
 import { type StepTimes } from "./progress";
 import { type Recap } from "./report";
+import { type ChangePlan } from "../plan/types";
 
 export interface HostCommit {
   readonly host: string;
@@ -9,16 +10,22 @@ export interface HostCommit {
   readonly commit: string | null;
   /** What `up` would do to its daemon. Only a preview has a value other than null. */
   readonly daemon: "start" | "restart" | null;
-  /** The jobs that this would end, in words; empty if there are none. */
-  readonly endedJobs: string;
+  /** The commit of its checkout, if that is another one, as after a pull by hand or before a takeover. */
+  readonly checkout?: string;
+  /** The commit that the stack's state has, if the host could not be probed. */
+  readonly stored?: string;
+  /** The probe has found it in the middle of a switch to another release. */
+  readonly isSwitching?: true;
 }
 
-/** Adds the commits and the times to the recap. The stack's outputs lack them, because they differ in every run. */
+/** Adds the plan, the commits and the times to the recap. The stack's outputs lack them, because they differ in every run. */
 export interface RunRecap extends Recap {
   /** The commit that the program was given; null without `p2p:source`. */
   readonly wanted?: string | null;
   /** Every host that the run may log in to, and that is meant to run a daemon. */
   readonly commits?: readonly HostCommit[];
+  /** Says what `up` would do. Only a preview has it. */
+  readonly plan?: ChangePlan;
   /** Where the time went. Only an update that had work on a host has it. */
   readonly times?: StepTimes;
 }

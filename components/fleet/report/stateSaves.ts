@@ -32,6 +32,6 @@ export function adviseOnSaves(
   if (environment["PULUMI_ENGINE"] === "embedded") return undefined;
   return (
     `${changing} hosts will change, and Pulumi saves the whole state twice for each. Where the program has no other resources, ` +
-    "`npx fleet up` saves it once, and needs much less time and memory (docs/reference/scale.md#size-of-the-state)"
+    `\`npx fleet up\` saves it once, as \`${SAVE_ONCE}=true pulumi up\` does, and needs much less time and memory (docs/reference/scale.md#size-of-the-state)`
   );
 }

@@ -35,6 +35,7 @@ import { keepHeapSmaller } from "./smallerHeap";
 import { onOwnMachines } from "../membership/resources/tasks";
 import { makeTask } from "./tasks";
 import { selfManagedVoters } from "../../../hosts/plan/selfManaged";
+import { warn, withPreviewLog } from "../plan/resources/previewLog";
 
 /** Every host's goal, and what the probe found there. */
 interface Found {
@@ -56,8 +57,8 @@ export function convergeFleet(
   planned = planInventory(config),
   connector?: Connector,
 ): Promise<CommonOutputs> {
-  const runWith = async (chosen: Connector) =>
-    converge(await beginRun(config, planned, chosen), features);
+  const runWith = (chosen: Connector) =>
+    withPreviewLog(async () => converge(await beginRun(config, planned, chosen), features));
   if (connector) return runWith(connector);
   reportWaitsTo((message) => void pulumi.log.info(message));
   // A preview has only one command for most hosts, so it gains nothing from agents that stay.
@@ -179,13 +180,11 @@ function withoutSplit(tasks: readonly Task[], partial: PartialRun): readonly Tas
 }
 
 /**
- * Limits the heap if many hosts change, and advises in a preview how to save the state less often.
+ * Limits the heap if many hosts change, and advises how to save the state less often.
  * @param changing the number of hosts that the run will change
  */
 function prepareForMany(changing: number): void {
   if (changing >= MANY_HOSTS) keepHeapSmaller();
-  // In an update it is too late for advice.
-  if (!pulumi.runtime.isDryRun()) return;
   const advice = adviseOnSaves(changing, pulumi.getOrganization(), process.env);
   if (advice !== undefined) void pulumi.log.info(advice);
 }
@@ -212,6 +211,7 @@ function rolloutOptions(
     runStart: isWriting ? now : undefined,
     connector,
     commandRunner: config.commandRunner,
+    showInputs: config.showInputs,
     allowQuorumLoss: config.allowQuorumLoss,
     keepsQuorum: isUnattended() && !plan.failover,
     stateFormat: previous.stateFormat,
@@ -237,11 +237,10 @@ const NOT_PROBED: ProbeResult = {
 /** Logs the inventory's errors and warnings, equal ones only once. `fleet check` shows all findings. */
 function reportFindings({ findings }: Inventory, config: FleetConfig, plan: FleetPlan): void {
   const serious = findings.filter(({ severity }) => severity !== "info");
-  for (const line of summarizeFindings(serious, config.inventory)) void pulumi.log.warn(line);
+  for (const line of summarizeFindings(serious, config.inventory)) warn(line);
   const { mistakes, matchesNone } = strayNames(config, plan);
   if (matchesNone) throw new InventoryRunError(mistakes.join("\n"));
-  for (const line of mistakes) void pulumi.log.warn(line);
-  if (config.inventoryCopy === "whole") void pulumi.log.warn(WHOLE_COPY);
-  if (!config.probe)
-    void pulumi.log.warn("p2p:probe is off: hosts are not probed, and drift is not detected");
+  for (const line of mistakes) warn(line);
+  if (config.inventoryCopy === "whole") warn(WHOLE_COPY);
+  if (!config.probe) warn("p2p:probe is off: hosts are not probed, and drift is not detected");
 }

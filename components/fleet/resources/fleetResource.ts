@@ -23,6 +23,7 @@ import {
   stackState,
 } from "./stackRun";
 import { registerProviders, registerUnchanged } from "./unchanged";
+import { ResourceSteps } from "../plan/resources/resourceSteps";
 
 export interface FleetRequest {
   readonly source: () => Promise<ConfigSource | UnknownArguments>;
@@ -55,6 +56,7 @@ export class FleetResource extends pulumi.ComponentResource {
     const prepared = prepare(names, request);
     /** Maps `pathInFleet` of each resource that moves to its URN in the state. */
     const moved = new Map<string, string>();
+    const steps = new ResourceSteps(name);
     const formerUrn = prepared.then(
       ({ placement }) => placement.urn ?? NO_ALIAS,
       () => NO_ALIAS,
@@ -67,12 +69,12 @@ export class FleetResource extends pulumi.ComponentResource {
       {
         ...opts,
         aliases: [...(opts.aliases ?? []), formerUrn],
-        transformations: [aliasing(moved), ...(opts.transformations ?? [])],
+        transformations: [aliasing(moved), steps.transformation, ...(opts.transformations ?? [])],
       },
     );
     // An inline program would otherwise end during the probe, and the engine would delete the fleet's resources.
     const release = pulumi.runtime.rpcKeepAlive();
-    this.#result = this.#run(prepared, request, moved)
+    this.#result = this.#run(prepared, request, moved, steps)
       .catch((error: unknown) => {
         preventDeletions();
         throw withoutStack(error);
@@ -93,6 +95,7 @@ export class FleetResource extends pulumi.ComponentResource {
     prepared: Promise<Prepared>,
     { features, connector }: FleetRequest,
     moved: Map<string, string>,
+    steps: ResourceSteps,
   ): Promise<CommonOutputs | undefined> {
     const { placement, work } = await prepared;
     const { prefix, hasSelfReference } = placement;
@@ -118,6 +121,7 @@ export class FleetResource extends pulumi.ComponentResource {
       prefix,
       lastOutputs: placement.outputs,
       nonce: nextNonce(resources),
+      plannedSteps: () => steps.planned(resources),
     };
     const outputs = await convergeFleet(
       { ...work.config, scope },

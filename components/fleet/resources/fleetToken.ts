@@ -1,6 +1,5 @@
 /** Decides which cluster token each daemon has to require in a run, and warns of what a change means. */
 
-import * as pulumi from "@pulumi/pulumi";
 import { ConfigError, type FleetConfig } from "./config";
 import { matchesLimit } from "../limit";
 import { decideToken, type TokenDecision, type TokenHolder } from "../token";
@@ -14,6 +13,7 @@ import { type ActivateSpec } from "../../host/spec";
 import { keyedSecret } from "./secretText";
 import { type HostGoal, type GoalOptions, withTokens } from "./goals";
 import { listenOf } from "./warnings";
+import { warn } from "../plan/resources/previewLog";
 
 /**
  * Returns the fleet's cluster token with its digest, or null if none is set.
@@ -63,7 +63,7 @@ export function settleToken(
   const { token, config } = options;
   const wanted = config.requireAuth ? (token?.digest ?? null) : null;
   const decision = decideToken(wanted, tokenHolders(goals, probes, token?.digest ?? "", config));
-  for (const note of tokenNotes(decision, config)) void pulumi.log.warn(note);
+  for (const note of tokenNotes(decision, config)) warn(note);
   const atOnce = decision.change === "at once";
   const { required, missing } = decision;
   if ([...required.values()].every((digest) => digest === wanted))

@@ -20,6 +20,8 @@ export interface Runner {
   readonly connector: Pick<Connector, "runPhase" | "disarm">;
   /** `p2p:commandRunner`. @default "program" */
   readonly commandRunner?: "program" | "plugin";
+  /** `p2p:showInputs`. @default false */
+  readonly showInputs?: boolean;
 }
 
 export interface Call {

@@ -110,7 +110,7 @@ function endOf(
   };
 }
 
-function changeOf(task: Task, restarts: boolean): HostChange {
+export function changeOf(task: Task, restarts: boolean): HostChange {
   const { prepare, secrets, join, activate, facts } = task;
   const wanted = activate.spec.state === "present" ? commitOf(activate.spec.release) : null;
   // Somebody may have pulled or committed since the last release.
@@ -144,12 +144,12 @@ function isOver(note: string, { secrets }: TaskResult): boolean {
 }
 
 /** Removes host-specific paths, so that the same change on two hosts has the same text. */
-function withoutPaths(name: string, { prepare: { spec } }: Task): string {
+export function withoutPaths(name: string, { prepare: { spec } }: Task): string {
   if (spec.state === "absent") return name;
   return name.replace(`${spec.aiServicePath}/`, "<ai-service>/");
 }
 
-/** Lists the names of what `up` would change. The resources' diff has the old and new values. */
+/** Lists the names of what `up` would change. The plan has the old and new values. */
 function driftOf(decisions: readonly CommandDecision[], task: Task): string {
   const drift = decisions.flatMap((decision) => (decision.kind === "needed" ? decision.drift : []));
   return [...new Set(drift.map(({ what }) => withoutPaths(what, task)))].join(", ");

@@ -31,6 +31,8 @@ export interface HostOutput {
   readonly detail: string;
   /** Digest of the release that was last seen healthy; null where unknown. */
   readonly release: string | null;
+  /** The commit that it was last seen to run; null if that is unknown, and left out before 0.6.0. */
+  readonly commit?: string | null;
   /** What the last probe found on the host, kept for the next run. It is null if the host was never probed. */
   readonly machine: Machine | null;
   /** Whether our daemon was installed there, and the host has not left; omitted for a healthy host. */

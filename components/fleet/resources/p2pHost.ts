@@ -187,6 +187,8 @@ export class P2pHost {
     decision: CommandDecision,
   ): command.remote.Command {
     const isReplaced = this.replacesInputs && (phase === "prepare" || phase === "activate");
+    // The plan shows what changes. Only a preview has the option, so that the state does not store it for every command.
+    const isHidden = pulumi.runtime.isDryRun() && !this.runner.showInputs;
     const resource = new command.remote.Command(
       name,
       {
@@ -204,7 +206,7 @@ export class P2pHost {
         hooks: steps().hooks,
         // Only a command with work to do may change: see components/fleet/commandDecision.ts.
         ignoreChanges: decision.kind === "needed" || isReplaced ? [] : ["*"],
-        ...(isReplaced ? { hideDiffs: ["stdin"] } : {}),
+        ...(isReplaced || isHidden ? { hideDiffs: ["stdin"] } : {}),
         ...(phase === "join" ? { additionalSecretOutputs: ["stdin"] } : {}),
       },
     );

@@ -2,21 +2,45 @@ import { writeFileSync } from "node:fs";
 import * as pulumi from "@pulumi/pulumi";
 import { recapVariable, wantsDetails } from "../report/recapFile";
 import { type RunRecap } from "../report/commits";
-import { renderText } from "../report/text";
 import { type Scope } from "./scope";
 import { stackRun } from "./stackRun";
+import { wrap } from "../../columns";
+import { renderRun } from "../plan/outlook";
+import { counted } from "../plan/text";
+import { groupBy } from "../report/groupBy";
+import { hostList } from "../report/hostList";
+import { type CommonOutputs } from "./feature";
 
 /** The recap has this fixed number of columns, because the program does not know the terminal's width. */
 const WIDTH = 96;
+const SHOWN_ITEMS = 8;
 
 /** Writes the recap to the file that `fleet up` has named. Without one, or with several fleets, it is logged. */
-export function writeRecap(recap: RunRecap, { parent }: Scope): void {
+export function writeRecap(recap: RunRecap, outputs: CommonOutputs, { parent }: Scope): void {
   const file = process.env[recapVariable(pulumi.runtime.isDryRun() ? "preview" : "up")];
   const isOnly = stackRun().names.size <= 1;
-  if (file && isOnly) writeFileSync(file, JSON.stringify(recap), { mode: 0o600 });
-  else
-    void pulumi.log.info(
-      renderText(recap, WIDTH, undefined, wantsDetails()),
-      isOnly ? undefined : parent,
-    );
+  if (file && isOnly) return writeFileSync(file, JSON.stringify(recap), { mode: 0o600 });
+  const text = renderRun(recap, WIDTH, undefined, wantsDetails());
+  const read = pulumi.runtime.isDryRun() ? [] : outputLines(outputs);
+  void pulumi.log.info(text + read.join("\n"), isOnly ? undefined : parent);
+}
+
+/** Returns the outputs that people read, in a few lines. Pulumi would take a line for each item, so it only names them. */
+function outputLines({ hosts, voters, peers }: CommonOutputs): string[] {
+  const commits = groupBy(
+    Object.values(hosts).flatMap(({ commit }) => commit ?? []),
+    (commit) => commit,
+    ([commit], alike) => `${commit.slice(0, 7)} on ${counted(alike.length, "host")}`,
+  );
+  const isForwarded = peers.some((address) => address.startsWith("127."));
+  const reach = isForwarded ? " (these addresses work only on the fleet's hosts)" : "";
+  const lines = [
+    ...(commits.length > 0 ? [`commit: ${hostList(commits, SHOWN_ITEMS)}`] : []),
+    `voters: ${hostList(voters, SHOWN_ITEMS)}`,
+    `peers: ${hostList(peers, SHOWN_ITEMS)}${reach}`,
+  ];
+  return [
+    "From the outputs (npx fleet outputs prints all):",
+    ...lines.flatMap((line) => wrap(line, WIDTH, "  ", "    ")),
+  ];
 }

@@ -40,6 +40,12 @@ import { type Task, type TaskResult } from "../rollout/resources/rollout";
 import { shownAction } from "../../../hosts/plan/selfManaged";
 import { hasWork } from "./stage";
 import { failRun, logError } from "./stackRun";
+import { makePlan } from "../plan/resources/makePlan";
+import { missingCommitNotices } from "../plan/resources/missingCommit";
+import { announcedChanges, logWarnings } from "../plan/resources/previewLog";
+import { stepEntries } from "../plan/steps";
+import { type ChangePlan } from "../plan/types";
+import { type HostCommit } from "../report/commits";
 
 export interface FleetEnd extends RunEnd {
   readonly outcomes: readonly Outcome[];
@@ -112,7 +118,7 @@ export async function report(
   const judgement = judgeRun(
     outcomes,
     start,
-    [...notices, ...retryNotices(end), ...problems],
+    [...notices, ...retryNotices(end), ...(await missingCommitNotices(start, end)), ...problems],
     alive,
   );
   const recap = makeRecap({
@@ -129,21 +135,38 @@ export async function report(
     selfManaged: [...(end.members?.keys() ?? [])],
     notices: notices.flatMap(({ light, reason }) => (light === "green" ? [reason] : [])),
   });
-  const commits = hostCommits(end, outcomes, config.rollout.endJobs);
+  const commits = hostCommits(end, outcomes, previous.hosts);
   const hasChanged = !pulumi.runtime.isDryRun() && [...tasks.values()].some(hasWork);
   const wanted = config.source?.commit ?? null;
-  writeRecap({ ...recap, wanted, commits, ...(hasChanged && { times }) }, config.scope);
-  return features.outputs(end, {
+  const outputs = await features.outputs(end, {
     ...planOutputs(plan, inventory, features.addresses(end)),
     exposed: exposedHosts(plan, tasks),
     plannedVoters: { declared: plan.voters.declared, effective: plan.voters.effective },
     ...(previous.stateFormat === 2 ? { stateFormat: 2 } : {}),
     writtenBy: THIS_VERSION,
-    hosts: hostOutputs(plan, outcomes, tasks, previous.machines),
+    hosts: hostOutputs(plan, outcomes, tasks, previous.machines, commits),
     debt,
     recap,
     report: renderMarkdown(recap),
   });
+  const planned = pulumi.runtime.isDryRun() && { plan: await endPreview(start, end, outputs) };
+  const whole = { ...recap, ...planned, wanted, commits, ...(hasChanged && { times }) };
+  writeRecap(whole, outputs, config.scope);
+  return outputs;
+}
+
+/** Makes a preview's plan, and logs the warnings that neither the plan nor the recap has. */
+async function endPreview(
+  start: RunStart,
+  end: FleetEnd,
+  outputs: CommonOutputs,
+): Promise<ChangePlan> {
+  const steps = (await start.config.scope.plannedSteps?.()) ?? [];
+  const outside = [...announcedChanges(), ...steps.flatMap(stepEntries)];
+  const plan = makePlan(start, end, outputs, outside);
+  const values = plan.entries.flatMap(({ name, text }) => (name ? `${name}: ${text}` : []));
+  logWarnings(end.outcomes, [...plan.coveredNotes, ...values]);
+  return plan;
 }
 
 function trialsOf({ tasks, results }: RunEnd): Trial[] {
@@ -200,6 +223,7 @@ function hostOutputs(
   outcomes: readonly Outcome[],
   tasks: ReadonlyMap<string, Task>,
   machines: PreviousRun["machines"],
+  commits: readonly HostCommit[],
 ): FleetOutputs["hosts"] {
   return Object.fromEntries(
     outcomes.map(({ host, provider, kind, detail }) => {
@@ -207,6 +231,7 @@ function hostOutputs(
       const task = tasks.get(host);
       const isWell = kind === "healthy" || kind === "changed";
       const release = task?.activate.spec;
+      const known = commits.find((one) => one.host === host);
       return [
         host,
         {
@@ -216,6 +241,7 @@ function hostOutputs(
           state: isWell ? "healthy" : kind,
           detail: isWell ? "" : detail,
           release: isWell && release?.state === "present" ? release.digest : null,
+          commit: known?.commit ?? known?.checkout ?? known?.stored ?? null,
           machine: task?.facts ? machineOf(task.facts) : (machines[host] ?? null),
         },
       ];

@@ -4,6 +4,7 @@ import * as pulumi from "@pulumi/pulumi";
 import { valueOf } from "./commandResult";
 import { type Outputs } from "../record";
 import { textOf } from "./secretText";
+import { type PlannedStep } from "../plan/steps";
 
 export interface Scope {
   /** The fleet's component, from which resources inherit providers and other options. */
@@ -14,6 +15,8 @@ export interface Scope {
   readonly lastOutputs: Outputs;
   /** Resources that have work in this run get this value among their inputs, so that the engine sees a change. */
   readonly nonce: string;
+  /** Returns a preview's steps for the fleet's resources outside the hosts. @default none */
+  readonly plannedSteps?: () => Promise<readonly PlannedStep[]>;
 }
 
 /** This scope is directly below the stack, and has no earlier run. */

@@ -116,7 +116,7 @@ export function joinWarnings(decision: CommandDecision, facts: Facts): string[] 
   const drift = decision.kind === "needed" && isReported ? decision.drift : [];
   return [
     ...(decision.kind === "waiting" && decision.cause === "held" ? [decision.why] : []),
-    ...drift.map(({ what, want, is }) => `${what}: ${want} → ${is}`),
+    ...drift.map(({ what, want, is }) => `${what}: ${is} → ${want}`),
     ...tailnetNotes(facts),
   ];
 }

@@ -73,6 +73,10 @@ export const SETTINGS = z.object({
     description:
       "Who runs a host's commands: this program over its own SSH connections, or the `command` plugin. The plugin waits for no training, and a lost session fails its run.",
   }),
+  showInputs: flag(false).meta({
+    description:
+      "Show the changes of the commands' `stdin` in `pulumi preview --diff`. They are hidden by default, because the plan says what changes.",
+  }),
   allowQuorumLoss: flag(false).meta({
     description:
       "Restart voters even if that breaks the quorum. `P2P_ALLOW_QUORUM_LOSS` sets it for one run.",

@@ -16,6 +16,7 @@ import { jobsFact } from "./jobs";
 import { firewall, pathsFact, tailnetFact } from "./network";
 import { alteration, fileFact, service, support, tool } from "./service";
 import { count, lines, list, record, text } from "../../untrusted";
+import { installedFact } from "./installed";
 
 export { tailnetFact };
 
@@ -143,6 +144,7 @@ export const factsSchema = z.object({
     /** A switch is under way, or was interrupted. */
     unfinished: z.boolean().optional(),
   }),
+  installed: installedFact,
   files: record(fileFact, 64),
   /**
    * Has each secret file's keyed digest as it was given when the file was written, or null if the file has changed

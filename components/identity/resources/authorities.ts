@@ -9,6 +9,7 @@ import { type Authority, authorityOf } from "../certificates";
 import { secretLines, whyUnusableSecret } from "../keys";
 import { type ActiveMode } from "../../fleet/state/identity";
 import { decideMode } from "../mode";
+import { warn } from "../../fleet/plan/resources/previewLog";
 
 export interface Authorities {
   readonly mode: ActiveMode;
@@ -41,7 +42,7 @@ async function open({ config, previous }: Start): Promise<Authorities | { readon
   });
   if ("error" in decision) throw new ConfigError(decision.error);
   if (decision.note !== undefined) void pulumi.log.info(decision.note);
-  if (decision.warning !== undefined) void pulumi.log.warn(decision.warning);
+  if (decision.warning !== undefined) warn(decision.warning);
   if (decision.mode === "off" || !identitySecret) return { mode: "off" };
   const text = await textOf(identitySecret);
   const why = whyUnusableSecret(text, fleetSecret && (await textOf(fleetSecret)));

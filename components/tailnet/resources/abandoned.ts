@@ -12,6 +12,7 @@ import { devicesOfLeftHost } from "../leftDevices";
 import { type KnownDevices } from "../../fleet/state/tailnet";
 import { tailnetApi } from "./settings";
 import { type FleetConfig } from "../../fleet/resources/config";
+import { announce } from "../../fleet/plan/resources/previewLog";
 
 /** @returns the devices that a later run has to delete */
 export async function deleteAbandonedDevices(
@@ -68,7 +69,7 @@ async function deleteDevices(
   const hosts = Object.keys(left).join(", ");
   if (hosts === "") return {};
   if (pulumi.runtime.isDryRun()) {
-    void pulumi.log.info(`tailnet: up deletes the devices of ${hosts}`);
+    announce(`tailnet: up deletes the devices of ${hosts}`, "irreversible");
     noteOwnWork();
     return {};
   }

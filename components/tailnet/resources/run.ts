@@ -27,6 +27,7 @@ import { tailnetWarnings } from "./warnings";
 import { tailnetApi } from "./settings";
 import { resourcesOf } from "../../fleet/placement";
 import { logError, stackState } from "../../fleet/resources/stackRun";
+import { warn } from "../../fleet/plan/resources/previewLog";
 
 /** Outputs besides those of the hosts. */
 export interface TailnetOutputs {
@@ -208,8 +209,7 @@ export class TailnetRun {
     const note = isKept ? keptDnsNote(dns) : undefined;
     if (note !== undefined) void pulumi.log.info(note, this.tailnet);
     const snapshot = { context, api, survey, decision, asked, dns };
-    for (const text of tailnetWarnings(snapshot, tasks, tags))
-      void pulumi.log.warn(text, this.tailnet);
+    for (const text of tailnetWarnings(snapshot, tasks, tags)) warn(text, { row: this.tailnet });
   }
 
   async outputs(): Promise<TailnetOutputs> {

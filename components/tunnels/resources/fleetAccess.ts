@@ -18,6 +18,7 @@ import { messageOf, report, type TunnelOwnership } from "./ownership";
 import { accessForRun, maySkipAccess } from "./partialRun";
 import { type TunnelsArgs } from "./types";
 import { logError, noteOwnWork } from "../../fleet/resources/stackRun";
+import { announce } from "../../fleet/plan/resources/previewLog";
 
 /** What opens the fleet's names, and whether they are guarded. */
 export interface TunnelAccessControl {
@@ -89,7 +90,7 @@ export class FleetAccess implements TunnelAccessControl {
       ...{ accountId, zone, objects, mark },
       ...{ settings: access, previous: memory, found: survey?.access ?? null },
     });
-    for (const line of this.guard.drift.lines) void pulumi.log.warn(`p2p:cloudflare: ${line}`);
+    for (const line of this.guard.drift.lines) announce(`p2p:cloudflare: ${line}`);
     if (this.guard.drift.lines.length > 0) noteOwnWork();
     const { exposed } = this;
     if (exposed.length > 0 && memory !== null) logError(`p2p:cloudflare: ${openText(exposed)}`);

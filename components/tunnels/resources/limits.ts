@@ -5,6 +5,7 @@ import { applicationsFor, limitWarnings } from "../limits";
 import { engineCommand } from "../../fleet/resources/stackRun";
 import { type Survey, type Wanted } from "../survey";
 import { type TunnelsArgs } from "./types";
+import { warn } from "../../fleet/plan/resources/previewLog";
 
 export function warnOfLimits(
   { settings, plan, previous, tunnels, others }: TunnelsArgs,
@@ -26,9 +27,9 @@ export function warnOfLimits(
     toMake: wanted.filter(({ known }) => known.tunnel === null).length,
     usage: survey?.usage ?? null,
   });
-  for (const warning of warnings) void pulumi.log.warn(`p2p:cloudflare: ${warning}`);
+  for (const warning of warnings) warn(`p2p:cloudflare: ${warning}`);
   if (entry && entry.passedOver.length > 0)
-    void pulumi.log.warn(
+    warn(
       `p2p:cloudflare: the entry leads to port ${entry.port}, and ${entry.passedOver.join(", ")} listen elsewhere: they do not serve it`,
     );
 }
@@ -42,5 +43,5 @@ export function refusePlan(): void {
   if (!engineCommand().usesPlan) return;
   const text = "p2p:cloudflare: an update plan cannot create tunnels: run up without a plan once";
   if (!pulumi.runtime.isDryRun()) throw new pulumi.RunError(text);
-  void pulumi.log.warn(text);
+  warn(text);
 }

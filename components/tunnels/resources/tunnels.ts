@@ -33,6 +33,7 @@ import { urlsOf } from "./otherStacks";
 import { messageOf, report, TunnelOwnership } from "./ownership";
 import { type FleetTunnels, type TunnelsArgs } from "./types";
 import { accessControl } from "./sharedAccess";
+import { announce } from "../../fleet/plan/resources/previewLog";
 
 interface Registered {
   readonly tunnel: Tunnel;
@@ -88,7 +89,7 @@ class Tunnels implements FleetTunnels {
     if (wanted.some(({ known }) => known.tunnel === null)) refusePlan();
     warnOfLimits(this.args, wanted, ownership.survey);
     const drift = this.maker.drift();
-    for (const line of drift) void pulumi.log.warn(`p2p:cloudflare: ${line}`);
+    for (const line of drift) announce(`p2p:cloudflare: ${line}`);
     if (drift.length > 0) noteOwnWork();
     // Creates one new tunnel first, so that an error that affects all of them is reported once.
     const firstNew = wanted.find(({ known }) => known.tunnel === null);

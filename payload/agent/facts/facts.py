@@ -4,7 +4,7 @@ probe, so modules of the standard library that only changes need are imported wh
 """
 import os, sys
 from agent import state, written_by
-from agent.facts import checks, code_faults, forwarder_status, gpu, hangs, installation, unmanaged, work, workload
+from agent.facts import checks, code_faults, forwarder_status, gpu, hangs, installation, installed, unmanaged, work, workload
 from agent.journal import now
 from agent.network import firewall, ports, proxy_services, tailnet, transfers
 from agent.paths import BASE, LOG_DIR, MARK, PYTHON, SERVICE, START_SCRIPTS, UNIT
@@ -200,6 +200,7 @@ def collect(request, modules, packed):
         guarded(facts, "refusedWork", lambda: work.refused(request["aiServicePath"], started))
     guarded(facts, "unmanaged", lambda: unmanaged.find((facts["status"] or {}).get("alive", [])))
     guarded(facts, "tools", tools.facts)
+    guarded(facts, "installed", installed.fact)
     guarded(facts, "services", lambda: support.facts(request["manager"] or inspection.init(), request["startScript"], request["services"]))
     guarded(facts, "teamServices", lambda: team_services.facts(request["manager"] or inspection.init(), request["startScript"]))
     guarded(facts, "ownLoops", old_loops.find)

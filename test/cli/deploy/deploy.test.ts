@@ -25,6 +25,7 @@ const repository = new Repository(join(folder, "r"));
 const OLD = repository.commit("Play the first game");
 repository.commit("Search two moves deeper");
 const NEW = repository.commit("Keep the best model");
+const TRIAL = repository.commit("Try another opening", "trial");
 const fileWith = (commit: string) => `config:
   p2p:repair: on
   p2p:source:
@@ -35,6 +36,8 @@ const fileWith = (commit: string) => `config:
 let stack: SimulatedStack;
 /** The runs of the last command. */
 let runs: string[];
+/** What the last command has printed. */
+let printed: string[];
 /** Replaces the next `up`, which it gets as an argument. */
 let instead: ((up: typeof simulate) => ReturnType<typeof runProgram>) | undefined;
 
@@ -56,7 +59,7 @@ async function simulate(verb: "up" | "preview", args: readonly string[]) {
 }
 
 async function run(options: DeployOptions = { yes: true }, ref?: string) {
-  const printed: string[] = [];
+  printed = [];
   runs = [];
   const spies = [
     jest.spyOn(process.stdout, "write").mockImplementation((one) => printed.push(String(one)) > 0),
@@ -172,14 +175,68 @@ it("puts the old pin back without another run if up does not start", async () =>
   expect([code, runs, text()]).toEqual([1, ["preview", "up", "preview"], fileWith(OLD)]);
 });
 
-it("starts nothing more after Ctrl-C, and names both ways on", async () => {
+it("starts nothing more after two Ctrl-C, and names the switching host and both ways on", async () => {
   instead = () => {
     process.emit("SIGINT");
-    return Promise.resolve({ code: 130, recap: "" });
+    process.emit("SIGINT");
+    return Promise.resolve({
+      code: 130,
+      recap: "",
+      interrupted: [
+        { host: "h4", phase: "activate" },
+        { host: "h5", phase: "prepare" },
+      ],
+    });
   };
   const { code, recap } = await run();
   expect([code, runs, text()]).toEqual([130, ["preview", "up"], fileWith(NEW)]);
+  expect(recap).toContain("finish by themselves: h4.");
   expect(recap).toContain(`To go back: npx fleet deploy ${OLD.slice(0, 7)}`);
+});
+
+it("keeps the pin if Pulumi was killed while the canary was switching", async () => {
+  instead = () => {
+    stack.hosts.moreFacts = (name, { release }) => ({
+      release: { ...release, unfinished: name === "h4" },
+    });
+    return Promise.resolve({ code: 137, recap: "" });
+  };
+  expect((await run()).recap).toContain("finish by themselves: h4.");
+  expect(text()).toBe(fileWith(NEW));
+});
+
+it("names the running commits that a stale checkout takes back, and needs a ref for that", async () => {
+  await run({ yes: true }, "trial");
+  writeFileSync(FILE, fileWith(OLD));
+  await expect(run()).rejects.toThrow("would take changes back");
+  expect([runs, text()]).toEqual([["preview"], fileWith(OLD)]);
+  golden("stale", printed.join(""));
+  await run({ yes: true }, "main");
+  expect(commits()).toEqual(HOSTS.map(() => NEW));
+});
+
+it("does not refuse for a branch that only the file, or a host that is off, has", async () => {
+  await run({ yes: true, limit: "h5" }, "trial");
+  stack.hosts.faults.set("h5", "off");
+  const { plan } = await run();
+  expect(commits()).toEqual([NEW, NEW, NEW, NEW, TRIAL]);
+  expect(plan).toContain(`takes back 1 commit of ${TRIAL.slice(0, 7)} on h5 (by the state)`);
+});
+
+it("names a host that the inventory lacks, in the plan and in the verdict", async () => {
+  delete stack.entries["h5"];
+  const { plan, recap } = await run();
+  expect(plan).toContain("1 host to leave.\nCannot be undone:\n  h5: leaves the fleet");
+  expect(recap).toContain("Left the fleet: h5.");
+});
+
+it("shows the steps of the team's own resources", async () => {
+  const steps = [{ op: "delete", urn: "urn:pulumi:prod::p2p::aws:s3/bucket:Bucket::games" }];
+  jest.mocked(runProgram).mockImplementation((verb, args, options) => {
+    options?.collect?.(Buffer.from(JSON.stringify({ steps })), "stdout");
+    return simulate(verb, args);
+  });
+  expect((await run({})).plan).toContain("Cannot be undone:\n  Bucket games: deleted\n");
 });
 
 it("has ten lines of recap at most for 45 hosts with several problems", async () => {

@@ -6,8 +6,9 @@ import { createServer } from "node:http";
 import { type AddressInfo } from "node:net";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
-import { findTarget } from "../../../cli/deploy/repository";
+import { withTarget } from "../../../cli/deploy/repository";
 import { Repository } from "./repository";
+import { lacksCommit } from "../../../components/gitClone";
 
 const folder = mkdtempSync(join(tmpdir(), "deploy-source-"));
 const repository = new Repository(join(folder, "r"));
@@ -21,14 +22,20 @@ repository.git("branch", "-D", "fork");
 repository.git("tag", "-a", "-m", "a release", "v1", second);
 repository.git("config", "uploadpack.allowFilter", "true");
 const line = (commit: string, subject: string) => `${commit.slice(0, 7)} ${subject}`;
+const findTarget = (address: string, ref: string | undefined, running: string) =>
+  withTarget(address, ref, async (target, compare) => ({
+    ...target,
+    between: await compare(running),
+  }));
 afterAll(() => rmSync(folder, { recursive: true }));
 
 it.each([
   [undefined, "main"],
   ["v1", "v1"],
+  ["origin/main", "main"],
   [second.slice(0, 7), null],
   [second.toUpperCase(), null],
-])("finds %s, and the commits since the pin", async (ref, name) => {
+])("finds %s, and the commits since the running one", async (ref, name) => {
   expect(await findTarget(URL, ref, first)).toEqual({
     commit: second,
     name,
@@ -47,12 +54,20 @@ it("finds a full ID that is on no branch", async () => {
   expect((await findTarget(URL, pull, second)).between?.added).toEqual([line(pull, "From a fork")]);
 });
 
-it.each([
-  ["is on another branch", branch],
-  ["is gone", "f".repeat(40)],
-])("takes the head only by its name if the pinned commit %s", async (_, pinned) => {
-  await expect(findTarget(URL, undefined, pinned)).rejects.toThrow("main does not descend from");
-  expect((await findTarget(URL, "main", pinned)).commit).toBe(second);
+it.each(["f".repeat(40), "--all"])("cannot compare with %s", async (running) => {
+  expect((await findTarget(URL, "main", running)).between).toBeNull();
+});
+
+it("says that a commit is missing only if it can read the repository", async () => {
+  const missing = "f".repeat(40);
+  const commits = [first, second, pull, missing];
+  expect(await Promise.all(commits.map((commit) => lacksCommit(URL, commit)))).toEqual([
+    false,
+    false,
+    false,
+    true,
+  ]);
+  expect(await lacksCommit(join(folder, "absent.git"), missing)).toBe(false);
 });
 
 it.each([

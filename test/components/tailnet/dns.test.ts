@@ -18,11 +18,11 @@ const NOW = "2026-11-22T07:00:00.000Z";
 describe("dnsDifferences", () => {
   it("names each setting that was changed by hand", () => {
     expect(dnsDifferences(WISH, EDITED)).toEqual([
-      "magicDns true → false",
-      "nameservers 192.0.2.53 → 192.0.2.99",
+      "magicDns false → true",
+      "nameservers 192.0.2.99 → 192.0.2.53",
     ]);
     expect(dnsDifferences(WISH, { ...WISH, nameservers: [] })).toEqual([
-      "nameservers 192.0.2.53 → none",
+      "nameservers none → 192.0.2.53",
     ]);
     expect(dnsDifferences(WISH, WISH)).toEqual([]);
   });

@@ -9,6 +9,7 @@ import { confirmReachable, mayCutOff } from "./disarm";
 import { progress } from "../../resources/progress";
 import { type Task, type TaskResult } from "../../resources/task";
 import { logError } from "../../resources/stackRun";
+import { warn } from "../../plan/resources/previewLog";
 
 /** A host that the operator has left out gets this decision, which is no failure. */
 export const LEFT_OUT = {
@@ -54,7 +55,8 @@ export class HostRun {
   /** Shows a message beside the host's name. */
   log(level: "info" | "warn" | "error", text: string): void {
     if (level === "error") logError(text, this.host.messages);
-    else void pulumi.log[level](text, this.host.messages);
+    else if (level === "warn") warn(text, { host: this.name, row: this.host.messages });
+    else void pulumi.log.info(text, this.host.messages);
   }
 
   /** Returns why the results of the earlier commands do not allow `activate`, or undefined if they do. */

@@ -58,7 +58,8 @@ function deferred(task: Task, why: string): Task {
   return { ...left, prepare: wait(task.prepare), secrets: task.secrets && wait(task.secrets) };
 }
 
-function jobNotes(task: Task, { drainSeconds, endJobs }: RolloutSettings): string[] {
+/** Says what a restart would do to the jobs of a host. */
+export function jobNotes(task: Task, { drainSeconds, endJobs }: RolloutSettings): string[] {
   if (!restarts(task)) return [];
   const training = trainingOf(task.facts);
   const others = interruptedJobs(task.facts).filter(({ kind }) => kind !== "training");

@@ -36,6 +36,7 @@ describe("readConfig", () => {
       maxParallel: 8,
       allowQuorumLoss: false,
       commandRunner: "program",
+      showInputs: false,
       onboarding: "manual",
       ringrift: null,
       standby: null,

@@ -48,7 +48,7 @@ describe("D the warning before a first join", () => {
 
   it("says that the system runs its own tailscaled", () => {
     expect(warned(true)).toEqual([]);
-    expect(warned(false)).toContain("tailnet hostname: h4 → mine");
+    expect(warned(false)).toContain("tailnet hostname: mine → h4");
   });
 });
 

@@ -1,6 +1,6 @@
 /** Hides values that may be secrets, because more people can read a comment than the hosts' files. */
 
-import { SECRET_VALUE } from "../../hosts/rules/secrets";
+import { SECRET_VALUE } from "../../../hosts/rules/secrets";
 
 const NAME = /pass(word|wd|phrase)|secret|token|credential|webhook|private|key$/i;
 /** Matches a password in an address, and addresses that are secret themselves. */

@@ -1,0 +1,76 @@
+/** Renders what follows the plan: the state in which `up` would leave the fleet. Pure. */
+
+import { wrap } from "../../columns";
+import { type RunRecap } from "../report/commits";
+import { foldRecap } from "../report/foldRecap";
+import { hostList } from "../report/hostList";
+import { type OutcomeKind } from "../report/outcome";
+import { type Recap, type RetryWith } from "../report/report";
+import { renderText } from "../report/text";
+import { planLines } from "./text";
+
+/** Hosts with these outcomes need nobody's attention. */
+export const IN_ORDER: readonly OutcomeKind[] = [
+  "planned",
+  "changed",
+  "healthy",
+  "member",
+  "absent",
+  "skipped",
+];
+
+const SHOWN_HOSTS = 6;
+const SHOWN_REASONS = 3;
+
+export function lightOf({ light, reasons }: Recap): string {
+  return `${light}${reasons.length > 0 ? ` (${reasons.join("; ")})` : ""}`;
+}
+
+/** Returns a group's reason without the outcome's name at its start. */
+export function reasonOf({ kind, detail }: Recap["groups"][number]): string {
+  return detail.replace(new RegExp(`^(${kind}|held): `), "");
+}
+
+/** Renders the end of a run: the plan if the run is a preview, and the recap. */
+export function renderRun(
+  recap: RunRecap,
+  width: number,
+  retryWith?: RetryWith,
+  details = false,
+): string {
+  const plan = recap.plan ? planLines(recap.plan, width, details) : [];
+  const rest = renderText(details ? recap : besidePlan(recap), width, retryWith, details);
+  return [...plan, rest].join("\n");
+}
+
+/** Returns the recap without what its plan says already, and without the inventory's reasons for skipping hosts. */
+export function besidePlan(recap: RunRecap): RunRecap {
+  const { plan, groups, notes } = recap;
+  if (!plan) return recap;
+  const reasons = groups.filter(({ kind }) => kind === "skipped").length;
+  const isMerged = (kind: OutcomeKind) => kind === "planned" || (kind === "skipped" && reasons > 2);
+  return {
+    ...recap,
+    groups: groups.map((group) => (isMerged(group.kind) ? { ...group, summary: "" } : group)),
+    notes: notes.filter(({ note }) => !plan.coveredNotes.includes(note)),
+  };
+}
+
+/** Returns the fleet's light, a change of its leader, and the hosts that the run leaves out. */
+export function outlookLines(recap: Recap, width: number): string[] {
+  const { leader } = recap;
+  const problems = foldRecap(recap, SHOWN_REASONS)
+    .groups.filter(({ kind }) => !IN_ORDER.includes(kind))
+    .map((group) => `${group.kind} ${hostList(group.hosts, SHOWN_HOSTS)}: ${reasonOf(group)}`);
+  const isSettled = !leader || leader.leaders.join() === leader.planned;
+  return [
+    ...wrap(`Fleet: ${lightOf(recap)}`, width, "", "  "),
+    ...problems.flatMap((line) => wrap(line, width, "  ", "    ")),
+    ...(isSettled ? [] : wrap(`Leader: ${leader.text}`, width, "", "  ")),
+  ];
+}
+
+/** Returns the remarks about the whole fleet. */
+export function noticeLines({ notices = [] }: Recap, width: number): string[] {
+  return notices.flatMap((notice) => wrap(`Note: ${notice}`, width, "", "  "));
+}

@@ -1,0 +1,157 @@
+/** Finds what `up` would do on one probed host. Pure. */
+
+import { type Drift } from "../../../host/drift";
+import { type Facts } from "../../../host/facts";
+import { installedFrom } from "../../../host/facts/installed";
+import { describeJobs, interruptedJobs } from "../../../host/facts/jobs";
+import { bringsNewCode, commitOf, SERVICE_RESTART } from "../../../host/restart";
+import { shownName, teamName } from "../../../host/serviceNames";
+import { type RenderedService } from "../../../host/spec";
+import { hold } from "../../commandDecision";
+import { summarizeChange } from "../../report/changes";
+import { changeOf, withoutPaths } from "../../resources/outcomes";
+import { type Step } from "../../resources/p2pHost";
+import { restarts, type Task, type TaskResult } from "../../resources/task";
+import { isPlanned } from "../../rollout/resources/forecast";
+import { type Change, type Section } from "../types";
+import { daemonChanges, driftChange, serviceChanges } from "../values";
+
+export type HostChanges = Partial<Record<Section, readonly Change[]>>;
+
+const isNeeded = (step: Step<unknown> | undefined): boolean => step?.decision.kind === "needed";
+
+const driftOf = (...steps: (Step<unknown> | undefined)[]): Drift[] =>
+  steps.flatMap((step) => (step?.decision.kind === "needed" ? step.decision.drift : []));
+
+/** Returns the task with only those commands that `up` would run. A host that waits may still get its files. */
+export function plannedPart(task: Task, result: TaskResult): Task {
+  const keptIf = <T extends Step<unknown>>(runs: boolean, step: T): T =>
+    runs || !isNeeded(step) ? step : { ...step, decision: hold("it is not part of this run") };
+  return {
+    ...task,
+    prepare: keptIf(result.prepare.kind === "not run", task.prepare),
+    secrets: task.secrets && keptIf(result.secrets.kind === "not run", task.secrets),
+    join: task.join && keptIf(result.join.kind === "not run", task.join),
+    activate: keptIf(isPlanned(result), task.activate),
+  };
+}
+
+export const isRemoved = ({ activate }: Task): boolean =>
+  activate.spec.state === "absent" && isNeeded(activate);
+
+/**
+ * Returns the host's changes by section.
+ * @param task the result of `plannedPart`
+ */
+export function hostChanges(task: Task, facts: Facts): HostChanges {
+  const { prepare, secrets, join, activate } = task;
+  const jobs = restarts(task) ? endedJobs(facts) : [];
+  if (isRemoved(task))
+    return {
+      irreversible: [{ text: "leaves the fleet; its daemon and our files are removed" }, ...jobs],
+    };
+  if (activate.spec.state === "absent" || ![prepare, secrets, join, activate].some(isNeeded))
+    return {};
+  const summary = { text: summaryOf(task) };
+  const deleted = driftOf(prepare, secrets, activate).filter(isDeletion).map(driftChange);
+  return {
+    irreversible: [...deleted.map((change) => ({ ...change, text: "removed" })), ...jobs],
+    restarts: [...(restarts(task) ? [summary] : []), ...serviceRestarts(task, facts)],
+    inPlace: restarts(task) ? [] : [summary],
+    values: changedValues(task, facts),
+  };
+}
+
+const isDeletion = ({ want }: Drift): boolean => want === "absent";
+
+function summaryOf(task: Task): string {
+  if (task.activate.decision.kind === "waiting") return "prepare only; the daemon stays as it is";
+  return summarizeChange(changeOf(task, restarts(task)), "planned");
+}
+
+/** Names each training job. Other jobs are named without their process, so that hosts share the entry. */
+function endedJobs(facts: Facts): Change[] {
+  const jobs = interruptedJobs(facts).map((job) => {
+    if (job.kind === "training") return describeJobs([job]);
+    return job.kind === "other" ? job.program : `${job.kind} ${job.program}`;
+  });
+  if (jobs.length === 0) return [];
+  return [{ text: `these jobs end: ${[...new Set(jobs)].sort().join(", ")}` }];
+}
+
+/** Returns the support services and the team's services whose commands `up` would run. */
+function servicesOf({ prepare, activate }: Task) {
+  const support =
+    isNeeded(prepare) && prepare.spec.state === "present" ? prepare.spec.services : [];
+  const team =
+    isNeeded(activate) && activate.spec.state === "present" ? activate.spec.release.services : [];
+  return { support, team: team ?? [] };
+}
+
+function serviceRestarts(task: Task, facts: Facts): Change[] {
+  const { support, team } = servicesOf(task);
+  const drifted = new Set(driftOf(task.prepare).map(({ what }) => what));
+  const supportRestarts = ({ name }: RenderedService): boolean =>
+    name in facts.services &&
+    (drifted.has(`service ${name}`) || drifted.has(`service ${name} file`));
+  const teamRestarts = ({ name, digest }: RenderedService): boolean => {
+    const found = facts.teamServices?.[teamName(name)]?.installed;
+    return !!found && (found.digest !== digest || bringsNewCode(task.activate.spec, facts));
+  };
+  return [...support.filter(supportRestarts), ...team.filter(teamRestarts)].map(({ name }) => ({
+    text: `restart the service ${shownName(name)}`,
+  }));
+}
+
+/** A first installation finds these values for everything that it brings. */
+const NOT_THERE = ["absent", "none", "missing"];
+
+function changedValues(task: Task, facts: Facts): Change[] {
+  const { prepare, secrets, join, activate } = task;
+  const isSaidElsewhere = (drift: Drift): boolean =>
+    isDeletion(drift) ||
+    [SERVICE_RESTART, "source"].includes(drift.what) ||
+    (drift.what === "release" && drift.is === facts.release.current) ||
+    (facts.release.current === null && NOT_THERE.includes(drift.is));
+  const shown = (...steps: (Step<unknown> | undefined)[]): Drift[] =>
+    driftOf(...steps)
+      .filter((drift) => !isSaidElsewhere(drift))
+      .map((drift) => ({ ...drift, what: withoutPaths(drift.what, task) }));
+  return [
+    ...commitChange(task, facts),
+    ...commandChanges(task, facts),
+    ...shown(prepare, join, activate).map(driftChange),
+    // The drift of a secret file has only its condition, which needs no hiding.
+    ...shown(secrets).map(({ what, is, want }) => ({ name: what, text: `${is} → ${want}` })),
+  ];
+}
+
+function commitChange({ prepare, activate }: Task, { release, source }: Facts): Change[] {
+  const wanted = activate.spec.state === "present" ? commitOf(activate.spec.release) : null;
+  // Somebody may have pulled since the last release.
+  const present = [release.goodCommit, source?.commit].flatMap((commit) => commit ?? []);
+  const replaced = present.length === 0 ? "none" : present.find((commit) => commit !== wanted);
+  if (!isNeeded(activate) || wanted === null || replaced === undefined) return [];
+  const lines = driftOf(prepare)
+    .find(({ what }) => what === "source")
+    ?.detail?.split("\n");
+  return [{ name: "commit", text: `${replaced.slice(0, 7)} → ${wanted.slice(0, 7)}`, lines }];
+}
+
+function commandChanges(task: Task, { installed, release }: Facts): Change[] {
+  const { prepare, activate } = task;
+  if (prepare.spec.state === "absent" || activate.spec.state === "absent") return [];
+  if (!installed)
+    return isNeeded(activate) &&
+      release.current !== null &&
+      release.current !== activate.spec.digest
+      ? [{ name: "release", text: "replaced; the host has not reported its present values" }]
+      : [];
+  const wanted = installedFrom(prepare.spec, activate.spec.release);
+  const { support, team } = servicesOf(task);
+  const names = [...support, ...team].map(({ name }) => name);
+  return [
+    ...(isNeeded(activate) ? daemonChanges(installed, wanted) : []),
+    ...serviceChanges(installed, wanted, names),
+  ];
+}

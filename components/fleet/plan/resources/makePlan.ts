@@ -1,0 +1,121 @@
+/** Makes the plan from the results of a preview. Pure. */
+
+import { commitOf } from "../../../host/restart";
+import { droppedHosts } from "../../membership/dropped";
+import { type NodeEntry } from "../../nodes/list";
+import { groupBy } from "../../report/groupBy";
+import { type CommonOutputs, type RunEnd, type RunStart } from "../../resources/feature";
+import { type HostOutput } from "../../resources/outputs";
+import { restarts, type Task } from "../../resources/task";
+import { jobNotes } from "../../rollout/resources/runningWork";
+import { type ChangePlan, type PlanEntry, type Section } from "../types";
+import { type HostChanges, hostChanges, isRemoved, plannedPart } from "./hostChanges";
+
+/**
+ * Returns everything that `up` would do.
+ * @param outputs those that `up` would save
+ * @param outside the changes of resources and at APIs
+ */
+export function makePlan(
+  start: RunStart,
+  end: RunEnd,
+  outputs: CommonOutputs,
+  outside: readonly PlanEntry[],
+): ChangePlan {
+  const { plan, previous } = start;
+  const tasks = [...end.tasks.values()].flatMap((task) => {
+    const result = end.results.get(task.name);
+    return result && task.skipped === undefined ? [plannedPart(task, result)] : [];
+  });
+  const dropped = droppedHosts(plan, previous.hosts).filter(
+    (name) => !(name in outputs.hosts) && !tasks.some(({ formerName }) => formerName === name),
+  );
+  const entries = [
+    ...dropped.map((host) => entry("irreversible", host, DROPPED)),
+    ...tasks.flatMap((task) => taskEntries(task, start, end)),
+    ...revocations(start, outputs),
+    ...newFolders(start, outputs),
+    ...outside,
+  ];
+  return {
+    hosts: namesOf(tasks.filter(({ activate }) => activate.spec.state === "present")),
+    leaving: [...dropped, ...namesOf(tasks.filter(isRemoved))],
+    entries: groupBy(
+      entries,
+      ({ section, name, text, lines }) => JSON.stringify([section, name, text, lines]),
+      ([first], alike) => ({
+        ...first,
+        hosts: [...new Set(alike.flatMap(({ hosts }) => hosts))].sort(),
+      }),
+    ),
+    coveredNotes: [...new Set(tasks.flatMap(({ plannedNotes = [] }) => plannedNotes))],
+  };
+}
+
+const DROPPED = "leaves the fleet, because the inventory lacks it; its daemon is not stopped";
+
+const namesOf = (tasks: readonly Task[]): string[] => tasks.map(({ name }) => name).sort();
+
+function entry(section: Section, host: string, text: string): PlanEntry {
+  return { section, hosts: [host], text };
+}
+
+function taskEntries(task: Task, { config, previous }: RunStart, end: RunEnd): PlanEntry[] {
+  const { name, facts, plannedNotes = [] } = task;
+  if (!facts) return [entry("unprobed", name, storedState(task, previous.hosts[name]))];
+  const changes: HostChanges = hostChanges(task, facts);
+  const result = end.results.get(name)?.activate;
+  const awaitsTraining = result?.kind === "verdict" && result.verdict.outcome === "deferred";
+  const ofJobs = jobNotes(end.tasks.get(name) ?? task, config.rollout);
+  const remarks =
+    awaitsTraining || task.activate.decision.kind === "needed"
+      ? plannedNotes.filter((note) => !ofJobs.includes(note))
+      : [];
+  const section = awaitsTraining || restarts(task) ? "restarts" : "inPlace";
+  return [
+    ...Object.entries(changes).flatMap(([key, found]) =>
+      found.map((change) => ({ ...change, section: key as Section, hosts: [name] })),
+    ),
+    ...(awaitsTraining ? [entry(section, name, "restart, if its training ends in time")] : []),
+    ...remarks.map((note) => entry(section, name, note)),
+  ];
+}
+
+/** Says what the state knows of a host that could not be probed. `up` leaves such a host unchanged. */
+function storedState({ activate: { spec } }: Task, last: HostOutput | undefined): string {
+  if (spec.state === "absent") return "its removal waits";
+  const wanted = commitOf(spec.release);
+  if (last?.commit && wanted !== null && last.commit !== wanted)
+    return `commit ${last.commit.slice(0, 7)} → ${wanted.slice(0, 7)} waits`;
+  if (!last?.release) return "its release is not known";
+  return last.release === spec.digest ? "has the wanted release" : "a new release waits";
+}
+
+/** Finds the certificates that the list of nodes admits now, and will not admit after the run. */
+function revocations({ previous }: RunStart, { identity, guests }: CommonOutputs): PlanEntry[] {
+  if (!identity) return [];
+  const ofHosts = Object.entries(previous.identity?.nodes ?? {}).flatMap(([name, before]) => {
+    const after = identity.nodes[name];
+    if (!after) return [entry("irreversible", name, "its certificate is revoked")];
+    const admitted = fingerprintsOf(after);
+    return fingerprintsOf(before).every((one) => admitted.includes(one))
+      ? []
+      : [entry("irreversible", name, "its former certificate is revoked")];
+  });
+  const endsGuests = previous.guests && guests && guests.generation !== previous.guests.generation;
+  const text = "the certificates of all guests are revoked";
+  return endsGuests ? [...ofHosts, { section: "irreversible", hosts: [], text }] : ofHosts;
+}
+
+function fingerprintsOf({ fingerprint, fingerprints = [] }: NodeEntry): string[] {
+  return fingerprint ? [fingerprint, ...fingerprints] : [];
+}
+
+/** Finds the self-managed nodes for which the run saves a new folder. */
+function newFolders({ previous }: RunStart, { hosts }: CommonOutputs): PlanEntry[] {
+  return Object.entries(hosts)
+    .filter(
+      ([name, { folder }]) => folder && folder.digest !== previous.hosts[name]?.folder?.digest,
+    )
+    .map(([name]) => entry("outside", name, "the stack gets a new folder to install there"));
+}

@@ -1,0 +1,21 @@
+import * as pulumi from "@pulumi/pulumi";
+import { lacksCommit } from "../../../gitClone";
+import { type Notice, type RunEnd, type RunStart } from "../../resources/feature";
+import { isUnattended } from "../../unattended";
+
+/** Warns in a preview of a commit that hosts would have to fetch, and that the repository does not have. */
+export async function missingCommitNotices(
+  { config: { source, logins, state } }: RunStart,
+  { tasks }: RunEnd,
+): Promise<Notice[]> {
+  if (!source || state === "absent" || !pulumi.runtime.isDryRun() || isUnattended()) return [];
+  const { repository, commit } = source;
+  const isFetched = [...tasks.values()].some(
+    ({ facts, prepare: { spec } }) =>
+      facts && spec.state === "present" && spec.source && facts.source?.commit !== commit,
+  );
+  const login = logins?.find(({ setting }) => setting === "source.repository");
+  if (!isFetched || !(await lacksCommit(repository, commit, login))) return [];
+  const reason = `the repository of p2p:source does not have the commit ${commit.slice(0, 12)}, so hosts cannot fetch it: push it, or correct the ID`;
+  return [{ light: "yellow", reason }];
+}

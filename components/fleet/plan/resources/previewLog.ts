@@ -1,0 +1,76 @@
+/**
+ * Collects a preview's warnings, and what `up` would do at an API. Without a terminal, Pulumi prints the first line of
+ * every message twice, so a preview logs all its warnings as one message.
+ */
+
+import { AsyncLocalStorage } from "node:async_hooks";
+import * as pulumi from "@pulumi/pulumi";
+import { groupBy } from "../../report/groupBy";
+import { hostList } from "../../report/hostList";
+import { type Outcome, type OutcomeKind } from "../../report/outcome";
+import { counted } from "../text";
+import { type PlanEntry } from "../types";
+
+interface Warning {
+  readonly text: string;
+  readonly host?: string | undefined;
+}
+
+const logs = new AsyncLocalStorage<{ warnings: Warning[]; entries: PlanEntry[] }>();
+
+const SHOWN_HOSTS = 12;
+
+/** The recap says all that there is to say about hosts with these outcomes. */
+const NOT_REACHED: readonly OutcomeKind[] = ["unreachable", "untrusted", "limited"];
+
+/** Runs one fleet's work. In a preview, its warnings are logged at the end, also if it fails. */
+export function withPreviewLog<T>(work: () => Promise<T>): Promise<T> {
+  if (!pulumi.runtime.isDryRun()) return work();
+  return logs.run({ warnings: [], entries: [] }, () => work().finally(() => logWarnings()));
+}
+
+/** Logs a warning, or keeps it for the end of a preview. */
+export function warn(text: string, about: { host?: string; row?: pulumi.Resource } = {}): void {
+  const log = logs.getStore();
+  if (log) log.warnings.push({ text, host: about.host });
+  else void pulumi.log.warn(text, about.row);
+}
+
+/** Announces a change that the program itself makes at an API. A preview has it in the plan, and `up` logs it. */
+export function announce(text: string, section: "outside" | "irreversible" = "outside"): void {
+  const log = logs.getStore();
+  if (log) log.entries.push({ section, hosts: [], text });
+  else void pulumi.log.warn(text);
+}
+
+export function announcedChanges(): readonly PlanEntry[] {
+  return logs.getStore()?.entries ?? [];
+}
+
+/**
+ * Logs the kept warnings, except those that the plan or the recap has.
+ * @param covered texts that the plan has
+ */
+export function logWarnings(
+  outcomes: readonly Outcome[] = [],
+  covered: readonly string[] = [],
+): void {
+  const isRepeated = ({ text, host }: Warning): boolean => {
+    const outcome = outcomes.find((one) => one.host === host);
+    if (!outcome) return false;
+    const isReason = NOT_REACHED.includes(outcome.kind) && text.startsWith(outcome.detail);
+    return isReason || outcome.notes.includes(text) || covered.includes(text);
+  };
+  const lines = groupBy(
+    (logs.getStore()?.warnings.splice(0) ?? []).filter((warning) => !isRepeated(warning)),
+    ({ text }) => text,
+    ([{ text }], alike) => {
+      const hosts = [...new Set(alike.flatMap(({ host }) => host ?? []))].sort();
+      return hosts.length === 0 ? text : `${hostList(hosts, SHOWN_HOSTS)}: ${text}`;
+    },
+  );
+  if (lines.length > 0)
+    void pulumi.log.warn(
+      [`this preview has ${counted(lines.length, "warning")}`, ...lines].join("\n  "),
+    );
+}

@@ -1,0 +1,42 @@
+/** Defines the plan that a preview, `fleet deploy` and a pull request's comment show. */
+
+/** Describes one change, always from the present to the wanted state. */
+export interface Change {
+  /** Names what changes, such as a variable or a file. It is left out if `text` is a whole statement. */
+  readonly name?: string;
+  /** Says how it changes, such as `8770 → 8780`. */
+  readonly text: string;
+  /** Has further lines, such as those of a file. */
+  readonly lines?: readonly string[];
+}
+
+/** Has a change with all hosts that get it. A change outside the hosts has none. */
+export interface Entry extends Change {
+  readonly hosts: readonly string[];
+}
+
+/** Has each section's title, in the order in which they are shown. */
+export const SECTIONS = {
+  irreversible: "Cannot be undone",
+  restarts: "Restarts",
+  inPlace: "Without a restart of the daemon",
+  values: "Changed values",
+  outside: "Outside the hosts",
+  unprobed: "Not probed, and judged by the stack's state",
+} as const;
+
+export type Section = keyof typeof SECTIONS;
+
+export interface PlanEntry extends Entry {
+  readonly section: Section;
+}
+
+export interface ChangePlan {
+  /** The hosts that are meant to run a daemon, and that a run may log in to. */
+  readonly hosts: readonly string[];
+  /** The hosts that leave the fleet. */
+  readonly leaving: readonly string[];
+  readonly entries: readonly PlanEntry[];
+  /** The recap's notes that the entries make unnecessary. */
+  readonly coveredNotes: readonly string[];
+}

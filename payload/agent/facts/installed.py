@@ -1,0 +1,35 @@
+"""Reports how the installed programs are started, so that a plan can show their present values."""
+
+from __future__ import annotations
+
+import json
+from typing import Any
+
+from agent.release import release
+from agent.services import support
+
+# The controller rejects facts of more than 256 KiB as a whole, so longer values are left out.
+MAX_CHARACTERS = 65536
+
+
+def command_of(program: dict[str, Any]) -> dict[str, Any]:
+    return {"argv": program["argv"], "environment": program["environment"]}
+
+
+def fact() -> dict[str, Any] | None:
+    """Returns the commands of the daemon and the services, or None without a readable release."""
+    current = release.load(release.current())
+    try:
+        programs = {name: support.load(name) for name in support.own()}
+        programs.update({one["name"]: one["program"] for one in current.get("services", [])})
+        found = {
+            "manager": current["manager"],
+            "user": current["user"],
+            "folder": current["launch"]["workingDirectory"],
+            "daemon": command_of(current["launch"]),
+            "services": {name: command_of(one) for name, one in programs.items() if one},
+        }
+    except (AttributeError, KeyError, TypeError):
+        # The release is missing or was edited, which other facts report.
+        return None
+    return found if len(json.dumps(found)) <= MAX_CHARACTERS else None

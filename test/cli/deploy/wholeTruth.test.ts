@@ -1,0 +1,177 @@
+/**
+ * Mixes edits, drift, rollbacks and stale checkouts on simulated hosts. What each deploy then does to the hosts has to be
+ * in the preview, in its own plan and in the pull request's comment.
+ */
+
+import { mkdtempSync, readFileSync, rmSync, writeFileSync } from "node:fs";
+import { tmpdir } from "node:os";
+import { join } from "node:path";
+import { parse, stringify } from "yaml";
+import { deploy } from "../../../cli/deploy/run";
+import { runProgram } from "../../../cli/runProgram";
+import { type NodeList } from "../../../components/fleet/nodes/list";
+import { NODES } from "../../../components/host/forwarderNames";
+import { commitOf } from "../../../components/host/restart";
+import { type ActivatePresent } from "../../../components/host/spec";
+import { recapOf, screensOf } from "../../components/fleet/plan/screens";
+import { isSoak } from "../../e2e/soak";
+import { Dice } from "../../prediction";
+import { SimulatedStack, withoutWaiting } from "../../simulation/stack";
+import { Repository } from "./repository";
+
+jest.mock("../../../cli/runProgram", () => ({ runProgram: jest.fn() }));
+
+const FIRST_SEED = Number(process.env["SEED"] ?? 1);
+const SEEDS = Number(process.env["CASES"] ?? (isSoak ? 60 : 3));
+const STEPS = 5;
+const WORKERS = ["h4", "h5", "h6"];
+const HOSTS = ["h1", "h2", "h3", ...WORKERS];
+const FILE = "Pulumi.prod.yaml";
+
+const [home, folder] = [process.cwd(), mkdtempSync(join(tmpdir(), "whole-truth-"))];
+const repository = new Repository(join(folder, "r"));
+const COMMITS = [
+  repository.commit("One"),
+  repository.commit("Two"),
+  repository.commit("Try", "trial"),
+];
+
+/** Holds a section's title, a host, and a part of what the plan has to say about the host there. */
+type Effect = readonly [section: string, host: string, text: string];
+
+/** Returns what the hosts have, from which the effects of a run are found without the product's help. */
+function snapshot({ hosts }: SimulatedStack) {
+  return HOSTS.map((name) => {
+    const host = hosts.host(name);
+    const services = [...(host.prepared?.services ?? []), ...(host.active?.release.services ?? [])];
+    const { nodes = {} } = JSON.parse(host.text(NODES) ?? "{}") as Partial<NodeList>;
+    return { name, active: host.active, isTraining: host.fault === "training", services, nodes };
+  });
+}
+
+function effectsSince(before: ReturnType<typeof snapshot>, stack: SimulatedStack): Effect[] {
+  const effects: Effect[] = stack.hosts.started.map((name) => ["Restarts", name, ""]);
+  const lose = (host: string, text: string) => effects.push(["Cannot be undone", host, text]);
+  const after = snapshot(stack);
+  for (const [index, { name, active, isTraining, services }] of before.entries()) {
+    const now = after[index]!;
+    if (active && isTraining && !now.isTraining) lose(name, "these jobs end: training");
+    if (active && !now.active) lose(name, "leaves the fleet");
+    for (const service of now.active ? services : []) {
+      const kept = now.services.find((one) => one.name === service.name);
+      const shown = service.name.replace("team-", "");
+      if (!kept) lose(name, `${shown}: removed`);
+      else if (kept.digest !== service.digest) effects.push(["Restarts", name, `service ${shown}`]);
+    }
+  }
+  for (const [name, { fingerprint }] of Object.entries(before[0]!.nodes))
+    if (after[0]!.nodes[name]?.fingerprint !== fingerprint) lose(name, "certificate is revoked");
+  return effects;
+}
+
+function shows(screen: string, [section, host, text]: Effect): boolean {
+  const [, body = ""] = new RegExp(`^${section}:\\n((?: .*\\n)+)`, "m").exec(screen) ?? [];
+  return body.split(/^ {2}(?! )/m).some((entry) => {
+    const hosts = entry.slice(0, entry.indexOf(":")).split(", ");
+    // An empty text stands for the daemon's start, which a service's restart must not satisfy.
+    const says = text === "" ? /(start|install)$/m.test(entry) : entry.includes(text);
+    return hosts.includes(host) && says;
+  });
+}
+
+function edit(stack: SimulatedStack, dice: Dice, step: number): void {
+  const { settings } = stack;
+  if (dice.chance(0.3)) settings["env"] = { STEP: step };
+  if (dice.chance(0.5))
+    settings["services"] = dice.pick([{}, { sync: { command: `sync ${step}`, hosts: "h*" } }]);
+  settings["rollout"] = { endJobs: dice.chance(0.6) };
+  if (dice.chance(0.3)) stack.edit(dice.pick(WORKERS), { status: dice.pick(["retired", "ready"]) });
+  if (dice.chance(0.2)) stack.edit(dice.pick(WORKERS), { p2p_key_generation: step + 1 });
+  if (dice.chance(0.2)) delete stack.entries[dice.pick(WORKERS)];
+}
+
+function disturb(
+  { hosts }: SimulatedStack,
+  dice: Dice,
+  earlier: (ActivatePresent | undefined)[],
+): void {
+  hosts.faults.clear();
+  // The leader stays in order, because its list of nodes shows the revocations.
+  for (const name of HOSTS.slice(1)) {
+    const [host, release] = [hosts.host(name), earlier[HOSTS.indexOf(name)]];
+    if (dice.chance(0.3))
+      hosts.faults.set(name, dice.pick(["stopped", "training", "off"] as const));
+    // This is what `fleet rollback` leaves behind, of which the state knows nothing.
+    if (dice.chance(0.2) && release && host.active)
+      [host.active, host.commit] = [release, commitOf(release.release)];
+  }
+}
+
+/** Deploys the commit, and returns the three renderings of its plan with the effects of its run. */
+async function deployed(stack: SimulatedStack, commit: string) {
+  const screens: Record<string, string> = {};
+  const effects: Effect[] = [];
+  writeFileSync(FILE, stringify({ config: { "p2p:source": stack.settings["source"] } }));
+  jest.mocked(runProgram).mockImplementation(async (verb, args) => {
+    const file = verb === "up" ? FILE : args[args.indexOf("--config-file") + 1]!;
+    const { config } = parse(readFileSync(file, "utf8")) as { config: Record<string, unknown> };
+    stack.settings["source"] = config["p2p:source"];
+    const before = snapshot(stack);
+    const result = await recapOf(stack, verb);
+    if (!screens["comment"]) Object.assign(screens, screensOf(result));
+    effects.push(...effectsSince(before, stack));
+    return { code: 0, recap: "", result };
+  });
+  const spies = [
+    jest
+      .spyOn(process.stdout, "write")
+      .mockImplementation((text) => !!(screens["deploy"] ??= String(text))),
+    jest.spyOn(process.stderr, "write").mockReturnValue(true),
+  ];
+  await deploy(commit, { yes: true }).finally(() => spies.forEach((spy) => spy.mockRestore()));
+  return { screens, effects };
+}
+
+withoutWaiting();
+beforeAll(() => {
+  process.chdir(folder);
+  writeFileSync("Pulumi.yaml", "name: p2p\nruntime: nodejs\n");
+});
+afterAll(() => {
+  process.chdir(home);
+  rmSync(folder, { recursive: true });
+});
+
+it.each(Array.from({ length: SEEDS }, (_, index) => FIRST_SEED + index))(
+  "has every restart, deletion and revocation in all three renderings, seed %d",
+  async (seed) => {
+    const dice = new Dice(seed);
+    const stack = new SimulatedStack(HOSTS);
+    stack.settings = {
+      source: { repository: repository.folder, commit: COMMITS[0] },
+      paths: { enabled: true },
+      identitySecret: "ab".repeat(32),
+      policy: { maxUnreachable: "100%" },
+    };
+    await stack.up();
+    expect(snapshot(stack)[0]?.nodes["h6"]?.fingerprint).toBeDefined();
+    const checkouts: string[] = [];
+    const releases = [];
+    let seen = 0;
+    for (let step = 1; step <= STEPS; step++) {
+      checkouts.push(JSON.stringify({ entries: stack.entries, settings: stack.settings }));
+      releases.push(snapshot(stack).map(({ active }) => active));
+      if (dice.chance(0.3)) Object.assign(stack, JSON.parse(dice.pick(checkouts)));
+      edit(stack, dice, step);
+      disturb(stack, dice, dice.pick(releases));
+      const { screens, effects } = await deployed(stack, dice.pick(COMMITS));
+      for (const medium of ["terminal", "deploy", "comment"]) {
+        const screen = screens[medium] ?? "";
+        const missing = effects.filter((effect) => !shows(screen, effect));
+        expect(missing.length > 0 && { step, medium, missing, screen }).toBe(false);
+      }
+      seen += effects.length;
+    }
+    expect(seen).toBeGreaterThan(0);
+  },
+);
