@@ -1,5 +1,5 @@
 import * as z from "zod";
-import { list, parseOutput, text, type Parsed } from "../untrusted";
+import { count, list, parseOutput, text, type Parsed } from "../untrusted";
 import { factsSchema, type Facts, tailnetFact } from "./facts";
 
 const wholeStep = z.object({
@@ -59,6 +59,8 @@ export const verdictSchema = z
     soaked: z.number().optional(),
     /** The daemon is healthy on the wanted release, although the command has failed, as for a service. */
     switched: z.boolean().optional(),
+    /** The ports that a DNAT rule forwards past our firewall, once `activate` has started the services. */
+    forwardedPorts: list(count, 64).optional(),
     /** The device, after a join. */
     tailnet: tailnetFact
       .pick({ name: true, addresses: true, tags: true, keyExpiry: true })

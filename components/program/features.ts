@@ -4,6 +4,7 @@ import { copiesFeature } from "../copies/feature";
 import { drainFeature } from "../drain/feature";
 import { failoverFeature } from "../failover/feature";
 import { faultsFeature } from "../faults/feature";
+import { firewallFeature } from "../firewall/feature";
 import { leaderFeature } from "../fleet/leader/feature";
 import { membershipFeature } from "../fleet/membership/feature";
 import { type Feature } from "../fleet/resources/feature";
@@ -48,6 +49,7 @@ export const FEATURES: readonly Feature[] = [
   proxyFeature,
   limitsFeature,
   servicesFeature,
+  firewallFeature,
   providerAccessFeature,
   presetFeature,
   faultsFeature,

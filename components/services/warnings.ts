@@ -18,11 +18,13 @@ export function unenforcedNotes(
       : (seen.get(name)?.upkeep?.enforces.includes("memory") ?? true);
   const filters = ({ name, supervisor }: DeployHostPlan): boolean =>
     supervisor !== "launchd" && seen.get(name)?.firewall?.able !== false;
+  const hasRules = ({ name }: DeployHostPlan): boolean => seen.get(name)?.firewall !== null;
   return Object.entries(services).flatMap(([name, service]) => {
     const note = (isEnforced: (host: DeployHostPlan) => boolean, text: string): string[] => {
       const names = hostsOf(service, plan).flatMap((host) => (isEnforced(host) ? [] : [host.name]));
       return names.length === 0 ? [] : [`${hostList(names, 5)}: p2p:services.${name}.${text}`];
     };
+    const open = `ports stay open (${service.ports.join(", ")})`;
     return [
       ...(service.memory === null
         ? []
@@ -32,7 +34,10 @@ export function unenforcedNotes(
           )),
       ...(service.ports.length === 0
         ? []
-        : note(filters, "ports stay open: no firewall of ours can run there")),
+        : [
+            ...note(filters, `${open}: no firewall of ours can run there`),
+            ...note(hasRules, `${open}: no firewall of ours is set up there`),
+          ]),
     ];
   });
 }

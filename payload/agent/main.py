@@ -80,6 +80,8 @@ def perform(doing, request, modules, packed):
         guard(doing, lambda run, spec: switching.recover(run, True) and AFTER_RECOVERY[run.phase](run, spec), request)
         if doing.phase != "prepare":
             guard(doing, lambda run, spec: built_on.refresh(run), {})
+        if doing.phase == "activate":
+            guard(doing, lambda run, spec: run.more.update(firewall.forwarded()), {})
     elif doing.phase == "secrets":
         guard(doing, secrets_files.write_all, request)
         contents.forget(request)

@@ -18,6 +18,8 @@ export const firewall = z.object({
   edits: lines(16384).nullable(),
   /** Other active firewalls. */
   managers: list(text(32), 8),
+  /** The ports of ours that a DNAT rule forwards past our rules. It is left out if there are none. */
+  forwardedPorts: list(count, 64).optional(),
 });
 
 /** Describes tailscaled's status. */

@@ -1,6 +1,7 @@
 """Restricts access to the daemon's ports, with a table or chains of our own beside the host's other firewalls."""
 import errno, fcntl, json, os
 from agent.journal import Failed
+from agent.network import forwarded_ports
 from agent.network.firewall_rules import CHAIN, FOLDER, GUARD, JUMPS, KEPT, OUT, TABLE, TIMER, UNCONFIRMED, clear_text, scripts, this_start
 from agent.paths import STATE
 from agent.services import deadman, handover, services, undo
@@ -288,6 +289,11 @@ def changes(spec, kind):
     return "\n".join(contents.edits(old, new) for old, new in texts if old != new)
 
 
+def forwarded() -> dict:
+    """Returns `forwardedPorts` if a port of the applied rules is forwarded past them."""
+    return forwarded_ports.fact((record() or {}).get("live", ""))
+
+
 def facts(manager, start_script, wanted):
     """None where there are no rules of ours and none are wanted."""
     told, able = record(), may_change()
@@ -296,6 +302,8 @@ def facts(manager, start_script, wanted):
     kind, now = backend_and_rules() if able else (None, "")
     fact = {"able": able, "backend": kind, "digest": None, "boot": False, "edits": None, "managers": managers()}
     fact["state"] = "absent" if not now else "edited"
+    if able:
+        fact.update(forwarded_ports.fact(now, wanted and wanted["ports"]))
     if told and now:
         fact["digest"] = told["digest"]
         if now == told["live"] and told["backend"] == kind:

@@ -168,7 +168,10 @@ describe("warnings", () => {
     const services = readServices({ a: { ...ENTRY, memory: "1G", ports: [81] }, b: ENTRY });
     expect(unenforcedNotes(services, PLAN, new Map([["vast-1", container as never]]))).toEqual([
       expect.stringMatching(/^vast-1: p2p:services.a.memory is not enforced/),
-      expect.stringMatching(/^vast-1: p2p:services.a.ports stay open/),
+      expect.stringMatching(/^vast-1: p2p:services.a.ports stay open \(81\)/),
     ]);
+    expect(
+      unenforcedNotes(services, PLAN, new Map([["vast-1", { firewall: null } as never]])),
+    ).toEqual(["vast-1: p2p:services.a.ports stay open (81): no firewall of ours is set up there"]);
   });
 });
