@@ -62,7 +62,7 @@ export function outputsCommand(): Command {
     .addHelpText(
       "after",
       notes(
-        "Formats: recap is the end of the last run for a terminal, report the same as Markdown, retry the value for P2P_LIMIT that retries pending and failed hosts (an empty line if there are none), onstart the script with which a rented machine joins the fleet by itself (user data for cloud-init contains its keys, which are secrets), onstart-env the variables with the keys that a container's script reads, which are secrets (docs/operate/self-provisioning.md).",
+        "Formats: recap is the end of the last run for a terminal, report the same as Markdown, retry the value for --limit that retries pending and failed hosts (an empty line if there are none), onstart the script with which a rented machine joins the fleet by itself (user data for cloud-init contains its keys, which are secrets), onstart-env the variables with the keys that a container's script reads, which are secrets (docs/operate/self-provisioning.md).",
         "The format node writes the folder from which a host with p2p_managed: false is installed, and prints its path. The folder contains secrets (docs/operate/self-managed.md).",
         "Exit codes: 0 printed, 2 wrong usage or no outputs.",
         "Example: fleet outputs --format peers",

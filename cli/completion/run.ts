@@ -1,7 +1,8 @@
 /** Describes our commands to @bomb.sh/tab, which has the script for fish and finds the candidates for a word. */
 
 import * as tab from "@bomb.sh/tab";
-import { type Command } from "commander";
+import { type Command, Option } from "commander";
+import { stackNames } from "../stack/choice";
 import { hostNames } from "./hostNames";
 import { OWN_SCRIPTS } from "./scripts";
 
@@ -15,6 +16,20 @@ export function printScript(shell: string): void {
 const OTHER_HOSTS = /^(lab|init)\b/;
 /** These commands call a host's name `name`. */
 const NAME_IS_HOST = /^(leader|silence|outputs --host)$/;
+
+const OF_BOTH_RUNS = [
+  new Option("-s, --stack <name>", "the stack"),
+  new Option("--diff", "show each resource's changes"),
+];
+/** These commands pass Pulumi's options on without declaring them, so the common ones are listed here. */
+const PASSED_ON: Readonly<Record<string, readonly Option[]>> = {
+  preview: [...OF_BOTH_RUNS, new Option("--expect-no-changes", "fail if anything would change")],
+  up: [
+    ...OF_BOTH_RUNS,
+    new Option("-y, --yes", "do not ask"),
+    new Option("-f, --skip-preview", "run without a preview"),
+  ],
+};
 
 /**
  * Prints the candidates for the word that is being typed.
@@ -35,6 +50,7 @@ export function printCandidates(program: Command, words: readonly string[]): voi
     (offer: tab.Complete): void => {
       for (const choice of choices) offer(choice, "");
       if (/file|folder/.test(name)) directive = tab.ShellCompDirective.ShellCompDirectiveDefault;
+      if (place.endsWith(" --stack")) for (const stack of stackNames()) offer(stack, "");
       const isHost = /host|pattern/.test(name) || (name === "name" && NAME_IS_HOST.test(place));
       if (isHost && !OTHER_HOSTS.test(place))
         for (const host of hostNames(words)) offer(earlierHosts + host, "");
@@ -42,7 +58,8 @@ export function printCandidates(program: Command, words: readonly string[]): voi
 
   const describe = (command: Command, entry: tab.Command): void => {
     const help = command.createHelp();
-    for (const { long, short, flags, description, argChoices } of help.visibleOptions(command)) {
+    const options = [...help.visibleOptions(command), ...(PASSED_ON[entry.value] ?? [])];
+    for (const { long, short, flags, description, argChoices } of options) {
       if (long === undefined) continue;
       const value = /[<[](.*)[>\]]/.exec(flags)?.[1];
       const values = value && valuesOf(`${entry.value} ${long}`, value, argChoices);

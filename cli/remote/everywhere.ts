@@ -12,6 +12,7 @@ import { colour, printJson } from "../terminal";
 import { HostOutput, isDataOutput } from "./hostOutput";
 import { type RemoteExit, type Stream } from "../../components/host/connector";
 import { type Target, type Targets } from "./target";
+import { columnsOf, pad } from "../../components/columns";
 
 export interface EverywhereOptions {
   readonly command: string;
@@ -48,7 +49,7 @@ export async function runEverywhere(
     progress.end();
     process[stream].write(text);
   };
-  const width = Math.max(...hosts.map(({ name }) => name.length));
+  const width = Math.max(...hosts.map(({ name }) => columnsOf(name)));
   const isAlone = hosts.length === 1;
   const isRaw = isAlone && mayBeData && isDataOutput();
   const outputByHost = new Map<string, HostLines>();
@@ -57,7 +58,7 @@ export async function runEverywhere(
   const runOn = async (target: Target): Promise<void> => {
     const { name } = target;
     const whole: HostLines = { stdout: [], stderr: [] };
-    const label = isAlone ? "" : `${colour.dim(name.padEnd(width))}  `;
+    const label = isAlone ? "" : `${colour.dim(pad(name, width))}  `;
     const output = new HostOutput(label, print, follow || isAlone);
     outputByHost.set(name, whole);
     outputs.set(name, output);

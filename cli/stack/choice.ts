@@ -33,6 +33,12 @@ function chooseStack(folder: string): Choice | undefined {
   return all[0] === undefined ? undefined : { root, kind: "only", stack: all[0], hasFile: true };
 }
 
+/** Returns the names of the stacks that have a file in the current project. */
+export function stackNames(): string[] {
+  const file = findProjectFile(process.cwd());
+  return file === undefined ? [] : (readProject(file)?.stacks ?? []);
+}
+
 /** Reads a project and lists its stacks. Returns undefined if it is no fleet's, or Pulumi could not read it either. */
 function readProject(file: string) {
   try {

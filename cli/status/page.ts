@@ -14,6 +14,7 @@ import {
   describeUnread,
 } from "../../components/fleet/work/queueText";
 import { summarizeWork } from "../../components/fleet/work/text";
+import { type Adviser, concernsOf } from "./attention";
 import { type Column, escape, table, time } from "./html";
 import { type FleetStatus } from "./fleetStatus";
 import { describeRepair, isRepairing } from "./lastPass";
@@ -31,13 +32,21 @@ const SHOWN_TROUBLES = 5;
  * Renders the whole page.
  * @param at the time of the probe
  * @param refresh seconds after which a browser reloads the page; undefined for never
+ * @param adviser knows the next commands; without it, only the problems of work are listed first
  */
-export function renderPage(status: FleetStatus, at: Date, refresh?: number): string {
+export function renderPage(
+  status: FleetStatus,
+  at: Date,
+  refresh?: number,
+  adviser?: Adviser,
+): string {
   const { hosts, cost, problems = [] } = status;
   const healthy = hosts.filter(({ state }) => state === "HEALTHY").length;
   const count = `, ${problems.length} problem${problems.length === 1 ? "" : "s"}`;
   const title = `${healthy} of ${hosts.length} nodes healthy${problems.length === 0 ? "" : count}`;
-  const tone = healthy < hosts.length ? "ill" : problems.length > 0 ? "warn" : "well";
+  const concerns = adviser ? concernsOf({ ...status, problems: [] }, adviser) : [];
+  const tone =
+    healthy < hosts.length ? "ill" : concerns.length + problems.length > 0 ? "warn" : "well";
   return `<!doctype html>
 <html lang="en">
 <head>
@@ -50,7 +59,7 @@ ${refresh === undefined ? "" : `<meta http-equiv="refresh" content="${refresh}">
 <body>
 <h1 class="${tone}">${title}</h1>
 <p>As of ${time(at.toISOString())}</p>
-${problemList(problems)}<div class="cards">
+${problemList(concerns, problems)}<div class="cards">
 ${leaderCard(status)}
 ${commitCard(status)}
 ${workCard(status)}

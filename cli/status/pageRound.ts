@@ -15,18 +15,27 @@ import {
   serviceRows,
   standbyLine,
 } from "./round";
-import { moreRows, SHOWN_ROWS } from "./section";
+import { moreRows, SHOWN_CONCERNS, SHOWN_ROWS } from "./section";
+import { type Concern } from "./attention";
 
 const SHOWN_HOSTS = 3;
 /** A longer table is folded, so that the sections after it stay near. */
 const OPEN_ROWS = 5;
 
-export function problemList(problems: readonly Problem[]): string {
-  if (problems.length === 0) return "";
-  const items = groupProblems(problems).map(
-    ({ kind, lines }) => `<li>${lines.map(escape).join("<br>")}${small(REMEDIES[kind])}</li>`,
-  );
-  return `<h2>Problems</h2>\n<ul class="problems">${items.join("")}</ul>\n`;
+export function problemList(concerns: readonly Concern[], problems: readonly Problem[]): string {
+  const nextOf = ({ next }: Concern): string =>
+    small(`Next: ${escape(next.advice)}: <code>${escape(next.command)}</code>`);
+  const more = concerns.length - SHOWN_CONCERNS;
+  const items = [
+    ...concerns.slice(0, SHOWN_CONCERNS).map((one) => escape(one.text) + nextOf(one)),
+    ...(more > 0 ? [`and ${more} more below`] : []),
+    ...groupProblems(problems).map(
+      ({ kind, lines }) => lines.map(escape).join("<br>") + small(REMEDIES[kind]),
+    ),
+  ].map((item) => `<li>${item}</li>`);
+  return items.length === 0
+    ? ""
+    : `<h2>Problems</h2>\n<ul class="problems">${items.join("")}</ul>\n`;
 }
 
 type Counts = Pick<Queue, "running" | "completed" | "failed" | "lastError">;

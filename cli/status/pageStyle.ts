@@ -19,6 +19,8 @@ h2 { margin: 1.5rem 0 .25rem; font-size: 1.1rem; }
 p { margin: .25rem 0; color: var(--soft); }
 ul { margin: 0; padding: 0; list-style: none; }
 small { display: block; color: var(--soft); font-size: .8rem; font-weight: 400; }
+li, td.text { white-space: pre-wrap; }
+code { color: var(--ink); user-select: all; }
 time { white-space: nowrap; }
 
 .cards { display: grid; grid-template-columns: repeat(auto-fit, minmax(min(13rem, 100%), 1fr)); gap: .75rem; margin-top: 1rem; }

@@ -55,7 +55,7 @@ async function showFleet(
   const { status, adviser, tellMistakes } = await loadStatus(file, options);
   // A web server may be reading the page.
   if (options.html !== undefined)
-    atomicWrite(options.html, renderPage(status, new Date(), refresh));
+    atomicWrite(options.html, renderPage(status, new Date(), refresh, adviser));
   const isShort = process.stdout.isTTY && !options.full;
   print({ ...status, providers: byProvider(status.hosts) }, options, () =>
     isShort ? renderScreen(status, adviser, tableWidth()) : renderStatus(status, tableWidth()),

@@ -1,10 +1,10 @@
 /** Renders the short form of `fleet status`: the verdict, what needs a person, and one table of hosts. Pure. */
 
+import { columnsOf, wrap } from "../../components/columns";
 import { describeSum, hasPrices, unusedSums } from "../../components/cost/text";
 import { plural } from "../../components/fleet/report/amounts";
 import { groupBy } from "../../components/fleet/report/groupBy";
 import { describeVoters } from "../../components/fleet/report/report";
-import { wrap } from "../../components/fleet/report/text";
 import { shortCommit } from "../../components/fleet/report/versions";
 import { jobCount } from "../../components/fleet/work/judge";
 import { describeQueue } from "../../components/fleet/work/queueText";
@@ -16,9 +16,8 @@ import { exitCodeOf, type FleetStatus, type HostStatus } from "./fleetStatus";
 import { describeRepair, isRepairing } from "./lastPass";
 import { byNumber } from "./providers";
 import { commitsOf, describeRollout } from "./rollout";
-import { labelled, SHOWN_ROWS } from "./section";
+import { labelled, SHOWN_CONCERNS, SHOWN_ROWS } from "./section";
 
-const SHOWN_CONCERNS = 8;
 const SHOWN_REMARKS = 4;
 /** In a larger fleet, hosts that are alike share a row. */
 const OWN_ROWS = 12;
@@ -61,7 +60,9 @@ function verdictLines(status: FleetStatus, concerns: number, width: number): str
   const verdict = concerns === 0 ? "OK" : plural(concerns, "problem");
   const paint = exitCodeOf(status) !== 0 ? colour.red : concerns > 0 ? colour.yellow : colour.green;
   const sentence = safeLine(new Intl.ListFormat("en").format(clauses));
-  const [first = "", ...rest] = wrap(`${verdict}: ${sentence}.`, width, "", "  ");
+  const lead =
+    concerns === 0 ? `${verdict}:` : `${verdict} ${concerns === 1 ? "needs" : "need"} attention.`;
+  const [first = "", ...rest] = wrap(`${lead} ${sentence}.`, width, "", "  ");
   return [first.replace(verdict, colour.bold(paint(verdict))), ...rest];
 }
 
@@ -70,7 +71,7 @@ function concernLines({ text, next }: Concern, width: number): string[] {
   const advice = wrap(`${safeLine(next.advice)}:`, width, "  Next: ", "        ");
   const last = advice.pop() ?? "";
   const command = colour.cyan(next.command);
-  const fits = last.length + 1 + next.command.length <= width;
+  const fits = columnsOf(`${last} ${next.command}`) <= width;
   return [
     ...wrap(safeLine(text), width, "- ", "  "),
     ...advice,

@@ -26,6 +26,9 @@ export function indentedTable(
   return table.split("\n").map((line) => INDENT + line);
 }
 
+/** The short form and the page list at most this many things that need a person. */
+export const SHOWN_CONCERNS = 8;
+
 /** A table shows at most this many rows. It has the worst first. */
 export const SHOWN_ROWS = 20;
 

@@ -54,7 +54,7 @@ class Commands {
   }
 
   up(): string {
-    return `P2P_LIMIT=${shellWord(this.invocation.limit ?? this.host)} ${this.withStack("up")}`;
+    return this.withStack("up", "--limit", this.invocation.limit ?? this.host);
   }
 
   private join(...words: string[]): string {

@@ -23,6 +23,9 @@ export interface AlertmanagerOptions {
 
 const TITLE = '{{ template "p2p.title" . }}';
 const TEXT = '{{ template "p2p.text" . }}';
+const MARKDOWN = '{{ template "p2p.markdown" . }}';
+/** Slack reads markup only in the listed fields, and Alertmanager takes an empty list for all of them. */
+const PLAIN_TEXT = { text: TEXT, mrkdwn_in: ["pretext"] };
 /** Alerts about the monitors themselves; they are never inhibited. */
 const OWN = ["Watchdog", "StandBy", "PrometheusSilent"];
 
@@ -116,12 +119,14 @@ function people({ slack, discord, receiver }: AlertmanagerOptions): Record<strin
     ...(slack
       ? {
           slack_configs: [
-            { api_url_file: SLACK_WEBHOOK, send_resolved: true, title: TITLE, text: TEXT },
+            { api_url_file: SLACK_WEBHOOK, send_resolved: true, title: TITLE, ...PLAIN_TEXT },
           ],
         }
       : {}),
     ...(discord
-      ? { discord_configs: [{ webhook_url_file: DISCORD_WEBHOOK, title: TITLE, message: TEXT }] }
+      ? {
+          discord_configs: [{ webhook_url_file: DISCORD_WEBHOOK, title: TITLE, message: MARKDOWN }],
+        }
       : {}),
   };
   const both = Object.entries(receiver).map(([kind, configs]) => {

@@ -19,6 +19,7 @@ def plain(text: str) -> str:
 
 def steady(text):
     """Removes what differs at each start, because every new text is a new time series on the monitors; and possible secrets."""
+    text = re.sub(r"\x1b\[[0-?]*[ -/]*(?:[@-~]|$)", "", text)
     text = re.sub(r"://[^\s/]*@", "://", text)
     text = re.sub(r"(?<![\w/])/(?:[^\s/'\":,]+/)+", "", text)
     text = re.sub(r"[A-Za-z0-9+/=_-]{32,}", "~", text)

@@ -20,7 +20,7 @@ Voters: 1 of 1 can vote, and none may fail
 failed  1 a
           prepare: no room
 To try again:
-  P2P_LIMIT=a npx fleet up`;
+  npx fleet up`;
 
 describe("fleet preview and fleet up", () => {
   const folder = mkdtempSync(join(tmpdir(), "fleet-up-"));
@@ -42,11 +42,11 @@ describe("fleet preview and fleet up", () => {
   it("pass on their arguments, suppress the outputs, and end with the recap", async () => {
     expect(await fleet("P2P_UP_RECAP", "up", "-s", "prod", "--yes", "--target", "x")).toEqual({
       code: 3,
-      stdout: `up --suppress-outputs -s prod --yes --target x\n${SHOWN} -s prod\n`,
+      stdout: `up --suppress-outputs -s prod --yes --target x\n${SHOWN} -s prod --limit a\n`,
       stderr: "",
     });
     expect((await fleet("P2P_PREVIEW_RECAP", "preview", "--diff")).stdout).toBe(
-      `preview --suppress-outputs --diff\n${SHOWN}\n`,
+      `preview --suppress-outputs --diff\n${SHOWN} --limit a\n`,
     );
   });
 
@@ -84,7 +84,7 @@ describe("fleet preview and fleet up", () => {
     expect(await fleet("P2P_PREVIEW_RECAP", "preview", "--json")).toEqual({
       code: 3,
       stdout: "preview --suppress-outputs --json\n",
-      stderr: `${SHOWN}\n`,
+      stderr: `${SHOWN} --limit a\n`,
     });
   });
 });

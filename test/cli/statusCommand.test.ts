@@ -1,6 +1,6 @@
 /** The forms and the argument of `fleet status` and `fleet logs`, against SSH servers in this process. */
 
-import { copyFileSync, mkdirSync, rmSync, writeFileSync } from "node:fs";
+import { readFileSync, copyFileSync, mkdirSync, rmSync, writeFileSync } from "node:fs";
 import { join } from "node:path";
 import { stringify } from "yaml";
 import { type FleetStatus } from "../../cli/status/fleetStatus";
@@ -39,9 +39,9 @@ it("is short on a terminal, and full with --full and in a pipe, with one exit co
   hosts.change("w1", { service: null, port: [], health: null, status: null });
   const [short, full, piped] = [await onTerminal(), await onTerminal("--full"), await status()];
   expect(short.stdout).toMatch(
-    /^1 problem: 4 of 5 hosts are healthy, the commit is ccccccc, and v1 leads/,
+    /^1 problem needs attention. 4 of 5 hosts are healthy, the commit is ccccccc, and v1 leads/,
   );
-  expect(short.stdout).toContain("P2P_LIMIT=w1 npx fleet up --stack prod\n");
+  expect(short.stdout).toContain("npx fleet up --stack prod --limit w1\n");
   expect(piped.stdout).toMatch(/^HOST +PROVIDER[^]*\ncommit +ccccccc on 5 hosts\nrepair +the last/);
   const steady = (text: string) => text.replace(/\d+ s ago/, "");
   expect(steady(full.stdout)).toBe(steady(piped.stdout));
@@ -103,4 +103,11 @@ describe("its argument", () => {
     const { code, stdout, stderr } = await status(...args);
     expect([code, stdout, stderr]).toEqual([2, "", expect.stringMatching(message)]);
   });
+});
+
+it("begins the page with a stopped host and its next command", async () => {
+  hosts.change("w1", { service: null, port: [], health: null, status: null });
+  await status("--html", "page.html");
+  const [top] = readFileSync(join(hosts.folder, "page.html"), "utf8").split('<div class="cards">');
+  expect(top).toMatch(/<li>w1: .*<code>npx fleet up --stack prod --limit w1<\/code>/);
 });

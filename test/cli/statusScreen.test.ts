@@ -161,7 +161,9 @@ describe("the golden screens", () => {
     ]);
     const { lines, said } = look({ names: LARGE, changes: Object.fromEntries(changes) });
     expect(lines.length).toBeLessThan(55);
-    expect(said).toMatch(/^48 problems: .* and 40 more: --full shows all .* and 25 more rows: /);
+    expect(said).toMatch(
+      /^48 problems need attention. .* and 40 more: --full shows all .* and 25 more rows: /,
+    );
   });
 });
 
@@ -245,7 +247,7 @@ describe("the problems", () => {
     ],
   ])("include %s", (_, situation, code, text) => {
     const { status, said } = look(situation);
-    expect(said).toMatch(/^\d problems?: /);
+    expect(said).toMatch(/^\d problems? needs? attention\. /);
     expect(said).toContain(text);
     expect(exitCodeOf(status)).toBe(code);
   });
@@ -253,7 +255,9 @@ describe("the problems", () => {
   it.each(Object.keys(REMEDIES) as Problem["kind"][])("include each %s with a command", (kind) => {
     for (const host of [null, "hetzner-2", "a stranger"]) {
       const { said } = look({ more: { problems: [{ kind, host, text: "it is amiss" }] } });
-      expect(said).toMatch(/^1 problem: .* - (.+: )?it is amiss Next: .* npx fleet /);
+      expect(said).toMatch(
+        /^1 problem needs attention. .* - (.+: )?it is amiss Next: .* npx fleet /,
+      );
     }
   });
 

@@ -153,8 +153,8 @@ Next:  delete old games and checkpoints, or raise RINGRIFT_P2P_DISK_WARNING_THRE
       1,
       "npx fleet ssh w1 nvidia-smi",
     ],
-    ["is not installed", { ...DOWN, service: null }, 1, "P2P_LIMIT=w1 npx fleet up"],
-    ["lacks a module", crashed("ModuleNotFoundError: psutil"), 1, "P2P_LIMIT=w1 npx fleet up"],
+    ["is not installed", { ...DOWN, service: null }, 1, "npx fleet up --limit w1"],
+    ["lacks a module", crashed("ModuleNotFoundError: psutil"), 1, "npx fleet up --limit w1"],
     ["crashes", crashed("KeyError: 7"), 1, "npx fleet logs w1"],
     ["hangs", { health: health && { ...health, status: 0 } }, 1, "npx fleet restart w1"],
   ])("that %s has the verdict of status", async (_case, facts, code, command) => {
@@ -262,7 +262,7 @@ describe("a host without a login", () => {
 
   it.each([
     ["skip", { status: "stopped" }, "npx fleet plan"],
-    ["skip", { status: "retired" }, "P2P_LIMIT=w1 npx fleet up"],
+    ["skip", { status: "retired" }, "npx fleet up --limit w1"],
     ["refused", { ssh_port: "22x" }, "npx fleet check"],
   ])("%s: %j", async (action, keys, command) => {
     edit(keys);

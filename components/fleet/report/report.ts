@@ -231,9 +231,11 @@ export interface RetryWith {
   readonly up: string;
   /** Prints the stack's outputs; null where there is no such command. */
   readonly outputs: string | null;
+  /** `up` is Pulumi's own command, which has no `--limit`. */
+  readonly isPulumi?: true;
 }
 
-const PLAIN: RetryWith = { up: "pulumi up", outputs: "npx fleet outputs" };
+const PLAIN: RetryWith = { up: "pulumi up", outputs: "npx fleet outputs", isPulumi: true };
 
 /** Returns the recap's last words and a command for copying, or null if nothing is left to do. */
 export function adviceOf(
@@ -252,13 +254,15 @@ export function adviceOf(
 /** Returns the command that retries the pending and failed hosts, or null if there are none. */
 export function retryCommand(
   { retry }: Pick<Recap, "retry">,
-  { up, outputs }: RetryWith = PLAIN,
+  { up, outputs, isPulumi }: RetryWith = PLAIN,
 ): string | null {
   if (retry === null) return null;
+  const limited = (hosts: string): string =>
+    isPulumi ? `P2P_LIMIT=${hosts} ${up}` : `${up} --limit ${hosts}`;
   return retry.length <= MAX_LIMIT_LENGTH || outputs === null
-    ? `P2P_LIMIT=${quoted(retry)} ${up}`
+    ? limited(quoted(retry))
     : // `&&`, because `up` with an empty limit, after a failed first command, would mean every host.
-      `limit=$(${outputs} --format retry) && P2P_LIMIT="$limit" ${up}`;
+      `limit=$(${outputs} --format retry) && ${limited('"$limit"')}`;
 }
 
 /** Quotes a limit, so that the shell does not expand patterns or special characters in names. */

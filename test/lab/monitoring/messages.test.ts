@@ -164,6 +164,9 @@ class Chats {
       const [first, last] = chats.accepted.filter(({ chat }) => chat === "/slack");
       const lines = hosts.slice(0, 15).map((host) => `• ${host}: no monitor reaches the host`);
       expect(first?.text).toBe([...lines, "20 in all", "https://example.com/r"].join("\n"));
+      expect(chats.accepted.find(({ chat }) => chat === "/discord")?.text).toBe(
+        ["```", ...lines, "20 in all", "```", "https://example.com/r"].join("\n"),
+      );
       expect(last?.text).toMatch(/^✓ v10: no monitor reaches the host, over after \d+s\n/);
       expect(chats.accepted).toHaveLength(4);
     });

@@ -59,6 +59,7 @@ class Texts(unittest.TestCase):
         self.assertEqual(steady("ModuleNotFoundError: No module named 'psutil'"), "ModuleNotFoundError: No module named 'psutil'")
 
     def test_are_short_and_mention_nobody(self):
+        self.assertEqual(steady("\x1b[1;31mRuntimeError\x1b[0m: out of memory"), "RuntimeError: out of memory")
         self.assertEqual(len(steady("word " * 100)), LONGEST)
         self.assertEqual(steady("<!channel> @here\n token=" + "a1" * 20), "!channel here ~")
 
