@@ -2,7 +2,10 @@
 
 import * as pulumi from "@pulumi/pulumi";
 import { type Feature } from "../fleet/resources/feature";
+import { renewalNotices } from "../renewals/notice";
 import { templateWarning } from "./guestList";
+import { oldestStartKey } from "./startKey";
+import { hasKeysInside, START_PROVIDERS } from "./startScript";
 import { describeUnmanaged, unmanagedNodes } from "./unmanaged";
 import { planGuests } from "./resources/guests";
 import { selfProvisioning } from "./resources/selfProvisioning";
@@ -19,6 +22,9 @@ export const rentalsFeature: Feature = async (start) => {
   const warning = guests && templateWarning(guests, previous.guests, isNew);
   if (warning !== undefined && config.state === "present") warn(warning);
   if (!joining && config.selfProvisioning?.keysExpire === false) warn(KEYS_EXPIRE);
+  const { selfProvisioning: settings } = config;
+  const hasTemplates = START_PROVIDERS.some((one) => settings?.[one] && !hasKeysInside(one));
+  const keysExpire = hasTemplates && (settings?.keysExpire || (joining?.servesOldScripts ?? true));
   let keys: Readonly<Record<string, unknown>> = {};
   return {
     extend: (wanted) => {
@@ -30,6 +36,8 @@ export const rentalsFeature: Feature = async (start) => {
       for (const node of fleet ? unmanagedNodes(seen, fleet) : [])
         await pulumi.log.warn(describeUnmanaged(node));
     },
+    notices: () =>
+      renewalNotices(keysExpire ? [oldestStartKey(new Date(start.now))] : [], start.now),
     outputs: () => Promise.resolve(guests ? { ...keys, guests } : keys),
   };
 };

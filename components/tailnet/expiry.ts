@@ -1,36 +1,37 @@
-/**
- * Warnings about the fleet's devices whose node key expires soon. After that the host is disconnected until it logs in
- * again. Pure.
- */
+/** Finds the fleet's devices whose node key expires. After that the host is disconnected until it logs in again. Pure. */
 
+import { groupBy } from "../fleet/report/groupBy";
+import { hostList } from "../fleet/report/hostList";
 import { type Facts } from "../host/facts";
+import { type Credential } from "../renewals/notice";
 import { type Device } from "./api";
 
-const DAY_MS = 86_400_000;
-/** Days before the expiry from which there is a warning. */
-const NOTICE_DAYS = 14;
+const SHOWN_HOSTS = 5;
 
 /**
+ * Returns the node keys that expire, with one entry for the hosts of each day.
  * @param hosts the hosts' facts by name
  */
-export function expiryWarnings(
+export function expiringNodeKeys(
   hosts: ReadonlyMap<string, Facts | undefined>,
   devices: readonly Device[],
-  now: Date,
-): string[] {
-  const latest = now.getTime() + NOTICE_DAYS * DAY_MS;
+): Credential[] {
   const ends = new Map(
-    devices.flatMap(({ id, nodeId, expires, keyExpiryDisabled }) => {
-      const end = keyExpiryDisabled === false ? Date.parse(expires ?? "") : NaN;
-      return end <= latest ? [id, nodeId].map((one) => [one, end] as const) : [];
-    }),
+    devices.flatMap(({ id, nodeId, expires, keyExpiryDisabled }) =>
+      keyExpiryDisabled === false ? [id, nodeId].map((one) => [one, expires] as const) : [],
+    ),
   );
-  const lapsing = [...hosts].flatMap(([host, facts]) => {
+  const expiring = [...hosts].flatMap(([host, facts]) => {
     const end = ends.get(facts?.tailnet?.nodeId ?? "");
-    return end === undefined ? [] : [`${host} (${new Date(end).toISOString().slice(0, 10)})`];
+    return end ? [{ host, end }] : [];
   });
-  if (lapsing.length === 0) return [];
-  return [
-    `tailnet: the node key of ${lapsing.join(", ")} expires, and the host is then out of the tailnet until an up joins it again: turn key expiry off for it in the admin console (Machines)`,
-  ];
+  return groupBy(
+    expiring,
+    ({ end }) => end.slice(0, 10),
+    ([{ end }], members) => {
+      const names = members.map(({ host }) => host);
+      const remedy = "turn key expiry off in Tailscale's admin console (Machines)";
+      return { name: `the tailnet's node key of ${hostList(names, SHOWN_HOSTS)}`, end, remedy };
+    },
+  );
 }

@@ -20,6 +20,7 @@ import {
 import { type PreviousRun } from "../fleet/resources/previousRun";
 import { type Task } from "../fleet/resources/task";
 import { isLeaving } from "../host/join";
+import { type Credential, renewalNotices } from "../renewals/notice";
 import { hostsDialledOverTailnet } from "./leftDevices";
 import { type KnownDevices } from "../fleet/state/tailnet";
 import { withNetworking } from "./part";
@@ -32,6 +33,7 @@ export const tailnetFeature: Feature = async (start, before = []) => {
   if (!config.tailnet) return withoutTailnet(start);
   const tailnet = await beginTailnet(start, config.tailnet);
   let leftDevices: KnownDevices = {};
+  let credentials: readonly Credential[] = [];
   return {
     async finish(end) {
       await deleteLeftDevices(end.tasks, end.results, config);
@@ -54,8 +56,10 @@ export const tailnetFeature: Feature = async (start, before = []) => {
         partial.postpone("the tailnet's policy gets the new ports");
         tailnet.holdPolicy("until a complete run");
       }
+      credentials = tailnet.credentials(tasks);
       return tailnet.register(tasks);
     },
+    notices: () => renewalNotices(credentials, start.now),
     addresses: (end) => ({ devices: deviceAddresses(devicesOf(end, previous.devices)) }),
     async outputs(end, { hosts, p2pDiscovery }) {
       const devices = devicesOf(end, previous.devices);

@@ -11,7 +11,7 @@ import { type HostPart } from "../../host/spec";
 import { type JoinSpec } from "../../host/join";
 import { tailnetPart } from "../part";
 import { type TailnetApi } from "../api";
-import { type AskedKey, askedKeys, expiriesOf, type WantedKey } from "../classKeys";
+import { type AskedKey, askedKeys, expiriesOf, replacedKeys, type WantedKey } from "../classKeys";
 import { type PolicyDecision } from "../decidePolicy";
 import { type DnsPlan, keptDnsNote, planDns } from "../dns";
 import { madeAtApi, whyNoKey } from "../plannedKeys";
@@ -28,6 +28,8 @@ import { tailnetApi } from "./settings";
 import { resourcesOf } from "../../fleet/placement";
 import { logError, stackState } from "../../fleet/resources/stackRun";
 import { warn } from "../../fleet/plan/resources/previewLog";
+import { type Credential } from "../../renewals/notice";
+import { expiringNodeKeys } from "../expiry";
 
 /** Outputs besides those of the hosts. */
 export interface TailnetOutputs {
@@ -76,6 +78,18 @@ export class TailnetRun {
   /** Returns when the keys for start scripts expire, by description. */
   expiries(): Record<string, string> {
     return expiriesOf(this.classKeys());
+  }
+
+  /** Returns the keys that a person has to renew. */
+  credentials(tasks: readonly Task[]): Credential[] {
+    const { devices, ownExpiry } = this.survey;
+    const facts = new Map(tasks.map((task) => [task.name, task.facts]));
+    const remedy = "set a new one as tailscale:apiKey, or use an OAuth client";
+    return [
+      { name: "Tailscale's API key", end: ownExpiry, remedy },
+      ...expiringNodeKeys(facts, "value" in devices ? devices.value : []),
+      ...replacedKeys(this.classKeys(), this.context.previous.classKeys),
+    ];
   }
 
   private classKeys(): WantedKey[] {

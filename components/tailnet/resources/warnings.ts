@@ -8,7 +8,6 @@ import { type AskedKey, goneWarnings, limitWarnings } from "../classKeys";
 import { type PolicyDecision } from "../decidePolicy";
 import { dnsDifferences, type DnsPlan } from "../dns";
 import { bypassingRules, exposures } from "../exposure";
-import { expiryWarnings } from "../expiry";
 import { PolicyTextError } from "../hujson";
 import { clientWarnings, ownerWarnings, policyAhead } from "../plannedKeys";
 import { sharedDeviceWarnings } from "../sharedDevices";
@@ -61,12 +60,7 @@ export function tailnetWarnings(
     ...(api?.isClient ? clientWarnings(tags, ahead) : []),
     ...dnsWarnings(snapshot),
     ...(api === null ? [] : goneWarnings(survey.goneKeys, snapshot.asked)),
-    ...("value" in survey.devices
-      ? [
-          ...otherTailnetWarnings(facts, survey.devices.value),
-          ...expiryWarnings(facts, survey.devices.value, new Date(context.now)),
-        ]
-      : []),
+    ...("value" in survey.devices ? otherTailnetWarnings(facts, survey.devices.value) : []),
     ...orReason(() => ownerWarnings(joinedTags(hosts, facts), ahead)),
     ...sharedDeviceWarnings(facts),
     ...orReason(() => (isOurs ? [] : exposures(userspace, policyAhead(survey, null)))),

@@ -1,28 +1,32 @@
 import { type Facts } from "../../../components/host/facts";
 import { type Device } from "../../../components/tailnet/api";
-import { expiryWarnings } from "../../../components/tailnet/expiry";
+import { renewalNotices } from "../../../components/renewals/notice";
+import { expiringNodeKeys } from "../../../components/tailnet/expiry";
 
-const NOW = new Date("2026-11-22T07:00:00Z");
+const NOW = "2026-11-22T07:00:00Z";
+const noticesOf = (...given: Parameters<typeof expiringNodeKeys>): string[] =>
+  renewalNotices(expiringNodeKeys(...given), NOW).map(({ reason }) => reason);
 const factsOf = (nodeId: string) => ({ tailnet: { nodeId } }) as unknown as Facts;
 const device = (id: string, more: Partial<Device>): Device => ({
   ...{ id, nodeId: `n${id}`, name: "", hostname: "", addresses: [], tags: [] },
   ...more,
 });
 
-describe("expiryWarnings", () => {
+describe("the recap", () => {
   const hosts = new Map([
     ["gpu-7", factsOf("n7")],
     ["gpu-8", factsOf("n8")],
     ["gpu-9", undefined],
   ]);
 
-  it("names hosts whose key expires within two weeks, with the date", () => {
+  it("names hosts whose key expires within 30 days, with the date", () => {
     const devices = [
-      device("7", { keyExpiryDisabled: false, expires: "2026-12-05T23:00:00Z" }),
+      device("7", { keyExpiryDisabled: false, expires: "2026-12-21T23:00:00Z" }),
       device("8", { keyExpiryDisabled: false, expires: "2026-11-20T00:00:00Z" }),
     ];
-    expect(expiryWarnings(hosts, devices, NOW)).toEqual([
-      expect.stringContaining("the node key of gpu-7 (2026-12-05), gpu-8 (2026-11-20) expires"),
+    expect(noticesOf(hosts, devices)).toEqual([
+      expect.stringContaining("node key of gpu-7 expires on 2026-12-21"),
+      expect.stringContaining("node key of gpu-8 expired on 2026-11-20"),
     ]);
   });
 
@@ -35,11 +39,11 @@ describe("expiryWarnings", () => {
     ],
     ["is not told", {}],
   ])("ignores one that %s", (_, more) => {
-    expect(expiryWarnings(hosts, [device("7", more)], NOW)).toEqual([]);
+    expect(noticesOf(hosts, [device("7", more)])).toEqual([]);
   });
 
   it("ignores devices that belong to no host", () => {
     const other = device("5", { keyExpiryDisabled: false, expires: "2026-11-23T00:00:00Z" });
-    expect(expiryWarnings(hosts, [other], NOW)).toEqual([]);
+    expect(noticesOf(hosts, [other])).toEqual([]);
   });
 });
