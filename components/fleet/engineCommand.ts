@@ -28,6 +28,8 @@ export interface EngineCommand {
   readonly usesPlan: boolean;
   /** The engine reads its resources first, and drops deleted ones from the state. */
   readonly refreshes?: true;
+  /** The engine prints each resource's diff, and neither a policy pack nor a saved plan reads the inputs. */
+  readonly printsDiff?: true;
   /** Set if the engine leaves resources out. */
   readonly selection?: Selection;
 }
@@ -67,10 +69,13 @@ export function readEngineCommand(
   const excluded = valuesOf(given, "exclude");
   const hasVariable = ["TARGET", "TARGET_REPLACE", "EXCLUDE"].some(variable);
   const isExact = !hasVariable && !hasSwitch(given, "target-dependents", "exclude-dependents");
+  const hasPolicies = valuesOf(given, "policy-pack").length > 0 || variable("POLICY_PACK") !== "";
+  const printsDiff = isOn("diff") && !isOn("json") && !hasPolicies && !usesPlan;
   const selects = hasVariable || targets.length + excluded.length > 0;
   return {
     ...{ skipsUpdates: false, usesPlan },
     ...(isOn("refresh") && { refreshes: true }),
+    ...(printsDiff && { printsDiff }),
     ...(selects && { selection: { targets, excluded, isExact } }),
   };
 }

@@ -187,8 +187,9 @@ export class P2pHost {
     decision: CommandDecision,
   ): command.remote.Command {
     const isReplaced = this.replacesInputs && (phase === "prepare" || phase === "activate");
-    // The plan shows what changes. Only a preview has the option, so that the state does not store it for every command.
-    const isHidden = pulumi.runtime.isDryRun() && !this.runner.showInputs;
+    const isInDiff = pulumi.runtime.isDryRun() && engineCommand().printsDiff === true;
+    const isHidden =
+      isInDiff && (isReplaced || (decision.kind === "needed" && !this.runner.showInputs));
     const resource = new command.remote.Command(
       name,
       {
@@ -196,6 +197,11 @@ export class P2pHost {
         ...(isByPlugin && decision.kind === "needed"
           ? { connection: pluginConnection(this.connection), create: phaseText(phase) }
           : { connection: connectionInputs(this.connection) }),
+        // If every difference is hidden, the CLI prints all the old inputs. So this preview, which runs and stores
+        // nothing, gets one that is visible.
+        ...(isHidden && {
+          update: isByPlugin ? phaseText(phase) : "# The plan says what changes.",
+        }),
         stdin: inputForPlan(stdin, decision),
         logging: command.remote.Logging.None,
         addPreviousOutputInEnv: false,
