@@ -45,7 +45,7 @@ function renderGroup(group: FindingGroup, width: number): string[] {
   return [
     line,
     ...(words.length > 0 ? [renderList(`${INDENT}also `, words, width)] : []),
-    ...(hint === null ? [] : [`${INDENT}${hint}`]),
+    ...(hint === null ? [] : [`${INDENT}${hint.replace(/(?<=^|: )fleet /, "npx $&")}`]),
   ];
 }
 

@@ -64,7 +64,7 @@ export function startVariables(options: OnstartOptions): string {
   if (hasKeysInside(provider))
     throw new UsageError(
       `machines of ${PROVIDERS[provider].title} get no variables: their keys are in the user data`,
-      `fleet outputs --format onstart --provider ${provider}`,
+      `npx fleet outputs --format onstart --provider ${provider}`,
     );
   const own = variables(provider, options.stack);
   const login = mirrorVariable(settingsIn(configOf(options.stack, false), ["mirror"]));
@@ -145,6 +145,6 @@ function providerOf({ provider }: OnstartOptions): StartProvider {
   if (provider !== undefined) return provider;
   throw new UsageError(
     `--provider is needed: ${START_PROVIDERS.join(", ")}`,
-    "machines of the other providers can be reached by SSH at once: fleet sync, then fleet up",
+    "machines of the other providers can be reached by SSH at once: npx fleet sync, then npx fleet up",
   );
 }

@@ -28,7 +28,7 @@ export function readPin(stack: string): SourcePin {
   if (isRecord(shard) && typeof shard["voters"] === "string")
     throw new UsageError(
       `${file}: this stack takes its commit from the stack with the voters`,
-      `fleet deploy --stack ${siblingOf(stack, shard["voters"])}, and then fleet up --stack ${stack}`,
+      `npx fleet deploy --stack ${siblingOf(stack, shard["voters"])}, and then npx fleet up --stack ${stack}`,
     );
   const text = readFileSync(file, "utf8");
   const { value } = ownSetting(text, "source");

@@ -42,7 +42,7 @@ export function checkProduction(situation: Situation): Check[] {
 
 /** Returns the commands as one line, each with the stack's name. */
 function commands({ stack }: Situation, ...lines: string[]): string {
-  return lines.map((line) => `${line} --stack ${stack}`).join(" && ");
+  return lines.map((line) => `${line.replace(/^fleet /, "npx $&")} --stack ${stack}`).join(" && ");
 }
 
 const SET = "pulumi config set";

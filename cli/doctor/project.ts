@@ -30,7 +30,7 @@ export interface Project {
 export function checkProject(): { check: Check; project?: Project } {
   const file = findProjectFile(process.cwd());
   if (file === undefined) {
-    const fix = "change to the project's folder, or create one: fleet init";
+    const fix = "change to the project's folder, or create one: npx fleet init";
     return { check: failed("project", "there is no Pulumi.yaml here or above", fix) };
   }
   try {
@@ -135,7 +135,7 @@ function secretInClear(text: string): Check {
 function checkPins(values: SettingTexts, mistakes: readonly string[], stack: string): Check[] {
   const checks = programsInUse(values).map((name) => {
     const pin = currentPin(values, name);
-    const fix = `fleet pin ${name} --stack ${stack}`;
+    const fix = `npx fleet pin ${name} --stack ${stack}`;
     if (pin === null || !isComplete(pin)) return failed("pins", `${name} is not pinned`, fix);
     const mistake = mistakes.find((text) => programPinnedBy(text.split(": ")[0] ?? "") === name);
     if (mistake !== undefined) return failed("pins", mistake.replace(/; to set it.*/, ""), fix);
@@ -162,7 +162,11 @@ export function checkInventory(file: string, settings: FleetSettings | undefined
   const errors = findings.filter(({ severity }) => severity === "error").length;
   const check =
     errors > 0
-      ? failed("inventory", `${file} has ${errors} error${errors > 1 ? "s" : ""}`, "fleet check")
+      ? failed(
+          "inventory",
+          `${file} has ${errors} error${errors > 1 ? "s" : ""}`,
+          "npx fleet check",
+        )
       : ok("inventory", file);
   return { check, fleet, plan };
 }

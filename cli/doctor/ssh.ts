@@ -108,5 +108,5 @@ function checkHostKeys(hosts: Hosts): Check {
     unpinned.map(([name]) => name),
     SHOWN_HOSTS,
   );
-  return warning("host keys", `not pinned, so up leaves them out: ${names}`, "fleet trust");
+  return warning("host keys", `not pinned, so up leaves them out: ${names}`, "npx fleet trust");
 }

@@ -26,7 +26,7 @@ export function runImport(file: string, options: ImportOptions): void {
   if (ignored.length > 0) process.stderr.write(`not taken over: ${ignored.join(", ")}\n`);
   // Only for a person: scripts read standard error as the list of what was left out.
   if (options.output !== undefined && process.stderr.isTTY)
-    process.stderr.write("switch hosts on with: fleet enable HOSTS\n");
+    process.stderr.write("switch hosts on with: npx fleet enable HOSTS\n");
 }
 
 /**

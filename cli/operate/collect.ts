@@ -26,7 +26,7 @@ export async function collectingLeader(selection: HostSelection): Promise<Deploy
   if (chosen.some(({ name }) => name === leader.name))
     throw new UsageError(
       `--collect brings files to the leader, and that is ${leader.name}`,
-      "Leave it out, or move the leader first: fleet leader NAME",
+      "Leave it out, or move the leader first: npx fleet leader NAME",
     );
   const facts = factsOf(await selection.probeOne(leader.name));
   const tooNew = whyTooNew(`the leader ${leader.name}`, facts?.writtenBy);

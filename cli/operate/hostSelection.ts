@@ -78,7 +78,7 @@ export class HostSelection {
       );
     for (const { name, action } of part.hosts.values())
       if (action === "refused" && matchesLimit(name, wanted))
-        tell(name, `left out, because its entry has errors: fleet check ${file}`);
+        tell(name, `left out, because its entry has errors: npx fleet check ${file}`);
     const chosen = own.filter(({ name }) => matchesLimit(name, wanted));
     return new HostSelection(plan, settings, chosen, part, stack);
   }

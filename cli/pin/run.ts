@@ -63,7 +63,7 @@ export async function runPin(words: readonly string[], options: PinOptions): Pro
   const chosen = named.length === 0 ? used : named;
   const requests = options.check ? chosen : withCompanions(chosen, settings);
   if (requests.length === 0)
-    tell(`${file} uses no program with a pin; name one: fleet pin tailscale`);
+    tell(`${file} uses no program with a pin; name one: npx fleet pin tailscale`);
   const text = readFileSync(file, "utf8");
   if (!options.check) for (const { name } of requests) refuseForeign(stack, text, name);
   const mirror = mirrorOf(stack, options.mirror);
@@ -87,7 +87,7 @@ export async function runPin(words: readonly string[], options: PinOptions): Pro
   if (written) tellConsequences(stack, after);
   else if (hasFailed && !options.check) tell(`${file}: nothing was written`);
   const isBehind = outcomes.some(({ state }) => state === "outdated" || state === "missing");
-  if (isBehind) tell("fleet pin writes them");
+  if (isBehind) tell("npx fleet pin writes them");
   process.exitCode = hasFailed || isBehind ? 1 : 0;
 }
 

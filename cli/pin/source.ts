@@ -58,7 +58,7 @@ export class PinSource {
     const version = await (github ? this.newestTag(github.repository) : this.newestTailscale());
     if (version !== undefined) return version;
     throw new PinError(
-      `${this.siteOf(name).url} lists no release of it; name one: fleet pin ${name}@VERSION`,
+      `${this.siteOf(name).url} lists no release of it; name one: npx fleet pin ${name}@VERSION`,
     );
   }
 
@@ -85,7 +85,7 @@ export class PinSource {
       throw (
         refusal ??
         new PinError(
-          `${version} has no file for ${lacking.join(", ")}; it may still be uploading. Try later, or name another: fleet pin ${name}@VERSION`,
+          `${version} has no file for ${lacking.join(", ")}; it may still be uploading. Try later, or name another: npx fleet pin ${name}@VERSION`,
         )
       );
     return found;

@@ -41,7 +41,7 @@ export function openStack(named: string | undefined): PinStack {
   if (isRecord(shard) && typeof shard["voters"] === "string")
     throw new UsageError(
       `${file}: this stack takes its pins from the stack with the voters`,
-      `fleet pin --stack ${siblingOf(name, shard["voters"])}`,
+      `npx fleet pin --stack ${siblingOf(name, shard["voters"])}`,
     );
   return { name, file, settings: values, imported };
 }

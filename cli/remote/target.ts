@@ -56,7 +56,10 @@ export function findTargets(
   const names = candidates.filter((name) => matchesLimit(name, patterns));
   const hosts = chooseHosts(names, false, fleet, plan).map(({ name, connection }): Target => {
     if (!connection)
-      throw new UsageError(`${name}: ${file} does not say how to reach it`, `fleet check ${file}`);
+      throw new UsageError(
+        `${name}: ${file} does not say how to reach it`,
+        `npx fleet check ${file}`,
+      );
     const host = plan.hosts.get(name);
     return { name, isVoter: host?.action === "deploy" && host.voter, connection };
   });
@@ -74,7 +77,7 @@ export function findTarget(name: string, options: InventoryOptions): Target | un
   if (!target)
     throw new UsageError(
       `${JSON.stringify(name)} is not a host's name`,
-      "for many hosts: fleet exec",
+      "for many hosts: npx fleet exec",
     );
   const { hostKey, jump } = target.connection;
   try {
@@ -85,7 +88,7 @@ export function findTarget(name: string, options: InventoryOptions): Target | un
     const unpinned = hostKey === null ? name : (jump?.name ?? name);
     throw new UsageError(
       `${name}: ${error.message}`,
-      `fleet trust ${unpinned} --file ${found.file}`,
+      `npx fleet trust ${unpinned} --file ${found.file}`,
     );
   }
   return target;

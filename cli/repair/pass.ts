@@ -58,7 +58,7 @@ export async function runPass(options: RepairOptions): Promise<void> {
   if (!repair)
     throw new UsageError(
       "p2p:repair is off",
-      `to allow it: pulumi config set p2p:repair true --stack ${stack}, then fleet up`,
+      `to allow it: pulumi config set p2p:repair true --stack ${stack}, then npx fleet up`,
     );
   const fleet = HostSelection.open([], { stack });
   if (!fleet) return;

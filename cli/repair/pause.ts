@@ -20,7 +20,7 @@ export async function setPause({ stack, json, pause = false }: RepairOptions): P
   // A pass may reach other hosts than this machine does.
   const isRecorded = hosts.length > missed.length;
   const done = pause
-    ? "Repair is paused; a pass that has begun finishes. To go on: fleet repair --resume"
+    ? "Repair is paused; a pass that has begun finishes. To go on: npx fleet repair --resume"
     : "The pause is over. A pause by fleet rollback lasts until the next confirmed up.";
   if (json) process.stdout.write(`${JSON.stringify({ paused: pause, hosts, missed }, null, 2)}\n`);
   else if (isRecorded) process.stdout.write(`${done}\n`);

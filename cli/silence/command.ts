@@ -36,7 +36,7 @@ export function silenceCommand(): Command {
         if (options.end === true && (name === undefined || time !== undefined))
           throw new UsageError("--end goes with one name and nothing else");
         if (name !== undefined && options.end !== true && (time === undefined || !why))
-          throw new UsageError("say for how long, and why", `fleet silence ${name} 2h "…"`);
+          throw new UsageError("say for how long, and why", `npx fleet silence ${name} 2h "…"`);
         const { runSilence } = await import("./run");
         await runSilence(name, time, why, options);
       },

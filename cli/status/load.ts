@@ -43,7 +43,7 @@ export async function loadStatus(
   const { file, planOptions, probeSeconds, guardedNames, reportFaults, divide, settings } = subject;
   const inventory = loadInventory(readInventory(file), file, planOptions);
   const whole = inventory.plan;
-  if (!whole) throw new UsageError(`${file} cannot be used`, `fleet check ${file}`);
+  if (!whole) throw new UsageError(`${file} cannot be used`, `npx fleet check ${file}`);
   const parallel = positive("--parallel", options.parallel);
   const longest = positive("--seconds", options.seconds ?? String(probeSeconds)) * 1000;
   const part = divide?.(whole).part;

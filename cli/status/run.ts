@@ -87,9 +87,10 @@ function subjectWith(name: string, options: StatusOptions): Subject {
   }
   const { file } = subject.context;
   const hosts = subject.inventory.plan?.hosts;
-  if (!hosts) throw new UsageError(`${missing}, and ${file} cannot be used`, `fleet check ${file}`);
+  if (!hosts)
+    throw new UsageError(`${missing}, and ${file} cannot be used`, `npx fleet check ${file}`);
   if (hosts.has(name)) return subject;
-  const { hint = "fleet plan lists the hosts" } = suggestFrom([...hosts.keys()])(name);
+  const { hint = "npx fleet plan lists the hosts" } = suggestFrom([...hosts.keys()])(name);
   throw new UsageError(`${missing}, and not a host of ${file}`, hint);
 }
 

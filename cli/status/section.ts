@@ -35,5 +35,5 @@ export const SHOWN_ROWS = 20;
 /** Says how many rows are left out, or returns an empty text if all are shown. */
 export function moreRows(rows: number): string {
   if (rows <= SHOWN_ROWS) return "";
-  return `and ${rows - SHOWN_ROWS} more: fleet why HOST, or fleet status --json`;
+  return `and ${rows - SHOWN_ROWS} more: npx fleet why HOST, or npx fleet status --json`;
 }

@@ -123,5 +123,5 @@ export function nextStep(added: InstanceDecision["added"], isWritten: boolean): 
   if ([...added.values()].some((entry) => entry["p2p_enabled"] === "true"))
     return "new hosts are deployed once fleet trust has recorded their keys";
   const hosts = isWritten && added.size <= SHOWN_HOSTS ? [...added.keys()].join(" ") : "HOSTS";
-  return `new hosts are switched off; ${isWritten ? "" : "after --write, "}to deploy them run: fleet enable ${hosts}`;
+  return `new hosts are switched off; ${isWritten ? "" : "after --write, "}to deploy them run: npx fleet enable ${hosts}`;
 }

@@ -39,7 +39,7 @@ function linesOf(name: string, judgement: Judgement): string[] {
     case "changed":
       return [
         ...twoKeys(judgement),
-        `if the host was rebuilt: fleet trust --replace ${printable(name)}`,
+        `if the host was rebuilt: npx fleet trust --replace ${printable(name)}`,
       ];
     case "not-reached":
       return [judgement.reason];

@@ -113,7 +113,7 @@ function newestOf(present: string): string {
   if (/^file:|\.tgz$/.test(present))
     throw new UsageError(
       `${PACKAGE} comes from ${present}`,
-      "name the newer one: fleet upgrade PACKAGE",
+      "name the newer one: npx fleet upgrade PACKAGE",
     );
   return present;
 }

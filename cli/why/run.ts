@@ -63,7 +63,7 @@ export async function runWhy(
   }
   const host = plan.hosts.get(name);
   if (!host) {
-    const { hint = "fleet plan lists the hosts" } = suggestFrom([...plan.hosts.keys()])(name);
+    const { hint = "npx fleet plan lists the hosts" } = suggestFrom([...plan.hosts.keys()])(name);
     throw new UsageError(`${quote(name)} is not a host of ${file}`, hint);
   }
   const alerts = settings.monitoring?.alerts;

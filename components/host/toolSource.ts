@@ -24,6 +24,6 @@ export function whyNoTool(spec: PrepareSpec, { arch }: Pick<Facts, "arch">): str
   if (machine === undefined) return `there is no ${tool.name} for its machine type, ${arch}`;
   const program = programOf(tool.name);
   const key = program ? `${settingOf(program)}.sha256` : `the checksum of ${tool.name}`;
-  const advice = program ? `; to set it: fleet pin ${program}@${tool.version}` : "";
+  const advice = program ? `; to set it: npx fleet pin ${program}@${tool.version}` : "";
   return `${key}.${machine} is not set, and this host is ${arch}: it cannot get ${tool.name} ${tool.version}${advice}`;
 }

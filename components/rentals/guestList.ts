@@ -78,7 +78,7 @@ export function keptIssuers(
 }
 
 const REPLACE =
-  "replace the start scripts and keys in the providers' templates after this up: fleet outputs --format onstart, and onstart-env";
+  "replace the start scripts and keys in the providers' templates after this up: npx fleet outputs --format onstart, and onstart-env";
 
 /**
  * Returns a warning if the start scripts in providers' templates have to be replaced, or no longer work.

@@ -6,7 +6,7 @@ import { type Confirmation, type Inputs, type Refusal } from "./state";
 export const refused = (why: string): Refusal => ({ outcome: "refused", why });
 
 export const NOT_CONFIRMED = refused(
-  "no complete up has been confirmed since p2p:repair was turned on, or since an up changed only some hosts: run fleet up",
+  "no complete up has been confirmed since p2p:repair was turned on, or since an up changed only some hosts: run npx fleet up",
 );
 
 export function changedInputs(confirmed: Inputs, now: Inputs): string[] {
@@ -16,7 +16,7 @@ export function changedInputs(confirmed: Inputs, now: Inputs): string[] {
 
 export function unconfirmed(changed: readonly string[]): Refusal {
   return refused(
-    `changed since the last confirmed up: ${changed.join(", ")}; if that up came from another checkout, update this one, because an up from here would undo it; otherwise confirm the change with fleet up, or revert it`,
+    `changed since the last confirmed up: ${changed.join(", ")}; if that up came from another checkout, update this one, because an up from here would undo it; otherwise confirm the change with npx fleet up, or revert it`,
   );
 }
 
@@ -40,7 +40,7 @@ export function whyPaused(notes: Notes | undefined, confirmed: Confirmation): Re
   if (pause?.isPaused)
     return {
       outcome: "paused",
-      why: `${pause.operator} paused it at ${pause.at}; to go on: fleet repair --resume`,
+      why: `${pause.operator} paused it at ${pause.at}; to go on: npx fleet repair --resume`,
     };
   return rollback && isStanding(rollback.at, confirmed)
     ? rolledBack(`at ${rollback.at} (${rollback.operator})`)

@@ -170,7 +170,7 @@ coordinator  a-1
 relays       none
 entry        a-1 b-1 c-1
 `,
-      stderr: "1 error in -: fleet check - lists them\n",
+      stderr: "1 error in -: npx fleet check - lists them\n",
     });
   });
 

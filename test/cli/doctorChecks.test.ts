@@ -120,7 +120,7 @@ it("warns of an agent with too many keys, unless ssh_key picks one", async () =>
     ["ok", null],
     ["warning", "name the key or its .pub file with ssh_key"],
     ["failed", `ssh-add ${folder}/other`],
-    ["warning", "fleet trust"],
+    ["warning", "npx fleet trust"],
   ]);
 });
 

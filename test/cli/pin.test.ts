@@ -138,11 +138,11 @@ it("is named by the message about a missing pin, and by no other", () => {
   };
   const { mistakes } = readSettings({ names: Object.keys(values), get: (name) => values[name] });
   expect(mistakes.map((text) => text.replace(/: expected [^;]*/, "")).sort()).toEqual([
-    "p2p:monitoring.alertmanager; to set it: fleet pin alertmanager",
-    "p2p:monitoring.prometheus; to set it: fleet pin prometheus",
+    "p2p:monitoring.alertmanager; to set it: npx fleet pin alertmanager",
+    "p2p:monitoring.prometheus; to set it: npx fleet pin prometheus",
     "p2p:tailnet.keyMinutes",
-    "p2p:tailnet.sha256; to set it: fleet pin tailscale",
-    "p2p:tailnet.version; to set it: fleet pin tailscale",
+    "p2p:tailnet.sha256; to set it: npx fleet pin tailscale",
+    "p2p:tailnet.version; to set it: npx fleet pin tailscale",
   ]);
 });
 

@@ -6,6 +6,7 @@ import { type AddressInfo } from "node:net";
 import { hostname } from "node:os";
 import { json } from "node:stream/consumers";
 import { writeFileSync } from "node:fs";
+import { takeConfirmedFiles } from "../../cli/repair/fetch";
 import { runPass } from "../../cli/repair/pass";
 import { repairStatus } from "../../cli/status/lastPass";
 import { recapVariable } from "../../components/fleet/report/recapFile";
@@ -57,6 +58,7 @@ jest.mock("../../cli/stack/config", () => ({
       ["p2p:watchdogUrl", `${base}/ping`],
     ]),
 }));
+jest.mock("../../cli/repair/fetch");
 jest.mock("../../cli/monitors/tell", () => ({ tellMonitors: () => Promise.resolve([]) }));
 jest.mock("../../cli/operate/hostSelection", () => {
   const host = { name: "h1", action: "deploy", voter: true, connection: { host: "192.0.2.1" } };
@@ -117,12 +119,12 @@ beforeEach(() => {
   [endings, files, quota] = [{ look: finished(), up: finished() }, {}, Infinity];
 });
 
-async function pass(): Promise<unknown> {
+async function pass(fetch = false): Promise<unknown> {
   [runs, chat, pings] = [[], [], 0];
   const printed = jest.spyOn(process.stdout, "write").mockReturnValue(true);
   jest.spyOn(process.stderr, "write").mockReturnValue(true);
   try {
-    await runPass({ json: true });
+    await runPass({ json: true, fetch });
     return (JSON.parse(String(printed.mock.calls[0]?.[0])) as { outcome: string }).outcome;
   } finally {
     jest.restoreAllMocks();
@@ -141,6 +143,19 @@ it.each<[string, Ending, string]>([
   endings["look"] = look;
   await pass();
   expect(runs).toEqual(["look", next]);
+});
+
+it("goes on if --fetch fails, and tells why only if the pass is then refused", async () => {
+  const fetching = (): Promise<unknown> => {
+    jest.mocked(takeConfirmedFiles).mockReturnValueOnce({ taken: [], problem: "no remote" });
+    return pass(true);
+  };
+  expect([await fetching(), chat]).toEqual(["done", []]);
+  endings["look"] = REFUSED;
+  expect([await fetching(), chat]).toEqual(["refused", [expect.stringContaining("no remote")]]);
+  expect(newestNotes(Object.values(files)).pass?.hindrance?.why).toBe(
+    "the inventory has changed; --fetch: no remote",
+  );
 });
 
 describe("a sign of life", () => {

@@ -228,7 +228,7 @@ hosts:
     expect({ code, hosts: (JSON.parse(stdout) as { hosts: object[] }).hosts, stderr }).toEqual({
       code: 3,
       hosts: [],
-      stderr: "2 errors in -: fleet check - lists them\n",
+      stderr: "2 errors in -: npx fleet check - lists them\n",
     });
   });
 });

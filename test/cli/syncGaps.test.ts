@@ -189,5 +189,5 @@ describe("a running machine without an address", () => {
 
 it("names the command that deploys new hosts", async () => {
   const { output } = await syncAndWrite("vast", inventory("vast", [1]), pagesOf("vast", [1, 2]));
-  expect(output).toContain("to deploy them run: fleet enable vast-4711002\n");
+  expect(output).toContain("to deploy them run: npx fleet enable vast-4711002\n");
 });

@@ -328,7 +328,7 @@ describe("fleet trust", () => {
       output: [
         `gpu-1  changed      recorded ${shown({ public: OTHER })}`,
         `                    shown    ${shown(ed25519)}`,
-        "                    if the host was rebuilt: fleet trust --replace gpu-1",
+        "                    if the host was rebuilt: npx fleet trust --replace gpu-1",
         "",
       ].join("\n"),
       errors: "",

@@ -68,6 +68,10 @@ onLab(why === null ? "fleet repair" : `fleet repair (skipped here: ${why})`, () 
     const refused = { code: 1, outcome: "refused", reasons: [text("confirmed up: p2p:env;")] };
     expect(await repair()).toMatchObject({ ...refused, told: [text("p2p:env")] });
     expect(await repair()).toMatchObject({ ...refused, told: [] });
+    const { stdout } = await fleet.command("status", "-s", "lab");
+    expect(stdout.replace(/\s+/g, " ")).toMatch(
+      /failover is off, because passes on .* are refused: .*p2p:env/,
+    );
     expect(await isRunning()).toBe(false);
     fleet.configure("p2p:env", undefined);
   });
@@ -118,7 +122,9 @@ onLab(why === null ? "fleet repair" : `fleet repair (skipped here: ${why})`, () 
       reasons: [text("only some hosts")],
     });
     await fleet.mustUp();
-    expect(await repair()).toMatchObject({ code: 0, repaired: [], told: [] });
+    // --fetch knows the files by the digests that this up has recorded.
+    const fetched = { taken: [], problem: null };
+    expect(await repair("--fetch")).toMatchObject({ code: 0, repaired: [], told: [], fetched });
     expect((await fleet.pulumi("preview", "--expect-no-changes")).code).toBe(0);
   });
 

@@ -21,7 +21,7 @@ export function summarizeFindings(findings: readonly Finding[], file: string): s
     const more = groups.length - shown;
     return [
       ...groups.slice(0, shown).map(lineOf),
-      ...(more > 0 ? [`${file}: ${more} more like these (${code}): fleet check ${file}`] : []),
+      ...(more > 0 ? [`${file}: ${more} more like these (${code}): npx fleet check ${file}`] : []),
     ];
   });
 }

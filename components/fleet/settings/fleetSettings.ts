@@ -60,7 +60,7 @@ export function readSettings(source: SettingsSource): ReadSettings {
     const shown = key === "proxy" ? maskProxyLogin(got) : got;
     const mistake = `p2p:${key}: expected ${expected}, got ${JSON.stringify(shown, masked)}`;
     const program = programPinnedBy(`p2p:${key}`);
-    mistakes.push(program ? `${mistake}; to set it: fleet pin ${program}` : mistake);
+    mistakes.push(program ? `${mistake}; to set it: npx fleet pin ${program}` : mistake);
   };
   const has = (secret: SecretName): boolean => source.names.includes(secret);
   const given = (key: string): unknown => {

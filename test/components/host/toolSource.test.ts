@@ -16,7 +16,7 @@ describe("whyNoTool", () => {
 
   it.each(["aarch64", "arm64"])("names the missing key for an %s host", (arch) => {
     expect(whyNoTool(specWith(X86_ONLY), { arch })).toBe(
-      `p2p:tailnet.sha256.aarch64 is not set, and this host is ${arch}: it cannot get tailscale 1.102.2; to set it: fleet pin tailscale@1.102.2`,
+      `p2p:tailnet.sha256.aarch64 is not set, and this host is ${arch}: it cannot get tailscale 1.102.2; to set it: npx fleet pin tailscale@1.102.2`,
     );
   });
 

@@ -29,7 +29,7 @@ describe("summarizeFindings", () => {
       "f.yaml:7:3 hosts.h1: is 1",
       "f.yaml:7:3 hosts.h2: is 2",
       "f.yaml:7:3 hosts.h3: is 3",
-      "f.yaml: 2 more like these (no-address): fleet check f.yaml",
+      "f.yaml: 2 more like these (no-address): npx fleet check f.yaml",
     ]);
   });
 
