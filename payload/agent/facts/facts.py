@@ -16,7 +16,7 @@ from agent.services.service_own import OPEN
 from agent.source import doubled
 from agent.system import contents, files, host_keys, inspection, machine, needrestart, tools
 from agent.system.packages import which
-from agent.takeover import competitors, old_loops
+from agent.takeover import competitors, old_loops, old_processes, succession
 
 # One file for each table of iptables' `recent` match, with which `ufw limit` counts connections.
 RECENT_TABLES = "/proc/net/xt_recent"
@@ -121,7 +121,8 @@ def port_holders(service, port: int, listeners: list) -> list:
 
 
 def ask_daemon(facts: dict, request: dict) -> dict:
-    """Adds `status` and `health`, and returns the daemon's whole answers."""
+    """Adds `oldDaemon`, `status` and `health`, and returns the daemon's whole answers."""
+    guarded(facts, "oldDaemon", lambda: old_processes.old_daemon([owner["pid"] for owner in facts["port"] if not owner["ours"]]))
     answers = {}
     # In this order, so that a peer seen since the start never seems older than the process.
     guarded(facts, "status", lambda: health.status_fact(request["address"], request["port"], answers=answers))
@@ -186,7 +187,6 @@ def collect(request, modules, packed):
             guarded(facts, "service", lambda: dict(facts["service"], alterations=(handover.alterations(service, [one["pid"] for one in facts["port"]]) + facts["service"]["alterations"])[:8]))
         if facts["service"] and facts["elevated"]:
             guarded(facts, "service", lambda: dict(facts["service"], edited=release.is_service_edited(service), startedEdited=release.is_started_edited(facts["service"]["startedAt"], service)))
-        guarded(facts, "oldDaemon", lambda: competitors.old_daemon([owner["pid"] for owner in facts["port"] if not owner["ours"]]))
         if facts["port"]:
             answers = ask_daemon(facts, request)
             if "work" in request and (facts["health"] or {}).get("nodeId") == request["node"]:
@@ -221,7 +221,10 @@ def collect(request, modules, packed):
     # Also on a host that is to leave.
     if request.get("tailnet") or state.load()["tailnet"]:
         guarded(facts, "tailnet", lambda: tailnet.fact(request["node"]))
-    guarded(facts, "competitors", competitors.find)
+    guarded(facts, "managers", competitors.survey)
+    facts.update(facts.pop("managers", {}))
+    if request["aiServicePath"] and facts["elevated"]:
+        guarded(facts, "succession", lambda: succession.fact(request["aiServicePath"], request["user"], facts["oldDaemon"]))
     guarded(facts, "listening", lambda: [{"address": address, "port": port} for address, port in listening(listeners)])
     guarded(facts, "traces", lambda: traces(request["node"]))
     guarded(facts, "needrestart", needrestart.fact)

@@ -8,7 +8,7 @@ from agent.paths import BASE, LOG_DIR
 from agent.services import deadman, linger, program_text, services, support
 from agent.source import doubled, source
 from agent.system import contents, files, host_keys, machine, packages
-from agent.takeover import competitors
+from agent.takeover import succession, way_back
 
 
 def check_owner(node: str) -> None:
@@ -36,7 +36,7 @@ def absent(run):
     run.step("git refs", source.remove_refs)
     run.step("doubled folder", doubled.remove)
     run.step("lingering", linger.undo)
-    run.step("old managers", competitors.give_back)
+    run.step("old managers", way_back.start_old, (succession.place_of(state.load()["good"]) or {}).get("user", "root"))
     run.step("packages", packages.remove_ours)
     dirs = state.load()["dirs"]
     run.step("directories", remove_dirs, dirs)

@@ -10,7 +10,7 @@ from agent.release import built_on, upkeep
 from agent.services import linger, service_own, services, support
 from agent.source import doubled, next_source, source
 from agent.system import contents, files, host_keys, logins, machine, needrestart, tools
-from agent.takeover import competitors
+from agent.takeover import competitors, succession
 from forwarder.transfers import data_marks
 
 
@@ -66,6 +66,10 @@ def converge(run: Run, spec: dict) -> None:
         next_source.mark_ready(spec["source"]["commit"])
     if root_python.is_missing(python) and not run.step("root's venv", own_supervisor, python, mirror):
         return
+    # A daemon that is to be replaced has noticed nothing so far.
+    if succession.is_due(spec) and (run.error or not run.step(succession.START_STEP, succession.check_start, spec)):
+        return
+    run.step("owners", succession.follow, spec)
     # Before any service changes: without its library, a new forwarder would lose the relay that the running one has.
     new_wheels = wheels.converge(run, spec)
     if new_wheels is None:

@@ -134,14 +134,14 @@ def source_of(module: Any) -> str:
     return str(module.__loader__.get_source(module.__name__))
 
 
-def walk_sources(content: dict[str, Any], known: list[str]) -> dict[str, Any]:
+def walk_sources(content: dict[str, Any], known: list[str], python: str = PYTHON) -> dict[str, Any]:
     launch = content["launch"]
     # It runs in the daemon's interpreter, which cannot import the agent.
     script = source_of(start_check)
     asked = {"folder": launch["workingDirectory"], "entry": ENTRY, "known": known}
     asked["parsed"] = load(PARSED).get(content["user"], {})
     code, output = shell.run(
-        [PYTHON, "-Bc", script],
+        [python, "-Bc", script],
         timeout=120,
         user=content["user"],
         env=shell.environment(PYTHONPATH=launch["environment"].get("PYTHONPATH", "")),
@@ -149,7 +149,7 @@ def walk_sources(content: dict[str, Any], known: list[str]) -> dict[str, Any]:
         quiet=True,
     )
     if code:
-        raise Failed(f"{PYTHON} as {content['user']}: {shell.last_words(output)}")
+        raise Failed(f"{python} as {content['user']}: {shell.last_words(output)}")
     found = dict(json.loads(output.splitlines()[-1]))
     files.write(PARSED, json.dumps({content["user"]: found.pop("parsed")}).encode(), 0o600)
     return found

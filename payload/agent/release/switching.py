@@ -3,7 +3,7 @@ Switches the host from one version (versions.py) to another, and back if that fa
 `target`, `fallback` (equal to the target where there is no way back), `head` (the commit that the
 checkout leaves, if it moves), `restarts`, `services` (the team's that have to run afterwards),
 and for the records `id`, `action`, `operator`, `run`. Where the leadership changes, it also has
-`before` and `leadershipOnly`.
+`before` and `leadershipOnly`. A switch that `takesOver` replaces an `oldDaemon`.
 """
 
 from __future__ import annotations
@@ -26,6 +26,7 @@ from agent.release import (
 from agent.services import handover, services, team_control, team_services
 from agent.source import checkout, git, next_source, obstacles
 from agent.system import mounts
+from agent.takeover import ownership, way_back
 
 TYPE_CHECKING = False
 if TYPE_CHECKING:
@@ -144,10 +145,16 @@ def wait_for_health(service: Any, spec: dict[str, Any]) -> None:
 
 def try_daemon(run: Run, switch: dict[str, Any], spec: dict[str, Any], service: Any) -> bool:
     target = switch["target"]
-    if switch["head"] or target["venv"]:
+    content, former = (release.load(one["digest"]) for one in (target, switch["fallback"]))
+    if "takesOver" in switch and not run.step(
+        "old managers", way_back.stop_old, content, switch["oldDaemon"]
+    ):
+        return False
+    if switch["head"] or target["venv"] or ownership.moves(content, former):
         team_control.halt_all(run)
         if not run.step("service stop", stop, service):
             return False
+        run.step("owners", ownership.follow_release, content, former)
     if switch["head"]:
         repository = repository_of(release.load(target["digest"]))
         if not run.step("checkout", move, run, repository, switch["head"], target["commit"]):
@@ -209,6 +216,9 @@ def undo(run: Run, switch: dict[str, Any], service: Any, restarts: bool) -> bool
             run.step("rollback stop", stop, service)
     if not restore(run, switch, service):
         return False
+    content, failed = (release.load(switch[key]["digest"]) for key in ("fallback", "target"))
+    if ownership.moves(content, failed):
+        run.step("rollback owners", ownership.follow_release, content, failed)
     if "before" in switch:
         run.step("rollback record", versions.confirm_fallback, switch)
     is_started = not restarts or run.step("rollback restart", restart, service)
@@ -234,6 +244,27 @@ def roll_back(run: Run, switch: dict[str, Any], spec: dict[str, Any], service: A
     if not is_done:
         run.more["rollback"]["error"] = run.error
     run.error, run.outcome = first, "rolled-back" if is_done else "failed"
+
+
+def undo_takeover(run: Run, switch: dict[str, Any], service: Any) -> None:
+    """Puts the checkout back, and lets the old managers run the daemon again."""
+    team_control.halt_all(run)
+    if switch["head"]:
+        run.step("rollback stop", stop, service)
+        run.step("rollback checkout", move_back, run, switch)
+    way_back.undo_takeover(run, release.load(switch["target"]["digest"]))
+    switch_journal.close()
+
+
+def return_to_old(run: Run, switch: dict[str, Any], spec: dict[str, Any], service: Any) -> None:
+    """Undoes a takeover that has failed, and reports whether the old daemon answers."""
+    first, run.error = run.error, None
+    undo_takeover(run, switch, service)
+    is_back = run.step("rollback health", way_back.wait_for_old, spec["health"])
+    run.more["rollback"] = {"to": way_back.OLD_DAEMON, "ok": is_back}
+    if not is_back:
+        run.more["rollback"]["error"] = run.error
+    run.error, run.outcome = first, "rolled-back" if is_back else "failed"
 
 
 def prune(switch: dict[str, Any]) -> None:
@@ -270,7 +301,8 @@ def perform(run: Run, switch: dict[str, Any], spec: dict[str, Any], service: Any
     # One that is new or was failing already must not keep a release, or a leader, from this host.
     is_undoable = has_way_back and switch["action"] == "up"
     switch = dict(switch, services=team_services.running() if is_undoable else [])
-    if (has_way_back or switch["head"]) and not run.step("journal", begin, switch, service):
+    needs_journal = has_way_back or switch["head"] or "takesOver" in switch
+    if needs_journal and not run.step("journal", begin, switch, service):
         return
     if try_target(run, switch, spec, service) and run.step("confirm", versions.confirm, switch):
         switch_journal.close()
@@ -281,7 +313,9 @@ def perform(run: Run, switch: dict[str, Any], spec: dict[str, Any], service: Any
         run.step("old versions", prune, switch)
         run.step("old tokens", release.forget_tokens, release.load(target["digest"]))
         return
-    if has_way_back:
+    if "takesOver" in switch:
+        return_to_old(run, switch, spec, service)
+    elif has_way_back:
         roll_back(run, switch, spec, service)
     elif switch["head"]:
         undo(run, switch, service, True)
@@ -308,7 +342,11 @@ def recover(run: Run, starts: bool) -> bool:
     for point in mounts.missing([content["launch"]["workingDirectory"]]):
         raise Failed(f"{point} is not mounted, so the interrupted switch cannot be undone yet")
     service = services.of(content["manager"], content["startScript"])
-    is_done = undo(run, switch, service, starts and switch["restarts"])
+    if starts and "takesOver" in switch:
+        undo_takeover(run, switch, service)
+        is_done = True
+    else:
+        is_done = undo(run, switch, service, starts and switch["restarts"])
     if switch_journal.load() is None:
         history.add(switch, "interrupted")
         run.note(f"the interrupted switch to {switch['target']['digest']} was undone")

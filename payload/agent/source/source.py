@@ -6,6 +6,7 @@ from agent.paths import CURRENT
 from agent.release import versions
 from agent.source import access, checkout, differences, git, git_remote, local_commits, next_source, obstacles
 from agent.system import files, packages
+from agent.takeover import succession
 
 
 def converge(spec, mirror, has_requirements_file=False, note=say):
@@ -37,13 +38,13 @@ def converge(spec, mirror, has_requirements_file=False, note=say):
     submodules = differences.submodules(repository, have, wanted)
     if submodules:
         note("submodules are left out of the release: " + access.listed(submodules))
-    is_in_use = have and os.path.lexists(CURRENT)
+    is_in_use = have and (os.path.lexists(CURRENT) or succession.first_daemon())
     if is_in_use:
         next_source.export(repository, have, wanted, has_requirements_file)
     obstacles.hold_for(obstacles.of_room(repository, have, wanted))
     if is_in_use:
         return have[:12], wanted[:12] + " is fetched"
-    # No daemon of ours runs from these files.
+    # No daemon runs from these files.
     state.update(firstCheckout={"path": repository.path, "old": have, "new": wanted})
     finish_checkout(repository)
     return (have[:12] if have else "none"), wanted[:12]

@@ -78,9 +78,8 @@ def configured() -> list[dict[str, Any]]:
 
 
 def find() -> list[dict[str, Any]]:
-    programs = [
-        entry("program", one["id"], files.text_of(one["id"])) for one in old_programs.find(search)
-    ]
+    paths = [path for path, _, one in old_programs.readings() if any(map(search, one.others))]
+    programs = [entry("program", path, files.text_of(path)) for path in paths]
     # A running unit's own variables count, not those in its file.
     every = configured() + programs + running()
     return list({(one["kind"], one["id"]): one for one in every}.values())

@@ -3,17 +3,19 @@
 from __future__ import annotations
 
 import os
+import re
 
 from agent.journal import Failed
 from agent.paths import MARK
 from agent.services import image_supervisord
 from agent.services.service_supervisord import Supervisord
 from agent.system import files, foreign_files
+from agent.takeover import commands
 from agent.takeover.old_lines import COMMENT as TAKEN
 
 TYPE_CHECKING = False
 if TYPE_CHECKING:
-    from typing import Any, Callable
+    from typing import Any
 
 # The section stays, because supervisord does not start if a group names an unknown program.
 IDLE = ("command=/bin/true ; p2p-fleet took over", "autostart=false ; p2p-fleet took over")
@@ -21,28 +23,40 @@ IDLE = ("command=/bin/true ; p2p-fleet took over", "autostart=false ; p2p-fleet 
 RENAMED = ".p2p-fleet-disabled"
 
 
-def in_file(path: str, find_old: Callable[[str], Any]) -> dict[str, str]:
-    """Program -> the old script that it starts."""
-    text = files.text_of(path)
-    if MARK in text[:200] or not find_old(text):
+def in_file(path: str) -> dict[str, commands.Reading]:
+    """Reads the command of each of the team's programs in a file."""
+    if MARK in files.text_of(path)[:200] or path.endswith(RENAMED):
         return {}
     found = {}
     for section, settings in image_supervisord.sections(path).items():
         kind, _, name = section.partition(":")
-        match = find_old("\n".join(settings.values()))
-        if kind == "program" and match:
-            found[name] = match.group(1)
+        if kind == "program":
+            place = settings.get("directory", "/"), commands.home_of(settings.get("user", "root"))
+            command = settings.get("command", "").replace("\n", " ")
+            found[name] = commands.Reading(
+                re.sub(r"%\((?:ENV_)?(\w+)\)s", r"${\1}", command), *place
+            )
     return found
 
 
-def find(find_old: Callable[[str], Any]) -> list[dict[str, str]]:
+def readings() -> list[tuple[str, str, commands.Reading]]:
+    """Returns the file, the name and the command of every program."""
     paths = image_supervisord.all_files(Supervisord().conf)
-    scripts = {path: list(in_file(path, find_old).values()) for path in paths}
-    return [
-        {"kind": "program", "id": path, "detail": "starts " + names[0]}
-        for path, names in scripts.items()
-        if names and not path.endswith(RENAMED)
-    ]
+    return [(path, name, one) for path in paths for name, one in in_file(path).items()]
+
+
+def managers() -> list[dict[str, Any]]:
+    """Returns an entry for each file with old managers, and for each one that does more."""
+    found = {}
+    for path, name, reading in (one for one in readings() if one[2].manages):
+        entry = {"kind": "program", "id": path, "detail": f"starts {reading.manages}"}
+        more = commands.other_work(reading.others, path)
+        found[name if more else path] = {**entry, **more, "name": name}
+    return list(found.values())
+
+
+def pure_managers(path: str) -> list[str]:
+    return [name for name, one in in_file(path).items() if one.manages and not one.others]
 
 
 def header_of(line: str) -> str | None:
@@ -84,8 +98,8 @@ def apply(names: list[str], verb: str) -> None:
         image.command(*([verb, f"{group}:{name}"] if group else ["update", name]))
 
 
-def disable(path: str, find_old: Callable[[str], Any]) -> None:
-    names = list(in_file(path, find_old))
+def disable(path: str) -> None:
+    names = pure_managers(path)
     foreign_files.edit(path, lambda text: disabled(text, names))
     try:
         apply(names, "stop")
@@ -96,13 +110,13 @@ def disable(path: str, find_old: Callable[[str], Any]) -> None:
         ) from None
 
 
-def restore(path: str, find_old: Callable[[str], Any]) -> None:
+def restore(path: str) -> None:
     if os.path.lexists(path + RENAMED):
         os.replace(path + RENAMED, path)
     elif os.path.exists(path):
         foreign_files.edit(path, restored)
     try:
-        apply(list(in_file(path, find_old)), "start")
+        apply([name for name, one in in_file(path).items() if one.manages], "start")
     except Failed:
         # The log has the refusal, and the program starts with the container.
         return

@@ -22,7 +22,7 @@ from agent.python import venv
 from agent.release import health, release
 from agent.services import deadman, service_own, service_systemd, services
 from agent.system import contents, files, host_keys, shell, tools
-from agent.takeover import competitors
+from agent.takeover import commands, old_processes, old_units
 
 ME = pwd.getpwuid(os.geteuid()).pw_name
 
@@ -124,23 +124,24 @@ class HostKeys(unittest.TestCase):
 
 class OldManagers(unittest.TestCase):
     def test_are_found_by_the_words_of_a_command_line(self):
-        self.assertTrue(competitors.runs_old(["python3", "/x/scripts/p2p_orchestrator.py", "--port", "1"]))
-        self.assertTrue(competitors.runs_old(["/bin/bash", "/opt/p2p_keepalive.sh"]))
-        self.assertFalse(competitors.runs_old(["pgrep", "-f", "p2p_orchestrator.py|x"]))
-        self.assertFalse(competitors.runs_old(["sh", "-c", "pgrep -f p2p_orchestrator.py || start"]))
-        self.assertFalse(competitors.runs_old(["vi", "notes_p2p_orchestrator.py.txt"]))
+        reading = lambda *argv: old_processes.reading_of(os.getpid(), list(argv))
+        self.assertTrue(reading("python3", "/x/scripts/p2p_orchestrator.py", "--port", "1").manages)
+        self.assertTrue(reading("/bin/bash", "/opt/p2p_keepalive.sh").manages)
+        self.assertIsNone(reading("pgrep", "-f", "p2p_orchestrator.py"))
+        self.assertIsNone(reading("sh", "-c", "pgrep -f p2p_orchestrator.py || start"))
+        self.assertIsNone(reading("vi", "p2p_orchestrator.py"))
 
     def test_unit_names(self):
         names = ["ringrift-p2p.service", "ringrift-keepalive-vast.timer", "unified-node-health.service"]
-        self.assertLessEqual(set(names), competitors.UNITS)
+        self.assertLessEqual(set(names), old_units.UNITS)
         for name in ("ringrift-p2p-node.service", "ringrift-website.service", "my-ringrift-p2p.service"):
-            self.assertNotIn(name, competitors.UNITS)
+            self.assertNotIn(name, old_units.UNITS)
 
     def test_are_found_by_every_name_in_a_text(self):
-        for script in competitors.SCRIPTS:
+        for script in commands.SCRIPTS:
             name = script.replace("(\\.py)?", "").replace("(\\.sh)?", "").replace("(sh|py)", "sh").replace("(py|sh)", "py").replace("\\w+", "x").replace("\\", "")
-            self.assertEqual(competitors.find_old("* * * * * root /x/%s >/dev/null" % name).group(1), name)
-        self.assertIsNone(competitors.find_old("notes_of_p2p_orchestrators"))
+            self.assertEqual(commands.find_old("* * * * * root /x/%s >/dev/null" % name).group(1), name)
+        self.assertIsNone(commands.find_old("notes_of_p2p_orchestrators"))
 
     def test_are_reported_with_the_daemons_settings_but_without_secrets(self):
         words = ["p2p_orchestrator.py", "--peers", "a:8770", "--port=8770", "--auth-token", "planted"]
@@ -148,11 +149,11 @@ class OldManagers(unittest.TestCase):
         env = {"RINGRIFT_P2P_VOTERS": "a,b", "RINGRIFT_CLUSTER_AUTH_TOKEN": "planted"}
         with subprocess.Popen([sys.executable, "-c", script] + words, env=env, stdin=subprocess.PIPE, stdout=subprocess.PIPE) as daemon:
             daemon.stdout.readline()
-            found = competitors.old_daemon([None, os.getpid(), daemon.pid])
+            found = old_processes.old_daemon([None, os.getpid(), daemon.pid])
             daemon.stdin.close()
         self.assertEqual(found["told"], {"--peers": "a:8770", "--port": "8770", "RINGRIFT_P2P_VOTERS": "a,b"})
         self.assertEqual((found["user"], found["folder"]), (ME, os.getcwd()))
-        self.assertIsNone(competitors.old_daemon([os.getpid()]))
+        self.assertIsNone(old_processes.old_daemon([os.getpid()]))
 
 
 class LastError(unittest.TestCase):

@@ -1,0 +1,212 @@
+"""
+Tells whether a command starts or kills the daemon, and what else it does. It reads the shell
+scripts that the command calls, and runs nothing.
+"""
+
+from __future__ import annotations
+
+import os
+import re
+
+from agent.paths import BASE, MARK, START_SCRIPTS, TAILNET_VOLUME
+from agent.system import files
+from agent.takeover import shell_text
+
+# The daemon, and the team's programs whose job is to keep it running.
+SCRIPTS = (
+    r"p2p_orchestrator(\.py)?",
+    r"ensure_p2p_running\.sh",
+    r"p2p_keepalive\.(sh|py)",
+    r"p2p_supervisor\.(py|sh)",
+    r"p2p_supervisor_loop\.sh",
+    r"p2p_watchdog\.py",
+    r"node_resilience\.py",
+    r"universal_keepalive\.py",
+    r"p2p_recovery_cron\.sh",
+    r"cluster_supervisor\.py",
+    r"start_p2p_\w+\.(sh|py)",
+    r"start_coordinator\.sh",
+    r"launch_local_p2p\.py",
+    r"ringrift-p2p-start(\.sh)?",
+    r"unified_node_health\.py",
+    r"cluster_join\.sh",
+)
+# A name follows a dot only as a module, and is followed by none: p2p_orchestrator.log is no script.
+OLD = r"(?:(?<![\w.-])|(?<=scripts\.)|(?<=p2p\.))(" + "|".join(SCRIPTS) + r")(?![\w-]|\.\w)"
+# Few texts have the beginning of such a name, and only those are worth the regular expression.
+BEGINNINGS = tuple(script.partition("\\")[0].partition("(")[0] for script in SCRIPTS)
+# These restart daemons too, but also look after the training loop or the rented machines.
+WITH_OTHER_WORK = ("cluster_watchdog.py", "vast_keepalive.py", "vast_orchestrator_cron.sh")
+# A program that has such a line starts or kills daemons.
+RESTARTS = r"(kill|nohup|Popen|systemctl\W+(re)?start).*(p2p_orchestrator|ringrift-p2p\b)"
+OLD_UNIT = r" ringrift-p2p(-orchestrator|-universal)?(\.service)?( |$)"
+DAEMON_PORT = r"\b8770\b|P2P_PORT"
+LOOP = "master_loop"
+
+# These only look at the daemon, even if they name it.
+OBSERVERS = frozenset(
+    "[ test echo printf logger pgrep pidof ps grep egrep lsof ss netstat curl wget nc cat tail "
+    "head less vi vim nano ls stat journalctl".split()
+)
+KILLERS = ("kill", "pkill", "killall", "fuser")
+# Any manager uses these, so they are no work of its own.
+PLUMBING = OBSERVERS | frozenset(
+    ": } fi done esac for case function true false exit return break continue shift set unset "
+    "export local declare readonly read trap wait disown ulimit umask cd pushd popd pwd command "
+    "which type sleep date hostname uname id whoami nproc dirname basename readlink realpath awk "
+    "sed cut tr sort uniq wc seq expr bc jq tee mkdir touch rm mv ln chmod chown truncate git ip "
+    "tailscale conda pip pip3 activate generate_p2p_config.py".split()
+)
+# A takeover edits these line by line, so a call of one is not followed.
+EDITED_BY_LINE = (*START_SCRIPTS, "/rc.local", "/.bashrc", "/.profile", "/.bash_profile")
+MAX_DEPTH = 4
+MAX_SCRIPT_BYTES = 100_000
+
+
+def find_old(text: str) -> re.Match[str] | None:
+    """Finds the name of the daemon, or of a known manager, in a text."""
+    return re.search(OLD, text) if any(beginning in text for beginning in BEGINNINGS) else None
+
+
+class Reading:
+    """
+    Reads a command. `manages` names what it starts or kills the daemon with, or is None.
+    `others` has the names of the programs that it also runs. Arguments may be secrets, so neither
+    has any.
+    """
+
+    def __init__(self, text: str, folder: str = "/", home: str = "/root") -> None:
+        self.manages: str | None = None
+        self.others: list[str] = []
+        self.variables = {"HOME": home}
+        self.folder = folder
+        self.functions: set[str] = set()
+        self.has_looked = self.has_killed = self.repeats = False
+        self.read(text, 0)
+
+    def then(self, text: str) -> Reading:
+        """Reads the next command of the same script."""
+        following = Reading("", self.folder)
+        following.variables, following.functions = self.variables, self.functions
+        following.read(text, 0)
+        return following
+
+    @property
+    def runs_loop(self) -> bool:
+        return any(LOOP in name for name in self.others)
+
+    def read(self, text: str, depth: int) -> None:
+        self.repeats |= shell_text.has_loop(text)
+        self.functions |= shell_text.functions_in(text)
+        for written in shell_text.simple_commands(text):
+            words = [self.expand(word) for word in written]
+            for name, _, value in (w.partition("=") for w in words if shell_text.is_assignment(w)):
+                self.variables[name] = self.expand(value)
+            # `pkill -f '[p]2p…'` has the brackets only so as not to match itself.
+            line = re.sub(r"\[(\w)\]", r"\1", " ".join(words))
+            self.has_looked |= bool(find_old(line) or re.search(DAEMON_PORT, line))
+            command = shell_text.without_launchers(words)
+            if command:
+                self.read_command(command, line, depth)
+        if self.has_looked and self.has_killed:
+            self.manages = self.manages or "kill"
+
+    def read_command(self, words: list[str], line: str, depth: int) -> None:
+        name = os.path.basename(words[0])
+        inline = shell_text.inline_script(words)
+        if inline is not None:
+            self.read(inline if depth < MAX_DEPTH else "", depth + 1)
+        elif name == "cd":
+            self.folder = os.path.join(self.folder, words[-1])
+        elif name in KILLERS:
+            self.read_kill(name, line)
+        elif name == "rm" and any(re.fullmatch(r"-\w*[rR]\w*", word) for word in words):
+            self.others.append(name)
+        elif name in ("systemctl", "service", "supervisorctl"):
+            self.read_control(name, line)
+        elif name not in PLUMBING and name not in self.functions:
+            self.read_program(words, depth)
+
+    def read_kill(self, name: str, line: str) -> None:
+        if name in ("pkill", "killall") and not (find_old(line) or re.search(r"p2p|\$", line)):
+            self.others.append(LOOP + ".py" if LOOP in line else name)
+        elif " -0 " not in line and (name != "fuser" or " -k" in line):
+            self.has_killed = True
+            self.has_looked |= "p2p_orch" in line
+
+    def read_control(self, name: str, line: str) -> None:
+        if re.search(OLD_UNIT, line) and re.search(r" (start|restart|stop|kill)\b", line):
+            self.manages = self.manages or name
+        elif re.search(r" (re)?start ", line):
+            self.others.append(name)
+        self.others += [LOOP + ".py"] if re.search(r"(master|ai)[-_]loop", line) else []
+
+    def read_program(self, words: list[str], depth: int) -> None:
+        program = script_of(words)
+        name = os.path.basename(program)
+        known, text = find_old(name), self.text_of(program)
+        is_shell = name.endswith(".sh") or re.match(r"#!.*\b(ba|da|z)?sh\b", text)
+        if known:
+            self.manages = self.manages or known.group(1)
+            # The team may have added its training loop to a known script.
+            if is_shell and LOOP in text and depth < MAX_DEPTH:
+                before = len(self.others)
+                self.read(text, depth + 1)
+                self.others[before:] = [one for one in self.others[before:] if LOOP in one]
+        elif name in WITH_OTHER_WORK or (name.endswith(".py") and re.search(RESTARTS, text)):
+            self.manages = self.manages or name
+            self.others.append(name)
+        elif is_shell and text and depth < MAX_DEPTH:
+            self.variables["0"] = os.path.join(self.folder, program)
+            self.read(text, depth + 1)
+        elif re.fullmatch(r"[A-Za-z][\w.+-]*", name) and not is_settings(name):
+            self.others.append(name)
+
+    def expand(self, word: str) -> str:
+        """Puts in the variables that are known, and the defaults of others."""
+        if "$" not in word and "~" not in word:
+            return word
+        own_folder = os.path.dirname(self.variables.get("0", ""))
+        word = re.sub(
+            r"\$\((cd \S*)?dirname \S*(\$0|BASH_SOURCE)[^/]*\)", lambda _: own_folder, word
+        )
+        return re.sub(
+            r"\$\{(\w+)(?::?-([^{}]*))?\}|\$(\w+)",
+            lambda found: self.variables.get(found[1] or found[3]) or found[2] or found[0],
+            re.sub(r"^~(?=/|$)", "$HOME", word),
+        )[:MAX_SCRIPT_BYTES]
+
+    def text_of(self, program: str) -> str:
+        """Returns the text of one of the team's scripts, or nothing."""
+        for folder in (self.folder, "/usr/local/bin", "/usr/local/sbin"):
+            path = os.path.join(folder, program)
+            is_skipped = path.startswith((BASE, TAILNET_VOLUME)) or path.endswith(EDITED_BY_LINE)
+            if not is_skipped and os.path.isfile(path) and os.access(path, os.R_OK):
+                text = files.text_of(path) if os.path.getsize(path) < MAX_SCRIPT_BYTES else ""
+                return "" if MARK in text[:300] else text
+        return ""
+
+
+def is_settings(name: str) -> bool:
+    """Returns whether a sourced file or a helper only prepares the daemon's start."""
+    return name in PLUMBING or name.endswith((".conf", ".env", "conda.sh", "ringrift-p2p"))
+
+
+def script_of(words: list[str]) -> str:
+    """Returns the script or module that an interpreter runs, and otherwise the program itself."""
+    words = [*words[0].split(), *words[1:]] if find_old(words[0]) else words
+    name = os.path.basename(words[0]).lower()
+    if not (name.startswith("python") or name in shell_text.SHELLS or "$" in name or not name):
+        return words[0]
+    arguments = [word for word in words[1:] if word == "-c" or not word.startswith("-")]
+    return arguments[0] if arguments else ""
+
+
+def home_of(user: str) -> str:
+    return os.path.expanduser("~" + user)
+
+
+def other_work(others: list[str], path: str) -> dict[str, str]:
+    """Returns the keys that keep a manager from being disabled, if it runs other programs."""
+    names = ", ".join(list(dict.fromkeys(others))[:3])
+    return {"why": "also runs " + names, "file": path} if others else {}

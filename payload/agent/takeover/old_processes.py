@@ -1,0 +1,168 @@
+"""Finds old daemons and the processes that watch them, and starts them again as they were."""
+
+from __future__ import annotations
+
+import os
+import pwd
+import shlex
+
+from agent.journal import say
+from agent.network import ports
+from agent.paths import PYTHON
+from agent.release import running_jobs
+from agent.services import services
+from agent.system import files, inspection, shell
+from agent.takeover import commands, shell_text
+
+TYPE_CHECKING = False
+if TYPE_CHECKING:
+    from typing import Any
+
+# These say how a daemon was started, and cannot contain a secret.
+OPTIONS = "--node-id --host --port --advertise-host --advertise-port --peers --ringrift-path"
+VARIABLES = ("RINGRIFT_NODE_ID", "RINGRIFT_P2P_VOTERS", "RINGRIFT_P2P_BOOTSTRAP_SEEDS")
+TOKEN_VARIABLES = ("RINGRIFT_CLUSTER_AUTH_TOKEN", "RINGRIFT_CLUSTER_AUTH_TOKEN_FILE")
+
+
+def strings_of(pid: int, name: str) -> list[str]:
+    return os.fsdecode(inspection.quiet_read(f"/proc/{pid}/{name}") or b"").split("\0")[:-1]
+
+
+def environment_of(pid: int) -> dict[str, str]:
+    return dict(entry.split("=", 1) for entry in strings_of(pid, "environ") if "=" in entry)
+
+
+def link_of(pid: int, name: str) -> str:
+    try:
+        return os.readlink(f"/proc/{pid}/{name}")
+    except OSError:
+        return "/"
+
+
+def is_daemon(argv: list[str]) -> bool:
+    return running_jobs.DAEMON in map(running_jobs.stem_of, running_jobs.programs_of(argv))
+
+
+def old_daemon(pids: list[int | None]) -> dict[str, Any] | None:
+    """Tells how a daemon that is not ours was started; None if none of the processes is one."""
+    pid = next((pid for pid in pids if pid and is_daemon(inspection.argv_of(pid))), None)
+    if pid is None:
+        return None
+    argv, variables = inspection.argv_of(pid), environment_of(pid)
+    told = {name: variables[name] for name in VARIABLES if name in variables}
+    for word, following in zip(argv, [*argv[1:], ""]):
+        name, is_joined, value = word.partition("=")
+        if name in OPTIONS.split():
+            told[name] = value if is_joined else following
+    has_option = any(word.startswith("--auth-token") for word in argv)
+    return {
+        "manager": ports.unit_of(pid),
+        "user": files.owner_name(os.stat(f"/proc/{pid}").st_uid),
+        "folder": script_path(pid, argv).rpartition("/scripts/")[0] or link_of(pid, "cwd"),
+        "told": told,
+        "hasToken": has_option or any(map(variables.get, TOKEN_VARIABLES)),
+        "startedAt": inspection.stat_of(pid)[1],
+    }
+
+
+def script_path(pid: int, argv: list[str]) -> str:
+    return os.path.normpath(os.path.join(link_of(pid, "cwd"), commands.script_of(argv)))
+
+
+def reading_of(pid: int, argv: list[str]) -> commands.Reading | None:
+    """Reads what a process runs, if it is a known program, or a shell with a loop."""
+    name = os.path.basename(argv[0]).lower()
+    is_shell = name in shell_text.SHELLS
+    is_known = commands.find_old(commands.script_of(argv))
+    if not is_shell and not (is_known and name.startswith("python")):
+        return None
+    home = environment_of(pid).get("HOME", "/root")
+    reading = commands.Reading(shlex.join(argv), link_of(pid, "cwd"), home)
+    if is_start_script(argv):
+        reading.repeats = shell_text.has_loop(files.text_of(script_path(pid, argv)))
+    return reading if is_known or reading.repeats else None
+
+
+def foreign_processes() -> dict[int, list[str]]:
+    own = inspection.lineage(os.getpid())
+    found = inspection.processes()
+    return {
+        pid: argv
+        for pid, argv in found
+        if (pid == 1 or pid not in own)
+        and argv[0] != PYTHON
+        and not running_jobs.is_in_container(pid)
+    }
+
+
+def find(units: set[str]) -> list[dict[str, Any]]:
+    """Returns those that belong neither to one of these units nor to us, parents first."""
+    processes, ours = foreign_processes(), services.here()
+    parents = {inspection.stat_of(pid)[0] for pid, argv in processes.items() if is_daemon(argv)}
+    found = []
+    for pid, argv in processes.items():
+        reading = reading_of(pid, argv)
+        # A start script that waits for the daemon would start it again from memory.
+        is_starter = pid in parents and is_start_script(argv)
+        if not reading or not (reading.manages or is_starter) or ports.unit_of(pid) in units:
+            continue
+        if inspection.service_of(pid) or any(service.owns(pid) for service in ours):
+            continue
+        above = inspection.argv_of(inspection.stat_of(pid)[0] or 0)[0].partition(" ")[0]
+        detail = f"{ports.name_of(pid)}, started by {os.path.basename(above) or '?'}"
+        script = script_path(pid, argv)
+        place = script if os.path.isfile(script) else f"process {pid}"
+        more = {} if is_starter else commands.other_work(reading.others, place)
+        if pid == 1:
+            more = {"why": "is the container's first process", "file": place}
+        found.append({"kind": "process", "id": str(pid), "detail": detail, **more})
+    return sorted(found, key=lambda one: len(inspection.lineage(int(one["id"]))))
+
+
+def is_start_script(argv: list[str]) -> bool:
+    return commands.script_of(argv).endswith(("onstart.sh", *commands.EDITED_BY_LINE))
+
+
+def starts_of(pids: list[int]) -> list[dict[str, Any]]:
+    """Returns how to start those of the processes that nothing else would start again."""
+    # A start script does more than start the daemon, so it must not run a second time.
+    own = [pid for pid in pids if not is_start_script(inspection.argv_of(pid))]
+
+    def has_starter(pid: int) -> bool:
+        above = inspection.lineage(pid)[1:]
+        parent = inspection.argv_of(above[0])[:3] if above else []
+        is_program = "SUPERVISOR_PROCESS_NAME" in environment_of(pid)
+        is_supervised = is_program and any("supervisord" in word for word in parent)
+        return is_supervised or any(one in own for one in above)
+
+    found = []
+    for pid in (pid for pid in own if not has_starter(pid)):
+        start = {"argv": strings_of(pid, "cmdline"), "environment": environment_of(pid)}
+        places = {"folder": link_of(pid, "cwd"), "log": link_of(pid, "fd/1")}
+        if start["argv"]:
+            found.append({**start, **places, "uid": os.stat(f"/proc/{pid}").st_uid})
+    return found
+
+
+def start_again(start: dict[str, Any]) -> None:
+    """Starts a process with its former user, folder, variables and log, unless it runs."""
+    import subprocess
+
+    if start["argv"] in foreign_processes().values():
+        return
+    log = start["log"] if os.path.isfile(start["log"]) else os.devnull
+    try:
+        account = pwd.getpwuid(start["uid"])
+        # The user's own shell opens the log, so that root follows no link of the user's.
+        script = 'log=$0; [ -w "$log" ] || log=/dev/null; "$@" >> "$log" 2>&1 &'
+        subprocess.run(
+            ["/bin/sh", "-c", script, log, *start["argv"]],
+            cwd=start["folder"],
+            env=start["environment"],
+            stdin=subprocess.DEVNULL,
+            start_new_session=True,
+            preexec_fn=lambda: shell.become(account),
+            check=False,
+        )
+    except (KeyError, OSError) as error:
+        say("an old process could not be started again:", error)

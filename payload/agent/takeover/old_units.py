@@ -1,0 +1,96 @@
+"""Finds the systemd units that start or kill the daemon."""
+
+from __future__ import annotations
+
+import os
+import re
+
+from agent.paths import MARK
+from agent.system import files, inspection
+from agent.system.shell import run
+from agent.takeover import commands, dependents
+
+TYPE_CHECKING = False
+if TYPE_CHECKING:
+    from typing import Any
+
+OF_RINGRIFT = "p2p p2p-orchestrator p2p-universal supervisor keepalive keepalive-vast resilience"
+NAMES = [*("ringrift-" + name for name in OF_RINGRIFT.split()), "unified-node-health"]
+UNITS = {name + end for name in NAMES for end in (".service", ".timer")}
+TEAM_FOLDERS = ("/etc/systemd/system", "/usr/local/lib/systemd/system")
+SYSTEM_FOLDERS = ("/lib/systemd/system", "/usr/lib/systemd/system")
+USER_UNITS = ("/root/.config/systemd/user/*.wants/*", "/home/*/.config/systemd/user/*.wants/*")
+
+
+def settings_of(path: str) -> dict[str, str]:
+    """Reads a unit with its drop-ins, except ours. The values of a repeated key are lines."""
+    texts = map(files.text_of, [path, *sorted(files.matching(path + ".d/*.conf"))])
+    text = "\n".join(one for one in texts if MARK not in one[:300]).replace("\\\n", " ")
+    found: dict[str, str] = {}
+    for key, value in re.findall(r"(?m)^[ \t]*(\w+)[ \t]*=[ \t@:+!-]*(.*)", text):
+        found[key] = f"{found.get(key, '')}\n{value}".strip() if value else ""
+    return found
+
+
+def reading_of(path: str) -> commands.Reading:
+    """Reads the commands of a service, or of the service that a timer starts."""
+    settings = settings_of(path)
+    if path.endswith(".timer"):
+        service = settings.get("Unit") or path[: -len("timer")] + "service"
+        settings = settings_of(os.path.join(os.path.dirname(path), service))
+    place = settings.get("WorkingDirectory", "/"), commands.home_of(settings.get("User", "root"))
+    main = (settings.get(key, "") for key in ("Environment", "ExecStart", "ExecStartPost"))
+    reading = commands.Reading("\n".join(main), *place)
+    before = commands.Reading(settings.get("ExecStartPre", ""), *place)
+    reading.manages = reading.manages or before.manages
+    if not reading.manages and os.path.basename(path) in UNITS and not reading.runs_loop:
+        reading.manages, reading.others = os.path.basename(path), []
+    return reading
+
+
+def unit_files() -> dict[str, str]:
+    """Returns the file of each of the team's units. An instance has that of its template."""
+    found = {name: f"{top}/{name}" for top in SYSTEM_FOLDERS for name in UNITS}
+    for top in reversed(TEAM_FOLDERS):
+        paths = files.matching(top + "/*.service") + files.matching(top + "/*.timer")
+        found.update({os.path.basename(path): path for path in paths})
+        for link in files.matching(top + "/*.wants/*.service"):
+            name = os.path.basename(link)
+            found.setdefault(name, f"{top}/{name.partition('@')[0]}@.service")
+    return {name: path for name, path in found.items() if "@." not in name and os.path.isfile(path)}
+
+
+def find(loop_units: set[str | None]) -> list[dict[str, Any]]:
+    """Returns those that are enabled or active, or that other units would start."""
+    if inspection.init() != "systemd":
+        return []
+    paths = unit_files()
+    readings = {name: one for name, path in paths.items() if (one := reading_of(path)).manages}
+    found = of_users()
+    for now in states_of(sorted(readings)):
+        name, is_masked = now["Id"], now.get("UnitFileState") == "masked"
+        others = [] if is_masked else sorted(dependents.named(now) - set(readings))
+        is_live = now["ActiveState"] in ("active", "activating") or others
+        if now.get("UnitFileState") == "enabled" or (is_live and not dependents.is_idle(name, now)):
+            detail = f"{now['ActiveState']}, {now.get('UnitFileState')}"
+            entry = {"kind": "unit", "id": name, "detail": detail}
+            also = readings[name].others + ["master_loop.py"] * (name in loop_units)
+            more = {"dependents": others} if others else {}
+            found.append({**entry, **more, **commands.other_work(also, paths[name])})
+    return found
+
+
+def states_of(names: list[str]) -> list[dict[str, str]]:
+    """Asks systemd about these units. An alias is left out."""
+    show = ["systemctl", "show", "-p", "Id,ActiveState,UnitFileState," + dependents.PROPERTIES]
+    output = run([*show, *names], quiet=True, timeout=15)[1] if names else ""
+    blocks = [dict(re.findall(r"(?m)^(\w+)=(.*)", block)) for block in output.split("\n\n")]
+    return list({block["Id"]: block for block in blocks if block.get("Id") in names}.values())
+
+
+def of_users() -> list[dict[str, Any]]:
+    """Returns users' own units. They are only named, because root's systemd does not run them."""
+    links = [link for pattern in USER_UNITS for link in files.matching(pattern)]
+    entry = {"kind": "unit", "detail": "enabled", "why": "is run by a user's own systemd"}
+    paths = [path for path in map(os.path.realpath, links) if reading_of(path).manages]
+    return [{**entry, "id": os.path.basename(path), "file": path} for path in paths]
