@@ -13,6 +13,7 @@ export function initCommand(): Command {
     .option("--path <folder>", "their ringrift_path (default: ~/ringrift/ai-service)")
     .option("--repository <url>", "Git repository from which hosts get the daemon's code")
     .option("--commit <name>", "its commit ID, branch or tag (default: HEAD)")
+    .option("--takeover", "write the settings for taking over daemons that run already")
     .option("--no-install", "do not add the Pulumi SDK where the project lacks it")
     .option(
       "--stack <name>",
@@ -24,7 +25,7 @@ export function initCommand(): Command {
     .addHelpText(
       "after",
       notes(
-        "Existing files are never changed, and no host is contacted. Only if p2p-fleet is installed without the Pulumi SDK beside it, as with pnpm, the package manager is run to add that.",
+        "No host is contacted. Existing files are never changed, except that --takeover sets three settings in the stack's file. Only if p2p-fleet is installed without the Pulumi SDK beside it, as with pnpm, the package manager is run to add that.",
         "Three of the hosts become voters, or one if there are fewer.",
         "Exit codes: 0 written, 2 wrong usage, or the hosts cannot be imported.",
         "Example: fleet init --from ~/.ssh/config --hosts 'hub-*'",

@@ -8,15 +8,18 @@ export interface Situation {
   readonly stack: string;
   /** Command that installs what is missing; undefined if nothing is. */
   readonly install: string | undefined;
+  /** `offered` for an inventory whose daemons may run already, and `begun` with --takeover. */
+  readonly takeover?: "offered" | "begun";
 }
 
 /** Returns the commands that lead to healthy hosts, for somebody who is logged in to a Pulumi backend. */
-export function nextCommands({ folder, stack, install }: Situation): string[] {
+export function nextCommands({ folder, stack, install, takeover }: Situation): string[] {
   const [first = "", ...others] = [
     ...(install === undefined ? [] : [install]),
+    ...(takeover === "offered" ? [`npx fleet init --takeover --stack ${stack}`] : []),
     secretsCommandLine(stack),
     "npx fleet trust --all",
-    "npx fleet up",
+    takeover === "begun" ? "npx fleet preview" : "npx fleet up",
   ];
   return [folder === "" ? first : `cd ${shellWord(folder)} && ${first}`, ...others];
 }

@@ -30,6 +30,7 @@ import { newProjectName } from "./projectName";
 import { describeHosts, type InitResult, renderResult } from "./report";
 import { describePreset, presetFor } from "./ringrift";
 import { findSource } from "./source";
+import { writeTakeoverSettings } from "./takeover";
 
 export interface InitOptions extends HostChoice {
   readonly from?: string;
@@ -37,12 +38,15 @@ export interface InitOptions extends HostChoice {
   readonly commit?: string;
   readonly stack: string;
   readonly install: boolean;
+  readonly takeover?: boolean;
   readonly yes?: boolean;
   readonly json?: boolean;
 }
 
 const ROOT = projectRoot();
 const GITHUB = join(ROOT, "cli", "init", "github");
+const MAY_BE_RUNNING =
+  "If daemons run on these hosts already, `fleet init --takeover` leads through their takeover; follow its steps from there. Leave it out only if the hosts are empty.";
 const PNPM_BUILD =
   "pnpm compiles a package from Git only once pnpm-workspace.yaml allows it. If it refuses, add the lines that it prints, and install again.";
 
@@ -61,7 +65,8 @@ export async function runInit(given: string, options: InitOptions): Promise<void
   const source = findSource(options.repository, options.commit);
   const sdk = sdkVersionOf(ROOT);
   const dependency = specOf(before, PACKAGE) ?? dependencyFor(installation(), folder);
-  const ringrift = presetFor(existsSync(join(folder, DEFAULT_INVENTORY)));
+  const hasInventory = existsSync(join(folder, DEFAULT_INVENTORY));
+  const ringrift = presetFor(hasInventory || options.takeover === true);
   const files = projectFiles({
     name: newProjectName(folder, stack),
     stack,
@@ -82,7 +87,11 @@ export async function runInit(given: string, options: InitOptions): Promise<void
     .map(([path]) => path);
   const missing = completePackages(folder, dependency, sdk, options);
   const notInCi = whyNotInCi(dependency, folder);
-  const hasNewStack = written.includes(`Pulumi.${basename(stack)}.yaml`);
+  const stackFile = `Pulumi.${basename(stack)}.yaml`;
+  const hasNewStack = written.includes(stackFile);
+  const settings = options.takeover ? writeTakeoverSettings(join(folder, stackFile)) : [];
+  if (options.takeover && !hasNewStack) written.push(stackFile);
+  const takeover = options.takeover ? "begun" : hasInventory && hasNewStack ? "offered" : undefined;
   const result: InitResult = {
     folder,
     written,
@@ -90,6 +99,7 @@ export async function runInit(given: string, options: InitOptions): Promise<void
     next: nextCommands({
       folder: relative(process.cwd(), folder),
       stack,
+      takeover,
       install: missing?.map(shellWord).join(" "),
     }),
     identity: [secretsCommandLine(stack)],
@@ -111,6 +121,7 @@ export async function runInit(given: string, options: InitOptions): Promise<void
   const notes = [
     ...(written.includes(DEFAULT_INVENTORY) ? about : []),
     ...(hasNewStack ? describePreset(ringrift) : []),
+    ...(takeover === "offered" ? [MAY_BE_RUNNING] : settings),
   ];
   process.stdout.write(renderResult(result, notes));
 }
@@ -132,8 +143,15 @@ function foreignProgram(folder: string, main: string, written: readonly string[]
  * Checks the options.
  * @throws UsageError also for an option whose file exists, because it would have no effect
  */
-function checkOptions(folder: string, { stack, hosts, path, repository }: InitOptions): void {
+function checkOptions(folder: string, options: InitOptions): void {
+  const { stack, hosts, path, repository, takeover } = options;
   checkStackName(folder, stack);
+  const isNewProject = !existsSync(join(folder, "Pulumi.yaml"));
+  if (takeover && isNewProject && !existsSync(join(folder, DEFAULT_INVENTORY)))
+    throw new UsageError(
+      "--takeover needs the running fleet's inventory",
+      `copy your ${DEFAULT_INVENTORY} into the folder first`,
+    );
   if ((hosts ?? path) !== undefined && existsSync(join(folder, DEFAULT_INVENTORY)))
     throw new UsageError(
       `${DEFAULT_INVENTORY} exists, and is not changed`,

@@ -1,7 +1,7 @@
 /** Runs `fleet restart`, most of which `fleet rollback` shares. */
 
 import { operatorName } from "../../components/fleet/operator";
-import { votesOf, whyNotDown } from "../../components/fleet/quorum";
+import { misnamedAmong, votesOf, whyNotDown } from "../../components/fleet/quorum";
 import { VoterWatch } from "../../components/fleet/rollout/voterWatch";
 import { factsOf } from "../../components/fleet/commandDecision";
 import { type Facts } from "../../components/host/facts";
@@ -55,7 +55,16 @@ export async function restart(patterns: readonly string[], options: RestartOptio
     return printReport(await restartService(selection, options.service, options), options.json);
   const probes = await surveyWithVoters(selection);
   const { reached, unusable } = partition(selection.chosen, probes);
-  const change: Change = { phase: "restart", hosts: reached, others: unusable, describe: () => "" };
+  const old = reached.filter(({ facts }) => facts.oldDaemon);
+  const detail = "an old daemon runs here, which only `up` with p2p:takeover replaces";
+  const held = old.map(({ host }): HostResult => ({ host: host.name, outcome: "held", detail }));
+  const hosts = reached.filter((one) => !old.includes(one));
+  const change: Change = {
+    phase: "restart",
+    hosts,
+    others: [...held, ...unusable],
+    describe: () => "",
+  };
   printReport(await applyChange(selection, probes, change, options), options.json);
 }
 
@@ -109,7 +118,13 @@ function planOf(
     factsIn(probes),
     selfManagedVoters(plan),
   );
-  const votes = { alive, doubtful: new Set([...silent, ...unknown]), quorum: voters.quorum };
+  const misnamed = misnamedAmong(voters.effective, factsIn(probes));
+  const votes = {
+    alive,
+    misnamed,
+    doubtful: new Set([...silent, ...unknown]),
+    quorum: voters.quorum,
+  };
   const order = [...starting, ...worker.slice(0, 1), ...voter, ...worker.slice(1)];
   const sorted = [...hosts].sort((a, b) => order.indexOf(a.host.name) - order.indexOf(b.host.name));
   return sorted.map(({ host: { name }, facts }) => {

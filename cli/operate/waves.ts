@@ -1,7 +1,7 @@
 /** Takes hosts through a restart in the order of `up`, and under its quorum rules. */
 
 import pLimit from "p-limit";
-import { isAlive, isSilent } from "../../components/fleet/quorum";
+import { mayBeWorking } from "../../components/fleet/quorum";
 import { type VoterWatch } from "../../components/fleet/rollout/voterWatch";
 import { orderRestarts, type Restarts, type Wave } from "../../components/fleet/rollout/waves";
 import { leads } from "../../components/fleet/leader/leadership";
@@ -14,7 +14,7 @@ export function orderOf(hosts: readonly Reached[], voters: VoterPlan): Restarts 
     hosts.map(({ host: { name }, facts }) => ({
       name,
       isVoter: voters.declared.includes(name),
-      isAlive: isAlive(name, facts) || isSilent(facts),
+      isAlive: mayBeWorking(name, facts),
       keepsRunning: false,
       isLeader: leads(name, facts),
     })),

@@ -1,17 +1,24 @@
 /** Counts the voters' live quorum, because the daemon's own `voter_quorum_ok` is always true. */
 
 import { type Facts } from "../host/facts";
+import { formerId } from "../host/oldDaemon";
 
 /** A service with this many automatic restarts since somebody started it is in a crash loop. */
 export const CRASH_LOOP = 3;
 
-/** Returns whether the node's daemon runs and answers. A busy one (`healthy: false`) is alive. */
+/** Returns whether a daemon runs on the host, as our service or under an old manager. */
+export function hasDaemon(facts: Facts | undefined): boolean {
+  return facts?.service?.state === "running" || Boolean(facts?.oldDaemon);
+}
+
+/** Returns whether a daemon answers under the node's ID. A busy one (`healthy: false`) is alive, and so is an old one. */
 export function isAlive(node: string, facts: Facts | undefined): boolean {
-  return (
-    facts?.service?.state === "running" &&
-    facts.health?.status === 200 &&
-    facts.health.nodeId === node
-  );
+  return hasDaemon(facts) && facts?.health?.status === 200 && facts.health.nodeId === node;
+}
+
+/** Returns whether a restart may interrupt a working daemon, also one that is silent or has another ID. */
+export function mayBeWorking(node: string, facts: Facts | undefined): boolean {
+  return isAlive(node, facts) || isSilent(facts) || Boolean(facts?.oldDaemon);
 }
 
 /** Returns whether the other daemon counts the node as alive. */
@@ -36,8 +43,9 @@ export function hasMet(facts: Facts | undefined, other: string): boolean {
  */
 export function isSilent(facts: Facts | undefined): boolean {
   return (
-    facts?.service?.state === "running" &&
-    facts.port.some(({ ours }) => ours) &&
+    facts !== undefined &&
+    hasDaemon(facts) &&
+    facts.port.some(({ ours }) => ours || facts.oldDaemon) &&
     (facts.health === null || facts.health.status === 0)
   );
 }
@@ -63,7 +71,7 @@ export function witnessed(
   facts: Facts | undefined,
   node: string,
 ): boolean | undefined {
-  if (!facts || !isAlive(witness, facts)) return undefined;
+  if (!facts || !isAlive(formerId(witness, facts) ?? witness, facts)) return undefined;
   const peer = facts.paths?.watched[node];
   if (peer?.up.length === 0) return false;
   if (peer && peer.daemon !== null && peer.daemon !== "unknown") return peer.daemon === "up";
@@ -100,7 +108,17 @@ export function votesOf(
   };
 }
 
+/** Returns the voters whose old daemon answers under another ID. It works, but is no vote. */
+export function misnamedAmong(
+  voters: readonly string[],
+  facts: ReadonlyMap<string, Facts>,
+): string[] {
+  return voters.filter((name) => formerId(name, facts.get(name)) !== undefined);
+}
+
 export interface QuorumState {
+  /** Voters that answer under another ID. A majority has to go on answering, with or without them. @default none */
+  readonly misnamed?: readonly string[];
   /** Voters whose daemon is alive. */
   readonly alive: ReadonlySet<string>;
   /** Voters whose state is unknown: they may have a vote, but are not counted. @default none */
@@ -114,6 +132,11 @@ export interface QuorumState {
  * always allowed, and so is every restart while there is no quorum.
  */
 export function whyNotDown(voter: string, state: QuorumState): string | undefined {
+  const answering = new Set([...state.alive, ...(state.misnamed ?? [])]);
+  return whyNoMajority(voter, state) ?? whyNoMajority(voter, { ...state, alive: answering });
+}
+
+function whyNoMajority(voter: string, state: QuorumState): string | undefined {
   const { alive, doubtful = new Set<string>(), quorum } = state;
   const isDown = !alive.has(voter) && !doubtful.has(voter);
   if (isDown || alive.size + doubtful.size < quorum) return undefined;

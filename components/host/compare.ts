@@ -15,7 +15,7 @@ import { type Drift } from "./drift";
 import { type Facts, type FileFact } from "./facts";
 import { lineDiff } from "../diff";
 import { clusterTokenPath, VENV_PYTHON } from "./names";
-import { compareOldDaemon } from "./oldDaemon";
+import { compareOldDaemon, comparePlace } from "./oldDaemon";
 import { commitOf } from "./restart";
 import {
   type ActivatePresent,
@@ -173,6 +173,7 @@ export function compareActivate(spec: ActivateSpec, facts: Facts): Drift[] {
   drift.push(...compareSwitch(facts));
   drift.push(...compareVenv(facts));
   drift.push(...compareDaemon(spec.node, facts), ...compareServices(release, facts));
+  if (!facts.oldDaemon) drift.push(...comparePlace(spec, facts));
   if (spec.takeover) {
     for (const { kind, id, dependents } of facts.competitors) {
       const want = dependents?.length

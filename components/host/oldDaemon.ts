@@ -1,8 +1,23 @@
 /** Compares a daemon that others have set up with ours, to show what a takeover changes. */
 
 import { type Drift } from "./drift";
-import { type OldDaemon } from "./facts";
+import { type Facts, type OldDaemon } from "./facts";
 import { type ActivatePresent } from "./spec";
+
+/** Returns the ID under which an old daemon answers, if that is not the node's. */
+export function formerId(node: string, facts: Facts | undefined): string | undefined {
+  const id = facts?.oldDaemon && facts.health?.status === 200 ? facts.health.nodeId : null;
+  return id === null || id === node ? undefined : id;
+}
+
+/** Returns the user and the folder of a daemon of ours, where they change. */
+export function comparePlace({ release }: ActivatePresent, { succession }: Facts): Drift[] {
+  if (!succession) return [];
+  return [
+    { what: "daemon user", want: release.user, is: succession.user },
+    { what: "daemon folder", want: release.launch.workingDirectory, is: succession.folder },
+  ].filter(({ want, is }) => want !== is);
+}
 
 /** Returns the settings that differ. Those that the old daemon was started without are not compared. */
 export function compareOldDaemon({ release }: ActivatePresent, old: OldDaemon): Drift[] {

@@ -26,7 +26,7 @@ export function startDigest(release: Release): string {
  * the same rule: `needs_restart` in payload/agent/phases/activate.py.
  */
 export function restartsDaemon(spec: ActivateSpec, facts: Facts): boolean {
-  if (spec.state === "absent") return true;
+  if (spec.state === "absent" || facts.oldDaemon) return true;
   const { release, service, health } = facts;
   const isUp =
     service?.state === "running" && health?.status === 200 && health.nodeId === spec.node;
@@ -73,7 +73,7 @@ export function bringsNewCode(spec: ActivateSpec, facts: Facts): boolean {
 
 /** Returns whether the host is healthy on the wanted code, packages and interpreter, and their switch is confirmed. */
 export function runsWantedCode(spec: ActivateSpec, facts: Facts): boolean {
-  if (spec.state === "absent") return false;
+  if (spec.state === "absent" || facts.oldDaemon) return false;
   const { release, service, health } = facts;
   const isUp = service?.state === "running" && health?.nodeId === spec.node;
   const isConfirmed = release.good !== null && release.good === release.current;

@@ -8,6 +8,7 @@ import { firewallFeature } from "../firewall/feature";
 import { leaderFeature } from "../fleet/leader/feature";
 import { membershipFeature } from "../fleet/membership/feature";
 import { type Feature } from "../fleet/resources/feature";
+import { takeoverFeature } from "../fleet/takeover/feature";
 import { gpuFeature } from "../gpu/feature";
 import { identityFeature } from "../identity/feature";
 import { jobsFeature } from "../jobs/feature";
@@ -40,6 +41,7 @@ export const FEATURES: readonly Feature[] = [
   pathsFeature,
   watchdogFeature,
   leaderFeature,
+  takeoverFeature,
   relayFeature,
   transfersFeature,
   copiesFeature,

@@ -83,6 +83,20 @@ describe("fleet init", () => {
     });
   });
 
+  it("points a kept inventory to --takeover, which sets its stage and keeps the rest of the file", () => {
+    expect(init("--takeover")).toMatchObject({
+      code: 2,
+      stderr: expect.stringContaining("inventory") as unknown,
+    });
+    writeFileSync(join(folder, "distributed_hosts.yaml"), "hosts: {}\n");
+    expect(init().stdout).toMatch(/fleet init --takeover --stack prod\n {2}npx fleet secrets/);
+    const before = read("Pulumi.prod.yaml");
+    expect(init("--takeover").stdout).toMatch(/npx fleet preview\n$/);
+    expect(read("Pulumi.prod.yaml")).toBe(
+      `${before}  p2p:takeover: true\n  p2p:inventoryCopy: whole\n  p2p:paths:\n    enabled: false\n`,
+    );
+  });
+
   it("never changes an existing file, and names it", () => {
     mkdirSync(join(folder, ".github"));
     const kept = { "package.json": '{"type":"module"}', "Pulumi.yaml": "", ".gitignore": "mine" };

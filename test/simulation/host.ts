@@ -177,6 +177,7 @@ export class SimulatedHost {
     const { active, fault } = this;
     const restarts =
       spec.state === "absent" ||
+      spec.restart === true ||
       !active ||
       !this.answers ||
       startDigest(active.release) !== startDigest(spec.release);

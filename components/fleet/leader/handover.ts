@@ -2,7 +2,7 @@
 
 import { type CommandDecision } from "../commandDecision";
 import { leads, leadsUnseen } from "./leadership";
-import { isAlive, isSilent } from "../quorum";
+import { mayBeWorking } from "../quorum";
 import { type Facts } from "../../host/facts";
 import { NODE_CONF } from "../../host/names";
 import { hasFlag } from "../state/leader";
@@ -46,12 +46,14 @@ export function planHandover(
   const next = hosts.find(({ name }) => name === planned);
   if (!next || next.isLeaving || hasTakenOver(next, hosts)) return undefined;
   const old = hosts.filter((host) => host !== next && isOldLeader(host, former));
-  const isPromoted = next.facts?.files[NODE_CONF]?.text !== undefined;
+  // The node.conf of an old daemon differs from ours in any case.
+  const isPromoted = !next.facts?.oldDaemon && next.facts?.files[NODE_CONF]?.text !== undefined;
   if (old.length === 0 && former.length === 0 && !isPromoted) return undefined;
   return { to: next.name, from: old.map(({ name }) => name), held: holds(next, old) };
 }
 
 function hasTakenOver({ name, facts }: HandoverHost, hosts: readonly HandoverHost[]): boolean {
+  if (facts?.oldDaemon && leads(name, facts)) return true;
   if (facts) return isFlagged(facts, true);
   return leadsUnseen(name, new Map(hosts.map((host) => [host.name, host.facts])));
 }
@@ -65,8 +67,8 @@ function isOldLeader(host: HandoverHost, former: readonly string[]): boolean {
   if (!facts || decision.kind === "in-order") return false;
   // The probe of a leaving host does not look at its daemon.
   if (isLeaving) return former.includes(name);
-  const isRunning = isAlive(name, facts) || isSilent(facts);
-  return isRunning && (isFlagged(facts, false) || leads(name, facts));
+  const isRunning = mayBeWorking(name, facts);
+  return isRunning && ((!facts.oldDaemon && isFlagged(facts, false)) || leads(name, facts));
 }
 
 /** Returns the hosts that wait because another one cannot change: half a move would leave two leaders or none. */

@@ -1,7 +1,8 @@
 /** Judges who leads and who follows whom, for the recap, `fleet status` and `fleet leader` alike. Pure. */
 
 import { type Facts } from "../../host/facts";
-import { CRASH_LOOP, isAlive } from "../quorum";
+import { formerId } from "../../host/oldDaemon";
+import { CRASH_LOOP, hasDaemon, isAlive } from "../quorum";
 
 /** Daemons get this many seconds after their start to agree on a leader. */
 export const GRACE_SECONDS = 120;
@@ -41,7 +42,10 @@ interface Report {
 export function judgeLeadership(observation: Observation): Leadership {
   const { planned, facts } = observation;
   const nodes = [...facts.keys()].sort();
-  const reports = nodes.flatMap((node) => reportOf(node, facts.get(node)) ?? []);
+  const byFormerId = new Map(nodes.map((node) => [formerId(node, facts.get(node)), node]));
+  const reports = nodes
+    .flatMap((node) => reportOf(node, facts.get(node)) ?? [])
+    .map((one) => ({ ...one, follows: byFormerId.get(one.follows ?? "") ?? one.follows }));
   const direct = reports.filter(({ leads }) => leads).map(({ node }) => node);
   const following = reports.filter(({ leads }) => !leads);
   const named = [...new Set(following.map(({ follows }) => follows))].sort();
@@ -81,7 +85,7 @@ export function leads(node: string, facts: Facts | undefined): boolean {
  */
 export function leadsUnseen(node: string, facts: Observation["facts"]): boolean {
   const own = facts.get(node);
-  if (reportOf(node, own) || (own && own.service?.state !== "running")) return false;
+  if (reportOf(node, own) || (own && !hasDaemon(own))) return false;
   return [...facts].some(
     ([peer, found]) => reportOf(peer, found)?.follows === node && hears(found, node),
   );
@@ -98,7 +102,8 @@ export function areGone(
 }
 
 function reportOf(node: string, facts: Facts | undefined): Report | undefined {
-  if (!facts || !isAlive(node, facts)) return undefined;
+  const id = formerId(node, facts) ?? node;
+  if (!facts || !isAlive(id, facts)) return undefined;
   const { health, status } = facts;
   const role = health?.role ?? status?.role ?? null;
   if (role === null) return undefined;
@@ -106,7 +111,7 @@ function reportOf(node: string, facts: Facts | undefined): Report | undefined {
   const effective = status?.effectiveLeaderId ?? null;
   return {
     node,
-    leads: role === "leader" || effective === node,
+    leads: role === "leader" || effective === id,
     follows: health?.leaderId ?? status?.leaderId ?? effective,
   };
 }
@@ -129,7 +134,7 @@ function stateOf(
   if (leaders.length > 0) return leaders.length === 1 ? "one" : "several";
   const { planned, facts } = observation;
   const running = [...facts.keys()].filter(
-    (node) => facts.get(node)?.service?.state === "running" || isStarting(node, observation),
+    (node) => hasDaemon(facts.get(node)) || isStarting(node, observation),
   );
   const isNewFleet = running.length > 0 && running.every((node) => isStarting(node, observation));
   const leaderService = planned === null ? undefined : facts.get(planned)?.service?.state;
@@ -140,8 +145,7 @@ function stateOf(
 
 /** Returns whether it is certain that nobody leads. It is not if the host that should lead may do so out of sight. */
 function isLeaderless(reports: readonly Report[], { planned, facts }: Observation): boolean {
-  const isDown = (found: Facts | undefined) =>
-    found !== undefined && found.service?.state !== "running";
+  const isDown = (found: Facts | undefined) => found !== undefined && !hasDaemon(found);
   if (planned === null) return reports.length > 0 || [...facts.values()].every(isDown);
   // The leader belongs to another stack, whose run judges it.
   if (!facts.has(planned))

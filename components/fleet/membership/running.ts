@@ -7,6 +7,7 @@ import { type Facts } from "../../host/facts";
 import { NODE_CONF } from "../../host/names";
 import { renderVoterFile, voterFilePath } from "../../host/voterFile";
 import { leads, leadsUnseen } from "../leader/leadership";
+import { awaitsTakeover } from "../takeover/succession";
 import { type Running } from "./voterChange";
 
 /** A peer counts as heard for four heartbeats. Daemons themselves list a dead one as alive for minutes. */
@@ -29,6 +30,9 @@ export function runningOf(
 ): Running | undefined {
   const leader = findLeader(plan, seen);
   if (leader === undefined) return undefined;
+  // The IDs and lists of old daemons need not be the inventory's. Their takeover keeps the majority by itself.
+  if ([leader, ...plan.voters.declared].some((name) => awaitsTakeover(seen.get(name))))
+    return undefined;
   const assumed = lastVoters ?? plan.voters.declared;
   const own = installed.includes(leader)
     ? plan.voters.declared

@@ -50,6 +50,8 @@ export interface Recap {
   readonly notes: readonly { readonly note: string; readonly hosts: readonly string[] }[];
   /** Notes about the whole fleet; missing in the recap of an older version. */
   readonly notices?: readonly string[];
+  /** The next step of a takeover; left out if none is under way. */
+  readonly next?: NextStep;
   /** The reasons that no run can mend; left out if there are none. */
   readonly forOperator?: readonly string[];
   /** Paths, relays and monitors that carry no requests; left out if there are none. */
@@ -66,7 +68,7 @@ export interface Recap {
 
 export interface RecapInput extends Pick<
   Recap,
-  "version" | "leader" | "notices" | "forOperator" | "failedChecks" | "badCommit"
+  "version" | "leader" | "notices" | "next" | "forOperator" | "failedChecks" | "badCommit"
 > {
   readonly outcomes: readonly Outcome[];
   readonly debts: Readonly<Record<string, Debt>>;
@@ -166,6 +168,7 @@ export function makeRecap(input: RecapInput): Recap {
       }),
     ).sort((a, b) => compare(a.note, b.note)),
     notices,
+    ...(input.next && { next: input.next }),
     ...(input.forOperator?.length ? { forOperator: input.forOperator } : {}),
     ...(input.failedChecks?.length ? { failedChecks: input.failedChecks } : {}),
     debts: groupBy(
@@ -239,14 +242,15 @@ const PLAIN: RetryWith = { up: "pulumi up", outputs: "npx fleet outputs", isPulu
 
 /** Returns the recap's last words and a command for copying, or null if nothing is left to do. */
 export function adviceOf(
-  recap: Pick<Recap, "retry" | "badCommit">,
+  recap: Pick<Recap, "retry" | "badCommit" | "next">,
   commands: RetryWith = PLAIN,
-): { readonly text: string; readonly command: string } | null {
+): NextStep | null {
   if (recap.badCommit) {
     const { commit, hosts } = recap.badCommit;
     const text = `Commit ${commit.slice(0, 7)} failed on ${hostList(hosts, 3)}. Fix or revert it, set p2p:source to that commit, and run:`;
     return { text, command: commands.up };
   }
+  if (recap.next) return recap.next;
   const command = retryCommand(recap, commands);
   return command === null ? null : { text: "To try again:", command };
 }
@@ -271,3 +275,9 @@ function quoted(text: string): string {
 }
 
 const compare = (a: string, b: string): number => (a < b ? -1 : a > b ? 1 : 0);
+
+/** A command with which the recap ends, and the sentence before it. */
+export interface NextStep {
+  readonly text: string;
+  readonly command: string;
+}

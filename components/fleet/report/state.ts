@@ -63,7 +63,9 @@ function daemonState(node: string, probe: ProbeResult, work?: WorkStatus): NodeS
   const { service, lastError } = facts;
   // Only root can see which process holds the port.
   const foreign = facts.elevated ? facts.port.find((owner) => !owner.ours) : undefined;
-  if (foreign) return { state: "BLOCKED", detail: `blocked by ${foreign.name}` };
+  const isOld = facts.oldDaemon && facts.health?.status === 200;
+  const old = isOld ? `, an old daemon that ${answered(facts.health?.nodeId)}` : "";
+  if (foreign) return { state: "BLOCKED", detail: `blocked by ${foreign.name}${old}` };
   if (service === null || service.state === "absent")
     return { state: "NOT STARTED", detail: reason || "the service is not installed" };
   if (service.state === "failed" || service.state === "restarting")

@@ -1,12 +1,20 @@
 /** Puts commits into words, also those of checkouts that this stack does not manage (`p2p:source` unset). */
 
 import { type Facts } from "../../host/facts";
+import { OLD_DAEMON } from "../takeover/succession";
 
 /** Returns a commit as people know it from git. */
 export const shortCommit = (commit: string): string => commit.slice(0, 7);
 
 /** Names what a failed release was rolled back to. Its ID would say nothing, and differs from host to host. */
-export function describeFallback({ commit }: { readonly commit?: string | undefined }): string {
+export function describeFallback({
+  to,
+  commit,
+}: {
+  readonly to?: string;
+  readonly commit?: string | undefined;
+}): string {
+  if (to === OLD_DAEMON) return "the old daemon";
   return commit === undefined ? "its previous release" : `commit ${shortCommit(commit)}`;
 }
 

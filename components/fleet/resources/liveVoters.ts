@@ -33,6 +33,8 @@ function runsAfter({ name, facts, activate }: Task, result: TaskResult | undefin
   if (activation?.kind !== "verdict") return isAlive(name, facts);
   const { rollback, steps } = activation.verdict;
   const wasStopped = steps.some((step) => [SERVICE_RESTART, "service stop"].includes(step.name));
+  // An old daemon that has come back has its old ID again.
+  if (facts?.oldDaemon && !isAlive(name, facts)) return false;
   return rollback?.ok ?? (!wasStopped && isAlive(name, facts));
 }
 

@@ -9,6 +9,7 @@ import { type Outcome, type OutcomeKind } from "../report/outcome";
 import { failureOf } from "./commandResult";
 import { restarts, type Task, type TaskResult } from "./task";
 import { TRAINING } from "../rollout/resources/runningWork";
+import { START_STEP } from "../takeover/succession";
 import { notesOf } from "./warnings";
 import { type Member } from "../member";
 
@@ -74,6 +75,10 @@ function endOf(
     ]),
   ];
   const failures = results.map(failureOf).filter((failure) => failure !== undefined);
+  const isHeld = verdicts.some(({ steps }) =>
+    steps.some(({ name, status }) => name === START_STEP && status === "held"),
+  );
+  if (isHeld) return { kind: "held", detail: `held: ${failures[0]}`, notes };
   if (failures.length > 0) return { kind: "failed", detail: failures.join("; "), notes };
   const blocked = verdicts.find(({ outcome }) => outcome === "blocked");
   if (blocked) return { kind: "blocked", detail: blocked.error ?? "blocked", notes };

@@ -133,7 +133,10 @@ export async function report(
     failedChecks,
     badCommit: findBadCommit(trialsOf(end)),
     selfManaged: [...(end.members?.keys() ?? [])],
-    notices: notices.flatMap(({ light, reason }) => (light === "green" ? [reason] : [])),
+    notices: notices.flatMap(({ light, reason, command }) =>
+      light === "green" && !command ? [reason] : [],
+    ),
+    next: notices.flatMap(({ reason: text, command }) => (command ? [{ text, command }] : []))[0],
   });
   const commits = hostCommits(end, outcomes, previous.hosts);
   const hasChanged = !pulumi.runtime.isDryRun() && [...tasks.values()].some(hasWork);

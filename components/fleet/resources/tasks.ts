@@ -19,6 +19,7 @@ import {
 } from "../../host/join";
 import { whyNoTool } from "../../host/toolSource";
 import { type ProbeResult } from "../../host/probe/types";
+import { whyNoSuccessor } from "../takeover/succession";
 import { type FleetConfig } from "./config";
 import { type Task } from "../rollout/resources/rollout";
 import { joinWarnings, warningsOf } from "./warnings";
@@ -38,10 +39,11 @@ export function makeTask(
 ): Task {
   const isLimited = !matchesLimit(goal.name, limit);
   const facts = factsOf(probe);
-  const stop = facts && whyNotHere(goal, facts);
+  const blocked = isBlocked(facts, takeover);
+  const stop = facts && stopOf(goal, facts, blocked);
   const decide = (compare: (facts: Facts) => readonly Drift[]): CommandDecision => {
     const decision = decideWork(probe, isLimited, compare, nonce);
-    return stop !== undefined && decision.kind === "needed" ? hold(stop) : decision;
+    return stop !== undefined && decision.kind === "needed" ? stop : decision;
   };
   const prepare = decide((found) => comparePrepare(goal.prepare, found));
   const keepsRunning = facts !== undefined && !restartsDaemon(goal.activate, facts);
@@ -61,7 +63,7 @@ export function makeTask(
       decision: decide((found) => compareSecrets(secrets, found, tokenOf(goal.activate))),
     },
     ...(join && joining ? { join: { spec: join, decision: joining, key: null } } : {}),
-    activate: { spec: goal.activate, decision: isBlocked(facts, takeover) ?? activate },
+    activate: { spec: goal.activate, decision: blocked ?? activate },
     target: goal.target,
     facts,
     keepsRunning,
@@ -84,6 +86,19 @@ function restartDrift({ activate }: HostGoal, { service }: Facts): Drift[] {
   return activate.state === "present" && service?.state === "running"
     ? [{ what: SERVICE_RESTART, want: "none", is: "needed" }]
     : [];
+}
+
+/** Returns the decision that all of the host's commands get in place of running, if there is one. */
+function stopOf(
+  goal: HostGoal,
+  facts: Facts,
+  blocked?: CommandDecision,
+): CommandDecision | undefined {
+  const why =
+    whyNotHere(goal, facts) ?? (blocked ? undefined : whyNoSuccessor(goal.activate, facts));
+  if (why !== undefined) return hold(why);
+  // Another's daemon would notice our inventory, firewall and forwarder. A forwarder that runs already is kept current.
+  return facts.release.good === null || (facts.oldDaemon && !facts.paths) ? blocked : undefined;
 }
 
 /** Returns why a reachable host must not be changed at all, or undefined if it may be. */

@@ -8,7 +8,7 @@ import { isYielded } from "../../host/compare";
 import { diskWarnings } from "../../host/notes/disk";
 import { type Competitor, type Facts } from "../../host/facts";
 import { jobWarnings } from "../../host/notes/jobs";
-import { oldDaemonNote } from "../../host/oldDaemon";
+import { formerId, oldDaemonNote } from "../../host/oldDaemon";
 import { type ActivatePresent, type ActivateSpec, type PrepareSpec } from "../../host/spec";
 import { volumeWarnings } from "../../host/notes/volume";
 import { proxyNotes } from "../../host/notes/proxy";
@@ -67,10 +67,22 @@ function dependentsNote({ id, dependents = [] }: Competitor): string[] {
   return [`units that depend on ${id} keep running after a takeover: ${dependents.join(", ")}`];
 }
 
-/** Describes a daemon that something else manages. A takeover gets no note, because the drift shows its changes. */
-function oldDaemonNotes({ activate }: HostSpecs, { oldDaemon }: Facts): string[] {
-  if (oldDaemon === null || activate.state !== "present" || activate.takeover) return [];
-  return [oldDaemonNote(activate, oldDaemon)];
+/** Describes a daemon that something else manages, and the managers that a takeover leaves alone. */
+function oldDaemonNotes({ activate }: HostSpecs, facts: Facts): string[] {
+  if (activate.state !== "present") return [];
+  const { oldDaemon, keptManagers = [] } = facts;
+  const id = formerId(activate.node, facts);
+  return [
+    // With a takeover, the drift shows these changes.
+    ...(oldDaemon && !activate.takeover ? [oldDaemonNote(activate, oldDaemon)] : []),
+    ...(id === undefined
+      ? []
+      : [`a takeover changes the daemon's ID from ${id} to ${activate.node}`]),
+    ...keptManagers.map(
+      ({ file, why }) =>
+        `${file} starts or kills the daemon, but ${why}, so a takeover leaves it alone; take the daemon out of it`,
+    ),
+  ];
 }
 
 function ownLoopNotes({ activate }: HostSpecs, facts: Facts): string[] {

@@ -1,6 +1,14 @@
 /** Watches the live voters during a rollout: whether one may be restarted now, and whether it has returned. */
 
-import { counts, hasMet, isAlive, isWitnessed, votesOf, whyNotDown } from "../quorum";
+import {
+  counts,
+  hasMet,
+  isAlive,
+  isWitnessed,
+  misnamedAmong,
+  votesOf,
+  whyNotDown,
+} from "../quorum";
 import { type Facts } from "../../host/facts";
 import { type ProbeAgain } from "../../host/probe/types";
 import { type VoterStep } from "../membership/voterStep";
@@ -67,6 +75,7 @@ export class VoterWatch {
       const refusal = whyNotDown(name, {
         alive: new Set([...alive].filter((voter) => !this.doubted.has(voter))),
         doubtful: new Set([...doubtful, ...this.doubted]),
+        misnamed: misnamedAmong(this.names, facts),
         quorum,
       });
       if (refusal === undefined) return undefined;
@@ -100,14 +109,16 @@ export class VoterWatch {
     const end = performance.now() + this.options.voterReturnMilliseconds;
     for (;;) {
       const facts = await this.poll(true);
-      const others = this.names.filter(
-        (other) => other !== name && isAlive(other, facts.get(other)),
-      );
       const found = facts.get(name);
+      // A daemon behind a forwarder cannot meet an old one, which has none yet.
+      const isApart = (other: string) => Boolean(found?.paths && facts.get(other)?.oldDaemon);
+      const others = this.names.filter(
+        (other) => other !== name && isAlive(other, facts.get(other)) && !isApart(other),
+      );
       const isBack = (other: string) => hasMet(found, other) && counts(facts.get(other), name);
       const heard = this.selfManaged.filter((other) => isWitnessed(other, facts));
       const hasMetAll = others.every(isBack) && heard.every((other) => hasMet(found, other));
-      if (isAlive(name, found) && hasMetAll) return true;
+      if (isAlive(name, found) && !found?.oldDaemon && hasMetAll) return true;
       if (performance.now() >= end) return false;
       await pause();
     }

@@ -9,6 +9,8 @@ export interface Restart {
   readonly keepsRunning: boolean;
   /** @default false */
   readonly isLeader?: boolean;
+  /** True for an old daemon with another ID. It goes first, because its restart adds a vote. @default false */
+  readonly isMisnamed?: boolean;
 }
 
 /** Says why a host's turn comes when it does. Messages name the wave if a failure in it holds the other hosts. */
@@ -31,7 +33,9 @@ export interface Restarts {
 export function orderRestarts(restarts: readonly Restart[]): Restarts {
   const sorted = [...restarts].sort(
     (a, b) =>
-      Number(a.isLeader ?? false) - Number(b.isLeader ?? false) || (a.name < b.name ? -1 : 1),
+      Number(b.isMisnamed ?? false) - Number(a.isMisnamed ?? false) ||
+      Number(a.isLeader ?? false) - Number(b.isLeader ?? false) ||
+      (a.name < b.name ? -1 : 1),
   );
   const names = (fits: (host: Restart) => boolean) => sorted.filter(fits).map(({ name }) => name);
   const isRestarted = (host: Restart) => host.isAlive && !host.keepsRunning;

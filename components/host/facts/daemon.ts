@@ -38,8 +38,32 @@ export const oldDaemon = z.object({
   /** Its systemd unit; null where it has none. */
   manager: text(128).nullable(),
   user: text(64),
-  /** Its working directory. */
+  /** Its ai-service folder. */
   folder: text(300),
   /** Options of its command line and variables of its environment, without those that may contain a secret. */
   told: record(text(4096), 16),
+  /** It was started with a cluster token. */
+  hasToken: z.boolean().optional(),
+});
+
+/** Something that starts or kills the daemon, and that a takeover leaves alone. */
+export const keptManager = z.object({
+  file: text(300),
+  /** Continues a sentence about the file, such as `also runs backup.sh`. */
+  why: text(300),
+  /** The present daemon runs below it, so that stopping the daemon would stop or restart it. */
+  runsDaemon: z.boolean(),
+});
+
+/** Describes a daemon that is to be replaced by one with another manager, user or folder. */
+export const succession = z.object({
+  user: text(64),
+  folder: text(300),
+  /** A folder on the way to the new one that the new user may not enter. */
+  closed: text(300).nullable(),
+  readOnly: text(300).nullable(),
+  /** One of the daemon's files that the new user cannot write. */
+  foreign: z.object({ path: text(300), owner: text(64) }).nullable(),
+  /** A file of data that only the old folder has, and whether a rename could move the checkout. */
+  leftBehind: z.object({ path: text(300), canRename: z.boolean() }).nullable(),
 });

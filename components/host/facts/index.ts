@@ -7,7 +7,7 @@ import { proxyFact } from "./proxy";
 import { ownLoopsFact, teamServicesFact } from "./teamServices";
 import { NO_TRANSFERS, transfersFact } from "./transfers";
 import { workFact } from "./work";
-import { daemonStatus, health, oldDaemon } from "./daemon";
+import { daemonStatus, health, keptManager, oldDaemon, succession } from "./daemon";
 import { historyFact } from "./history";
 import { upkeepFact } from "./upkeep";
 import { hangFact } from "./hang";
@@ -163,7 +163,9 @@ export const factsSchema = z.object({
   /** Lists what would keep the wanted commit from being checked out, each with its remedy. */
   obstacles: list(text(600), 8).optional(),
   competitors: list(competitor, 64),
+  keptManagers: list(keptManager, 32).optional(),
   oldDaemon: oldDaemon.nullable().default(null),
+  succession: succession.nullish(),
   /** This is null if the probe did not ask, or the host has no tailscale. */
   tailnet: tailnetFact.nullable().default(null),
   /** This is null if the host has no path forwarder. */

@@ -51,23 +51,28 @@ function willRun({ name, activate, facts }: Task): boolean {
 }
 
 function withRestart(task: Task, hosts: readonly string[], nonce: string): Task {
-  const { spec, decision } = task.activate;
-  if (!task.facts || spec.state === "absent") return task;
+  if (!task.facts || task.activate.spec.state === "absent") return task;
   // The note on refused hosts would advise a restart by hand.
   const refusedWork = task.facts.refusedWork.filter((name) => !hosts.includes(name));
   const facts = { ...task.facts, refusedWork };
   // A restart for another reason keeps its place in the run.
   if (restarts(task)) return { ...task, facts };
+  const why = `needed for ${hostList(hosts, SHOWN_HOSTS)}`;
+  return { ...withForcedRestart(task, why, nonce), facts, restartsFor: hosts };
+}
+
+/** Returns the task with a restart that its release does not ask for. */
+export function withForcedRestart(task: Task, why: string, nonce: string): Task {
+  const { spec, decision } = task.activate;
+  if (spec.state === "absent") return task;
   const drift = [
     ...(decision.kind === "needed" ? decision.drift : []),
-    { what: SERVICE_RESTART, want: "none", is: `needed for ${hostList(hosts, SHOWN_HOSTS)}` },
+    { what: SERVICE_RESTART, want: "none", is: why },
   ];
   return {
     ...task,
-    facts,
     activate: { spec: { ...spec, restart: true }, decision: { kind: "needed", drift, nonce } },
     keepsRunning: false,
-    restartsFor: hosts,
   };
 }
 

@@ -81,7 +81,14 @@ export function afterRestart(
   facts: Facts,
   peers: readonly string[] = [],
 ): Facts {
-  const stopped = { ...facts, service: null, port: [], health: null, status: null };
+  const stopped = {
+    ...facts,
+    service: null,
+    oldDaemon: null,
+    port: [],
+    health: null,
+    status: null,
+  };
   if (spec.state === "absent") return stopped;
   const { manager, launch } = spec.release;
   const role = launch.environment["RINGRIFT_IS_COORDINATOR"] === "true" ? "leader" : "follower";

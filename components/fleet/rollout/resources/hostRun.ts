@@ -7,7 +7,8 @@ import { type Runner } from "../../resources/hostCommands";
 import { type CommandDecision } from "../../commandDecision";
 import { confirmReachable, mayCutOff } from "./disarm";
 import { progress } from "../../resources/progress";
-import { type Task, type TaskResult } from "../../resources/task";
+import { postponeTask, type Task, type TaskResult } from "../../resources/task";
+import { isReplaced } from "../../takeover/succession";
 import { logError } from "../../resources/stackRun";
 import { warn } from "../../plan/resources/previewLog";
 
@@ -25,18 +26,32 @@ export class HostRun {
   result: TaskResult | undefined;
   private readonly host: P2pHost;
   /** These commands have to succeed before the daemon is restarted. */
-  private readonly before: Promise<Pick<TaskResult, "prepare" | "secrets" | "join">>;
+  private earlier: Promise<Preparation> | undefined;
 
-  /** Registers every command but `activate`. */
+  /** Registers every command but `activate`, unless the host's daemon is replaced: that one notices nothing before its turn. */
   constructor(
     readonly task: Task,
     parent: HostParent,
-    runner: Runner,
+    private readonly runner: Runner,
   ) {
     const { name, connection, replacesInputs, enclosed } = task;
     const host = new P2pHost(name, connection, parent, runner, replacesInputs, enclosed);
     this.host = host;
     for (const warning of task.warnings) this.log("warn", warning);
+    if (!isReplaced(task.facts)) this.earlier = this.prepare(task);
+  }
+
+  /** True once the commands before `activate` are registered. */
+  get hasBegun(): boolean {
+    return this.earlier !== undefined;
+  }
+
+  private get before(): Promise<Preparation> {
+    return (this.earlier ??= this.prepare(this.task));
+  }
+
+  private prepare(task: Task): Promise<Preparation> {
+    const { host, runner } = this;
     const guarded = mayCutOff(task.prepare.spec);
     const confirm = (result: CommandResult) =>
       confirmReachable(runner.connector, task, result, guarded);
@@ -45,7 +60,7 @@ export class HostRun {
       task.secrets ? host.secrets(task.secrets, confirm) : NOT_RUN,
       task.join ? host.join(task.join, task.join.key) : NOT_RUN,
     ]).then(([prepare, secrets, join]) => ({ prepare, secrets, join }));
-    this.before = progress.during({ host: task.name, what: "files and packages" }, before);
+    return progress.during({ host: task.name, what: "files and packages" }, before);
   }
 
   get name(): string {
@@ -106,6 +121,9 @@ export class HostRun {
     options?: ActivateOptions,
     lateRefusal?: LateRefusal,
   ): Promise<TaskResult> {
+    this.earlier ??= this.prepare(
+      decision.kind === "waiting" ? postponeTask(this.task, decision) : this.task,
+    );
     let decided = decision;
     const whyNot = async (): Promise<string | undefined> => {
       decided = (await lateRefusal?.()) ?? decision;
@@ -126,6 +144,7 @@ export class HostRun {
   }
 }
 
+type Preparation = Pick<TaskResult, "prepare" | "secrets" | "join">;
 type LateRefusal = () => Promise<CommandDecision | undefined>;
 
 export const isActing = ({ task }: HostRun): boolean => task.activate.decision.kind === "needed";

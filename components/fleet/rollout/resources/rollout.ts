@@ -8,6 +8,8 @@ import { changesServices } from "../../../host/compareServices";
 import { type CanaryChoice, type CanaryHost, chooseCanary } from "../canary";
 import { orderRestarts, type Wave } from "../waves";
 import { defer } from "../../commandDecision";
+import { matchesLimit } from "../../limit";
+import { awaitsTakeover } from "../../takeover/succession";
 import { Forecast } from "./forecast";
 import { handOver } from "./handOver";
 import { HostRun, isActing, pendingOf } from "./hostRun";
@@ -35,7 +37,7 @@ export async function rollOut(
     tasks.filter(hasWork).map(({ name }) => name),
   );
   // Every `prepare` is registered before the first wait: they restart nothing, and if the program stopped before
-  // registering them, the engine would delete them.
+  // registering them, the engine would delete them. Only a host whose daemon is replaced waits for its turn.
   const shared = options.stateFormat === 1 ? undefined : new HostParent("hosts", options.scope);
   const forecast = pulumi.runtime.isDryRun() && new Forecast(tasks, options.selfManaged);
   const hosts = tasks.map((task) => {
@@ -90,6 +92,7 @@ class Waves {
       if (this.hasRestarted || this.turns.stopped !== undefined) break;
       this.hasRestarted = (await this.turns.take(host, "canary")) === "done";
     }
+    await this.waitForOldWorker();
     await handOver(this.hosts, this.turns, this.options);
     const late = this.ordinary();
     await this.wave("starting", late.starting, Infinity);
@@ -100,6 +103,24 @@ class Waves {
       this.workerWave([...rest.running, ...rest.worker]),
     ]);
     await this.restartLeader();
+  }
+
+  /** Postpones the takeover of voters while no worker runs a release of ours, and one in this run still could. */
+  private async waitForOldWorker(): Promise<void> {
+    const workers = this.hosts.filter(
+      ({ task }) => !restartOf(task, this.options).isVoter && !task.handover,
+    );
+    const isOurs = ({ task, result }: HostRun) => task.facts?.release.good || isActivated(result);
+    const first = workers.find(
+      ({ name, task }) =>
+        awaitsTakeover(task.facts) && matchesLimit(name, this.options.limit ?? []),
+    );
+    if (!first || this.turns.stopped !== undefined || workers.some(isOurs)) return;
+    while (this.turns.isDraining(first)) await this.turns.take(first, "canary");
+    if (isOurs(first)) return;
+    const why = `a worker is taken over first, such as ${first.name}; a limit without the workers overrides this`;
+    const voters = pendingOf(this.hosts).filter(({ task }) => awaitsTakeover(task.facts));
+    await Promise.all(voters.map((host) => host.postpone(behind(first, why))));
   }
 
   private named(names: readonly string[]): HostRun[] {

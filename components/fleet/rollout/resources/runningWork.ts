@@ -5,7 +5,8 @@ import { undoesRollback } from "../../../host/restart";
 import { hostList } from "../../report/hostList";
 import { type RolloutSettings } from "../../settings/rollout";
 import { defer, type CommandDecision } from "../../commandDecision";
-import { restarts, type Task } from "../../resources/task";
+import { postponeTask, restarts, type Task } from "../../resources/task";
+import { isReplaced } from "../../takeover/succession";
 
 /** This reason leaves out the job's age, so that the next run has the same outputs. */
 export const TRAINING =
@@ -52,6 +53,7 @@ export function keepRunningWork(tasks: readonly Task[], settings: RolloutSetting
 function deferred(task: Task, why: string): Task {
   const wait = <T extends { readonly decision: CommandDecision }>(step: T): T =>
     step.decision.kind === "needed" ? { ...step, decision: defer(why) } : step;
+  if (isReplaced(task.facts)) return postponeTask(task, defer(why));
   const left = { ...task, activate: wait(task.activate) };
   // `prepare` removes the path forwarder, or writes `preferred_leader`, with which a daemon leads after its next crash.
   if (task.together !== "paths" && task.handover !== "to") return left;

@@ -5,7 +5,8 @@ import { bringsNewCode, hasFailedBefore, runsWantedCode } from "../../../host/re
 import { leads } from "../../leader/leadership";
 import { type CanaryHost } from "../canary";
 import { matchesLimit } from "../../limit";
-import { isAlive, isSilent } from "../../quorum";
+import { formerId } from "../../../host/oldDaemon";
+import { isAlive, mayBeWorking } from "../../quorum";
 import { type Restart } from "../waves";
 import { type RolloutOptions } from "./rolloutOptions";
 import { type Task } from "../../resources/task";
@@ -16,7 +17,8 @@ export function restartOf(task: Task, { declared = [], leader }: RolloutOptions)
     name,
     isVoter: task.isVoter || declared.includes(name),
     // A daemon that does not answer is restarted like a live one: alone, and with a check of the quorum.
-    isAlive: isAlive(name, facts) || isSilent(facts),
+    isAlive: mayBeWorking(name, facts),
+    isMisnamed: formerId(name, facts) !== undefined,
     keepsRunning: task.keepsRunning ?? false,
     isLeader: name === leader || leads(name, facts),
   };

@@ -139,6 +139,13 @@ export class Turns {
 
   private async refusal(host: HostRun, wave: Wave): Promise<CommandDecision | undefined> {
     const isUnsoaked = this.unsoaked.has(host.name);
+    if (!host.hasBegun) {
+      const early =
+        this.stopRefusal(host, wave) ??
+        (isUnsoaked ? this.withoutCanary : undefined) ??
+        (await this.quorumRefusal(host, wave));
+      if (early) return early;
+    }
     const unprepared = await host.whyUnprepared();
     if (await host.isLeftOut()) return LEFT_OUT;
     const stop = this.stopRefusal(host, wave);

@@ -1,0 +1,72 @@
+/** Holds the hosts of a run that would end with daemons that cannot reach their live leader. Pure. */
+
+import { type CommandDecision, defer, hold } from "../commandDecision";
+import { judgeLeadership } from "../leader/leadership";
+import { mayBeWorking } from "../quorum";
+import { hostList } from "../report/hostList";
+import { type RunStart } from "../resources/feature";
+import { type Task } from "../resources/task";
+import { keepRunningWork } from "../rollout/resources/runningWork";
+import { ALLOW_CUT_OFF } from "./succession";
+
+const SHOWN_HOSTS = 4;
+const OVERRIDE = `${ALLOW_CUT_OFF}=true overrides this for one run`;
+
+export interface CutOff {
+  /** These hosts must not change. */
+  readonly hosts: readonly Task[];
+  readonly decision: CommandDecision;
+}
+
+/** Returns the hosts to hold, or undefined if the run cuts nobody off. */
+export function findCutOff(tasks: readonly Task[], start: RunStart): CutOff | undefined {
+  const { config, plan, part, previous } = start;
+  const wasMoved = (previous.leader?.node ?? plan.coordinator) !== plan.coordinator;
+  const isMove = wasMoved || tasks.some(({ handover, facts }) => handover && !facts?.oldDaemon);
+  if (config.state !== "present" || plan.failover || isMove) return undefined;
+  const facts = new Map(tasks.map((task) => [task.name, task.facts]));
+  const [leader] = judgeLeadership({ planned: plan.coordinator, facts }).leaders;
+  // The leader of another stack changes in that stack's run.
+  if (leader === undefined || (plan.hosts.has(leader) && !part.hosts.has(leader))) return undefined;
+  const live = keepRunningWork(tasks, config.rollout).filter(
+    ({ name, facts: found, activate }) =>
+      activate.spec.state === "present" && mayBeWorking(name, found),
+  );
+  return (
+    byToken(live, leader, config.requireAuth) ?? byForwarders(live, leader, config.paths !== null)
+  );
+}
+
+/** A daemon with a token refuses the requests of those without, so not even one host could be taken over. */
+function byToken(live: readonly Task[], leader: string, requireAuth: boolean): CutOff | undefined {
+  const hosts = live.filter(({ facts }) => facts?.oldDaemon?.hasToken);
+  if (requireAuth || hosts.length === 0 || live.every(({ name }) => name === leader))
+    return undefined;
+  const remedy = "set p2p:clusterToken to it, and p2p:requireAuth to true";
+  return { hosts, decision: hold(`the old daemons have a cluster token: ${remedy}. ${OVERRIDE}`) };
+}
+
+/** A daemon behind a forwarder and one without cannot reach each other. */
+function byForwarders(
+  live: readonly Task[],
+  leader: string,
+  isWanted: boolean,
+): CutOff | undefined {
+  const isForwarded = ({ facts }: Task) => Boolean(facts?.paths && facts.release.good);
+  const hosts = live.filter((task) => isForwarded(task) !== isWanted);
+  if (!live.some(({ name }) => name === leader)) {
+    // The leader cannot be probed. It has not changed as long as one of these hosts hears it.
+    const facts = new Map(hosts.map((task) => [task.name, task.facts]));
+    if (!judgeLeadership({ planned: leader, facts }).leaders.includes(leader)) return undefined;
+    const why = `${isWanted ? "with a" : "without its"} forwarder it would lose the leader ${leader}, which this run cannot change. If that is self-managed, install its new folder, and run up a minute later`;
+    return { hosts, decision: hold(`${why}. ${OVERRIDE}`) };
+  }
+  // Turning forwarders off is a joint change already, and a host that follows the leader only gains.
+  if (!isWanted || !hosts.some(({ name }) => name === leader)) return undefined;
+  const causes = hosts.map(({ activate: { decision } }) => "cause" in decision && decision.cause);
+  const staying = hosts.filter((_, index) => causes[index]).map(({ name }) => name);
+  if (staying.length === 0) return undefined;
+  const why = `the forwarders would cut hosts off from the leader ${leader}, because ${hostList(staying, SHOWN_HOSTS)} cannot change in this run. ${OVERRIDE}`;
+  const onlyTraining = causes.every((cause) => !cause || cause === "deferred");
+  return { hosts, decision: onlyTraining ? defer(why) : hold(why) };
+}

@@ -1,0 +1,112 @@
+/** Guards a fleet that is being taken over, and names the next step after each run. */
+
+import * as pulumi from "@pulumi/pulumi";
+import { selfManagedVoters } from "../../../hosts/plan/selfManaged";
+import { leads } from "../leader/leadership";
+import { withForcedRestart } from "../leader/resources/queueRestart";
+import { matchesLimit } from "../limit";
+import { hasDaemon, isWitnessed } from "../quorum";
+import { hostList } from "../report/hostList";
+import { type Feature, type Notice, type RunEnd, type RunStart } from "../resources/feature";
+import { isActivated, postponeTask, restarts, type Task } from "../resources/task";
+import { isUnattended } from "../unattended";
+import { findCutOff } from "./cutOff";
+import { nextStep } from "./nextStep";
+import { ALLOW_CUT_OFF, awaitsTakeover, isSet } from "./succession";
+
+const SHOWN_HOSTS = 12;
+/** This output is true while the leader's daemon may have read the hosts' logins. It keeps them until it restarts. */
+const HAS_LOGINS = "leaderHasLogins";
+
+export const takeoverFeature: Feature = (start) => {
+  const { config, plan } = start;
+  const isStage = config.inventoryCopy === "whole";
+  const endsStage = !isStage && config.scope.lastOutputs[HAS_LOGINS] === true;
+  const notices: Notice[] = [];
+  let hasLogins = isStage || endsStage;
+  return Promise.resolve({
+    register(given) {
+      const cutOff = isSet(ALLOW_CUT_OFF) ? undefined : findCutOff(given, start);
+      const held = new Set(cutOff?.hosts.map(({ name }) => name));
+      const tasks = given
+        .map((task) => (cutOff && held.has(task.name) ? postponeTask(task, cutOff.decision) : task))
+        .map((task) => (endsStage ? withoutLogins(task, start) : task));
+      const cause = isUnattended() ? undefined : whyNoSpareVote(tasks, start);
+      const voters = tasks.filter(
+        (task) => task.isVoter && restarts(task) && (endsStage || task.facts?.oldDaemon),
+      );
+      if (cause === undefined || voters.length === 0) return Promise.resolve(tasks);
+      const interruptsQuorum = "for the takeover";
+      const reason = `${cause}, there is no quorum while a voter restarts ${interruptsQuorum}`;
+      notices.push({ light: "green", reason });
+      return Promise.resolve(
+        tasks.map((task) => (voters.includes(task) ? { ...task, interruptsQuorum } : task)),
+      );
+    },
+    finish(end) {
+      if (endsStage && hasLeaderRestarted(start, end)) hasLogins = false;
+      const stack = stackName();
+      const step = nextStep(start, end, stack);
+      notices.push(...deployerNotices(end, hasLogins));
+      if (step) notices.push({ light: "green", reason: step.text, command: step.command });
+      else if (endsStage && !hasLogins && config.takeover && config.state === "present")
+        notices.push({ light: "green", reason: complete(stack) });
+      return Promise.resolve();
+    },
+    notices: () => notices,
+    outputs: () => Promise.resolve(hasLogins ? { [HAS_LOGINS]: true } : {}),
+  });
+};
+
+/** Returns why waiting for a spare vote would never end, or undefined if it may. */
+function whyNoSpareVote(tasks: readonly Task[], { config, plan }: RunStart): string | undefined {
+  const { declared, quorum } = plan.voters;
+  if (declared.length <= quorum) return "with fewer than three voters";
+  // Once a self-managed leader has its forwarder, only daemons that have one too can count its vote.
+  const leader = selfManagedVoters(plan).find((name) => name === plan.coordinator);
+  const seen = new Map(
+    tasks.map(({ name, facts, isVoter }) => [name, isVoter ? facts : undefined]),
+  );
+  const isApart = leader !== undefined && config.paths !== null && !isWitnessed(leader, seen);
+  return isApart && declared.length - 1 <= quorum ? `until the voters reach ${leader}` : undefined;
+}
+
+const complete = (stack: string): string =>
+  `the takeover is complete. Should you ever want the old managers back: \`pulumi config set p2p:state absent --stack ${stack}\`, and then \`npx fleet up --stack ${stack}\`, for one host with --limit`;
+
+/** Returns the name for `--stack`. Only Pulumi Cloud has real organizations. */
+function stackName(): string {
+  const organization = pulumi.getOrganization();
+  return `${organization === "organization" ? "" : `${organization}/`}${pulumi.getStack()}`;
+}
+
+/** Restarts the leader, unless the run does that anyway, or must leave it alone. */
+function withoutLogins(task: Task, { config, plan, now }: RunStart): Task {
+  const isFree = [task.prepare, task.activate].every(({ decision }) => decision.kind !== "waiting");
+  const isDue = task.name === plan.coordinator && matchesLimit(task.name, config.limit);
+  return isDue && isFree && !restarts(task)
+    ? withForcedRestart(task, "needed to forget the hosts' logins", now)
+    : task;
+}
+
+function hasLeaderRestarted({ plan, part }: RunStart, { results, members }: RunEnd): boolean {
+  const leader = plan.coordinator ?? "";
+  return (
+    members?.get(leader)?.isCurrent ?? (!part.hosts.has(leader) || isActivated(results.get(leader)))
+  );
+}
+
+/** Names the daemons that the leader's deployer kills. An old leader has the team's own inventory, and so the logins. */
+function deployerNotices({ tasks, results }: RunEnd, hasLogins: boolean): Notice[] {
+  const all = [...tasks.values()];
+  const isOldLeader = ({ name, facts }: Task) =>
+    awaitsTakeover(facts) && leads(name, facts) && !isActivated(results.get(name));
+  const victims = all.filter(({ facts }) => hasDaemon(facts) && facts?.health?.healthy === false);
+  if (victims.length === 0 || !(hasLogins || all.some(isOldLeader))) return [];
+  const names = hostList(
+    victims.map(({ name }) => name),
+    SHOWN_HOSTS,
+  );
+  const reason = `while the leader has the whole inventory, it kills the daemons of ${names} every five minutes, because they call themselves unhealthy; a disk that is 70 % full is enough`;
+  return [{ light: "yellow", reason }];
+}

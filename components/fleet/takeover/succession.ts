@@ -1,0 +1,60 @@
+/** Decides whether a working daemon may be replaced by one with another manager, user or folder. Pure. */
+
+import { posix } from "node:path";
+import { shellWord } from "../../../hosts/finding";
+import { type Facts } from "../../host/facts";
+import { type ActivatePresent, type ActivateSpec } from "../../host/spec";
+
+/** The agent's step that checks the new daemon's sources and packages. */
+export const START_STEP = "start check";
+/** The agent reports a rollback to this, in place of a release. */
+export const OLD_DAEMON = "old daemon";
+
+/** Each of these variables, set to `true`, lifts one kind of hold for one run. */
+export const CHOWN = "P2P_CHOWN";
+export const LEAVE_DATA = "P2P_LEAVE_DATA";
+export const ALLOW_CUT_OFF = "P2P_ALLOW_CUT_OFF";
+
+export const isSet = (name: string, environment: NodeJS.ProcessEnv = process.env): boolean =>
+  ["1", "true"].includes(environment[name] ?? "");
+
+/** Returns whether an old daemon runs on a host that has never had a healthy release of ours. */
+export const awaitsTakeover = (facts: Facts | undefined): boolean =>
+  Boolean(facts?.oldDaemon) && facts?.release.good === null;
+
+/** Returns whether the host's daemon is to be replaced. Such a host gets all its changes in its turn, or none. */
+export const isReplaced = (facts: Facts | undefined): boolean =>
+  awaitsTakeover(facts) || Boolean(facts?.succession);
+
+/** Returns why the successor could not work, with the remedy, or undefined if nothing is known against it. */
+export function whyNoSuccessor(spec: ActivateSpec, facts: Facts): string | undefined {
+  if (spec.state === "absent") return undefined;
+  const manager = facts.oldDaemon && facts.keptManagers?.find(({ runsDaemon }) => runsDaemon);
+  if (manager)
+    return `${manager.file} runs the old daemon, and ${manager.why}, so it is not stopped. Take the daemon out of it`;
+  if (!facts.succession) return undefined;
+  const { folder, closed, readOnly, foreign, leftBehind } = facts.succession;
+  const { user, launch } = spec.release;
+  if (leftBehind && !isSet(LEAVE_DATA))
+    return `its data would stay in ${folder}, while the daemon moves to ${launch.workingDirectory}. ${LEAVE_DATA}=true leaves it there. ${howToMove(spec, folder, leftBehind.canRename)}`;
+  if (closed)
+    return `${user} may not enter ${closed}. Choose another ringrift_path, or run there: sudo chmod o+x ${shellWord(closed)}`;
+  if (readOnly) return `${readOnly} is on a read-only file system. Mount it for writing`;
+  if (foreign && !isSet(CHOWN))
+    return `${user} cannot write the daemon's files, which ${foreign.owner} owns. With ${CHOWN}=true, up changes their owner once the present daemon has stopped`;
+  return undefined;
+}
+
+function howToMove({ release }: ActivatePresent, old: string, canRename: boolean): string {
+  const checkoutOf = (folder: string) => folder.replace(/\/ai-service$/, "");
+  const folder = release.launch.workingDirectory;
+  const isAlike = posix.basename(old) === posix.basename(folder);
+  const [source, target] = isAlike ? [checkoutOf(old), checkoutOf(folder)] : [old, folder];
+  const [from, to, above, user] = [source, target, posix.dirname(target), release.user].map(
+    shellWord,
+  );
+  // After a rename, the link keeps the running daemon's paths valid. A copy of an open database would be damaged.
+  return canRename
+    ? `To move it, run as root there: mkdir -p ${above} && mv ${from} ${to} && ln -s ${to} ${from} && chown -R ${user}: ${to}`
+    : `To copy it, stop the daemon, and run as root there: mkdir -p ${to} && cp -aT ${from} ${to} && chown -R ${user}: ${to}`;
+}
