@@ -28,6 +28,7 @@ export function upCommand(): Command {
       "pulumi (the real CLI, built if there is none: minutes, once) or embedded; this lab keeps using it",
     )
     .addOption(limitOption())
+    .option("--in-use", "start daemons under old units, cron jobs and scripts, and do not converge")
     .option("--no-converge", "only boot")
     .option("--json", "print the hosts as JSON")
     .action(guarded(up));
@@ -45,9 +46,14 @@ async function up(options: UpOptions & LimitOptions): Promise<void> {
       const { chooseLabEngine } = await import("../../lab/fleet/labEngine");
       chooseLabEngine(lab.directory, pulumi);
     }
+    if (options.inUse) {
+      const { startOldFleet } = await import("../../lab/inUse/start");
+      await startOldFleet(lab, shown);
+      recap = `To take it over, open a shell in its network with \`npx fleet lab exec --id ${lab.id} -- bash\`, and follow docs/start/takeover.md with the inventory ${lab.inventory}\n`;
+    }
     const booted = performance.now();
     shown.step(`lab ${lab.id}: booted in ${((booted - started) / 1000).toFixed(1)} s`);
-    if (options.converge) {
+    if (options.converge && !options.inUse) {
       shown.stop();
       const ended = await converge(lab, ["up", "--yes", "--skip-preview"], 2);
       process.exitCode = ended.code;

@@ -2,6 +2,7 @@
 
 import { findAiService } from "../../lab/fleet/checkout";
 import { type LabRecord } from "../../lab/fleet/labDirectory";
+import { LabError } from "../../lab/fleet/labError";
 import { readInput } from "../../lab/fleet/makeLab";
 import { type LabOptions } from "../../lab/fleet/options";
 import { readPython } from "../../lab/fleet/python";
@@ -20,6 +21,7 @@ export interface UpOptions {
   readonly disk?: string;
   readonly with?: string;
   readonly engine?: string;
+  readonly inUse?: boolean;
   readonly converge: boolean;
   readonly json?: boolean;
 }
@@ -31,7 +33,12 @@ export interface UpOptions {
 export function labOptions(options: UpOptions): LabOptions {
   const { id, inventory, machines, checkout, requirements: file } = options;
   const listed = file === undefined ? [] : parseRequirements(readInput(file), file);
-  const paths = options.paths ?? inventory === undefined;
+  const paths = options.paths ?? (inventory === undefined && !options.inUse);
+  if (options.inUse && checkout !== undefined && options.python === undefined)
+    throw new LabError(
+      "input",
+      "--in-use with --checkout needs --python, for the packages of the old daemons",
+    );
   return {
     id,
     inventory,
@@ -40,7 +47,8 @@ export function labOptions(options: UpOptions): LabOptions {
     python: options.python === undefined ? undefined : readPython(options.python),
     requirements: checkout === undefined ? listed : withDaemonPackages(listed),
     paths,
-    round: paths && options.converge && checkout === undefined,
+    inUse: options.inUse,
+    round: paths && !options.inUse && options.converge && checkout === undefined,
     diskSize: options.disk === undefined ? undefined : positive("--disk", options.disk),
     with: options.with === undefined ? undefined : parseServices(options.with),
   };
@@ -56,6 +64,7 @@ export function mismatch(
   running: Pick<LabRecord, "checkout" | "paths" | "python" | "requirements" | "with">,
 ): string | null {
   const wanted = labOptions(options);
+  if (options.inUse) return "already, and --in-use needs empty hosts";
   const service = wanted.with?.find((one) => !running.with.includes(one));
   if (service !== undefined) return `without ${service}`;
   if (wanted.checkout !== undefined && wanted.checkout !== running.checkout)

@@ -52,7 +52,9 @@ export async function makeLab(options: LabOptions): Promise<MadeLab> {
   const inventoryFile = source(options.inventory, "lab.yaml");
   const inventory = readInput(inventoryFile);
   const facts = readInput(source(options.machines, "machines.yaml"));
-  const machines = readMachines(inventory, facts, inventoryFile);
+  const machines = readMachines(inventory, facts, inventoryFile).map((machine) =>
+    options.inUse ? { ...machine, modules: true } : machine,
+  );
   const directory = new LabDirectory(options.id ?? defaultLabId());
   const checkout = options.checkout === undefined ? null : readCheckout(options.checkout);
   if (checkout) {

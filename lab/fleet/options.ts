@@ -21,6 +21,8 @@ export interface LabOptions {
   readonly paths?: boolean;
   /** Whether the stack gets the training loop and copies, if a container can train. Needs `paths`. @default false */
   readonly round?: boolean;
+  /** Whether old daemons will run on the hosts, which then all have their packages. @default false */
+  readonly inUse?: boolean;
   /** Further settings of the stack, by their keys. @default none */
   readonly settings?: Readonly<Record<string, unknown>>;
   /** Size of each host's disk in MiB; the used part takes memory. @default 768, more with a checkout or requirements */

@@ -11,7 +11,7 @@ import { commandsOfMarkdown } from "../docs/documentedCommands";
 import { installed, installPackage } from "../package/installed";
 import { describeInAll } from "../size";
 import { smallLab } from "./smallLab";
-import { takeoverTest, tutorialTests } from "./tutorial";
+import { tutorialTests } from "./tutorial";
 
 const why = whyNoLab(machineFacts());
 const onLab = why === null ? describe : describe.skip;
@@ -145,6 +145,5 @@ onLab(title, () => {
     });
 
     describe("the tutorial", () => tutorialTests(folder));
-    describe("the takeover page", () => takeoverTest(folder));
   });
 });

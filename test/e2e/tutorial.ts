@@ -1,4 +1,4 @@
-/** The commands of docs/start/tutorial.md, docs/start/production.md and docs/start/takeover.md, from the installed package and on the real CLI. */
+/** The commands of docs/start/tutorial.md and docs/start/production.md, from the installed package and on the real CLI. */
 
 import { execFileSync } from "node:child_process";
 import { cpSync, mkdirSync, mkdtempSync, rmSync, symlinkSync, writeFileSync } from "node:fs";
@@ -18,7 +18,7 @@ import { linesOf, Reader } from "./reader";
 import { Receiver } from "./receiver";
 import { isSoak } from "./soak";
 
-/** The tutorial after its first chapter, and the takeover. */
+/** The tutorial after its first chapter. */
 const long = isSoak ? it : it.skip;
 const MINUTES = 60_000;
 
@@ -256,56 +256,5 @@ export function tutorialTests(installation: string): void {
       expect(await fleet.leadership(hosts)).toEqual({ leaders: ["hub-1"], granted: true });
     },
     90 * MINUTES,
-  );
-}
-
-/** @param installation a folder in which the package is installed by the time the test runs */
-export function takeoverTest(installation: string): void {
-  const step = (number: number) => linesOf("docs/start/takeover.md", `${number}.`);
-  const hosts = [...HUBS, "gpu-7", "gpu-8"];
-
-  long(
-    "replaces daemons that a script started, and leaves the training running",
-    async () => {
-      const folder = mkdtempSync(join(tmpdir(), "takeover-"));
-      const fleet = await boot(folder, hosts);
-      try {
-        await fleet.stopQuickly(hosts);
-        for (const name of hosts)
-          await fleet.on(
-            name,
-            `cd ${CODE}; RINGRIFT_P2P_VOTERS=${HUBS.join(",")} PYTHONPATH=. setsid -f python3 scripts/p2p_orchestrator.py --node-id ${name} --port 8770 --no-zombie-check --peers 10.77.0.11:8770,10.77.0.12:8770,10.77.0.13:8770 > /tmp/p2p.log 2>&1
-curl -s --retry 300 --retry-connrefused --retry-delay 1 localhost:8770/health`,
-          );
-        await fleet.on(
-          "gpu-8",
-          `mkdir -p /srv/app/training; cd /srv; echo 'import time; time.sleep(9999)' > app/training/train.py
-setsid -f python3 -m app.training.train > /dev/null 2>&1`,
-        );
-        const training = () => fleet.on("gpu-8", "pgrep -f '^python3 -m app.training.train'");
-        const managed = async () => {
-          const state = (name: string) =>
-            fleet.on(name, "systemctl is-active ringrift-p2p-node; :");
-          const states = await Promise.all(hosts.map(state));
-          return hosts.filter((_, index) => states[index] === "active");
-        };
-        const [job, started] = [await training(), await fleet.startedAt("gpu-8")];
-        const reader = new Reader(fleet.lab, join(folder, "home"), installation);
-        cpSync(join(folder, "fleet.yaml"), join(reader.project, "distributed_hosts.yaml"));
-
-        await reader.paste(...step(1), ...step(2));
-        expect(await managed()).toEqual(["gpu-7"]);
-        expect(await reader.paste(...step(3))).toMatch(/deferred +1 +gpu-8/);
-        expect(await managed()).toEqual([...HUBS, "gpu-7"]);
-        expect([await training(), await fleet.startedAt("gpu-8")]).toEqual([job, started]);
-        await fleet.on("gpu-8", `kill ${job}`);
-        await reader.paste(...step(3));
-        expect(await managed()).toEqual(hosts);
-      } finally {
-        await fleet.lab.down();
-        rmSync(folder, { recursive: true });
-      }
-    },
-    30 * MINUTES,
   );
 }

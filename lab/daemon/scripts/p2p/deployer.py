@@ -58,12 +58,12 @@ async def deploy(node_id: str, host: dict[str, Any]) -> None:
 
 
 async def run_deployer(hosts_file: Path, members: Members) -> None:
-    """Runs while this node leads. Skips hosts without `ssh_host`."""
+    """Runs while this node leads. Skips hosts without `ssh_host`, and reads them only once."""
+    hosts = read_hosts_file(hosts_file).hosts
     while True:
         await asyncio.sleep(knobs.seconds("DEPLOY_SECONDS"))
         if not members.is_leader():
             continue
-        hosts = read_hosts_file(hosts_file).hosts
         wanted = {
             node_id: host
             for node_id, host in hosts.items()

@@ -1,0 +1,117 @@
+/** Turns a lab's empty hosts into a fleet that its team runs by hand. */
+
+import { readFileSync } from "node:fs";
+import { dirname } from "node:path";
+import { shellWord } from "../../hosts/finding";
+import { loadInventory } from "../../hosts/inventory";
+import { type FleetPlan } from "../../hosts/plan/types";
+import { type Lab } from "../fleet/lab";
+import { LabError } from "../fleet/labError";
+import { request } from "../fleet/onHosts";
+import { type Progress } from "../fleet/progress";
+import { until } from "../fleet/until";
+import { PYTHON_MOUNT } from "../hosts/container";
+import { type HostFile } from "../hosts/files";
+import { homeOf, isAlive, type Machine } from "../hosts/machine";
+import { managerOf, script, SETTINGS, unit } from "./managers";
+
+const START_SECONDS = 600;
+/** The team's loop kills a daemon with fewer than three peers, so a smaller fleet could not run it. */
+const HOSTS_FOR_LOOP = 4;
+
+/**
+ * Starts a daemon on every host that the inventory deploys, and returns once all answer.
+ * @throws LabError "failed"
+ */
+export async function startOldFleet(lab: Lab, { step }: Progress): Promise<void> {
+  const inventory = readFileSync(lab.inventory, "utf8");
+  const plan = loadInventory(inventory, lab.inventory).plan as FleetPlan;
+  const hosts = lab.machines.filter(
+    (one) => isAlive(one) && plan.hosts.get(one.name)?.action === "deploy",
+  );
+  const start = async (machine: Machine): Promise<void> => {
+    const { name, user, checkout, kind } = machine;
+    const manager = managerOf(machine, hosts);
+    const isLeader = name === plan.coordinator;
+    const hasLoop = isLeader && kind === "systemd" && hosts.length >= HOSTS_FOR_LOOP;
+    const files = [
+      ...manager.files,
+      ...deployerFiles(lab, machine),
+      settingsOf(lab, machine, plan, manager.isNamed || isLeader),
+      { path: `${checkout}/config/distributed_hosts.yaml`, content: inventory },
+      ...(hasLoop ? [loopUnit(lab, machine)] : []),
+    ];
+    const lines = [
+      ...files.map(writing),
+      `chown -R ${user}: ${homeOf(user)}/.ssh ${shellWord(`${checkout}/config`)}`,
+      `${manager.start} < /dev/null`,
+      ...(hasLoop ? ["systemctl enable --quiet --now master-loop"] : []),
+    ];
+    const { code, stderr } = await lab.ssh(name, "sudo -H bash -e", { input: lines.join("\n") });
+    const answers =
+      code === 0 &&
+      (await until(() => request(lab, machine, "/health"), START_SECONDS * 1000, 1000));
+    if (!answers) throw new LabError("failed", `${name}: the old daemon does not start. ${stderr}`);
+    step(`${name}: its daemon is run by ${manager.summary}`);
+  };
+  await Promise.all(hosts.map(start));
+}
+
+function writing({ path, content, mode = 0o644 }: HostFile): string {
+  const [folder, file] = [dirname(path), path].map(shellWord);
+  const data = Buffer.from(content).toString("base64");
+  return `mkdir -p ${folder}; echo ${data} | base64 -d > ${file}; chmod ${mode.toString(8)} ${file}`;
+}
+
+const pythonOf = ({ record }: Lab): string =>
+  record.python ? `${PYTHON_MOUNT}/bin/python` : "/usr/bin/python3";
+
+function settingsOf(lab: Lab, machine: Machine, plan: FleetPlan, isNamed: boolean): HostFile {
+  const voters = lab.machines.filter(({ name }) => plan.voters.declared.includes(name));
+  const variables = {
+    CODE: machine.checkout ?? "",
+    PYTHONPATH: machine.checkout ?? "",
+    PYTHON: pythonOf(lab),
+    ADDRESS: machine.address,
+    SEEDS: voters.map(({ address, port }) => `${address}:${port}`).join(","),
+    RINGRIFT_P2P_VOTERS: plan.voters.declared.join(","),
+    RINGRIFT_IS_COORDINATOR: String(machine.name === plan.coordinator),
+    ...(isNamed && { OLD_ID: machine.name }),
+  };
+  const lines = Object.entries(variables).map(([name, value]) => `${name}=${shellWord(value)}\n`);
+  return { path: SETTINGS, content: lines.join("") };
+}
+
+/** Returns the logins with which daemons copy files, and the two commands with which the leader replaces them. */
+function deployerFiles(lab: Lab, { user }: Machine): HostFile[] {
+  const content = readFileSync(lab.directory.operatorKey(), "utf8");
+  const keys = ["root", user].map((one) => ({
+    path: `${homeOf(one)}/.ssh/id_cluster`,
+    content,
+    mode: 0o600,
+  }));
+  return [
+    ...keys,
+    {
+      path: "/etc/ssh/ssh_config.d/team.conf",
+      content: "IdentityFile ~/.ssh/id_cluster\nStrictHostKeyChecking no\n",
+    },
+    script("/usr/local/bin/python", `exec ${pythonOf(lab)} "$@"`),
+    script(
+      "/usr/local/bin/fuser",
+      "# Only `fuser -k PORT/tcp`.",
+      'ss -Hltnp "sport = :${2%/tcp}" | grep -oP "pid=\\K\\d+" | xargs -r kill -KILL',
+    ),
+  ];
+}
+
+function loopUnit(lab: Lab, { user, checkout }: Machine): HostFile {
+  return unit(
+    "master-loop",
+    "# The loop queues work at p2p_orchestrator.py.",
+    `User=${user}`,
+    `WorkingDirectory=${checkout}`,
+    "Environment=PYTHONPATH=.",
+    `ExecStart=${pythonOf(lab)} scripts/master_loop.py`,
+  );
+}
