@@ -124,7 +124,7 @@ function missingSecret(text: string, values: SettingTexts, stack: string): Check
   const { create } = needsOf(values, false);
   const isRandom = named.some((name) => create.includes(name));
   const set = `pulumi config set --secret p2p:${named[0] ?? "fleetSecret"}`;
-  return failed("secrets", text, `${isRandom ? "fleet secrets" : set} --stack ${stack}`);
+  return failed("secrets", text, `${isRandom ? "npx fleet secrets" : set} --stack ${stack}`);
 }
 
 function secretInClear(text: string): Check {

@@ -104,8 +104,8 @@ it("reports several faults at once, each with what to do", async () => {
   expect(checks.flatMap(({ name, fix }) => (fix ? [`${name}: ${fix}`] : []))).toEqual([
     "lock: pulumi cancel --stack prod",
     "settings: correct it in Pulumi.prod.yaml",
-    "pins: fleet pin prometheus --stack prod",
-    "pins: fleet pin alertmanager --stack prod",
+    "pins: npx fleet pin prometheus --stack prod",
+    "pins: npx fleet pin alertmanager --stack prod",
     "secrets: pulumi config set --secret p2p:clusterToken --stack prod",
     "secrets: replace it: pulumi config set --secret p2p:slackWebhook",
     "ssh key: name the key with ssh_key, or load it into an ssh agent with ssh-add",
@@ -117,8 +117,8 @@ it("names fleet secrets for a random secret, and skips the API of an unpinned ta
   write("Pulumi.prod.yaml", sound.replace("config:\n", more));
   const { of } = await doctor();
   expect([of("secrets")?.fix, of("pins")?.fix, of("tailscale")?.status]).toEqual([
-    "fleet secrets --stack prod",
-    "fleet pin tailscale --stack prod",
+    "npx fleet secrets --stack prod",
+    "npx fleet pin tailscale --stack prod",
     "skipped",
   ]);
 });
@@ -139,7 +139,7 @@ it("reports a missing stack without writing to the backend, and a setting outsid
   write("Pulumi.prod.yaml", `${sound}p2p:limit: a\n`);
   const { faults, of } = await doctor({ PULUMI_BACKEND_URL: `file://${folder}/other` });
   expect(faults).toEqual(["failed stack", "warning settings"]);
-  expect(of("stack")?.fix).toContain("fleet secrets --create-stack --stack prod");
+  expect(of("stack")?.fix).toContain("npx fleet secrets --create-stack --stack prod");
   expect(of("settings")?.message).toContain("p2p:limit is outside config:");
   expect(readdirSync(join(folder, "other"))).toEqual([]);
 });

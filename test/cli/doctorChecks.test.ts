@@ -119,7 +119,7 @@ it("warns of an agent with too many keys, unless ssh_key picks one", async () =>
     ["ok", null],
     ["ok", null],
     ["warning", "name the key or its .pub file with ssh_key"],
-    ["failed", `ssh-add ${folder}/other`],
+    ["failed", expect.stringContaining(`ssh-add ${folder}/other;`)],
     ["warning", "npx fleet trust"],
   ]);
 });
