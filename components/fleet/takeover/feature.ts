@@ -19,7 +19,7 @@ const SHOWN_HOSTS = 12;
 const HAS_LOGINS = "leaderHasLogins";
 
 export const takeoverFeature: Feature = (start) => {
-  const { config, plan } = start;
+  const { config } = start;
   const isStage = config.inventoryCopy === "whole";
   const endsStage = !isStage && config.scope.lastOutputs[HAS_LOGINS] === true;
   const notices: Notice[] = [];
