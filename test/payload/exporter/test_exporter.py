@@ -40,8 +40,8 @@ class Service:
     def starts(self):
         return self.pids
 
-    def tail(self):
-        return self.text
+    def last_exit(self):
+        return self.text, None
 
     def owns(self, pid):
         return True
