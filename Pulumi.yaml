@@ -184,7 +184,7 @@ config:
     description: >-
       The voter that keeps a copy of the leader's data: its name, or a mapping with host. With it, a move
       takes the data along (docs/operate/standby.md). Keys: host (required), interval (60), maxAge (600),
-      generations (24), games (false), databases ([]), files ([]), maxDatabase (1G).
+      generations (24), keepDays (14), games (false), databases ([]), files ([]), maxDatabase (1G).
   env:
     type: object
     default: {}

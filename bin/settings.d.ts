@@ -334,6 +334,8 @@ export interface Settings {
         readonly maxAge?: Input<number>;
         /** Generations of the databases that are kept, one for each hour with a change. */
         readonly generations?: Input<number>;
+        /** Days for which a file is kept that the leader no longer has. */
+        readonly keepDays?: Input<number>;
         /** Also copy `data/games/canonical_*.db`. */
         readonly games?: Input<boolean>;
         /** Patterns for further SQLite databases. */

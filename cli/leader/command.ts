@@ -11,7 +11,10 @@ export function leaderCommand(): Command {
     .description("Show who leads and who follows whom, or choose another leader.")
     .argument("[name]", "the host that is to lead; shows the edit of the inventory as a diff")
     .option("--write", "change the file; comments, order and quotes stay")
-    .option("--accept-loss", "go on with the leader's data as it is, after a loss")
+    .option(
+      "--accept-loss",
+      "go on with the leader's data as it is, after a loss or a large deletion",
+    )
     .option("--json", "print JSON (docs/reference/json.md)")
     .addOption(inventoryOption())
     .addOption(stackOption())
@@ -24,7 +27,7 @@ export function leaderCommand(): Command {
         "With a name, it says what becomes of the leader's data. Only a standby is contacted, for the age of its copy, and the edit also works while every host is down. The next up makes the move.",
         "Exit codes without a name: 0 there is one leader, or the daemons have just started, 1 there is none, more than one, or it is unknown, 2 wrong usage.",
         "Exit codes with a name: 0 the edit was shown or made, or none is needed, 1 the file cannot be used or edited safely, 2 wrong usage, or that host cannot lead.",
-        "Exit codes with --accept-loss: 0 a loss was accepted, 1 there is none, or no host could be told, 2 wrong usage.",
+        "Exit codes with --accept-loss: 0 a loss or a deletion was accepted, 1 there is none, or no host could be told, 2 wrong usage.",
         "Example: fleet leader hub-b --write && fleet up",
       ),
     )

@@ -55,7 +55,10 @@ export function reportOf(recap: Recap, pass: FinishedPass): PassReport {
       .filter(({ state }) => kinds.includes(state));
   const isRed = recap.light === "red";
   const reasons = [
-    ...recap.reasons.filter((reason) => isRed || /failover|keeps crashing/.test(reason)),
+    ...recap.reasons.filter(
+      (reason) =>
+        isRed || recap.forOperator?.includes(reason) || /failover|keeps crashing/.test(reason),
+    ),
     ...(recap.notices ?? []).filter((notice) => /failover/.test(notice)),
     ...(kept.length > 0 ? [`only fleet up deletes ${hostList(kept, SHOWN)}`] : []),
   ];

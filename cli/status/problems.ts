@@ -1,6 +1,7 @@
 /** Renders the section `problems` of `fleet status`, with what to do about each kind. */
 
 import { LOSS_REMEDY } from "../../components/copies/loss";
+import { DELETION_REMEDY } from "../../components/copies/standbyCopy";
 import { hostList } from "../../components/fleet/report/hostList";
 import { type Problem } from "../../components/fleet/work/types";
 import { renderTable } from "../table";
@@ -13,6 +14,8 @@ const SHOWN_PROBLEMS = 5;
 
 export const REMEDIES: Readonly<Record<Problem["kind"], string>> = {
   "data-lost": LOSS_REMEDY,
+  "large-deletion": DELETION_REMEDY,
+  "storage-fails": "docs/runbook.md#storagefails has the remedy for each cause",
   "nothing-completes":
     "remove the cause of the last error, or find out why no node claims jobs; tournaments fail while there is no model",
   "queue-unreadable": "the leader is overloaded, or its queue's database is damaged",
@@ -27,6 +30,8 @@ export const REMEDIES: Readonly<Record<Problem["kind"], string>> = {
     "fleet logs HOST --service NAME has its output, and fleet up starts one that is stopped",
   "copy-fails": "docs/troubleshoot/messages.md#when-a-copy-fails has the remedy for each error",
   "standby-stale": "docs/operate/standby.md#when-the-copy-is-stale has the remedy for each cause",
+  "standby-behind":
+    "a restore would lack the leader's version; see docs/troubleshoot/messages.md#when-a-copy-fails",
   "result-waiting": "it is kept on the host, and delivered when the leader takes it",
   "result-refused":
     "the model is still on the host: a copy of candidates or fleet drain --collect brings it to the leader",

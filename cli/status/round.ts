@@ -2,9 +2,15 @@
 
 import { type Lag, lagOf } from "../../components/copies/lag";
 import { describeLoss } from "../../components/copies/loss";
-import { describeCopy, isFresh } from "../../components/copies/standbyCopy";
-import { plural } from "../../components/fleet/report/amounts";
+import {
+  describeBehind,
+  describeCopy,
+  describeDeletion,
+  isFresh,
+} from "../../components/copies/standbyCopy";
+import { plural, size } from "../../components/fleet/report/amounts";
 import { type Facts } from "../../components/host/facts";
+import { describeStorage, type StorageProblem } from "../../components/host/facts/storage";
 import { type Leadership } from "../../components/fleet/leader/leadership";
 import { workAlerts, type WorkAlerts } from "../../components/fleet/settings/features/monitoring";
 import { judgeServices, type ServiceStatus } from "../../components/services/status";
@@ -25,6 +31,8 @@ export interface HostRound {
   readonly standby?: StandbyCopy & { readonly isStale: boolean };
   /** The results of the host's jobs that the leader has not taken. */
   readonly results?: Results;
+  /** The mounts on which it cannot store files. */
+  readonly storage?: readonly StorageProblem[];
 }
 
 /** These keys are part of the fleet's status. */
@@ -56,6 +64,7 @@ export function hostRound(facts: Facts): HostRound {
     ...(copies ? { copies: { ...lagOf(copies), rules: copies.rules } } : {}),
     ...(copy ? { standby: { ...copy, isStale: !isFresh(copy, copy.source ?? "") } } : {}),
     ...(results ? { results } : {}),
+    ...(facts.storage?.length ? { storage: facts.storage } : {}),
   };
 }
 
@@ -84,13 +93,19 @@ export function judgeRound(
   };
 }
 
-function problemsOf({ host, services = [], copies, standby, results }: RoundHost): Problem[] {
+function problemsOf(round: RoundHost): Problem[] {
+  const { host, services = [], storage = [], copies, standby, results } = round;
+  const deletion = standby && describeDeletion(standby);
+  const behind = standby && describeBehind(standby);
   const problem = (kind: Problem["kind"], text: string): Problem => ({ kind, host, text });
   const faults = services.filter(({ isFault }) => isFault);
   return [
+    ...(deletion ? [problem("large-deletion", `it ${deletion}`)] : []),
+    ...storage.map((one) => problem("storage-fails", describeStorage(one))),
     ...faults.map((one) => problem("service-down", `service ${describeService(one)}`)),
     ...(copies?.failing ?? []).map((text) => problem("copy-fails", text)),
     ...(standby?.isStale ? [problem("standby-stale", describeCopy(standby))] : []),
+    ...(behind ? [problem("standby-behind", `its copy ${behind}`)] : []),
     ...(results?.newest ?? []).map((one) =>
       problem(one.refused ? "result-refused" : "result-waiting", describeResult(one)),
     ),
@@ -163,7 +178,12 @@ export function standbyLine(
   hosts: readonly RoundHost[],
 ): { text: string; isStale: boolean } | undefined {
   const { host, standby } = hosts.find((one) => one.standby) ?? {};
-  return standby && { text: `${host}: ${describeCopy(standby)}`, isStale: standby.isStale };
+  if (!standby) return undefined;
+  const { kept, isStale } = standby;
+  const keeps = kept
+    ? `; it keeps ${plural(kept.files, "deleted file")} (${size(kept.bytes)})`
+    : "";
+  return { text: `${host}: ${describeCopy(standby)}${keeps}`, isStale };
 }
 
 /** Describes a receiver's lag, with what holds it up, unless that is among the problems. */

@@ -6,7 +6,14 @@ import { carriesTransfers, stepsToTransfers } from "../fleet/settings/transfersM
 import { type Facts } from "../host/facts";
 import { describeLoss, LOSS_REMEDY } from "./loss";
 import { uselessReceivers } from "./part";
-import { describeCopy, isFresh, standbyCopyOf } from "./standbyCopy";
+import {
+  DELETION_REMEDY,
+  describeBehind,
+  describeCopy,
+  describeDeletion,
+  isFresh,
+  standbyCopyOf,
+} from "./standbyCopy";
 
 type Settings = Pick<FleetSettings, "copies" | "transfers" | "paths" | "inventoryCopy">;
 
@@ -33,6 +40,7 @@ export function copiesNotices(
 export interface DataNotice {
   readonly light: "green" | "yellow" | "red";
   readonly reason: string;
+  readonly isForOperator?: true;
 }
 
 /** For a run that does not move the leader. */
@@ -45,11 +53,22 @@ export function dataNotices(
   if (loss !== undefined) return [{ light: "red", reason: `${loss}; ${LOSS_REMEDY}` }];
   const found = standby === undefined ? undefined : facts.get(standby);
   const copy = standbyCopyOf(found);
-  if (!copy || isFresh(copy, copy.source ?? "")) return [];
-  const isFirstUnderWay = copy.source === null && copy.error === null;
-  if (isFirstUnderWay && found?.transfers.copies?.running) return [];
-  const reason = `the standby ${standby} is not ready for a failover or a restore: ${describeCopy(copy)}`;
-  return [{ light: "yellow", reason }];
+  if (!copy) return [];
+  const isFirstUnderWay =
+    copy.source === null && copy.error === null && found?.transfers.copies?.running;
+  const isStale = !isFresh(copy, copy.source ?? "") && !isFirstUnderWay;
+  const deletion = describeDeletion(copy);
+  return [
+    isStale ? `is not ready for a failover or a restore: ${describeCopy(copy)}` : undefined,
+    describeBehind(copy),
+    deletion && `${deletion}; ${DELETION_REMEDY}`,
+  ]
+    .filter((text) => text !== undefined)
+    .map((text) => ({
+      light: "yellow",
+      reason: `the standby ${standby} ${text}`,
+      isForOperator: true,
+    }));
 }
 
 /** undefined if a move takes the games along. */

@@ -10,7 +10,7 @@ const EXCLUDE = [...STANDBY_FILES.exclude, "data/standby/**"];
  * @param former the leaders before the last move
  */
 export function standbyRules(settings: StandbySettings, former: readonly string[]) {
-  const { host, interval, maxDatabase, generations, maxAge } = settings;
+  const { host, interval, maxDatabase, generations, maxAge, keepDays } = settings;
   const lasting = [...STANDBY_FILES.lasting, ...settings.databases];
   const databases = [...lasting, ...STANDBY_FILES.working];
   const files = [...databases, ...STANDBY_FILES.files, ...settings.files];
@@ -23,7 +23,7 @@ export function standbyRules(settings: StandbySettings, former: readonly string[
     maxDatabase: 2 ** 40,
   };
   return {
-    ...{ host, databases, lasting, generations, maxAge, former },
+    ...{ host, databases, lasting, generations, maxAge, keepDays, former },
     rule: { name: "standby_data", files, exclude: EXCLUDE, interval, maxDatabase },
     games: settings.games ? games : null,
   };

@@ -3,6 +3,7 @@
 import { groupBy } from "./report/groupBy";
 import { type Drift } from "../host/compare";
 import { type Facts } from "../host/facts";
+import { findStorageProblem } from "../host/facts/storage";
 import { type ProbeResult } from "../host/probe/types";
 
 export type CommandDecision =
@@ -77,11 +78,12 @@ function whyUnusable(probe: ProbeResult): { cause: WaitingCause; why: string } |
 
 /**
  * Returns the facts if they can be compared. Without root, firewall rules, secrets and port owners would look like
- * drift.
+ * drift. With a hung mount, most facts are missing.
  */
 export function factsOf(probe: ProbeResult | undefined): Facts | undefined {
   if (probe?.class === "ready") return probe.facts;
   const facts = probe?.class === "degraded" ? probe.facts : null;
+  if (facts && findStorageProblem(facts, "hung")) return undefined;
   // Without Python this is not known yet.
   return facts && (facts.elevated || facts.python === null) ? facts : undefined;
 }

@@ -31,6 +31,7 @@ export const NODE_METRICS: Readonly<Record<string, readonly string[]>> = {
   p2p_drift_info: ["what"],
   p2p_disk_free_bytes: ["path"],
   p2p_disk_size_bytes: ["path"],
+  p2p_disk_problem: ["cause", "path"],
   p2p_gpu_healthy: [],
   p2p_gpus_expected: [],
   p2p_gpus_found: [],
@@ -60,6 +61,11 @@ export const NODE_METRICS: Readonly<Record<string, readonly string[]>> = {
   p2p_standby_copy_age_seconds: [],
   p2p_standby_copy_stale: [],
   p2p_standby_copy_error_info: ["error"],
+  p2p_standby_kept_bytes: [],
+  p2p_standby_unaccepted_files: [],
+  p2p_standby_deletion_info: ["what"],
+  p2p_standby_behind_seconds: [],
+  p2p_standby_behind_info: ["error"],
   p2p_secret_expiry_timestamp_seconds: ["secret"],
 };
 

@@ -3,6 +3,7 @@
 import { parse } from "yaml";
 import { toYaml } from "../../hosts/yamlText";
 import { type FleetPlan } from "../../hosts/plan/types";
+import { STORAGE_CAUSES } from "../host/facts/storage";
 import { DISK_FREE_SHARE } from "../host/notes/disk";
 import { CLEAN_UP_DELETES } from "../ringrift/cleanUp";
 import { readSource } from "../host/sources";
@@ -65,6 +66,8 @@ const QUERIES = {
   SERVICE_ERROR: lookUp("p2p_team_service_error_info{node=%q,service=%q}", ["node", "service"]),
   COPY_ERROR: lookUp("p2p_copy_error_info{node=%q,rule=%q}", ["node", "rule"]),
   STANDBY_ERROR: lookUp("p2p_standby_copy_error_info{node=%q}", ["node"]),
+  STANDBY_BEHIND: lookUp("p2p_standby_behind_info{node=%q}", ["node"]),
+  DELETED_FILES: lookUp("p2p_standby_deletion_info{node=%q}", ["node"], 'label "what"'),
   QUEUE_ERROR: lookUp("p2p_queue_error_info", []),
   JOB_ERROR: lookUp("p2p_queue_last_error_info{worker=%q,type=%q}", ["node", "type"]),
   ANY_JOB_ERROR: lookUp("p2p_queue_last_error_info{worker='',type=''}", []),
@@ -84,6 +87,9 @@ function fillIn(text: string, options: RulesOptions): string {
     QUORUM: String(voters.quorum),
     DISK_FREE_SHARE: String(DISK_FREE_SHARE),
     CLEAN_UP_DELETES,
+    STORAGE_CAUSE: Object.entries(STORAGE_CAUSES)
+      .map(([cause, words]) => `{{ if eq $labels.cause \\"${cause}\\" }}${words}{{ end }}`)
+      .join(""),
     IDLE_PERCENT: String(GPU_IDLE_PERCENT),
     STALLED_PERCENT: String(GPU_STALLED_PERCENT),
     NO_WORK_SECONDS: String(alerts.noWorkMinutes * 60),

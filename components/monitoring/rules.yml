@@ -60,6 +60,12 @@ groups:
         annotations:
           summary: "{{ $labels.path }} has {{ $value | humanizePercentage }} left"
           description: "@CLEAN_UP_DELETES@"
+      - alert: StorageFails
+        expr: p2p_disk_problem == 1
+        for: 5m
+        labels: { severity: warning, scope: node }
+        annotations:
+          summary: "the disk at {{ $labels.path }} @STORAGE_CAUSE@"
       - alert: GpuUnavailable
         expr: p2p_gpu_healthy == 0
         for: 3m

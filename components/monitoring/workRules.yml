@@ -155,6 +155,21 @@ groups:
         annotations:
           summary: "the standby has no fresh copy of the leader's data"
           description: "@STANDBY_ERROR@"
+      - alert: StandbyFileBehind
+        # The host reports a file only after its allowance.
+        expr: p2p_standby_behind_seconds
+        for: 5m
+        labels: { severity: warning, scope: node }
+        annotations:
+          summary: "a file of the standby's copy has been behind for {{ $value | humanizeDuration }}"
+          description: "@STANDBY_BEHIND@"
+      - alert: LargeDeletion
+        expr: p2p_standby_unaccepted_files > 0
+        for: 5m
+        labels: { severity: warning, scope: node }
+        annotations:
+          summary: "files that have vanished from the leader, and that the standby keeps: {{ $value }}"
+          description: "@DELETED_FILES@"
       - alert: ResultNotDelivered
         expr: p2p_results_kept > 0
         # Longer than a restart of the leader.

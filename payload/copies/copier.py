@@ -21,6 +21,7 @@ from copies.copy_source import Source, end_group
 from copies.copy_staging import sweep
 from copies.standby_move import moving, prefetch, take_over
 from copies.standby_store import Store
+from copies.standby_trash import DELETED, Trash
 from forwarder.transfers.rsync_command import Denied
 from forwarder.transfers.transfer_listing import QUIET_SECONDS
 
@@ -88,10 +89,22 @@ def accept(host: Host) -> None:
         print(f"{host.name} gives out its data again, as it is now")
         return
     if not store.record.get("isEmptied"):
-        sys.exit("error: no database of the leader is being refused")
+        accept_deletion(Trash(store))
+        return
     with store.locked():
         store.update(isAccepting=True)
     print(f"the next pass takes the leader's data; {store.generations} keeps the last good copy")
+
+
+def accept_deletion(trash: Trash) -> None:
+    """Lets the files of a large deletion expire like any others."""
+    files = [one for one in trash.files if one.unaccepted]
+    if not files:
+        sys.exit("error: no database of the leader is being refused, and no deletion is unaccepted")
+    with trash.editing():
+        trash.set_unaccepted(files, False)
+    names = files[0].path + (f" and {len(files) - 1} more" if len(files) > 1 else "")
+    print(f"the deletion of {names}; what {trash.place(DELETED)} keeps of it can now expire")
 
 
 def stop(number: int, _frame: object) -> None:
@@ -107,7 +120,9 @@ def main(argv: list[str]) -> None:
     once = commands.add_parser("collect", help="fetch a node's games and models to data/collected")
     once.add_argument("node", type=unquote)
     once.add_argument("--only", action="store_true", help="only the paths on standard input")
-    commands.add_parser("accept", help="take the leader's data as it is, after a loss")
+    commands.add_parser(
+        "accept", help="take the leader's data as it is, after a loss or a large deletion"
+    )
     ahead = commands.add_parser("prefetch", help="copy the leader's data; a run does this")
     ahead.add_argument("node", type=unquote)
     restore = commands.add_parser(

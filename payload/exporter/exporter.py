@@ -6,6 +6,7 @@ from exporter.exposition import FACTS, publish, render
 from exporter.gpu_watch import GpuWatch
 from exporter.monitor_view import MonitorView
 from exporter.queue_watch import QueueWatch
+from exporter.storage_watch import StorageWatch
 from exporter.work_watch import WorkWatch
 
 # Shortest and longest pause between two rounds in seconds, and the share of a core that the exporter may use.
@@ -17,12 +18,16 @@ class Exporter:
 
     def __init__(self):
         self.daemon, self.support = DaemonWatch(), surroundings.SupportWatch()
+        self.storage, drift, work = StorageWatch(), alterations.DriftWatch(self.daemon), WorkWatch(self.daemon)
+        # These jobs read the daemon's folders, so they are left out while one of those hangs.
+        self.readers = (drift.look, work.look, round_watch.copies)
         self.jobs = [
+            [INTERVAL, 0, self.storage.look],
             [INTERVAL, 0, self.daemon.look], [INTERVAL, 0, self._paths], [INTERVAL, 0, MonitorView().look], [60, 0, self.support.look],
-            [60, 0, self._disks], [60, 0, surroundings.release_info], [INTERVAL, 0, alterations.DriftWatch(self.daemon).look], [3600, 0, surroundings.device_key],
+            [60, 0, surroundings.release_info], [INTERVAL, 0, drift.look], [3600, 0, surroundings.device_key],
             [INTERVAL, 0, GpuWatch().look],
             [2 * INTERVAL, 0, member_watch.look],
-            [INTERVAL, 0, WorkWatch(self.daemon).look],
+            [INTERVAL, 0, work.look],
             [INTERVAL, 0, QueueWatch(self.daemon).look],
             [60, 0, repair_watch.look],
             [30, 0, round_watch.services], [30, 0, round_watch.copies],
@@ -32,10 +37,6 @@ class Exporter:
     def _paths(self):
         found = release()
         return surroundings.paths(found, option(found["launch"]["argv"], "--node-id", "") if found else "")
-
-    def _disks(self):
-        found = release()
-        return surroundings.disks(["/", found["launch"]["workingDirectory"]] if found else ["/"])
 
     def _is_due_early(self, action: object) -> bool:
         """A service that was not ready is asked again in every round, so that a restart does not look like a minute's failure."""
@@ -49,7 +50,7 @@ class Exporter:
                 continue
             job[1] = time.monotonic() + seconds - 1
             try:
-                self.samples[action] = action()
+                self.samples[action] = [] if action in self.readers and self.storage.check.has_hang else action()
             except Exception as error:
                 self.samples[action] = []
                 print("%s: %s: %s" % (getattr(action, "__qualname__", action), type(error).__name__, error), file=sys.stderr, flush=True)

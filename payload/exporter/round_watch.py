@@ -6,7 +6,7 @@ from typing import Any
 
 from agent.facts import copy_status
 from agent.services import team_services
-from exporter.trouble import steady
+from exporter.trouble import LONGEST, plain, steady
 
 
 def services() -> list[tuple[str, dict[str, str], Any]]:
@@ -30,6 +30,18 @@ def standby(copy: dict[str, Any]) -> list[tuple[str, dict[str, str], Any]]:
         samples.append(("p2p_standby_copy_age_seconds", {}, age))
     if error:
         samples.append(("p2p_standby_copy_error_info", {"error": steady(error)}, 1))
+    if kept := copy.get("kept"):
+        samples.append(("p2p_standby_kept_bytes", {}, kept["bytes"]))
+    if deletion := copy.get("deletion"):
+        samples.append(("p2p_standby_unaccepted_files", {}, deletion["files"]))
+        paths = plain(", ".join(deletion["paths"]))[:LONGEST]
+        samples.append(("p2p_standby_deletion_info", {"what": paths}, 1))
+    if behind := copy.get("behind"):
+        samples.append(("p2p_standby_behind_seconds", {}, behind["seconds"]))
+        # `steady` would take a long path for a secret.
+        path, colon, why = behind["error"].partition(": ")
+        text = plain(path + colon + steady(why))[:LONGEST]
+        samples.append(("p2p_standby_behind_info", {"error": text}, 1))
     return samples
 
 

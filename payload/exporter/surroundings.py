@@ -1,4 +1,4 @@
-"""What a daemon depends on: support services, paths to the voters, disk space, and valid credentials."""
+"""What a daemon depends on: support services, paths to the voters, and valid credentials."""
 import calendar, json, os, time
 from agent.facts import forwarder_status
 from agent.paths import BASE
@@ -62,19 +62,6 @@ def paths(found, node):
         return []
     voters = found["launch"]["environment"].get("RINGRIFT_P2P_VOTERS", "") if found else ""
     return [("p2p_failures_to_cut_off", {}, cut_off(fact["watched"], [name for name in voters.split(",") if name], node))]
-
-
-def disks(folders):
-    """Each file system once."""
-    samples, seen = [], set()
-    for path in folders:
-        if not os.path.isdir(path) or os.stat(path).st_dev in seen:
-            continue
-        seen.add(os.stat(path).st_dev)
-        usage = os.statvfs(path)
-        samples.append(("p2p_disk_free_bytes", {"path": path}, usage.f_bavail * usage.f_frsize))
-        samples.append(("p2p_disk_size_bytes", {"path": path}, usage.f_blocks * usage.f_frsize))
-    return samples
 
 
 def release_info():

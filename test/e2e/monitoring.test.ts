@@ -162,6 +162,7 @@ const asOver = (title: string): string => title.replace(/^\d+ ×/, "OK:");
     "1 × ExporterDown at vast",
     "1 × QuorumMarginZero",
     "1 × SeveralLeaders",
+    "1 × StorageFails at nebius",
   ];
 
   long("tells of every fault once, with its reason, and once when it is over", async () => {

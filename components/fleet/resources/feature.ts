@@ -51,6 +51,8 @@ export interface Notice {
   /** The best light that the run can still get; a green notice is only a note. */
   readonly light: "green" | "yellow" | "red";
   readonly reason: string;
+  /** No run can mend it, so `fleet repair` reports it, also to the chat. */
+  readonly isForOperator?: true;
   /** Makes a green notice the next step, with which the recap ends. */
   readonly command?: string;
   /** It asks a person to renew a credential. A pass of `fleet repair` tells the chat of it. */

@@ -35,6 +35,7 @@ import { fatalCommandWarnings } from "../report/fatalCommands";
 import { predictLeader, retryNotices } from "./predictedEnd";
 import { type PreviousRun } from "./previousRun";
 import { progress } from "./progress";
+import { storageNotices } from "./storage";
 import { writeRecap } from "./recapOutput";
 import { type Task, type TaskResult } from "../rollout/resources/rollout";
 import { shownAction } from "../../../hosts/plan/selfManaged";
@@ -110,7 +111,7 @@ export async function report(
   const warnings = [...start.partial.reasons(), ...fatalCommandWarnings(specs)].map(
     (text): Notice => ({ light: "yellow", reason: text }),
   );
-  const notices = [...features.notices(), ...warnings];
+  const notices = [...features.notices(), ...storageNotices(tasks.values()), ...warnings];
   const problems: Notice[] = reason === undefined ? [] : [{ light: "red", reason }];
   const notWorking = summarizeChecks(failedChecks);
   if (notWorking !== undefined) problems.unshift({ light: "yellow", reason: notWorking });
@@ -133,6 +134,7 @@ export async function report(
     failedChecks,
     badCommit: findBadCommit(trialsOf(end)),
     selfManaged: [...(end.members?.keys() ?? [])],
+    forOperator: notices.flatMap(({ isForOperator, reason }) => (isForOperator ? [reason] : [])),
     notices: notices.flatMap(({ light, reason, command }) =>
       light === "green" && !command ? [reason] : [],
     ),

@@ -22,6 +22,7 @@ import { type ProbeResult } from "../../host/probe/types";
 import { whyNoSuccessor } from "../takeover/succession";
 import { type FleetConfig } from "./config";
 import { type Task } from "../rollout/resources/rollout";
+import { storageHold } from "./storage";
 import { joinWarnings, warningsOf } from "./warnings";
 import { type HostGoal } from "./goals";
 
@@ -102,11 +103,15 @@ function stopOf(
 }
 
 /** Returns why a reachable host must not be changed at all, or undefined if it may be. */
-function whyNotHere({ prepare, target }: HostGoal, facts: Facts): string | undefined {
+function whyNotHere({ prepare, activate, target }: HostGoal, facts: Facts): string | undefined {
   const tooNew = whyTooNew("it", facts.writtenBy);
   if (tooNew !== undefined && !allowsDowngrade())
     return `${tooNew}, or take the host back with ${DOWNGRADE_VARIABLE}=true`;
-  return whyNoTool(prepare, facts) ?? leavingHold(prepare, target.connection, facts);
+  return (
+    whyNoTool(prepare, facts) ??
+    leavingHold(prepare, target.connection, facts) ??
+    storageHold(activate, facts)
+  );
 }
 
 function tokenOf(spec: ActivateSpec): string | null {

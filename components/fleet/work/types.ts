@@ -66,6 +66,8 @@ export interface Link {
 export interface Problem {
   readonly kind:
     | "data-lost"
+    | "large-deletion"
+    | "storage-fails"
     | "nothing-completes"
     | "queue-unreadable"
     | "training-files-stale"
@@ -76,6 +78,7 @@ export interface Problem {
     | "service-down"
     | "copy-fails"
     | "standby-stale"
+    | "standby-behind"
     | "result-waiting"
     | "result-refused";
   /** This is null for a problem of the whole fleet. */

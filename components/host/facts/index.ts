@@ -5,6 +5,7 @@ import { writtenBySchema } from "../../version";
 import { gpuFact, torchFact } from "./gpu";
 import { proxyFact } from "./proxy";
 import { ownLoopsFact, teamServicesFact } from "./teamServices";
+import { storageFact } from "./storage";
 import { NO_TRANSFERS, transfersFact } from "./transfers";
 import { workFact } from "./work";
 import { daemonStatus, health, keptManager, oldDaemon, succession } from "./daemon";
@@ -99,6 +100,8 @@ export const factsSchema = z.object({
     }),
     8,
   ),
+  /** The mounts that take no files. If one is hung, only the daemon's facts were collected. */
+  storage: storageFact,
   /** Digest of the installed agent, if it is complete. */
   installedAgent: text(64).nullable(),
   /** The version of p2p-fleet that has last changed the host, or null if none has recorded itself. */

@@ -40,6 +40,8 @@ const copyRule = z.object({
   problems: list(copyProblem, 5),
 });
 
+const keptFiles = z.object({ files: count, bytes: count });
+
 const standbyCopy = z.object({
   /** The leader and the term of the last complete pass; null before the first. */
   source: text(128).nullable(),
@@ -53,6 +55,12 @@ const standbyCopy = z.object({
   generations: count,
   /** What the leader has lost of the confirmed copy; left out if nothing. */
   loss: text(400).optional(),
+  /** Counts the files that the leader no longer has, and the standby keeps. It is left out if there are none. */
+  kept: keptFiles.optional(),
+  /** Counts those of large deletions that nobody has accepted. `paths` and `seconds` are of the latest. */
+  deletion: keptFiles.extend({ paths: list(text(400), 3), seconds: count }).optional(),
+  /** Counts the files that are behind for longer than they may be. `seconds` and `error` are of the oldest. */
+  behind: z.object({ files: count, seconds: count, error: text(400) }).optional(),
 });
 
 export type StandbyCopy = z.infer<typeof standbyCopy>;

@@ -2,6 +2,7 @@
 
 import { type Client } from "ssh2";
 import { FAULT_SIGNS } from "../facts/codeFaults";
+import { findStorageProblem } from "../facts/storage";
 import { briefProbeScript, probeScript, residentRequest } from "../remoteText";
 import { clean } from "../../untrusted";
 import { parseFacts } from "../verdict";
@@ -101,7 +102,8 @@ async function collectFacts(
   }
   const facts = parsed.value;
   if (facts.limitsConnections) noteLimit(endpointOf(target.connection));
-  const reason = shortcoming(facts, target.connection.user, result.stderr);
+  const reason =
+    findStorageProblem(facts, "hung") ?? shortcoming(facts, target.connection.user, result.stderr);
   if (reason !== null) return { class: "degraded", facts, reason, milliseconds };
   return { class: "ready", facts, milliseconds };
 }

@@ -4,7 +4,7 @@ probe, so modules of the standard library that only changes need are imported wh
 """
 import os, sys
 from agent import state, written_by
-from agent.facts import checks, code_faults, forwarder_status, gpu, hangs, installation, installed, unmanaged, work, workload
+from agent.facts import checks, code_faults, forwarder_status, gpu, hangs, installation, installed, storage, unmanaged, work, workload
 from agent.journal import now
 from agent.network import firewall, ports, proxy_services, tailnet, transfers
 from agent.paths import BASE, LOG_DIR, MARK, PYTHON, SERVICE, START_SCRIPTS, UNIT
@@ -48,22 +48,6 @@ def imports(facts, request):
     is_enough = up(facts) or facts["runner"] != PYTHON or not services.fits(request["manager"], facts["init"])
     if facts["runner"]:
         facts["missing"] = venv.missing(facts["runner"], request["imports"], request["user"], "find" if is_enough else "import")
-
-
-def disk(paths):
-    found, seen = [], set()
-    for path in paths:
-        while path and not os.path.exists(path):
-            path = os.path.dirname(path)
-        device = os.stat(path).st_dev
-        if path and device not in seen:
-            seen.add(device)
-            there = os.statvfs(path)
-            found.append({"path": path, "freeBytes": there.f_bavail * there.f_frsize, "totalBytes": there.f_blocks * there.f_frsize})
-            # A file system without a fixed number of inodes reports none at all.
-            if there.f_flag & os.ST_RDONLY or there.f_favail < 100 < there.f_files:
-                found[-1]["refusesFiles"] = True
-    return found
 
 
 def listening(listeners):
@@ -169,7 +153,12 @@ def collect(request, modules, packed):
     guarded(facts, "writtenBy", written_by.fact)
     if "check" in request:
         return facts
-    guarded(facts, "disk", lambda: disk(["/", BASE, request["aiServicePath"] or "/"]))
+    folders = storage.Check()
+    guarded(facts, "storage", lambda: folders.run(request["aiServicePath"]))
+    facts.update(folders.result)
+    # Many of the other checks would hang too.
+    if folders.has_hang:
+        return daemon_only(facts, request)
     guarded(facts, "installedAgent", lambda: request["agent"] if stage.installed(request["agent"], modules, packed) else None)
     guarded(facts, "release", lambda: dict(release.fact(), **versions.fact()))
     listeners = ports.listeners()

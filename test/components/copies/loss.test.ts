@@ -2,7 +2,7 @@
 
 import { spawnSync } from "node:child_process";
 import { acceptLoss } from "../../../cli/leader/acceptLoss";
-import { reportOf } from "../../../cli/repair/report";
+import { newsOf, reportOf } from "../../../cli/repair/report";
 import { lagOf } from "../../../components/copies/lag";
 import { COPIER } from "../../../components/copies/part";
 import { type Connector } from "../../../components/host/connector";
@@ -64,6 +64,23 @@ describe("a run", () => {
     expect([recap.light, recap.reasons]).toEqual(["yellow", [reason]]);
     const pass = { kept: [], movedLeader: null } as unknown as FinishedPass;
     expect(reportOf(recap, pass).reasons).toEqual([reason]);
+  });
+
+  it("is yellow for a large deletion and a file that stays behind, and tells the chat once", async () => {
+    const pass = { kept: [], movedLeader: null } as unknown as FinishedPass;
+    const after = async (seconds: number) => {
+      const deletion = { files: 2, bytes: 2 ** 31, paths: ["games.db"], seconds };
+      report(undefined, { deletion, behind: { files: 1, seconds, error: "elo.db: too large" } });
+      const { recap } = await stack.preview();
+      expect(recap.light).toBe("yellow");
+      return reportOf(recap, pass);
+    };
+    const { lines, told } = newsOf(await after(1200), []);
+    expect(lines.map((line) => line.split(";")[0]).sort()).toEqual([
+      "the standby h2 has been behind for 20 min with 1 file: elo.db: too large",
+      "the standby h2 keeps 2 files (2.0 GiB) that vanished from the leader, most recently 20 min ago: games.db and 1 more",
+    ]);
+    expect(newsOf(await after(20_000), told).lines).toEqual([]);
   });
 
   it("moves the leader to a voter whose daemon is down, but not while another one is", async () => {

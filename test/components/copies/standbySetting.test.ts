@@ -88,6 +88,15 @@ describe("the copy", () => {
       { kind: "standby-stale", host: "b", text: "its copy of a's data is 20 min old: <full>" },
     ]);
     expect(copyTable(stale)).toMatch(/<p class="ill">Standby b: .* 20 min old: &.*full/);
+    const kept = { files: 1, bytes: 1 };
+    const deletion = { ...kept, paths: ["games.db"], seconds: 5 };
+    const behind = { files: 1, seconds: 700, error: "elo.db: too large" };
+    const lacking = hostsWith({ ...COPY, kept, deletion, behind });
+    expect(copyLines(lacking, 100).join()).toContain("it keeps 1 deleted file");
+    expect(judgeRound(lacking, new Map(), undefined, {}).problems).toMatchObject([
+      { kind: "large-deletion", text: expect.stringContaining("games.db") as string },
+      { kind: "standby-behind", text: expect.stringContaining("elo.db") as string },
+    ]);
   });
 
   it("is described by fleet leader NAME, or what stays behind", () => {

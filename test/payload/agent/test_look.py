@@ -61,17 +61,6 @@ class SmallAnswers(unittest.TestCase):
                 self.ask(answer)
 
 
-class Disks(unittest.TestCase):
-    def test_one_that_is_read_only_or_out_of_inodes_refuses_files(self):
-        def refuses(inodes, free, flags=0):
-            found = os.statvfs_result((4096, 4096, 9000, 8000, 8000, inodes, free, free, flags, 255))
-            with mock.patch("os.statvfs", return_value=found):
-                return "refusesFiles" in facts.disk(["/"])[0]
-
-        self.assertEqual([refuses(5000, 0), refuses(5000, 4000, os.ST_RDONLY)], [True, True])
-        self.assertEqual([refuses(5000, 4000), refuses(0, 0)], [False, False])
-
-
 class ASupervisord(unittest.TestCase):
     """Its socket, and supervisorctl for when the socket gives no answer."""
 

@@ -1,5 +1,6 @@
 """How full each kind of copy may make a disk that has reserved blocks, as ext4 does."""
 
+import os
 import types
 from unittest import mock
 
@@ -19,12 +20,18 @@ GAMES, SELFPLAY = "data/games/canonical_a.db", "data/selfplay/a.db"
 GAMES_RULE = Rule("standby_games", [GAMES], [], 60, 1 << 30)
 
 
+def sizes_by_inode(folder):
+    sizes = {}
+    for one in os.scandir(folder):
+        sizes.update(sizes_by_inode(one) if one.is_dir() else {one.inode(): one.stat().st_size})
+    return sizes
+
+
 class OnSmallDisk(WithLeader):
     other_files = 0
 
     def disk_usage(self, _path):
-        files = [one.stat() for one in self.service.rglob("*") if one.is_file()]
-        used = self.other_files + sum({one.st_ino: one.st_size for one in files}.values())
+        used = self.other_files + sum(sizes_by_inode(self.service).values())
         free = (100 - RESERVED) * PERCENT - used
         return types.SimpleNamespace(total=100 * PERCENT, used=used, free=free)
 

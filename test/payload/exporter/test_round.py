@@ -74,6 +74,25 @@ class Copies(unittest.TestCase):
             ['p2p_standby_copy_error_info{error="full"} 1', "p2p_standby_copy_stale 1"],
         )
 
+    def test_a_standby_names_deleted_files_and_one_that_is_behind(self):
+        path = "data/training/square19_4p_combined.npz"
+        copy = {
+            **{"ageSeconds": 1, "maxAgeSeconds": 600, "error": None, "kept": {"bytes": 9}},
+            "deletion": {"files": 4, "paths": ["a.db", "<b>.db"]},
+            "behind": {"seconds": 700, "error": f"{path}: 2.5 GiB more do not fit"},
+        }
+        lines = self.lines({"running": True, "rules": [], "standby": copy})
+        self.assertEqual(
+            sorted(line for line in lines if "_cop" not in line),
+            [
+                f'p2p_standby_behind_info{{error="{path}: ~ GiB more do not fit"}} 1',
+                "p2p_standby_behind_seconds 700",
+                'p2p_standby_deletion_info{what="a.db, b.db"} 1',
+                "p2p_standby_kept_bytes 9",
+                "p2p_standby_unaccepted_files 4",
+            ],
+        )
+
 
 if __name__ == "__main__":
     unittest.main()

@@ -27,6 +27,9 @@ const standby = mapping(
     generations: count(24, 1000).meta({
       description: "Generations of the databases that are kept, one for each hour with a change.",
     }),
+    keepDays: count(14, 3650).meta({
+      description: "Days for which a file is kept that the leader no longer has.",
+    }),
     games: flag(false).meta({ description: "Also copy `data/games/canonical_*.db`." }),
     databases: patterns.meta({ description: "Patterns for further SQLite databases." }),
     files: patterns.meta({ description: "Patterns for further files, without generations." }),

@@ -182,6 +182,41 @@ tests:
               runbook_url: https://example.com/r#copyfails
       - { eval_time: 6m, alertname: CopyFails, exp_alerts: [] }
 
+  - name: a large deletion, a file that stays behind and a mount that takes no files are named
+    input_series:
+      - { series: 'p2p_standby_unaccepted_files{node="v1"}', values: 1x10 }
+      - { series: 'p2p_standby_deletion_info{node="v1",what="games.db"}', values: 1x10 }
+      - { series: 'p2p_standby_behind_seconds{node="v1"}', values: 600+60x10 }
+      - { series: 'p2p_standby_behind_info{node="v1",error="elo.db is too large"}', values: 1x10 }
+      - { series: 'p2p_disk_problem{node="v1",cause="no-inodes",path="/data"}', values: 1x10 }
+    alert_rule_test:
+      - { eval_time: 4m, alertname: LargeDeletion, exp_alerts: [] }
+      - eval_time: 5m
+        alertname: LargeDeletion
+        exp_alerts:
+          - exp_labels: { node: v1, severity: warning, scope: node }
+            exp_annotations:
+              summary: "files that have vanished from the leader, and that the standby keeps: 1"
+              description: games.db
+              runbook_url: https://example.com/r#largedeletion
+      - { eval_time: 4m, alertname: StandbyFileBehind, exp_alerts: [] }
+      - eval_time: 5m
+        alertname: StandbyFileBehind
+        exp_alerts:
+          - exp_labels: { node: v1, severity: warning, scope: node }
+            exp_annotations:
+              summary: "a file of the standby's copy has been behind for 15m 0s"
+              description: elo.db is too large
+              runbook_url: https://example.com/r#standbyfilebehind
+      - { eval_time: 4m, alertname: StorageFails, exp_alerts: [] }
+      - eval_time: 5m
+        alertname: StorageFails
+        exp_alerts:
+          - exp_labels: { node: v1, severity: warning, scope: node, cause: no-inodes, path: /data }
+            exp_annotations:
+              summary: "the disk at /data is out of inodes"
+              runbook_url: https://example.com/r#storagefails
+
   - name: a stale copy on the standby is reported with its reason
     input_series:
       - { series: 'p2p_standby_copy_stale{node="v1"}', values: 1x10 0x10 }

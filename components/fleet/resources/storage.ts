@@ -1,0 +1,51 @@
+/** Decides what a run says about hosts that cannot store files, and what it leaves alone there. Pure. */
+
+import { type Facts } from "../../host/facts";
+import { describeStorage, findStorageProblem } from "../../host/facts/storage";
+import { NODE_CONF } from "../../host/names";
+import { restartsDaemon } from "../../host/restart";
+import { type ActivateSpec } from "../../host/spec";
+import { isFlagged } from "../leader/handover";
+import { groupBy } from "../report/groupBy";
+import { hostList } from "../report/hostList";
+import { hasFlag } from "../state/leader";
+import { type Notice } from "./feature";
+import { type Task } from "./task";
+
+const SHOWN_HOSTS = 5;
+
+/** Returns one notice for each problem, with all hosts that have it. */
+export function storageNotices(tasks: Iterable<Task>): Notice[] {
+  const found = [...tasks]
+    .filter(({ activate }) => activate.spec.state === "present")
+    .flatMap(({ name, facts }) =>
+      (facts?.storage ?? []).map((problem) => ({ name, text: describeStorage(problem) })),
+    );
+  return groupBy(
+    found,
+    ({ text }) => text,
+    ([{ text }], members): Notice => {
+      const names = members.map(({ name }) => name).sort();
+      const reason = `${hostList(names, SHOWN_HOSTS)} cannot store files: ${text}`;
+      return { light: "yellow", reason, isForOperator: true };
+    },
+  );
+}
+
+/**
+ * Returns why a host's storage holds its changes, or undefined if it does not. Files would land beneath a missing mount.
+ * A daemon that runs may not start again, and its new release would be rolled back for the disk's fault.
+ */
+export function storageHold(spec: ActivateSpec, facts: Facts): string | undefined {
+  if (spec.state !== "present" || !facts.storage?.length) return undefined;
+  // A move is the remedy for a leader's broken disk, so that leader has to step down.
+  const willLead = spec.release.files.some(
+    (file) => file.path === NODE_CONF && "text" in file && hasFlag(file.text),
+  );
+  if (!willLead && isFlagged(facts, false)) return undefined;
+  // On the root disk, the first command fails before anything restarts.
+  const problem = facts.storage.find(({ mount }) => mount !== "/");
+  const isRunning = facts.service?.state === "running" || facts.port.length > 0;
+  const restarts = isRunning && restartsDaemon(spec, facts);
+  return problem && restarts ? describeStorage(problem) : findStorageProblem(facts, "unmounted");
+}

@@ -1,0 +1,40 @@
+/** Describes the problems that payload/agent/facts/storage.py finds where a host writes its files. */
+
+import * as z from "zod";
+import { list, text } from "../../untrusted";
+
+const storageProblem = z.object({
+  /** The mount point, or the target of a link to nothing. */
+  mount: text(300),
+  cause: z.enum(["read-only", "full", "no-inodes", "hung", "unmounted"]),
+});
+
+export const storageFact = list(storageProblem, 32).optional();
+
+export type StorageProblem = z.infer<typeof storageProblem>;
+
+interface WithStorage {
+  readonly storage?: readonly StorageProblem[] | undefined;
+}
+
+/** Status, the recap and the alert StorageFails use the same words. */
+export const STORAGE_CAUSES: Readonly<Record<StorageProblem["cause"], string>> = {
+  "read-only": "is read-only",
+  full: "is full",
+  "no-inodes": "is out of inodes",
+  hung: "is hung or disconnected",
+  unmounted: "is not mounted",
+};
+
+export function describeStorage({ mount, cause }: StorageProblem): string {
+  return `the disk at ${mount} ${STORAGE_CAUSES[cause]}`;
+}
+
+/** Returns the first problem with this cause in words, or undefined if there is none. */
+export function findStorageProblem(
+  { storage = [] }: WithStorage,
+  cause: StorageProblem["cause"],
+): string | undefined {
+  const problem = storage.find((one) => one.cause === cause);
+  return problem && describeStorage(problem);
+}

@@ -1,0 +1,228 @@
+"""
+Judges the folders to which a host writes, for the probe and for the exporter.
+
+A call on a hung mount may never return, and may keep its process from ending. So a child process
+looks at the folders, each in a thread, and nobody waits for a child that has found a hang.
+"""
+
+from __future__ import annotations
+
+import _thread
+import errno
+import fcntl
+import json
+import os
+import sys
+
+from agent.paths import BASE, LOG_DIR
+from agent.system import mounts
+
+# Importing `typing` would slow every probe down.
+TYPE_CHECKING = False
+if TYPE_CHECKING:
+    from typing import Any, Callable
+
+# Teams move these folders of `data` to other disks, by a mount or a link.
+DATA_FOLDERS = (
+    "games",
+    "games/synced",
+    "selfplay",
+    "training",
+    "candidates",
+    "coordination",
+    "models",
+    "standby",
+)
+# A folder has this long to answer, and less while an earlier child still waits for one.
+ANSWER_SECONDS, REPEAT_SECONDS, LINGER_SECONDS = 4.0, 1.0, 120.0
+# That child has a lock on this file. A probe makes no file, and this one cannot hang.
+HANG_LOCK = "/proc/filesystems"
+# A disk with less than this is full. For a small disk, the limit is 1 % of it.
+MIN_BYTES, MIN_INODES = 64 << 20, 100
+MAX_LINKS, MAX_DESCRIPTORS = 40, 1024
+# These errors say that a file system has lost its device, its server or its program.
+DEAD = (errno.EIO, errno.ESTALE, errno.ENOTCONN, errno.ENODEV, errno.EHOSTDOWN, errno.ETIMEDOUT)
+
+
+def written_folders(service: str | None) -> list[str]:
+    """Lists the folders to which the daemon, its jobs, the copier and the agent write."""
+    names = [*mounts.WRITTEN_FOLDERS, *("data/" + name for name in DATA_FOLDERS)]
+    theirs = [service, *(f"{service}/{name}" for name in names)] if service else []
+    return ["/", *theirs, BASE, LOG_DIR]
+
+
+def cause_of(usage: os.statvfs_result, options: list[str]) -> str | None:
+    """Says why a file system takes no files. One that reports no size or no inodes has no limit."""
+    # After an error, newer kernels stop writes to ext4 without setting the flag.
+    if usage.f_flag & os.ST_RDONLY or "emergency_ro" in options:
+        return "read-only"
+    if usage.f_bavail * usage.f_frsize < min(MIN_BYTES, usage.f_blocks * usage.f_frsize / 100):
+        return "full"
+    return "no-inodes" if usage.f_favail < min(MIN_INODES, usage.f_files / 100) else None
+
+
+class Folder:
+    """Holds what is known of one folder, which stays true if `look` never returns."""
+
+    def __init__(self, path: str, table: dict[str, list[str]]) -> None:
+        """`table` has the options of each mount point."""
+        self.path, self._table = path, table
+        # The real path that was touched last.
+        self.place = "/"
+        self.cause: str | None = "hung"
+        self.disk: tuple[int, dict[str, Any]] | None = None
+
+    def mount(self) -> str:
+        points = [point for point in self._table if mounts.contains(point, self.place)]
+        return max(points, key=len) if points and self.cause != "unmounted" else self.place
+
+    def look(self) -> None:
+        try:
+            self.cause = self._judge()
+        except OSError as error:
+            self.cause = "hung" if error.errno in DEAD else None
+
+    def _judge(self) -> str | None:
+        self._follow(self.path, MAX_LINKS)
+        there = self.path
+        while not os.path.lexists(there):
+            there = os.path.dirname(there)
+        try:
+            usage = os.statvfs(there)
+        except FileNotFoundError:
+            # No folder can be made behind a link to nothing, as to a drive that is unplugged.
+            return "unmounted" if there == self.path else None
+        free, total = (count * usage.f_frsize for count in (usage.f_bavail, usage.f_blocks))
+        disk = {"path": there, "freeBytes": free, "totalBytes": total}
+        cause = cause_of(usage, self._table.get(self.mount(), []))
+        if cause in ("read-only", "no-inodes"):
+            disk["refusesFiles"] = True
+        self.disk = os.stat(there).st_dev, disk
+        # The system volume of macOS is always read-only.
+        return cause if there == self.path and (sys.platform, there) != ("darwin", "/") else None
+
+    def _follow(self, path: str, links_left: int) -> None:
+        """Resolves links as `realpath` does, but notes each step, so that a hang has a place."""
+        if path.startswith("/"):
+            self.place = "/"
+        for name in path.split("/"):
+            self.place = os.path.normpath(os.path.join(self.place, name))
+            try:
+                target = os.readlink(self.place)
+            except OSError as error:
+                if error.errno in DEAD:
+                    raise
+                continue
+            if not links_left:
+                raise OSError(errno.ELOOP, os.strerror(errno.ELOOP))
+            self.place = os.path.dirname(self.place)
+            self._follow(target, links_left - 1)
+
+
+class Survey:
+    """Looks at all folders at once. It runs in the child."""
+
+    def __init__(self, service: str | None) -> None:
+        table, written = dict(mounts.read_table(mounts.MOUNT_TABLE)), written_folders(service)
+        self._folders = [Folder(path, table) for path in written]
+        # Any other mount in the checkout may be read-only on purpose, but a probe would hang on it.
+        inner = [point for point in table if service and mounts.contains(service, point)]
+        self._others = [Folder(point, table) for point in inner if point not in written]
+        self._unmounted: list[str] = []
+        self._running: list[_thread.LockType] = []
+        for folder in (*self._folders, *self._others):
+            self._start(folder.look)
+        if service:
+            self._start(lambda: self._unmounted.extend(mounts.awaited(service)))
+        self._start(lambda: self._unmounted.extend(mounts.missing(written)))
+
+    def _start(self, action: Callable[[], None]) -> None:
+        def run() -> None:
+            try:
+                action()
+            finally:
+                lock.release()
+
+        lock = _thread.allocate_lock()
+        lock.acquire()
+        self._running.append(lock)
+        _thread.start_new_thread(run, ())
+
+    def wait(self, seconds: float) -> bool:
+        """Returns whether all threads have ended. Short waits give a stalled host more time."""
+        for _ in range(int(seconds * 10)):
+            while self._running and self._running[-1].acquire(timeout=0.1):
+                self._running.pop()
+        return not self._running
+
+    def result(self) -> dict[str, Any]:
+        """Returns each disk once, and each mount that has a problem once."""
+        disks: dict[int, dict[str, Any]] = {}
+        for device, disk in filter(None, (folder.disk for folder in self._folders)):
+            disks.setdefault(device, disk)
+        causes = dict.fromkeys(self._unmounted, "unmounted")
+        for folder in [*self._folders, *(one for one in self._others if one.cause == "hung")]:
+            is_beneath = any(mounts.contains(point, folder.place) for point in self._unmounted)
+            if folder.cause and not is_beneath:
+                causes[folder.mount()] = folder.cause
+        problems = [{"mount": mount, "cause": cause} for mount, cause in sorted(causes.items())]
+        return {"disk": list(disks.values()), "storage": problems}
+
+
+def is_hang_known() -> bool:
+    """Tells whether an earlier child has found a hang, and still waits for its end."""
+    try:
+        with open(HANG_LOCK, "rb") as lock:
+            fcntl.flock(lock, fcntl.LOCK_SH | fcntl.LOCK_NB)
+    except OSError as error:
+        return isinstance(error, BlockingIOError)
+    return False
+
+
+def report(service: str | None, pipe: int) -> None:
+    """Writes the result of a survey to a pipe, and stays for a while if a folder hangs."""
+    # A child that hangs must not keep the SSH session or the exporter's port open.
+    os.closerange(0, pipe)
+    os.closerange(pipe + 1, MAX_DESCRIPTORS)
+    survey = Survey(service)
+    has_ended = survey.wait(REPEAT_SECONDS) or (
+        not is_hang_known() and survey.wait(ANSWER_SECONDS - REPEAT_SECONDS)
+    )
+    with open(pipe, "w", encoding="ascii") as stream:
+        json.dump([survey.result(), has_ended], stream)
+    if not has_ended:
+        with open(HANG_LOCK, "rb") as lock:
+            fcntl.flock(lock, fcntl.LOCK_EX | fcntl.LOCK_NB)
+            survey.wait(LINGER_SECONDS)
+
+
+class Check:
+    """Runs surveys. It repeats the last result while that child hangs, so that none pile up."""
+
+    def __init__(self) -> None:
+        self._child: int | None = None
+        self.result: dict[str, Any] = {"disk": [], "storage": []}
+
+    @property
+    def has_hang(self) -> bool:
+        return any(problem["cause"] == "hung" for problem in self.result["storage"])
+
+    def run(self, service: str | None) -> dict[str, Any]:
+        """Returns the facts `disk` and `storage`. Raises OSError and ValueError."""
+        if self._child and os.waitpid(self._child, os.WNOHANG)[0] == 0:
+            return self.result
+        self._child = None
+        reader, writer = os.pipe()
+        with open(reader, "rb") as stream:
+            with open(writer, "wb"):
+                self._child = child = os.fork()
+                if child == 0:
+                    try:
+                        report(service, writer)
+                    finally:
+                        os._exit(0)
+            self.result, has_ended = json.load(stream)
+        if has_ended:
+            os.waitpid(child, 0)
+            self._child = None
+        return self.result
