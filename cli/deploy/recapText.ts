@@ -93,6 +93,6 @@ function adviceOf(deployment: Deployment, ending: Ending): string[] {
     ...when(isNew, `Commit and push ${file}, or an up from another checkout takes ${commit} back.`),
     ...(limit
       ? suspended("an up without a limit", isNew)
-      : suspended("the checkout that runs them has this file", isNew)),
+      : suspended("it is pushed, and their checkout has fetched it", isNew)),
   ];
 }

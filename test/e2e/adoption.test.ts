@@ -57,7 +57,7 @@ withSharedLab("a running fleet", { hosts, voters: ["h1", "h2"] }, (lab) => {
   });
 
   it("keeps running, and the first preview shows what this program would change", async () => {
-    const { stdout, stderr } = await fleet.pulumi("preview", "--diff");
+    const { stdout, stderr } = await fleet.pulumi("preview");
     const said = `${stdout}${stderr}`.replace(/\s+/g, " ");
     expect(said).toContain(
       "ringrift-p2p.service runs the daemon; p2p:takeover: true puts our service",
@@ -70,7 +70,7 @@ withSharedLab("a running fleet", { hosts, voters: ["h1", "h2"] }, (lab) => {
 
   it("is taken over by `up`, and the old unit stays disabled", async () => {
     expect(await fleet.pulumi("config", "set", "p2p:takeover", "true")).toMatchObject({ code: 0 });
-    const { stdout } = await fleet.pulumi("preview", "--diff");
+    const { stdout } = await fleet.pulumi("preview");
     expect(stdout).toContain("10.77.0.99:8770 → 10.77.0.12:8770");
     expect(stdout).toContain(
       "competes for the daemon → disabled, without stopping model-copier.service",

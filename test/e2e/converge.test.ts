@@ -207,7 +207,7 @@ journalctl --sync`,
     await fleet.lab.break("h5", "stalled-sshd");
     await fleet.lab.break("c1", "daemon-missing-module");
     const started = await fleet.startTimes(LIVE);
-    const preview = await fleet.pulumi("preview", "--diff");
+    const preview = await fleet.pulumi("preview");
     expect(preview.stdout).toContain("/etc/ringrift/node.conf");
     expect(preview.stdout).toContain("-# by hand");
     expect(preview.stdout).toContain("-# in the copy");

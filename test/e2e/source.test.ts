@@ -146,7 +146,7 @@ ls /usr/lib/python3.11/EXTERNALLY-MANAGED; python3 -m pip --version`,
       repository: `http://${LAB_ADDRESS}:${PORT}/daemon.git`,
       commit,
     });
-    const preview = await fleet.pulumi("preview", "--diff");
+    const preview = await fleet.pulumi("preview");
     expect(preview.stdout).toContain("has local changes, which are kept");
     const { code, stdout } = await fleet.up();
     expect(code).not.toBe(0);
@@ -171,7 +171,7 @@ ls /usr/lib/python3.11/EXTERNALLY-MANAGED; python3 -m pip --version`,
     const setting = "/etc/needrestart/conf.d/ringrift-p2p.conf";
     await fleet.on("h1", `mv ${setting} /root; /usr/sbin/needrestart`);
     expect(await fleet.startTimes(["h1"])).not.toEqual(before);
-    const preview = await fleet.pulumi("preview", "--diff");
+    const preview = await fleet.pulumi("preview");
     expect(preview.stdout).toMatch(new RegExp(`${setting}: absent → as written`));
   });
 

@@ -57,7 +57,7 @@ export function transferTests(lab: SharedLab): void {
   it("shows the new access in preview, and sets it up in one run", async () => {
     await fleet.setSecret("p2p:identitySecret", randomBytes(32).toString("hex"));
     fleet.configure("p2p:relay", "on");
-    const { stdout } = await fleet.pulumi("preview", "--diff");
+    const { stdout } = await fleet.pulumi("preview");
     expect(oneLine(stdout)).toContain("other nodes may read /root/ringrift/ai-service/models and");
     const printed = oneLine(await fleet.mustUp());
     expect(printed).not.toContain("will not reach");

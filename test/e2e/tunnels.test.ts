@@ -101,7 +101,7 @@ onLab(title, () => {
     await systemctl("h1", "stop", "cloudflared");
     await systemctl("h1", "stop", "entry");
     await answering({ h1: "530", h2: "h2", c2: "c2", p2p: "h2" });
-    const preview = await fleet().pulumi("preview", "--diff");
+    const preview = await fleet().pulumi("preview");
     expect(preview.stdout).toMatch(/cloudflared/);
     await fleet().mustUp();
     await answering({ h1: "h1", h2: "h2" });

@@ -61,7 +61,7 @@ onLab(title, () => {
   it("shows in preview that keys are no longer kept there, and repairs only that", async () => {
     const own = await folderOf("c2");
     await fleet.on("c2", `rm ${own}/ssh/ssh_host_ed25519_key`);
-    const preview = await fleet.pulumi("preview", "--diff");
+    const preview = await fleet.pulumi("preview");
     expect(preview.stdout).toContain(`another set is kept → kept in ${own}`);
     expect(await fleet.mustUp()).toMatch(/Resources:\n\s+~ 1 updated\n/);
     expect(await settled()).toBe(0);
