@@ -3,6 +3,7 @@
  * so colours are disabled (jest enables them for its workers on a terminal or a CI runner), and no locale is set, since
  * a shell might warn that it is not installed.
  */
+require("./compileOnce.js");
 const { recordCpuTime } = require("./cpuTime.js");
 const { TestEnvironment } = require("jest-environment-node");
 

@@ -6,6 +6,7 @@ const Sequencer = require("@jest/test-sequencer").default;
 
 /** Ordered by duration on two cores; files that are not listed start after these. */
 const LONG = [
+  "e2e/takeover",
   "e2e/tunnels",
   "e2e/tailnet",
   "e2e/converge",

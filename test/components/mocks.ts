@@ -1,8 +1,15 @@
 /** Strict Pulumi mocks: unknown types and duplicate names throw. */
 
+import { createRequire } from "node:module";
 import * as pulumi from "@pulumi/pulumi";
 import { type PhaseRunner } from "../../components/host/connector";
 import { parseVerdict } from "../../components/host/verdict";
+
+// As in a real run, the SDK takes no stack trace for each promise. Under jest these also cost the reading of source maps.
+const { skipRecords } = createRequire(__filename)("../../bin/runtime/sdkRecords.js") as {
+  skipRecords: (from: string) => void;
+};
+skipRecords(__filename);
 
 export interface Registered {
   readonly type: string;
