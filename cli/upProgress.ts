@@ -11,6 +11,7 @@ import {
 import { hasSwitch, parseArguments } from "../components/fleet/pulumiArguments";
 import { type RunningCommand } from "../components/fleet/report/stepNotes";
 import { SIGNALS } from "./foreground";
+import { clip } from "../components/columns";
 
 /** Pulumi erases the row when its table grows into it, so the line is drawn again and again. */
 const DRAW_MILLISECONDS = 50;
@@ -46,7 +47,7 @@ export async function withProgress<T>(
   const draw = (text: string): void => {
     if (terminal === null || (text === "" && !isShown)) return;
     isShown = text !== "";
-    const line = text.length < terminal.columns ? text : `${text.slice(0, terminal.columns - 2)}…`;
+    const line = clip(text, terminal.columns - 1);
     // One write, which saves and restores the cursor, so that it can fall between any two of Pulumi's.
     terminal.write(`\u001b7\u001b[${terminal.rows};1H\u001b[0m${line}\u001b[K\u001b8`);
   };

@@ -57,7 +57,7 @@ export async function runInit(given: string, options: InitOptions): Promise<void
   if (before?.name === PACKAGE)
     throw new UsageError(
       "this is p2p-fleet itself",
-      "name a folder for your own: fleet init FOLDER",
+      "name a folder for your own: npx fleet init FOLDER",
     );
   checkOptions(folder, options);
   const hosts = await firstHosts(folder, options);
@@ -155,7 +155,7 @@ function checkOptions(folder: string, options: InitOptions): void {
   if ((hosts ?? path) !== undefined && existsSync(join(folder, DEFAULT_INVENTORY)))
     throw new UsageError(
       `${DEFAULT_INVENTORY} exists, and is not changed`,
-      "fleet enable HOSTS switches hosts on",
+      "npx fleet enable HOSTS switches hosts on",
     );
   const stackFile = `Pulumi.${basename(stack)}.yaml`;
   if (repository !== undefined && existsSync(join(folder, stackFile)))
@@ -216,7 +216,7 @@ async function firstHosts(folder: string, options: InitOptions): Promise<readonl
     if (options.from === undefined) return [];
     throw new UsageError(
       `${DEFAULT_INVENTORY} exists, and is not changed`,
-      `fleet import ${options.from} prints the hosts for you to add`,
+      `npx fleet import ${options.from} prints the hosts for you to add`,
     );
   }
   const from = options.from ?? (await askForHosts(options));

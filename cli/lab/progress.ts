@@ -1,5 +1,6 @@
 import ora from "ora";
 import { type Progress } from "../../lab/fleet/progress";
+import { clip } from "../../components/columns";
 
 /** Without a terminal, at least this many milliseconds pass between two lines of detail. */
 const DETAIL_PAUSE = 3000;
@@ -17,7 +18,7 @@ export function progress(): VisibleProgress {
     const spinner = ora({ stream: process.stderr }).start();
     return {
       step: (text) => void spinner.stopAndPersist({ symbol: stamp(), text }).start(""),
-      detail: (text) => void (spinner.text = text.slice(0, (process.stderr.columns ?? 80) - 4)),
+      detail: (text) => void (spinner.text = clip(text, (process.stderr.columns ?? 80) - 4)),
       stop: () => void spinner.stop(),
     };
   }

@@ -124,12 +124,14 @@ async function bootOrAttach(
   if (running) {
     const difference = mismatch(options, running.record);
     if (difference !== null) {
-      const text = `lab ${running.id} is up ${difference}; end it first: fleet lab down`;
+      const text = `lab ${running.id} is up ${difference}; end it first: npx fleet lab down`;
       throw new LabError("state", text);
     }
     shown.step(`lab ${running.id}: is up`);
     if (options.checkout !== undefined)
-      shown.step("checkout: the hosts keep their copy; to copy it again, run fleet lab down first");
+      shown.step(
+        "checkout: the hosts keep their copy; to copy it again, run npx fleet lab down first",
+      );
     return { lab: running, isNew: false };
   }
   const args = { ...labOptions(options), progress: shown };

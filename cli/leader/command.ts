@@ -43,7 +43,7 @@ export function leaderCommand(): Command {
         return chooseLeader(name, options);
       }
       if (options.write)
-        throw new UsageError("--write needs the name of a host", "fleet leader NAME --write");
+        throw new UsageError("--write needs the name of a host", "npx fleet leader NAME --write");
       const { showLeader } = await import("./show");
       await showLeader(options);
     });
