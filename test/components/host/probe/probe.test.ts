@@ -417,6 +417,7 @@ describe("probeHost, keys", () => {
   });
 
   it("tries a rejected key once, and nothing else", async () => {
+    delete process.env["SSH_AUTH_SOCK"];
     const server = await serve("127.1.3.5");
     const connection = { ...sshTo("127.1.3.5", server.port), keyPath: strangerPath };
     expect(timeless(await probe(connection))).toEqual({
