@@ -1,4 +1,7 @@
 import { ask, cleanUp, pair, type Pair } from "../paths/forwarders";
+import { itUnless, NEEDS_LOOPBACK_RANGE } from "../../skip";
+
+const it = itUnless(NEEDS_LOOPBACK_RANGE);
 
 const PATH = "/.p2p/metrics";
 let mesh: Pair;

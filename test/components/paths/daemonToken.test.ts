@@ -4,6 +4,9 @@ import * as path from "node:path";
 import { Readable } from "node:stream";
 import { eventually } from "../../eventually";
 import { ask, type Answer, cleanUp, pair, type Pair, temporaryFolder } from "./forwarders";
+import { itUnless, NEEDS_LOOPBACK_RANGE } from "../../skip";
+
+const it = itUnless(NEEDS_LOOPBACK_RANGE);
 afterAll(cleanUp);
 
 /** A host's releases and token files, as the agent writes them. */

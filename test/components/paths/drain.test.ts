@@ -6,6 +6,9 @@ import * as fs from "node:fs";
 import type * as http from "node:http";
 import * as path from "node:path";
 import { ask, atTheEnd, cleanUp, type Forwarder, pair, type Pair } from "./forwarders";
+import { itUnless, NEEDS_LOOPBACK_RANGE } from "../../skip";
+
+const it = itUnless(NEEDS_LOOPBACK_RANGE);
 
 const COMMANDS = ["start_job", "cleanup", "canonical_selfplay"].map((type) => ({ id: type, type }));
 const HEARTBEAT = JSON.stringify({ success: true, leader_id: "b", commands: COMMANDS });

@@ -2,6 +2,9 @@ import * as net from "node:net";
 import { eventually } from "../../eventually";
 import { isAt, relayed } from "../relay/relayed";
 import { ask, cleanUp, atTheEnd, freePort, pair, SECRET } from "./forwarders";
+import { itUnless, NEEDS_LOOPBACK_RANGE } from "../../skip";
+
+const it = itUnless(NEEDS_LOOPBACK_RANGE);
 
 // The direct path leads over public networks. Here, something on the way records every byte, or answers by itself.
 

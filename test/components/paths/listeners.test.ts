@@ -15,6 +15,9 @@ import {
   pair,
   type Pair,
 } from "./forwarders";
+import { itUnless, NEEDS_LOOPBACK_RANGE } from "../../skip";
+
+const it = itUnless(NEEDS_LOOPBACK_RANGE);
 
 // All external traffic arrives at the one inbound port: directly and over the tailnet as plain HTTP, through the node's
 // tunnel and the shared entry behind an edge. A forwarder's other listeners are on loopback.

@@ -2,6 +2,9 @@
 
 import { loopbackAddress } from "../../../hosts/plan/number";
 import { ask, cleanUp, daemon, forwarder, freeNumber, freePort } from "./forwarders";
+import { itUnless, NEEDS_LOOPBACK_RANGE } from "../../skip";
+
+const it = itUnless(NEEDS_LOOPBACK_RANGE);
 
 afterAll(cleanUp);
 

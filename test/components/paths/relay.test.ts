@@ -3,6 +3,9 @@ import * as http from "node:http";
 import { Readable } from "node:stream";
 import { gzipSync } from "node:zlib";
 import { ask, cleanUp, pair, type Pair, raw } from "./forwarders";
+import { itUnless, NEEDS_LOOPBACK_RANGE } from "../../skip";
+
+const it = itUnless(NEEDS_LOOPBACK_RANGE);
 
 let mesh: Pair;
 const get = (path: string, more: Parameters<typeof ask>[2] = {}) =>

@@ -6,6 +6,9 @@ import * as path from "node:path";
 import { pathsFact } from "../../../components/host/facts/network";
 import { eventually } from "../../eventually";
 import { ask, cleanUp, daemon, pair, type Pair } from "./forwarders";
+import { itUnless, NEEDS_LOOPBACK_RANGE } from "../../skip";
+
+const it = itUnless(NEEDS_LOOPBACK_RANGE);
 
 /** As the real queue: it does not check who reports, and answers 200 for a job that it does not know. */
 class Leader {

@@ -2,6 +2,9 @@ import type * as http from "node:http";
 import { gzipSync } from "node:zlib";
 import { answers, certified, type CertifiedNode } from "./certified";
 import { ask, cleanUp } from "./forwarders";
+import { itUnless, NEEDS_LOOPBACK_RANGE } from "../../skip";
+
+const it = itUnless(NEEDS_LOOPBACK_RANGE);
 
 // Roles between real forwarders. The lists and the normalization: test/payload/forwarder/test_roles.py.
 

@@ -2,6 +2,9 @@ import * as http from "node:http";
 import { join } from "node:path";
 import { eventually } from "../../eventually";
 import { ask, cleanUp, link, type NodeEntry, pair, type Pair, temporaryFolder } from "./forwarders";
+import { itUnless, NEEDS_LOOPBACK_RANGE } from "../../skip";
+
+const it = itUnless(NEEDS_LOOPBACK_RANGE);
 
 // tailscaled is a stand-in here that reports the addresses of devices; test/e2e/paths.test.ts uses the real one.
 const closers: (() => void)[] = [];

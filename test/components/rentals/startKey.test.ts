@@ -21,6 +21,9 @@ import {
   SECRET,
   temporaryFolder,
 } from "../paths/forwarders";
+import { itUnless, NEEDS_LOOPBACK_RANGE } from "../../skip";
+
+const it = itUnless(NEEDS_LOOPBACK_RANGE);
 
 // A voter's forwarder behind the shared entry, and the program with which a container's start script sends its request.
 const ASK = join(__dirname, "..", "..", "..", "payload", "start", "ask.py");

@@ -11,10 +11,11 @@ import { hold } from "../../commandDecision";
 import { summarizeChange } from "../../report/changes";
 import { changeOf, withoutPaths } from "../../resources/outcomes";
 import { type Step } from "../../resources/p2pHost";
-import { restarts, type Task, type TaskResult } from "../../resources/task";
+import { postponeTask, restarts, type Task, type TaskResult } from "../../resources/task";
 import { isPlanned } from "../../rollout/resources/forecast";
 import { type Change, type Section } from "../types";
 import { daemonChanges, driftChange, serviceChanges } from "../values";
+import { isReplaced } from "../../takeover/succession";
 
 export type HostChanges = Partial<Record<Section, readonly Change[]>>;
 
@@ -25,6 +26,8 @@ const driftOf = (...steps: (Step<unknown> | undefined)[]): Drift[] =>
 
 /** Returns the task with only those commands that `up` would run. A host that waits may still get its files. */
 export function plannedPart(task: Task, result: TaskResult): Task {
+  if (isReplaced(task.facts) && result.activateDecision.kind === "waiting")
+    return postponeTask(task, result.activateDecision);
   const keptIf = <T extends Step<unknown>>(runs: boolean, step: T): T =>
     runs || !isNeeded(step) ? step : { ...step, decision: hold("it is not part of this run") };
   return {

@@ -16,6 +16,9 @@ import {
   freePort,
   type NodeEntry,
 } from "../../paths/forwarders";
+import { itUnless, NEEDS_LOOPBACK_RANGE } from "../../../skip";
+
+const it = itUnless(NEEDS_LOOPBACK_RANGE);
 
 jest.setTimeout(180_000);
 afterEach(cleanUp);
