@@ -161,7 +161,7 @@ def take_over(host: Host, standby: Standby, term: int) -> None:
         if work and report["outcome"] != "none":
             marks.mark_restored(own_term, [*work.manifest.files, *work.manifest.deleted], store.ids)
             # The marker does not suffice, since it proves nothing on a copy of this folder.
-            store.update(restoredTerm=store.term)
+            store.update(restoredTerm=store.term, isEmptied=False, loss=None)
             work.manifest.give_up_files()
         elif not marks.missing_marker():
             marks.mark(own_term, marks.inherited)

@@ -77,6 +77,8 @@ class Identity(WithClock):
         self.restore(3)
         self.assertEqual([self.rows(self.service / path) for path in (ELO, GAMES)], [5, 7])
         self.assertEqual(self.host.marks().ids[0], self.first_id)
+        # As a standby again, this host must not tell a later leader of that loss.
+        self.assertIsNone(self.jobs[1].report()["loss"])
 
     def test_the_loss_ends_when_the_data_is_back(self):
         self.rebuild()
