@@ -7,6 +7,7 @@ import { CRASH_LOOP, isAlive } from "../fleet/quorum";
 import { whyNoStandby } from "../fleet/settings/features/standby";
 import { describeAge } from "../fleet/work/text";
 import { type Facts } from "../host/facts";
+import { findStorageProblem } from "../host/facts/storage";
 
 /** What a run has done about a host's daemon. `waiting`: it has work that was held or deferred. `failed`: also if it has had all its starts. */
 export type Treatment = "none" | "started" | "failed" | "waiting";
@@ -102,6 +103,8 @@ function whyLeaderReturns(leader: string, situation: Situation): string | undefi
   const facts = situation.facts(leader);
   const treatment = situation.treatment(leader);
   if (treatment === "started") return "this pass has started its daemon";
+  const unmounted = facts && findStorageProblem(facts, "unmounted");
+  if (unmounted !== undefined) return `its daemon waits, because ${unmounted}`;
   const service = facts?.service;
   if (!facts || !service || treatment === "failed") return undefined;
   if (service.state === "stopped") return STOPPED;

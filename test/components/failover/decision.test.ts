@@ -66,6 +66,11 @@ describe("decideFailover", () => {
   it.each([
     ["most voters have missed the leader", {}, "promote b"],
     [
+      "the leader waits for its volume",
+      { a: { storage: [{ mount: "/data", cause: "unmounted" }] } as Facts },
+      "wait: its daemon waits, because the disk at /data is not mounted",
+    ],
+    [
       "only the controller misses it",
       { b: voter("b", { missed: 2 }), c: voter("c", { missed: 4 }) },
       "none",
