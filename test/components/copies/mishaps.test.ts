@@ -1,9 +1,10 @@
 /**
  * Seeded mishaps between three real forwarders, copiers and starters. After each one, no host has lost a newer file or a
- * confirmed row, and no receiver has a broken model. A disk is full by its limit; test_manifest.py has the reserve.
+ * confirmed row, every confirmed file of games or a champion is on some host, and no receiver has a broken model. A disk is
+ * full by its limit; test_trash.py counts the bytes.
  */
 
-import { type ChildProcess } from "node:child_process";
+import { type ChildProcess, spawnSync } from "node:child_process";
 import { once } from "node:events";
 import * as fs from "node:fs";
 import { join } from "node:path";
@@ -13,7 +14,7 @@ import { randomNumbers } from "../../conformance/random";
 import { isSoak } from "../../e2e/soak";
 import { eventually } from "../../eventually";
 import { cleanUp } from "../paths/forwarders";
-import { age, background, end, type Node, type Nodes, python, startNodes } from "./nodes";
+import { age, background, end, type Node, type Nodes, PAUSE, python, startNodes } from "./nodes";
 import { add, configure, confirms, ELO, json, MODEL, starter } from "./standbyNodes";
 
 jest.setTimeout(1_800_000);
@@ -35,6 +36,9 @@ DELETE FROM ratings; CREATE TABLE moves AS SELECT randomblob(200000);""")
 os._exit(0)`;
 const COUNT = `import sqlite3, sys
 print(sqlite3.connect(f"file:{sys.argv[1]}?immutable=1", uri=True).execute("SELECT count(*) FROM ratings").fetchone()[0])`;
+const PLAY = `import os, sqlite3, sys
+os.makedirs(os.path.dirname(sys.argv[1]), exist_ok=True)
+sqlite3.connect(sys.argv[1]).execute(f"CREATE TABLE games AS SELECT '{sys.argv[2]}' AS moves")`;
 const DAEMON = "import sys; print(flush=True); sys.stdin.read()";
 
 /** A ZIP without members, after a header and a number. It is whole if it has its end record. */
@@ -54,6 +58,9 @@ class Fleet {
   private readonly deleted: string[] = [];
   /** The latest model that each host has had. */
   private readonly had = new Map<Name, number>();
+  /** Each confirmed file of games, and each further champion, contains one of these texts. */
+  private confirmed: string[] = [];
+  private rounds = 0;
 
   constructor(
     private readonly nodes: Nodes<Name>,
@@ -63,7 +70,7 @@ class Fleet {
   }
 
   async begin(): Promise<void> {
-    for (const path of TRAINING_FILES.slice(0, isSoak ? 3 : 1)) this.node().write(path, model(0));
+    for (const path of TRAINING_FILES.slice(0, isSoak ? 3 : 1)) this.node().write(path, path);
     this.configure();
     await this.write();
     for (const name of NAMES) this.copiers.set(name, this.node(name).start());
@@ -96,19 +103,75 @@ class Fleet {
     return Promise.resolve();
   }
 
+  async deleteFolder(): Promise<void> {
+    const { games, champion } = await this.play();
+    for (const path of ["data/games", champion])
+      fs.rmSync(this.node().path(path), { recursive: true });
+    await this.reportsDeletion(games);
+  }
+
+  /** The games' folder leaves the data for good, and that of the models for a while. */
+  async renameFolders(): Promise<void> {
+    const { games } = await this.play();
+    const away = (name: string) => join(this.node().home, `${name}-${this.rounds}`);
+    fs.renameSync(this.node().path("data/games"), away("games"));
+    await this.reportsDeletion(games);
+    fs.renameSync(this.node().path("models"), away("models"));
+    await this.reportsLoss();
+    fs.renameSync(away("models"), this.node().path("models"));
+  }
+
+  /** The leader starts with an empty disk in the same term, and a person moves it to the standby. */
+  async rebuild(): Promise<void> {
+    await this.play();
+    const [name, node] = [this.leader, this.node()];
+    await Promise.all([this.daemon, this.copiers.get(name)!].map((child) => end(child)));
+    // What this host has kept as an earlier standby has no second copy, and goes with its disk.
+    this.confirmed = this.confirmed.filter((text) => !this.has(name, text, "data/standby/deleted"));
+    this.forgetState(name);
+    for (const folder of ["data", "models"]) {
+      fs.renameSync(node.path(folder), join(node.home, `${folder}-${this.rounds}`));
+      fs.mkdirSync(node.path(folder), { recursive: true });
+    }
+    add(node, 1);
+    await this.startDaemon();
+    this.copiers.set(name, node.start());
+    await this.reportsLoss();
+    await this.moveTo(this.standby);
+  }
+
+  /** The host that gets the leader's folder then takes over, with ratings that are newer than it. */
+  async copyByHand(): Promise<void> {
+    const to = this.pick(this.followers());
+    const folders = [this.leader, to].map((name) => this.node(name).path("data/"));
+    // The code 24 is for files that vanish meanwhile.
+    expect([0, 24]).toContain(spawnSync("rsync", ["-a", ...folders]).status);
+    this.rate();
+    await this.moveTo(to);
+  }
+
   async fillDisk(): Promise<void> {
-    const full = this.pick(this.followers());
-    for (const name of [this.leader, full]) this.node(name).limitDisk(0);
+    const standby = this.node(this.standby);
+    const stored = () =>
+      standby.files().filter((path) => /^data\/standby\/(deleted|latest)\/.*npz/.test(path));
+    const current = stored().filter((path) => path.includes("/latest/"));
+    for (const name of NAMES) this.node(name).limitDisk(0);
+    this.node().write(`data/training/export${++this.rounds}.npz`, `export ${this.rounds}`);
     await this.write();
-    await this.node(full).problem("disk");
+    await Promise.all(this.followers().map((name) => this.node(name).problem("disk")));
     await this.checkRatings();
+    // Over its limit, the standby takes no training file, and gives up those that it has kept.
+    await eventually(() => expect(stored()).toEqual(current) ?? true);
     for (const name of NAMES) this.node(name).limitDisk(100);
   }
 
-  async move(): Promise<void> {
-    const [old, next] = [this.leader, this.pick(this.followers())];
+  move(): Promise<void> {
     this.rate();
-    [this.leader, this.former] = [next, [old]];
+    return this.moveTo(this.pick(this.followers()));
+  }
+
+  private async moveTo(next: Name): Promise<void> {
+    [this.leader, this.former] = [next, [this.leader]];
     if (this.standby === next) this.standby = this.pick(this.followers());
     await end(this.daemon);
     this.configure();
@@ -126,9 +189,7 @@ class Fleet {
   async reinstall(): Promise<void> {
     this.rate();
     await Promise.all([this.daemon, ...this.copiers.values()].map((child) => end(child)));
-    for (const name of NAMES)
-      for (const file of ["led.json", "expected.json", "copies"])
-        fs.rmSync(join(this.node(name).folder, "state", file), { recursive: true, force: true });
+    for (const name of NAMES) this.forgetState(name);
     await this.startDaemon();
     for (const name of NAMES) this.copiers.set(name, this.node(name).start());
   }
@@ -157,6 +218,42 @@ class Fleet {
     look();
     expect([...faults]).toEqual([]);
     expect(this.deleted.filter((path) => fs.existsSync(this.node().path(path)))).toEqual([]);
+    const lost = this.confirmed.filter((text) => !NAMES.some((name) => this.has(name, text, ".")));
+    expect(lost).toEqual([]);
+  }
+
+  /** Makes games and a champion of a further board, and waits until the standby has confirmed both. */
+  private async play(): Promise<{ games: string; champion: string }> {
+    const name = `canonical_board${++this.rounds}`;
+    const [games, champion] = [`data/games/${name}.db`, `models/${name}.pth`];
+    const [moves, weights] = [`moves of ${name};`, `weights of ${name};`];
+    python(PLAY, this.node().path(games), moves);
+    age(this.node().path(games));
+    this.node().write(champion, weights);
+    const isConfirmed = (text: string) => this.has(this.standby, text, "data/standby/objects");
+    await eventually(() => [moves, weights].every(isConfirmed) || undefined, PAUSE);
+    this.confirmed.push(moves, weights);
+    return { games, champion };
+  }
+
+  private has(name: Name, text: string, folder: string): boolean {
+    return spawnSync("grep", ["-rqsF", text, this.node(name).path(folder)]).status === 0;
+  }
+
+  private async reportsDeletion(path: string): Promise<void> {
+    const list = this.node(this.standby).path("data/standby/deleted.json");
+    const kept: unknown = expect.objectContaining({ path, unaccepted: true });
+    await eventually(() => expect(json(list)["files"]).toContainEqual(kept) ?? true);
+  }
+
+  private async reportsLoss(): Promise<void> {
+    const record = this.node(this.standby).path("data/standby/copy.json");
+    await eventually(() => expect(json(record)).toMatchObject({ isEmptied: true }) ?? true);
+  }
+
+  private forgetState(name: Name): void {
+    for (const file of ["led.json", "expected.json", "marked.json", "copies"])
+      fs.rmSync(join(this.node(name).folder, "state", file), { recursive: true, force: true });
   }
 
   /** The standby gets its rows from the leader, so this also counts the leader's. */
@@ -187,7 +284,7 @@ class Fleet {
       configure(
         this.node(name),
         this.former,
-        { host: this.standby },
+        { host: this.standby, games: true },
         name === this.leader ? {} : RULES,
       );
   }
@@ -210,6 +307,10 @@ const MISHAPS = [
   "move",
   "changeStandby",
   "reinstall",
+  "deleteFolder",
+  "renameFolders",
+  "rebuild",
+  "copyByHand",
 ] as const;
 
 it.each(isSoak ? [1, 2, 3, 4, 5] : [1])("loses nothing with seed %i", async (seed) => {

@@ -39,7 +39,10 @@ export function configure(node: Node, former: string[], more = {}, rules: CopyRu
     coordinator: Object.keys(rules).length === 0,
     trains: true,
   };
-  const text = renderRules(host, rules, standbyRules(settings!, former));
+  const standby = standbyRules(settings!, former);
+  // No test waits a minute for the games.
+  const games = standby.games && { ...standby.games, interval: 1 };
+  const text = renderRules(host, rules, { ...standby, games });
   write(join(node.folder, "copies.json"), text ?? "");
 }
 
