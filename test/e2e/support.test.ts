@@ -18,10 +18,11 @@ import {
 } from "../../components/host/spec";
 import { planOf } from "../components/host/plans";
 import { AgentOnLab } from "./agentOnLab";
+import { CONTROL, installSystemd, managerPromises } from "./managerPromises";
 import { isSoak } from "./soak";
 
-// One conformance test for the services beside the daemon, on the three kinds of Linux hosts. The services are two web
-// servers; the behaviour of the real ones with a tailnet or a tunnel is not covered.
+// One conformance test for the daemon and the services beside it, on the three kinds of Linux hosts. The services are
+// two web servers; the behaviour of the real ones with a tailnet or a tunnel is not covered.
 
 const why = whyNoLab(machineFacts());
 const onLab = why === null ? describe : describe.skip;
@@ -201,12 +202,8 @@ onLab(title, () => {
 
     often("shows an edit of its own files and a stop by hand, and heals both", async () => {
       await agent.on("echo '# edited' >> /opt/ringrift-p2p/services/early/run");
-      const stop = {
-        systemd: "systemctl disable --now",
-        supervisord: "supervisorctl stop",
-        own: "/opt/ringrift-p2p/venv/bin/python -m supervisor.supervisorctl -c /opt/ringrift-p2p/supervisor/supervisord.conf stop",
-      };
-      await agent.on(`${stop[supervisor]} ringrift-p2p-late`);
+      const stop = supervisor === "systemd" ? "disable --now" : "stop";
+      await agent.on(`${CONTROL[supervisor]} ${stop} ringrift-p2p-late`);
       const drift = (await driftOf()).map(({ what, is }) => `${what}: ${is.split(/[ :(]/)[0]}`);
       expect(drift).toEqual([
         "/opt/ringrift-p2p/services/early/run: edited",
@@ -240,5 +237,20 @@ onLab(title, () => {
       // A killed process may still be listed for a moment.
       expect(await until(async () => (await agent.on(left)) === "0", 30_000, 200)).toBe(true);
     });
+
+    describe("the manager", () => managerPromises(() => lab, host, supervisor));
+  });
+
+  describe.each([
+    [247, "bullseye"],
+    [257, "trixie"],
+  ])("the manager systemd %d", (version, release) => {
+    beforeAll(async () => {
+      const agent = new AgentOnLab(lab, "s1");
+      await agent.stage();
+      await agent.run("activate", renderAbsent("s1"));
+      expect(await installSystemd(lab, "s1", release)).toBe(version);
+    });
+    managerPromises(() => lab, "s1", "systemd");
   });
 });

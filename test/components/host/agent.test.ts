@@ -331,12 +331,17 @@ if (obstacle !== null) {
       expect(facts().service?.pid).not.toBe(pid);
     });
 
-    it("starts with the container, through its start script", () => {
+    it("starts with the container, through its start script, as soon as it can write", () => {
       box.sh("kill -9 $(cat /opt/ringrift-p2p/supervisor/supervisord.pid)");
       box.sh(`kill -9 ${facts().port[0]?.pid}`);
       expect(facts().service?.state).toBe("stopped");
-      box.sh("/root/onstart.sh");
-      awaitHealth();
+      // With this limit, every write to a file fails.
+      box.sh("ulimit -S -f 0; /root/onstart.sh");
+      expect(facts().service?.state).toBe("stopped");
+      box.sh(`until curl -sf http://127.0.0.1:8770/health; do
+  for pid in $(pgrep -f '[s]upervisor/start'); do prlimit --pid $pid --fsize=unlimited; done
+  sleep 1; [ $((tries += 1)) -lt 120 ] || exit 1
+done`);
       // supervisord reports it as running a few seconds later.
       becomes(() => compareActivate(activate, facts()).length === 0);
       expect(compareActivate(activate, facts())).toEqual([]);

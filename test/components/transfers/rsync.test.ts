@@ -5,7 +5,10 @@ import { createHash, randomBytes } from "node:crypto";
 import * as fs from "node:fs";
 import { dirname, join } from "node:path";
 import { sshProgram } from "../../../components/transfers/part";
+import { forwarderProgram } from "../../../components/paths/forwarder";
+import { isSoak, soakIt } from "../../e2e/soak";
 import { eventually } from "../../eventually";
+import { fromCondaForge } from "../../payload/otherPrograms";
 import {
   ask,
   cleanUp,
@@ -271,4 +274,65 @@ withRsync(`over other paths${skipped}`, () => {
     await b.start();
     expect(await fetching).toMatchObject({ files: [], text: expect.stringContaining("restarted") });
   });
+});
+
+withRsync(`large and slow copies${skipped}`, () => {
+  afterEach(cleanUp);
+
+  /** Shortens a time in a packed program. The soak keeps the real one. */
+  function shortened(program: string, real: string, short: string): string {
+    expect(program).toContain(real);
+    return isSoak ? program : program.replace(real, short);
+  }
+
+  it("keep the session of a receiver that reads nothing for long, but not of one that is gone", async () => {
+    const program = join(temporaryFolder(), "forwarder.py");
+    write(program, shortened(forwarderProgram(), "EXPIRY = 10.0, 120.0", "EXPIRY = 1, 8"));
+    const { a, b, toB } = await pair({ optionsB: { program } });
+    serve(b);
+    const daemon = daemonOf(a);
+    const ssh = shortened(sshProgram("/usr/bin/python3"), "KEEP_ALIVE = 25.0", "KEEP_ALIVE = 0.5");
+    write(join(a.folder, "bin/ssh"), ssh);
+    const pause = `dd bs=16k count=40 status=none; sleep ${isSoak ? 150 : 12}; cat`;
+    write(join(a.folder, "bin/slow"), `#!/bin/sh\nssh "$@" | { ${pause}; }\n`, 0o755);
+    const put = (body: string) =>
+      ask(toB.host, toB.port, { method: "PUT", path: `/.p2p/transfers/${"0".repeat(32)}`, body });
+    expect((await put(`rsync --server --sender . ${MODEL_PATH}`)).status).toBe(200);
+    await daemon.fetchesModel(toB.host, "-e", "slow", "--blocking-io", "--timeout=0");
+    expect((await put("")).status).toBe(410);
+  }, 400_000);
+
+  soakIt(
+    "update a database of 1.2 GB from rsync 3.2.7 with zlib, which is all that 3.1.3 has",
+    async () => {
+      const [folder, rsync] = [temporaryFolder(), `${fromCondaForge("rsync", "3.2.7")}/bin/rsync`];
+      const noise = randomBytes(1 << 20);
+      for (const name of ["source", "copy"]) {
+        write(join(folder, name), noise);
+        fs.truncateSync(join(folder, name), 1.2e9);
+      }
+      fs.appendFileSync(join(folder, "source"), "new games");
+      write(
+        join(folder, "bin/rsync"),
+        `#!/bin/sh\nRSYNC_COMPRESS_LIST=zlib exec ${rsync} "$@"\n`,
+        0o755,
+      );
+      write(
+        join(folder, "bin/ssh"),
+        `#!/bin/sh\nexec ${rsync} --server --sender "$5" . source\n`,
+        0o755,
+      );
+      const fetch = `import sys; from unittest.mock import Mock
+from copies import copy_source
+folder = sys.argv[1]
+copy_source.find_rsync = lambda: folder + "/bin/rsync"
+source = copy_source.Source(Mock(folder=folder), "b", ("b", 0))
+source.fetch(Mock(path="source", version="1", is_database=True), 2 << 30, folder + "/copy")`;
+      const cwd = join(__dirname, "../../../payload");
+      expect(spawnSync("python3", ["-Bc", fetch, folder], { cwd, encoding: "utf8" }).stderr).toBe(
+        "",
+      );
+      expect(spawnSync("cmp", ["source", "copy"], { cwd: folder }).status).toBe(0);
+    },
+  );
 });

@@ -30,6 +30,7 @@ sys.path.insert(0, payload)
 from agent import paths
 vars(paths).update(values)
 from services import runner
+runner.mounts.FSTAB = paths.CURRENT + "/fstab"
 runner.PROGRAM_STOP_SECONDS = runner.FAMILY_STOP_SECONDS = 0.1
 runner.main([])"""
 WORK = private.ROOT + "/work"
@@ -106,6 +107,14 @@ class Runner(unittest.TestCase):
         with self.assertRaises(Failed) as raised:
             team_control.wait({"name": NAME, "readySeconds": 60}, 0)
         return str(raised.exception)
+
+    def test_waits_for_a_declared_mount(self):
+        write(paths.CURRENT + "/fstab", f"server:/data {WORK}/data nfs")
+        self.start(["sleep", "600"])
+        eventually(state_is("waiting"))
+        self.assertEqual(service_record.load(NAME)["why"], f"{WORK}/data is not mounted")
+        os.unlink(paths.CURRENT + "/fstab")
+        eventually(state_is("running"))
 
     def test_variables(self):
         inherited = {"CUDA_VISIBLE_DEVICES": "1", "HF_TOKEN": "owners"}

@@ -14,9 +14,9 @@ from private import ROOT
 
 # isort: split
 from agent.journal import Failed
-from agent.release import launcher, switching
+from agent.release import launcher, switching, upkeep
 from agent.services import service_systemd, services
-from agent.system import mounts
+from agent.system import inspection, mounts
 
 
 class InFolder(unittest.TestCase):
@@ -105,6 +105,44 @@ class Mounts(InFolder):
         self.write("late/queue.db")
         self.write("table", "a @/late ext4")
         self.assertEqual(child.communicate(), ("queue.db\n", ""))
+
+
+class Jobs(InFolder):
+    # A job prints its ID, and ends when the test closes its input.
+    JOB = "sh -c 'echo $$; exec cat' <&3"
+
+    def start(self, manager, before=""):
+        """Starts a daemon with one job through the launcher, and returns both."""
+        script = f"exec 3<&0; {before} {self.JOB} & exec cat"
+        launch = {"argv": ["/bin/sh", "-c", script], "workingDirectory": "@", "environment": {}}
+        self.write("release.json", json.dumps({"manager": manager, "launch": launch}))
+        (self.top / "run").write_text(launcher.TEXT)
+        command = [sys.executable, "-IB", self.top / "run"]
+        daemon = subprocess.Popen(command, stdin=subprocess.PIPE, stdout=subprocess.PIPE)
+        self.addCleanup(daemon.communicate)
+        return daemon, int(daemon.stdout.readline())
+
+    def survivors(self, crashed, jobs):
+        for daemon in crashed:
+            daemon.kill()
+            daemon.wait()
+        self.start("own")
+        return [job for job in jobs if inspection.stat_of(job)[1]]
+
+    def test_end_before_the_next_start_only_if_their_daemon_has_ended(self):
+        daemon, detached = self.start("supervisord", "env -i setsid --fork")
+        unmarked, stranger = self.start("systemd")
+        _, working = self.start("supervisord")
+        left = self.survivors([daemon, unmarked], [detached, stranger, working])
+        self.assertEqual(left, [stranger, working])
+
+    def test_of_a_daemon_from_before_the_upgrade_end_too(self):
+        daemon, job = self.start(None)
+        processes = [(daemon.pid, [inspection.PYTHON, "scripts/p2p_orchestrator.py"]), (job, [""])]
+        self.patch(inspection, init=lambda: "none", processes=lambda: processes)
+        upkeep.mark_running_daemon()
+        self.assertEqual(self.survivors([], [daemon.pid, job]), [daemon.pid, job])
+        self.assertEqual(self.survivors([daemon], [job]), [])
 
 
 class Launchers(InFolder):

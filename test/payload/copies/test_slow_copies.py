@@ -1,14 +1,15 @@
-"""A copy is given up only when it stands still."""
+"""When the copier waits and when it gives up, and what passes between it and rsync."""
 
 import os
 import subprocess
+import sys
 import tempfile
 import unittest
 from unittest import mock
 
 import test_copies  # noqa: F401
 
-from copies import copy_source
+from copies import copier, copy_source
 from copies.copy_rules import Problem
 from forwarder.transfers.rsync_command import Denied
 from forwarder.transfers.rsync_opening import rules_end
@@ -56,3 +57,16 @@ class Options(unittest.TestCase):
         self.assertFalse(any(rules_end(data[:end]) for end in range(len(data))))
         for rule in (b"-C ", b"-pC x", b":p file", b". file", b"merge file"):
             self.assertRaises(Denied, rules_end, listed(rule))
+
+
+class Start(unittest.TestCase):
+    def test_comes_after_the_mounts(self):
+        reasons = ["/data is not mounted", None]
+        schedule = mock.Mock(side_effect=lambda host: sys.exit(len(reasons)))
+        others = mock.patch.multiple(
+            copier, Host=mock.Mock(), Schedule=schedule, signal=mock.Mock()
+        )
+        mounts = mock.patch.object(copier.mounts, "why_wait", lambda service: reasons.pop(0))
+        with others, mounts, self.assertRaises(SystemExit) as started:
+            copier.main(["run"])
+        self.assertEqual(started.exception.code, 0)
