@@ -6,6 +6,7 @@ import { stringify } from "yaml";
 import { type FleetStatus } from "../../cli/status/fleetStatus";
 import { shellWord } from "../../hosts/finding";
 import { run } from "../../lab/fleet/run";
+import { itUnless, NEEDS_LINUX } from "../skip";
 import { BAD, MockFleet, NAMES, OLD } from "./mockFleet";
 import { root } from "./run";
 
@@ -35,18 +36,23 @@ beforeEach(() => {
   hosts.notes = [{ kind: "pass", at: new Date().toISOString(), told: [], lockedSince: null }];
 });
 
-it("is short on a terminal, and full with --full and in a pipe, with one exit code", async () => {
-  hosts.change("w1", { service: null, port: [], health: null, status: null });
-  const [short, full, piped] = [await onTerminal(), await onTerminal("--full"), await status()];
-  expect(short.stdout).toMatch(
-    /^1 problem needs attention. 4 of 5 hosts are healthy, the commit is ccccccc, and v1 leads/,
-  );
-  expect(short.stdout).toContain("npx fleet up --stack prod --limit w1\n");
-  expect(piped.stdout).toMatch(/^HOST +PROVIDER[^]*\ncommit +ccccccc on 5 hosts\nrepair +the last/);
-  const steady = (text: string) => text.replace(/\d+ s ago/, "");
-  expect(steady(full.stdout)).toBe(steady(piped.stdout));
-  expect([short.code, full.code, piped.code]).toEqual([1, 1, 1]);
-});
+itUnless(NEEDS_LINUX)(
+  "is short on a terminal, and full with --full and in a pipe, with one exit code",
+  async () => {
+    hosts.change("w1", { service: null, port: [], health: null, status: null });
+    const [short, full, piped] = [await onTerminal(), await onTerminal("--full"), await status()];
+    expect(short.stdout).toMatch(
+      /^1 problem needs attention. 4 of 5 hosts are healthy, the commit is ccccccc, and v1 leads/,
+    );
+    expect(short.stdout).toContain("npx fleet up --stack prod --limit w1\n");
+    expect(piped.stdout).toMatch(
+      /^HOST +PROVIDER[^]*\ncommit +ccccccc on 5 hosts\nrepair +the last/,
+    );
+    const steady = (text: string) => text.replace(/\d+ s ago/, "");
+    expect(steady(full.stdout)).toBe(steady(piped.stdout));
+    expect([short.code, full.code, piped.code]).toEqual([1, 1, 1]);
+  },
+);
 
 it("has the commits, the rollout and the last pass in the JSON, and they change no exit code", async () => {
   hosts.change("v1", { source: { commit: OLD, dirty: false } });

@@ -14,6 +14,7 @@ import { read } from "../docs/pages";
 import { installPackage } from "../package/installed";
 import { describeUnless } from "../skip";
 import { LabFleet } from "./labFleet";
+import { preferLab } from "./preferLab";
 import { Reader } from "./reader";
 import { smallLab } from "./smallLab";
 
@@ -86,12 +87,14 @@ describeUnless(whyNoLab(machineFacts()))("a fleet that is in use", () => {
     installPackage(folder);
     const files = smallLab(folder, { hosts: HOSTS, voters: VOTERS });
     fleet = await LabFleet.up({ ...files, inUse: true });
+    preferLab(fleet.lab.id);
     // Only the test's own jobs run, so that it knows which hosts train.
     const knobs = "STOP_SECONDS=1 START_SECONDS=3 CLAIM_SECONDS=2 JOBS_SECONDS=9999";
     for (const host of HOSTS)
       await asRoot(host, `printf 'RINGRIFT_STANDIN_%s\\n' ${knobs} > .env.local`);
     await startOldFleet(fleet.lab, silent);
     reader = new Reader(fleet.lab, join(folder, "home"), folder);
+    reader.replacements["fleet up"] = "fleet up --skip-preview";
     cpSync(files.inventory, join(reader.project, "distributed_hosts.yaml"));
     installed = Object.fromEntries(
       await Promise.all(HOSTS.map(async (host) => [host, await oldState(host)] as const)),
@@ -110,8 +113,7 @@ describeUnless(whyNoLab(machineFacts()))("a fleet that is in use", () => {
     await follow(1);
     await follow();
     const text = said.replace(/\s+/g, " ");
-    expect(text).toContain("Voters: 2 of 3 are alive");
-    expect(text).toContain("ID from h5.internal to h5");
+    expect(text).toContain("from h5.internal to h5");
     expect(text).toContain("ubuntu cannot write the daemon's files, which root owns");
     expect(text).toContain("/etc/cron.d/team:2 starts or kills the daemon, but also runs tar");
   });
@@ -121,7 +123,7 @@ describeUnless(whyNoLab(machineFacts()))("a fleet that is in use", () => {
       "c2",
       `sed -i '1a import sys; assert "ringrift-p2p" not in sys.prefix' scripts/p2p/__init__.py`,
     );
-    const { code, stdout } = await reader.run("npx fleet up --skip-preview --limit c2");
+    const { code, stdout } = await reader.run("npx fleet up --limit c2");
     await asRoot("c2", "sed -i 2d scripts/p2p/__init__.py");
     expect([code, stdout.replace(/\s+/g, " ")]).toEqual([
       1,
@@ -133,6 +135,7 @@ describeUnless(whyNoLab(machineFacts()))("a fleet that is in use", () => {
   it("takes over one worker, which trains for the old leader", async () => {
     await follow();
     expect(said).toMatch(/^changed +1 c1$/m);
+    expect(said).toContain("Voters: 2 of 3 are alive");
     await expectModel();
   });
 
@@ -160,10 +163,10 @@ describeUnless(whyNoLab(machineFacts()))("a fleet that is in use", () => {
   it("goes back for one host, and then for all", async () => {
     const [, setting = "", up = ""] =
       /back: `(.*?)`, and then `(.*?)`/.exec(said.replace(/\s+/g, " ")) ?? [];
-    await reader.paste(setting, `${up} --skip-preview --limit h5`);
+    await reader.paste(setting, `${up} --limit h5`);
     expect(await oldState("h5")).toBe(installed.h5);
     expect(await oldState("h4")).not.toBe(installed.h4);
-    await reader.paste(`${up} --skip-preview`);
+    await reader.paste(up);
     for (const host of HOSTS) expect(await oldState(host)).toBe(installed[host]);
     await expectModel();
   });

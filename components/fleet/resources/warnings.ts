@@ -8,7 +8,7 @@ import { isYielded } from "../../host/compare";
 import { diskWarnings } from "../../host/notes/disk";
 import { type Competitor, type Facts } from "../../host/facts";
 import { jobWarnings } from "../../host/notes/jobs";
-import { formerId, oldDaemonNote } from "../../host/oldDaemon";
+import { oldDaemonNote } from "../../host/oldDaemon";
 import { type ActivatePresent, type ActivateSpec, type PrepareSpec } from "../../host/spec";
 import { volumeWarnings } from "../../host/notes/volume";
 import { proxyNotes } from "../../host/notes/proxy";
@@ -43,13 +43,16 @@ export function warningsOf(
 export function notesOf(specs: HostSpecs, facts: Facts | undefined): string[] {
   if (!facts) return [];
   const { service, competitors } = facts;
+  const isTakenOver = specs.activate.state === "present" && specs.activate.takeover;
   return [
     ...(service !== null && service.boot === null && service.state !== "absent"
       ? ["not started at boot: there is no start script, or it is no shell script"]
       : []),
     ...foreignFileNotes(specs, facts),
     ...oldDaemonNotes(specs, facts),
-    ...competitors.map(({ kind, id }) => `competes for the daemon: ${kind} ${id}`),
+    ...(isTakenOver ? [] : competitors).map(
+      ({ kind, id }) => `competes for the daemon: ${kind} ${id}`,
+    ),
     ...competitors.flatMap(dependentsNote),
     ...ownLoopNotes(specs, facts),
     ...firewallNotes(specs, facts),
@@ -67,22 +70,10 @@ function dependentsNote({ id, dependents = [] }: Competitor): string[] {
   return [`units that depend on ${id} keep running after a takeover: ${dependents.join(", ")}`];
 }
 
-/** Describes a daemon that something else manages, and the managers that a takeover leaves alone. */
-function oldDaemonNotes({ activate }: HostSpecs, facts: Facts): string[] {
-  if (activate.state !== "present") return [];
-  const { oldDaemon, keptManagers = [] } = facts;
-  const id = formerId(activate.node, facts);
-  return [
-    // With a takeover, the drift shows these changes.
-    ...(oldDaemon && !activate.takeover ? [oldDaemonNote(activate, oldDaemon)] : []),
-    ...(id === undefined
-      ? []
-      : [`a takeover changes the daemon's ID from ${id} to ${activate.node}`]),
-    ...keptManagers.map(
-      ({ file, why }) =>
-        `${file} starts or kills the daemon, but ${why}, so a takeover leaves it alone; take the daemon out of it`,
-    ),
-  ];
+/** Describes a daemon that something else manages. A takeover gets no note, because the drift shows its changes. */
+function oldDaemonNotes({ activate }: HostSpecs, { oldDaemon }: Facts): string[] {
+  if (oldDaemon === null || activate.state !== "present" || activate.takeover) return [];
+  return [oldDaemonNote(activate, oldDaemon)];
 }
 
 function ownLoopNotes({ activate }: HostSpecs, facts: Facts): string[] {

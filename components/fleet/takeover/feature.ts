@@ -2,19 +2,17 @@
 
 import * as pulumi from "@pulumi/pulumi";
 import { selfManagedVoters } from "../../../hosts/plan/selfManaged";
-import { leads } from "../leader/leadership";
 import { withForcedRestart } from "../leader/resources/queueRestart";
 import { matchesLimit } from "../limit";
-import { hasDaemon, isWitnessed } from "../quorum";
-import { hostList } from "../report/hostList";
+import { isWitnessed } from "../quorum";
 import { type Feature, type Notice, type RunEnd, type RunStart } from "../resources/feature";
 import { isActivated, postponeTask, restarts, type Task } from "../resources/task";
 import { isUnattended } from "../unattended";
 import { findCutOff } from "./cutOff";
 import { nextStep } from "./nextStep";
-import { ALLOW_CUT_OFF, awaitsTakeover, isSet } from "./succession";
+import { deployerNotices, keptManagerNotices, newIdNotices } from "./notices";
+import { ALLOW_CUT_OFF, isSet } from "./succession";
 
-const SHOWN_HOSTS = 12;
 /** This output is true while the leader's daemon may have read the hosts' logins. It keeps them until it restarts. */
 const HAS_LOGINS = "leaderHasLogins";
 
@@ -47,7 +45,11 @@ export const takeoverFeature: Feature = (start) => {
       if (endsStage && hasLeaderRestarted(start, end)) hasLogins = false;
       const stack = stackName();
       const step = nextStep(start, end, stack);
-      notices.push(...deployerNotices(end, hasLogins));
+      notices.push(
+        ...deployerNotices(end, hasLogins),
+        ...newIdNotices(end),
+        ...keptManagerNotices(end),
+      );
       if (step) notices.push({ light: "green", reason: step.text, command: step.command });
       else if (endsStage && !hasLogins && config.takeover && config.state === "present")
         notices.push({ light: "green", reason: complete(stack) });
@@ -94,19 +96,4 @@ function hasLeaderRestarted({ plan, part }: RunStart, { results, members }: RunE
   return (
     members?.get(leader)?.isCurrent ?? (!part.hosts.has(leader) || isActivated(results.get(leader)))
   );
-}
-
-/** Names the daemons that the leader's deployer kills. An old leader has the team's own inventory, and so the logins. */
-function deployerNotices({ tasks, results }: RunEnd, hasLogins: boolean): Notice[] {
-  const all = [...tasks.values()];
-  const isOldLeader = ({ name, facts }: Task) =>
-    awaitsTakeover(facts) && leads(name, facts) && !isActivated(results.get(name));
-  const victims = all.filter(({ facts }) => hasDaemon(facts) && facts?.health?.healthy === false);
-  if (victims.length === 0 || !(hasLogins || all.some(isOldLeader))) return [];
-  const names = hostList(
-    victims.map(({ name }) => name),
-    SHOWN_HOSTS,
-  );
-  const reason = `while the leader has the whole inventory, it kills the daemons of ${names} every five minutes, because they call themselves unhealthy; a disk that is 70 % full is enough`;
-  return [{ light: "yellow", reason }];
 }

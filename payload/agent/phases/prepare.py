@@ -10,7 +10,7 @@ from agent.release import built_on, upkeep
 from agent.services import linger, service_own, services, support
 from agent.source import doubled, next_source, source
 from agent.system import contents, files, host_keys, logins, machine, needrestart, tools
-from agent.takeover import competitors, succession
+from agent.takeover import succession
 from forwarder.transfers import data_marks
 
 
@@ -103,8 +103,6 @@ def converge(run: Run, spec: dict) -> None:
     # Last, because its dead-man timer starts here and the controller connects again right after.
     firewall.converge(run, spec["firewall"], *here, mirror)
     run.step("old tools", tools.prune, {tool["name"]: tool["version"] for tool in spec["tools"]}, before)
-    for one in competitors.find():
-        run.note("competes: %(kind)s %(id)s (%(detail)s)" % one)
 
 
 def venv_works(python: dict) -> bool:
