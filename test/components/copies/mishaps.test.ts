@@ -144,8 +144,10 @@ class Fleet {
   async copyByHand(): Promise<void> {
     const to = this.pick(this.followers());
     const folders = [this.leader, to].map((name) => this.node(name).path("data/"));
+    await end(this.copiers.get(to)!);
     // The code 24 is for files that vanish meanwhile.
     expect([0, 24]).toContain(spawnSync("rsync", ["-a", ...folders]).status);
+    this.copiers.set(to, this.node(to).start());
     this.rate();
     await this.moveTo(to);
   }
@@ -322,7 +324,9 @@ it.each(isSoak ? [1, 2, 3, 4, 5] : [1])("loses nothing with seed %i", async (see
     .flat()
     .map((step) => ({ step, place: random() }))
     .sort((one, other) => one.place - other.place)
-    .map(({ step }) => step);
+    .map(({ step }) => step)
+    // Other mishaps include these two.
+    .filter((step) => isSoak || (step !== "write" && step !== "move"));
   await fleet.begin();
   await fleet.check();
   for (const [index, step] of steps.entries())
