@@ -34,6 +34,19 @@ function stepLines(step: StepEvent, depth: number): string[] {
   ];
 }
 
+/** Compares the inputs. Those that the option `hideDiffs` has are only named. */
+function changedLines({ old, next }: Pick<StepEvent, "old" | "next">, indent: number): string[] {
+  const hidden = (next?.hideDiff ?? []).map(String);
+  const shown = (state: StepEvent["old"]) =>
+    Object.fromEntries(
+      Object.entries(state?.inputs ?? {}).filter(([key]) => !hidden.includes(key)),
+    );
+  return [
+    ...hidden.map((key) => `${" ".repeat(indent)}~ ${key} (hidden)`),
+    ...diffLines(shown(old), shown(next), indent),
+  ];
+}
+
 function propertyLines({ op, old, next }: StepEvent, indent: number): string[] {
   switch (op) {
     case "create":
@@ -44,7 +57,7 @@ function propertyLines({ op, old, next }: StepEvent, indent: number): string[] {
     case "update":
     case "replace":
     case "create-replacement":
-      return diffLines(old?.inputs ?? {}, next?.inputs ?? {}, indent);
+      return changedLines({ old, next }, indent);
     case "delete":
       return valueLines(old?.inputs ?? {}, "-", indent);
     case "discard":

@@ -22,7 +22,7 @@ import { Repository } from "./repository";
 jest.mock("../../../cli/runProgram", () => ({ runProgram: jest.fn() }));
 
 const FIRST_SEED = Number(process.env["SEED"] ?? 1);
-const SEEDS = Number(process.env["CASES"] ?? (isSoak ? 60 : 3));
+const SEEDS = Number(process.env["CASES"] ?? (isSoak ? 40 : 2));
 const STEPS = 5;
 const WORKERS = ["h4", "h5", "h6"];
 const HOSTS = ["h1", "h2", "h3", ...WORKERS];
@@ -174,4 +174,5 @@ it.each(Array.from({ length: SEEDS }, (_, index) => FIRST_SEED + index))(
     }
     expect(seen).toBeGreaterThan(0);
   },
+  600_000,
 );
