@@ -16,7 +16,7 @@ export const servicesFeature: Feature = ({ config, plan, part }): Promise<Featur
     part: (host) =>
       plan.hosts.has(host.name) ? servicesPart(services, host, config.failover?.fence) : undefined,
     publish: (seen) => {
-      notes = unenforcedNotes(services, part, seen);
+      notes = unenforcedNotes(services, part, seen, config.firewall !== null);
       return Promise.resolve();
     },
     register: (given) => {

@@ -11,6 +11,7 @@ export function unenforcedNotes(
   services: Services,
   plan: FleetPlan,
   seen: ReadonlyMap<string, Pick<Facts, "upkeep" | "firewall"> | undefined>,
+  hasFirewall = true,
 ): string[] {
   const limitsMemory = ({ name, selfManaged, supervisor }: DeployHostPlan): boolean =>
     selfManaged
@@ -18,7 +19,6 @@ export function unenforcedNotes(
       : (seen.get(name)?.upkeep?.enforces.includes("memory") ?? true);
   const filters = ({ name, supervisor }: DeployHostPlan): boolean =>
     supervisor !== "launchd" && seen.get(name)?.firewall?.able !== false;
-  const hasRules = ({ name }: DeployHostPlan): boolean => seen.get(name)?.firewall !== null;
   return Object.entries(services).flatMap(([name, service]) => {
     const note = (isEnforced: (host: DeployHostPlan) => boolean, text: string): string[] => {
       const names = hostsOf(service, plan).flatMap((host) => (isEnforced(host) ? [] : [host.name]));
@@ -34,10 +34,9 @@ export function unenforcedNotes(
           )),
       ...(service.ports.length === 0
         ? []
-        : [
-            ...note(filters, `${open}: no firewall of ours can run there`),
-            ...note(hasRules, `${open}: no firewall of ours is set up there`),
-          ]),
+        : hasFirewall
+          ? note(filters, `${open}: no firewall of ours can run there`)
+          : note(() => false, `${open}: p2p:firewall is off`)),
     ];
   });
 }

@@ -170,8 +170,8 @@ describe("warnings", () => {
       expect.stringMatching(/^vast-1: p2p:services.a.memory is not enforced/),
       expect.stringMatching(/^vast-1: p2p:services.a.ports stay open \(81\)/),
     ]);
-    expect(
-      unenforcedNotes(services, PLAN, new Map([["vast-1", { firewall: null } as never]])),
-    ).toEqual(["vast-1: p2p:services.a.ports stay open (81): no firewall of ours is set up there"]);
+    expect(unenforcedNotes(services, PLAN, new Map(), false)).toEqual([
+      expect.stringContaining("p2p:services.a.ports stay open (81): p2p:firewall is off"),
+    ]);
   });
 });
