@@ -17,7 +17,7 @@ from copies.copy_staging import locked
 from copies.standby_retention import KeptFile
 from copies.standby_store import Store, files_in, hash_of, remove, replace_with_link, sync
 from forwarder.transfers import data_marks
-from forwarder.transfers.transfer_listing import Patterns
+from forwarder.transfers.transfer_listing import COMPANIONS, Patterns
 
 DELETED, PREVIOUS, INDEX = "deleted", "previous", "deleted.json"
 
@@ -94,7 +94,9 @@ class Trash:
 
     def discard(self, files: list[KeptFile], why: str) -> None:
         for file in self._places(files):
-            remove(file)
+            # Somebody who has looked at a database has left its log.
+            for ending in (*COMPANIONS, ""):
+                remove(file + ending)
             with contextlib.suppress(OSError):
                 os.removedirs(os.path.dirname(file))
         for one in files:
