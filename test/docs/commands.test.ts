@@ -114,6 +114,8 @@ const RUN_BY: Readonly<Record<string, { readonly test?: string; readonly why?: s
   pulumi: { test: "test/e2e/documentedPulumi.test.ts" },
   "npm ci": { why: "test/test.sh runs it before the tests" },
   "npm install": { why: "test/package installs the same package, with linked dependencies" },
+  "npm ls": { why: "only reads the project of a user" },
+  "npm start": { why: "test/simulation/tour.test.ts runs it as an ordinary user" },
   "npm pack": { why: "test/package packs and installs the package" },
   "npm run lab": { why: "is fleet lab up, which test/e2e/installed.test.ts runs" },
   "npm run compat:record": { why: "changes the checkout; test/compat runs what it has recorded" },

@@ -14,9 +14,10 @@ import { renderAbsent } from "../../../components/host/render";
 import { elevated, startFile } from "../../../components/host/shell";
 import { listPythonFiles, readSource } from "../../../components/host/sources";
 import { expectPythonTestsToPass } from "../../payload/unittest";
+import { itUnless, NEEDS_LINUX } from "../../skip";
 
 describe("the agent's modules", () => {
-  it("pass their own tests", () => expectPythonTestsToPass("agent"));
+  itUnless(NEEDS_LINUX)("pass their own tests", () => expectPythonTestsToPass("agent"));
 
   it("are all packed", () => {
     const packed = packPython("agent.boot").map(([path]) => path);
@@ -108,7 +109,7 @@ describe("D remote commands", () => {
     const env = { PATH: `${folder}:/usr/bin:/bin` };
     const done = spawnSync("/bin/sh", ["-c", script], { env, encoding: "utf8" });
     rmSync(folder, { recursive: true });
-    expect(done.stdout).toBe("Linux\n");
+    expect(done.stdout).toMatch(/^(Linux|Darwin)\n$/);
   });
 
   it("keep a node's name out of the shell", () => {

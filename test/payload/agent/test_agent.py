@@ -261,6 +261,7 @@ class Releases(unittest.TestCase):
         self.assertEqual(release.store(self.digest, self.content), ("edited", self.digest))
         self.assertTrue(release.intact(self.digest))
 
+    @private.needs_root
     def test_without_execute_permission_count_as_edited(self):
         self.addCleanup(files.remove_tree, "%s/%s" % (private.paths.RELEASES, self.digest))
         release.store(self.digest, self.content)
