@@ -1,6 +1,7 @@
 /** `fleet preview` and `fleet up` run Pulumi's commands, and print the recap last. */
 
 import { Command, Option } from "commander";
+import { SAVE_ONCE_HOSTS } from "../components/fleet/report/stateSaves";
 import { notes } from "./helpText";
 import { applyLimit, limitOption, type LimitOptions } from "./limitOption";
 
@@ -12,8 +13,7 @@ const COMMANDS = {
 const STEPS =
   "Raises Pulumi's parallelism, unless --parallel or PULUMI_PARALLEL is given. With p2p:commandRunner: plugin it continues on errors.";
 
-const MANY =
-  "For 100 hosts or more, the state is saved once, at the end, unless the program has resources of your own: see docs/reference/scale.md#size-of-the-state.";
+const MANY = `For ${SAVE_ONCE_HOSTS} hosts or more, the state is saved once, at the end, unless the program has resources of your own: see docs/reference/scale.md#size-of-the-state.`;
 
 export function convergeCommand(name: keyof typeof COMMANDS): Command {
   return (

@@ -1,6 +1,7 @@
 import { type Command } from "commander";
 import { type Lab } from "../../lab/fleet/lab";
 import { LabError } from "../../lab/fleet/labError";
+import { DISK_SIZE } from "../../lab/fleet/options";
 import { type Round } from "../../lab/fleet/round";
 import { applyLimit, limitOption, type LimitOptions } from "../limitOption";
 import { guarded, labSubcommand } from "./action";
@@ -21,7 +22,10 @@ export function upCommand(): Command {
     .option("--requirements <file>", "further Python packages to download and install on the hosts")
     .option("--paths", "use path forwarders and relays (default: only without --inventory)")
     .option("--no-paths", "let the daemons dial each other directly")
-    .option("--disk <MiB>", "size of each host's disk (default: 768, or enough for your packages)")
+    .option(
+      "--disk <MiB>",
+      `size of each host's disk (default: ${DISK_SIZE}, or enough for your packages)`,
+    )
     .option("--with <services>", "stand-ins beside the hosts: tailnet, cloudflare, or both")
     .option(
       "--engine <engine>",

@@ -3,6 +3,7 @@
 import { Command } from "commander";
 import { notes } from "../helpText";
 import { stackForPulumi } from "../stack/choice";
+import { MIN_AGE } from "./orphan";
 import { type OrphansOptions } from "./run";
 
 export function orphansCommand(): Command {
@@ -17,7 +18,7 @@ export function orphansCommand(): Command {
     .addHelpText(
       "after",
       notes(
-        "What is the stack's is recognized by marks that only its secret can make, and by its state. Anything else is at most listed, never removed. Nor is anything younger than an hour, because a run may be creating it.",
+        `What is the stack's is recognized by marks that only its secret can make, and by its state. Anything else is at most listed, never removed. Nor is anything younger than ${MIN_AGE.text}, because a run may be creating it.`,
         "The stack's settings and state are read with Pulumi, so it needs the passphrase that fleet up needs.",
         "Exit codes: 0 there is none (any more), 1 there are some, or a service could not be checked, 2 wrong usage.",
       ),

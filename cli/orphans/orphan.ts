@@ -15,13 +15,14 @@ export interface Orphan {
   readonly isOurs: boolean;
 }
 
-const HOUR_MS = 3_600_000;
+/** The age from which an object can be an orphan, and how the help says it. */
+export const MIN_AGE = { milliseconds: 3_600_000, text: "an hour" } as const;
 
 /**
- * Returns whether an object is over an hour old. A newer one may belong to a run that has not saved it in its state
+ * Returns whether an object is older than MIN_AGE. A newer one may belong to a run that has not saved it in its state
  * yet.
  */
 export function isOld(since: string | null | undefined, now: Date): boolean {
   const time = Date.parse(since ?? "");
-  return Number.isNaN(time) || now.getTime() - time > HOUR_MS;
+  return Number.isNaN(time) || now.getTime() - time > MIN_AGE.milliseconds;
 }

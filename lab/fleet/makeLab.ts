@@ -3,7 +3,7 @@ import { readFileSync, writeFileSync } from "node:fs";
 import { join } from "node:path";
 import { decodeInventory } from "../../hosts/encoding";
 import { whyUnreadable } from "../../hosts/unreadable";
-import { DISK_SIZE, type LabHandle } from "../hosts/boot";
+import { type LabHandle } from "../hosts/boot";
 import { readMachines } from "../hosts/machine";
 import { bootAll } from "./bootAll";
 import { fillCache } from "./cache";
@@ -15,7 +15,7 @@ import { defaultLabId, LabDirectory, type LabRecord, listLabs } from "./labDirec
 import { LabError } from "./labError";
 import { writeLabFiles } from "./labFiles";
 import { prepareMachine } from "./machineCheck";
-import { type LabOptions } from "./options";
+import { DISK_SIZE, type LabOptions } from "./options";
 import { startPackageIndex } from "./packageIndex";
 import { type Progress, silent } from "./progress";
 import { projectRoot } from "../../cli/projectRoot";

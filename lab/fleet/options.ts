@@ -2,6 +2,9 @@ import { type Progress } from "./progress";
 import { type SharedPython } from "./sharedPython";
 import { type LabService } from "./services";
 
+/** Default size of a host's disk in MiB. */
+export const DISK_SIZE = 768;
+
 export interface LabOptions {
   /** 1 to 8 letters and digits. @default one per checkout of the project */
   readonly id?: string;
@@ -25,7 +28,7 @@ export interface LabOptions {
   readonly inUse?: boolean;
   /** Further settings of the stack, by their keys. @default none */
   readonly settings?: Readonly<Record<string, unknown>>;
-  /** Size of each host's disk in MiB; the used part takes memory. @default 768, more with a checkout or requirements */
+  /** Size of each host's disk in MiB; the used part takes memory. @default DISK_SIZE, more with a checkout or requirements */
   readonly diskSize?: number;
   /** Services besides the hosts. @default none */
   readonly with?: readonly LabService[];

@@ -27,9 +27,6 @@ import { ownerEnvironment, ownerFiles } from "./owner";
 /** Time limit in milliseconds that only a hang reaches, even if several labs share the machine. */
 const BUSY = 180_000;
 
-/** Default size of a host's disk in MiB. */
-export const DISK_SIZE = 768;
-
 /** A lab whose namespaces exist, as far as the code for hosts needs it. */
 export interface LabHandle {
   readonly directory: LabDirectory;

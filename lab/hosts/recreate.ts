@@ -2,8 +2,9 @@ import { readFileSync } from "node:fs";
 import { utils } from "ssh2";
 import { enterLab } from "../fleet/enter";
 import { makeKeyPair } from "../fleet/keys";
+import { DISK_SIZE } from "../fleet/options";
 import { runChecked } from "../fleet/run";
-import { DISK_SIZE, installHosts, type LabHandle, startHost, stopHost } from "./boot";
+import { installHosts, type LabHandle, startHost, stopHost } from "./boot";
 import { hostPaths } from "./container";
 import { type Machine } from "./machine";
 

@@ -6,6 +6,8 @@ import * as z from "zod";
 import { type FleetPolicy, parseShare, type Policy, type Share } from "../report/policy";
 import { mapping } from "./kinds";
 
+export const DEFAULT_POLICY: Policy = { maxUnreachable: "34%", maxFailed: 0 };
+
 const share = z
   .unknown()
   .transform((value, context): Share => {
@@ -19,11 +21,11 @@ const share = z
 const role = {
   maxUnreachable: share.optional().meta({
     description: "Hosts that cannot be reached: a count, or a share such as `25%`.",
-    unset: "`34%`",
+    unset: `\`${DEFAULT_POLICY.maxUnreachable}\``,
   }),
   maxFailed: share.optional().meta({
     description: "Hosts that failed: a count or a share.",
-    unset: "`0`",
+    unset: `\`${DEFAULT_POLICY.maxFailed}\``,
   }),
 };
 
@@ -36,8 +38,8 @@ export const policy = mapping({
 })
   .transform(({ workers, voters, ...all }): FleetPolicy => {
     const of = (bounds: Partial<Policy>): Policy => ({
-      maxUnreachable: bounds.maxUnreachable ?? all.maxUnreachable ?? "34%",
-      maxFailed: bounds.maxFailed ?? all.maxFailed ?? 0,
+      maxUnreachable: bounds.maxUnreachable ?? all.maxUnreachable ?? DEFAULT_POLICY.maxUnreachable,
+      maxFailed: bounds.maxFailed ?? all.maxFailed ?? DEFAULT_POLICY.maxFailed,
     });
     return { workers: of(workers), voters: of(voters) };
   })

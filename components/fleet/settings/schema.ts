@@ -11,7 +11,7 @@ import { MAX_PROBE_MS } from "../../ssh/limits";
 import { FEATURE_SETTINGS } from "./features";
 import { firewall } from "./firewall";
 import { choice, count, flag, isEmpty, mapping, onOff, optional, patterns, text } from "./kinds";
-import { policy } from "./policy";
+import { DEFAULT_POLICY, policy } from "./policy";
 import { rollout } from "./rollout";
 
 const url = (expected: string, protocols = /./) =>
@@ -83,7 +83,7 @@ export const SETTINGS = z.object({
   }),
   policy: policy.meta({
     description: "How many hosts may be unreachable or failed before the run fails.",
-    unset: "`34%`, `0`",
+    unset: `\`${DEFAULT_POLICY.maxUnreachable}\`, \`${DEFAULT_POLICY.maxFailed}\``,
   }),
   healthSeconds: count(120, 800).meta({
     description: "A release that is not healthy by then is rolled back to the previous one.",

@@ -5,6 +5,7 @@ import { LabError } from "../../fleet/labError";
 import { rootFromOutside } from "../boot";
 import { homeOf, type Machine } from "../machine";
 import { type Fault, onHost, PORT_OWNER } from "./fault";
+import { WRONG_USER_SECONDS } from "./summaries";
 
 // sshd rereads its configuration on SIGHUP and keeps open sessions.
 const RELOAD_SSHD = `${PORT_OWNER}kill -HUP "$(owner 22)"\n`;
@@ -67,7 +68,7 @@ export const sudoPassword = loginFault({
 export const wrongUser = loginFault({
   path: keysOf,
   edit: forced(
-    `echo 'Please login as the user "ubuntu" rather than the user "root".';echo;sleep 10;exit 142`,
+    `echo 'Please login as the user "ubuntu" rather than the user "root".';echo;sleep ${WRONG_USER_SECONDS};exit 142`,
   ),
   cutsOff: true,
 });

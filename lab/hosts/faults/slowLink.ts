@@ -5,10 +5,7 @@ import { runChecked } from "../../fleet/run";
 import { type LabHandle, linkOf } from "../boot";
 import { type Machine } from "../machine";
 import { type Fault } from "./fault";
-
-/** Delay of every frame in milliseconds, in each direction. */
-const DELAY = 150;
-const RATE = "2mbit";
+import { SLOW_LINK } from "./summaries";
 
 interface Names {
   /** The bridge's end of the host's link. */
@@ -40,8 +37,8 @@ ip link set "$link" nomaster
 ip link set "$far" master br0
 ip link set "$near" up
 ip link set "$far" up
-tc qdisc add dev "$link" root tbf rate ${RATE} burst 32kb latency 2s
-setsid -f /usr/bin/python3 "$relay" "$link" "$near" ${DELAY} "$pid" > /dev/null 2>&1 < /dev/null
+tc qdisc add dev "$link" root tbf rate ${SLOW_LINK.megabits}mbit burst 32kb latency 2s
+setsid -f /usr/bin/python3 "$relay" "$link" "$near" ${SLOW_LINK.delayMs} "$pid" > /dev/null 2>&1 < /dev/null
 for _ in $(seq 3000); do [ -s "$pid" ] && exit 0; sleep 0.02; done
 echo "the relay did not start" >&2
 exit 1

@@ -1,3 +1,9 @@
+/** A slow link delays every frame in each direction, and limits the rate towards the host. */
+export const SLOW_LINK = { delayMs: 150, megabits: 2 } as const;
+
+/** How long a login as the wrong user waits before it ends. */
+export const WRONG_USER_SECONDS = 10;
+
 /** All faults of lab hosts, with a line for the help. */
 export const FAULT_SUMMARIES = {
   "daemon-killed": "kill -9 the owner of the daemon's port, once",
@@ -9,10 +15,10 @@ export const FAULT_SUMMARIES = {
   off: "switch the host off without warning",
   "stalled-sshd": "stop sshd: connections are accepted and get no banner",
   "disk-full": "fill the host's disk",
-  "slow-link": "delay every frame by 150 ms each way, and let 2 Mbit/s towards the host through",
+  "slow-link": `delay every frame by ${SLOW_LINK.delayMs} ms each way, and let ${SLOW_LINK.megabits} Mbit/s towards the host through`,
   "index-down": "the package index and the Debian mirror are gone for this host",
   "sudo-password": "sudo asks the login user for a password",
-  "wrong-user": "the login says which other user to log in as, and ends after 10 s",
+  "wrong-user": `the login says which other user to log in as, and ends after ${WRONG_USER_SECONDS} s`,
   "login-waits": "the login prints a question, and waits for an answer",
   "login-talks": "a login script prints JSON, and ends in the middle of a line",
   "one-session": "sshd takes one command at a time (MaxSessions 1)",
