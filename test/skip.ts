@@ -3,7 +3,7 @@
 type Reason = string | null | false;
 
 export const NEEDS_LINUX: Reason = process.platform !== "linux" && "needs Linux";
-/** Forwarders on loopback have addresses other than 127.0.0.1, which macOS lacks. */
+/** Forwarders and SSH servers on loopback have addresses other than 127.0.0.1, which macOS lacks. */
 export const NEEDS_LOOPBACK_RANGE = NEEDS_LINUX;
 export const NEEDS_ROOT: Reason = process.getuid?.() !== 0 && "needs root";
 

@@ -16,6 +16,9 @@ import {
   type TestServer,
 } from "../components/ssh/sshServer";
 import { root } from "./run";
+import { itUnless, NEEDS_LOOPBACK_RANGE } from "../skip";
+
+const it = itUnless(NEEDS_LOOPBACK_RANGE);
 
 describe("commands on hosts", () => {
   const folder = mkdtempSync(join(tmpdir(), "fleet-remote-"));

@@ -22,6 +22,7 @@ import {
   startServer,
   type TestServer,
 } from "../components/ssh/sshServer";
+import { describeUnless, NEEDS_LOOPBACK_RANGE } from "../skip";
 
 const KEY = "ssh-ed25519 AAAAC3NzaC1lZDI1NTE5AAAAIAABAgMEBQYHCAkKCwwNDg8QERITFBUWFxgZGhscHR4f";
 const OTHER = "ssh-ed25519 AAAAC3NzaC1lZDI1NTE5AAAAIP/+/fz7+vn49/b19PPy8fDv7u3s6+rp6Ofm5eTj4uHg";
@@ -208,7 +209,7 @@ describe("chooseHosts", () => {
   });
 });
 
-describe("fleet trust", () => {
+describeUnless(NEEDS_LOOPBACK_RANGE)("fleet trust", () => {
   const directory = mkdtempSync(join(tmpdir(), "fleet-trust-"));
   const file = join(directory, "hosts.yaml");
   const operator = makeKeys();

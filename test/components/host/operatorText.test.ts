@@ -7,6 +7,7 @@ import { readSource } from "../../../components/host/sources";
 import { eventually } from "../../eventually";
 import { soakIt } from "../../e2e/soak";
 import { fromCondaForge } from "../../payload/otherPrograms";
+import { describeUnless, NEEDS_LINUX } from "../../skip";
 
 const sh = (command: string, input = "") =>
   spawnSync("sh", ["-c", command], { input, encoding: "utf8" });
@@ -15,7 +16,7 @@ const sh = (command: string, input = "") =>
 const isRunning = (pid: string): boolean =>
   existsSync(`/proc/${pid}`) && readFileSync(`/proc/${pid}/cmdline`, "utf8") !== "";
 
-describe("boundToLogin", () => {
+describeUnless(NEEDS_LINUX)("boundToLogin", () => {
   const folder = mkdtempSync(join(tmpdir(), "bound-"));
   const pidFile = join(folder, "pid");
   let login: ChildProcess | undefined;
@@ -54,7 +55,7 @@ describe("logsText", () => {
   });
 });
 
-describe("new SSH host keys", () => {
+describeUnless(NEEDS_LINUX)("new SSH host keys", () => {
   const script = readSource("components/host/templates/renew-host-keys.sh");
   const make = (type: string, name = type) =>
     `ssh-keygen -q -N "" -t ${type} -f ssh_host_${name}_key\n`;

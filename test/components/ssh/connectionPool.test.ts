@@ -17,6 +17,9 @@ import {
   startRaw,
   startServer,
 } from "./sshServer";
+import { itUnless, NEEDS_LOOPBACK_RANGE } from "../../skip";
+
+const it = itUnless(NEEDS_LOOPBACK_RANGE);
 
 const directory = mkdtempSync(join(tmpdir(), "logins-"));
 const keyPath = join(directory, "id_operator");

@@ -6,6 +6,9 @@ import { readKeyFile } from "../../../components/ssh/keyFile";
 import { runOnHost } from "../../../components/ssh/runOnHost";
 import { type RealAgent, startRealAgent } from "./realAgent";
 import { answer, connectionTo, type Keys, makeKeys, pinOf, startServer } from "./sshServer";
+import { itUnless, NEEDS_LOOPBACK_RANGE } from "../../skip";
+
+const it = itUnless(NEEDS_LOOPBACK_RANGE);
 
 const home = mkdtempSync(join(tmpdir(), "keys-"));
 const hostKeys = makeKeys();

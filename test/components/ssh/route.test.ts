@@ -17,6 +17,9 @@ import {
   startRaw,
   startServer,
 } from "./sshServer";
+import { itUnless, NEEDS_LOOPBACK_RANGE } from "../../skip";
+
+const it = itUnless(NEEDS_LOOPBACK_RANGE);
 
 /** Deadline for stalling hosts: longer than the preceding logins on a busy machine. */
 const SHORT = 4_500;

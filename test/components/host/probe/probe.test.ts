@@ -19,6 +19,9 @@ import {
   startRaw,
   startServer,
 } from "../../ssh/sshServer";
+import { itUnless, NEEDS_LOOPBACK_RANGE } from "../../../skip";
+
+const it = itUnless(NEEDS_LOOPBACK_RANGE);
 
 const directory = mkdtempSync(join(tmpdir(), "probe-"));
 const operator = makeKeys();
