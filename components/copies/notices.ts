@@ -15,7 +15,8 @@ import {
   standbyCopyOf,
 } from "./standbyCopy";
 
-type Settings = Pick<FleetSettings, "copies" | "transfers" | "paths" | "inventoryCopy">;
+type Settings = Pick<FleetSettings, "copies" | "transfers" | "paths" | "inventoryCopy"> &
+  Partial<Pick<FleetSettings, "takeover">>;
 
 const NO_RULES =
   "p2p:copies has no rules: workers keep their first model and training file, and a container's games stay there (docs/operate/transfers.md#copies); this is said once";
@@ -29,6 +30,8 @@ export function copiesNotices(
   const hosts = [...plan.hosts.values()].filter((host) => host.action === "deploy");
   if (Object.keys(settings.copies).length === 0)
     return carriesTransfers(settings) && !wasTold ? [NO_RULES] : [];
+  // The recap of a takeover says when it is time for the forwarders.
+  if (settings.takeover && settings.inventoryCopy === "whole") return [];
   if (!carriesTransfers(settings))
     return [`p2p:copies copies nothing without transfers: ${stepsToTransfers(settings)}`];
   if (plan.coordinator === null)

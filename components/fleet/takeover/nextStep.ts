@@ -4,6 +4,7 @@ import { shellWord } from "../../../hosts/finding";
 import { trainingOf } from "../../host/facts/jobs";
 import { hostList } from "../report/hostList";
 import { type NextStep } from "../report/report";
+import { failureOf } from "../resources/commandResult";
 import { type RunEnd, type RunStart } from "../resources/feature";
 import { isActivated, type Task } from "../resources/task";
 import { leads } from "../leader/leadership";
@@ -33,11 +34,15 @@ export function nextStep(start: RunStart, end: RunEnd, stack: string): NextStep 
       command: `${command} ${option}`,
     };
   }
+  const hasFailed = [...end.results.values()].some(
+    ({ prepare, activate }) => failureOf(prepare) ?? failureOf(activate),
+  );
+  const next = hasFailed ? "Mend what has failed. Then" : "Next,";
   const hasOurs = left.length < tasks.length || tasks.some(({ facts }) => facts?.release.good);
   const first = hasOurs ? undefined : firstWorker(old);
   if (first) {
     const command = `${up([first])} --limit ${shellWord(first.name)}`;
-    return { text: "Next, take over one worker:", command };
+    return { text: `${next} take over one worker:`, command };
   }
   if (old.length > 0) {
     const names = hostList(
@@ -45,7 +50,7 @@ export function nextStep(start: RunStart, end: RunEnd, stack: string): NextStep 
       SHOWN_HOSTS,
     );
     return {
-      text: `Next, take over ${names}. A host that trains is left for a later run:`,
+      text: `${next} take over ${names}. A host that trains is left for a later run:`,
       command: up(old),
     };
   }

@@ -2,6 +2,7 @@
 
 from __future__ import annotations
 
+import itertools
 import os
 import stat
 
@@ -14,9 +15,14 @@ if TYPE_CHECKING:
     from collections.abc import Iterator
     from typing import Any
 
-# The daemon writes below these folders of ai-service, and reads its settings from these files.
-WRITTEN = ("data", "logs", "models", "ai-service")
-READ = (".env", ".env.local")
+# The daemon makes many folders in ai-service, such as p2p_state. It only reads these.
+CODE = ("app", "archive", "config", "deploy", "docs", "scripts", "tests", "venv", "__pycache__")
+# The team links these, or single folders in them, to other volumes.
+LINKED = ("data", "logs", "models", "data/*")
+SETTINGS = (".env", ".env.local")
+# It also keeps databases, locks and logs under fixed names in the temporary folders.
+IN_TMP = "ringrift* training_heartbeat.json auto_export_*.log npz_export.log jsonl_aggregate.log"
+TEMPORARY = [*("/tmp/" + name for name in IN_TMP.split()), "/dev/shm/ringrift", "/dev/shm/games"]
 
 
 class Access:
@@ -35,7 +41,7 @@ class Access:
 
 def entries(top: str) -> Iterator[tuple[str, os.stat_result]]:
     """Yields a folder or file and everything below it, but no link."""
-    waiting = [os.path.realpath(top)]
+    waiting = [top]
     while waiting:
         path = waiting.pop()
         try:
@@ -54,14 +60,25 @@ def refused(folder: str, user: str, former: str) -> Iterator[tuple[str, os.stat_
     access = Access(user)
     if access.uid == 0:
         return
-    tops = [f"{folder}/{name}" for name in (*WRITTEN, *READ)]
-    # The team links single folders, such as data/games, to other volumes.
-    tops += [path for path in files.matching(folder + "/data/*") if os.path.islink(path)]
-    for top in tops:
-        wanted = os.R_OK if top.endswith(READ) else os.R_OK | os.W_OK
-        for path, info in entries(top):
+    folder = os.path.realpath(folder)
+    below = [path for path in files.matching(folder + "/*") if os.path.basename(path) not in CODE]
+    links = [
+        one for name in LINKED for one in files.matching(f"{folder}/{name}") if os.path.islink(one)
+    ]
+    tops = [*filter(os.path.isdir, below), *map(os.path.realpath, links)]
+    written = itertools.chain(itertools.islice(entries(folder), 1), *map(entries, tops))
+    read = (one for name in SETTINGS for one in entries(f"{folder}/{name}"))
+    for found, wanted in ((written, os.R_OK | os.W_OK), (read, os.R_OK)):
+        for path, info in found:
             if not access.allows(info, wanted) and is_owned_by(info, former):
                 yield path, info
+
+
+def temporary_files(owner: str) -> list[str]:
+    """Returns a daemon's temporary files. With fs.protected_regular, not even root opens them."""
+    tops = [path for pattern in TEMPORARY for path in files.matching(pattern)]
+    found = (one for top in tops for one in entries(top))
+    return [path for path, info in found if files.owner_name(info.st_uid) == owner]
 
 
 def is_owned_by(info: os.stat_result, former: str) -> bool:
@@ -79,7 +96,8 @@ def give(paths: list[str], user: str) -> tuple[str, str] | None:
 
 def give_data(folder: str, user: str, former: str) -> tuple[str, str] | None:
     """Gives the daemon's files to its next user. Call it while no daemon runs."""
-    return give([path for path, _ in refused(folder, user, former)], user)
+    paths = [path for path, _ in refused(folder, user, former)]
+    return give(paths + (temporary_files(former) if former != user else []), user)
 
 
 def moves(release: dict[str, Any], former: dict[str, Any]) -> bool:

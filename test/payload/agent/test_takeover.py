@@ -97,10 +97,14 @@ class Successors(InFolder):
 
     @needs_root
     def test_get_roots_files_but_not_what_a_link_among_them_points_to(self):
-        lock, outside = self.write("old/ai-service/data/run/daemon.lock"), self.write("outside")
+        lock, outside = self.write("old/ai-service/p2p_state/a.db"), self.write("outside")
         os.symlink(outside, lock + ".link")
         self.assertEqual(self.fact()["foreign"]["owner"], "root")
-        ownership.give_data(f"{self.top}/old/ai-service", "nobody", "root")
+        temporary = self.write("tmp/ringrift_coordination/queue.db")
+        os.symlink(outside, self.top / "tmp/ringrift_link")
+        with mock.patch.object(ownership, "TEMPORARY", [f"{self.top}/tmp/ringrift*"]):
+            ownership.give_data(f"{self.top}/old/ai-service", "nobody", "root")
+        self.assertEqual(Path(temporary).owner(), "nobody")
         self.assertIsNone(self.fact()["foreign"])
         self.assertEqual((Path(lock).owner(), Path(outside).owner()), ("nobody", "root"))
 

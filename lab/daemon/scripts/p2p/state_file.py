@@ -7,6 +7,12 @@ from pathlib import Path
 from scripts.p2p.members import Members
 
 
+def check_writable(path: Path) -> None:
+    """Raises PermissionError for another user's database, on which the real daemon fails to start."""
+    if path.exists():
+        path.open("r+b").close()
+
+
 def save_state(path: Path, members: Members) -> None:
     """Writes the peers on record."""
     path.parent.mkdir(parents=True, exist_ok=True)
