@@ -23,7 +23,7 @@ from agent.paths import CURRENT, SWITCH_JOURNAL, SWITCH_TRIAL
 from agent.release import daemon_env
 from agent.services import service_record
 from agent.system import atomic, mounts
-from forwarder.leader import fence, leader_start, tenure
+from forwarder.leader import fence, leader_start, start_hold, tenure
 from forwarder.transfers import fatal_words
 from services import family
 
@@ -90,6 +90,8 @@ def why_not_yet(program: dict[str, Any]) -> str | None:
     if is_fenced(program):
         return FENCED
     node, nodes_file, state = program["leader"]
+    if start_hold.seconds_left(state):
+        return "the services of the old leader may still run"
     if not tenure.has_standby(state):
         return None
     if leader_start.term_to_restore(node, nodes_file, state) or tenure.is_restoring(state):

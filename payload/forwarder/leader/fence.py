@@ -64,18 +64,18 @@ def lease_end(terms: Terms, contacts: dict[str, Contact]) -> float:
     return max(missed_since + terms.seconds, in_contact + min(CONTACT_SECONDS, terms.seconds))
 
 
-def seconds_left(state: str) -> float:
+def seconds_left(state: str, name: str = LEASE_FILE) -> float:
     """Negative once the lease has ended; infinite without a fence."""
     try:
-        return os.path.getmtime(os.path.join(state, LEASE_FILE)) - time.time()
+        return os.path.getmtime(os.path.join(state, name)) - time.time()
     except OSError:
         return math.inf
 
 
-def set_lease(state: str, seconds: float) -> None:
+def set_lease(state: str, seconds: float, name: str = LEASE_FILE) -> None:
     """Lets the lease end in so many seconds. After a jump of the clock, this corrects the file."""
-    path, end = os.path.join(state, LEASE_FILE), time.time() + seconds
-    if abs(seconds - seconds_left(state)) > 1:
+    path, end = os.path.join(state, name), time.time() + seconds
+    if abs(seconds - seconds_left(state, name)) > 1:
         with contextlib.suppress(OSError), open(path, "ab"):
             os.utime(path, (end, end))
 

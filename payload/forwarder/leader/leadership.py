@@ -5,6 +5,7 @@ from __future__ import annotations
 import contextlib
 import fcntl
 import json
+import math
 import os
 import random
 import signal
@@ -14,6 +15,7 @@ from typing import Protocol
 from forwarder.events import write_whole
 from forwarder.leader import fence, leader_record, tenure
 from forwarder.leader.leader_record import Assignment, Record
+from forwarder.leader.start_hold import StartHold
 
 # The daemon may work on for minutes after SIGTERM. p2p:stopSeconds does not prolong this time,
 # in which two daemons lead.
@@ -44,27 +46,44 @@ class Leadership:
         self._voter_heard_at = time.monotonic()
         # The last answer of each voter that knew of no successor.
         self._contacts: dict[str, fence.Contact] = {}
+        # The newest term of a successor, and when that node itself last said it had not started.
+        self._next_term = 0
+        self._unstarted_at = -math.inf
+        self._hold = StartHold(state) if state else None
         self._lease_end: float | None = None
         # The daemon that was told to stop, and when.
         self._stopping: tuple[int, float] | None = None
 
-    def for_ping(self) -> dict[str, object]:
-        """Returns what is added to the answer to a ping."""
+    def for_ping(self, asker: str | None = None) -> dict[str, object]:
+        """Returns what is added to the answer to a ping. `asker` is a peer that may be leading."""
         if self._record is None or not self._is_assigned:
             return {}
-        return {"leader": {**self._record.leader._asdict(), "confirmed": self._record.confirmed}}
+        leader, confirmed, _ = self._record
+        is_unstarted = leader.node == self._own_name and not confirmed
+        if is_unstarted and not (asker and self._hold and self._hold.promise(asker)):
+            return {"leader": leader._asdict()}
+        return {"leader": {**leader._asdict(), "confirmed": confirmed}}
 
-    def hear(self, peer: str, body: bytes, is_watched: bool) -> None:
-        """Takes a peer's answer to a ping. Workers are believed only while no voter answers."""
+    def hear(self, peer: str, body: bytes, is_watched: bool, took: float = 0.0) -> None:
+        """
+        Takes a peer's answer to a ping, which has taken `took` seconds. Workers are believed only
+        while no voter answers.
+        """
         if is_watched:
             self._voter_heard_at = time.monotonic()
-        elif not self._is_alone():
-            return
         try:
             answer = json.loads(body)
         except (ValueError, RecursionError):
             return
         heard = leader_record.assignment_in(answer)
+        if self._hold:
+            self._hold.hear(peer, heard is not None and heard.node == peer)
+        if not is_watched and not self._is_alone():
+            return
+        if is_watched and heard and self._is_successor(heard) and heard.term >= self._next_term:
+            self._next_term = heard.term
+            if heard.node == peer and answer["leader"].get("confirmed") is False:
+                self._unstarted_at = time.monotonic() - took
         if is_watched and not self._is_successor(heard):
             self._contacts[peer] = fence.Contact(
                 time.monotonic(), missed_in(answer, self._own_name)
@@ -119,7 +138,8 @@ class Leadership:
         # A forwarder that has just started has heard nobody yet, and goes on with the stored lease.
         known = now + fence.seconds_left(state) if self._lease_end is None else self._lease_end
         earned = fence.lease_end(terms, self._contacts)
-        self._lease_end = min(max(known, earned), now + terms.seconds)
+        granted = self._unstarted_at + fence.CONTACT_SECONDS
+        self._lease_end = min(max(known, earned, granted), now + terms.seconds)
         fence.set_lease(state, self._lease_end - now)
 
     def _is_successor(self, heard: Assignment | None) -> bool:

@@ -174,7 +174,8 @@ class Inbound(RequestServer):
             body, kind = fleet.admin.metrics(), METRICS_TYPE
         elif request.target == PING:
             serial = {"serial": fleet.settings.serial} if fleet.settings.identity else {}
-            body = json.dumps({"node": fleet.settings.node, "daemon": fleet.daemon, **serial, **fleet.leadership.for_ping(), **fleet.absence.for_ping(), **installed_folder.for_ping(fleet.own)}).encode()
+            asker = fleet.settings.nodes.get(who.sender)
+            body = json.dumps({"node": fleet.settings.node, "daemon": fleet.daemon, **serial, **fleet.leadership.for_ping(asker.name if asker and asker.watched else None), **fleet.absence.for_ping(), **installed_folder.for_ping(fleet.own)}).encode()
         else:
             body = fleet.nodes_text
         theirs = now if who.key is None else fleet.gate.time(now)

@@ -151,7 +151,7 @@ class Prober:
             if peer.daemon == "up":
                 peer.fleet.absence.hear(peer.node.name)
             peer.folder = installed_folder.in_ping(body)
-            peer.fleet.leadership.hear(peer.node.name, body, peer.node.watched and peer.is_voter())
+            peer.fleet.leadership.hear(peer.node.name, body, peer.node.watched and peer.is_voter(), milliseconds / 1000)
             peer.fleet.list_updates.hear(peer, body)
         except Failed as failure:
             peer.probe_missed(key, str(failure))

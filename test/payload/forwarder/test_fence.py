@@ -11,7 +11,7 @@ from unittest import mock
 sys.dont_write_bytecode = True
 sys.path.insert(0, str(Path(__file__).resolve().parents[3] / "payload"))
 
-from forwarder.leader import fence
+from forwarder.leader import fence, start_hold
 from forwarder.leader.leader_record import Assignment
 from forwarder.leader.leadership import Leadership
 
@@ -84,6 +84,40 @@ class Lease(unittest.TestCase):
     def test_is_not_renewed_by_voters_that_know_a_successor(self):
         self.runs_after(900)
         self.assertFalse(self.runs_after(10, "sv", leader={"node": "s", "term": 2}))
+
+    def test_is_extended_only_by_the_newest_successor_that_says_it_has_not_started(self):
+        waiting = {"node": "s", "term": 2, "confirmed": False}
+        self.assertTrue(self.runs_after(5000, "sv", leader=waiting))
+        self.assertFalse(self.runs_after(22, "v", leader=waiting))
+        self.runs_after(2, "v", leader=dict(waiting, node="w", term=3))
+        self.assertFalse(self.runs_after(2, "s", leader=waiting))
+
+    def successor(self):
+        folder = tempfile.TemporaryDirectory()
+        self.addCleanup(folder.cleanup)
+        successor = Leadership(folder.name, mock.Mock())
+        successor.check("s", Assignment("s", 2))
+        return successor, folder.name
+
+    def test_ends_before_the_services_of_a_successor_that_is_cut_off_may_start(self):
+        successor, state = self.successor()
+        self.runs_after(900)
+        self.leadership.hear("s", json.dumps(successor.for_ping("a")).encode(), True)
+        self.assertTrue(self.runs_after(18))
+        self.assertFalse(self.runs_after(2))
+        self.assertEqual(start_hold.seconds_left(state), start_hold.STOP_SECONDS)
+
+    def test_a_successor_does_not_wait_for_followers(self):
+        successor, state = self.successor()
+        answer = json.dumps(successor.for_ping("v")).encode()
+        successor.hear("v", answer, True)
+        successor.for_ping("v")
+        self.assertEqual(start_hold.seconds_left(state), 0)
+
+    def test_a_successor_promises_nothing_that_it_cannot_record(self):
+        successor, state = self.successor()
+        with mock.patch("os.utime", side_effect=OSError):
+            self.assertNotIn("confirmed", successor.for_ping("a")["leader"])
 
     def test_is_not_renewed_by_workers(self):
         self.runs_after(900)
