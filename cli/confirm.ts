@@ -1,4 +1,4 @@
-/** Asks a yes-or-no question on the terminal. */
+/** Asks questions on the terminal. */
 
 import { openSync } from "node:fs";
 import { createInterface } from "node:readline/promises";
@@ -15,6 +15,19 @@ export function openTerminal(): ReadStream | undefined {
     return new ReadStream(openSync("/dev/tty", "r"));
   } catch {
     return undefined;
+  }
+}
+
+/** Reads a line without showing it. Returns undefined after Ctrl-C, or at the end of the input. */
+export async function askPassword(prompt: string): Promise<string | undefined> {
+  const lines = createInterface({ input: process.stdin, terminal: process.stdin.isTTY });
+  process.stderr.write(prompt);
+  try {
+    for await (const line of lines) return line;
+    return undefined;
+  } finally {
+    lines.close();
+    process.stderr.write("\n");
   }
 }
 

@@ -15,6 +15,7 @@ import { importCommand } from "./import/command";
 import { initCommand } from "./init/command";
 import { labCommand } from "./lab/command";
 import { leaderCommand } from "./leader/command";
+import { installCommand } from "./install";
 import { logsCommand } from "./logs";
 import { drainCommand, restartCommand, rollbackCommand } from "./operate/command";
 import { orphansCommand } from "./orphans/command";
@@ -55,6 +56,9 @@ export function fleetCommand(): Command {
     .addCommand(sshCommand().summary("Log in to a host."))
     .addCommand(execCommand().summary("Run a command on many hosts."))
     .addCommand(restartCommand().summary("Restart daemons, and keep the quorum."))
+    .addCommand(
+      installCommand().summary("Check a Mac, or install one whose sudo needs a password."),
+    )
     .addCommand(drainCommand().summary("Keep new work away from hosts, and wait for their jobs."))
     .addCommand(leaderCommand().summary("Show who leads, or choose another leader."))
     .addCommand(silenceCommand().summary("Silence the alerts of a host or a provider."))

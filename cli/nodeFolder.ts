@@ -48,7 +48,7 @@ export function writeNodeFolder(options: NodeFolderOptions): string {
   return `${path}\n`;
 }
 
-function readFolder(host: string, source: OutputSource): NodeFolder {
+export function readFolder(host: string, source: OutputSource): NodeFolder {
   const { nodeFolders = {} } = readOutputs({ ...source, showSecrets: true });
   const folders = z.record(z.string(), z.string()).safeParse(nodeFolders).data;
   if (!folders)
@@ -60,7 +60,7 @@ function readFolder(host: string, source: OutputSource): NodeFolder {
     throw new UsageError(
       `the stack has no folder for ${JSON.stringify(host)}`,
       suggestFrom(Object.keys(folders))(host).hint ??
-        `give the host p2p_managed: false, and run up on the stack that has it; ${EXPORT_ADVICE}`,
+        `give the host p2p_managed: false or installer, and run up on the stack that has it; ${EXPORT_ADVICE}`,
     );
   const folder = unpackFolder(folders[host] ?? "");
   if (!folder) throw new UsageError(`the stack's folder for ${host} cannot be read`, "run up");

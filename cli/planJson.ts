@@ -47,6 +47,7 @@ function hostJson(host: HostPlan): object {
     proxy: undefined,
     keyGeneration: undefined,
     selfManaged: undefined,
+    byInstaller: undefined,
     environment: Object.fromEntries(
       Object.entries(host.environment).map(([name, value]) => [name, maskLogins(value)]),
     ),

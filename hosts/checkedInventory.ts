@@ -19,7 +19,7 @@ export interface Host {
   /** `p2p_enabled`; undefined if the file does not set it. */
   readonly p2pEnabled: boolean | undefined;
   /** `p2p_managed`; undefined if the file does not set it. */
-  readonly p2pManaged: boolean | undefined;
+  readonly p2pManaged: boolean | "installer" | undefined;
   readonly provider: string;
   /** `cost_per_hour`; undefined if it is unknown. */
   readonly price: WrittenPrice | undefined;
@@ -124,6 +124,7 @@ export function providerOf(name: string, values: HostValues): string {
 function describesMac(values: HostValues): boolean {
   return (
     values.supervisor === "launchd" ||
+    (values.p2p_managed === "installer" && values.supervisor === undefined) ||
     (values.ringrift_path ?? "").startsWith("/Users/") ||
     /\bMPS\b/.test(values.gpu ?? "")
   );
@@ -154,8 +155,9 @@ function homeOwnerOf(values: HostValues): string | undefined {
   return name !== undefined && name !== "Shared" && isUserName(name) ? name : undefined;
 }
 
-/** Returns whether runs log in to the host. On macOS they do not by default, because the agent has no launchd jobs. */
+/** Returns whether runs log in to the host. On macOS they do not by default. */
 export function isManaged(host: Pick<Host, "p2pManaged" | "supervisor" | "isMacByName">): boolean {
+  if (host.p2pManaged === "installer") return true;
   return host.p2pManaged ?? (host.supervisor !== "launchd" || host.isMacByName);
 }
 

@@ -131,7 +131,7 @@ const rules = {
   },
   "mac-not-deployed": {
     severity: "warning",
-    rule: "A Mac has `p2p_managed: false`: runs cannot deploy it, so its team installs it from a folder.",
+    rule: "A Mac has `p2p_managed: installer`, so that runs install it, or `false`.",
   },
   "no-address": {
     severity: "warning",

@@ -119,13 +119,17 @@ export const BOOLEAN_WORDS: Readonly<Record<string, boolean>> = {
   off: false,
 };
 
-export const boolean = () =>
-  field("true or false", (value) => {
-    const lower = value.toLowerCase();
-    if (lower === "true") return true;
-    if (lower === "false") return false;
-    return Object.hasOwn(BOOLEAN_WORDS, lower) ? BOOLEAN_WORDS[lower] : undefined;
-  });
+export const boolean = () => field("true or false", readBoolean);
+
+export const booleanOr = <Word extends string>(word: Word) =>
+  field(`true, false or ${word}`, (value) => (value === word ? word : readBoolean(value)));
+
+function readBoolean(value: string): boolean | undefined {
+  const lower = value.toLowerCase();
+  if (lower === "true") return true;
+  if (lower === "false") return false;
+  return Object.hasOwn(BOOLEAN_WORDS, lower) ? BOOLEAN_WORDS[lower] : undefined;
+}
 
 const HOST_NAME =
   /^(?=.{1,253}$)[a-z0-9_]([a-z0-9_-]{0,61}[a-z0-9_])?(\.[a-z0-9_]([a-z0-9_-]{0,61}[a-z0-9_])?)*\.?$/i;

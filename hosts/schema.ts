@@ -106,10 +106,12 @@ export const HOST_SCHEMA = {
     "Whether the daemon runs on the host. Only `true` deploys.",
     "none: not deployed",
   ),
-  p2p_managed: bool(
-    "`false`: a member that no run logs in to; its team installs it from a folder ([self-managed](../operate/self-managed.md)). **New key.**",
-    "true, except on macOS",
-  ),
+  p2p_managed: key(is.booleanOr("installer"), {
+    type: "boolean, or installer",
+    default: "true, except on macOS",
+    description:
+      "`false`: no run logs in; its team installs it from a folder. `installer`: a Mac that runs install ([self-managed](../operate/self-managed.md)). **New key.**",
+  }),
   p2p_port: key(is.integer(1, 65_533), {
     type: "integer, 1 to 65533",
     default: "8770",

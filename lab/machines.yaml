@@ -1,5 +1,6 @@
 # What stands behind each address of lab.yaml. Kinds: systemd (a machine), supervisord (a container that runs it),
-# bare (a container with sshd and nothing else), dead (an address with nobody). `tun: true` gives the machine
+# bare (a container with sshd and nothing else), mac (a container that is as strict as macOS: see mac/),
+# dead (an address with nobody). `tun: true` gives the machine
 # /dev/net/tun and the right to use it, as a rented container never has; `netAdmin: true` lets a container change its
 # network (CAP_NET_ADMIN), as few are. `venv: true` makes the checkout's own
 # virtual environment, without pip. `modules: true` is a machine on which somebody has installed the daemon's Python

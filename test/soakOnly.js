@@ -12,6 +12,8 @@ module.exports = [
   // e2e/failover, simulation/rollout
   "test/e2e/leader.test.ts",
   "test/e2e/leaderAndContainer.test.ts",
+  // e2e/takeover, e2e/selfManaged, simulation/mac, cli/nodeFolder
+  "test/e2e/mac.test.ts",
   // e2e/source, components/host/releases, simulation/rollout
   "test/e2e/releases.test.ts",
   // e2e/tunnels, e2e/tunnelDrift, e2e/partialRuns

@@ -21,6 +21,7 @@ import { requestOf } from "../statusRequest";
 import { UsageError } from "../usageError";
 import { type OperateOptions } from "./options";
 import { type HostResult, tell } from "./results";
+import { withProbedLockedMacs } from "../../components/host/sudoPassword";
 import { refuseSelfManaged, tellLeftOut } from "../selfManaged";
 
 const STAGE_MILLISECONDS = 60_000;
@@ -34,7 +35,7 @@ export class HostSelection {
   private batch: { readonly names: string[]; readonly probes: Promise<Probes> } | undefined;
 
   private constructor(
-    readonly plan: FleetPlan,
+    public plan: FleetPlan,
     readonly settings: FleetSettings,
     /** The hosts that the command is about. */
     readonly chosen: readonly DeployHostPlan[],
@@ -88,6 +89,7 @@ export class HostSelection {
     const progress = probeProgress(new Set(names).size);
     const probes = await this.probe(names, () => progress.one());
     progress.end();
+    this.plan = withProbedLockedMacs(this.plan, probes);
     return probes;
   }
 

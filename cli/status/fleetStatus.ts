@@ -153,7 +153,10 @@ export async function probeFleetStatus(
   };
   const { probes } = await probeHosts(managed, withWork, { ...options, onResult }, connector);
   progress.end();
-  const status = judgeFleet(deployed, probes, plan as FleetPlan, options);
+  const { withProbedLockedMacs } = await import("../../components/host/sudoPassword");
+  const found = withProbedLockedMacs(plan as FleetPlan, probes);
+  const judged = deployed.map(({ name }) => found.hosts.get(name) as DeployHostPlan);
+  const status = judgeFleet(judged, probes, found, options);
   const whole = withIdleCoordinators(withCost(status, { plan, fleet }), { plan, fleet });
   return { ...whole, ...unmanagedIn(probes, fleet) };
 }

@@ -86,6 +86,8 @@ export interface Explanation {
     readonly last: HistoryEntry | null;
   } | null;
   readonly leader: LeaderStatus | null;
+  /** Is set if the leader is self-managed, so that no command reads its log. */
+  readonly leaderIsSelfManaged?: true;
   /** The leader that its daemon names. */
   readonly follows: string | null;
   /** What the other nodes that were asked know about it. */
@@ -96,6 +98,10 @@ export interface Explanation {
   readonly queue: readonly QueueNodeRow[] | null;
   /** The host's own problems, then those of the whole fleet. They do not count for `ok`. */
   readonly problems: readonly Problem[];
+}
+
+function hasSelfManagedLeader({ hosts, leader }: HostsStatus): boolean {
+  return hosts.some(({ host, selfManaged }) => selfManaged && host === leader?.leaders[0]);
 }
 
 /**
@@ -133,6 +139,7 @@ export function explain(
     },
     findings: findings.filter((finding) => finding.severity !== "info" && isAbout(name, finding)),
     status,
+    ...(hasSelfManagedLeader(observation.status) ? { leaderIsSelfManaged: true as const } : {}),
     login: isDeployed && probe ? loginOf(host, probe) : null,
     service: serviceOf(facts),
     lastError: facts?.lastError ?? null,

@@ -95,7 +95,12 @@ export function nextStep(
   const { work } = explanation.status;
   const [leader] = explanation.leader?.leaders ?? [];
   if (work?.idle && work.excused === null && leader !== undefined)
-    return step("no limit keeps jobs away; read the leader's log", commands.fleet("logs", leader));
+    return explanation.leaderIsSelfManaged
+      ? step(
+          `no limit keeps jobs away, but ${leader} refuses new hosts until its folder is installed; to see whether it is`,
+          commands.inVotersStack().withStack("preview"),
+        )
+      : step("no limit keeps jobs away; read the leader's log", commands.fleet("logs", leader));
   return step("nothing keeps it from its work; to watch it", commands.onHost("logs", "-f"));
 }
 
@@ -255,7 +260,12 @@ function forObstacle(
     case "memory":
       return step(
         `${remedyOf({ kind, text })}; to see the largest processes`,
-        commands.onHost("ssh", "ps aux --sort=-rss | head"),
+        commands.onHost(
+          "ssh",
+          explanation.service?.manager === "launchd"
+            ? "ps -amxo pid,rss,command | head"
+            : "ps aux --sort=-rss | head",
+        ),
       );
     case "memory-installed":
       return step(`${remedyOf({ kind, text })}, then`, commands.withStack("up"));

@@ -7,6 +7,7 @@ import { assignLeader } from "../fleet/state/leader";
 import { copiesNotices } from "./notices";
 import { copierProgram, copiesPart } from "./part";
 import { standbyRules } from "./standbyRules";
+import { uncoveredStorage } from "./uncovered";
 import { aboutData, restoreNotices, withPrefetch } from "./resources";
 
 export const copiesFeature: Feature = (start): Promise<FeatureRun> => {
@@ -14,6 +15,7 @@ export const copiesFeature: Feature = (start): Promise<FeatureRun> => {
   const said =
     config.state === "present" ? copiesNotices(config, plan, previous.knowsCopies === true) : [];
   const notices = said.map((reason): Notice => ({ light: "green", reason }));
+  if (config.state === "present") notices.push(...uncoveredStorage(start.text, start.part, config));
   if (!carriesTransfers(config)) return Promise.resolve({ notices: () => notices });
   const former = assignLeader(plan.coordinator, previous.leader).movedFrom.map(({ host }) => host);
   const standby = config.standby ? standbyRules(config.standby, former) : undefined;

@@ -7,6 +7,8 @@ export interface FolderOutput {
   readonly digest: string;
   /** The time of the run that first made this digest, in ISO 8601. */
   readonly since: string;
+  /** A person has said that this folder is installed. Without forwarders, nothing else can tell. */
+  readonly confirmed?: true;
 }
 
 export interface Member {

@@ -1,5 +1,6 @@
 /** Chooses the hosts that run Prometheus and Alertmanager. Pure. */
 
+import { hasFolder } from "../../hosts/plan/selfManaged";
 import { type DeployHostPlan, type FleetPlan } from "../../hosts/plan/types";
 
 /** Two monitors detect each other's failure; a third would add nothing. */
@@ -15,7 +16,7 @@ export type Monitors = readonly DeployHostPlan[];
 export function chooseMonitors(plan: FleetPlan, named: readonly string[]): Monitors {
   const deployed = (name: string): DeployHostPlan[] => {
     const host = plan.hosts.get(name);
-    return host?.action === "deploy" && !host.selfManaged ? [host] : [];
+    return host?.action === "deploy" && !hasFolder(host) ? [host] : [];
   };
   if (named.length > 0) return named.flatMap(deployed).slice(0, MAX_MONITORS);
   const leader = plan.coordinator === null ? [] : deployed(plan.coordinator);
@@ -31,8 +32,13 @@ export function chooseMonitors(plan: FleetPlan, named: readonly string[]): Monit
 export function unusableMonitors(plan: FleetPlan, named: readonly string[]): string[] {
   return named.flatMap((name) => {
     const host = plan.hosts.get(name);
-    if (host?.action === "deploy" && !host.selfManaged) return [];
-    const why = host ? `it is not deployed (${host.reason})` : "the inventory has no such host";
+    if (host?.action === "deploy" && !hasFolder(host)) return [];
+    const why =
+      host?.action === "deploy" && host.byInstaller
+        ? "it is a Mac"
+        : host
+          ? `it is not deployed (${host.reason})`
+          : "the inventory has no such host";
     return [`p2p:monitoring.hosts: ${JSON.stringify(name)} cannot be a monitor: ${why}`];
   });
 }

@@ -9,6 +9,8 @@ import { sourceFor } from "./toolSource";
 /** Returns the drift of tools that are missing, of another version, changed, or no longer wanted. */
 export function compareTools({ tools }: Pick<PreparePresent, "tools">, facts: Facts): Drift[] {
   const wanted = tools.flatMap(({ name, version, sources, wheel }): Drift[] => {
+    // A Mac takes its programs from Homebrew.
+    if (facts.init === "launchd" && !wheel) return [];
     const found = facts.tools[name];
     const source = wheel ?? sourceFor(facts.arch, sources);
     if (found === undefined) return [{ what: name, want: version, is: "absent" }];

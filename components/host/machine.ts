@@ -11,6 +11,14 @@ export type Machine = Pick<Facts, "init" | "tun" | "tailnetFolder" | "hasRenting
 /** Stands for a tailscaled that somebody else installed. */
 export const FOREIGN_TAILSCALED = { ours: false, backend: "Running" } as const;
 
+/** A Mac's Tailscale is its team's own, so nothing depends on what a probe finds there. */
+export const MAC: Machine = {
+  init: "launchd",
+  tun: true,
+  tailnetFolder: null,
+  tailnet: FOREIGN_TAILSCALED,
+};
+
 /** Returns whether the system has installed the host's tailscaled. Such a one is used unchanged. */
 export function isForeign(machine: Machine | undefined): boolean {
   const tailnet = machine?.tailnet ?? null;

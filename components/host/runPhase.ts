@@ -47,7 +47,7 @@ async function send(
   }
 }
 
-function phaseResultOf(phase: Phase, result: RunResult): PhaseResult {
+export function phaseResultOf(phase: Phase, result: RunResult): PhaseResult {
   const lost = (why: string): PhaseResult => ({
     kind: "lost",
     why: `${phase}: the command did not finish: ${why}`,

@@ -17,7 +17,7 @@ export function sourceFor(arch: string, sources: Tool["sources"]): ToolSource | 
 
 /** Returns why a tool is not available for a host, or undefined if all are. Such a host is not changed at all. */
 export function whyNoTool(spec: PrepareSpec, { arch }: Pick<Facts, "arch">): string | undefined {
-  if (spec.state === "absent") return undefined;
+  if (spec.state === "absent" || spec.manager === "launchd") return undefined;
   const tool = spec.tools.find(({ sources, wheel }) => !wheel && !sourceFor(arch, sources));
   if (!tool) return undefined;
   const machine = machineOf(arch);

@@ -22,7 +22,7 @@ import { sha256 } from "../host/digest";
 import { joinParts } from "../host/hostPart";
 import { type Feature } from "../fleet/resources/feature";
 import { keyedSecret } from "../fleet/resources/secretText";
-import { selfManagedHosts } from "../../hosts/plan/selfManaged";
+import { hasFolder, hostsWithFolder } from "../../hosts/plan/selfManaged";
 import { type DeployHostPlan } from "../../hosts/plan/types";
 import { warn } from "../fleet/plan/resources/previewLog";
 
@@ -52,7 +52,7 @@ export const monitoringFeature: Feature = async ({ config, plan }, before = []) 
   ).length;
   const targets = renderTargets(plan, reach);
   const expiries = Object.assign({}, ...before.map((feature) => feature.expiries)) as Expiries;
-  const members = selfManagedHosts(plan);
+  const members = hostsWithFolder(plan);
   const rulesOf = (self: string): string =>
     renderRules({
       self,
@@ -76,7 +76,7 @@ export const monitoringFeature: Feature = async ({ config, plan }, before = []) 
   return {
     staged: new Map([exporterProgram(), ...texts].map((text) => [sha256(text), text])),
     part: (host) => {
-      if (host.selfManaged) return undefined;
+      if (hasFolder(host)) return undefined;
       const own = options.get(host.name);
       const variables = exporterVariables(host, members, own !== undefined, runbook);
       const exporter = exporterPart(reach, variables, host.connection.user);

@@ -24,6 +24,7 @@ export const NODE_METRICS: Readonly<Record<string, readonly string[]>> = {
   // The rules believe only voters and the monitor itself.
   p2p_member_up: ["member"],
   p2p_member_leads: ["member"],
+  p2p_member_disk_used_percent: ["member"],
   p2p_release_info: ["release"],
   p2p_service_ready: ["service"],
   p2p_failures_to_cut_off: [],

@@ -1,18 +1,19 @@
 /** Prometheus' rules for self-managed nodes. They have no exporter, so those of the other nodes report on them. Pure. */
 
 import { type DeployHostPlan } from "../../hosts/plan/types";
+import { CAP_PERCENT, CLEAN_UP_DELETES } from "../ringrift/cleanUp";
 
 export type AlertedMember = Pick<DeployHostPlan, "name" | "provider" | "voter">;
 
 /**
- * Returns the alert for self-managed nodes, and two records that the quorum's and the leader's rules in
+ * Returns the alerts for self-managed nodes, and the records that the quorum's and the leader's rules in
  * monitoring/rules.yml use.
  * @param monitor it believes only its own host and the voters
  */
 export function memberRules(members: readonly AlertedMember[], monitor: string) {
   if (members.length === 0) return [];
   const records = members.flatMap(({ name, provider, voter }) =>
-    ["up", "leads"].map((what) => ({
+    ["up", "leads", "disk_used_percent"].map((what) => ({
       record: `p2p:member_${what}`,
       expr: `max(p2p_member_${what}{member="${name}",role="voter"} or p2p_member_${what}{member="${name}",node="${monitor}"})`,
       labels: { node: name, provider, role: voter ? "voter" : "worker" },
@@ -26,5 +27,15 @@ export function memberRules(members: readonly AlertedMember[], monitor: string) 
     labels: { severity: "warning", scope: "node" },
     annotations: { summary: "no node hears from this self-managed one" },
   };
-  return [...records, down];
+  const disk = {
+    alert: "DiskNearlyFull",
+    expr: `p2p:member_disk_used_percent > ${CAP_PERCENT}`,
+    for: "5m",
+    labels: down.labels,
+    annotations: {
+      summary: "the disk of its checkout is {{ $value }} % full",
+      description: CLEAN_UP_DELETES,
+    },
+  };
+  return [...records, down, disk];
 }

@@ -1,7 +1,7 @@
-/** Nodes that their team runs itself: their folders, and their state as the other nodes see it. */
+/** Nodes that are installed from a folder: by their team, while other nodes report their state, or by a run. */
 
 import * as pulumi from "@pulumi/pulumi";
-import { selfManagedHosts } from "../../hosts/plan/selfManaged";
+import { hasFolder, hostsWithFolder } from "../../hosts/plan/selfManaged";
 import { type Feature, type FeatureRun, type Notice } from "../fleet/resources/feature";
 import { type GoalOptions, presentGoal } from "../fleet/resources/goals";
 import { wasDeployed } from "../fleet/membership/dropped";
@@ -10,7 +10,11 @@ import { NO_DATA_GUARD } from "../host/notes/disk";
 import { writtenBySchema } from "../version";
 import { renderFolder } from "./resources/folder";
 import { awaitingFolders } from "./resources/handover";
-import { judgeMember } from "./member";
+import { contextOf } from "./resources/folderContext";
+import { withInstaller } from "./resources/macTask";
+import { splitPatterns } from "../fleet/limit";
+import { type Task } from "../fleet/resources/task";
+import { INSTALLED_VARIABLE, judgeMember } from "./member";
 import { type Member } from "../fleet/member";
 import { type NodeFolder, packFolder } from "./packedFolder";
 import { assumedMachine, macPart } from "./part";
@@ -21,8 +25,11 @@ const BEFORE_DATA_GUARD = /^0\.[0-5]\./;
 
 export const selfManagedFeature: Feature = (start): Promise<FeatureRun> => {
   const { config, plan, part, previous, now } = start;
-  const hosts = config.state === "present" ? selfManagedHosts(part) : [];
-  if (hosts.length === 0) return Promise.resolve({});
+  const hosts = config.state === "present" ? hostsWithFolder(part) : [];
+  const withInstallers = (tasks: readonly Task[]) =>
+    Promise.resolve(tasks.map((task) => withInstaller(task, start)));
+  if (hosts.length === 0) return Promise.resolve({ register: withInstallers });
+  const confirmed = splitPatterns(process.env[INSTALLED_VARIABLE] ?? "");
   const { paths } = config;
   const folders = new Map<string, NodeFolder>();
   const members = new Map<string, Member>();
@@ -33,8 +40,8 @@ export const selfManagedFeature: Feature = (start): Promise<FeatureRun> => {
   const warnings: string[] = [];
   return Promise.resolve({
     part: (host) =>
-      host.selfManaged && host.supervisor === "launchd" && paths
-        ? macPart(host, paths.adminPort)
+      hasFolder(host) && host.supervisor === "launchd"
+        ? macPart(host, paths?.adminPort)
         : undefined,
     // This is the last feature that changes the options; it is called again if the probe revises them.
     extend: (options) => (latest = options),
@@ -44,11 +51,12 @@ export const selfManagedFeature: Feature = (start): Promise<FeatureRun> => {
         const hasDevice = Boolean(previous.devices[name]);
         const machine = assumedMachine(host, previous.machines[name], hasDevice);
         const goal = presentGoal(host, latest, machine);
+        const folder = renderFolder(host, goal, config, contextOf(host, start));
+        folders.set(name, folder);
+        if (!host.selfManaged) continue;
         if (goal.waits !== undefined)
           warnings.push(`the folder of ${name} lacks its ${goal.waits}`);
         warnings.push(...fatalCommandWarnings([goal]));
-        const folder = renderFolder(host, goal, config);
-        folders.set(name, folder);
         const member = judgeMember({
           name,
           digest: folder.digest,
@@ -57,6 +65,8 @@ export const selfManagedFeature: Feature = (start): Promise<FeatureRun> => {
           last: previous.hosts[name]?.folder,
           wasSeen: wasDeployed(previous.hosts[name]),
           now,
+          needsPassword: host.byInstaller,
+          isConfirmed: confirmed.includes(name),
           isPreview: pulumi.runtime.isDryRun(),
         });
         members.set(name, member);
@@ -66,7 +76,7 @@ export const selfManagedFeature: Feature = (start): Promise<FeatureRun> => {
       return members;
     },
     register: (tasks) =>
-      Promise.resolve(awaitingFolders(tasks, members, plan.coordinator, paths !== null)),
+      withInstallers(awaitingFolders(tasks, members, plan.coordinator, paths !== null)),
     notices: () =>
       [...[...members.values()].flatMap(({ advice }) => advice ?? []), ...warnings].map(
         (reason): Notice => ({ light: "yellow", reason }),

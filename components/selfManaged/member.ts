@@ -1,7 +1,10 @@
 /** A self-managed node in a run: whether it runs its present folder, and what the recap says about it. Pure. */
 
-import { SIGHTING_TEXT, type Sighting } from "./sighting";
+import { memberWarnings, SIGHTING_TEXT, type Sighting } from "./sighting";
 import { type FolderOutput, type Member } from "../fleet/member";
+
+/** Names the nodes whose folders a person has installed, for one run. */
+export const INSTALLED_VARIABLE = "P2P_INSTALLED";
 
 export interface MemberInput {
   readonly name: string;
@@ -15,18 +18,24 @@ export interface MemberInput {
   readonly now: string;
   /** True in a preview; the stack has a new folder only after `up`. @default false */
   readonly isPreview?: boolean;
+  /** True for a Mac that a run would install if its sudo needed no password. @default false */
+  readonly needsPassword?: boolean;
+  /** True if `P2P_INSTALLED` names the node. @default false */
+  readonly isConfirmed?: boolean;
 }
 
 export function judgeMember(input: MemberInput): Member {
   const { name, digest, sighting, isForwarded, last, wasSeen, now } = input;
   const isNew = last?.digest !== digest;
-  const folder = last && !isNew ? last : { digest, since: now };
+  const confirmation = input.isConfirmed ? { confirmed: true as const } : {};
+  const folder: FolderOutput =
+    last && !isNew ? { ...last, ...confirmation } : { digest, since: now };
   // The last run managed it, which voids its folder; peers go on reporting that one until their next ping.
   const wasManaged = wasSeen && last === undefined;
   const isOutdated = sighting.folder === null || wasManaged ? isNew : sighting.folder !== digest;
   const isCurrent =
     !isOutdated && (isForwarded ? sighting.folder !== null : sighting.state === "up");
-  const install = `${isNew && input.isPreview ? "after up, " : ""}run fleet outputs --host ${name} --format node, and its install.sh there`;
+  const install = `${isNew && input.isPreview ? "after up, " : ""}${howToInstall(input)}`;
   if (sighting.state !== "up" && !wasSeen && !sighting.folder) {
     const outcome = {
       kind: "awaited",
@@ -35,15 +44,29 @@ export function judgeMember(input: MemberInput): Member {
     } as const;
     return { folder, isCurrent, outcome, advice: `${name} waits for its installation: ${install}` };
   }
-  const unverified = `without p2p:paths, no node can tell whether its folder of ${folder.since.slice(0, 10)} is installed`;
+  // An old daemon under the same name is heard too, so being heard proves no installation.
+  const isProven = isForwarded ? sighting.folder !== null : folder.confirmed;
+  const doubt =
+    sighting.state === "up" && !isProven
+      ? `nothing shows that ${name} runs its folder of ${folder.since.slice(0, 10)}: ${install}`
+      : undefined;
   return {
     folder,
     isCurrent,
     outcome: {
       kind: sighting.state === "up" ? "member" : "unreachable",
       detail: SIGHTING_TEXT[sighting.state],
-      notes: isForwarded || isOutdated ? [] : [unverified],
+      notes: memberWarnings(sighting),
     },
-    advice: isOutdated ? `the folder of ${name} is out of date: ${install}` : undefined,
+    advice: isOutdated ? `the folder of ${name} is out of date: ${install}` : doubt,
   };
+}
+
+function howToInstall({ name, needsPassword, isForwarded }: MemberInput): string {
+  const install = needsPassword
+    ? `its sudo needs a password, so run npx fleet install ${name}`
+    : `run npx fleet outputs --host ${name} --format node, and its install.sh there`;
+  return isForwarded
+    ? install
+    : `${install}; then confirm that with ${INSTALLED_VARIABLE}=${name} npx fleet up`;
 }

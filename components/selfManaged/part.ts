@@ -2,38 +2,44 @@
 
 import { type DeployHostPlan } from "../../hosts/plan/types";
 import { sha256 } from "../host/digest";
-import { EMPTY_PART } from "../host/hostPart";
+import { EMPTY_PART, joinParts } from "../host/hostPart";
 import { FOREIGN_TAILSCALED, type Machine } from "../host/machine";
-import { BASE } from "../host/names";
+import { BASE, LOG_DIR } from "../host/names";
 import { readSource } from "../host/sources";
 import { type HostPart } from "../host/spec";
 
-const LOOPBACK_SCRIPT = `${BASE}/paths/loopback.sh`;
-
 /**
- * Returns what a Mac needs besides: macOS has only 127.0.0.1 on its loopback, and the daemon's PATH has no Homebrew,
- * whose rsync it needs.
+ * Returns what a Mac needs besides. launchd rotates no logs, macOS has only 127.0.0.1 on its loopback, and the daemon's
+ * PATH has no Homebrew, whose rsync it needs.
+ * @param adminPort the forwarder's; undefined without forwarders
  */
-export function macPart(host: DeployHostPlan, adminPort: number): HostPart {
-  const text = readSource("payload/install/loopback.sh");
+export function macPart(host: DeployHostPlan, adminPort: number | undefined): HostPart {
+  const upkeep = scriptJob("upkeep", BASE, [LOG_DIR, `${BASE}/switch`]);
+  if (adminPort === undefined) return upkeep;
+  const loopback = scriptJob("loopback", `${BASE}/paths`, [host.loopback, String(adminPort)]);
+  return joinParts([{ ...loopback, path: [`${BASE}/bin`] }, upkeep]);
+}
+
+/** Returns a job in which root runs the script of this name from payload/install/. */
+function scriptJob(name: string, folder: string, args: readonly string[]): HostPart {
+  const [path, text] = [`${folder}/${name}.sh`, readSource(`payload/install/${name}.sh`)];
   return {
     ...EMPTY_PART,
-    files: [{ path: LOOPBACK_SCRIPT, text, digest: sha256(text), mode: "0644", owner: "root" }],
+    files: [{ path, text, digest: sha256(text), mode: "0644", owner: "root" }],
     services: [
       {
-        name: "loopback",
-        argv: ["/bin/sh", LOOPBACK_SCRIPT, host.loopback, String(adminPort)],
+        name,
+        argv: ["/bin/sh", path, ...args],
         environment: {},
         user: "root",
         tools: [],
-        files: [LOOPBACK_SCRIPT],
+        files: [path],
         secrets: {},
         ready: null,
         readySeconds: 10,
         cutsOff: false,
       },
     ],
-    path: [`${BASE}/bin`],
   };
 }
 

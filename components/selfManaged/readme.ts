@@ -13,6 +13,7 @@ export function renderReadme(
   const lines = [
     `The node ${host.name}, written by p2p-fleet. This folder contains secrets.`,
     "",
+    "  sudo sh install.sh --check      only check this machine, and change nothing",
     "  sudo sh install.sh              install or update; it can be run again",
     "  sudo sh install.sh --uninstall  remove it; the checkout and its data stay",
     "",

@@ -4,6 +4,7 @@ import { witnessed } from "../fleet/quorum";
 import { type NodeStatus } from "../fleet/report/state";
 import { hostList } from "../fleet/report/hostList";
 import { type Facts } from "../host/facts";
+import { diskWarnings } from "../host/notes/disk";
 
 const SHOWN_WITNESSES = 3;
 
@@ -14,6 +15,8 @@ export interface Sighting {
   readonly witnesses: readonly string[];
   /** Digest of the folder that it was installed from; empty if there is none, null if no forwarder can tell. */
   readonly folder: string | null;
+  /** How full its daemon says that the disk of its checkout is. */
+  readonly diskPercent?: number;
 }
 
 export function sightingOf(node: string, facts: ReadonlyMap<string, Facts | undefined>): Sighting {
@@ -24,7 +27,8 @@ export function sightingOf(node: string, facts: ReadonlyMap<string, Facts | unde
     return peer && peer.up.length > 0 ? [peer] : [];
   });
   const folder = reached.find((peer) => peer.folder)?.folder ?? (reached.length > 0 ? "" : null);
-  if (witnesses.length > 0) return { state: "up", witnesses, folder };
+  const [diskPercent] = witnesses.flatMap((name) => facts.get(name)?.status?.disks?.[node] ?? []);
+  if (witnesses.length > 0) return { state: "up", witnesses, folder, diskPercent };
   if (reports.every(({ isUp }) => isUp === undefined))
     return { state: "unknown", witnesses, folder };
   return { state: reached.length > 0 ? "silent" : "down", witnesses, folder };
@@ -38,11 +42,23 @@ export const SIGHTING_TEXT: Readonly<Record<Sighting["state"], string>> = {
   unknown: "self-managed; no other daemon runs that could hear from it",
 };
 
-export function statusOf({ state, witnesses }: Sighting): NodeStatus {
+export function memberWarnings({ diskPercent = 0 }: Sighting): string[] {
+  return diskWarnings({
+    disk: [{ path: "its checkout", freeBytes: 100 - diskPercent, totalBytes: 100 }],
+  });
+}
+
+export function statusOf(sighting: Sighting): NodeStatus {
+  const { state, witnesses, diskPercent } = sighting;
+  const disk = diskPercent === undefined ? [] : [`disk ${diskPercent} % full`];
   if (state === "up")
     return {
       state: "HEALTHY",
-      detail: `self-managed; heard by ${hostList(witnesses, SHOWN_WITNESSES)}`,
+      detail: [
+        `self-managed; heard by ${hostList(witnesses, SHOWN_WITNESSES)}`,
+        ...disk,
+        ...memberWarnings(sighting),
+      ].join("; "),
     };
   return {
     state: state === "silent" ? "NOT STARTED" : "UNREACHABLE",

@@ -1,5 +1,6 @@
 /** Every host restarts its daemon when it hangs. */
 
+import { hasFolder } from "../../hosts/plan/selfManaged";
 import { type Feature, type FeatureRun } from "../fleet/resources/feature";
 import { sha256 } from "../host/digest";
 import { watchdogPart, watchdogProgram } from "./part";
@@ -13,7 +14,7 @@ export const watchdogFeature: Feature = ({ config }): Promise<FeatureRun> => {
     staged: new Map([[sha256(watchdogProgram()), watchdogProgram()]]),
     // It reads /proc, which macOS does not have.
     part: (host) =>
-      host.selfManaged && host.supervisor === "launchd"
+      hasFolder(host) && host.supervisor === "launchd"
         ? undefined
         : watchdogPart(host, { seconds, startSeconds }),
   });

@@ -200,6 +200,9 @@ function planDeployment(
     ...base,
     action: "deploy" as const,
     ...(isManaged(host) ? {} : { selfManaged: true as const }),
+    ...(host.p2pManaged === "installer" && host.supervisor === "launchd"
+      ? { byInstaller: true as const }
+      : {}),
     connection: planConnection(host, fleet),
     supervisor: host.supervisor,
     container: host.isContainer,

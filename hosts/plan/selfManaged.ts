@@ -13,6 +13,15 @@ export function selfManagedHosts({ hosts }: Pick<FleetPlan, "hosts">): DeployHos
   return [...hosts.values()].filter((host): host is DeployHostPlan => isSelfManaged(host));
 }
 
+/** Returns whether the host is installed from a folder, by its team or by a run. Such a host has no exporter. */
+export function hasFolder(host: HostPlan | undefined): boolean {
+  return host?.action === "deploy" && Boolean(host.selfManaged ?? host.byInstaller);
+}
+
+export function hostsWithFolder({ hosts }: Pick<FleetPlan, "hosts">): DeployHostPlan[] {
+  return [...hosts.values()].filter((host): host is DeployHostPlan => hasFolder(host));
+}
+
 export function selfManagedVoters(plan: Pick<FleetPlan, "hosts">): string[] {
   return selfManagedHosts(plan).flatMap(({ name, voter }) => (voter ? [name] : []));
 }

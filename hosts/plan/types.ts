@@ -101,6 +101,8 @@ export interface DeployHostPlan extends HostPlanBase {
    * connection stays, because it names the daemon's user, and the node's key is derived from the host key. @default false
    */
   readonly selfManaged?: true;
+  /** `p2p_managed: installer`: a Mac to which runs send its folder. While its sudo needs a password, it is also self-managed. */
+  readonly byInstaller?: true;
   readonly connection: Connection;
   readonly supervisor: Supervisor;
   readonly container: boolean;

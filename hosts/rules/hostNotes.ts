@@ -12,7 +12,7 @@ import { deadWord } from "../status";
 import { type ReadHost } from "../unvalidated";
 
 const BOOLEAN_KEYS = Object.entries(HOST_SCHEMA)
-  .filter(([, type]) => (type.meta() as { type?: string } | undefined)?.type === "boolean")
+  .filter(([, type]) => (type.meta() as { type?: string } | undefined)?.type?.startsWith("boolean"))
   .map(([key]) => key);
 
 /** Returns a host's findings. A skipped host gets only those that may be the reason; a refused one gets all. */
@@ -42,18 +42,19 @@ function priceNotes({ name, price, written }: ReadHost): Report[] {
 }
 
 function macNotes(host: ReadHost): Report[] {
-  if (host.supervisor !== "launchd" || host.p2pManaged === false) return [];
+  if (host.supervisor !== "launchd" || host.p2pManaged === false || host.p2pManaged === "installer")
+    return [];
   const effect = isManaged(host) ? "every up will fail on it" : "no run logs in to it";
   const message = host.isMacByName
-    ? "by its name this is a Mac (launchd), which cannot be deployed: unless it runs Linux, every up will fail on it"
-    : `this is a Mac (launchd), which cannot be deployed: ${effect}`;
+    ? "by its name this is a Mac (launchd), which this entry does not deploy: unless it runs Linux, every up will fail on it"
+    : `this is a Mac (launchd), which this entry does not deploy: ${effect}`;
   return [
     {
       code: "mac-not-deployed",
       path: ["hosts", host.name],
       atKey: true,
       message,
-      hint: "write p2p_managed: false and install it from its folder (docs/operate/self-managed.md); if it runs Linux, write supervisor: systemd",
+      hint: "write p2p_managed: installer to let up install it, or false to install it by hand (docs/operate/self-managed.md); if it runs Linux, write supervisor: systemd",
     },
   ];
 }

@@ -89,10 +89,11 @@ export function nspawnArgv(
     const tun = machine.tun ? "/dev/net/tun" : "/dev/null:/dev/net/tun";
     return [...common, `--bind=${tun}`, "--capability=CAP_NET_ADMIN,CAP_NET_RAW", "--boot"];
   }
+  const isMac = machine.kind === "mac";
   return [
     ...common,
-    ...(machine.netAdmin ? [`--capability=${NETWORK_RIGHTS.join(",")}`] : []),
-    `--drop-capability=${dropsOf(machine).join(",")}`,
+    ...(machine.netAdmin || isMac ? [`--capability=${NETWORK_RIGHTS.join(",")}`] : []),
+    ...(isMac ? [] : [`--drop-capability=${dropsOf(machine).join(",")}`]),
     "--as-pid2",
     "--",
     "/usr/local/sbin/container-start",
@@ -119,7 +120,8 @@ export function mountScript(
 ): string {
   const [disk, root] = [quote(paths.disk), quote(paths.root)];
   const { user, checkout } = machine;
-  const lower = [...(machine.modules ? [cache.modules] : []), `${cache.base}/root`]
+  const isMac = machine.kind === "mac";
+  const lower = [...(machine.modules || isMac ? [cache.modules] : []), `${cache.base}/root`]
     .map(quote)
     .join(":");
   const lines = [
@@ -128,6 +130,14 @@ export function mountScript(
     `mkdir ${disk}/upper ${disk}/work`,
     `mount -t overlay -o lowerdir=${lower},upperdir=${disk}/upper,workdir=${disk}/work overlay ${root}`,
   ];
+  if (isMac) {
+    lines.push(`ln -s home ${root}/Users`, `ln -s ../root ${root}/var/root`);
+    // Apple's developer tools bring git.
+    for (const name of ["git", "libcurl3-gnutls"])
+      lines.push(
+        `dpkg-deb --fsys-tarfile ${quote(cache.base)}/debs/${name}_*.deb | tar -x -C ${root} ./usr`,
+      );
+  }
   if (user !== "root") lines.push(`chroot ${root} useradd -m -s /bin/bash ${quote(user)}`);
   if (machine.volume) {
     const volume = quote(paths.volume);

@@ -1,5 +1,6 @@
 import { type KeyPair } from "../fleet/keys";
 import { APT_REPOSITORY, LAB_ADDRESS, PIP_INDEX } from "../fleet/network";
+import { macFiles } from "../mac/files";
 import { homeOf, type Machine } from "./machine";
 
 /** A file that is written to a host before its first start. */
@@ -89,12 +90,14 @@ export function hostFiles(machine: Machine, identity: HostIdentity): HostFile[] 
         : []),
     ...(kind === "systemd"
       ? [{ path: "/etc/systemd/network/10-lab.network", content: NETWORK_FILE(machine) }]
-      : [
-          {
-            path: "/usr/local/sbin/container-start",
-            content: CONTAINER_START(machine),
-            mode: 0o755,
-          },
-        ]),
+      : kind === "mac"
+        ? macFiles()
+        : [
+            {
+              path: "/usr/local/sbin/container-start",
+              content: CONTAINER_START(machine),
+              mode: 0o755,
+            },
+          ]),
   ];
 }

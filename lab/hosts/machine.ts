@@ -8,7 +8,7 @@ import { LabError } from "../fleet/labError";
 import { isInLabNet } from "../fleet/network";
 
 /** Kind of a lab host; `dead` is an address without a machine. */
-export type MachineKind = "systemd" | "supervisord" | "bare" | "dead";
+export type MachineKind = "systemd" | "supervisord" | "bare" | "mac" | "dead";
 
 /** A lab host: connection settings from the inventory, and facts about the machine. */
 export interface Machine {
@@ -40,7 +40,7 @@ export interface Machine {
 }
 
 const rawMachine = z.strictObject({
-  kind: z.enum(["systemd", "supervisord", "bare", "dead"]),
+  kind: z.enum(["systemd", "supervisord", "bare", "mac", "dead"]),
   tun: z.boolean().default(false),
   netAdmin: z.boolean().default(false),
   venv: z.boolean().default(false),

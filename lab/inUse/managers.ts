@@ -128,9 +128,35 @@ const byStartScript = (): OldManager => ({
   isNamed: false,
 });
 
+const agentPath = (user: string, name: string): string =>
+  `/Users/${user}/Library/LaunchAgents/com.ringrift.${name}.plist`;
+
+/** Returns a LaunchAgent that keeps a command running. Its words must need no escaping. */
+export const launchAgent = (user: string, name: string, ...argv: string[]): HostFile => ({
+  path: agentPath(user, name),
+  content: `<?xml version="1.0" encoding="UTF-8"?>
+<plist version="1.0"><dict>
+  <key>Label</key><string>com.ringrift.${name}</string>
+  <key>ProgramArguments</key><array>${argv.map((word) => `<string>${word}</string>`).join("")}</array>
+  <key>KeepAlive</key><true/>
+</dict></plist>
+`,
+});
+
+export const loadAgent = (user: string, name: string): string =>
+  `launchctl bootstrap gui/$(id -u ${user}) ${agentPath(user, name)}`;
+
+const byLaunchAgent = ({ user }: Machine): OldManager => ({
+  summary: `a LaunchAgent of ${user}`,
+  files: [wrapper, launchAgent(user, "p2p-orchestrator", WRAPPER)],
+  start: loadAgent(user, "p2p-orchestrator"),
+  isNamed: true,
+});
+
 /** Returns a host's manager. The servers have a unit, a cron job and a loop in turn. */
 export function managerOf(machine: Machine, all: readonly Machine[]): OldManager {
+  if (machine.kind === "mac") return byLaunchAgent(machine);
   if (machine.kind !== "systemd") return machine.kind === "bare" ? byStartScript() : byProgram();
-  const turn = all.filter(({ kind }) => kind === "systemd").indexOf(machine) % 3;
+  const turn = all.filter(({ kind }) => kind === "systemd" || kind === "mac").indexOf(machine) % 3;
   return turn === 0 ? byUnit() : turn === 1 ? byCron() : byLoop(machine);
 }

@@ -4,6 +4,7 @@ import { readFileSync } from "node:fs";
 import { dirname } from "node:path";
 import { shellWord } from "../../hosts/finding";
 import { loadInventory } from "../../hosts/inventory";
+import { inventoryCopy } from "../../hosts/inventoryCopy";
 import { type FleetPlan } from "../../hosts/plan/types";
 import { type Lab } from "../fleet/lab";
 import { LabError } from "../fleet/labError";
@@ -13,7 +14,7 @@ import { until } from "../fleet/until";
 import { PYTHON_MOUNT } from "../hosts/container";
 import { type HostFile } from "../hosts/files";
 import { homeOf, isAlive, type Machine } from "../hosts/machine";
-import { managerOf, script, SETTINGS, unit } from "./managers";
+import { launchAgent, loadAgent, managerOf, script, SETTINGS, unit } from "./managers";
 
 const START_SECONDS = 600;
 /** The team's loop kills a daemon with fewer than three peers, so a smaller fleet could not run it. */
@@ -29,23 +30,33 @@ export async function startOldFleet(lab: Lab, { step }: Progress): Promise<void>
   const hosts = lab.machines.filter(
     (one) => isAlive(one) && plan.hosts.get(one.name)?.action === "deploy",
   );
+  const copy =
+    inventoryCopy(inventory, plan, { copy: "whole", isForwarded: false, hasTransfers: false }) ??
+    "";
   const start = async (machine: Machine): Promise<void> => {
     const { name, user, checkout, kind } = machine;
     const manager = managerOf(machine, hosts);
     const isLeader = name === plan.coordinator;
-    const hasLoop = isLeader && kind === "systemd" && hosts.length >= HOSTS_FOR_LOOP;
+    const hasLoop = isLeader && ["systemd", "mac"].includes(kind) && hosts.length >= HOSTS_FOR_LOOP;
     const files = [
       ...manager.files,
       ...deployerFiles(lab, machine),
       settingsOf(lab, machine, plan, manager.isNamed || isLeader),
-      { path: `${checkout}/config/distributed_hosts.yaml`, content: inventory },
-      ...(hasLoop ? [loopUnit(lab, machine)] : []),
+      { path: `${checkout}/config/distributed_hosts.yaml`, content: copy },
+      ...(hasLoop ? [loopJob(lab, machine)] : []),
     ];
     const lines = [
       ...files.map(writing),
-      `chown -R ${user}: ${homeOf(user)}/.ssh ${shellWord(`${checkout}/config`)}`,
+      `cd ${shellWord(checkout ?? ".")}; mkdir -p data/training`,
+      `chown -R ${user}: ${homeOf(user)}/.ssh config data`,
       `${manager.start} < /dev/null`,
-      ...(hasLoop ? ["systemctl enable --quiet --now master-loop"] : []),
+      ...(hasLoop
+        ? [
+            kind === "mac"
+              ? loadAgent(user, "master-loop")
+              : "systemctl enable --quiet --now master-loop",
+          ]
+        : []),
     ];
     const { code, stderr } = await lab.ssh(name, "sudo -H bash -e", { input: lines.join("\n") });
     const answers =
@@ -105,7 +116,9 @@ function deployerFiles(lab: Lab, { user }: Machine): HostFile[] {
   ];
 }
 
-function loopUnit(lab: Lab, { user, checkout }: Machine): HostFile {
+function loopJob(lab: Lab, { kind, user, checkout }: Machine): HostFile {
+  const command = `cd ${checkout}; PYTHONPATH=. exec ${pythonOf(lab)} scripts/master_loop.py`;
+  if (kind === "mac") return launchAgent(user, "master-loop", "/bin/sh", "-c", command);
   return unit(
     "master-loop",
     "# The loop queues work at p2p_orchestrator.py.",

@@ -23,7 +23,7 @@ def is_up(name: str, status: dict[str, Any], watched: dict[str, Any]) -> bool:
     return name in status["alive"] and status["heard"].get(name, 0) <= RECENT_SECONDS
 
 
-def look() -> list[tuple[str, dict[str, str], bool]]:
+def look() -> list[tuple[str, dict[str, str], float]]:
     """Returns no samples unless this host's own daemon answers."""
     names = [name for name in os.environ.get("SELF_MANAGED", "").split(",") if name]
     found = release() if names else None
@@ -36,9 +36,13 @@ def look() -> list[tuple[str, dict[str, str], bool]]:
     if status["error"]:
         return []
     watched = (forwarder_status.fact() or {}).get("watched", {})
-    samples = []
+    samples: list[tuple[str, dict[str, str], float]] = []
     for name in names:
         up = is_up(name, status, watched)
         samples.append(("p2p_member_up", {"member": name}, up))
         samples.append(("p2p_member_leads", {"member": name}, up and status["leaderId"] == name))
+        if up and name in status.get("disks", {}):
+            samples.append(
+                ("p2p_member_disk_used_percent", {"member": name}, status["disks"][name])
+            )
     return samples

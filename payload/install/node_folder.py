@@ -29,6 +29,12 @@ class NodeFolder:
         self.node: str = self.manifest["node"]
         self.prepare: dict[str, Any] = self.manifest["prepare"]
         self.activate: dict[str, Any] = self.manifest["activate"]
+        self.is_mac = self.prepare["manager"] == "launchd"
+
+    def inventory_copy(self) -> str | None:
+        """Returns the path of the daemon's inventory, if the stack manages that file."""
+        path = self.prepare["aiServicePath"] + "/config/distributed_hosts.yaml"
+        return path if any(file["path"] == path for file in self.prepare["files"]) else None
 
     def read(self, name: str) -> bytes:
         try:

@@ -5,6 +5,7 @@ from __future__ import annotations
 import json
 import os
 import pwd
+import shlex
 import shutil
 import subprocess
 
@@ -22,6 +23,7 @@ except (AttributeError, ImportError):
     tls = [False, "no usable ssl module"]
 print(json.dumps([list(sys.version_info[:2])] + tls))
 """
+TRAINING_RUNS = "training runs here; run this again later, or with --end-jobs"
 OTHER_PYTHON = (
     "install Python 3.10 or newer (on a Mac from Homebrew or python.org, not Apple's own),"
     " or name a venv of one with venv_activate in the inventory"
@@ -67,11 +69,23 @@ def check_machine(folder: NodeFolder) -> None:
             f"there is no user {user} here; ssh_user in the inventory names the daemon's user"
         ) from None
     checkout = folder.prepare["aiServicePath"]
-    is_fetched = folder.prepare["source"] and folder.prepare["manager"] != "launchd"
-    if not is_fetched and not os.path.isdir(checkout):
+    if not folder.prepare["source"] and not os.path.isdir(checkout):
         raise InstallError(
             f"{checkout} does not exist; check the daemon out there, or correct ringrift_path"
             " and ssh_user in the inventory"
+        )
+
+
+def check_inventory(folder: NodeFolder) -> None:
+    """Refuses to replace the stack's own inventory. A Mac's name changes with its network."""
+    own, path = folder.manifest.get("stackInventory"), folder.inventory_copy()
+    if not (own and path and os.path.exists(path)):
+        return
+    if own["machine"] == os.uname().nodename or own["inode"] == str(os.stat(path).st_ino):
+        raise InstallError(
+            f"the stack reads {path}, which the daemon's copy would replace. Run this in the"
+            f" stack's project, and then up: cp {shlex.quote(path)} fleet_hosts.yaml &&"
+            " pulumi config set p2p:inventory fleet_hosts.yaml"
         )
 
 
@@ -120,10 +134,11 @@ def check_tls(folder: NodeFolder) -> None:
         raise InstallError(f"{answers[0][1]}; {OTHER_PYTHON}")
 
 
-def choose_python(folder: NodeFolder) -> str:
+def choose_python(folder: NodeFolder, in_use: str | None = None) -> str:
     """Returns the first interpreter that is fit for the daemon and the forwarder."""
     problems = []
-    for path in interpreters(folder):
+    is_named = os.path.isabs(folder.prepare["python"]["interpreter"])
+    for path in ([in_use] if in_use and not is_named else []) + interpreters(folder):
         answer = ask(folder, path)
         if answer is None:
             problems.append(f"{path} does not run")

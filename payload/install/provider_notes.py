@@ -2,8 +2,6 @@
 
 from __future__ import annotations
 
-import json
-import sys
 from typing import Any
 
 from agent.release import provider_access
@@ -23,12 +21,5 @@ def notes(release: dict[str, Any], own_loops: list[dict[str, Any]]) -> list[str]
     return found
 
 
-def main() -> None:
-    # macOS has no /proc, where the running loops are found.
-    own_loops = old_loops.configured() if sys.platform == "darwin" else old_loops.find()
-    for note in notes(json.load(sys.stdin), own_loops):
-        print(f"note: {note} (docs/reference/daemon.md)")
-
-
-if __name__ == "__main__":
-    main()
+def find(release: dict[str, Any]) -> list[str]:
+    return [f"{note} (docs/reference/daemon.md)" for note in notes(release, old_loops.find())]

@@ -91,6 +91,7 @@ print(json.dumps({name: plistlib.load(open(name, "rb")) for name in sorted(glob.
     expect(jobs).toEqual({
       ...job("node", "team", "current"),
       ...job("forwarder", "team", "services/forwarder"),
+      ...job("upkeep", "root", "services/upkeep"),
       ...job("loopback", "root", "services/loopback"),
     });
     expect(fs.existsSync(join(path, "files/opt/ringrift-p2p/watchdog.py"))).toBe(false);

@@ -103,6 +103,7 @@ const RUN_BY: Readonly<Record<string, { readonly test?: string; readonly why?: s
   "fleet doctor": { test: "test/cli/doctor.test.ts" },
   "fleet ci guard": { why: "needs a forge: test/cli/workflowRun.test.ts runs the workflow" },
   "fleet repair": { why: "needs a confirmed up: test/e2e/repair.test.ts runs it" },
+  "fleet install": { why: "needs a Mac: test/e2e/mac.test.ts runs it" },
   "fleet lab": { test: "test/e2e/installed.test.ts" },
   "fleet enable": { test: "test/cli/enable.test.ts" },
   "fleet secrets": { test: "test/cli/secrets.test.ts" },

@@ -131,10 +131,14 @@ export class LabFleet {
 
   /** Runs `fleet` in the stack's project, with the environment of the Pulumi commands. */
   async command(...args: string[]): Promise<RunResult> {
+    return this.commandWith(undefined, ...args);
+  }
+
+  async commandWith(input: string | undefined, ...args: string[]): Promise<RunResult> {
     const { env, cwd } = this.commands([]).at(-1) ?? {};
     const argv = [process.execPath, join(projectRoot(), "bin", "fleet.js"), ...args];
     const environment = { ...env, FLEET_PULUMI: this.cli, ...this.environment };
-    return this.lab.exec(argv, { env: environment, cwd });
+    return this.lab.exec(argv, { env: environment, cwd, input });
   }
 
   /** Sets a secret through stdin, to keep it off the command line. */

@@ -145,7 +145,8 @@ onLab(title, () => {
     expect(await install()).not.toContain("changed");
     const removeGuard = "rm /opt/ringrift-p2p/venv/lib/*/site-packages/p2p_fleet_data_guard.pth";
     expect(await atConsole(removeGuard)).toMatch(/exit 0$/);
-    expect(await install()).toContain("install: changed data guard\n");
+    expect(await install()).toMatch(/exit 0$/);
+    expect(await atConsole(removeGuard.replace("rm", "ls"))).toMatch(/exit 0$/);
     expect(await services()).toBe("1");
     expect(await install("--uninstall --end-jobs")).toMatch(/exit 0$/);
     expect(await services()).toBe("0");

@@ -15,6 +15,8 @@ export interface SmallLab {
   readonly voters: readonly string[];
   /** Hosts with an unused address. */
   readonly dead?: readonly string[];
+  /** This host is a Mac that runs install, and it leads. */
+  readonly mac?: string;
   /** Containers whose /workspace survives when they are recreated. */
   readonly volumes?: readonly string[];
   /** All of them share one volume. @default false */
@@ -26,7 +28,7 @@ const MACHINE = { kind: "systemd", tun: true, modules: true };
 /** Writes inventory and machines of a part of the lab's fleet into a folder. */
 export function smallLab(
   folder: string,
-  { hosts, voters, dead = [], volumes = [], isVolumeShared = false }: SmallLab,
+  { hosts, voters, mac, dead = [], volumes = [], isVolumeShared = false }: SmallLab,
 ): LabFiles {
   const document = parseDocument(readFileSync(join(projectRoot(), "lab", "lab.yaml"), "utf8"));
   const all = (document.toJS() as { hosts: Record<string, unknown> }).hosts;
@@ -44,6 +46,11 @@ export function smallLab(
     c2: { kind: "bare", modules: true },
     d1: { kind: "dead" },
   };
+  if (mac) {
+    kinds[mac] = { kind: "mac" };
+    const entry = { role: "coordinator", ssh_user: "team", p2p_managed: "installer" };
+    for (const [key, value] of Object.entries(entry)) document.setIn(["hosts", mac, key], value);
+  }
   const machines = Object.fromEntries(
     hosts.map((host) => [
       host,

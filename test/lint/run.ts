@@ -3,7 +3,7 @@
  *
  * usage: run.ts [lint|types|format]... [FILE...]
  *   lint    ruff and shellcheck
- *   types   mypy, on files outside test/
+ *   types   mypy, on files outside test/; also for macOS, on those that run there
  *   format  applies ruff's fixes and formatting
  * The default is `lint types` on all files that are not exempt.
  */
@@ -24,6 +24,21 @@ interface Command {
 
 const root = process.cwd();
 
+const RUNS_ON_MACS = /^payload\/(?!exporter|start|watchdog)/;
+
+function typeChecks(sources: string[], platform: "linux" | "darwin"): Command[] {
+  return [...byImportRoot(root, sources)].map(([folder, files]) => ({
+    tool: "python",
+    options: [
+      ...["-m", "mypy", "--no-error-summary", "--platform", platform],
+      ...["--cache-dir", join(".cache/mypy", platform, folder)],
+    ],
+    files,
+    // Scripts below payload/ also import its packages.
+    env: { MYPYPATH: folder.startsWith("payload/") ? folder + delimiter + "payload" : folder },
+  }));
+}
+
 const STEPS = new Map<string, (files: Files) => Command[]>([
   [
     "lint",
@@ -38,13 +53,8 @@ const STEPS = new Map<string, (files: Files) => Command[]>([
     "types",
     ({ python }) => {
       const sources = python.filter((file) => !file.startsWith("test/"));
-      return [...byImportRoot(root, sources)].map(([folder, files]) => ({
-        tool: "python",
-        options: ["-m", "mypy", "--no-error-summary", "--cache-dir", join(".cache/mypy", folder)],
-        files,
-        // Scripts below payload/ also import its packages.
-        env: { MYPYPATH: folder.startsWith("payload/") ? folder + delimiter + "payload" : folder },
-      }));
+      const onMacs = sources.filter((file) => RUNS_ON_MACS.test(file));
+      return [...typeChecks(sources, "linux"), ...typeChecks(onMacs, "darwin")];
     },
   ],
   [

@@ -13,7 +13,7 @@ import { leaderPart, starterProgram } from "./part";
 import { isSpared } from "./spared";
 import { formerLeaderWarning } from "./leadershipText";
 import { sha256 } from "../../host/digest";
-import { type Feature, type RunEnd, type RunStart } from "../resources/feature";
+import { type Feature, type Notice, type RunEnd, type RunStart } from "../resources/feature";
 import { isActivated, type Task } from "../resources/task";
 import { endQueueRestart, planQueueRestart, type QueueRestart } from "./resources/queueRestart";
 
@@ -24,7 +24,7 @@ export const leaderFeature: Feature = (start) => {
   // Of several stacks, the one with the voters has the leader and keeps the memory.
   const keepsState = config.state === "present" && (config.shard?.voters ?? null) === null;
   const former = keepsState ? state.pending : [];
-  let notices: readonly string[] = [];
+  let notices: Notice[] = [];
   let restart: QueueRestart = { tasks: [], unknown: {}, asking: [] };
   let unknown: UnknownHosts = {};
   return Promise.resolve({
@@ -39,10 +39,14 @@ export const leaderFeature: Feature = (start) => {
     finish: (end) => {
       const queue = endQueueRestart(restart, plan.coordinator, end, pulumi.runtime.isDryRun());
       unknown = queue.unknown;
-      notices = [...noticesOf(start, former, end), ...queue.notices];
+      const light = queue.isRefusing ? "yellow" : "green";
+      notices = [
+        ...noticesOf(start, former, end).map((reason): Notice => ({ light: "green", reason })),
+        ...queue.notices.map((reason): Notice => ({ light, reason })),
+      ];
       return Promise.resolve();
     },
-    notices: () => notices.map((reason) => ({ light: "green", reason })),
+    notices: () => notices,
     outputs: (end) =>
       Promise.resolve(keepsState ? { leader: remember(start, state, unknown, end) } : {}),
   });

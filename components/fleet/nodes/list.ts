@@ -116,7 +116,9 @@ export function formatNodes({ head, nodes }: NodeList, learn: boolean): string {
 
 /** Returns whether every forwarder measures its paths to this node, and has metrics for them. */
 export function isWatched(host: DeployHostPlan): boolean {
-  return Boolean(host.voter || host.relayHub || host.coordinator || host.selfManaged);
+  return Boolean(
+    host.voter || host.relayHub || host.coordinator || host.selfManaged || host.byInstaller,
+  );
 }
 
 function nodeEntry(host: DeployHostPlan, known: KnownAddresses, device: boolean): NodeEntry {

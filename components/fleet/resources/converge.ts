@@ -11,6 +11,7 @@ import { type FleetPlan } from "../../../hosts/plan/types";
 import { withRelayModes } from "../../../hosts/relayMode";
 import { type Connector } from "../../host/connector";
 import { reportWaitsTo, withConnectionPool, withSsh } from "../../host/sshConnector";
+import { withLockedMacs } from "../../host/sudoPassword";
 import { operatorName } from "../operator";
 import { isUnattended } from "../unattended";
 import { factsOf } from "../commandDecision";
@@ -83,7 +84,8 @@ async function beginRun(
   connector: Connector,
 ): Promise<RunStart> {
   const previous = { ...previousRun(given.scope.lastOutputs), ...given.fromVoters?.numbers };
-  const { text, inventory, plan } = withFailover(planned, given, previous.leader?.failover);
+  const { text, inventory, plan: asked } = withFailover(planned, given, previous.leader?.failover);
+  const plan = given.probe ? await withLockedMacs(asked, connector) : asked;
   reportFindings(inventory, given, plan);
   const part = partOf(plan, given, pulumi.getStack());
   const hosts = { planned: [...part.hosts.keys()], last: previous.hosts };

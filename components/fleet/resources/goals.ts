@@ -5,7 +5,7 @@ import { type DeployHostPlan, type FleetPlan, type HostPlan } from "../../../hos
 import { factsRequest } from "../../host/compare";
 import { sha256 } from "../../host/digest";
 import { type Facts } from "../../host/facts";
-import { type Machine } from "../../host/machine";
+import { MAC, type Machine } from "../../host/machine";
 import { renderAbsent, renderActivate, renderPrepare, renderSecrets } from "../../host/render";
 import {
   type ActivateSpec,
@@ -118,12 +118,13 @@ export function presentGoal(
   }: GoalOptions,
   facts: (Machine & Partial<Pick<Facts, "secrets">>) | undefined = machines?.[planned.name],
 ): HostGoal {
-  const host = correctPlan?.(planned, facts) ?? planned;
-  const join = joinOf?.(host);
-  const parts = partsOf?.(host, facts) ?? [];
+  const machine = planned.byInstaller ? MAC : facts;
+  const host = correctPlan?.(planned, machine) ?? planned;
+  const join = planned.byInstaller ? undefined : joinOf?.(host);
+  const parts = partsOf?.(host, machine) ?? [];
   const required = requiredOf?.(host.name) ?? null;
   const render = {
-    init: facts?.init ?? null,
+    init: machine?.init ?? null,
     inventory,
     parts,
     firewall: firewall?.(host) ?? null,

@@ -28,7 +28,11 @@ export function hasWork({ prepare, secrets, join, activate }: Task): boolean {
 
 /** Returns whether one of the host's commands needs the agent, and the probe did not find it there. */
 function needsAgent(task: Task): boolean {
-  return hasWork(task) && (task.facts?.installedAgent !== packAgent().digest || isDowngrade(task));
+  return (
+    hasWork(task) &&
+    !task.installer &&
+    (task.facts?.installedAgent !== packAgent().digest || isDowngrade(task))
+  );
 }
 
 const hasNewerFormat = ({ facts }: Task): boolean => (facts?.writtenBy?.format ?? 0) > FORMAT;
@@ -87,6 +91,7 @@ export async function stageAll(
   );
   return Promise.all(
     tasks.map(async (task) => {
+      if (task.installer) return task;
       const missing = [...missingContents(task)].filter(([, contents]) => contents.length > 0);
       const isAhead = isByPlugin || mayRefuseTexts(task);
       const ahead = isAhead ? missing.flatMap(([, contents]) => contents) : [];

@@ -3,6 +3,7 @@
 import type * as pulumi from "@pulumi/pulumi";
 import { type CommandDecision } from "../commandDecision";
 import { type Connection } from "../../../hosts/plan/types";
+import { type PhaseRunner } from "../../host/connector";
 import { type Facts } from "../../host/facts";
 import { type ActivateSpec, type PrepareSpec, type SecretsSpec } from "../../host/spec";
 import { type SettingLogin } from "../../host/urlCredentials";
@@ -64,6 +65,8 @@ export interface Task {
   readonly keepsRunning?: boolean;
   /** `prepare` needs these texts. Its input has only their digests. */
   readonly contents: ReadonlyMap<string, string>;
+  /** Runs a Mac's commands, each of which takes its folder along. @default the staged agent runs them */
+  readonly installer?: PhaseRunner;
   /** The packed texts that each command takes along, by digest. @default none */
   readonly enclosed?: Enclosed;
   /** Says what the host does not get in this run, and why. Everything else is applied. @default nothing */

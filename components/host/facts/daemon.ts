@@ -30,6 +30,8 @@ export const daemonStatus = z.object({
   alive: list(text(128), 1024),
   /** Seconds since it last exchanged a heartbeat with a voter, or its leader, that it believes alive. */
   heard: record(z.number().nonnegative(), 256),
+  /** How full the disks of its live peers are, in percent. */
+  disks: record(count, 256).optional(),
   error: text(300).nullable(),
 });
 

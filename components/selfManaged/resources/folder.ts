@@ -11,13 +11,15 @@ import { installCommands } from "../../host/remoteText";
 import { listPythonFiles, readSource } from "../../host/sources";
 import { type ActivatePresent, type PreparePresent } from "../../host/spec";
 import { type FolderFile, MANIFEST, type NodeFolder } from "../packedFolder";
+import { type FolderContext } from "./folderContext";
 import { renderReadme } from "../readme";
 import { type FleetSettings } from "../../fleet/settings/fleetSettings";
 
 export function renderFolder(
   host: DeployHostPlan,
-  goal: HostGoal,
+  goal: Pick<HostGoal, "prepare" | "activate" | "secrets" | "contents">,
   { tailnet, logins = [] }: Pick<FleetSettings, "tailnet" | "logins">,
+  context: FolderContext = { hosts: [], storagePaths: [] },
 ): NodeFolder {
   const { prepare, activate } = goal;
   if (prepare.state !== "present" || activate.state !== "present")
@@ -56,6 +58,7 @@ export function renderFolder(
     prepare,
     activate,
     secrets,
+    ...context,
     commands: installCommands(),
     checksums: Object.fromEntries(
       Object.entries(files).map(([path, { text }]) => [path, sha256(text)]),

@@ -92,6 +92,7 @@ These keys belong to the daemon and other tools; they are ignored here, without 
 | No \`ringrift_path\` | skip |
 | \`p2p_managed: false\`, and an active \`status\` | member: [self-managed](../operate/self-managed.md) |
 | \`ssh_host\` is the loopback, and \`p2p:controller\` names another host or none | skip |
+| \`p2p_managed: installer\` | deployed through its installer |
 | A Mac without \`p2p_managed\` | member, with a warning |
 | Otherwise, if \`status\` is ${codeList(ACTIVE_WORDS)} or absent | deploy |
 

@@ -41,6 +41,7 @@ function mapping(docs: Readonly<Record<string, KeyDoc>>, details: Details): obje
     {
       description: `${plain(doc.description)}\n\nType: ${doc.type}. Default: ${doc.default}.`,
       ...(doc.type === "boolean" && { examples: [true, false] }),
+      ...(key === "p2p_managed" && { examples: [true, false, "installer"] }),
       ...details[key],
     },
   ]);

@@ -2,10 +2,11 @@
 Everything that a probe reports. It runs from memory, only reads, and leaves no files. The modules above are loaded for every
 probe, so modules of the standard library that only changes need are imported where they are used.
 """
-import os, sys
+import os, sys, time
 from agent import state, written_by
 from agent.facts import checks, code_faults, forwarder_status, gpu, hangs, installation, installed, storage, unmanaged, work, workload
 from agent.journal import now
+from agent.macos import IS_MAC
 from agent.network import firewall, ports, proxy_services, tailnet, transfers
 from agent.paths import BASE, LOG_DIR, MARK, PYTHON, SERVICE, START_SCRIPTS, UNIT
 from agent.phases import drain, stage
@@ -20,10 +21,14 @@ from agent.takeover import competitors, old_loops, old_processes, succession
 
 # One file for each table of iptables' `recent` match, with which `ufw limit` counts connections.
 RECENT_TABLES = "/proc/net/xt_recent"
+# The installer manages none of these on a Mac.
+ONLY_ON_LINUX = ("firewall", "hostKeys", "needrestart", "proxy", "tailnet", "tailnetFolder")
 
 
 def guarded(facts, name, look):
     """Runs one check, so that its failure does not hide the results of others."""
+    if IS_MAC and name in ONLY_ON_LINUX:
+        return
     try:
         facts[name] = look()
     except Exception as error:
@@ -88,6 +93,8 @@ def wanted_files(request, service):
 
 
 def uptime():
+    if IS_MAC:
+        return time.time() - inspection.stat_of(1)[1]
     return float(files.text_of("/proc/uptime").split()[0])
 
 

@@ -1,7 +1,8 @@
 """Listening sockets and their processes, from the kernel's tables."""
 import os, socket, struct
+from agent.macos import IS_MAC, process_table
 from agent.system.files import text_of
-from agent.system.inspection import quiet_read
+from agent.system.inspection import argv_of, quiet_read
 
 
 def address_of(text):
@@ -40,8 +41,10 @@ def asked(family):
 def listeners():
     """
     (address, port, inode) of listening TCP sockets. The kernel looks through all places for connections to print its tables,
-    which takes it longer the more memory a host has, so it is asked for the listening ones only.
+    which takes it longer the more memory a host has, so it is asked for the listening ones only. On macOS, a process ID takes the place of the inode.
     """
+    if IS_MAC:
+        return process_table.listeners()
     try:
         return asked(socket.AF_INET) + asked(socket.AF_INET6)
     except (AttributeError, OSError, ValueError):
@@ -67,6 +70,8 @@ def holders(port, known=None):
     IDs of the processes that hold the port; None for one that is not visible from here.
     @param known a result of `listeners` from a moment ago
     """
+    if IS_MAC:
+        return sorted({pid for _, held, pid in (listeners() if known is None else known) if held == port})
     inodes = {"socket:[%s]" % inode for _, held, inode in (listeners() if known is None else known) if held == port}
     pids, seen = set(), set()
     for name in os.listdir("/proc") if inodes else []:
@@ -100,8 +105,8 @@ def name_of(pid):
     """Describes a process so that a person can find it: `old.service (pid 12, python3 p2p.py)`."""
     if pid is None:
         return "a process that is not visible from here"
-    argv = (quiet_read("/proc/%d/cmdline" % pid) or b"?").decode("utf-8", "replace").split("\0")
+    argv = argv_of(pid)
     # Arguments may contain secrets; the program's and the script's names do not.
-    words = " ".join([os.path.basename(argv[0])] + [os.path.basename(word) for word in argv[1:3] if word and not word.startswith("-")][:1])
+    words = " ".join([os.path.basename(argv[0]) or "?"] + [os.path.basename(word) for word in argv[1:3] if word and not word.startswith("-")][:1])
     unit = unit_of(pid)
     return "%spid %d (%s)" % (unit + ", " if unit else "", pid, words)

@@ -34,10 +34,10 @@ class Wanted:
         spec: dict[str, Any],
         ai_service: str,
         reads_next_source: bool = False,
-        is_mac: bool = False,
     ) -> None:
-        self.reads_next_source, self.is_mac = reads_next_source, is_mac
-        is_container = not is_mac and (spec.get("container") or inspection.init() != "systemd")
+        self.reads_next_source = reads_next_source
+        self.is_mac = spec.get("isMac", False)
+        is_container = not self.is_mac and (spec.get("container") or inspection.init() != "systemd")
         self.ai_service = ai_service
         self.environment = image.environment() if is_container else {}
         interpreter = spec["interpreter"]
@@ -201,6 +201,10 @@ def fact(request: dict[str, Any]) -> dict[str, Any]:
     if not os.path.exists(PYTHON):
         return {"changes": [], "isPending": False, "hasTorch": None}
     spec = request.get("python")
+    if spec and request.get("manager") == "launchd":
+        # Unless the inventory names an interpreter, the installer has chosen one.
+        chosen = None if spec["interpreter"].startswith("/") else load(VENV).get("interpreter")
+        spec = dict(spec, interpreter=chosen or spec["interpreter"], isMac=True)
     found = changes(Wanted(spec, request["aiServicePath"])) if spec else []
     is_asked = request.get("trains") and not found
     torch = has_torch(PYTHON, request["user"]) if is_asked else None

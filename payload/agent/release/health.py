@@ -52,12 +52,14 @@ def status_fact(address, port, timeout=8, answers=None):
     alive = {name: True for name, peer in peers.items() if isinstance(peer, dict) and peer.get("is_alive")}
     voters = names(said.get("voter_node_ids"))
     ages = {name: number(peers[name].get("seconds_since_heartbeat")) for name in alive if name in voters or name == said.get("leader_id")}
+    disks = {name: number(peers[name].get("disk_percent")) for name in [*ages, *alive][:256]}
     mine = said.get("self") if isinstance(said.get("self"), dict) else {}
     if answers is not None:
         answers["self"], answers["peers"] = mine, peers
     return {
         "nodeId": text(said.get("node_id")), "role": text(said.get("role")), "leaderId": text(said.get("leader_id")),
         "effectiveLeaderId": text(said.get("effective_leader_id")),
+        "disks": {name: int(used) for name, used in disks.items() if used and used <= 100},
         "version": text(mine.get("version")), "alivePeers": whole(said.get("alive_peers")), "voters": voters,
         "votersAlive": whole(said.get("voters_alive")), "alive": names(alive), "heard": {name: age for name, age in ages.items() if age is not None}, "error": error or (None if status == 200 else "status %d" % status),
     }

@@ -96,6 +96,8 @@ if release.get('manager') in ('supervisord', 'own'):
     mark(os.getpid(), os.getpid())
 wait_for_mounts(launch['workingDirectory'])
 """
+# macOS has no flock, and its daemon's user may have no sudo with which to ask the agent.
+FLOCK = """command -v flock >/dev/null || flock() { %s -ISc "import fcntl; fcntl.flock(0, fcntl.LOCK_SH | fcntl.LOCK_NB)" <"$2"; }""" % PYTHON
 CHECKSUM = "# sha256: "
 
 
@@ -106,7 +108,7 @@ def with_checksum(text: str) -> str:
 def render() -> str:
     """Returns the launcher. It contains the modules that it uses, so that a start depends on no other file of ours."""
     sources = [module.__loader__.get_source(module.__name__).replace(FUTURE, "") for module in (descent, mounts)]
-    text = FORMAT_5.replace("said=\n", causes.LOG_START + "\nsaid=\n").replace("os.chdir(", BEFORE_START + "os.chdir(")
+    text = FORMAT_5.replace("said=\n", causes.LOG_START + "\n" + FLOCK + "\nsaid=\n").replace("os.chdir(", BEFORE_START + "os.chdir(")
     return with_checksum(text.replace("\n'''\n", "\n'''\n" + "\n\n".join([FUTURE, *sources, ""])))
 
 

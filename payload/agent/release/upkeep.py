@@ -42,7 +42,7 @@ def unsafe_programs(init: str) -> list[Any]:
 
 def leftovers(init: str) -> dict[int, str]:
     """Process -> service, of support services that a killed supervisord left beside new copies."""
-    pids = [] if init == "systemd" else [pid for pid, _ in inspection.processes()]
+    pids = [] if init in ("systemd", "launchd") else [pid for pid, _ in inspection.processes()]
     members = {pid: name for pid, name in zip(pids, map(inspection.service_of, pids)) if name}
     parents = {pid: inspection.stat_of(pid)[0] for pid in members}
     supervised_since = {

@@ -14,6 +14,7 @@ import contextlib
 import os
 import resource
 import signal
+import sys
 import time
 
 RLIMIT_LOCKS = 10
@@ -35,6 +36,8 @@ def proc_fields(pid: int, file: str, label: bytes) -> list[bytes]:
 
 def mark(pid: int, daemon: int) -> None:
     """Marks a process and its future descendants as a daemon's, where the kernel allows it."""
+    if sys.platform != "linux":
+        return
     with contextlib.suppress(OSError, ValueError):
         hard = resource.prlimit(pid, RLIMIT_LOCKS)[1]
         resource.prlimit(pid, RLIMIT_LOCKS, (FIRST_MARK + daemon, hard))

@@ -42,7 +42,7 @@ def leave_image(service: Own) -> None:
 
 def reclaim(service: Any) -> None:
     """Call it before a stop or a start. Raises Failed, with nothing ended, if no start can work."""
-    if service.manager == "systemd":
+    if service.manager in ("systemd", "launchd"):
         return
     own = Own(name=service.name)
     if service.manager == "own":
@@ -58,6 +58,6 @@ def reclaim(service: Any) -> None:
 def alterations(service: Any, holders: list[int | None]) -> list[dict[str, str]]:
     """`holders`: the processes on the daemon's port."""
     ours = [pid for pid in holders if pid and inspection.is_daemon(inspection.argv_of(pid))]
-    if service.manager == "systemd" or all(map(service.supervises, ours)):
+    if service.manager in ("systemd", "launchd") or all(map(service.supervises, ours)):
         return []
     return [{"what": "process", "want": "supervised", "is": "has outlived its supervisord"}]

@@ -1,14 +1,15 @@
 """Finds the service manager that runs our services."""
-import time
+import os, time
 from agent.journal import Failed
 from agent.paths import SERVICE
+from agent.services.service_launchd import Launchd
 from agent.services.service_own import Own
 from agent.services.service_supervisord import Supervisord
 from agent.services.service_systemd import Systemd
 from agent.system import inspection
 from agent.system.causes import last_error
 
-KINDS = {"systemd": Systemd, "supervisord": Supervisord, "own": Own}
+KINDS = {"systemd": Systemd, "supervisord": Supervisord, "own": Own, "launchd": Launchd}
 NEEDS = {"systemd": "systemd", "supervisord": "supervisord"}
 
 
@@ -28,6 +29,8 @@ def of(manager, start_script=None, name=SERVICE):
 
 def here(name=SERVICE):
     """Every manager that may run a service of ours on this host, wanted or not."""
+    if os.path.exists(Launchd(name).path):
+        return [Launchd(name)]
     kinds = {"systemd": [Systemd, Own], "supervisord": [Supervisord, Own], "none": [Own]}
     return [kind(name=name) for kind in kinds.get(inspection.init(), [])]
 

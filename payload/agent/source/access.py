@@ -6,6 +6,7 @@ import os
 import shlex
 import stat
 
+from agent.macos import IS_MAC
 from agent.paths import NEXT_SOURCE
 from agent.source import differences, git
 from agent.system import files
@@ -26,7 +27,9 @@ def folder_of(place: str) -> str:
 
 
 def is_writable(place: str) -> bool:
-    return os.access(place, os.W_OK | (os.X_OK if os.path.isdir(place) else 0))
+    return os.access(
+        place, os.W_OK | (os.X_OK if os.path.isdir(place) else 0), effective_ids=IS_MAC
+    )
 
 
 def is_guarded(place: str) -> bool:
@@ -34,7 +37,7 @@ def is_guarded(place: str) -> bool:
     folder = os.stat(folder_of(place))
     if not folder.st_mode & stat.S_ISVTX or not os.path.lexists(place):
         return False
-    return os.getuid() not in (0, folder.st_uid, os.lstat(place).st_uid)
+    return os.geteuid() not in (0, folder.st_uid, os.lstat(place).st_uid)
 
 
 def of_git(repository: git.Repository) -> list[str]:
@@ -47,7 +50,7 @@ def of_git(repository: git.Repository) -> list[str]:
     written, read = (list(filter(os.path.exists, places)) for places in (written, read))
     with repository.as_owner():
         refused = [place for place in written if not is_writable(place)]
-        refused += [place for place in read if not os.access(place, os.R_OK)]
+        refused += [place for place in read if not os.access(place, os.R_OK, effective_ids=IS_MAC)]
     return explain(repository, refused)
 
 

@@ -12,6 +12,7 @@ import os
 
 from agent import state
 from agent.journal import Failed
+from agent.macos import IS_MAC, process_table
 from agent.paths import MARK
 from agent.system import files, modes
 
@@ -175,6 +176,8 @@ def is_open(path: str) -> bool:
     """Whether a process has the file open, or the database that it belongs to."""
     real = os.path.realpath(path)
     names = {real[: len(real) - len(suffix)] for suffix in COMPANIONS if real.endswith(suffix)}
+    if IS_MAC:
+        return any(process_table.open_files("--", name) for name in names)
     for link in files.matching("/proc/*/fd/*"):
         try:
             if os.readlink(link) in names:

@@ -6,10 +6,12 @@ import contextlib
 import glob
 import os
 import subprocess
+import sys
 import time
 
 from agent import state
 from agent.journal import Failed, say
+from agent.macos import IS_MAC
 from agent.source import git_command
 from agent.system import files, inspection, logins, shell
 
@@ -79,16 +81,15 @@ class Repository:
         if not entry:
             yield
             return
-        users, group, groups = os.getresuid(), os.getresgid(), os.getgroups()
+        group = os.getegid()
         try:
             os.initgroups(entry.pw_name, entry.pw_gid)
-            os.setresgid(entry.pw_gid, entry.pw_gid, -1)
-            os.setresuid(entry.pw_uid, entry.pw_uid, 0)
+            act_as(entry.pw_uid, entry.pw_gid)
             yield
         finally:
-            os.setresuid(*users)
-            os.setresgid(*group)
-            os.setgroups(groups)
+            os.seteuid(0)
+            act_as(0, group)
+            os.initgroups("root", group)
 
     def init(self) -> None:
         """Without the host's template, which may bring hooks and settings."""
@@ -192,6 +193,16 @@ def at(path: str, owner: str) -> Repository:
     return here
 
 
+def act_as(uid: int, gid: int) -> None:
+    """Changes this process's user so that root can return. macOS keeps its real user for that."""
+    if sys.platform == "darwin" or IS_MAC:
+        os.setegid(gid)
+        os.seteuid(uid)
+    else:
+        os.setresgid(gid, gid, -1)
+        os.setresuid(uid, uid, 0)
+
+
 def matching(patterns: list[str]) -> list[str]:
     return [path for pattern in patterns for path in glob.glob(pattern, recursive=True)]
 
@@ -199,7 +210,7 @@ def matching(patterns: list[str]) -> list[str]:
 def is_working_in(path: str) -> bool:
     top = os.path.realpath(path) + "/"
     return any(
-        (os.path.realpath(f"/proc/{pid}/cwd") + "/").startswith(top)
+        (inspection.link_of(pid, "cwd") + "/").startswith(top)
         for pid, argv in inspection.processes()
         if os.path.basename(argv[0]).partition("-")[0] == "git"
     )

@@ -168,7 +168,11 @@ def copy(source: str, target: str) -> None:
         stream.write(read(source))
         stream.flush()
         modes.apply(stream.fileno(), stat.S_IMODE(info.st_mode), info.st_uid, info.st_gid)
-        modes.attempt(shutil.copystat, source, stream.fileno())
+        if hasattr(os, "chflags"):
+            # On macOS, copystat would pass the descriptor to chflags, which takes only a path.
+            modes.attempt(lambda: os.utime(stream.fileno(), ns=(info.st_atime_ns, info.st_mtime_ns)))
+        else:
+            modes.attempt(shutil.copystat, source, stream.fileno())
 
 
 def put(path, data, mode="0644", owner="root"):

@@ -8,6 +8,7 @@ from __future__ import annotations
 import errno
 import os
 import stat
+import sys
 
 from agent.journal import Failed
 from agent.system import files, modes, shell
@@ -94,9 +95,11 @@ def replace(names: list[str], info: os.stat_result, data: bytes) -> bool:
 
 def copy_attributes(path: str, handle: int) -> None:
     """ACLs and SELinux labels are extended attributes."""
+    if sys.platform == "darwin":
+        return
     try:
         names = os.listxattr(path)
-    except OSError:
+    except (AttributeError, OSError):
         return
     for name in names:
         os.setxattr(handle, name, os.getxattr(path, name))

@@ -1,6 +1,7 @@
 """What kind of host this is."""
 import fcntl, os, struct, time
-from agent.paths import PYTHON
+from agent.macos import IS_MAC, launchctl, process_table
+from agent.paths import PYTHON, SUPPORT
 from agent.services import image_supervisord, service_record
 from agent.source import git_command
 from agent.system.files import read, text_of
@@ -9,6 +10,9 @@ from agent.system.packages import which
 
 def processes():
     """(pid, argv) of every process; for naming them, never for judging health."""
+    if IS_MAC:
+        yield from ((one.pid, one.argv) for one in process_table.table().values())
+        return
     for name in os.listdir("/proc"):
         if name.isdigit():
             argv = [part.decode("utf-8", "replace") for part in (quiet_read("/proc/%s/cmdline" % name) or b"").split(b"\0")]
@@ -25,6 +29,9 @@ def quiet_read(path):
 
 def stat_of(pid):
     """(parent, start time in seconds since 1970); (None, None) when it has ended, also if it was not reaped yet."""
+    if IS_MAC:
+        process = process_table.find(pid)
+        return (process.parent, process.started) if process else (None, None)
     try:
         fields = (quiet_read("/proc/%d/stat" % pid) or b"").decode("utf-8", "replace").rpartition(")")[2].split()
         if fields[0] == "Z":
@@ -36,14 +43,42 @@ def stat_of(pid):
 
 
 def argv_of(pid):
+    if IS_MAC:
+        process = process_table.find(pid)
+        return (process.argv if process else []) + [""]
     return (quiet_read("/proc/%d/cmdline" % pid) or b"").decode("utf-8", "replace").split("\0")
+
+
+def environ_of(pid: int) -> list:
+    """Returns the variables with which a process was started, as NAME=value."""
+    if IS_MAC:
+        return process_table.environment(pid)
+    return os.fsdecode(quiet_read("/proc/%d/environ" % pid) or b"").split("\0")
+
+
+def link_of(pid: int, name: str) -> str:
+    """Returns the path behind a process's `cwd` or `fd/N`; / if it is unknown."""
+    try:
+        return process_table.path_of(pid, os.path.basename(name)) if IS_MAC else os.readlink("/proc/%d/%s" % (pid, name))
+    except OSError:
+        return "/"
+
+
+def uid_of(pid: int) -> int:
+    process = IS_MAC and process_table.find(pid)
+    return process.uid if process else os.stat("/proc/%d" % pid).st_uid
 
 
 def service_of(pid):
     """Name of our support service that a process belongs to, from its environment."""
-    for entry in (quiet_read("/proc/%d/environ" % pid) or b"").split(b"\0") if pid else []:
-        if entry.startswith(b"RINGRIFT_P2P_SERVICE="):
-            return entry.partition(b"=")[2].decode("utf-8", "replace")
+    if IS_MAC:
+        # macOS hides the environment of some programs, so launchd is asked.
+        family = lineage(pid)
+        names = [label.partition("com.ringrift.p2p-")[2] for label, (first, _) in launchctl.system_jobs().items() if first in family]
+        return next(("ringrift-p2p-" + name for name in names if name and os.path.isdir(SUPPORT + "/" + name)), None)
+    for entry in environ_of(pid) if pid else []:
+        if entry.startswith("RINGRIFT_P2P_SERVICE="):
+            return entry.partition("=")[2]
     return None
 
 
@@ -75,7 +110,7 @@ def lineage(pid: "int | None") -> list:
     while pid and pid not in found:
         found.append(pid)
         fields = (quiet_read("/proc/%d/stat" % pid) or b"").rpartition(b")")[2].split()
-        pid = int(fields[1]) if fields else None
+        pid = int(fields[1]) if fields else stat_of(pid)[0]
     return found
 
 
@@ -109,7 +144,7 @@ def supervisord() -> tuple:
 
 
 def init():
-    if os.uname().sysname == "Darwin":
+    if IS_MAC:
         return "launchd"
     if os.path.isdir("/run/systemd/system") and which("systemctl"):
         return "systemd"

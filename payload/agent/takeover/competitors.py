@@ -5,9 +5,9 @@ from agent.network import ports
 from agent.paths import START_SCRIPTS
 from agent.release import running_jobs
 from agent.system import files, foreign_files, inspection
-from agent.takeover import commands, dependents, old_lines, old_processes, old_programs, old_units
+from agent.takeover import commands, dependents, old_jobs, old_lines, old_processes, old_programs, old_units
 
-CRONTABS = ["/etc/crontab", "/etc/cron.d/*", "/var/spool/cron/crontabs/*", "/var/spool/cron/*"]
+CRONTABS = ["/etc/crontab", "/etc/cron.d/*", "/var/spool/cron/crontabs/*", "/var/spool/cron/*", "/usr/lib/cron/tabs/*"]
 STARTERS = ["/etc/rc.local", "/root/.bashrc", "/root/.profile", "/root/.bash_profile", "/home/*/.bashrc", "/home/*/.profile", "/home/*/.bash_profile"] + START_SCRIPTS
 
 
@@ -28,6 +28,7 @@ def survey() -> dict:
     loops = [pid for pid, argv in processes.items() if commands.LOOP in map(running_jobs.stem_of, running_jobs.programs_of(argv))]
     by_unit = old_units.find(set(map(ports.unit_of, loops)))
     found = by_unit + lines("cron", CRONTABS) + lines("starter", STARTERS) + old_programs.managers() + old_processes.find({unit["id"] for unit in by_unit})
+    found = old_jobs.with_jobs(found)
     holders = set()
     for pid in (pid for pid, argv in processes.items() if old_processes.is_daemon(argv)):
         holders |= {ports.unit_of(pid), old_processes.environment_of(pid).get("SUPERVISOR_PROCESS_NAME"), *map(str, inspection.lineage(pid))}
@@ -47,6 +48,8 @@ def disable(one):
     elif kind in ("cron", "starter"):
         path = name.rsplit(":", 1)[0]
         foreign_files.edit(path, lambda text: old_lines.disabled(kind, path, text))
+    elif kind == "launchd":
+        old_jobs.disable(one)
     elif kind == "program":
         old_programs.disable(name)
     else:
@@ -82,6 +85,8 @@ def give_back():
             dependents.restore(name, "enabled" in detail.split(", ")[1:], detail.startswith("activ"))
         elif kind in ("cron", "starter"):
             foreign_files.edit(name.rsplit(":", 1)[0], old_lines.restored)
+        elif kind == "launchd":
+            old_jobs.restore(one)
         elif kind == "program":
             old_programs.restore(name)
     for start in memory.get("oldProcesses", []):

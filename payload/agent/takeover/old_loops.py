@@ -57,7 +57,7 @@ def running() -> list[dict[str, Any]]:
         if is_forked or inspection.is_team_process(pid) or running_jobs.is_in_container(pid):
             continue
         unit = ports.unit_of(pid) or ""
-        variables = (inspection.quiet_read(f"/proc/{pid}/environ") or b"").decode(errors="replace")
+        variables = "\0".join(inspection.environ_of(pid))
         # The unit of cron or sshd is not the loop's own.
         is_own = unit and search(shell.run(["systemctl", "cat", unit], quiet=True, timeout=15)[1])
         kind, name = ("unit", unit) if is_own else ("process", str(pid))

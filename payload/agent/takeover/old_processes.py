@@ -7,11 +7,14 @@ import pwd
 import shlex
 
 from agent.journal import say
+from agent.macos import IS_MAC
 from agent.network import ports
 from agent.paths import PYTHON
 from agent.release import running_jobs
 from agent.services import services
+from agent.services.service_launchd import Launchd
 from agent.system import files, inspection, shell
+from agent.system.inspection import link_of
 from agent.takeover import commands, shell_text
 
 TYPE_CHECKING = False
@@ -24,19 +27,8 @@ VARIABLES = ("RINGRIFT_NODE_ID", "RINGRIFT_P2P_VOTERS", "RINGRIFT_P2P_BOOTSTRAP_
 TOKEN_VARIABLES = ("RINGRIFT_CLUSTER_AUTH_TOKEN", "RINGRIFT_CLUSTER_AUTH_TOKEN_FILE")
 
 
-def strings_of(pid: int, name: str) -> list[str]:
-    return os.fsdecode(inspection.quiet_read(f"/proc/{pid}/{name}") or b"").split("\0")[:-1]
-
-
 def environment_of(pid: int) -> dict[str, str]:
-    return dict(entry.split("=", 1) for entry in strings_of(pid, "environ") if "=" in entry)
-
-
-def link_of(pid: int, name: str) -> str:
-    try:
-        return os.readlink(f"/proc/{pid}/{name}")
-    except OSError:
-        return "/"
+    return dict(entry.split("=", 1) for entry in inspection.environ_of(pid) if "=" in entry)
 
 
 def is_daemon(argv: list[str]) -> bool:
@@ -57,7 +49,7 @@ def old_daemon(pids: list[int | None]) -> dict[str, Any] | None:
     has_option = any(word.startswith("--auth-token") for word in argv)
     return {
         "manager": ports.unit_of(pid),
-        "user": files.owner_name(os.stat(f"/proc/{pid}").st_uid),
+        "user": files.owner_name(inspection.uid_of(pid)),
         "folder": script_path(pid, argv).rpartition("/scripts/")[0] or link_of(pid, "cwd"),
         "told": told,
         "hasToken": has_option or any(map(variables.get, TOKEN_VARIABLES)),
@@ -91,6 +83,7 @@ def foreign_processes() -> dict[int, list[str]]:
         for pid, argv in found
         if (pid == 1 or pid not in own)
         and argv[0] != PYTHON
+        and not (IS_MAC and is_daemon(argv) and Launchd().owns(pid))
         and not running_jobs.is_in_container(pid)
     }
 
@@ -137,10 +130,10 @@ def starts_of(pids: list[int]) -> list[dict[str, Any]]:
 
     found = []
     for pid in (pid for pid in own if not has_starter(pid)):
-        start = {"argv": strings_of(pid, "cmdline"), "environment": environment_of(pid)}
+        start = {"argv": inspection.argv_of(pid)[:-1], "environment": environment_of(pid)}
         places = {"folder": link_of(pid, "cwd"), "log": link_of(pid, "fd/1")}
         if start["argv"]:
-            found.append({**start, **places, "uid": os.stat(f"/proc/{pid}").st_uid})
+            found.append({**start, **places, "uid": inspection.uid_of(pid)})
     return found
 
 

@@ -118,10 +118,20 @@ describe("its folder", () => {
     expect(judge("new", { last: undefined, wasSeen: false }).advice).toBeUndefined();
   });
 
-  it("is out of date without forwarders in the run that changes it, and unverified later", () => {
+  it("is out of date without forwarders in the run that changes it, and doubted until it is confirmed", () => {
     const last = { digest: "old", since: "2026-01-01T00:00:00Z" };
     expect(judge(null, { isForwarded: false, last }).advice).toContain("out of date");
-    expect(judge(null, { isForwarded: false }).outcome.notes[0]).toContain("folder of 2026-01-01");
+    expect(judge(null, { isForwarded: false }).advice).toMatch(/2026-01-01.*P2P_INSTALLED=studio/);
+    const { folder } = judge(null, { isForwarded: false, isConfirmed: true });
+    expect(judge(null, { isForwarded: false, last: folder }).advice).toBeUndefined();
+    expect(
+      judge(null, { isForwarded: false, last, isConfirmed: true }).folder.confirmed,
+    ).toBeUndefined();
+  });
+
+  it("comes with a warning of a disk that is nearly full", () => {
+    const sighting = { state: "up", witnesses: ["h2"], folder: "new", diskPercent: 86 } as const;
+    expect(judge("new", { sighting }).outcome.notes[0]).toContain("less than 15 % free");
   });
 
   it("is awaited at first, while a node that was seen before is unreachable", () => {

@@ -5,8 +5,8 @@
 #     anybody who reaches port 8770 can change the daemon's state: it listens on 0.0.0.0, and macOS gets no rules of ours
 #     hint: close its ports by another firewall, or turn p2p:paths on: the daemon then listens on the loopback alone
 #   warning mac-not-deployed hosts.mac-1 40:3
-#     this is a Mac (launchd), which cannot be deployed: no run logs in to it
-#     hint: write p2p_managed: false and install it from its folder (docs/operate/self-managed.md); if it runs Linux, write supervisor: systemd
+#     this is a Mac (launchd), which this entry does not deploy: no run logs in to it
+#     hint: write p2p_managed: installer to let up install it, or false to install it by hand (docs/operate/self-managed.md); if it runs Linux, write supervisor: systemd
 # plan:
 #   hub-a: deploy, status: absent, taken as ready
 #   hub-b: deploy, status: absent, taken as ready

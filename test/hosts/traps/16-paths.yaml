@@ -5,8 +5,8 @@
 #     anybody who reaches port 8770 can change the daemon's state: it listens on 0.0.0.0, and macOS gets no rules of ours
 #     hint: close its ports by another firewall, or turn p2p:paths on: the daemon then listens on the loopback alone
 #   warning mac-not-deployed hosts.mac-1 74:3
-#     by its name this is a Mac (launchd), which cannot be deployed: unless it runs Linux, every up will fail on it
-#     hint: write p2p_managed: false and install it from its folder (docs/operate/self-managed.md); if it runs Linux, write supervisor: systemd
+#     by its name this is a Mac (launchd), which this entry does not deploy: unless it runs Linux, every up will fail on it
+#     hint: write p2p_managed: installer to let up install it, or false to install it by hand (docs/operate/self-managed.md); if it runs Linux, write supervisor: systemd
 #   info repo-root hosts.mac-1.ringrift_path 79:20
 #     does not end in ai-service; "/Users/ubuntu/ringrift/ai-service" is used
 #   info repo-root hosts.root-2.ringrift_path 86:20

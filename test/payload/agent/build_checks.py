@@ -9,7 +9,6 @@ import threading
 import unittest
 import zipfile
 from pathlib import Path
-from types import SimpleNamespace
 from unittest import mock
 
 from private import PAYLOAD, ROOT
@@ -186,9 +185,10 @@ class Builds(unittest.TestCase):
     def test_a_mac_keeps_its_venv_through_an_upgrade_and_a_failure(self):
         def install(*lines):
             python = dict(self.spec, requirements={"list": lines})
-            folder = SimpleNamespace(prepare={"python": python, "aiServicePath": ROOT})
-            folder.activate, run = {"health": {}}, Run("install", "mac")
-            return launchd.converge_venv(run, folder, self.spec["interpreter"], True)
+            spec = {"python": dict(python, isMac=True), "aiServicePath": ROOT, "source": None}
+            launchd.adopt_earlier_records(spec)
+            with mock.patch.object(launchd.succession, "is_due", return_value=False):
+                return launchd.build(Run("prepare", "mac"), spec)
 
         # As an earlier version has left it: without a record.
         base = self.spec["interpreter"]
@@ -197,10 +197,10 @@ class Builds(unittest.TestCase):
         state.update(launchdVenv=[base, os.path.realpath(base), None], launchdStarted={"node": 1})
         self.assertTrue(install())
         self.assertFalse(install("nowhere"))
-        self.assertEqual([self.build_of("old"), state.load()["launchdStarted"]], ["1", {"node": 1}])
+        self.assertEqual(self.build_of("old"), "1")
         self.serve("a", "rules", "1", "BUILD = 2")
         self.assertTrue(install("rules"))
-        self.assertEqual([self.build_of("rules"), state.load()["launchdStarted"]], ["2", {}])
+        self.assertEqual(self.build_of("rules"), "2")
         self.assertFalse(os.path.exists(NEXT_VENV))
 
     def test_a_run_after_an_installation_starts_no_interpreter(self):

@@ -3,6 +3,7 @@
 import getpass
 import json
 import os
+import plistlib
 import shutil
 import subprocess
 import sys
@@ -16,6 +17,15 @@ sys.path.insert(0, str(SOURCE / "installer"))
 
 import preflight
 from node_folder import InstallError, NodeFolder
+
+ROOT = Path(__file__).resolve().parents[3]
+sys.path.insert(0, str(ROOT / "payload"))
+
+import mac_checks
+import new_hosts
+
+from agent import state
+from agent.takeover import old_jobs
 
 
 class Checks(unittest.TestCase):
@@ -73,6 +83,70 @@ class Checks(unittest.TestCase):
             with self.assertRaisesRegex(InstallError, "a folder of p2p-fleet 9.0.0 or newer"):
                 preflight.check_format(self.folder)
             preflight.check_format(NodeFolder(str(self.path), allows_downgrade=True))
+
+    def with_inventory(self, text):
+        path = self.place / "distributed_hosts.yaml"
+        path.write_text(text)
+        self.folder.inventory_copy = lambda: str(path)
+        return path
+
+    def test_a_file_is_backed_up_with_the_os_module_of_macos(self):
+        path = self.with_inventory("hosts: {}")
+        script = "import lab_macos, sys; from agent.system.files import copy; copy(*sys.argv[1:])"
+        env = dict(os.environ, PYTHONPATH=f"{ROOT}/lab/mac:{ROOT}/payload")
+        subprocess.run([sys.executable, "-SBc", script, path, f"{path}.kept"], env=env, check=True)
+        self.assertEqual(Path(f"{path}.kept").stat().st_mtime_ns, path.stat().st_mtime_ns)
+
+    def test_the_inventory_that_the_stack_reads_is_not_replaced(self):
+        inode = str(self.with_inventory("").stat().st_ino)
+        self.folder.manifest["stackInventory"] = {"machine": "a laptop", "inode": "0"}
+        preflight.check_inventory(self.folder)
+        self.folder.manifest["stackInventory"]["inode"] = inode
+        self.assertRaisesRegex(InstallError, "cp .*yaml", preflight.check_inventory, self.folder)
+
+    def test_a_leader_restarts_for_a_new_host_also_in_a_later_attempt(self):
+        def unknown_with(text):
+            self.with_inventory(text)
+            new_hosts.remember(self.folder)
+            return new_hosts.unknown_to_leader(self.folder)
+
+        records = mock.patch.multiple(state, STATE=self.place, FILE=f"{self.place}/state.json")
+        with records, mock.patch.object(new_hosts.health, "get", return_value=(200, {}, None)):
+            whole = "hosts: {studio: {}, 'box': {}, h2: {}}"
+            self.assertEqual(unknown_with(whole), [])
+            self.assertEqual(unknown_with(whole.replace("h2", "h22")), ["h2"])
+            self.assertEqual(unknown_with(whole), ["h2"])
+            new_hosts.forget()
+            self.assertEqual(unknown_with(whole), [])
+
+    def test_an_old_daemon_is_refused_with_the_name_of_its_job(self):
+        daemon, loop = "python3 scripts/p2p_orchestrator.py", "python3 scripts/master_loop.py"
+        for name, script in (("node", daemon), ("loop", loop), ("both", f"{daemon} & {loop}")):
+            job = {"Label": name, "Program": str(self.program(name + ".sh", script))}
+            (self.place / f"{name}.plist").write_bytes(plistlib.dumps(job, fmt=plistlib.FMT_BINARY))
+        (self.place / "damaged.plist").write_text("<plist><dict>")
+        with mock.patch.multiple(
+            old_jobs, FOLDERS=[f"{self.place}/"], loaded_targets=lambda *_: []
+        ):
+            both, node = old_jobs.find()
+        self.assertEqual([both["why"], node.get("why")], ["also runs master_loop.py", None])
+        survey = mock.Mock(survey=lambda: {"competitors": [node], "keptManagers": []})
+        with mock.patch.multiple(
+            mac_checks, health=mock.Mock(), old_processes=mock.Mock(), competitors=survey
+        ):
+            problem = next(mac_checks.daemon_problems(self.folder, False))
+        self.assertRegex(problem, "node.plist.*p2p:takeover")
+
+    def test_a_long_log_is_rotated_while_its_job_has_it_open(self):
+        self.program("bin/sleep", "kill $PPID")
+        script = self.path / "files/opt/ringrift-p2p/upkeep.sh"
+        with open(self.place / "daemon.log", "ab", 0) as log:
+            log.truncate(21 << 20)
+            env = {"PATH": f"{self.place}/bin:/usr/bin:/bin"}
+            subprocess.run(["sh", script, self.place, self.place], env=env)
+            log.write(b"next")
+        sizes = [path.stat().st_size for path in sorted(self.place.glob("daemon.*"))]
+        self.assertEqual(sizes, [4, 21 << 20])
 
     def test_the_loopback_gets_missing_addresses_of_nodes_only(self):
         listed = "echo '\tinet 127.0.0.1 netmask 0xff000000'; echo '\tinet 127.64.0.7 netmask 0'"

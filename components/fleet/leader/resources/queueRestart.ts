@@ -1,4 +1,4 @@
-/** Restarts the leader so that new hosts get work, with `p2p:onboarding: automatic`. Pure. */
+/** Restarts the leader so that new hosts get work, with `p2p:onboarding: automatic` or on a Mac. Pure. */
 
 import { SERVICE_RESTART } from "../../../host/restart";
 import { matchesLimit } from "../../limit";
@@ -21,7 +21,9 @@ export interface QueueRestart {
 export function planQueueRestart(tasks: readonly Task[], start: RunStart): QueueRestart {
   const { config, plan, part, previous, now } = start;
   const leader = tasks.find(({ name }) => name === plan.coordinator);
-  const isOn = config.onboarding === "automatic" && config.inventoryCopy !== "none";
+  const host = plan.hosts.get(plan.coordinator ?? "");
+  const isMac = host?.action === "deploy" && host.byInstaller === true;
+  const isOn = (config.onboarding === "automatic" || isMac) && config.inventoryCopy !== "none";
   if (!isOn || leader?.activate.spec.state !== "present") return { tasks, unknown: {}, asking: [] };
   // Without an earlier run, nothing shows which hosts are new.
   const isFirst = Object.keys(previous.hosts).length === 0;
@@ -80,12 +82,14 @@ export interface QueueEnd {
   /** The next run takes over these hosts that the leader does not know. */
   readonly unknown: UnknownHosts;
   readonly notices: readonly string[];
+  /** True if the leader still refuses a host after this run. @default false */
+  readonly isRefusing?: boolean;
 }
 
 export function endQueueRestart(
   { unknown, asking }: QueueRestart,
   leader: string | null,
-  end: Pick<RunEnd, "tasks" | "results">,
+  end: Pick<RunEnd, "tasks" | "results" | "members">,
   isPreview: boolean,
 ): QueueEnd {
   const [task, result] = [end.tasks.get(leader ?? ""), end.results.get(leader ?? "")];
@@ -101,8 +105,14 @@ export function endQueueRestart(
     task.prepare.decision.kind === "in-order" ||
     (result?.prepare.kind === "verdict" && result.prepare.verdict.ok);
   const text = `the leader ${task.name} gives no training to ${hosts} until a later up restarts it`;
+  const refused = (task.facts?.refusedWork ?? []).filter(
+    (name) => end.tasks.has(name) || end.members?.has(name),
+  );
+  const byHand = `the leader ${task.name} gives no training to ${hostList(refused, SHOWN_HOSTS)} until it restarts: run npx fleet restart ${task.name}`;
+  const notices = asking.length > 0 ? [text] : refused.length > 0 ? [byHand] : [];
   return {
     unknown: hasCopy && task.facts ? inCopySince(unknown, task.facts) : unknown,
-    notices: asking.length > 0 ? [text] : [],
+    notices,
+    ...(notices.length > 0 ? { isRefusing: true } : {}),
   };
 }

@@ -35,7 +35,14 @@ export class HostRun {
     private readonly runner: Runner,
   ) {
     const { name, connection, replacesInputs, enclosed } = task;
-    const host = new P2pHost(name, connection, parent, runner, replacesInputs, enclosed);
+    const host = new P2pHost(
+      name,
+      connection,
+      parent,
+      runnerOf(task, runner),
+      replacesInputs,
+      enclosed,
+    );
     this.host = host;
     for (const warning of task.warnings) this.log("warn", warning);
     if (!isReplaced(task.facts)) this.earlier = this.prepare(task);
@@ -145,6 +152,14 @@ export class HostRun {
 }
 
 type Preparation = Pick<TaskResult, "prepare" | "secrets" | "join">;
+/** Returns who runs the task's commands. The plugin cannot send a Mac's folder, so the program always does. */
+function runnerOf({ installer }: Task, runner: Runner): Runner {
+  if (!installer) return runner;
+  return {
+    connector: { runPhase: installer, disarm: (...args) => runner.connector.disarm(...args) },
+  };
+}
+
 type LateRefusal = () => Promise<CommandDecision | undefined>;
 
 export const isActing = ({ task }: HostRun): boolean => task.activate.decision.kind === "needed";

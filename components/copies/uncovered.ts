@@ -1,0 +1,51 @@
+/** Warns of the folders in `storage_paths` that no copy covers. Pure. */
+
+import { posix } from "node:path";
+import { type FleetPlan } from "../../hosts/plan/types";
+import { storagePathsOf } from "../../hosts/storagePaths";
+import { type FleetSettings } from "../fleet/settings/fleetSettings";
+import { STANDBY_FILES } from "../ringrift/copies";
+import { type DataNotice } from "./notices";
+
+const REMEDY =
+  "Copies read only below ai-service: make data/games, data/training or models there a link to the folder, and name the link in storage_paths; back up other folders yourself";
+
+/** The run is yellow if a standby would take the leader's place without these files. */
+export function uncoveredStorage(
+  inventory: string,
+  plan: Pick<FleetPlan, "hosts" | "coordinator">,
+  { copies, standby }: Pick<FleetSettings, "copies" | "standby">,
+): DataNotice[] {
+  const ofStandby = standby
+    ? [...STANDBY_FILES.files, ...(standby.games ? STANDBY_FILES.games : [])]
+    : [];
+  return [...plan.hosts.values()].flatMap((host): DataNotice[] => {
+    if (host.action !== "deploy") return [];
+    const leads = host.name === plan.coordinator;
+    const rules = Object.values(copies).filter(({ from }) => (from === "leader") === leads);
+    const patterns = [...rules.flatMap(({ files }) => files), ...(leads ? ofStandby : [])];
+    const uncovered = Object.entries(storagePathsOf(inventory, host)).filter(
+      ([kind, path]) =>
+        kind !== "logs" &&
+        !patterns.some((pattern) => reaches(`${host.aiServicePath}/${pattern}`, path)),
+    );
+    if (uncovered.length === 0) return [];
+    const isMissed = leads && uncovered.some(([kind]) => kindsOf(standby).includes(kind));
+    const folders = uncovered.map(([kind, path]) => `${kind} (${path})`).join(", ");
+    const reason = `no copy covers these storage_paths of ${host.name}: ${folders}. ${REMEDY}`;
+    return [{ light: isMissed ? "yellow" : "green", reason }];
+  });
+}
+
+/** Returns the keys of `storage_paths` whose data the standby is meant to have. */
+function kindsOf(standby: FleetSettings["standby"]): string[] {
+  return standby
+    ? ["models", "training_data", "npz", ...(standby.games ? ["games", "databases"] : [])]
+    : [];
+}
+
+/** Returns whether a pattern takes files from the folder. */
+function reaches(pattern: string, folder: string): boolean {
+  const [top = "", rest] = pattern.split("**");
+  return rest === undefined ? posix.dirname(pattern) === folder : `${folder}/`.startsWith(top);
+}

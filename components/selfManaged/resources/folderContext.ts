@@ -1,0 +1,39 @@
+/** Collects what the installer's checks need to know besides the node's specification. */
+
+import { statSync } from "node:fs";
+import { hostname } from "node:os";
+import { resolve } from "node:path";
+import { type DeployHostPlan } from "../../../hosts/plan/types";
+import { storagePathsOf } from "../../../hosts/storagePaths";
+import { type RunStart } from "../../fleet/resources/feature";
+
+export interface FolderContext {
+  /** The leader's queue has to know these hosts. */
+  readonly hosts: readonly string[];
+  readonly storagePaths: readonly string[];
+  /** Identifies the stack's inventory, if the controller has it at the path of the daemon's copy. */
+  readonly stackInventory?: { readonly machine: string; readonly inode: string };
+}
+
+export function contextOf(
+  host: DeployHostPlan,
+  { plan, text, config }: Pick<RunStart, "plan" | "text" | "config">,
+): FolderContext {
+  const own = identify(resolve(config.origin.directory, config.inventory));
+  const copy = identify(`${host.aiServicePath}/config/distributed_hosts.yaml`);
+  const isSame = own && own.ino === copy?.ino && own.dev === copy.dev;
+  return {
+    hosts: [...plan.hosts.keys()],
+    storagePaths: Object.values(storagePathsOf(text, host)),
+    ...(isSame ? { stackInventory: { machine: hostname(), inode: String(own.ino) } } : {}),
+  };
+}
+
+function identify(path: string) {
+  try {
+    return statSync(path, { bigint: true });
+  } catch {
+    // The path is the host's, so it need not exist here or be open to the operator.
+    return undefined;
+  }
+}

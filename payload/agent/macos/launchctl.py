@@ -1,0 +1,45 @@
+"""Asks launchd about its jobs, and unloads them. A target is a domain and a label."""
+
+from __future__ import annotations
+
+import re
+import time
+
+from agent.journal import Failed
+from agent.system import shell
+
+# launchd kills a job of ours at most 60 s after SIGTERM (p2p:stopSeconds).
+STOP_SECONDS = 80
+
+
+def system_jobs() -> dict[str, tuple[int | None, int]]:
+    """Returns the process and the last exit status of each loaded job, by its label."""
+    output = shell.must(["launchctl", "list"], quiet=True)
+    return {
+        label: (int(pid) if pid.isdigit() else None, 0 if status == "-" else int(status))
+        for pid, status, label in re.findall(r"(?m)^(-|\d+)\s+(-|-?\d+)\s+(\S+)$", output)
+    }
+
+
+def is_loaded(target: str) -> bool:
+    return bool(shell.run(["launchctl", "print", target], quiet=True)[0] == 0)
+
+
+def number_of(target: str, key: str) -> int | None:
+    """Returns a job's `pid` or `runs`. Apple does not promise this format, so it may be unknown."""
+    output = shell.run(["launchctl", "print", target], quiet=True)[1]
+    found = re.search(rf"(?m)^\t{key} = (\d+)$", output)
+    return int(found[1]) if found else None
+
+
+def unload(target: str) -> bool:
+    """Returns whether the job was loaded. `bootout` may return before its process has ended."""
+    if not is_loaded(target):
+        return False
+    shell.run(["launchctl", "bootout", target])
+    end = time.monotonic() + STOP_SECONDS
+    while is_loaded(target):
+        if time.monotonic() > end:
+            raise Failed(f"{target} did not stop within {STOP_SECONDS} s")
+        time.sleep(0.5)
+    return True

@@ -1,0 +1,124 @@
+"""Checks a Mac that may be in use. Nothing here leaves a change behind."""
+
+from __future__ import annotations
+
+import os
+import shlex
+import shutil
+from typing import Any, Iterator
+
+import data_access
+import preflight
+from node_folder import InstallError, NodeFolder
+
+from agent import state
+from agent.journal import Failed
+from agent.network import ports
+from agent.paths import STATE, VENV
+from agent.phases import prepare
+from agent.python import runtime
+from agent.release import health, running_jobs
+from agent.services.service_launchd import Launchd
+from agent.source import obstacles
+from agent.system import contents, inspection, shell
+from agent.takeover import competitors, old_processes, succession
+
+PROGRAM_FOLDERS = "/opt/homebrew/bin:/usr/local/bin:/usr/bin"
+TAKE_OVER = "to replace it, run pulumi config set p2p:takeover true, and then up"
+
+
+def check(folder: NodeFolder, end_jobs: bool, is_by_run: bool) -> dict[str, str]:
+    """
+    Returns the paths of the programs that the node needs. Raises InstallError with all problems.
+    A run has its own holds for an old daemon, from the facts of its probe.
+    """
+    # Another PATH must not choose another interpreter, which would restart the daemon.
+    in_use = runtime.load(VENV).get("interpreter")
+    programs = {"python3": preflight.choose_python(folder, in_use)}
+    problems = [
+        *missing_programs(folder.prepare, programs),
+        *file_problems(folder),
+        *([] if is_by_run else daemon_problems(folder, end_jobs)),
+        *data_access.problems(folder, programs["python3"]),
+    ]
+    if problems:
+        raise InstallError("\n".join([*problems, "Nothing was changed."]))
+    return programs
+
+
+def missing_programs(spec: dict[str, Any], found: dict[str, str]) -> Iterator[str]:
+    """Adds the others to `found`. The stack's own downloads are for Linux."""
+    names = [tool["name"] for tool in spec["tools"] if "wheel" not in tool]
+    for name in names + ["rsync"] * bool(spec.get("transfers")):
+        path = shutil.which(name, path=PROGRAM_FOLDERS)
+        # Apple's own rsync is 2.6.9 or openrsync.
+        if path is None or (name == "rsync" and not is_rsync_3(path)):
+            yield f"{name} is missing or is Apple's own; run: brew install {name}"
+        else:
+            found[name] = path
+    if spec["source"] and shell.run(["git", "--version"], quiet=True)[0]:
+        yield "git does not run; run: xcode-select --install"
+
+
+def is_rsync_3(path: str) -> bool:
+    words = shell.run([path, "--version"], user="nobody", quiet=True)[1].split()
+    return words[:2] == ["rsync", "version"] and words[2].lstrip("v") >= "3"
+
+
+def replaced_files(folder: NodeFolder) -> list[str]:
+    """Returns the team's own files that ours would replace."""
+    wanted, known = folder.prepare["files"] + folder.activate["release"]["files"], state.load()
+    paths = [one["path"] for one in wanted if not one.get("yields")]
+    paths = [path for path in paths if not path.startswith(os.path.dirname(STATE))]
+    return [path for path in paths if os.path.lexists(path) and path not in known["originals"]]
+
+
+def file_problems(folder: NodeFolder) -> Iterator[str]:
+    for path in replaced_files(folder):
+        if os.path.islink(path) or not os.path.isfile(path):
+            yield f"{path} is not a plain file, and ours would replace it; move it away"
+    for path in ("/opt", folder.prepare["aiServicePath"]):
+        try:
+            prepare.room(path)
+        except Failed as error:
+            yield str(error)
+
+
+def daemon_problems(folder: NodeFolder, end_jobs: bool) -> Iterator[str]:
+    port, user = folder.activate["health"]["port"], folder.prepare["python"]["user"]
+    holders = health.foreign_holders(Launchd(), port)
+    old, survey = old_processes.old_daemon(holders), competitors.survey()
+    if holders and not old:
+        yield f"port {port} is held by {ports.name_of(holders[0])}; stop that program"
+    elif old and not folder.activate["takeover"]:
+        names = ", ".join("{kind} {id}".format(**one) for one in survey["competitors"])
+        yield f"another daemon has port {port} ({names or 'no known job'}); {TAKE_OVER}"
+    elif old and not end_jobs and running_jobs.training():
+        yield preflight.TRAINING_RUNS
+    for one in (one for one in survey["keptManagers"] if one["runsDaemon"]):
+        yield f"{one['file']} runs the old daemon, but {one['why']}; give that a job of its own"
+    checkout = folder.prepare["aiServicePath"]
+    found = succession.fact(checkout, user, old) or {}
+    if found.get("foreign"):
+        remedy = f"sudo chown -R {user} {shlex.quote(checkout)}"
+        yield f"{user} cannot write {found['foreign']['path']}; run: {remedy}"
+
+
+def outlook(folder: NodeFolder) -> Iterator[str]:
+    """Yields what an installation would replace or disable, and what might hold its commit."""
+    for path in replaced_files(folder):
+        yield f"your {path} will be replaced, and kept in {STATE}/originals"
+    wanted = folder.prepare["source"]
+    head = wanted and inspection.commit(wanted["path"], contents.ours(), wanted["owner"])
+    if head and head["commit"] != wanted["commit"]:
+        yield f"the checkout will move from {head['commit'][:12]} to {wanted['commit'][:12]}"
+        yield from obstacles.fact(wanted["path"], wanted["owner"], head["commit"], wanted["commit"])
+
+
+def old_managers(folder: NodeFolder) -> Iterator[str]:
+    survey = competitors.survey()
+    fate = "p2p:takeover disables it" if folder.activate["takeover"] else TAKE_OVER
+    for one in survey["competitors"]:
+        yield f"{one['kind']} {one['id']} manages an old daemon; {fate}"
+    for one in survey["keptManagers"]:
+        yield f"{one['file']} manages the daemon too, and stays because it {one['why']}"

@@ -1,0 +1,147 @@
+"""The installer's steps. They import the agent's modules, which install.py has unpacked."""
+
+from __future__ import annotations
+
+import contextlib
+import io
+import json
+import os
+import subprocess
+from typing import Any, Iterable
+
+import launchd
+import mac_checks
+import new_hosts
+import preflight
+import provider_notes
+from node_folder import InstallError, NodeFolder
+
+from agent import journal, main, state, written_by
+from agent.facts import installation
+from agent.paths import AGENT_LOG, BASE
+
+# The path forwarder tells its peers the digest in this file.
+INSTALLED_FOLDER = BASE + "/paths/folder"
+
+
+def print_notes(notes: Iterable[str]) -> None:
+    for note in notes:
+        print(f"note: {note}", flush=True)
+
+
+def report(verdict: dict[str, Any]) -> None:
+    """Prints what a phase did. Raises InstallError if it failed."""
+    changed = [
+        step if isinstance(step, str) else step["name"]
+        for step in verdict.get("steps", [])
+        if isinstance(step, str) or step.get("status") == "changed"
+    ]
+    if changed and verdict["phase"] != "stage":
+        print(f"{verdict['phase']}: changed {', '.join(changed)}", flush=True)
+    # The secrets phase follows.
+    print_notes(note for note in verdict.get("notes", []) if " waits for /" not in note)
+    if verdict.get("outcome") == "deferred":
+        raise InstallError(preflight.TRAINING_RUNS)
+    if not verdict["ok"]:
+        back = "; the previous release is back" if verdict.get("rollback", {}).get("ok") else ""
+        raise InstallError(f"{verdict['phase']}: {verdict.get('error')}{back} (log: {AGENT_LOG})")
+
+
+def run_agent(folder: NodeFolder, phase: str, request: object, prefix: str = "") -> dict[str, Any]:
+    """Runs the command that a run sends to a Linux host, and returns its verdict."""
+    command = folder.manifest["commands"][phase]
+    # In a session of its own, so that Ctrl-C does not stop the agent in the middle of a switch.
+    agent = subprocess.Popen(
+        ["sh", "-c", command], stdin=subprocess.PIPE, stdout=subprocess.PIPE, start_new_session=True
+    )
+    output = agent.communicate(f"{prefix}{json.dumps(request)}\n".encode())[0]
+    try:
+        verdict: dict[str, Any] = json.loads(output.strip().splitlines()[-1])
+    except (IndexError, ValueError):
+        raise InstallError(f"{phase}: the agent gave no result (log: {AGENT_LOG})") from None
+    if verdict.get("armed"):
+        # They undo what may lock a controller out; whoever runs this is on the machine.
+        report(run_agent(folder, "disarm", {"node": folder.node, "names": verdict["armed"]}))
+    return verdict
+
+
+def stage(folder: NodeFolder, contents: dict[str, str]) -> None:
+    request = {"digest": folder.manifest["agent"], "contents": contents}
+    request["allowDowngrade"] = folder.allows_downgrade
+    report(run_agent(folder, "stage", request, folder.agent() + "\n"))
+
+
+def check(folder: NodeFolder, end_jobs: bool = False, is_by_run: bool = False) -> dict[str, str]:
+    """Raises InstallError unless the node can be installed. Returns the programs of a Mac."""
+    preflight.check_identity(folder)
+    preflight.check_machine(folder)
+    preflight.check_inventory(folder)
+    if not folder.is_mac:
+        preflight.check_tls(folder)
+        return {}
+    try:
+        # The agent's modules print their log, for which there is no file yet.
+        with contextlib.redirect_stdout(io.StringIO()):
+            return mac_checks.check(folder, end_jobs, is_by_run)
+    except journal.Failed as error:
+        raise InstallError(str(error)) from error
+
+
+def prepare(folder: NodeFolder, programs: dict[str, str]) -> dict[str, Any]:
+    if not folder.is_mac:
+        return run_agent(folder, "prepare", {**folder.prepare, "logins": folder.logins()})
+
+    def locked(run: journal.Run, _: object) -> None:
+        with open(state.lock()):
+            written_by.admit(run, folder.allows_downgrade)
+            launchd.prepare(run, folder, programs)
+
+    with open(AGENT_LOG, "a", encoding="utf-8") as log, contextlib.redirect_stdout(log):
+        run = journal.Run("prepare", folder.node)
+        main.guard(run, locked, {})
+    return dict(journal.brief(run.verdict(), journal.MOST_OF_VERDICT))
+
+
+def install(folder: NodeFolder, end_jobs: bool, only_checks: bool) -> None:
+    print_notes(mac_checks.old_managers(folder) if folder.is_mac else [])
+    programs = check(folder, end_jobs)
+    if only_checks:
+        print_notes(mac_checks.outlook(folder))
+        print(f"{folder.node} has passed the checks; nothing was changed")
+        return
+    stage(folder, folder.staged())
+    new_hosts.remember(folder)
+    report(prepare(folder, programs))
+    report(run_agent(folder, "secrets", folder.secrets()))
+    options = {"endJobs": end_jobs, "operator": os.environ.get("SUDO_USER", "root")}
+    if unknown := new_hosts.unknown_to_leader(folder):
+        print_notes([f"the leader has to restart, to give work to {', '.join(unknown)}"])
+        options["restart"] = True
+    report(run_agent(folder, "activate", {**folder.activate, **options}))
+    new_hosts.forget()
+    if os.path.isdir(os.path.dirname(INSTALLED_FOLDER)):
+        with open(INSTALLED_FOLDER, "w", encoding="ascii") as stream:
+            stream.write(folder.manifest["digest"] + "\n")
+    print_notes(provider_notes.find(folder.activate["release"]))
+    print(f"{folder.node} is installed, and its daemon is healthy")
+
+
+def perform(folder: NodeFolder, phase: str) -> dict[str, Any]:
+    """Performs one phase for a run, which decides itself when the daemon may restart."""
+    programs = check(folder, is_by_run=True)
+    stage(folder, folder.staged())
+    if phase == "prepare":
+        return prepare(folder, programs)
+    return run_agent(folder, phase, folder.secrets() if phase == "secrets" else folder.activate)
+
+
+def uninstall(folder: NodeFolder, end_jobs: bool) -> None:
+    if not os.path.isdir(BASE):
+        print("no node is installed here")
+        return
+    stage(folder, {})
+    # The installer refuses another node's Mac, and advises this command.
+    node = (folder.is_mac and installation.release_node()) or folder.node
+    request = {"state": "absent", "node": node, "endJobs": end_jobs}
+    report(run_agent(folder, "activate", request))
+    print("the node is removed; its checkout and data stay")
