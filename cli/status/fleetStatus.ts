@@ -27,6 +27,7 @@ import { describeDrain } from "../../components/drain/text";
 import { type GpuStatus, gpuStatus } from "../../components/host/facts/gpu";
 import { failedChecks } from "../../components/fleet/checks/judge";
 import { type FailedCheck, groupChecks } from "../../components/fleet/checks/text";
+import { describeStorage, findStorageProblem } from "../../components/host/facts/storage";
 import { diskWarnings, NO_DATA_GUARD } from "../../components/host/notes/disk";
 import { type DrainFact } from "../../components/host/facts/drain";
 import { type Connector } from "../../components/host/connector";
@@ -280,9 +281,11 @@ function warningsOf(
     ...(tooNew === undefined ? [] : [tooNew]),
     ...shared.filter((names) => names.includes(host.name)).map(sharedCheckoutText),
   ];
-  if (!facts) return first;
+  // With a hung mount, the probe's reason names it, and the facts for the other warnings are missing.
+  if (!facts || findStorageProblem(facts, "hung")) return first;
   return [
     ...first,
+    ...(facts.storage ?? []).map(describeStorage),
     ...(facts.lacksDataGuard ? [`${NO_DATA_GUARD}: run up`] : []),
     ...startWarnings(facts),
     ...diskWarnings(facts),
