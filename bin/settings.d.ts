@@ -427,17 +427,17 @@ export interface Settings {
   readonly selfProvisioning?: Input<{
     /** `false` turns it off without deleting the settings. */
     readonly enabled?: Input<boolean>;
-    /** Inventory keys for machines at Vast.ai, such as `ringrift_path`, or `{}`. Other keys default to the values that the provider's hosts share. */
+    /** Inventory keys for machines at Vast.ai, such as `ringrift_path`, or `{}`. */
     readonly vast?: Input<Readonly<Record<string, unknown>>>;
-    /** Inventory keys for machines at RunPod, such as `ringrift_path`, or `{}`. Other keys default to the values that the provider's hosts share. */
+    /** Inventory keys for machines at RunPod, such as `ringrift_path`, or `{}`. */
     readonly runpod?: Input<Readonly<Record<string, unknown>>>;
-    /** Inventory keys for machines at Vultr, such as `ringrift_path`, or `{}`. Other keys default to the values that the provider's hosts share. */
+    /** Inventory keys for machines at Vultr, such as `ringrift_path`, or `{}`. */
     readonly vultr?: Input<Readonly<Record<string, unknown>>>;
-    /** Inventory keys for machines at Hetzner, such as `ringrift_path`, or `{}`. Other keys default to the values that the provider's hosts share. */
+    /** Inventory keys for machines at Hetzner, such as `ringrift_path`, or `{}`. */
     readonly hetzner?: Input<Readonly<Record<string, unknown>>>;
-    /** Inventory keys for machines at Lambda, such as `ringrift_path`, or `{}`. Other keys default to the values that the provider's hosts share. */
+    /** Inventory keys for machines at Lambda, such as `ringrift_path`, or `{}`. */
     readonly lambda?: Input<Readonly<Record<string, unknown>>>;
-    /** Inventory keys for machines at AWS, such as `ringrift_path`, or `{}`. Other keys default to the values that the provider's hosts share. */
+    /** Inventory keys for machines at AWS, such as `ringrift_path`, or `{}`. */
     readonly aws?: Input<Readonly<Record<string, unknown>>>;
     /** Increase it to revoke every start key, and with `p2p:identity` every guest. */
     readonly generation?: Input<number>;

@@ -10,7 +10,7 @@ export function upgradeCommand(): Command {
     .description("Save the stack's state, install a newer version, and say what it would change.")
     .argument(
       "[package]",
-      "what npm installs: a tarball, or a git URL with #TAG; without it, the newest of the repository that package.json names",
+      "what npm installs: a tarball, or a git URL with #COMMIT; without it, the newest of the repository that package.json names",
     )
     .option(
       "-s, --stack <name>",

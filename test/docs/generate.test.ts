@@ -81,7 +81,7 @@ describe("docs", () => {
     const files = readdirSync(join(ROOT, "docs", "decisions")).filter((file) => /^\d/.test(file));
     const titles = files.map((file) => {
       const [, title = ""] = /^# (.*)$/m.exec(page(`decisions/${file}`)) ?? [];
-      return `[${file.slice(0, 4)}](${file}) ${title} `;
+      return `[${file.slice(0, 4)}](${file}) ${title}\n`;
     });
     const index = page("decisions/README.md");
     expect(titles.filter((title) => !index.includes(title))).toEqual([]);

@@ -12,7 +12,7 @@ const machines = (provider: string) =>
     )
     .transform((keys) => keys ?? null)
     .meta({
-      description: `Inventory keys for machines at ${provider}, such as \`ringrift_path\`, or \`{}\`. Other keys default to the values that the provider's hosts share.`,
+      description: `Inventory keys for machines at ${provider}, such as \`ringrift_path\`, or \`{}\`.`,
       unset: "off",
     });
 
