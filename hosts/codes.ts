@@ -11,7 +11,7 @@ const rules = {
   "file-too-large": { severity: "error", rule: "The file has at most 5 MB." },
   "file-too-complex": {
     severity: "error",
-    rule: "The file nests at most 32 levels, has at most 1,500,000 YAML tokens, 2,000 items in one flow collection, 1,000,000 values with aliases expanded, and peer lists of at most 2,000,000 entries and 60,000,000 characters.",
+    rule: "The file nests at most 64 levels (32 in brackets), has at most 1,500,000 YAML tokens, 2,000 items in one flow collection, 1,000,000 values with aliases expanded, and peer lists of at most 2,000,000 entries and 60,000,000 characters.",
   },
   "yaml-syntax": {
     severity: "error",

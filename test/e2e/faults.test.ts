@@ -11,7 +11,7 @@ import { smallLab } from "./smallLab";
 import { changeEveryHost, type Disturbance, tryOut, type Watched } from "./trial";
 import { isSoak } from "./soak";
 
-// `npm run test:all` tries a few, chosen by the seed; `npm run test:soak` every fault and many kills.
+// By itself, this file tries a few, chosen by the seed; `npm run test:soak` every fault and many kills.
 // Not covered: several faults at once, and machines with a failing kernel or clock.
 
 const why = whyNoLab(machineFacts());
@@ -56,7 +56,7 @@ function faultCase(fault: FaultName, isBefore: boolean): Case {
 
 function killCase(index: number): Case {
   const share = moment();
-  // The seed selects the first one, since `npm run test:all` has time for only two.
+  // The seed selects the first one, since the short form has time for only two.
   const part = PARTS[(index + seed) % PARTS.length];
   const host = part === undefined ? pick([...VOTERS, CANARY]) : undefined;
   return {

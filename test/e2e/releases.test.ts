@@ -8,7 +8,7 @@ import { planKills, shipAndKill } from "./releasesKills";
 import { type Commit, type HostRelease, HOSTS, ReleasesLab, VOTERS, WORKERS } from "./releasesLab";
 import { isSoak } from "./soak";
 
-// `npm run test:all` ships one bad commit and kills twice; `npm run test:soak` ships all three.
+// By itself, this file ships one bad commit and kills once; `npm run test:soak` ships all three.
 // Not covered: a power cut that loses unwritten disk blocks, since a killed lab host keeps its page cache.
 
 const why = whyNoLab(machineFacts());

@@ -26,7 +26,7 @@ import { isSoak } from "./soak";
 
 const why = whyNoLab(machineFacts());
 const onLab = why === null ? describe : describe.skip;
-/** `npm run test:soak` runs every test on every kind; `npm run test:all` runs the less common ones on one kind. */
+/** `npm run test:soak` runs every test on every kind; by itself, this file runs the less common ones on one kind. */
 const title = why === null ? "support services" : `support services (skipped here: ${why})`;
 
 // The first run fills the cache: packages, base root, wheels.

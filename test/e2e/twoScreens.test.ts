@@ -14,7 +14,7 @@ const linesOf = (text: string): string[] =>
 
 const real = presentPulumi();
 const engines: Engine[] = real === null ? [] : [{ name: "the real CLI", pulumi: real }];
-// Real stacks never run on the embedded engine, so `npm run test:all` uses it only where there is no CLI.
+// Real stacks never run on the embedded engine, so the short form uses it only where there is no CLI.
 if (real === null || isSoak) engines.push({ name: "the embedded engine", pulumi: undefined });
 
 describe.each(engines)("D the output for 50 hosts, on $name", (engine) => {

@@ -41,7 +41,7 @@ something else, so for those a value that does not fit is ignored with the warni
 Editors with the YAML language server complete and describe the keys if the file begins with
 \`# yaml-language-server: $schema=node_modules/p2p-fleet/docs/reference/inventory.schema.json\`, as that of \`fleet init\` does.
 
-The [README](../../README.md) has a complete example. \`fleet import FILE\` turns an Ansible inventory or an ssh_config into such a file ([importing hosts](import.md)).
+The [README](../../README.md) has a complete example.
 
 ## What needs quotes
 
