@@ -8,7 +8,8 @@ PATH=$linux:$PATH
 install_once() {
   mkdir -p $linux /private/proc /opt/homebrew/bin /Library/LaunchDaemons /Volumes
   strict="chmod chown cp date df du ln mv readlink rm sed stat tail uname rsync"
-  absent="apt apt-get dpkg dpkg-query flock getent ionice ip journalctl nft nproc runuser setpriv
+  # setpriv stays, because the lab itself uses it.
+  absent="apt apt-get dpkg dpkg-query flock getent ionice ip journalctl nft nproc runuser
     setsid ss supervisorctl supervisord systemctl timeout"
   for name in $strict $absent; do
     cp -L "$(command -v "$name")" "$linux/$name"
