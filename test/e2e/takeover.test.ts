@@ -17,14 +17,18 @@ import { LabFleet } from "./labFleet";
 import { preferLab } from "./preferLab";
 import { Reader } from "./reader";
 import { smallLab } from "./smallLab";
+import { isSoak } from "./soak";
 
-/** These run under a unit, a cron job of root's in ubuntu's checkout, and a loop with another ID. */
+/** These run under a job or a unit, a cron job of root's in ubuntu's checkout, and a loop with another ID. */
 const VOTERS = ["h1", "h4", "h5"];
 /** The containers have a program of supervisord, and a start script. */
 const HOSTS = [...VOTERS, "c1", "c2"];
 const MANAGERS =
   "/etc/ringrift/node.conf /etc/cron.d/team /etc/supervisor/conf.d/team.conf /root/onstart.sh config/distributed_hosts.yaml";
 const TRAINING = "python3 -m app.training.train";
+
+/** In CI the leader is a Mac with a LaunchAgent. The soak takes the same walk with a Linux leader and its unit. */
+const MAC = isSoak ? undefined : "h1";
 
 describeUnless(whyNoLab(machineFacts()))("a fleet that is in use", () => {
   let folder: string;
@@ -41,12 +45,16 @@ describeUnless(whyNoLab(machineFacts()))("a fleet that is in use", () => {
   };
   const idOf = async (host: string) =>
     (await request<{ node_id: string }>(fleet.lab, fleet.lab.machine(host), "/health"))?.node_id;
-  const loopProcess = () => asRoot("h1", "pgrep -f '[m]aster_loop.py'");
+  const loopProcess = () =>
+    asRoot("h1", "ps -axo pid=,command= | awk '/[m]aster_loop.py/ { print $1 }'");
 
   /** Describes a host's old managers, and the daemon once it answers. Cron may take a minute. */
   async function oldState(host: string): Promise<string> {
     const id = await until(async () => (await idOf(host)) ?? null, 180_000, 500);
-    const daemon = "ps -o user=,args= -p $(ss -Hltnp 'sport = :8770' | grep -oP 'pid=\\K\\d+')";
+    const daemon =
+      host === MAC
+        ? "ps -o uid=,command= -p $(lsof -t -iTCP:8770); ls /Users/*/Library/LaunchAgents"
+        : "ps -o user=,args= -p $(ss -Hltnp 'sport = :8770' | grep -oP 'pid=\\K\\d+')";
     const rest = `md5sum ${MANAGERS}; systemctl is-enabled ringrift-p2p; nft list tables`;
     return `${id} ${await asRoot(host, `${daemon}; ${rest}`)}`;
   }
@@ -85,7 +93,7 @@ describeUnless(whyNoLab(machineFacts()))("a fleet that is in use", () => {
   beforeAll(async () => {
     folder = mkdtempSync(join(tmpdir(), "takeover-"));
     installPackage(folder);
-    const files = smallLab(folder, { hosts: HOSTS, voters: VOTERS });
+    const files = smallLab(folder, { hosts: HOSTS, voters: VOTERS, mac: MAC });
     fleet = await LabFleet.up({ ...files, inUse: true });
     preferLab(fleet.lab.id);
     // Only the test's own jobs run, so that it knows which hosts train.
@@ -156,7 +164,7 @@ describeUnless(whyNoLab(machineFacts()))("a fleet that is in use", () => {
     expect(said.slice(said.lastIndexOf("Fleet: "))).toMatch(/^Fleet: green/);
     await expectModel();
     expect(await asRoot("h1", "grep -c ssh_host: config/distributed_hosts.yaml")).toBe("0");
-    expect(await asRoot("h1", "systemctl is-active ringrift-p2p-copier")).toBe("active");
+    expect(await asRoot("h1", "ps -axo command=")).toContain("/copier.py");
     expect([loop, await loopProcess()]).toEqual([expect.stringMatching(/^\d+$/), loop]);
   });
 
