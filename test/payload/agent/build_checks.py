@@ -196,10 +196,12 @@ class Builds(unittest.TestCase):
         Path(files.matching(VENV + "/lib/*/site-packages")[0], "old.py").write_text("BUILD = 1")
         state.update(launchdVenv=[base, os.path.realpath(base), None], launchdStarted={"node": 1})
         self.assertTrue(install())
+        self.assertFalse(runtime_switch.is_pending())
         self.assertFalse(install("nowhere"))
         self.assertEqual(self.build_of("old"), "1")
         self.serve("a", "rules", "1", "BUILD = 2")
         self.assertTrue(install("rules"))
+        runtime_switch.use(runtime_switch.plan()[1])
         self.assertEqual(self.build_of("rules"), "2")
         self.assertFalse(os.path.exists(NEXT_VENV))
 
