@@ -23,10 +23,10 @@ from forwarder.transfers.transfer_listing import Entry
 # The daemon brings these files to the leader by itself, from the nodes that it can dial.
 DAEMON_SYNCS, DAEMON_SYNC_SECONDS = "data/selfplay/", 900
 # What a database may grow between its listing and its snapshot.
-GROWTH = 8 << 20
+GROWTH_BYTES = 8 << 20
 CHECKSUM = ".sha256"
 CHAMPIONS = "models/canonical_"
-MAX_TWINS = 3
+MAX_LOCAL_COPIES = 3
 # Copying a database of at least this size takes at most this share of the time.
 LARGE_DATABASE, TIME_SHARE = 32 << 20, 0.05
 
@@ -62,7 +62,7 @@ class Job:
         self._costs: dict[str, tuple[float, float]] = {}
         # The large databases that have changed and wait, with the time of their last copy.
         self.paced: dict[str, float] = {}
-        self.longest_pause = 0.0 if rule.is_rescue else float("inf")
+        self.max_pause = 0.0 if rule.is_rescue else float("inf")
 
     @property
     def place(self) -> str | None:
@@ -75,7 +75,7 @@ class Job:
 
     def run(self, deadline: float) -> bool:
         """One round. False if the time was over before the last file. Raises Busy."""
-        return self.copy_all(self.without_the_daemons(self.compare()), deadline)
+        return self.copy_all(self.without_deferred(self.compare()), deadline)
 
     def admit(self, listing: Listing) -> Listing:
         """What may be copied of it. Raises Problem."""
@@ -115,7 +115,7 @@ class Job:
         entries = [entry for entry in listing.entries if only is None or entry.path in only]
         self.listed = {entry.path for entry in entries}
         lacking = [entry for entry in entries if not self._has(service, entry)]
-        self.paced = {one.path: self._costs[one.path][0] for one in lacking if self._rests(one)}
+        self.paced = {one.path: self._costs[one.path][0] for one in lacking if self._is_paced(one)}
         lacking = [entry for entry in lacking if entry.path not in self.paced]
         self.behind = {
             one.path: (one.size, self.behind.get(one.path, (0, self.checked_at))[1])
@@ -127,13 +127,13 @@ class Job:
             self.note("", Problem("error", "; ".join(listing.problems)))
         return lacking
 
-    def _rests(self, entry: Entry) -> bool:
+    def _is_paced(self, entry: Entry) -> bool:
         if entry.path not in self._costs:
             return False
         began, seconds = self._costs[entry.path]
-        return 0 <= time.time() - began < min(seconds / TIME_SHARE, self.longest_pause - seconds)
+        return 0 <= time.time() - began < min(seconds / TIME_SHARE, self.max_pause - seconds)
 
-    def without_the_daemons(self, entries: list[Entry]) -> list[Entry]:
+    def without_deferred(self, entries: list[Entry]) -> list[Entry]:
         """Where the daemon has brought games of this source, it gets time to bring the new ones."""
         if self.rule.into is None or not entries:
             return entries
@@ -155,13 +155,15 @@ class Job:
         """False if the time was over before the last file. Raises Busy."""
         before = dict(self._receipts)
         # What failed before comes last, so that it cannot use up the time of every round.
-        ordered = sorted(entries, key=lambda one: (self._subject(one) in self.troubles, one.path))
+        ordered = sorted(
+            entries, key=lambda one: (self._awaited_path(one) in self.troubles, one.path)
+        )
         try:
             for entry in ordered:
                 if self.is_cancelled or time.monotonic() > deadline:
                     return False
                 # A new checksum beside an old model would make that model unusable.
-                if self._subject(entry) != entry.path:
+                if self._awaited_path(entry) != entry.path:
                     continue
                 try:
                     self._copy(entry)
@@ -188,7 +190,7 @@ class Job:
         self.troubles[path] = Trouble(problem.kind, text, old.since if old else time.time())
         return self.troubles[path]
 
-    def _subject(self, entry: Entry) -> str:
+    def _awaited_path(self, entry: Entry) -> str:
         """For a checksum whose file is still missing, that file's path; else the entry's own."""
         summed = entry.path[: -len(CHECKSUM)]
         return summed if entry.path.endswith(CHECKSUM) and summed in self.behind else entry.path
@@ -212,7 +214,7 @@ class Job:
         access, began = self.host.access(), time.time()
         own = os.path.join(self.place or "", entry.path)
         target = landing.destination(access, self.place, entry.path)
-        holder = self._twin(access, entry, own) or own
+        holder = self._find_local_copy(access, entry, own) or own
         if holder == own and not self._is_same(access, entry, own):
             size = self._fetch(entry, target)
             if entry.is_database and size >= LARGE_DATABASE:
@@ -223,7 +225,7 @@ class Job:
         stamp = stamp_of(os.path.join(access.service, holder)) or ""
         self._receipts[entry.path] = Receipt(entry.version, holder, stamp, *self.given)
 
-    def _twin(self, access: Access, entry: Entry, own: str) -> str | None:
+    def _find_local_copy(self, access: Access, entry: Entry, own: str) -> str | None:
         """A worker's file that the daemon has brought here, itself or by way of another worker."""
         if self.rule.into is None:
             return None
@@ -231,7 +233,7 @@ class Job:
         if entry.path.startswith(DAEMON_SYNCS):
             into = glob.escape(os.path.join(access.service, self.rule.into))
             found = glob.glob(f"{into}/*/{glob.escape(entry.path)}")
-            paths += [os.path.relpath(one, access.service) for one in found[:MAX_TWINS]]
+            paths += [os.path.relpath(one, access.service) for one in found[:MAX_LOCAL_COPIES]]
         return next(
             (one for one in paths if one != own and self._is_same(access, entry, one)), None
         )
@@ -261,18 +263,18 @@ class Job:
         if entry.is_database:
             landing.require_closed(target)
         folder, old = os.path.dirname(target), landing.counted_size(target)
-        with self._room(entry, target) as (most, limit):
+        with self._reserve_room(entry, target) as (max_bytes, limit):
             os.makedirs(folder, exist_ok=True)
             with staging(self.host.state, folder) as stage:
                 part = stage + "/part"
                 try:
-                    self._download(entry, most, part, target)
+                    self._download(entry, max_bytes, part, target)
                 except Problem as problem:
                     raise limit if problem.kind == "size" else problem from None
                 if self.is_cancelled:
                     raise Problem("leader", "the leader or the rule changed during the copy")
                 self._require_whole(entry, part, target)
-                size = landing.land(part, target, entry, most)
+                size = landing.land(part, target, entry, max_bytes)
         if self._used is not None:
             self._used += max(size, landing.BLOCK) - old + self._folders_size(entry) * (not old)
         return size
@@ -289,7 +291,7 @@ class Job:
             self._refused[entry.path] = entry.version, str(problem)
             raise
 
-    def _download(self, entry: Entry, most: int, part: str, target: str) -> None:
+    def _download(self, entry: Entry, max_bytes: int, part: str, target: str) -> None:
         if entry.is_database and os.path.isfile(target) and not os.path.islink(target):
             # The basis. rsync writes another file, and renames that one to `part`.
             with contextlib.suppress(OSError):
@@ -297,12 +299,12 @@ class Job:
         # Without a file of this name, rsync would make a folder for a source that sends many.
         os.close(os.open(part, os.O_RDONLY | os.O_CREAT, 0o600))
         try:
-            self.source.fetch(self._request(entry), most, part)
+            self.source.fetch(self._request(entry), max_bytes, part)
         except Problem as problem:
             if not entry.is_database or problem.kind != "changing":
                 raise
             # No file has this version, so the source makes a snapshot.
-            self.source.fetch(self._request(entry._replace(version="+")), most, part)
+            self.source.fetch(self._request(entry._replace(version="+")), max_bytes, part)
 
     def _request(self, entry: Entry) -> Entry:
         """Returns the entry as the source is asked for it."""
@@ -310,13 +312,13 @@ class Job:
         return entry._replace(version=prefix + entry.version)
 
     @contextlib.contextmanager
-    def _room(self, entry: Entry, target: str) -> Iterator[tuple[int, Problem]]:
+    def _reserve_room(self, entry: Entry, target: str) -> Iterator[tuple[int, Problem]]:
         """Reserves the most bytes that may arrive. The problem is that of a larger snapshot."""
         limits = [(entry.size, Problem("changing", "it has grown at the source"))]
         if entry.is_database:
             text = f"the database is larger than maxDatabase, {size_text(self.rule.max_database)}"
             limits = [
-                (entry.size * 5 // 4 + GROWTH, limits[0][1]),
+                (entry.size * 5 // 4 + GROWTH_BYTES, limits[0][1]),
                 (self.rule.max_database, Problem("size", text)),
             ]
         if self.rule.into is not None and self.place is not None:
@@ -325,11 +327,11 @@ class Job:
             left = self.rule.quota - self._used - self._folders_size(entry) - landing.BLOCK
             text = f"{self.place} would exceed its quota of {size_text(self.rule.quota)}"
             limits.append((left + landing.counted_size(target), Problem("quota", text)))
-        most, limit = min(limits, key=lambda one: one[0])
-        if entry.size > most:
+        max_bytes, limit = min(limits, key=lambda one: one[0])
+        if entry.size > max_bytes:
             raise limit
         disk_limit, needed = self.disk_limit(entry.path), self._needed_bytes(entry)
-        with reserve(self.host, target, disk_limit, needed, most - entry.size) as growth:
+        with reserve(self.host, target, disk_limit, needed, max_bytes - entry.size) as growth:
             yield entry.size + growth, limit
 
     def _needed_bytes(self, entry: Entry) -> int:

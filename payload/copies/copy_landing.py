@@ -23,7 +23,7 @@ PROTECTED = ("models", "data/training", "data/models")
 ARCHIVES, ZIP_HEADER = (".pth", ".npz"), b"PK\x03\x04"
 
 # Closing any descriptor of a file ends all of this process's locks on it.
-_databases = threading.Lock()
+_database_lock = threading.Lock()
 
 
 def destination(access: Access, place: str | None, path: str) -> str:
@@ -84,21 +84,21 @@ def require_closed(target: str) -> None:
         raise Problem("open", "the database is open here, and is not replaced until it is closed")
 
 
-def land(part: str, target: str, entry: Entry, most: int) -> int:
+def land(part: str, target: str, entry: Entry, max_bytes: int) -> int:
     """Checks what has arrived, and gives it its name. Returns its size. Raises Problem."""
     info = os.lstat(part) if os.path.lexists(part) else None
     if info is None or not stat.S_ISREG(info.st_mode):
         raise Problem("error", "the source sent no regular file")
-    if info.st_size > most or (not entry.is_database and info.st_size != entry.size):
+    if info.st_size > max_bytes or (not entry.is_database and info.st_size != entry.size):
         raise Problem("error", f"the source announced {entry.size} bytes and sent {info.st_size}")
-    with _databases:
+    with _database_lock:
         if is_database(part) != entry.is_database:
             raise Problem("error", "the source sent another kind of file than it announced")
     os.chmod(part, 0o644)
     os.utime(part, (time.time(), max(0.0, min(entry.modified, time.time()))))
     with open(part, "rb") as stream:
         os.fsync(stream.fileno())
-    with _databases:
+    with _database_lock:
         if entry.is_database or is_database(target):
             replace_database(part, target)
         else:

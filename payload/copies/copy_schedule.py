@@ -27,7 +27,7 @@ from forwarder.transfers.rsync_command import Denied
 # Jobs at a time, and the seconds after which one lets others run before its next file.
 MAX_RUNNING, TURN_SECONDS = 16, 60
 # Seconds until a job runs again whose source was busy, or whose trouble has just begun.
-SOON, NEW_TROUBLE_SECONDS = 3.0, 30
+RETRY_SECONDS, NEW_TROUBLE_SECONDS = 3.0, 30
 # A trouble persists after this many intervals, and at least this many seconds.
 PERSISTS_INTERVALS, PERSISTS_SECONDS = 3, 600
 STATUS_SECONDS, SHOWN_PROBLEMS = 15, 5
@@ -105,7 +105,7 @@ class Schedule:
             self._reload()
             self._start_due()
             with contextlib.suppress(queue.Empty):
-                job, pause = self._ended.get(timeout=self._rest())
+                job, pause = self._ended.get(timeout=self._seconds_until_due())
                 self._running.remove(job)
                 if not job.is_cancelled:
                     self._due[job] = time.monotonic() + pause
@@ -119,7 +119,7 @@ class Schedule:
                     self._host.save("status.json", {"at": time.time(), "rules": rules})
                 written = rules, time.monotonic()
 
-    def _rest(self) -> float:
+    def _seconds_until_due(self) -> float:
         """Seconds until the next job is due; files are looked at once a second."""
         now = time.monotonic()
         return min([1.0, *(moment - now for moment in self._due.values() if moment > now)])
@@ -222,7 +222,7 @@ class Schedule:
             threading.Thread(target=self._work, args=(job,), daemon=True).start()
 
     def _work(self, job: Job) -> None:
-        pause = soon = min(SOON, job.rule.interval) * random.uniform(0.2, 1)
+        pause = soon = min(RETRY_SECONDS, job.rule.interval) * random.uniform(0.2, 1)
         try:
             if job.run(time.monotonic() + TURN_SECONDS):
                 ages = [time.time() - one.since for one in job.troubles.values()]

@@ -21,7 +21,7 @@ from forwarder.transfers.transfer_listing import Patterns, entry_of, log_of
 MARK = "p2p-copy:"
 LOCK_SECONDS = 30
 # A database of up to this many bytes does not wait for the snapshot of a large one.
-SMALL = 64 << 20
+SMALL_DATABASE_BYTES = 64 << 20
 GAME_FOLDERS = ("data/games/", "data/selfplay/")
 
 
@@ -30,9 +30,9 @@ def send(host: Host, path: str, terms: str, rsync: list[str]) -> int:
     `terms` has the version that the receiver saw, and the most bytes that it takes. An exit code
     other than 0 makes it discard what it got.
     """
-    version, _, most = terms.partition(",")
+    version, _, max_bytes = terms.partition(",")
     try:
-        return send_version(host, path, version, int(most), rsync)
+        return send_version(host, path, version, int(max_bytes), rsync)
     except FileNotFoundError:
         problem = Problem("changing", "it was removed at the source")
     except OSError as error:
@@ -43,7 +43,7 @@ def send(host: Host, path: str, terms: str, rsync: list[str]) -> int:
     return 1
 
 
-def send_version(host: Host, path: str, version: str, most: int, rsync: list[str]) -> int:
+def send_version(host: Host, path: str, version: str, max_bytes: int, rsync: list[str]) -> int:
     service, is_for_standby = host.access().service, version.startswith(FOR_STANDBY)
     version = version[len(FOR_STANDBY) :] if is_for_standby else version
     real, entry = os.path.realpath(os.path.join(service, path)), entry_of(service, path)
@@ -53,9 +53,9 @@ def send_version(host: Host, path: str, version: str, most: int, rsync: list[str
         limit = limit_for_standby(host, path) if is_for_standby else Limit.TEAM
         with staging(host.state, os.path.dirname(real)) as folder:
             # One at a time, so that each sees the space that the others take.
-            lock = "small-snapshot.lock" if entry.size <= SMALL else "snapshot.lock"
+            lock = "small-snapshot.lock" if entry.size <= SMALL_DATABASE_BYTES else "snapshot.lock"
             with locked(f"{host.state}/{lock}"):
-                snapshot(host, real, folder + "/snapshot", most, limit)
+                snapshot(host, real, folder + "/snapshot", max_bytes, limit)
             return run_sender(rsync, folder + "/snapshot")
     if not is_at_rest:
         raise Problem("changing", "it is still being written at the source")
@@ -91,7 +91,7 @@ def has_journal(database: str) -> bool:
         return False
 
 
-def snapshot(host: Host, database: str, target: str, most: int, limit: Limit) -> None:
+def snapshot(host: Host, database: str, target: str, max_bytes: int, limit: Limit) -> None:
     """Writes the database as of one moment, with what is only in its log. Raises Problem."""
     # Not at the top: a Python without this module still copies all other files.
     try:
@@ -108,7 +108,7 @@ def snapshot(host: Host, database: str, target: str, most: int, limit: Limit) ->
             source.execute("BEGIN")
             pages = source.execute("PRAGMA page_count").fetchone()[0]
             size = pages * source.execute("PRAGMA page_size").fetchone()[0]
-            if size > most:
+            if size > max_bytes:
                 raise Problem("size", f"the database has {size_text(size)}")
             room = reserve(host, target, limit, size)
             with room, contextlib.closing(sqlite3.connect(target)) as copy:

@@ -26,13 +26,13 @@ MAX_LISTING, LISTING_SECONDS = 12 << 20, 120
 VERSION = re.compile(r"[0-9a-f+-]{1,120}")
 # A copy may stand still for this long, and for as long as its source takes to read the file at this
 # speed: the source sends nothing while it makes a snapshot, or compares unchanged blocks.
-STILL_SECONDS, SOURCE_BYTES_PER_SECOND = 600, 512 << 10
+STALL_SECONDS, SOURCE_BYTES_PER_SECOND = 600, 512 << 10
 PROGRESS_POLL_SECONDS = 30
 # Before 3.4.4, a sender that uses zlib aborts on a larger block that does not compress. rsync's own
 # choice is the square root of the old copy's size.
 MAX_DELTA_BLOCK = 32 << 10
 # The kernel stops an rsync that is sent more than was announced, or an endless list of files.
-LIMITED = 'ulimit -c 0; ulimit -f "$0" || exit; ulimit -v 2097152 2>/dev/null; exec "$@"'
+ULIMIT_SCRIPT = 'ulimit -c 0; ulimit -f "$0" || exit; ulimit -v 2097152 2>/dev/null; exec "$@"'
 BLOCK, MAX_OUTPUT = 512, 8192
 SOURCE_PROBLEM = re.compile(rf"^{MARK} (changing|damaged|disk|size|error) (.*)", re.MULTILINE)
 TRANSFER_PROBLEM = re.compile(r"^p2p-fleet transfers: (?:\S+: )?(.*)", re.MULTILINE)
@@ -124,12 +124,12 @@ class Source:
             channel.connection.close()
         return parse_listing(bytes(text), Patterns(rule.files, rule.exclude))
 
-    def fetch(self, entry: Entry, most: int, target: str) -> None:
+    def fetch(self, entry: Entry, max_bytes: int, target: str) -> None:
         """A file that is at `target` is the basis, so only the differences travel."""
         options = ["--ignore-times", "-z" if entry.is_database else "--whole-file"]
         if os.path.isfile(target) and os.path.getsize(target) > MAX_DELTA_BLOCK**2:
             options.append(f"--block-size={MAX_DELTA_BLOCK}")
-        self._rsync(entry, most, options, target, os.path.dirname(target))
+        self._rsync(entry, max_bytes, options, target, os.path.dirname(target))
 
     def has_same(self, entry: Entry, local: str, folder: str) -> bool:
         """Compares checksums; no contents travel. `folder` is for rsync's messages."""
@@ -143,17 +143,19 @@ class Source:
                     local = stage + "/same"
             return "differs" not in self._rsync(entry, 2 * entry.size, options, local, folder)
 
-    def _rsync(self, entry: Entry, most: int, options: list[str], target: str, folder: str) -> str:
+    def _rsync(
+        self, entry: Entry, max_bytes: int, options: list[str], target: str, folder: str
+    ) -> str:
         """Without -r, -l and -D, rsync makes nothing but a regular file. Returns its output."""
-        copy = f"rsync --copy={fatal_words.encode(entry.path)},{entry.version},{most}"
+        copy = f"rsync --copy={fatal_words.encode(entry.path)},{entry.version},{max_bytes}"
         rsync = [find_rsync(), *options, "-e", self._ssh, "--rsync-path", copy]
         # The target's folders may have a fatal word, so they stay out of the command line.
         rsync += [f"{self.address[0]}:*", "./" + os.path.basename(target)]
-        blocks = max(most, MAX_OUTPUT) // BLOCK + 1
-        seconds = STILL_SECONDS + most / SOURCE_BYTES_PER_SECOND
+        blocks = max(max_bytes, MAX_OUTPUT) // BLOCK + 1
+        seconds = STALL_SECONDS + max_bytes / SOURCE_BYTES_PER_SECOND
         with open(os.path.join(folder, "output"), "w+b") as output:
             process = subprocess.Popen(
-                ["/bin/sh", "-c", LIMITED, str(blocks), *rsync],
+                ["/bin/sh", "-c", ULIMIT_SCRIPT, str(blocks), *rsync],
                 cwd=os.path.dirname(target),
                 stdin=subprocess.DEVNULL,
                 stdout=output,

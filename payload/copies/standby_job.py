@@ -23,9 +23,9 @@ from forwarder.transfers.rsync_command import Access, Denied
 from forwarder.transfers.transfer_listing import Entry, Patterns
 
 # These problems of a database are its own. Any other may mean that no database can be copied.
-OF_ONE_FILE = ("damaged", "size", "changing")
+SINGLE_FILE_PROBLEMS = ("damaged", "size", "changing")
 # Another attempt would not bring files with these problems, so they do not hold up a move.
-HOPELESS = ("emptied", "damaged")
+PERMANENT_PROBLEMS = ("emptied", "damaged")
 
 
 class GamesJob(StoreJob):
@@ -64,7 +64,7 @@ class StandbyJob(StoreJob):
         super().__init__(host, standby.rule, source, is_move, standby.max_age)
         self.standby = standby
         # The rest of `maxAge` is left for the interval, and for the next pass.
-        self.longest_pause = min(self.longest_pause, standby.max_age / 2 - standby.rule.interval)
+        self.max_pause = min(self.max_pause, standby.max_age / 2 - standby.rule.interval)
         self._small = Patterns(standby.databases, [])
         self._lasting = Patterns(standby.lasting, [])
         # The files that another pass is fetching, while this one copies only the databases.
@@ -77,7 +77,7 @@ class StandbyJob(StoreJob):
         """Returns the first error that holds up a move. No room for a large file is none."""
         for path, trouble in sorted(self.troubles.items()):
             is_capped = trouble.kind == "disk" and self.disk_limit(path) is Limit.CAP
-            if trouble.kind not in HOPELESS and not is_capped:
+            if trouble.kind not in PERMANENT_PROBLEMS and not is_capped:
                 return trouble.error
         return None
 
@@ -104,8 +104,12 @@ class StandbyJob(StoreJob):
             raise Problem("emptied", f"it has lost its data: {listing.loss}")
         return super().admit(listing)
 
-    def _twin(self, access: Access, entry: Entry, own: str) -> str | None:
-        return None if self._small.matches(entry.path) else super()._twin(access, entry, own)
+    def _find_local_copy(self, access: Access, entry: Entry, own: str) -> str | None:
+        return (
+            None
+            if self._small.matches(entry.path)
+            else super()._find_local_copy(access, entry, own)
+        )
 
     def run(self, deadline: float) -> bool:
         try:
@@ -187,7 +191,11 @@ class StandbyJob(StoreJob):
         """One bad file does not keep a pass from being confirmed."""
         kinds = {path: one.kind for path, one in self.troubles.items()}
         databases = {path for path in self.listed if self._small.matches(path)}
-        failed = [kinds[path] for path in databases & set(kinds) if kinds[path] not in OF_ONE_FILE]
+        failed = [
+            kinds[path]
+            for path in databases & set(kinds)
+            if kinds[path] not in SINGLE_FILE_PROBLEMS
+        ]
         has_all_failed = bool(failed) and len(failed) == len(databases)
         return "unreachable" not in kinds.values() and "disk" not in failed and not has_all_failed
 

@@ -132,14 +132,14 @@ class Manifest:
         """Ends the deletion of each kept file that the leader has again, also under a new name."""
         contents = {item.sha256: self.object_of(item) for item in self.files.values()}
         for kept in list(trash.files):
-            file, twin = trash.place(kept.file), contents.get(kept.sha256)
+            file, duplicate = trash.place(kept.file), contents.get(kept.sha256)
             current = self.files.get(kept.path) if kept.path in self._added else None
             if current and current.sha256 == kept.sha256:
                 trash.discard([kept], "the leader has it again")
-            elif twin and os.path.exists(twin):
+            elif duplicate and os.path.exists(duplicate):
                 trash.set_unaccepted([kept], False)
-                if not os.path.samefile(twin, file) and self._store.has_hard_links():
-                    replace_with_link(twin, file)
+                if not os.path.samefile(duplicate, file) and self._store.has_hard_links():
+                    replace_with_link(duplicate, file)
             elif current and kept.unaccepted and not is_database(file):
                 # A promotion may remove a champion for a moment. A new database may lack rows.
                 trash.set_unaccepted([kept], False)

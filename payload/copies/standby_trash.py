@@ -56,12 +56,14 @@ class Trash:
 
     def keep(self, path: str, source: str, sha256: str, lasting: Patterns, now: float) -> KeptFile:
         """Keeps `source` as what the leader had at a path. `lasting` matches the ratings."""
-        twins = [one for one in self.files if one.sha256 == sha256]
+        duplicates = [one for one in self.files if one.sha256 == sha256]
         name = time.strftime("%Y%m%dT%H%M%SZ", time.gmtime(now))
         while os.path.lexists(self.place(DELETED, name, path)):
             name += "+"
         file = os.path.join(DELETED, name, path)
-        replace_with_link(self.place(twins[0].file) if twins else source, self.place(file))
+        replace_with_link(
+            self.place(duplicates[0].file) if duplicates else source, self.place(file)
+        )
         sync(os.path.dirname(self.place(file)))
         log(f"{path}: the leader no longer has it; it is kept as {self.place(file)}")
         return self._add(path, file, sha256, lasting, now)

@@ -33,7 +33,7 @@ class StoreJob(Job):
         """
         super().__init__(host, rule, source)
         self.is_move = is_move
-        self.longest_pause = 0.0 if is_move else self.longest_pause
+        self.max_pause = 0.0 if is_move else self.max_pause
         self._bytes_before_pass = 0
         name = rule.name + "_move" * is_move
         self._delays = Delays(f"{host.state}/behind-{name}.json", allowance)
@@ -104,9 +104,9 @@ class StoreJob(Job):
             self._delays.progress()
             self.end_delays(entry.path)
 
-    def _download(self, entry: Entry, most: int, part: str, target: str) -> None:
+    def _download(self, entry: Entry, max_bytes: int, part: str, target: str) -> None:
         with self._delays.transferring(entry.path, os.path.dirname(part)):
-            super()._download(entry, most, part, target)
+            super()._download(entry, max_bytes, part, target)
 
     def list_arrivals(self, manifest: Manifest, paths: set[str]) -> None:
         """Puts those of these files into the manifest that are as the latest list has them."""
@@ -135,15 +135,15 @@ class StoreJob(Job):
         stamp = stamp_of(os.path.join(service, receipt.file))
         return (receipt.version, receipt.stamp) == (entry.version, stamp)
 
-    def _twin(self, access: Access, entry: Entry, own: str) -> str | None:
+    def _find_local_copy(self, access: Access, entry: Entry, own: str) -> str | None:
         """A move does not fetch what the new leader has in place already."""
         if not self.is_move or not self._is_same(access, entry, entry.path):
-            self._take_back(access, entry, own)
+            self._reuse_kept_file(access, entry, own)
             return None
         remove(os.path.join(access.service, own))
         return entry.path
 
-    def _take_back(self, access: Access, entry: Entry, own: str) -> None:
+    def _reuse_kept_file(self, access: Access, entry: Entry, own: str) -> None:
         """Links a kept file that the leader has again, because a second copy may not fit."""
         for kept in Trash(self.store()).files:
             file = f"{STORE}/{kept.file}"

@@ -15,8 +15,8 @@ if TYPE_CHECKING:
 
 FILE = STATE + "/history.json"
 # Every probe carries all of them.
-MOST = 10
-MOST_MOVES = 4
+MAX_ENTRIES = 10
+MAX_MOVES = 4
 
 
 def fact() -> list[dict[str, Any]]:
@@ -24,7 +24,7 @@ def fact() -> list[dict[str, Any]]:
         entries = json.loads(files.text_of(FILE))
     except (OSError, ValueError):
         return []
-    return entries[:MOST] if isinstance(entries, list) else []
+    return entries[:MAX_ENTRIES] if isinstance(entries, list) else []
 
 
 def add(switch: dict[str, Any], outcome: str, error: str | None = None) -> None:
@@ -44,8 +44,8 @@ def add(switch: dict[str, Any], outcome: str, error: str | None = None) -> None:
         entry.update(leadershipOnly=True)
         # Moves of the leader must not push out the release that a rollback looks for.
         moves = [one for one in entries if one.get("leadershipOnly")]
-        entries = [one for one in entries if not any(one is old for old in moves[MOST_MOVES - 1 :])]
+        entries = [one for one in entries if not any(one is old for old in moves[MAX_MOVES - 1 :])]
     try:
-        files.write(FILE, json.dumps([entry, *entries][:MOST]).encode(), 0o600)
+        files.write(FILE, json.dumps([entry, *entries][:MAX_ENTRIES]).encode(), 0o600)
     except OSError as failure:
         say("the release could not be recorded:", failure)

@@ -24,12 +24,12 @@ if TYPE_CHECKING:
 
 DAEMON = "p2p_orchestrator"
 DRAIN_OWNER = "restart"
-MOST_JOBS = 64
+MAX_JOBS = 64
 
 POLL_SECONDS = 1
 # After training has ended, the daemon may upload the model, and then reports it to the leader.
 REPORT_SECONDS = 15
-LONGEST_REPORT_SECONDS = 90
+MAX_REPORT_SECONDS = 90
 TRANSFER_PROGRAMS = ("aws", "rsync")
 
 SELFPLAY_WORDS = ("selfplay", "self_play", "play_game")
@@ -128,7 +128,7 @@ def fact() -> list[dict[str, Any]]:
 
     own = [job for job in jobs.values() if not is_worker(job)]
     own.sort(key=lambda job: (job["kind"] != "training", job["startedAt"], job["pid"]))
-    return own[:MOST_JOBS]
+    return own[:MAX_JOBS]
 
 
 def training() -> list[dict[str, Any]]:
@@ -169,7 +169,7 @@ def wait_for_training(seconds: float) -> list[dict[str, Any]]:
             if now - began >= seconds:
                 return jobs
             last_seen = last_busy = now
-        elif now - last_seen >= LONGEST_REPORT_SECONDS:
+        elif now - last_seen >= MAX_REPORT_SECONDS:
             return []
         elif is_transferring():
             last_busy = now

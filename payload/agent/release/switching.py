@@ -181,16 +181,16 @@ def try_target(run: Run, switch: dict[str, Any], spec: dict[str, Any], service: 
     switch_journal.allow_starts()
     needed = {one["name"] for one in team_services.specs_of(digest)} & set(switch["services"])
     began = time.time()
-    well = team_control.start_all(run, digest)
-    well -= team_control.wait_for_all(run, digest, well, began)
+    healthy = team_control.start_all(run, digest)
+    healthy -= team_control.wait_for_all(run, digest, healthy, began)
     seconds = spec.get("soakSeconds", 0)
     is_trial = seconds and switch["restarts"] and state.load()["good"] and is_code_new(switch)
-    if is_trial and needed <= well:
+    if is_trial and needed <= healthy:
         if not run.step("soak", soak.watch, service, spec, seconds):
             return False
-        well -= team_control.wait_for_all(run, digest, well, began)
+        healthy -= team_control.wait_for_all(run, digest, healthy, began)
         run.more["soaked"] = seconds
-    return needed <= well
+    return needed <= healthy
 
 
 def restore(run: Run, switch: dict[str, Any], service: Any) -> bool:

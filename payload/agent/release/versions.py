@@ -20,7 +20,7 @@ if TYPE_CHECKING:
     from typing import Any
 
 SECRETS = STATE + "/previous-secrets"
-MOST_FAILED = 8
+MAX_FAILED = 8
 FIRST = "none was healthy here before the one in use"
 OTHER_TOKEN = "the one before has another cluster token, which would cut this node off"
 ONLY_LEADER = "the one before differs only in who leads, which a rollback does not change"
@@ -145,7 +145,7 @@ def mark_failed(switch: dict[str, Any]) -> None:
     is_new = target["commit"] != switch["fallback"]["commit"]
     entry = {"digest": target["digest"], "commit": target["commit"] if is_new else None}
     others = [one for one in state.load().get("failed", []) if one != entry]
-    state.update(failed=[entry, *others][:MOST_FAILED])
+    state.update(failed=[entry, *others][:MAX_FAILED])
 
 
 def secrets_of(version: dict[str, Any] | None) -> set[str]:

@@ -12,9 +12,9 @@ from forwarder.leader.leader_record import read_json
 
 FILE = "leader-absence.json"
 # A longer pause between two looks was this host's own: it slept, or the process was stopped.
-LONGEST_STEP = 10.0
+MAX_STEP_SECONDS = 10.0
 # After a longer pause the count begins again, because the leader may have been there meanwhile.
-LONGEST_PAUSE = 300.0
+MAX_PAUSE_SECONDS = 300.0
 SAVE_SECONDS = 30.0
 # The count is saved at once when it differs by so much from the saved one.
 SAVE_DIFFERENCE = 10.0
@@ -45,10 +45,10 @@ class Absence:
         is_new = leader != self._leader
         if is_new:
             self._leader, self._heard_at = leader, None
-        if is_new or leader is None or pause > LONGEST_PAUSE:
+        if is_new or leader is None or pause > MAX_PAUSE_SECONDS:
             self._missed = 0.0
         else:
-            self._missed += min(pause, LONGEST_STEP)
+            self._missed += min(pause, MAX_STEP_SECONDS)
         differs = abs(self._missed - self._saved_missed) >= SAVE_DIFFERENCE
         if is_new or differs or now - self._saved_at >= SAVE_SECONDS:
             self._save(now)
@@ -75,7 +75,7 @@ class Absence:
             missed, pause = float(stored["missed"]), self._now() - float(stored["at"])
             self._heard_at = None if stored["heardAt"] is None else float(stored["heardAt"])
             self._leader, self._saved_missed = stored["leader"], missed
-            self._missed = missed if 0 <= pause <= LONGEST_PAUSE else 0.0
+            self._missed = missed if 0 <= pause <= MAX_PAUSE_SECONDS else 0.0
 
     def _save(self, now: float) -> None:
         self._saved_at, self._saved_missed = now, self._missed

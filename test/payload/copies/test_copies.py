@@ -185,7 +185,7 @@ class Deferring(Checkout):
         job.behind = dict.fromkeys(paths, (5, 1000.0))
         for now, due, deferred in ((1899, 1, 1), (1901, 2, 0)):
             with mock.patch("time.time", return_value=now):
-                self.assertEqual(len(job.without_the_daemons(entries)), due)
+                self.assertEqual(len(job.without_deferred(entries)), due)
             status = rule_status(rule, [job], None, now)
             self.assertEqual((status["behindFiles"], status["deferredFiles"]), (due, deferred))
         del job.behind["data/other.db"]
