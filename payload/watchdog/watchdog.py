@@ -15,7 +15,7 @@ import sys
 import time
 from typing import Any
 
-from agent.system import atomic
+from forwarder import atomic
 from watchdog import evidence, wake_timer
 from watchdog.health_check import HealthCheck
 

@@ -59,6 +59,7 @@ print(json.dumps([list(names(path)) for path in sys.argv[1:]]))`;
   it("takes only what the entry needs", () => {
     expect(packPython("forwarder.leader.leader_start").map(([path]) => path)).toEqual([
       "forwarder/__init__.py",
+      "forwarder/atomic.py",
       "forwarder/leader/__init__.py",
       "forwarder/leader/leader_record.py",
       "forwarder/leader/leader_start.py",

@@ -10,7 +10,7 @@ import json
 import os
 
 from agent.paths import STATE
-from agent.system import atomic
+from forwarder import atomic
 
 TYPE_CHECKING = False
 if TYPE_CHECKING:

@@ -4,11 +4,11 @@ from __future__ import annotations
 
 import contextlib
 import fcntl
-import json
 import os
 import time
 from typing import IO, NamedTuple
 
+from forwarder import atomic
 from forwarder.leader import leader_record
 
 # The last term in which this host's daemon has led. Its data is that of this term.
@@ -41,12 +41,7 @@ def led(state: str) -> int:
 
 def save_led(state: str, term: int) -> None:
     """Durably: if it were lost, the next start would restore older data. Raises OSError."""
-    path = os.path.join(state, LED_FILE)
-    with open(path + ".new", "w", encoding="ascii") as stream:
-        json.dump(term, stream)
-        stream.flush()
-        os.fsync(stream.fileno())
-    os.replace(path + ".new", path)
+    atomic.write_json(os.path.join(state, LED_FILE), term, durable=True)
 
 
 def is_locked(state: str, byte: int) -> bool:

@@ -15,6 +15,8 @@ import fcntl
 import json
 import os
 
+from forwarder import atomic
+
 # Importing `typing` would slow every probe down.
 TYPE_CHECKING = False
 if TYPE_CHECKING:
@@ -40,16 +42,7 @@ def read(path: str) -> dict[str, Any]:
 def write(path: str, value: object) -> None:
     """Replaces a JSON file atomically and durably. Raises OSError."""
     os.makedirs(os.path.dirname(path), exist_ok=True)
-    new = f"{path}.{os.urandom(4).hex()}.new"
-    try:
-        with open(new, "w", encoding="utf-8") as stream:
-            json.dump(value, stream)
-            stream.flush()
-            os.fsync(stream.fileno())
-        os.replace(new, path)
-    finally:
-        with contextlib.suppress(FileNotFoundError):
-            os.unlink(new)
+    atomic.write_json(path, value, durable=True)
 
 
 def new_id() -> str:
