@@ -141,9 +141,9 @@ def describe_rest(service: str, copied: set[str]) -> dict[str, object]:
     }
 
 
-def _shown(path: str, service: str, longest: int = 300) -> str:
+def _shown(path: str, service: str, max_length: int = 300) -> str:
     relative = path[len(service) + 1 :] if path.startswith(service + "/") else path
-    return os.fsencode(relative).decode("utf-8", "replace")[:longest]
+    return os.fsencode(relative).decode("utf-8", "replace")[:max_length]
 
 
 def _service_folder(given: str | None) -> str:

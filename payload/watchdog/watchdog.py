@@ -20,9 +20,9 @@ from watchdog import evidence, wake_timer
 from watchdog.health_check import HealthCheck
 
 CHECKS_PER_LIMIT = 24
-LONGEST_INTERVAL = 10.0
+MAX_INTERVAL_SECONDS = 10.0
 KEPT_RESTARTS = 10
-MOST_DOUBLINGS = 4
+MAX_DOUBLINGS = 4
 
 
 class Daemon:
@@ -138,10 +138,10 @@ def watch(daemon: Daemon, check: HealthCheck, folder: str) -> None:
         limits = read_limits(folder)
         if limits is None:
             silence = None
-            daemon.sleep_until(time.monotonic() + LONGEST_INTERVAL)
+            daemon.sleep_until(time.monotonic() + MAX_INTERVAL_SECONDS)
             continue
         limit, start_limit = limits
-        interval = min(limit / CHECKS_PER_LIMIT, LONGEST_INTERVAL)
+        interval = min(limit / CHECKS_PER_LIMIT, MAX_INTERVAL_SECONDS)
         deadline = time.monotonic() + interval
         could_ask = check.send(interval)
         is_answered = check.answered(deadline)
@@ -158,7 +158,7 @@ def watch(daemon: Daemon, check: HealthCheck, folder: str) -> None:
         silence.extend(interval)
         if is_starting:
             # Otherwise a daemon that needs longer than the limit would never come up.
-            limit = start_limit * 2 ** min(record.failed_starts, MOST_DOUBLINGS)
+            limit = start_limit * 2 ** min(record.failed_starts, MAX_DOUBLINGS)
         if silence.seconds >= limit:
             record.add(silence, is_starting)
             log(f"no answer for {silence.seconds:.0f} s ({silence.cause}); killing the daemon")
@@ -180,11 +180,11 @@ def main(argv: list[str]) -> None:
         os.setsid()
     os.chdir("/")
     daemon = Daemon(int(pid))
-    wake_timer.start(int(min([LONGEST_INTERVAL, *(read_limits(folder) or ())])))
+    wake_timer.start(int(min([MAX_INTERVAL_SECONDS, *(read_limits(folder) or ())])))
     check = HealthCheck(address, int(port))
     while daemon.is_alive():
         try:
             return watch(daemon, check, folder)
         except (KeyError, OSError):
             # The daemon ended during a check, or the host is short of memory or descriptors.
-            daemon.sleep_until(time.monotonic() + LONGEST_INTERVAL)
+            daemon.sleep_until(time.monotonic() + MAX_INTERVAL_SECONDS)

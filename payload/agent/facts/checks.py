@@ -20,7 +20,7 @@ TARGETS = BASE + "/monitoring/nodes.json"
 PROMETHEUS_PORT = 9090
 # Seconds for which a check waits for the forwarder's pings. The controller asks again for the rest.
 PING_SECONDS = 2.0
-MOST_GROUPS, MOST_NODES = 16, 600
+MAX_GROUPS, MAX_NODES = 16, 600
 UNREADABLE = (OSError, ValueError, KeyError, TypeError, AttributeError)
 
 
@@ -68,8 +68,8 @@ def scrapes(wanted: list[str], targets: list[dict[str, Any]]) -> dict[str, Any]:
     nodes = {one["labels"].get("node"): one for one in targets if one["labels"]["job"] == "node"}
     groups: dict[tuple[str, str], list[str]] = {}
     unread = [(node, scrape_of(nodes.get(node))) for node in wanted]
-    for node, key in [one for one in unread if one[1][0] != "works"][:MOST_NODES]:
-        if key in groups or len(groups) < MOST_GROUPS:
+    for node, key in [one for one in unread if one[1][0] != "works"][:MAX_NODES]:
+        if key in groups or len(groups) < MAX_GROUPS:
             groups.setdefault(key, []).append(node)
     own = next((one for one in targets if one["labels"]["job"] == "alertmanager"), None)
     state, reason = scrape_of(own)

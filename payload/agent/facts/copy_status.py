@@ -46,10 +46,10 @@ def loss(folder: str = PATHS) -> str | None:
         return None
 
 
-def read(path: str, most: int = MAX_BYTES) -> Any:
+def read(path: str, max_bytes: int = MAX_BYTES) -> Any:
     """The file may belong to the daemon's user, and root may be reading it."""
     with open(os.open(path, os.O_RDONLY | os.O_NONBLOCK | os.O_NOFOLLOW), "rb") as stream:
-        return json.loads(stream.read(most))
+        return json.loads(stream.read(max_bytes))
 
 
 def _standby(folder: str, now: float) -> dict[str, Any] | None:

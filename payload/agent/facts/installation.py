@@ -13,7 +13,18 @@ TYPE_CHECKING = False
 if TYPE_CHECKING:
     from typing import Any
 
-NETWORK = ("nfs", "cifs", "smb", "ceph", "lustre", "gpfs", "beegfs", "wekafs", "virtiofs", "9p")
+NETWORK_FILE_SYSTEMS = (
+    "nfs",
+    "cifs",
+    "smb",
+    "ceph",
+    "lustre",
+    "gpfs",
+    "beegfs",
+    "wekafs",
+    "virtiofs",
+    "9p",
+)
 
 
 def release_node() -> str | None:
@@ -61,7 +72,9 @@ def exported_path(path: str, mounts: str) -> str | None:
         root, point = words[3], words[4].rstrip("/")
         kind, source = words[words.index("-") + 1 :][:2]
         if len(point) >= longest and (path + "/").startswith(point + "/"):
-            is_remote = kind.startswith(NETWORK) or (kind.startswith("fuse") and kind != "fuseblk")
+            is_remote = kind.startswith(NETWORK_FILE_SYSTEMS) or (
+                kind.startswith("fuse") and kind != "fuseblk"
+            )
             export = source.rpartition(":/")[2] if ":/" in source else ""
             place = os.path.normpath("/".join([".", export, root, path[len(point) :]]))
             found, longest = place if is_remote and "overlay" not in kind else None, len(point)

@@ -79,9 +79,9 @@ def items_in(body: Item, key: str) -> list[Item]:
     ]
 
 
-def name_of(value: object, longest: int) -> str:
+def name_of(value: object, max_length: int) -> str:
     is_name = isinstance(value, str) and re.fullmatch(r"[A-Za-z0-9][A-Za-z0-9_.:-]*", value)
-    return str(value)[:longest] if is_name else UNKNOWN
+    return str(value)[:max_length] if is_name else UNKNOWN
 
 
 def error_of(value: object) -> str:

@@ -13,10 +13,10 @@ if TYPE_CHECKING:
     from typing import Any
 
 # Loopback and the tailnet. apt, git and Python know no ranges, hence the single addresses too.
-NEVER = "localhost,127.0.0.1,::1,127.0.0.0/8,100.64.0.0/10,fd7a:115c:a1e0::/48,.ts.net"
+NEVER_PROXIED = "localhost,127.0.0.1,::1,127.0.0.0/8,100.64.0.0/10,fd7a:115c:a1e0::/48,.ts.net"
 # A name that cannot exist, to see whether the proxy accepts the login.
 NO_SERVER = "http://proxy-check.invalid/"
-SECONDS = 10
+TIMEOUT_SECONDS = 10
 
 
 class Proxy:
@@ -65,7 +65,7 @@ def choose(
         exceptions = [entry for entry in exceptions if entry != "*"]
     if use == "none" or not urls:
         return None
-    return Proxy(source, urls, NEVER.split(",") + spec.get("noProxy", []) + exceptions)
+    return Proxy(source, urls, NEVER_PROXIED.split(",") + spec.get("noProxy", []) + exceptions)
 
 
 def for_downloads(spec: dict[str, Any], login: dict[str, str] | None) -> Proxy | None:
@@ -154,7 +154,7 @@ def ask(url: str, target: str) -> int:
     if via.username is not None:
         words = urllib.parse.unquote_to_bytes(f"{via.username}:{via.password or ''}")
         lines.append("Proxy-Authorization: Basic " + base64.b64encode(words).decode())
-    link = http_get.connect(via.hostname or "", via.port or 80, SECONDS)
+    link = http_get.connect(via.hostname or "", via.port or 80, TIMEOUT_SECONDS)
     try:
         link.sendall(("\r\n".join(lines) + "\r\n\r\n").encode())
         _, status, *_ = link.recv(4096).split(None, 2)

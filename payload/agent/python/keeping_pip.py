@@ -20,13 +20,13 @@ ARCHIVES = (".whl", ".tar.gz", ".tgz", ".tar.bz2", ".tar.xz", ".zip")
 VALIDATORS = ("ETag", "Last-Modified", "Content-Length")
 
 
-def short(text: str) -> str:
+def short_hash(text: str) -> str:
     return hashlib.sha256(text.encode()).hexdigest()[:12]
 
 
 def edition(response: Any) -> str:
     """Differs if the server has another file at the same address."""
-    return short(repr([response.headers.get(name) for name in VALIDATORS]))
+    return short_hash(repr([response.headers.get(name) for name in VALIDATORS]))
 
 
 def copy_while_read(response: Any, path: str) -> None:
@@ -62,7 +62,7 @@ def keep_downloads(folder: str) -> None:
             return plain(self, method, url, *arguments, **options)
         # So that pip's cache does not hold a second copy.
         options["headers"] = {**headers, "Cache-Control": "no-store"}
-        start = short(url) + "-"
+        start = short_hash(url) + "-"
         for kept in [one for one in os.listdir(folder) if one.startswith(start)]:
             now = plain(self, "HEAD", url, *arguments, **options)
             now.close()

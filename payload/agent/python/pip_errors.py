@@ -26,14 +26,14 @@ CAUSES = (
     r"(?i)(error\b|cmake error|.*: (command )?not found)",
 )
 # Why pip saw no fitting version.
-UNSEEN = (
+NO_VERSION_CAUSES = (
     r"(?:connection broken by|Could not fetch URL \S+|WARNING: (?=40[13] Error)) ?(.*)",
     r"(Location '.*' is ignored.*|The repository located at \S+ is not a trusted or secure host)",
     r"(require a different python version: .*)",
 )
 
 
-def of_subprocess(lines: list[str]) -> list[str]:
+def subprocess_output(lines: list[str]) -> list[str]:
     """What the last failed program has printed. That of git comes before pip's frame."""
     starts = [at for at, line in enumerate(lines) if line.endswith(" lines of output]")]
     if starts:
@@ -60,10 +60,12 @@ def cause_of(error: str, lines: list[str]) -> str:
     if "The conflict is caused by:" in lines:
         rest = lines[lines.index("The conflict is caused by:") + 1 :]
         return ", ".join(line for line in rest[:4] if re.search("depends on|requested", line))
-    printed = of_subprocess(lines)
+    printed = subprocess_output(lines)
     if printed or "No matching distribution" not in error:
         return cause_in(printed)
-    matches = (re.search(pattern, line) for pattern in UNSEEN for line in reversed(lines))
+    matches = (
+        re.search(pattern, line) for pattern in NO_VERSION_CAUSES for line in reversed(lines)
+    )
     unseen = next((match.group(1) for match in matches if match), "")
     return re.sub(r"<[\w.]+ object at \w+>[:,] ", "", unseen)
 

@@ -23,7 +23,7 @@ if TYPE_CHECKING:
 RECORD = STATE + "/torch.json"
 # The venv in use, the next one and the previous one.
 KEPT_ANSWERS = 3
-SECONDS = 60
+TIMEOUT_SECONDS = 60
 MARK = "torch says "
 # It allocates nothing on the GPU, whose memory a job may have taken.
 ASK = f"""
@@ -86,7 +86,9 @@ class Torch:
         """Why it cannot use the GPU; None if it can."""
         env = shell.environment(**self.variables())
         command = [self.python, "-Bc", ASK]
-        code, output = shell.run(command, timeout=SECONDS, user=self.user, env=env, quiet=True)
+        code, output = shell.run(
+            command, timeout=TIMEOUT_SECONDS, user=self.user, env=env, quiet=True
+        )
         if MARK not in output:
             return f"its import ended with {code}: {shell.last_words(output)}"[:200]
         answer = json.loads(output.rpartition(MARK)[2].splitlines()[0])

@@ -31,7 +31,7 @@ ABOUT_MACHINE = (
 SECRET_WORDS = ("AUTH", "CREDENTIAL", "KEY", "PASS", "SECRET", "TOKEN")
 
 
-def of_image() -> dict[str, str]:
+def image_variables() -> dict[str, str]:
     try:
         with open(VENV + VENV_RECORD, "rb") as stream:
             return dict(json.load(stream)["environment"])
@@ -50,7 +50,7 @@ def secrets_of(release: dict[str, Any]) -> dict[str, str]:
 
 def plain_variables(release: dict[str, Any], inherited: Mapping[str, str]) -> dict[str, str]:
     """All but the secret ones, by the rules of launcher.py. A test compares the two."""
-    image = of_image()
+    image = image_variables()
     machine = {
         name: value
         for name, value in inherited.items()

@@ -13,7 +13,7 @@ STATE = BASE + "/paths/state"
 RESTORE_SECONDS = 540
 # components/copies/resources.ts looks for it.
 INCOMPLETE = "the leader's data is incomplete: "
-SHOWN = 3
+MAX_SHOWN = 3
 
 
 def wait(limit: float) -> float:
@@ -39,7 +39,7 @@ def note(run: Run, since: float) -> None:
 
 
 def describe(source: str, outcome: str, problems: list[str], **more: object) -> str:
-    why = "; ".join(problems[:SHOWN])
+    why = "; ".join(problems[:MAX_SHOWN])
     if outcome == "none":
         return f"{INCOMPLETE}nothing of {source} was restored: {why}"
     kept = f"; the replaced files are in {more['replaced']}" if more["replaced"] else ""
@@ -57,8 +57,8 @@ def vanished(report: dict[str, object]) -> str:
     paths, count = report.get("vanished"), report.get("vanishedFiles")
     if not isinstance(paths, list) or not paths or not isinstance(count, int):
         return ""
-    rest = f" and {count - SHOWN} more" if count > SHOWN else ""
-    names = ", ".join(paths[:SHOWN]) + rest
+    rest = f" and {count - MAX_SHOWN} more" if count > MAX_SHOWN else ""
+    names = ", ".join(paths[:MAX_SHOWN]) + rest
     return f"\nfiles vanished before the restore, and are kept in data/standby/deleted: {names}"
 
 
@@ -67,5 +67,5 @@ def older(report: dict[str, object]) -> str:
     paths = report.get("older")
     if not isinstance(paths, list) or not paths:
         return ""
-    rest = f" and {len(paths) - SHOWN} more" if len(paths) > SHOWN else ""
-    return f"; older than the rest, or missing: {', '.join(paths[:SHOWN])}{rest}"
+    rest = f" and {len(paths) - MAX_SHOWN} more" if len(paths) > MAX_SHOWN else ""
+    return f"; older than the rest, or missing: {', '.join(paths[:MAX_SHOWN])}{rest}"

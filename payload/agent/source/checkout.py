@@ -17,7 +17,7 @@ from agent.system import files, modes, shell
 
 INDEX_LOCK, HEAD_LOCK = "index.lock", "HEAD.lock"
 # Above this number of files, the file system is flushed as a whole.
-MOST_FLUSHED = 200
+MAX_FLUSHED_FILES = 200
 
 
 def move(repository: git.Repository, old: str | None, new: str) -> list[str]:
@@ -222,7 +222,7 @@ def remove_empty_folders(repository: git.Repository, path: str) -> None:
 
 def flush(repository: git.Repository, found: list[Change]) -> None:
     """git does not, and a power cut after the journal is closed must not leave empty files."""
-    if len(found) > MOST_FLUSHED:
+    if len(found) > MAX_FLUSHED_FILES:
         shell.run(["sync", "-f", repository.path], quiet=True)
         found = [one for one in found if differences.is_below_link(repository.path, one.path)]
     paths = [f"{repository.path}/{one.path}" for one in found if one.new_mode != LINK]

@@ -15,14 +15,14 @@ from agent.system import files
 ALIAS = "p2p-fleet-source:"
 SERVER_HOME = CACHE + "/git-server"
 LOCKS = ("shallow.lock", *git.REF_LOCKS)
-EVERYTHING = (
+ALL_REFSPECS = (
     "+refs/heads/*:refs/remotes/p2p-fleet/*",
     "+refs/tags/*:refs/remotes/p2p-fleet/p2p-fleet-tags/*",
 )
 # With this, git asks the server also for a commit that it has.
 DEEPEN = ("--deepen=1",)
 # git's default for `gc.autoPackLimit`.
-MOST_PACKS = 50
+MAX_PACKS = 50
 
 
 def host_of(url: str) -> str:
@@ -77,7 +77,7 @@ def attempt(
     alias: str = "",
 ) -> tuple[int, str]:
     packs = files.matching(repository.git_folders()[-1] + "/objects/pack/*.pack")
-    upkeep = () if len(packs) >= MOST_PACKS else ("--no-auto-gc",)
+    upkeep = () if len(packs) >= MAX_PACKS else ("--no-auto-gc",)
     words = ("fetch", "-q", "--no-tags", *upkeep, *local_options(url))
     if commit:
         code, output = repository.write(LOCKS, *words, *depth, alias or url, commit)
@@ -86,4 +86,4 @@ def attempt(
         if depth == DEEPEN and "not our ref" in output:
             return 0, ""
     # Some servers refuse to send a single commit by its ID; then everything is fetched.
-    return repository.write(LOCKS, *words, alias or url, *EVERYTHING)
+    return repository.write(LOCKS, *words, alias or url, *ALL_REFSPECS)

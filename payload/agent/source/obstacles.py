@@ -18,7 +18,9 @@ def hold_for(obstacles: list[str]) -> None:
         raise Held(". ".join(obstacles))
 
 
-def of_work(repository: git.Repository, old: str | None, new: str, staged: list[str]) -> list[str]:
+def local_change_obstacles(
+    repository: git.Repository, old: str | None, new: str, staged: list[str]
+) -> list[str]:
     top, result = repository.path, []
     found = differences.of_files(repository, differences.changes(repository, old, new))
     paths = differences.in_the_way(top, found, differences.blobs_on_disk(repository, found), False)
@@ -39,7 +41,7 @@ def of_work(repository: git.Repository, old: str | None, new: str, staged: list[
     return result
 
 
-def of_paths(
+def path_obstacles(
     repository: git.Repository, old: str | None, new: str, fallback: str | None
 ) -> list[str]:
     """`fallback`: the commit that a rollback ends at. After a pull by hand, it is not `old`."""
@@ -49,7 +51,7 @@ def of_paths(
         found = found + differences.changes(repository, old, fallback)
         staged = sorted({*staged, *differences.staged_in_the_way(repository, old, fallback)})
     refusals = access.of_files(repository, differences.of_files(repository, found))
-    return refusals + of_work(repository, old, new, staged)
+    return refusals + local_change_obstacles(repository, old, new, staged)
 
 
 def of_room(repository: git.Repository, old: str | None, new: str) -> list[str]:
@@ -57,7 +59,7 @@ def of_room(repository: git.Repository, old: str | None, new: str) -> list[str]:
     return access.of_room(repository, differences.of_files(repository, found))
 
 
-def of_locks(repository: git.Repository, waits: bool) -> list[str]:
+def lock_obstacles(repository: git.Repository, waits: bool) -> list[str]:
     """A git that is at work is given a moment."""
     own = repository.git_folders()[0]
     locks = [f"{own}/{name}" for name in (checkout.INDEX_LOCK, checkout.HEAD_LOCK)]
@@ -79,8 +81,8 @@ def of_commits(repository: git.Repository, head: str, new: str) -> list[str]:
 
 def check(repository: git.Repository, old: str | None, new: str, fallback: str | None) -> None:
     git.remove_our_locks()
-    hold_for(access.of_git(repository) + of_locks(repository, True))
-    hold_for(of_paths(repository, old, new, fallback))
+    hold_for(access.of_git(repository) + lock_obstacles(repository, True))
+    hold_for(path_obstacles(repository, old, new, fallback))
 
 
 def fact(path: str, owner: str, head: str, new: str) -> list[str]:
@@ -90,10 +92,12 @@ def fact(path: str, owner: str, head: str, new: str) -> list[str]:
     try:
         result += access.of_git(repository) + access.of_room(repository, [])
         # `prepare` removes those of a killed git of ours.
-        result += [] if state.load().get("runningGit") else of_locks(repository, False)
+        result += [] if state.load().get("runningGit") else lock_obstacles(repository, False)
         result += of_commits(repository, head, new)
         if head == new or repository.keeps(new):
-            result += of_paths(repository, head, new, versions.commit_of(state.load()["good"]))
+            result += path_obstacles(
+                repository, head, new, versions.commit_of(state.load()["good"])
+            )
         else:
             refusals = access.of_folders(repository, folders_to_try(repository, head))
             result += [f"if {new[:12]} changes files there: {one}" for one in refusals]

@@ -4,9 +4,9 @@ from __future__ import annotations
 
 import re
 
-LONGEST = 500
+MAX_LENGTH = 500
 # A fatal error counts before plain ones that follow it within so many lines.
-AFTERMATH = 40
+AFTERMATH_LINES = 40
 
 COLOUR = r"\x1b\[[0-9;]*m"
 TIME = r"^\[?\d{4}[-/]\d\d[-/]\d\d[ T]\d\d:\d\d:\d\d[\d.,:+Z]*\]?[\s|-]*"
@@ -64,7 +64,7 @@ def weigh(lines: list[str]) -> list[int]:
     weights = []
     in_traceback = is_ignored = False
     for whole in lines:
-        line = whole.strip()[:LONGEST]
+        line = whole.strip()[:MAX_LENGTH]
         if line.startswith("Exception ignored"):
             weight, is_ignored = NONE, True
         elif line.endswith("Traceback (most recent call last):"):
@@ -82,23 +82,23 @@ def weigh(lines: list[str]) -> list[int]:
     return weights
 
 
-def error_in(lines: list[str], least: int = WEAK) -> str | None:
+def error_in(lines: list[str], min_weight: int = WEAK) -> str | None:
     weights = weigh(lines)
     errors = [index for index, weight in enumerate(weights) if weight >= PLAIN]
-    found = errors or [index for index, weight in enumerate(weights) if weight >= least]
+    found = errors or [index for index, weight in enumerate(weights) if weight >= min_weight]
     if not found:
         return None
     last = found[-1]
     for index in reversed(errors):
         # The same line again is that of the start before.
-        if last - index > AFTERMATH or (index < last and lines[index] == lines[last]):
+        if last - index > AFTERMATH_LINES or (index < last and lines[index] == lines[last]):
             break
         # A traceback that others follow was only logged, but the program went on.
         is_logged = index < last and not level_of(lines[index]) and level_of(lines[last])
         if weights[index] == GRAVE and not is_logged:
             last = index
             break
-    return lines[last].strip()[:LONGEST] if weights[last] >= least else None
+    return lines[last].strip()[:MAX_LENGTH] if weights[last] >= min_weight else None
 
 
 def killed_by(number: int) -> str:
@@ -122,12 +122,14 @@ def last_error(text: str, ending: str | None = None) -> str | None:
     lines = lines_of(text)
     if ending and ending.startswith("killed"):
         # What it has logged while it ran is not the cause.
-        fatal = [line.strip() for line in lines[-AFTERMATH:] if re.search(FATAL, line.strip())]
-        return ": ".join([ending, *fatal[-1:]])[:LONGEST]
+        fatal = [
+            line.strip() for line in lines[-AFTERMATH_LINES:] if re.search(FATAL, line.strip())
+        ]
+        return ": ".join([ending, *fatal[-1:]])[:MAX_LENGTH]
     error = error_in(lines, PLAIN)
     if error or not ending:
         return error or error_in(lines)
     # Such as the text of sys.exit().
     plain = [line.strip() for line in lines[-1:] if level_of(line) not in ("DEBUG", "INFO")]
     said = plain[0] if plain else error_in(lines)
-    return (f"{ending}: {said}" if said else ending)[:LONGEST]
+    return (f"{ending}: {said}" if said else ending)[:MAX_LENGTH]

@@ -14,8 +14,8 @@ TYPE_CHECKING = False
 if TYPE_CHECKING:
     from typing import Any
 
-OF_RINGRIFT = "p2p p2p-orchestrator p2p-universal supervisor keepalive keepalive-vast resilience"
-NAMES = [*("ringrift-" + name for name in OF_RINGRIFT.split()), "unified-node-health"]
+RINGRIFT_UNITS = "p2p p2p-orchestrator p2p-universal supervisor keepalive keepalive-vast resilience"
+NAMES = [*("ringrift-" + name for name in RINGRIFT_UNITS.split()), "unified-node-health"]
 UNITS = {name + end for name in NAMES for end in (".service", ".timer")}
 TEAM_FOLDERS = ("/etc/systemd/system", "/usr/local/lib/systemd/system")
 SYSTEM_FOLDERS = ("/lib/systemd/system", "/usr/lib/systemd/system")
@@ -66,7 +66,7 @@ def find(loop_units: set[str | None]) -> list[dict[str, Any]]:
         return []
     paths = unit_files()
     readings = {name: one for name, path in paths.items() if (one := reading_of(path)).manages}
-    found = of_users()
+    found = user_units()
     for now in states_of(sorted(readings)):
         name, is_masked = now["Id"], now.get("UnitFileState") == "masked"
         others = [] if is_masked else sorted(dependents.named(now) - set(readings))
@@ -88,7 +88,7 @@ def states_of(names: list[str]) -> list[dict[str, str]]:
     return list({block["Id"]: block for block in blocks if block.get("Id") in names}.values())
 
 
-def of_users() -> list[dict[str, Any]]:
+def user_units() -> list[dict[str, Any]]:
     """Returns users' own units. They are only named, because root's systemd does not run them."""
     links = [link for pattern in USER_UNITS for link in files.matching(pattern)]
     entry = {"kind": "unit", "detail": "enabled", "why": "is run by a user's own systemd"}

@@ -19,7 +19,7 @@ from forwarder.routing.ping import ask
 
 STORED = "fetched-nodes.json"
 # Seconds between two rounds over the voters, and after a voter has announced a newer list.
-EVERY, SOON = 60.0, 5.0
+ROUND_SECONDS, URGENT_ROUND_SECONDS = 60.0, 5.0
 
 
 class ListUpdates:
@@ -45,7 +45,7 @@ class ListUpdates:
             fetched = files.parse(own, text, self._fleet.devices)
         except ValueError:
             return deployed, nodes
-        is_newer = fetched.serial >= _least_serial(deployed, has_fetched=False)
+        is_newer = fetched.serial >= _min_serial(deployed, has_fetched=False)
         return (fetched, text) if is_newer else (deployed, nodes)
 
     def hear(self, peer: Any, body: bytes) -> None:
@@ -58,7 +58,9 @@ class ListUpdates:
         if fleet.trust.credentials is None:
             return
         is_urgent = self._is_announced or fleet.settings.learns and self._stored is None
-        if self._last_round is not None and now - self._last_round < (SOON if is_urgent else EVERY):
+        if self._last_round is not None and now - self._last_round < (
+            URGENT_ROUND_SECONDS if is_urgent else ROUND_SECONDS
+        ):
             return
         self._last_round, self._is_announced = now, False
         voters = [peer for peer in fleet.peers.values() if self._is_source(peer)]
@@ -72,7 +74,7 @@ class ListUpdates:
         return bool(peer.node.listing.role == VOTER or peer.is_entry)
 
     def _wanted(self) -> int:
-        return _least_serial(self._fleet.settings, has_fetched=self._stored is not None)
+        return _min_serial(self._fleet.settings, has_fetched=self._stored is not None)
 
     async def _serial_of(self, peer: Any) -> int:
         try:
@@ -130,7 +132,7 @@ async def _ask_voter(peer: Any, target: bytes) -> bytes:
     raise failure
 
 
-def _least_serial(settings: Any, has_fetched: bool) -> int:
+def _min_serial(settings: Any, has_fetched: bool) -> int:
     """A list that is to be completed at the entry is a part of the list with the same serial."""
     return int(settings.serial) + (0 if settings.learns and not has_fetched else 1)
 

@@ -15,7 +15,7 @@ from urllib.parse import unquote_to_bytes, urlsplit
 
 # Kinds of path that leave the fleet.
 PROXIED = ("cloudflare", "external broker")
-NEVER = "localhost,127.0.0.0/8,::1,100.64.0.0/10,fd7a:115c:a1e0::/48,ts.net"
+NEVER_PROXIED = "localhost,127.0.0.0/8,::1,100.64.0.0/10,fd7a:115c:a1e0::/48,ts.net"
 MAX_HEAD = 8192
 
 
@@ -34,7 +34,7 @@ def proxy_for(
     if kind not in PROXIED or not url:
         return None
     exceptions = environment.get("no_proxy") or environment.get("NO_PROXY") or ""
-    entries = f"{NEVER},{exceptions}".replace(",", " ").lower().split()
+    entries = f"{NEVER_PROXIED},{exceptions}".replace(",", " ").lower().split()
     if any(matches(entry, host.lower().rstrip("."), port) for entry in entries):
         return None
     parts = urlsplit(url if "://" in url else "http://" + url)

@@ -9,7 +9,7 @@ import tempfile
 
 from forwarder.auth.guests import Guest, dns_name
 
-SECONDS = 30
+TIMEOUT_SECONDS = 30
 # `openssl ca` and not `x509`, which starts a certificate's life now: a node whose clock is behind
 # this voter's would refuse it.
 DATES = ["-startdate", "20200101000000Z", "-enddate", "99991231235959Z"]
@@ -74,13 +74,13 @@ def _openssl(folder: str, command: str, *arguments: str) -> str:
             cwd=folder,
             stdin=subprocess.DEVNULL,
             capture_output=True,
-            timeout=SECONDS,
+            timeout=TIMEOUT_SECONDS,
             check=False,
         )
     except FileNotFoundError:
         raise CannotIssueError("the openssl command is not installed") from None
     except subprocess.TimeoutExpired:
-        raise CannotIssueError(f"openssl {command} took more than {SECONDS} s") from None
+        raise CannotIssueError(f"openssl {command} took more than {TIMEOUT_SECONDS} s") from None
     if done.returncode != 0:
         said = " ".join(done.stderr.decode("utf-8", "replace").split())[-200:]
         raise CannotIssueError(f"openssl {command} failed (1.1.1 or newer is needed): {said}")

@@ -12,7 +12,7 @@ from forwarder.auth import guests
 
 # As in components/rentals/startKey.ts: provider, generation, last day, and the HMAC of these.
 START_KEY = re.compile(r"(([a-z]{1,16})-([0-9]{1,6})-([0-9]{8})):([0-9a-f]{64})")
-NEVER = "99991231"
+NO_EXPIRY = "99991231"
 HOUR = 3600.0
 RENEW = "get a new one with: fleet outputs --format onstart-env (user data: --format onstart)"
 
@@ -65,7 +65,7 @@ def check_key(key: str, secret: bytes, policy: Policy, now: float) -> str:
     if int(generation) != policy.generation:
         raise JoinRefusedError(401, f"the start key {name} was revoked; {RENEW}")
     today = time.strftime("%Y%m%d", time.gmtime(now))
-    if today > last_day or (last_day == NEVER and policy.keys_expire):
+    if today > last_day or (last_day == NO_EXPIRY and policy.keys_expire):
         raise JoinRefusedError(401, f"the start key {name} has expired; {RENEW}")
     return provider
 
@@ -94,11 +94,12 @@ class JoinLimit:
     def __init__(self) -> None:
         self._joined: dict[str, float] = {}
 
-    def take(self, name: str, most: int, now: float) -> None:
+    def take(self, name: str, max_joins: int, now: float) -> None:
         """`now` is in seconds of a monotonic clock."""
         self._joined = {known: at for known, at in self._joined.items() if now - at < HOUR}
-        if name not in self._joined and len(self._joined) >= most:
+        if name not in self._joined and len(self._joined) >= max_joins:
             raise JoinRefusedError(
-                429, f"p2p:selfProvisioning.joinsPerHour is reached here ({most}); trying again"
+                429,
+                f"p2p:selfProvisioning.joinsPerHour is reached here ({max_joins}); trying again",
             )
         self._joined.setdefault(name, now)

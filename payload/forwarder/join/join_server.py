@@ -27,11 +27,11 @@ from forwarder.join.join_rules import JoinRefusedError, Policy
 
 JOIN = b"/.p2p/join"
 # Each needs an openssl process and a few megabytes.
-MOST_AT_ONCE = 2
+MAX_ISSUING = 2
 # Joins that wait or are being sent. More would take the connections that members need.
-MOST_UNDER_WAY = 24
+MAX_UNDER_WAY = 24
 # A machine on a slow link has this long to take its bundle.
-SECONDS = 120
+TIMEOUT_SECONDS = 120
 
 
 def is_join(target: bytes) -> bool:
@@ -86,7 +86,7 @@ class JoinServer:
         if head is None:
             return
         request = read_request(head)
-        wire.deadline = time.monotonic() + SECONDS
+        wire.deadline = time.monotonic() + TIMEOUT_SECONDS
         self.fleet.inbound.busy(wire, True)
         self._under_way += 1
         try:
@@ -114,10 +114,10 @@ class JoinServer:
                 name, provider, policy, settings.guests or {}, settings.nodes
             )
             self.limit.take(name, policy.joins_per_hour, time.monotonic())
-            if self._under_way > MOST_UNDER_WAY or not self._rate.take():
+            if self._under_way > MAX_UNDER_WAY or not self._rate.take():
                 raise JoinRefusedError(429, "too many machines are joining; trying again")
             # Made here: before Python 3.10 it is bound to the loop that exists at that moment.
-            self._turns = self._turns or asyncio.Semaphore(MOST_AT_ONCE)
+            self._turns = self._turns or asyncio.Semaphore(MAX_ISSUING)
             async with self._turns:
                 body = await asyncio.get_event_loop().run_in_executor(
                     None, _bundle_for, guest, policy, bundle_file

@@ -4,8 +4,8 @@ from __future__ import annotations
 
 from typing import Any
 
-LARGEST = 1 << 20
-LONGEST_LINE = 64 << 10
+MAX_MESSAGE_BYTES = 1 << 20
+MAX_LINE_BYTES = 64 << 10
 
 
 class Reader:
@@ -30,9 +30,9 @@ class Reader:
             raise ValueError("it does not speak the NATS protocol") from None
         # The parser has no limits of its own.
         if parser.state == self._nats.protocol.parser.AWAITING_MSG_PAYLOAD:
-            if parser.needed > LARGEST:
+            if parser.needed > MAX_MESSAGE_BYTES:
                 raise ValueError(f"a message of {parser.needed} bytes")
-        elif len(parser.buf) > LONGEST_LINE:
+        elif len(parser.buf) > MAX_LINE_BYTES:
             raise ValueError("a line that does not end")
         return self._found
 

@@ -20,7 +20,7 @@ CHANNEL = 1
 FRAME_MAX, FRAME_OVERHEAD = 128 << 10, 8
 # The protocol's lower limit for frame_max.
 FRAME_MIN = 4096
-LARGEST_MESSAGE, LARGEST_CACHED = 1 << 20, 64
+MAX_MESSAGE_BYTES, MAX_CACHED_BYTES = 1 << 20, 64
 # The server sends something at least twice in this time.
 HEARTBEAT_SECONDS = 10
 # With these the server says why it refuses a login, and that a mailbox is gone.
@@ -65,7 +65,7 @@ class Reader:
                 raise ValueError("it does not support AMQP 0-9-1")
             if len(buffer) < end:
                 break
-            is_cached = kind == pamqp.constants.FRAME_HEADER and size <= LARGEST_CACHED
+            is_cached = kind == pamqp.constants.FRAME_HEADER and size <= MAX_CACHED_BYTES
             decode = decode_header if is_cached else decode_frame
             try:
                 found.append(decode(pamqp, bytes(memoryview(buffer)[at:end])))
@@ -158,7 +158,7 @@ class RabbitLink(BrokerLink):
 
     def _add(self, message: Message, frame: Any) -> None:
         if frame.name == "ContentHeader":
-            if frame.body_size > LARGEST_MESSAGE:
+            if frame.body_size > MAX_MESSAGE_BYTES:
                 raise ValueError(f"a message of {frame.body_size} bytes")
             message.missing = frame.body_size
         else:

@@ -9,7 +9,7 @@ from forwarder.http.dial import Failed
 
 MODULES = ("_parsers", "connection", "exceptions")
 # Bytes of one reply, and of one of its lines.
-LARGEST, LONGEST_LINE = 1 << 20, 64 << 10
+MAX_REPLY_BYTES, MAX_LINE_BYTES = 1 << 20, 64 << 10
 
 
 @types.coroutine
@@ -26,7 +26,9 @@ class Codec:
     def __init__(self, redis: Any) -> None:
         self._errors = redis.exceptions
         self.encoder = redis._parsers.Encoder("utf-8", "strict", False)
-        self._serializer = redis.connection.PythonRespSerializer(LARGEST, self.encoder.encode)
+        self._serializer = redis.connection.PythonRespSerializer(
+            MAX_REPLY_BYTES, self.encoder.encode
+        )
         self._parser = redis._parsers._AsyncRESP3Parser(0)
         # The default handler formats every message for a log.
         self._parser.set_pubsub_push_handler(unchanged)
@@ -63,14 +65,14 @@ class Codec:
 
     async def readline(self) -> bytes:
         while (end := self._buffer.find(b"\r\n")) < 0:
-            if len(self._buffer) > LONGEST_LINE:
+            if len(self._buffer) > MAX_LINE_BYTES:
                 raise ValueError("a line that does not end")
             await more_input()
         return await self.readexactly(end + 2)
 
     async def readexactly(self, size: int) -> bytes:
         self._reply_size += size
-        if size < 0 or self._reply_size > LARGEST:
+        if size < 0 or self._reply_size > MAX_REPLY_BYTES:
             raise ValueError(f"a message of {self._reply_size} bytes")
         while len(self._buffer) < size:
             await more_input()

@@ -11,9 +11,9 @@ from forwarder.routing.ping import Prober
 
 PARALLEL_PINGS = 64
 # The report is part of a host's facts, which have to fit into one line of 60 KB.
-MOST_PROBLEMS, MOST_GROUPS = 600, 24
+MAX_PROBLEMS, MAX_GROUPS = 600, 24
 # Several stacks may check at the same time.
-MOST_RUNS = 8
+MAX_RUNS = 8
 EVER = float("-inf")
 
 
@@ -48,7 +48,7 @@ class PathCheck:
         return self._report(since)
 
     def _start_of(self, run: str) -> float:
-        if run not in self._runs and len(self._runs) >= MOST_RUNS:
+        if run not in self._runs and len(self._runs) >= MAX_RUNS:
             del self._runs[next(iter(self._runs))]
         return self._runs.setdefault(run, time.monotonic())
 
@@ -78,7 +78,7 @@ class PathCheck:
                     working[path.key] = working.get(path.key, 0) + 1
                     continue
                 key = (path.key, state, path.reason[:200] if path.misses else "")
-                if listed < MOST_PROBLEMS and (key in groups or len(groups) < MOST_GROUPS):
+                if listed < MAX_PROBLEMS and (key in groups or len(groups) < MAX_GROUPS):
                     groups.setdefault(key, []).append(peer.node.name)
                     listed += 1
                 else:

@@ -39,10 +39,10 @@ class Entry(NamedTuple):
 def entry_of(service: str, path: str) -> Entry:
     """Raises OSError, also for anything but a regular file."""
     full = os.path.join(service, path)
-    return described(path, full, os.stat(full))
+    return entry_from_stat(path, full, os.stat(full))
 
 
-def described(path: str, full: str, info: os.stat_result) -> Entry:
+def entry_from_stat(path: str, full: str, info: os.stat_result) -> Entry:
     if not stat.S_ISREG(info.st_mode):
         raise OSError(f"{path} is not a regular file")
     descriptor = os.open(full, os.O_RDONLY | os.O_NONBLOCK)
@@ -93,15 +93,21 @@ class Patterns:
 
     def _tests_in(self, folder: tuple[str, ...]) -> tuple[re.Pattern[str], re.Pattern[str]]:
         names = list(folder)
-        return last_name(rests(self._files, names)), last_name(rests(self._exclude, names))
+        return file_name_pattern(remaining_patterns(self._files, names)), file_name_pattern(
+            remaining_patterns(self._exclude, names)
+        )
 
     def may_match_below(self, folder: str) -> bool:
         names = folder.split("/")
-        is_excluded = ("**",) in rests(self._exclude, names)
-        return len(names) < MAX_DEPTH and not is_excluded and any(rests(self._files, names))
+        is_excluded = ("**",) in remaining_patterns(self._exclude, names)
+        return (
+            len(names) < MAX_DEPTH
+            and not is_excluded
+            and any(remaining_patterns(self._files, names))
+        )
 
 
-def rests(patterns: list[tuple[str, ...]], names: list[str]) -> set[tuple[str, ...]]:
+def remaining_patterns(patterns: list[tuple[str, ...]], names: list[str]) -> set[tuple[str, ...]]:
     """What is left of the patterns after these names; an empty rest is a match."""
     states = set(patterns)
     for name in names:
@@ -116,7 +122,7 @@ def rests(patterns: list[tuple[str, ...]], names: list[str]) -> set[tuple[str, .
     return states
 
 
-def last_name(states: set[tuple[str, ...]]) -> re.Pattern[str]:
+def file_name_pattern(states: set[tuple[str, ...]]) -> re.Pattern[str]:
     """Returns an expression for the names that complete one of these rests."""
     ends = {rest[-1] for rest in states if rest and set(rest[:-1]) <= {"**"}}
     return re.compile("|".join(f"(?:{fnmatch.translate(end)})" for end in ends) or "(?!)")
@@ -156,7 +162,7 @@ class Walk:
                     if not name.startswith(".") and time.monotonic() < self._deadline:
                         self._visit(f"{path}/{name}", (*above, identity))
             else:
-                self.entries.append(described(path, full, info))
+                self.entries.append(entry_from_stat(path, full, info))
         except FileNotFoundError:
             # Removed meanwhile, or a link to nothing.
             return

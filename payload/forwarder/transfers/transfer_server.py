@@ -197,12 +197,12 @@ async def send_output(exchange: Exchange, chunks: list[bytes], lines: list[bytes
     wire.patience = exchange.stall
     wire.send(write_head(b"HTTP/1.1 200 OK", head))
     for chunk in chunks:
-        await has_room(wire)
+        await wait_for_room(wire)
         wire.send(chunk)
     return bool(exchange.request.keeps())
 
 
-async def has_room(wire: Wire) -> None:
+async def wait_for_room(wire: Wire) -> None:
     """Raises Gone."""
     while wire.congested and not wire.lost:
         drained = asyncio.Event()

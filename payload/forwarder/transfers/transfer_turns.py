@@ -8,8 +8,8 @@ import asyncio
 class Turns:
     """One node never has all turns, so that a slow one does not hold up the others."""
 
-    def __init__(self, most: int, most_per_node: int) -> None:
-        self._most, self._most_per_node = most, most_per_node
+    def __init__(self, max_turns: int, max_per_node: int) -> None:
+        self._max_turns, self._max_per_node = max_turns, max_per_node
         self._holders: list[str] = []
         self._waiting: dict[asyncio.Future[None], str] = {}
 
@@ -34,9 +34,9 @@ class Turns:
 
     def _hand_out(self) -> None:
         for turn, node in list(self._waiting.items()):
-            if len(self._holders) >= self._most:
+            if len(self._holders) >= self._max_turns:
                 return
-            if self._holders.count(node) < self._most_per_node:
+            if self._holders.count(node) < self._max_per_node:
                 del self._waiting[turn]
                 self._holders.append(node)
                 turn.set_result(None)
