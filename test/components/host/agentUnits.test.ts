@@ -23,9 +23,10 @@ describe("the agent's modules", () => {
     const packed = packPython("agent.boot").map(([path]) => path);
     const all = listPythonFiles("payload/agent").map((path) => `agent/${path}`);
     // The agent waits for a new leader to restore its data.
-    const leader = ["__init__", "leader/__init__", "leader/leader_record", "leader/tenure"];
+    const leader = ["leader/__init__", "leader/leader_record", "leader/tenure"];
     // It also tells whether a leader has lost its data.
-    const shared = [...leader, "transfers/__init__", "transfers/data_marks"];
+    const marks = ["transfers/__init__", "transfers/data_marks"];
+    const shared = ["__init__", "atomic", ...leader, ...marks];
     expect(packed).toEqual([...all, ...shared.map((name) => `forwarder/${name}.py`), IMPORT_HOOK]);
   });
 
