@@ -92,7 +92,7 @@ def read_json(path: str) -> object:
         return None
 
 
-def spare_path(state: str) -> str:
+def memory_path(state: str) -> str:
     """Returns where the record is kept in memory. The name changes with the stored record."""
     name = "none"
     with contextlib.suppress(OSError):
@@ -102,9 +102,9 @@ def spare_path(state: str) -> str:
     return os.path.join(MEMORY_FOLDER, f"ringrift-p2p-leader-{name}.json")
 
 
-def read_spare(state: str) -> object:
+def read_from_memory(state: str) -> object:
     """Every user can write there, so only a file of root or of the state's owner counts."""
-    path = spare_path(state)
+    path = memory_path(state)
     try:
         is_ours = os.lstat(path).st_uid in (0, os.stat(state).st_uid)
     except OSError:
@@ -113,7 +113,7 @@ def read_spare(state: str) -> object:
 
 
 def load(state: str) -> Record | None:
-    stored = read_spare(state) or read_json(os.path.join(state, RECORD_FILE))
+    stored = read_from_memory(state) or read_json(os.path.join(state, RECORD_FILE))
     if not isinstance(stored, dict):
         return None
     leader, deployed = assignment_in(stored), parse_assignment(stored.get("deployed"))

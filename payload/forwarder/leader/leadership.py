@@ -169,18 +169,18 @@ class Leadership:
     def _save(self, state: str, record: Record) -> None:
         if record == self._saved:
             return
-        spare, data = leader_record.spare_path(state), leader_record.encode(record)
+        in_memory, data = leader_record.memory_path(state), leader_record.encode(record)
         try:
             write_whole(os.path.join(state, leader_record.RECORD_FILE), data)
         except OSError:
             # The next check tries again. The event log already reports a full disk.
             self._saved = None
             with contextlib.suppress(OSError):
-                write_whole(spare, data)
+                write_whole(in_memory, data)
         else:
             self._saved = record
             with contextlib.suppress(OSError):
-                os.unlink(spare)
+                os.unlink(in_memory)
 
     def _stop(self, pid: int, record: Record) -> None:
         now = time.monotonic()

@@ -14,13 +14,13 @@ from forwarder.leader import fence
 HOLD_FILE = "start-hold"
 # services/runner.py notices the end of a lease, and ends a program, within this time.
 STOP_SECONDS = 18.0
-LONGEST = fence.CONTACT_SECONDS + STOP_SECONDS
+MAX_HOLD_SECONDS = fence.CONTACT_SECONDS + STOP_SECONDS
 
 
 def seconds_left(state: str) -> float:
     """Returns for how long the services have to wait. A longer time is from a jump of the clock."""
     left = fence.seconds_left(state, HOLD_FILE)
-    return left if 0 < left <= LONGEST + 1 else 0.0
+    return left if 0 < left <= MAX_HOLD_SECONDS + 1 else 0.0
 
 
 class StartHold:
@@ -35,9 +35,9 @@ class StartHold:
         """Returns whether the peer may be told that this node has not started."""
         if not self._claims.get(peer, True):
             return True
-        self._ends[peer] = time.monotonic() + LONGEST
+        self._ends[peer] = time.monotonic() + MAX_HOLD_SECONDS
         self._save()
-        return seconds_left(self._state) > LONGEST - 2
+        return seconds_left(self._state) > MAX_HOLD_SECONDS - 2
 
     def hear(self, peer: str, claims: bool) -> None:
         """Shortens the hold for a peer that has stepped down, and ends it for a follower."""
