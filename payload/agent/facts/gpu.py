@@ -43,6 +43,7 @@ class Check:
         self.end = time.monotonic() + seconds
         self.pid: int | None = None
         self.error: str | None = None
+        self.hangs = False
         self.pipe = -1
         # Its version, once `result` has found that it works.
         self.driver: str | None = None
@@ -98,6 +99,7 @@ class Check:
                 # The wait for another check must not make this one look hung.
                 self.end = time.monotonic() + self.seconds
             elif time.monotonic() >= self.end:
+                self.hangs = True
                 return None, "nvidia-smi hangs: the one of an earlier check has not ended"
         if self.pid is None:
             return None, self.error
@@ -106,6 +108,7 @@ class Check:
         kill_group(self.pid)
         if code is None:
             unreaped.append(self.pid)
+            self.hangs = True
             return None, f"nvidia-smi hangs: no answer within {self.seconds:g} s"
         text = output.decode("utf-8", "replace")
         found, error = judge(code, text)

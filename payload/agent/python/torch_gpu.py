@@ -138,8 +138,8 @@ def in_use(user: str) -> Torch:
 def ask_driver() -> tuple[str | None, bool]:
     """The driver's version if it works, and whether it hangs. torch would then hang too."""
     check = gpu.Check(0)
-    error = check.result()["error"]
-    return check.driver, "hangs" in str(error)
+    check.result()
+    return check.driver, check.hangs
 
 
 def remedy(old: Torch) -> str:
