@@ -6,7 +6,8 @@ import json
 import os
 import re
 
-# Beside the forwarder's settings. The folder's installer writes it once everything runs.
+# This file is beside the forwarder's settings. The folder's installer writes it once everything
+# runs.
 FILE = "folder"
 DIGEST = re.compile(r"[0-9a-f]{16}")
 

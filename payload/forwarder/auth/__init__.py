@@ -1,1 +1,1 @@
-"""Who a peer is, and what it may ask."""
+"""Decides who a peer is, and what it may ask."""

@@ -1,4 +1,4 @@
-"""Who the holder of a certificate is. The list of nodes decides, never the peer. No I/O."""
+"""Identifies a certificate's holder, without I/O. The list of nodes decides, never the peer."""
 
 from __future__ import annotations
 
@@ -11,10 +11,10 @@ from forwarder.config.identity_settings import GUEST, VOTER, WORKER
 
 
 class Certificate(NamedTuple):
-    """A certificate whose chain and key a handshake has verified."""
+    """Holds a certificate whose chain and key a handshake has verified."""
 
     fingerprint: str
-    # As `getpeercert()` returns them.
+    # The fields are as `getpeercert()` returns them.
     fields: dict[str, Any]
 
 
@@ -30,7 +30,7 @@ def certificate_of(tls: ssl.SSLObject) -> Certificate:
 
 
 def admit(certificate: Certificate, settings: Any) -> Member | None:
-    """Returns None for a certificate that is neither listed nor a valid guest's."""
+    """Returns a certificate's holder, or None if it is neither listed nor a valid guest's."""
     node = settings.by_fingerprint.get(certificate.fingerprint)
     if node is not None:
         return Member(node.name, node.number, node.listing.role)
@@ -39,7 +39,7 @@ def admit(certificate: Certificate, settings: Any) -> Member | None:
 
 
 def allows_signatures(name: str, settings: Any) -> bool:
-    """Whether the fleet's secret may still stand in for this node's certificate."""
+    """Tells whether the fleet's secret may still stand in for this node's certificate."""
     if settings.identity is None:
         return True
     node = settings.nodes.get(name)
@@ -47,11 +47,14 @@ def allows_signatures(name: str, settings: Any) -> bool:
 
 
 def role_by_name(name: str, settings: Any) -> str:
-    """The role of a node that is known by name only. Without identities nobody is limited."""
+    """
+    Returns the role of a node that is known by name only. Without identities nobody is limited.
+    """
     if settings.identity is None:
         return VOTER
     node = settings.nodes.get(name)
     if node is None:
-        # A machine that started itself with the fleet's secret, or a host newer than this list.
+        # It is a machine that started itself with the fleet's secret, or a host newer than this
+        # list.
         return WORKER if settings.by_fingerprint else VOTER
     return str(node.listing.role or VOTER)

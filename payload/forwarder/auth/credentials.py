@@ -1,4 +1,4 @@
-"""This node's key, certificate and trusted roots, as TLS contexts that are known to work."""
+"""Loads this node's key, certificate and trusted roots, as TLS contexts that are known to work."""
 
 from __future__ import annotations
 
@@ -13,8 +13,8 @@ from forwarder.config.identity_settings import IdentitySettings
 from forwarder.config.values import Mistake
 from forwarder.http.tls_stream import describe
 
-# OpenSSL's X509_V_FLAG_NO_CHECK_TIME. Certificates end by leaving the list and never expire, so a
-# wrong clock must not cut a host off.
+# This is OpenSSL's X509_V_FLAG_NO_CHECK_TIME. Certificates end by leaving the list and never
+# expire, so a wrong clock must not cut a host off.
 NO_CHECK_TIME = 0x200000
 
 
@@ -25,7 +25,10 @@ class Credentials(NamedTuple):
 
 
 def load_credentials(files: IdentitySettings) -> Credentials:
-    """Raises Mistake for what cannot work, and OSError for a file that cannot be read."""
+    """
+    Loads and tests the TLS contexts. Raises Mistake for what cannot work, and OSError for a file
+    that cannot be read.
+    """
     if not getattr(ssl, "HAS_TLSv1_3", False):
         raise Mistake(f"this Python has no TLS 1.3 ({ssl.OPENSSL_VERSION})")
     # The errors of `ssl` do not name the file.

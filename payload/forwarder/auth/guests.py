@@ -1,5 +1,5 @@
 """
-Guests: nodes that joined by a start script, and have a certificate from a voter.
+Recognises guests: nodes that joined by a start script, and have a certificate from a voter.
 
 A guest is admitted while the list of nodes names its issuer and its start generation, and its
 number is neither a member's nor retired.
@@ -22,7 +22,7 @@ class Guest(NamedTuple):
 
 
 def number_of(name: str) -> int:
-    """As in hosts/plan/number.ts."""
+    """Derives a node's number from its name, as hosts/plan/number.ts does."""
     return int.from_bytes(hashlib.sha256(name.encode()).digest()[:4], "big") % LARGEST_NUMBER + 1
 
 
@@ -32,7 +32,7 @@ def dns_name(guest: Guest, generation: int) -> str:
 
 def guest_of(peer: Mapping[str, Any] | None, head: Any, nodes: Mapping[str, Any]) -> Guest | None:
     """
-    The guest that a certificate stands for, or None if it is not admitted.
+    Returns the guest that a certificate stands for, or None if it is not admitted.
 
     `peer` is `getpeercert()` of a connection whose chain was verified, and `head` is the value of
     "guests" in the list of nodes. Only the root can name an issuer, so that name can be trusted.
@@ -52,7 +52,7 @@ def guest_of(peer: Mapping[str, Any] | None, head: Any, nodes: Mapping[str, Any]
 
 
 def why_excluded(guest: Guest, head: Mapping[str, Any], nodes: Mapping[str, Any]) -> str | None:
-    """Why no guest may have this name or number; None if one may."""
+    """Returns why no guest may have this name or number; None if one may."""
     if guest.name in nodes:
         return f"{guest.name} is in the inventory"
     if guest.number in _listed(head, "retired"):
@@ -68,6 +68,8 @@ def _listed(head: Mapping[str, Any], key: str) -> list[Any]:
 
 
 def _common_name(name: Any) -> str:
-    """The only common name of a subject or issuer; empty if there is none, or more than one."""
+    """
+    Returns the only common name of a subject or issuer; empty if there is none, or more than one.
+    """
     found = [value for part in name or () for key, value in part if key == "commonName"]
     return str(found[0]) if len(found) == 1 else ""

@@ -1,5 +1,5 @@
 """
-Connections on which both forwarders have shown their certificates
+Opens and accepts connections on which both forwarders have shown their certificates
 (docs/internals/paths-protocol.md).
 """
 
@@ -21,17 +21,21 @@ from forwarder.http.upgrade import WEBSOCKET, Offer, accept_upgrade
 from forwarder.http.wire import Gone, Wire
 
 MTLS = b"/.p2p/mtls"
-# The server's first words inside TLS. In TLS 1.3 a client's handshake ends before the server has
-# seen its certificate, and a request must not be sent on a connection that is about to be refused.
+# These are the server's first words inside TLS. In TLS 1.3 a client's handshake ends before the
+# server has seen its certificate, and a request must not be sent on a connection that is about to
+# be refused.
 ADMITTED = write_head(b"HTTP/1.1 204 No Content", [])
-# Seconds for which a peer that is not ready for mutual TLS gets signed requests.
+# A peer that is not ready for mutual TLS gets signed requests for this long.
 FALLBACK_SECONDS = 30.0
-# Unfinished handshakes. Each holds memory for somebody unknown, so the oldest one gives way.
+# This limits unfinished handshakes. Each holds memory for somebody unknown, so the oldest one gives
+# way.
 MAX_HANDSHAKES = 128
 
 
 class NotReady(Failed):
-    """The peer has proven that mutual TLS cannot work yet. Only this permits a fallback."""
+    """
+    Signals that the peer has proven that mutual TLS cannot work yet. Only this permits a fallback.
+    """
 
 
 async def connect(route: Any, make: Callable[[], Wire], seconds: float, attempts: int) -> Wire:
@@ -70,7 +74,7 @@ async def connect(route: Any, make: Callable[[], Wire], seconds: float, attempts
 
 
 async def _secure(route: Any, wire: Wire) -> None:
-    """Raises Failed or Again."""
+    """Upgrades a connection to mutual TLS, and checks who has answered. Raises Failed or Again."""
     fleet, peer = route.fleet, route.peer
     offer, context = Offer(through_edge=route.way.tls), fleet.trust.credentials.client
     lines = [*route.lines(), AGENT, *offer.lines()]
@@ -112,7 +116,10 @@ async def _read_head(wire: Wire) -> Response:
 
 
 def _declined(route: Any, response: Response, secret: bytes | None, nonce: bytes) -> Exception:
-    """Anybody on the way can decline the upgrade, so only a signed answer counts."""
+    """
+    Returns the error for a declined upgrade. Anybody on the way can decline the upgrade, so only a
+    signed answer counts.
+    """
     peer, trust = route.peer, route.fleet.trust
     answer = secret and read_answer(response, secret, nonce)
     if not answer:
@@ -132,20 +139,25 @@ def _declined(route: Any, response: Response, secret: bytes | None, nonce: bytes
 
 
 def is_carried(wire: Wire, request: Request) -> bool:
-    """Whether an upgrade has come through a tunnel's edge, or as a stream over a relay."""
+    """Tells whether an upgrade has come through a tunnel's edge, or as a stream over a relay."""
     is_websocket = (request.value(b"upgrade") or b"").lower() == WEBSOCKET
     return is_websocket or wire.transport.get_extra_info("socket") is None
 
 
 class Acceptor:
-    """The server's side. `count` is told about every refusal, with a word and a message."""
+    """
+    Accepts mutual TLS as the server. `count` is told about every refusal, with a word and a
+    message.
+    """
 
     def __init__(self, fleet: Any, count: Callable[[str, str], None]) -> None:
         self._fleet, self._count = fleet, count
         self._unfinished: dict[Wire, None] = {}
 
     async def accept(self, wire: Wire, request: Request) -> bool:
-        """True when the connection may bring requests. Raises Gone or Malformed."""
+        """
+        Runs the handshake, and returns whether the peer is admitted. Raises Gone or Malformed.
+        """
         fleet = self._fleet
         if wire.member is not None:
             raise Malformed("the connection has mutual TLS already")

@@ -1,6 +1,6 @@
 """
-What each role may ask of another node. Voters may ask anything. The others have allow lists, so a
-route that a newer daemon adds is refused, and shows in the status.
+Defines what each role may ask of another node. Voters may ask anything. The others have allow
+lists, so a route that a newer daemon adds is refused, and shows in the status.
 """
 
 from __future__ import annotations
@@ -11,7 +11,7 @@ from urllib.parse import unquote_to_bytes
 
 from forwarder.config.identity_settings import GUEST, VOTER, WORKER
 
-# One entry a line: methods, then a path. GET includes HEAD. A final * stands for any rest.
+# Each line has methods, then a path. GET includes HEAD. A final * stands for any rest.
 GUEST_ROUTES = """
     GET /.p2p/ping
     GET /.p2p/nodes
@@ -40,7 +40,7 @@ MEMBERSHIP_ROUTES = """
     GET /cluster/health
     GET /api/cluster/status
 """
-# Not /work/add and /relay/enqueue: what they queue runs on other nodes.
+# /work/add and /relay/enqueue are left out, because what they queue runs on other nodes.
 WORK_ROUTES = """
     GET /work/claim
     GET /work/claim_batch
@@ -59,7 +59,7 @@ WORK_ROUTES = """
     POST /cmaes/result
     POST /sync/job_update
 """
-# Reading only. /sync/pull and the uploads write files that the receiver later loads.
+# These routes only read. /sync/pull and the uploads write files that the receiver later loads.
 DATA_ROUTES = """
     GET /game_counts
     GET /data_manifest
@@ -79,7 +79,7 @@ DATA_ROUTES = """
 # Servers disagree on what these mean: an empty or dot segment, an escape that is still there after
 # decoding, a backslash, a fragment, parameters, control characters.
 AMBIGUOUS = re.compile(rb"//|/\.\.?(?:/|\Z)|[%\\#;?\x00-\x1f\x7f]")
-# Kinds of refusal that are kept: in all, and for one node.
+# This many kinds of refusal are kept in all, and for one node.
 MAX_KINDS, MAX_KINDS_PER_NODE = 64, 8
 MAX_METHOD, MAX_PATH = 16, 120
 
@@ -155,7 +155,7 @@ class Refusals:
             del self._counts[next(iter(self._counts))]
 
     def report(self) -> list[dict[str, object]]:
-        """The most frequent first."""
+        """Returns the counts of refusals, the most frequent first."""
         ranked = sorted(self._counts.items(), key=lambda item: (-item[1], item[0]))
         return [{**kind._asdict(), "count": count} for kind, count in ranked]
 

@@ -1,4 +1,4 @@
-"""Which protocol is spoken with whom, and which open connections may stay."""
+"""Decides which protocol is spoken with whom, and which open connections may stay."""
 
 from __future__ import annotations
 
@@ -16,14 +16,17 @@ from forwarder.config.watch import stamp
 from forwarder.events import write_whole
 from forwarder.http.wire import Wire
 
-# Seconds for which a peer counts as plain after a signed request, and how many are remembered.
+# A peer counts as plain for this long after a signed request, and this many are remembered.
 PLAIN_SECONDS, MAX_PLAIN = 120.0, 1024
 # Such errors say nothing about the files.
 TRANSIENT = (errno.EMFILE, errno.ENFILE, errno.ENOMEM)
 
 
 class Trust:
-    """`credentials` is None while identities are off, or while `failure` says why they fail."""
+    """
+    Keeps this node's credentials current. `credentials` is None while identities are off, or while
+    `failure` says why they fail.
+    """
 
     def __init__(self, fleet: Any) -> None:
         self.fleet = fleet
@@ -31,10 +34,10 @@ class Trust:
         self.failure: str | None = None
         self.refusals = Refusals()
         self._seen: object = None
-        # Whether the identity has ever worked. A file tells the next process.
+        # This notes whether the identity has ever worked. A file tells the next process.
         self._mark = fleet.state and os.path.join(fleet.state, "had-identity")
         self._had_identity = self._is_marked = bool(self._mark) and os.path.exists(self._mark)
-        # (peer, is inbound) → time of the last signed request.
+        # This maps (peer, is inbound) to the time of the last signed request.
         self._plain: dict[tuple[str, bool], float] = {}
 
     def look(self) -> None:
@@ -75,7 +78,7 @@ class Trust:
     # --- which protocol -------------------------------------------------------------------
 
     def obstacle(self) -> str | None:
-        """Why this node cannot talk to anybody."""
+        """Returns why this node cannot talk to anybody."""
         if self.credentials is not None:
             return None
         settings = self.fleet.settings
@@ -84,7 +87,10 @@ class Trust:
         return None if self.fleet.secrets.keys else "no fleet secret"
 
     def has_lost_identity(self) -> bool:
-        """Such a node avoids tunnels and relays, which could read what mutual TLS has hidden."""
+        """
+        Tells whether an identity that once worked fails now. Such a node avoids tunnels and relays,
+        which could read what mutual TLS has hidden.
+        """
         return self._had_identity and self.credentials is None
 
     def may_sign_to(self, name: str) -> bool:
@@ -93,7 +99,9 @@ class Trust:
         return has_secret and allows_signatures(name, settings) and self.obstacle() is None
 
     def signs(self, route: Any) -> bool:
-        """Whether new connections on this route use the fleet's secret instead of mutual TLS."""
+        """
+        Tells whether new connections on this route use the fleet's secret instead of mutual TLS.
+        """
         settings, peer = self.fleet.settings, route.peer
         if settings.identity is None:
             return True
@@ -160,7 +168,10 @@ class Trust:
         }
 
     def _listing_problem(self) -> str | None:
-        """The node keeps trying with such a certificate: its peers' lists decide."""
+        """
+        Returns what is wrong with the listing of this node's certificate. The node keeps trying
+        with such a certificate: its peers' lists decide.
+        """
         settings = self.fleet.settings
         if self.credentials is None:
             return None

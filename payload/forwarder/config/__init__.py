@@ -1,1 +1,1 @@
-"""The files that a forwarder reads: its settings, the list of nodes, and secrets."""
+"""Parses the files that a forwarder reads: its settings, the list of nodes, and secrets."""

@@ -1,4 +1,6 @@
-"""What the settings and the list of nodes say about identities. Every reader raises Mistake."""
+"""
+Parses what the settings and the list of nodes say about identities. Every reader raises Mistake.
+"""
 
 from __future__ import annotations
 
@@ -16,13 +18,13 @@ MAX_SERIAL = (1 << 53) - 1
 
 class IdentitySettings(NamedTuple):
     mode: str
-    # This node's key and certificate, and the roots that it trusts.
+    # These are this node's key and certificate, and the roots that it trusts.
     file: str
     roots: str
 
 
 class Listing(NamedTuple):
-    """A node's identity in the list. A list from before identities has no roles."""
+    """Holds a node's identity in the list. A list from before identities has no roles."""
 
     fingerprints: tuple[str, ...] = ()
     role: str | None = None
@@ -30,7 +32,7 @@ class Listing(NamedTuple):
 
 
 def read_identity(value: object) -> IdentitySettings | None:
-    """Returns None if identities are off."""
+    """Parses the identity's settings. Returns None if identities are off."""
     if value is None:
         return None
     if not isinstance(value, dict):

@@ -18,7 +18,8 @@ from forwarder.http.dial import Failed
 from forwarder.routing.ping import ask
 
 STORED = "fetched-nodes.json"
-# Seconds between two rounds over the voters, and after a voter has announced a newer list.
+# These are the seconds between two rounds over the voters, and after a voter has announced a newer
+# list.
 ROUND_SECONDS, URGENT_ROUND_SECONDS = 60.0, 5.0
 
 
@@ -26,7 +27,7 @@ class ListUpdates:
     def __init__(self, fleet: Any) -> None:
         self._fleet = fleet
         self._path = fleet.state and os.path.join(fleet.state, STORED)
-        # The fetched list, and a digest of the roots under which it was fetched.
+        # This holds the fetched list, and a digest of the roots under which it was fetched.
         self._stored = self._load()
         self._last_round: float | None = None
         self._is_announced = False
@@ -49,7 +50,10 @@ class ListUpdates:
         return (fetched, text) if is_newer else (deployed, nodes)
 
     def hear(self, peer: Any, body: bytes) -> None:
-        """Takes the answer to a routine ping. It only decides when to ask."""
+        """
+        Notes whether a voter's answer to a ping announces a newer list. It only decides when to
+        ask.
+        """
         if peer.node.listing.role == VOTER and self._fleet.settings.identity is not None:
             self._is_announced = self._is_announced or _serial_in(body) >= self._wanted()
 
@@ -121,7 +125,9 @@ class ListUpdates:
 
 
 async def _ask_voter(peer: Any, target: bytes) -> bytes:
-    """Only an answer over mutual TLS, from a certificate that is a voter's. Raises Failed."""
+    """
+    Returns a peer's answer, if it comes over mutual TLS with a voter's certificate. Raises Failed.
+    """
     failure = Failed("no path leads to it")
     for path in peer.choice.order():
         if path.key in peer.routes:
@@ -133,7 +139,10 @@ async def _ask_voter(peer: Any, target: bytes) -> bytes:
 
 
 def _min_serial(settings: Any, has_fetched: bool) -> int:
-    """A list that is to be completed at the entry is a part of the list with the same serial."""
+    """
+    Returns the lowest serial that is worth fetching. A list that is to be completed at the entry is
+    a part of the list with the same serial.
+    """
     return int(settings.serial) + (0 if settings.learns and not has_fetched else 1)
 
 
@@ -146,7 +155,7 @@ def _serial_in(body: bytes) -> int:
 
 
 def _roots_digest(settings: Any) -> str:
-    """Empty while they cannot be read."""
+    """Returns the digest of the trusted roots, or an empty text while they cannot be read."""
     try:
         return hashlib.sha256(files.read(settings.identity.roots)).hexdigest()
     except (OSError, ValueError):
@@ -154,7 +163,10 @@ def _roots_digest(settings: Any) -> str:
 
 
 def _for_this_node(fetched: bytes, current: bytes, settings: Any) -> bytes:
-    """A guest is in no voter's list, so it keeps its own entry. Raises ValueError."""
+    """
+    Adapts a fetched list to this node. A guest is in no voter's list, so it keeps its own entry.
+    Raises ValueError.
+    """
     fetched = _with_own_leader(fetched, current)
     if settings.nodes[settings.node].listing.role != GUEST and not settings.learns:
         return fetched
@@ -166,8 +178,9 @@ def _for_this_node(fetched: bytes, current: bytes, settings: Any) -> bytes:
 
 def _with_own_leader(fetched: bytes, current: bytes) -> bytes:
     """
-    Only a run assigns a leader to this host, because the daemon's starter reads the deployed list.
-    Pings tell of a successor (leadership.py). Raises ValueError.
+    Returns the fetched list with the leader of the current one. Only a run assigns a leader to this
+    host, because the daemon's starter reads the deployed list. Pings tell of a successor
+    (leadership.py). Raises ValueError.
     """
     files.nodes_of(fetched)
     document, leader = json.loads(fetched), json.loads(current).get("leader")

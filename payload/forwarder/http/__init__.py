@@ -1,1 +1,1 @@
-"""Connections, and HTTP, WebSocket and TLS on them."""
+"""Implements connections, and HTTP, WebSocket and TLS on them."""

@@ -1,6 +1,6 @@
 """
-Connections through the HTTP proxy that `https_proxy` names, with CONNECT. Only tunnels and brokers
-outside the fleet are reached this way.
+Opens connections through the HTTP proxy that `https_proxy` names, with CONNECT. Only tunnels and
+brokers outside the fleet are reached this way.
 """
 
 from __future__ import annotations
@@ -13,7 +13,7 @@ import socket
 from typing import Mapping, NamedTuple
 from urllib.parse import unquote_to_bytes, urlsplit
 
-# Kinds of path that leave the fleet.
+# These kinds of path leave the fleet.
 PROXIED = ("cloudflare", "external broker")
 NEVER_PROXIED = "localhost,127.0.0.0/8,::1,100.64.0.0/10,fd7a:115c:a1e0::/48,ts.net"
 MAX_HEAD = 8192
@@ -22,14 +22,14 @@ MAX_HEAD = 8192
 class Proxy(NamedTuple):
     host: str
     port: int
-    # The Proxy-Authorization line; empty without a login.
+    # This is the Proxy-Authorization line; empty without a login.
     login: str
 
 
 def proxy_for(
     kind: str, host: str, port: int, environment: Mapping[str, str] = os.environ
 ) -> Proxy | None:
-    """None: connect directly. That includes proxies other than http:// ones."""
+    """Returns the proxy for a destination, or None to connect directly. Only http:// ones count."""
     url = environment.get("https_proxy") or environment.get("HTTPS_PROXY")
     if kind not in PROXIED or not url:
         return None
@@ -52,7 +52,7 @@ def proxy_for(
 
 
 def matches(entry: str, host: str, port: int) -> bool:
-    """Whether an entry of no_proxy covers a host: `*`, a range, an address, or a domain."""
+    """Tells whether an entry of no_proxy covers a host: `*`, a range, an address, or a domain."""
     if entry in ("*", f"{host}:{port}"):
         return True
     try:
@@ -62,7 +62,7 @@ def matches(entry: str, host: str, port: int) -> bool:
 
 
 async def tunnel(proxy: Proxy, addresses: list[str], host: str, port: int) -> socket.socket:
-    """A socket that leads to host:port. The proxy resolves the name. Raises OSError."""
+    """Opens a socket that leads to host:port. The proxy resolves the name. Raises OSError."""
     loop, name = asyncio.get_event_loop(), f"the proxy {proxy.host}:{proxy.port}"
     target = f"[{host}]:{port}" if ":" in host else f"{host.encode('idna').decode()}:{port}"
     request = f"CONNECT {target} HTTP/1.1\r\nHost: {target}\r\n{proxy.login}\r\n"
@@ -99,7 +99,10 @@ async def connect(addresses: list[str], port: int, name: str) -> socket.socket:
 
 
 async def read_status(sock: socket.socket, name: str) -> int:
-    """Reads byte by byte, because a broker's greeting may follow the answer in the same packet."""
+    """
+    Returns the status of the proxy's answer. It reads byte by byte, because a broker's greeting may
+    follow the answer in the same packet.
+    """
     head = b""
     while not head.endswith((b"\r\n\r\n", b"\n\n")):
         byte = await asyncio.get_event_loop().sock_recv(sock, 1)

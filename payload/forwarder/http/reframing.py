@@ -1,6 +1,7 @@
 """
-How a response's body is framed for the client. A body that ends with its connection looks whole
-wherever it is cut, so it travels in chunks as far as possible: only the last chunk completes it.
+Decides how a response's body is framed for the client. A body that ends with its connection looks
+whole wherever it is cut, so it travels in chunks as far as possible: only the last chunk completes
+it.
 """
 
 from __future__ import annotations
@@ -15,9 +16,9 @@ CHUNK_HEADERS = (b"transfer-encoding", b"trailer")
 class Outgoing(NamedTuple):
     first: bytes
     lines: list[bytes]
-    # Turns a piece of the body that arrives into the bytes to send.
+    # This turns a piece of the body that arrives into the bytes to send.
     recode: Callable[[memoryview], bytes] | None = None
-    # Sent after a body that has arrived whole.
+    # This is sent after a body that has arrived whole.
     end: bytes = b""
 
 

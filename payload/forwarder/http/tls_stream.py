@@ -1,4 +1,6 @@
-"""TLS on any transport: a socket, a stream over a relay, or WebSocket messages inside other TLS."""
+"""
+Runs TLS on any transport: a socket, a stream over a relay, or WebSocket messages inside other TLS.
+"""
 
 from __future__ import annotations
 
@@ -11,16 +13,16 @@ from forwarder.http.dial import Failed
 from forwarder.http.websocket import Framing
 from forwarder.http.wire import Wire
 
-# The largest TLS record. Both BIOs get one record at a time, because a BIO never shrinks.
+# This is the largest TLS record. Both BIOs get one record at a time, because a BIO never shrinks.
 RECORD = 16 << 10
-# Seconds between two pings on a WebSocket. Edges close one that is silent for 60 to 100 s.
+# A WebSocket is pinged at this interval. Edges close one that is silent for 60 to 100 s.
 PING_SECONDS = 20.0
 
 
 class TlsStream(asyncio.Transport, asyncio.BufferedProtocol):
     """
-    The wire's transport, and the protocol of the transport below. It buffers nothing: pauses pass
-    through in both directions, so the transport below provides the back-pressure.
+    Acts as the wire's transport, and the protocol of the transport below. It buffers nothing:
+    pauses pass through in both directions, so the transport below provides the back-pressure.
     """
 
     def __init__(
@@ -30,7 +32,7 @@ class TlsStream(asyncio.Transport, asyncio.BufferedProtocol):
         self._wire, self._below, self._framing = wire, wire.transport, framing
         self._incoming, self._outgoing = ssl.MemoryBIO(), ssl.MemoryBIO()
         self.tls = context.wrap_bio(self._incoming, self._outgoing, server_side)
-        # None after a successful handshake, else the reason for its failure.
+        # The result is None after a successful handshake, else the reason for its failure.
         self.outcome: asyncio.Future[str | None] = asyncio.get_event_loop().create_future()
         self._is_established = self._has_sent_end = self._is_closed = False
         self._error: Exception | None = None
@@ -110,7 +112,7 @@ class TlsStream(asyncio.Transport, asyncio.BufferedProtocol):
         return self._wire.get_buffer(sizehint)
 
     def buffer_updated(self, nbytes: int) -> None:
-        # A copy, because the plaintext goes into the same buffer.
+        # The data is copied, because the plaintext goes into the same buffer.
         self._receive(bytes(self._wire.get_buffer(-1)[:nbytes]))
 
     def eof_received(self) -> bool:
@@ -159,7 +161,7 @@ class TlsStream(asyncio.Transport, asyncio.BufferedProtocol):
         """Hands the plaintext to the wire in pieces that are as large as its buffer."""
         wire = self._wire
         room, filled, has_ended = wire.get_buffer(-1), 0, False
-        # At least one turn: a client starts its handshake without input.
+        # The loop runs at least once, because a client starts its handshake without input.
         for start in range(0, len(data) or 1, RECORD):
             self._incoming.write(data[start : start + RECORD])
             if not self._is_established and not self._shake_hands():

@@ -1,4 +1,6 @@
-"""The HTTP upgrade after which TLS starts: on the bare connection, or inside a WebSocket."""
+"""
+Performs the HTTP upgrade after which TLS starts: on the bare connection, or inside a WebSocket.
+"""
 
 from __future__ import annotations
 
@@ -16,7 +18,7 @@ WEBSOCKET = b"websocket"
 
 
 class Offer:
-    """The client's side. Edges pass on no other upgrade than a WebSocket."""
+    """Offers the upgrade as the client. Edges pass on no other upgrade than a WebSocket."""
 
     def __init__(self, through_edge: bool) -> None:
         self._key = new_key() if through_edge else None
@@ -34,7 +36,7 @@ class Offer:
     async def secure(
         self, wire: Wire, response: Response, context: ssl.SSLContext
     ) -> ssl.SSLObject:
-        """Continues after the answer 101. Raises Failed."""
+        """Starts TLS after the answer 101. Raises Failed."""
         if self._key is None:
             return await start_tls(wire, context, False)
         if response.value(b"sec-websocket-accept") != accept_key(self._key):

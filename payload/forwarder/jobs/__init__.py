@@ -1,1 +1,1 @@
-"""Claims and results of jobs, on their way between a worker and the leader."""
+"""Handles claims and results of jobs, on their way between a worker and the leader."""

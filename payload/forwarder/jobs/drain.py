@@ -11,7 +11,7 @@ from urllib.parse import parse_qs
 from forwarder.http.exchange import Exchange
 from forwarder.http.http1 import Chunked, Request, Response, write_head
 
-# Routes that run a job on the node that gets the request. Routes with which a leader hands work to
+# These routes run a job on the node that gets the request. Routes with which a leader hands work to
 # others (/work/add, /training/start, /tournament/start) are not among them.
 JOB_STARTS = {
     b"/start_job",
@@ -25,7 +25,7 @@ JOB_STARTS = {
     b"/tournament/match",
     b"/tournament/play_elo_match",
 }
-# The same among the commands in the answer to a relay heartbeat.
+# These commands in the answer to a relay heartbeat start a job too.
 JOB_COMMANDS = ("start_job", "canonical_selfplay")
 MAX_HEARTBEAT_BYTES = 8 << 20
 JSON = b"Content-Type: application/json"
@@ -46,11 +46,14 @@ class Drain:
         return "operator.json" in names or any(map(_is_locked, locks))
 
     def refuses_start(self, request: Request) -> bool:
-        """For a request from another node."""
+        """Tells whether a request from another node would start a job during a drain."""
         return request.method == b"POST" and _route(request) in JOB_STARTS and self.is_on()
 
     def refuses_claim(self, request: Request, peers: Container[str]) -> bool:
-        """For a request to another node. A relay still passes on the claims of its peers."""
+        """
+        Tells whether a request to another node would claim a job during a drain. A relay still
+        passes on the claims of its peers.
+        """
         route = _route(request)
         if not route.startswith(b"/work/claim") and route != b"/work/peer_claim":
             return False
@@ -58,7 +61,7 @@ class Drain:
         return query.get("node_id", [""])[0] not in peers and self.is_on()
 
     def filters_answer(self, request: Request) -> bool:
-        """For a request to another node."""
+        """Tells whether job starts have to be removed from the answer to an outgoing request."""
         return _route(request) == b"/relay/heartbeat" and self.is_on()
 
 
@@ -81,7 +84,7 @@ async def pass_without_jobs(exchange: Exchange, response: Response) -> None:
 
 
 async def read_heartbeat_answer(exchange: Exchange, response: Response) -> bytes:
-    """Raises Gone or ValueError."""
+    """Reads the body of the answer to a relay heartbeat. Raises Gone or ValueError."""
     framing = response.body(exchange.request.method)
     upstream = exchange.upstream
     data = bytearray()
@@ -110,12 +113,12 @@ def _without_jobs(body: bytes) -> bytes:
         ]
         return json.dumps(answer).encode()
     except (ValueError, KeyError, TypeError, RecursionError):
-        # An error page, or an answer without commands.
+        # It is an error page, or an answer without commands.
         return body
 
 
 def _join_chunks(data: bytes) -> bytes:
-    """`Chunked` has checked the framing already."""
+    """Returns the content of a chunked body. `Chunked` has checked the framing already."""
     chunks: list[bytes] = []
     position = 0
     while True:
@@ -128,7 +131,10 @@ def _join_chunks(data: bytes) -> bytes:
 
 
 def send_whole(exchange: Exchange, first: bytes, lines: list[bytes], body: bytes) -> None:
-    """The connection ends after it, because the request's body may be unread."""
+    """
+    Sends a complete response. The connection ends after it, because the request's body may be
+    unread.
+    """
     head = write_head(first, [*lines, b"Content-Length: %d" % len(body), b"Connection: close"])
     exchange.client.send(head if exchange.request.method == b"HEAD" else head + body)
 

@@ -1,4 +1,6 @@
-"""Results of jobs that the leader has not taken, each in a file (docs/reference/transfers.md)."""
+"""
+Stores results of jobs that the leader has not taken, each in a file (docs/reference/transfers.md).
+"""
 
 from __future__ import annotations
 
@@ -23,20 +25,21 @@ UNSENT = "the leader has not answered yet"
 
 class Result(NamedTuple):
     work_id: str
-    # Path of the trained model, as the daemon reports it; None for other kinds of job.
+    # This is the path of the trained model, as the daemon reports it; None for other kinds of job.
     model: str | None
     body: str
-    # The daemon's header lines with its token, unless the leader's forwarder adds the token.
+    # These are the daemon's header lines with its token, unless the leader's forwarder adds the
+    # token.
     credentials: list[str]
     kept_at: float
-    # Why the leader has not taken it.
+    # This says why the leader has not taken it.
     reason: str = UNSENT
     # The leader can never take it. It stays only so that status can name its model.
     is_refused: bool = False
 
 
 def read_report(body: bytes, node: str, credentials: list[str]) -> Result | None:
-    """Returns None unless the body of a /work/complete is about a claim of this node."""
+    """Parses the body of a /work/complete. Returns None unless it is about this node's claim."""
     try:
         text = body.decode()
         report = json.loads(text)
@@ -53,7 +56,7 @@ def read_report(body: bytes, node: str, credentials: list[str]) -> Result | None
 
 
 class ResultStore:
-    """On a full disk a result is still held in memory."""
+    """Keeps results in a folder. On a full disk a result is still held in memory."""
 
     def __init__(self, folder: str) -> None:
         self._folder = folder
@@ -64,7 +67,7 @@ class ResultStore:
                 self._load(os.path.join(folder, name))
 
     def all(self) -> list[Result]:
-        """Oldest first."""
+        """Returns all results, the oldest first."""
         return sorted(self._results.values(), key=lambda result: result.kept_at)
 
     def put(self, result: Result) -> None:

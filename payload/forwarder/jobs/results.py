@@ -22,10 +22,10 @@ from forwarder.routing.own_request import Answer, NoAnswer
 
 COMPLETE = b"/work/complete"
 MAX_REPORT_BYTES = 1 << 20
-# Seconds. The leader's handler may wait for its queue's lock.
+# The timeout is long, because the leader's handler may wait for its queue's lock.
 TIMEOUT = 60.0
 FIRST_RETRY, MAX_RETRY = 1.0, 15.0
-# Finished jobs among which a report is looked for whose answer was lost.
+# A report whose answer was lost is looked for among these finished jobs.
 HISTORY = b"/work/history?status=completed&limit=500"
 SHOWN = 8
 # An edge would compress the answer, which has to be read here.
@@ -33,7 +33,10 @@ DROPPED = {b"host", b"content-length", b"expect", b"accept-encoding"}
 
 
 class Results:
-    """`server_of` gives what carries a request to a node unchanged; None for an unknown node."""
+    """
+    Keeps and repeats reports. `server_of` gives what carries a request to a node unchanged; None
+    for an unknown node.
+    """
 
     def __init__(self, fleet: Any, server_of: Callable[[str], RequestServer | None]) -> None:
         self._fleet = fleet
@@ -81,7 +84,7 @@ class Results:
             send_whole(exchange, b"HTTP/1.1 202 Accepted", [JSON], kept.encode())
 
     async def deliver(self) -> None:
-        """One attempt for all results that wait, if one is due."""
+        """Makes one attempt for all results that wait, if one is due."""
         self._store.expire()
         waiting = [
             result
@@ -101,7 +104,7 @@ class Results:
         self._pause = min(MAX_RETRY, 2 * self._pause)
 
     def report(self) -> dict[str, object]:
-        """For status: the counts, and the newest results, those with a model first."""
+        """Returns the counts and the newest results for the status, those with a model first."""
         # A report that is on its first way to the leader has not had to wait yet.
         results = [one for one in self._store.all() if one.work_id not in self._under_way]
         refused = sum(result.is_refused for result in results)
@@ -180,7 +183,7 @@ class Results:
         self._forget(result)
 
     def _forget(self, result: Result) -> None:
-        """A newer model of the same name has replaced that of a refused result."""
+        """Removes a result, and the refused ones whose model of the same name it has replaced."""
         for other in self._store.all():
             if other.work_id == result.work_id or other.is_refused and other.model == result.model:
                 self._store.remove(other)
@@ -197,7 +200,10 @@ class Results:
 
 
 def is_taken(answer: Answer) -> bool:
-    """A leader that does not know the job answers 200 too, with `failed`."""
+    """
+    Tells whether the leader has accepted a report. A leader that does not know the job answers 200
+    too, with `failed`.
+    """
     return answer.status == 200 and answer.fields.get("status") != "failed"
 
 

@@ -10,8 +10,8 @@ import tempfile
 from forwarder.auth.guests import Guest, dns_name
 
 TIMEOUT_SECONDS = 30
-# `openssl ca` and not `x509`, which starts a certificate's life now: a node whose clock is behind
-# this voter's would refuse it.
+# We use `openssl ca` and not `x509`, which starts a certificate's life now: a node whose clock is
+# behind this voter's would refuse it.
 DATES = ["-startdate", "20200101000000Z", "-enddate", "99991231235959Z"]
 CONFIG = """
 [req]
@@ -39,12 +39,13 @@ authorityKeyIdentifier = keyid
 
 
 class CannotIssueError(Exception):
-    """This voter cannot make certificates; the text says why."""
+    """Signals that this voter cannot make certificates; the text says why."""
 
 
 def issue(guest: Guest, generation: int, issuer_file: str) -> str:
     """
-    PEM: a new key, its certificate, and the issuer's certificate. Blocks while openssl runs.
+    Returns a new key, its certificate and the issuer's certificate, as PEM. Blocks while openssl
+    runs.
 
     `issuer_file` has the issuer's key, then its certificate. The guest's name must match
     `guests.NAME`.

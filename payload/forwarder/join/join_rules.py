@@ -1,4 +1,4 @@
-"""Who may join as a guest: start keys, names, and the limit of joins per hour. No I/O."""
+"""Decides who may join as a guest, by start key, name and joins per hour. It does no I/O."""
 
 from __future__ import annotations
 
@@ -10,7 +10,8 @@ from typing import Any, Mapping, NamedTuple
 
 from forwarder.auth import guests
 
-# As in components/rentals/startKey.ts: provider, generation, last day, and the HMAC of these.
+# As in components/rentals/startKey.ts, a key has the provider, the generation, the last day, and
+# the HMAC of these.
 START_KEY = re.compile(r"(([a-z]{1,16})-([0-9]{1,6})-([0-9]{8})):([0-9a-f]{64})")
 NO_EXPIRY = "99991231"
 HOUR = 3600.0
@@ -18,7 +19,9 @@ RENEW = "get a new one with: fleet outputs --format onstart-env (user data: --fo
 
 
 class JoinRefusedError(Exception):
-    """`status` is the HTTP status of the answer; the text goes into the machine's log."""
+    """
+    Refuses a join. `status` is the HTTP status of the answer; the text goes into the machine's log.
+    """
 
     def __init__(self, status: int, message: str) -> None:
         super().__init__(message)
@@ -26,14 +29,14 @@ class JoinRefusedError(Exception):
 
 
 class Policy(NamedTuple):
-    """What a run writes to a voter's join.json (components/rentals/joinPart.ts)."""
+    """Holds what a run writes to a voter's join.json (components/rentals/joinPart.ts)."""
 
     generation: int
     keys_expire: bool
     joins_per_hour: int
-    # All names of the inventory, also those of hosts that are not deployed.
+    # These are all names of the inventory, also those of hosts that are not deployed.
     inventory: list[str]
-    # Texts of the join clients, by SHA-256.
+    # This has the texts of the join clients, by SHA-256.
     clients: dict[str, str]
     secret_file: str
     identity_file: str
@@ -54,7 +57,10 @@ def policy_of(data: Mapping[str, Any]) -> Policy:
 
 
 def check_key(key: str, secret: bytes, policy: Policy, now: float) -> str:
-    """The provider whose machines may join with this key. `now` is in seconds since 1970."""
+    """
+    Checks a start key, and returns the provider whose machines may join with this key. `now` is in
+    seconds since 1970.
+    """
     found = START_KEY.fullmatch(key)
     if not found:
         raise JoinRefusedError(401, f"P2P_START_KEY is not a start key; {RENEW}")
@@ -73,7 +79,7 @@ def check_key(key: str, secret: bytes, policy: Policy, now: float) -> str:
 def check_name(
     name: str, provider: str, policy: Policy, head: Mapping[str, Any], nodes: Mapping[str, Any]
 ) -> guests.Guest:
-    """The guest that a machine of this provider becomes."""
+    """Checks a name, and returns the guest that a machine of this provider becomes."""
     if not guests.NAME.fullmatch(name) or not name.startswith(f"{provider}-"):
         raise JoinRefusedError(
             403, f"this key is for names like {provider}-<instance id>, of at most 64 characters"
@@ -95,7 +101,10 @@ class JoinLimit:
         self._joined: dict[str, float] = {}
 
     def take(self, name: str, max_joins: int, now: float) -> None:
-        """`now` is in seconds of a monotonic clock."""
+        """
+        Counts a join, or raises JoinRefusedError at the limit. `now` is in seconds of a monotonic
+        clock.
+        """
         self._joined = {known: at for known, at in self._joined.items() if now - at < HOUR}
         if name not in self._joined and len(self._joined) >= max_joins:
             raise JoinRefusedError(

@@ -26,9 +26,10 @@ from forwarder.join import join_issuer, join_rules
 from forwarder.join.join_rules import JoinRefusedError, Policy
 
 JOIN = b"/.p2p/join"
-# Each needs an openssl process and a few megabytes.
+# Issuing a certificate needs an openssl process and a few megabytes.
 MAX_ISSUING = 2
-# Joins that wait or are being sent. More would take the connections that members need.
+# This limits the joins that wait or are being sent. More would take the connections that members
+# need.
 MAX_UNDER_WAY = 24
 # A machine on a slow link has this long to take its bundle.
 TIMEOUT_SECONDS = 120
@@ -39,7 +40,7 @@ def is_join(target: bytes) -> bool:
 
 
 class JoinServer:
-    """`handshake` is `Acceptor.handshake`; `count` is told about every refusal."""
+    """Serves joins. `handshake` is `Acceptor.handshake`; `count` is told about every refusal."""
 
     def __init__(
         self,
@@ -50,12 +51,12 @@ class JoinServer:
         self.fleet, self._handshake, self._count = fleet, handshake, count
         self.limit = join_rules.JoinLimit()
         self._under_way = 0
-        # Also for a name that joins again and again.
+        # The rate also limits a name that joins again and again.
         self._rate = Rate(0.5, 60)
         self._turns: asyncio.Semaphore | None = None
 
     async def answer(self, wire: Wire, request: Request) -> bool:
-        """True when the connection may bring another request."""
+        """Answers a request to join. Returns whether the connection may bring another request."""
         if request.method != b"GET" or request.body().length != 0:
             raise Malformed("only GET", 405)
         try:
@@ -116,7 +117,8 @@ class JoinServer:
             self.limit.take(name, policy.joins_per_hour, time.monotonic())
             if self._under_way > MAX_UNDER_WAY or not self._rate.take():
                 raise JoinRefusedError(429, "too many machines are joining; trying again")
-            # Made here: before Python 3.10 it is bound to the loop that exists at that moment.
+            # It is made here: before Python 3.10 it is bound to the loop that exists at that
+            # moment.
             self._turns = self._turns or asyncio.Semaphore(MAX_ISSUING)
             async with self._turns:
                 body = await asyncio.get_event_loop().run_in_executor(
@@ -155,7 +157,9 @@ def _context(identity_file: str) -> ssl.SSLContext:
 
 
 def _bundle_for(guest: Guest, policy: Policy, bundle_file: str) -> bytes:
-    """The bundle with the guest's secrets; components/rentals/bundle.ts chooses their sources."""
+    """
+    Returns the bundle with the guest's secrets; components/rentals/bundle.ts chooses their sources.
+    """
     with open(bundle_file, encoding="utf-8") as stream:
         bundle = json.load(stream)
     for secret in bundle["secrets"]["files"]:

@@ -1,1 +1,1 @@
-"""Who leads, and how a replaced leader steps down."""
+"""Tracks who leads, and makes a replaced leader step down."""

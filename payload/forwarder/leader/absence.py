@@ -1,4 +1,6 @@
-"""How long this host has not heard of a living daemon on the leader. Failover asks the voters."""
+"""
+Counts how long this host has not heard of a running daemon on the leader. Failover asks the voters.
+"""
 
 from __future__ import annotations
 
@@ -39,7 +41,10 @@ class Absence:
             self._load(read_json(self._path))
 
     def look(self, leader: str | None) -> None:
-        """Called every few seconds, with the leader in the list of nodes; None on the leader."""
+        """
+        Adds the time since the last call to the count, and saves it when due. It is called every
+        few seconds with the leader in the list of nodes, or with None on the leader itself.
+        """
         now = self._now()
         pause, self._looked_at = now - self._looked_at, now
         is_new = leader != self._leader
@@ -54,7 +59,7 @@ class Absence:
             self._save(now)
 
     def hear(self, peer: str) -> None:
-        """The peer's forwarder has just said that its daemon is up."""
+        """Resets the count if this peer, whose daemon was just reported up, is the leader."""
         if peer == self._leader:
             self._missed, self._heard_at = 0.0, self._now()
 

@@ -1,4 +1,5 @@
-"""`p2p:failover.fence`: how long the leader's services may run while it is cut off.
+"""
+Limits how long the leader's services may run while it is cut off (`p2p:failover.fence`).
 
 The forwarder renews a lease, and the services' runners stop when it ends. So they also stop if
 the forwarder dies, because the voters then miss the leader too. The lease's end is the time of an
@@ -19,26 +20,26 @@ CONTACT_SECONDS = 20.0
 
 
 class Terms(NamedTuple):
-    """When the leader can be replaced. components/failover/fence.ts puts it into the list."""
+    """Says when the leader can be replaced. components/failover/fence.ts puts it into the list."""
 
     # The services stop once a quorum of the witnesses may have missed the leader for this long.
     seconds: float
     standby: str
-    # The voters that a failover asks.
+    # A failover asks these voters.
     witnesses: tuple[str, ...]
     quorum: int
 
 
 class Contact(NamedTuple):
-    """The last answer of a peer, in steady seconds."""
+    """Holds the last answer of a peer, with its time on the monotonic clock."""
 
     at: float
-    # For how long it had missed the leader's daemon by then.
+    # By then, the peer had missed the leader's daemon for this many seconds.
     missed: float = 0.0
 
 
 def terms_in(document: dict[str, object]) -> Terms | None:
-    """Returns None if the list of nodes has no fence."""
+    """Reads the fence's terms from the list of nodes. Returns None if it has no valid ones."""
     leader = document.get("leader")
     found = leader.get("fence") if isinstance(leader, dict) else None
     if not isinstance(found, dict):
@@ -65,7 +66,7 @@ def lease_end(terms: Terms, contacts: dict[str, Contact]) -> float:
 
 
 def seconds_left(state: str, name: str = LEASE_FILE) -> float:
-    """Negative once the lease has ended; infinite without a fence."""
+    """Returns the seconds left of the lease: negative after its end, infinite without a fence."""
     try:
         return os.path.getmtime(os.path.join(state, name)) - time.time()
     except OSError:

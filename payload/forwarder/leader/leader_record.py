@@ -1,4 +1,6 @@
-"""What a host knows about the leader. The forwarder keeps this record, and the starter reads it.
+"""
+Stores what a host knows about the leader. The forwarder keeps this record, and the starter reads
+it.
 
 A run assigns a leader and a term in the list of nodes. The assignment is confirmed once that
 host's daemon runs with the coordinator flag. Only a confirmed leader deposes another, so a move
@@ -13,9 +15,9 @@ import os
 from typing import NamedTuple
 
 RECORD_FILE = "leader.json"
-# Holds the daemon's process ID, and is locked for as long as it runs with the flag.
+# This file holds the daemon's process ID, and is locked for as long as it runs with the flag.
 LOCK_FILE = "leader.lock"
-# Has the record while the disk does not take it.
+# The record is kept in this folder while it cannot be written to the disk.
 MEMORY_FOLDER = "/dev/shm"
 MAX_TERM = 1 << 53
 MAX_NAME = 128
@@ -29,7 +31,7 @@ class Assignment(NamedTuple):
 class Record(NamedTuple):
     leader: Assignment
     confirmed: bool
-    # The assignment in this host's own list of nodes when the record was made.
+    # This is the assignment in this host's own list of nodes when the record was made.
     deployed: Assignment
 
     def deposes(self, node: str) -> bool:
@@ -37,7 +39,7 @@ class Record(NamedTuple):
 
 
 def parse_assignment(value: object) -> Assignment | None:
-    """Returns None for anything but an object with a node and a term."""
+    """Parses an object with a node and a term. Returns None for anything else."""
     if not isinstance(value, dict):
         return None
     node, term = value.get("node"), value.get("term")
@@ -84,7 +86,7 @@ def after_hearing(record: Record, heard: Assignment, confirmed: bool, own_name: 
 
 
 def read_json(path: str) -> object:
-    """Returns None if the file is missing or damaged."""
+    """Reads a JSON file. Returns None if the file is missing or damaged."""
     try:
         with open(path, encoding="utf-8") as stream:
             return json.load(stream)
@@ -103,7 +105,10 @@ def memory_path(state: str) -> str:
 
 
 def read_from_memory(state: str) -> object:
-    """Every user can write there, so only a file of root or of the state's owner counts."""
+    """
+    Reads the record from the folder in memory. Every user can write there, so only a file of root
+    or of the state's owner counts.
+    """
     path = memory_path(state)
     try:
         is_ours = os.lstat(path).st_uid in (0, os.stat(state).st_uid)

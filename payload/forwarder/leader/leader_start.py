@@ -41,14 +41,17 @@ def with_leader(text: str, leader: str) -> str:
     edited, count = PREFERRED_LEADER.subn(lambda key: f"{key[1]} {json.dumps(leader)}", text)
     if count > 0:
         return edited
-    # Flow style, JSON or an alias. The daemon's interpreter has this module.
+    # The file uses flow style, JSON or an alias. The daemon's interpreter has this module.
     import yaml
 
     return str(yaml.safe_dump({**yaml.safe_load(text), "preferred_leader": leader}))
 
 
 def correct_copy(path: str, leader: str) -> None:
-    """A daemon that `preferred_leader` names leads even without the flag."""
+    """
+    Writes the new leader into the host's copy of the inventory. A daemon that `preferred_leader`
+    names leads even without the flag.
+    """
     with open(path, encoding="utf-8", newline="") as stream:
         text = stream.read()
     corrected = with_leader(text, leader)
@@ -69,7 +72,10 @@ def correct_copy(path: str, leader: str) -> None:
 
 
 def overwrite(path: str, data: bytes) -> None:
-    """For a full disk: uses the file's own blocks. If they do not suffice, its meaning stays."""
+    """
+    Overwrites a file within its own blocks, which works on a full disk. It grows the file with
+    blank lines first, so that a failure leaves its meaning unchanged.
+    """
     with open(path, "r+b") as stream:
         stream.write(b"\n" * (len(data) - stream.seek(0, os.SEEK_END)))
         stream.flush()
@@ -79,7 +85,7 @@ def overwrite(path: str, data: bytes) -> None:
 
 
 def say(text: str) -> None:
-    """The log may be on a full disk."""
+    """Writes a line to the log. It ignores errors, because the disk may be full."""
     with contextlib.suppress(OSError):
         os.write(2, f"p2p-fleet: {text}\n".encode())
 
@@ -116,7 +122,10 @@ def term_to_restore(node: str, nodes_file: str, state: str) -> int | None:
 
 
 def restore(state: str, term: int) -> None:
-    """Exits if that fails. The lock comes first, because it makes the old leader step down."""
+    """
+    Runs the copier to restore the data for a term, and exits if that fails. The lock comes first,
+    because it makes the old leader step down.
+    """
     lock = hold_lock(state, restores=True)
     copier = os.path.join(os.path.dirname(state), "copier.py")
     child = subprocess.Popen([sys.executable, "-IB", copier, "restore", str(term)])

@@ -37,21 +37,22 @@ class Leadership:
         self._events = events
         self._own_name = ""
         self._record = leader_record.load(state) if state else None
-        # The record that is known to be on the disk. The loaded one may have come from memory.
+        # This is the record that is known to be on the disk. The loaded one may have come from
+        # memory.
         self._saved: Record | None = None
         self._is_assigned = False
         self._leads = False
         self._has_heard = False
         self._led = 0
         self._voter_heard_at = time.monotonic()
-        # The last answer of each voter that knew of no successor.
+        # This holds the last answer of each voter that knew of no successor.
         self._contacts: dict[str, fence.Contact] = {}
-        # The newest term of a successor, and when that node itself last said it had not started.
+        # This has a successor's newest term, and when it last said itself that it had not started.
         self._next_term = 0
         self._unstarted_at = -math.inf
         self._hold = StartHold(state) if state else None
         self._lease_end: float | None = None
-        # The daemon that was told to stop, and when.
+        # This is the daemon that was told to stop, and when.
         self._stopping: tuple[int, float] | None = None
 
     def for_ping(self, asker: str | None = None) -> dict[str, object]:
@@ -102,7 +103,10 @@ class Leadership:
         return random.sample(unwatched, min(ASKED_AT_ONCE, len(unwatched)))
 
     def check(self, own_name: str, deployed: Assignment | None) -> None:
-        """Runs after each look at the list of nodes, so that it never acts on an older list."""
+        """
+        Updates and saves the record, and stops the daemon if another leader has replaced it. Call
+        it after each read of the list of nodes, so that it never acts on an older list.
+        """
         self._own_name = own_name
         self._is_assigned = deployed is not None
         if deployed is None or self._state is None:
@@ -113,7 +117,7 @@ class Leadership:
         if self._leads and record.leader.node == own_name:
             record = record._replace(confirmed=True)
         self._record = record
-        # First, so that the daemon does not come back with its flag.
+        # The record is saved first, so that the daemon does not come back with its flag.
         self._save(self._state, record)
         if pid is not None:
             self._note_term(self._state, pid, record)
@@ -124,7 +128,7 @@ class Leadership:
         self._has_heard = False
 
     def keep_lease(self, terms: fence.Terms | None) -> None:
-        """Runs after `check`, with the fence in the list of nodes."""
+        """Renews the lease by the fence's terms, or lifts it without any. Call it after `check`."""
         state, record, now = self._state, self._record, time.monotonic()
         if state is None:
             return
@@ -143,13 +147,16 @@ class Leadership:
         fence.set_lease(state, self._lease_end - now)
 
     def _is_successor(self, heard: Assignment | None) -> bool:
-        """Also one that is not confirmed yet: its services may start at any moment."""
+        """
+        Tells whether an assignment replaces this node. An unconfirmed one counts too, because its
+        services may start at any moment.
+        """
         if heard is None or self._record is None:
             return False
         return heard.node != self._own_name and heard.term >= self._record.leader.term
 
     def _note_term(self, state: str, pid: int, record: Record) -> None:
-        """A leader's data is that of its term, also if the term has risen without a restart."""
+        """Records the term that the leader's data belongs to, also if it rose without a restart."""
         node, term = record.leader
         # The second look at the flag rules out a starter whose restore has just failed.
         if self._led == term or tenure.is_restoring(state) or flagged_daemon(state) != pid:
@@ -187,7 +194,7 @@ class Leadership:
         if self._stopping is None or self._stopping[0] != pid:
             self._stopping = pid, now
             node, term = record.leader
-            # Before the event, whose line in the log may fail on a full disk.
+            # The signal comes first, because logging the event may fail on a full disk.
             self._signal(pid, signal.SIGTERM)
             self._events.add("stepping down", reason=f"{node} leads in term {term}")
         elif now - self._stopping[1] >= STOP_SECONDS:
@@ -212,7 +219,7 @@ def missed_in(answer: object, node: str) -> int:
 
 
 def flagged_daemon(state: str) -> int | None:
-    """Returns the ID of the daemon that runs with the flag. Its lock proves that the ID is its."""
+    """Returns the process ID of the daemon with the coordinator flag, as its lock proves it."""
     try:
         with open(os.path.join(state, leader_record.LOCK_FILE), "rb") as stream:
             try:

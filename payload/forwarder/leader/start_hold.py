@@ -26,9 +26,10 @@ def seconds_left(state: str) -> float:
 class StartHold:
     def __init__(self, state: str) -> None:
         self._state = state
-        # Says of each peer whether its last answer named itself as the leader.
+        # This says of each peer whether its last answer named itself as the leader.
         self._claims: dict[str, bool] = {}
-        # Has the steady time until which each peer's services may run; "" is from before a restart.
+        # This has the monotonic time until which each peer's services may run. The entry ""
+        # is from before a restart.
         self._ends = {"": time.monotonic() + seconds_left(state)}
 
     def promise(self, peer: str) -> bool:

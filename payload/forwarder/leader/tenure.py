@@ -1,4 +1,6 @@
-"""Which term's data a host has, and whether it still writes to it. The files are in `state`."""
+"""
+Records which term's data a host has, and whether it still writes to it. The files are in `state`.
+"""
 
 from __future__ import annotations
 
@@ -11,22 +13,23 @@ from typing import IO, NamedTuple
 from forwarder import atomic
 from forwarder.leader import leader_record
 
-# The last term in which this host's daemon has led. Its data is that of this term.
+# This file has the last term in which this host's daemon led. The host's data belongs to that term.
 LED_FILE = "led.json"
-# Touched whenever a peer has told the leader who leads.
+# This file is touched whenever a peer has told the leader who leads.
 HEARD_FILE, HEARD_SECONDS = "leader-heard", 30
 # Every running service of the leader has a shared lock on it.
 SERVICES_LOCK = "leader-services.lock"
 # The copier has a shared lock on it while it fetches the data for a move.
 MOVE_LOCK = "move.lock"
-# Bytes of leader_record.LOCK_FILE. The starter locks the second one while it restores the data.
+# These are bytes of leader_record.LOCK_FILE. The starter locks the second one while it restores the
+# data.
 FLAG_BYTE, RESTORE_BYTE = 0, 2
 
 
 class Tenure(NamedTuple):
-    """What a node says about itself with a list of its files."""
+    """Holds what a node says about itself with a list of its files."""
 
-    # 0 if it has never led.
+    # This is the last term in which the node led, or 0 if it never has.
     led: int = 0
     # Its daemon leads, and it knows of no successor.
     serves: bool = False
@@ -40,12 +43,18 @@ def led(state: str) -> int:
 
 
 def save_led(state: str, term: int) -> None:
-    """Durably: if it were lost, the next start would restore older data. Raises OSError."""
+    """
+    Saves the last term in which this host led. The write is durable: if it were lost, the next
+    start would restore older data. Raises OSError.
+    """
     atomic.write_json(os.path.join(state, LED_FILE), term, durable=True)
 
 
 def is_locked(state: str, byte: int) -> bool:
-    """Not for the starter itself, whose locks end when it closes the file."""
+    """
+    Tells whether another process has locked a byte of the leader's lock file. The starter must not
+    call it, because closing the file would release the starter's own locks.
+    """
     try:
         with open(os.path.join(state, leader_record.LOCK_FILE), "rb") as stream:
             try:
@@ -62,7 +71,9 @@ def is_restoring(state: str) -> bool:
 
 
 def has_standby(state: str) -> bool:
-    """Whether `p2p:standby` is in effect. The rules stay behind when transfers are turned off."""
+    """
+    Tells whether `p2p:standby` is in effect. The rules stay behind when transfers are turned off.
+    """
     folder = os.path.dirname(state)
     rules = leader_record.read_json(os.path.join(folder, "copies.json"))
     is_set = isinstance(rules, dict) and "standby" in rules
@@ -70,7 +81,7 @@ def has_standby(state: str) -> bool:
 
 
 def has_data(state: str, node: str) -> bool:
-    """False for a new leader whose restore has not ended."""
+    """Tells whether a node has its data, which a new leader lacks until its restore has ended."""
     record = leader_record.load(state)
     is_due = record is not None and record.leader.node == node and led(state) < record.leader.term
     return not (is_due and has_standby(state))

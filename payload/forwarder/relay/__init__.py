@@ -1,1 +1,1 @@
-"""Streams over a relay: another forwarder, or a broker."""
+"""Carries streams over a relay: another forwarder, or a broker."""

@@ -10,8 +10,9 @@ MAX_LINE_BYTES = 64 << 10
 
 class Reader:
     """
-    A message is (MSG, subject, headers, payload), (INFO, its fields), (-ERR, text), or the word
-    PING or PONG alone. The parser calls the `_process` methods, none of which waits.
+    Collects the parser's messages. A message is (MSG, subject, headers, payload), (INFO, its
+    fields), (-ERR, text), or the word PING or PONG alone. The parser calls the `_process` methods,
+    none of which waits.
     """
 
     def __init__(self, nats: Any) -> None:
@@ -20,7 +21,7 @@ class Reader:
         self._found: list[tuple[Any, ...]] = []
 
     def take(self, data: bytes) -> list[tuple[Any, ...]]:
-        """Raises ValueError."""
+        """Parses more bytes, and returns the complete messages. Raises ValueError."""
         parser, self._found = self._parser, []
         try:
             parser.parse(data).send(None)

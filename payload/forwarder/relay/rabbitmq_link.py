@@ -1,7 +1,7 @@
 """
-This host's connection to a RabbitMQ server (AMQP 0-9-1): each node's mailbox is a queue of its own.
-A message's routing key names the receiver, then the sender, so that the server can hold a login to
-its own name. pamqp encodes and decodes the frames.
+Connects this host to a RabbitMQ server (AMQP 0-9-1), where each node's mailbox is a queue of its
+own. A message's routing key names the receiver, then the sender, so that the server can hold a
+login to its own name. pamqp encodes and decodes the frames.
 """
 
 from __future__ import annotations
@@ -16,9 +16,9 @@ from forwarder.relay.brokers import Broker
 from forwarder.relay.stream import unpack
 
 CHANNEL = 1
-# Bytes of a frame with its head and end, unless the server allows less; bytes of those two.
+# A frame has at most this size, unless the server allows less. Its head and end are the overhead.
 FRAME_MAX, FRAME_OVERHEAD = 128 << 10, 8
-# The protocol's lower limit for frame_max.
+# This is the protocol's lower limit for frame_max.
 FRAME_MIN = 4096
 MAX_MESSAGE_BYTES, MAX_CACHED_BYTES = 1 << 20, 64
 # The server sends something at least twice in this time.
@@ -28,13 +28,13 @@ CAPABILITIES = {"authentication_failure_close": True, "consumer_cancel_notify": 
 QUEUE_ARGUMENTS = {
     # A virtual host's default may be quorum queues, which cannot be deleted automatically.
     "x-queue-type": "classic",
-    # Bytes that wait for one node; credit keeps every stream far below.
+    # This many bytes may wait for one node; credit keeps every stream far below that.
     "x-max-length-bytes": 32 << 20,
-    # Milliseconds for which a mailbox without its node outlives a restart of the server.
+    # A mailbox without its node outlives a restart of the server by this many milliseconds.
     "x-expires": 10_000,
 }
 EXCHANGE = "p2p.nodes"
-# In the place of a node: all of them.
+# In place of a node's name, this addresses all nodes.
 EVERYBODY = "all"
 CLOSES = ("Connection.Close", "Channel.Close")
 
@@ -55,7 +55,7 @@ class Reader:
         self._buffer = bytearray()
 
     def take(self, data: bytes) -> list[Any]:
-        """Raises ValueError."""
+        """Parses more bytes, and returns the complete frames. Raises ValueError."""
         pamqp, buffer, at, found = self._pamqp, self._buffer, 0, []
         buffer += data
         while len(buffer) - at >= FRAME_OVERHEAD:
@@ -77,7 +77,10 @@ class Reader:
 
 
 class Message:
-    """A message that is arriving: a method, then a header with its size, then the body's frames."""
+    """
+    Collects a message that is arriving: a method, then a header with its size, then the body's
+    frames.
+    """
 
     def __init__(self, method: Any) -> None:
         self.is_returned = method.name == "Basic.Return"
@@ -140,7 +143,8 @@ class RabbitLink(BrokerLink):
     async def _make_mailbox(self) -> None:
         commands, own = self._pamqp.commands, self.fleet.name.hex()
         queue = f"p2p.{own}"
-        # Not durable, as older forwarders declare it: the server refuses any other declaration.
+        # It is not durable, as older forwarders declare it: the server refuses any other
+        # declaration.
         exchange = commands.Exchange.Declare(exchange=EXCHANGE, exchange_type="topic")
         await self._ask(exchange, "Exchange.DeclareOk")
         # An earlier connection that nobody has given up yet would take every other message.
@@ -185,7 +189,7 @@ class RabbitLink(BrokerLink):
         self.wire.send(self._pamqp.frame.marshal(frame, channel))
 
     async def _ask(self, frame: Any, answer: str, channel: int = CHANNEL) -> Any:
-        """Raises Failed."""
+        """Sends a frame, and waits for the named answer. Raises Failed."""
         self._send(frame, channel)
         while True:
             found = await self.answer()
@@ -197,7 +201,7 @@ class RabbitLink(BrokerLink):
 
 @functools.lru_cache(maxsize=256)
 def publish_head(pamqp: Any, key: str, is_mandatory: bool, size: int) -> bytes:
-    """The frames before a body. Cached, because nearly all of a transfer's are the same."""
+    """Returns the frames before a body. They are cached, since most of a transfer's are equal."""
     method = pamqp.commands.Basic.Publish(
         exchange=EXCHANGE, routing_key=key, mandatory=is_mandatory
     )

@@ -1,4 +1,4 @@
-"""Commands to a Redis server and its replies (RESP3), with redis-py's serializer and parser."""
+"""Encodes commands to a Redis server and parses its replies (RESP3), with redis-py."""
 
 from __future__ import annotations
 
@@ -8,7 +8,7 @@ from typing import Any, Generator
 from forwarder.http.dial import Failed
 
 MODULES = ("_parsers", "connection", "exceptions")
-# Bytes of one reply, and of one of its lines.
+# These limit one reply, and one of its lines.
 MAX_REPLY_BYTES, MAX_LINE_BYTES = 1 << 20, 64 << 10
 
 
@@ -19,8 +19,8 @@ def more_input() -> Generator[None, None, None]:
 
 class Codec:
     """
-    For one connection. The parser is a coroutine that reads from this object as from a stream.
-    `take` resumes it, so no task has to wake up for a reply.
+    Encodes and parses for one connection. The parser is a coroutine that reads from this object as
+    from a stream. `take` resumes it, so no task has to wake up for a reply.
     """
 
     def __init__(self, redis: Any) -> None:

@@ -1,4 +1,4 @@
-"""Sequence numbers and retransmission for the frames between two nodes. No I/O."""
+"""Numbers the frames between two nodes, and keeps them for retransmission. It does no I/O."""
 
 from __future__ import annotations
 
@@ -6,37 +6,39 @@ import collections
 import os
 from typing import NamedTuple
 
-# Bytes kept for one peer. A relay of the stack buffers no more for one node either.
+# This many bytes are kept for one peer. A relay of the stack buffers no more for one node either.
 MAX_RETAINED = 32 << 20
 # The receiver acknowledges after this many bytes. A small frame counts as MIN_FRAME_COST.
 ACK_EVERY = 256 << 10
 MIN_FRAME_COST = 4 << 10
-# Seconds between two requests for the frames of a gap.
+# This many seconds pass between two requests for the frames of a gap.
 GAP_PAUSE = 1.0
 
 
 class Position(NamedTuple):
-    """The place of a frame in a sender's sequence."""
+    """Holds the place of a frame in a sender's sequence."""
 
     session: bytes
     number: int
 
 
 class Refusal(NamedTuple):
-    """The stream of a frame that the broker could not deliver, and the frame's place in it."""
+    """
+    Holds the stream of a frame that the broker could not deliver, and the frame's place in it.
+    """
 
     stream: int
     frames_before: int
 
 
 class Outbox:
-    """One session of frames to a peer. Holds those that the peer has not acknowledged."""
+    """Numbers one session's frames to a peer, and holds those that are not acknowledged."""
 
     def __init__(self) -> None:
         self.session = os.urandom(6).hex().encode()
-        # Set once the peer is heard with sequence numbers. Older forwarders send none.
+        # This is set once the peer is heard with sequence numbers. Older forwarders send none.
         self.is_resumable = False
-        # Held back while the peer has time to reconnect.
+        # These are held back while the peer has time to reconnect.
         self.refusals: list[Refusal] = []
         self._frames: collections.deque[bytes] = collections.deque()
         self._size = 0
@@ -67,7 +69,10 @@ class Outbox:
         return [(Position(self.session, number), frame) for number, frame in numbered]
 
     def was_resent(self, number: int) -> bool:
-        """If so, a refusal does not prove that the peer never received the frame."""
+        """
+        Tells whether a frame was sent again. If so, a refusal does not prove that the peer never
+        received the frame.
+        """
         return number < self._resent_until
 
     def _first(self) -> int:

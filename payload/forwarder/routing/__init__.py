@@ -1,1 +1,1 @@
-"""The paths to each peer, the choice among them, and requests in both directions."""
+"""Chooses among the paths to each peer, and routes requests in both directions."""

@@ -1,4 +1,6 @@
-"""This node's own loopback address, which programs beside the daemon find in its inventory."""
+"""
+Serves this node's own loopback address, which programs beside the daemon find in its inventory.
+"""
 
 from __future__ import annotations
 

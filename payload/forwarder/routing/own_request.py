@@ -1,4 +1,4 @@
-"""A request of the forwarder's own to a daemon, sent over the same paths as the daemon's."""
+"""Sends the forwarder's own requests to a daemon, over the same paths as the daemon's."""
 
 from __future__ import annotations
 
@@ -14,14 +14,14 @@ MAX_ANSWER_BYTES = 16 << 20
 
 
 class NoAnswer(Exception):
-    """The request may or may not have been carried out."""
+    """Signals that no answer came. The request may or may not have been carried out."""
 
 
 class Answer(NamedTuple):
     status: int
-    # The whole message, for passing it on.
+    # This is the whole message, for passing it on.
     raw: bytes
-    # Empty unless the body is a JSON object.
+    # This is empty unless the body is a JSON object.
     fields: dict[str, Any]
 
     def describe(self) -> str:
@@ -32,7 +32,10 @@ class Answer(NamedTuple):
 async def request(
     server: RequestServer, first: bytes, lines: Sequence[bytes], body: bytes, timeout: float
 ) -> Answer:
-    """Works without the server's listener, which is closed while the daemon is down."""
+    """
+    Sends a request through a server, and returns the answer. It works without the server's
+    listener, which is closed while the daemon is down.
+    """
     ours, theirs = socket.socketpair()
     await asyncio.get_event_loop().create_unix_connection(server.make, sock=theirs)
     reader, writer = await asyncio.open_unix_connection(sock=ours)

@@ -1,4 +1,4 @@
-"""The admin port's /check: which paths have carried a request, and pings for the others."""
+"""Serves /check on the admin port: reports which paths carried a request, and pings the rest."""
 
 from __future__ import annotations
 
@@ -18,7 +18,7 @@ EVER = float("-inf")
 
 
 def state_of(path: Any, since: float) -> str:
-    """`works`, `fails` or `untried`, by what has happened since that time."""
+    """Returns `works`, `fails` or `untried`, by what has happened since that time."""
     # A path that was down is used again after several successes, but one is proof enough.
     if path.up is False and path.goods == 0:
         return "fails" if path.last_miss >= since else "untried"
@@ -26,7 +26,10 @@ def state_of(path: Any, since: float) -> str:
 
 
 class PathCheck:
-    """Voters, relays and the leader check their paths to all nodes; the others those to them."""
+    """
+    Checks the paths to peers. Voters, relays and the leader check those to all nodes; other nodes
+    check only their paths to these.
+    """
 
     def __init__(self, fleet: Any) -> None:
         self.fleet = fleet
@@ -34,7 +37,10 @@ class PathCheck:
         self._pinging: Any = None
 
     def answer(self, target: bytes) -> dict[str, Any]:
-        """`run=ID` ignores requests from before that ID was first used. `ping=1` starts pings."""
+        """
+        Returns the report. `run=ID` ignores requests from before that ID was first used. `ping=1`
+        starts pings.
+        """
         query = parse_qs(target.partition(b"?")[2].decode("ascii", "replace"))
         since = self._start_of(query["run"][0]) if "run" in query else EVER
         if "ping" in query and not self._is_pinging():

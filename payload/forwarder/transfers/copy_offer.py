@@ -1,4 +1,6 @@
-"""What a node says about its data with a list of its files, and when it withholds the list."""
+"""
+Decides what a node says about its data with a list of its files, and when it withholds the list.
+"""
 
 from __future__ import annotations
 
@@ -29,7 +31,9 @@ class Offer:
         self._lock = threading.Lock()
 
     def answer(self, body: bytes, access: Access, state: str, node: str, asker: str) -> bytes:
-        """Raises Denied."""
+        """
+        Returns the list of files for a peer, with the state of this node's data. Raises Denied.
+        """
         report = parse_request(body).get("standby")
         record = leader_record.load(state)
         is_chosen = bool(record and record.confirmed and record.leader.node == node)

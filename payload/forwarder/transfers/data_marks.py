@@ -24,14 +24,14 @@ if TYPE_CHECKING:
 
 MARKERS = ("data/.p2p-marker", "models/.p2p-marker")
 EXPECTED_FILE = "expected.json"
-# Has the name and the IDs with which this host last marked its data.
+# This file has the name and the IDs with which this host last marked its data.
 MARKED_FILE = "marked.json"
 MAX_IDS, MAX_ID_LENGTH = 200, 64
 MAX_BYTES = 32 << 20
 
 
 def read(path: str) -> dict[str, Any]:
-    """Returns an empty mapping for a file that is missing or damaged."""
+    """Reads a JSON object. Returns an empty mapping for a file that is missing or damaged."""
     try:
         with open(os.open(path, os.O_RDONLY | os.O_NONBLOCK), "rb") as stream:
             return dict(json.loads(stream.read(MAX_BYTES)))
@@ -68,7 +68,7 @@ def disown(state: str, node: str) -> None:
 
 
 class Marks:
-    """The marks of one host. `state` is the forwarder's state folder."""
+    """Reads and writes the marks of one host. `state` is the forwarder's state folder."""
 
     def __init__(self, state: str, service: str, node: str) -> None:
         self._state, self._node = state, node
@@ -89,19 +89,22 @@ class Marks:
 
     @property
     def ids(self) -> list[str] | None:
-        """The data's IDs. The list is empty without a marker, and None if the marker has no ID."""
+        """
+        Returns the data's IDs. The list is empty without a marker, and None if the marker has no
+        ID.
+        """
         has_marker = os.path.exists(os.path.join(self._service, MARKERS[0]))
         return ids_in(self._marker) or (None if has_marker else [])
 
     @property
     def term(self) -> int:
-        """The term of this host's own data, or 0 if it has never led."""
+        """Returns the term of this host's own data, or 0 if it has never led."""
         marked = self._own_marker().get("term")
         return max(self._led, marked if isinstance(marked, int) else 0)
 
     @property
     def inherited(self) -> list[str]:
-        """The paths that earlier leaders had, as the restore of this term found them."""
+        """Returns the paths that earlier leaders had, as the restore of this term found them."""
         return list(self._own_marker().get("inherited", []))
 
     def missing_marker(self) -> str | None:

@@ -1,6 +1,7 @@
 """
-The daemon kills every process that is 15 minutes old and has one of these words in its command
-line, unless it is one of its jobs. components/ringrift/fatalWords.ts has the same words.
+Finds and hides the words that get a process killed. The daemon kills every process that is 15
+minutes old and has one of these words in its command line, unless it is one of its jobs.
+components/ringrift/fatalWords.ts has the same words.
 """
 
 from __future__ import annotations

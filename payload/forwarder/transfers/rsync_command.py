@@ -16,8 +16,8 @@ from forwarder.transfers import fatal_words
 from forwarder.transfers.rsync_links import leads_inside
 
 SYSTEM_PATH = "/usr/local/sbin:/usr/local/bin:/opt/homebrew/bin:/usr/sbin:/usr/bin:/sbin:/bin"
-# Without those that follow links (L, k, K), read further files (C), or move the arguments into
-# the data stream (s). After "e" come the client's capabilities.
+# This leaves out the options that follow links (L, k, K), read further files (C), or move the
+# arguments into the data stream (s). After "e" come the client's capabilities.
 SHORT_OPTIONS = re.compile(r"-([bcdgilmnopqrtuvxyzADEHIJNOSUWX]*)(?:e(\d*\.\d*)([A-Za-z]*))?")
 # Others could change the opening of the protocol, which rsync_opening.py has to follow.
 CAPABILITIES = "iLsfxCIvu"
@@ -32,29 +32,29 @@ RECEIVER_OPTIONS = re.compile(r"-B\d+|-@-?\d+|--(suffix|modify-window|max-alloc)
 # The same holds for this one, whose value is the next word.
 BACKUP_FOLDER = "--backup-dir"
 MAX_PATHS = 1000
-# Beside the list of nodes; the agent writes it while transfers are on.
+# This file is beside the list of nodes; the agent writes it while transfers are on.
 ACCESS_FILE = "transfers.json"
 COPIER_FILE = "copier.py"
-# Begins the version of a database that the standby asks for. A source of 0.4.0 takes that for
+# This begins the version of a database that the standby asks for. A source of 0.4.0 takes that for
 # another version than its own, and sends a snapshot.
 FOR_STANDBY = "s"
-# The quoted path, then its version and the most bytes, then rsync's own arguments.
+# The command has the quoted path, then its version and maximum size, then rsync's own arguments.
 COPY_COMMAND = re.compile(r"rsync --copy=([\w%.~-]+),([\w+-]*,\d{1,18}) (.*) \. \S+")
 
 
 class Denied(Exception):
-    """The command is not allowed; the text says why."""
+    """Signals that the command is not allowed; the text says why."""
 
 
 class Access(NamedTuple):
-    """What other nodes may read. `home` is what `~` stands for."""
+    """Describes what other nodes may read. `home` is what `~` stands for."""
 
     folders: list[str]
     home: str
 
     @property
     def service(self) -> str:
-        """The ai-service folder."""
+        """Returns the ai-service folder."""
         return os.path.dirname(self.folders[0])
 
     def allows(self, path: str) -> bool:
@@ -62,7 +62,7 @@ class Access(NamedTuple):
 
 
 class Sender(NamedTuple):
-    """A command line that is safe to run."""
+    """Holds a command line that is safe to run."""
 
     argv: list[str]
     paths: list[str]
@@ -74,7 +74,10 @@ class Sender(NamedTuple):
 
 
 def read_access(folder: str) -> Access:
-    """Read for each transfer, so that turning transfers off needs no restart. Raises Denied."""
+    """
+    Returns what other nodes may read. The file is read for each transfer, so that turning transfers
+    off needs no restart. Raises Denied.
+    """
     try:
         with open(os.path.join(folder, ACCESS_FILE), encoding="utf-8") as stream:
             access = json.load(stream)
@@ -84,7 +87,7 @@ def read_access(folder: str) -> Access:
 
 
 def sender_for(command: str, access: Access) -> Sender:
-    """The rsync process for a command as ssh would hand it to a shell. Raises Denied."""
+    """Returns the rsync process for a command as ssh would hand it to a shell. Raises Denied."""
     try:
         words = shlex.split(command)
     except ValueError as error:
@@ -124,8 +127,8 @@ def without_receiver_options(words: list[str]) -> list[str]:
 
 def copy_sender_for(command: str, access: Access, folder: str) -> Sender | None:
     """
-    The process for a copy; None for another command. Raises Denied. The path is in the option,
-    because versions of rsync quote their arguments in different ways.
+    Returns the process for a copy; None for another command. Raises Denied. The path is in the
+    option, because versions of rsync quote their arguments in different ways.
     """
     copy = COPY_COMMAND.fullmatch(command)
     if copy is None:
@@ -163,11 +166,11 @@ def checked_option(word: str) -> str:
 
 
 def checked_paths(word: str, access: Access) -> list[str]:
-    """What one argument names, with `~` and wildcards expanded as a shell would."""
+    """Returns what one argument names, with `~` and wildcards expanded as a shell would."""
     path = os.path.join(access.home, word[2:] if word.startswith("~/") else word)
     if ".." in path.split("/"):
         raise Denied(f"{word[:200]}: .. is not allowed")
-    # Before the wildcards too, so that they reveal nothing about other folders.
+    # This is checked before the wildcards too, so that they reveal nothing about other folders.
     require_inside(path, word, access)
     matches = [path] if os.path.lexists(path) else sorted(glob.glob(path)) or [path]
     for match in matches:

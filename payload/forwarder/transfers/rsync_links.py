@@ -20,7 +20,9 @@ def is_within(path: str, folder: str) -> bool:
 
 
 def leads_inside(path: str, folders: list[str], home: str) -> bool:
-    """Whether an absolute path ends in a shared folder, or in a data folder that one links to."""
+    """
+    Tells whether an absolute path ends in a shared folder, or in a data folder that one links to.
+    """
     roots = [os.path.realpath(folder) for folder in folders]
 
     def is_shared(one: str) -> bool:
@@ -39,7 +41,10 @@ def leads_inside(path: str, folders: list[str], home: str) -> bool:
 
 
 def is_data_link(link: str, service: str, home: str) -> bool:
-    """A link without a file's extension, to a folder on a volume or to one of the same name."""
+    """
+    Tells whether this is a link without a file's extension, to a folder on a volume or to one of
+    the same name.
+    """
     name = os.path.basename(link)
     target, service, home = map(os.path.realpath, (link, service, home))
     if "." in name or not os.path.isdir(target) or is_private(target, service, home):
@@ -53,7 +58,10 @@ def is_data_link(link: str, service: str, home: str) -> bool:
 
 
 def is_private(target: str, service: str, home: str) -> bool:
-    """The system's folders, the checkout, homes, hidden folders, and all that contain one."""
+    """
+    Tells whether a folder must not be shared: the system's folders, the checkout, homes, hidden
+    folders, and all that contain one.
+    """
     parent = os.path.dirname(service)
     checkout = parent if os.path.exists(parent + "/.git") else service
     if "/." in target or is_within(target, checkout):

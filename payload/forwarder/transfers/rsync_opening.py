@@ -14,10 +14,10 @@ from forwarder.transfers.rsync_command import Denied
 MAX_OPENING = 64 << 10
 # From this protocol version on, the sender announces flags, and the client sends frames.
 FRAMED = 30
-# The flag by which both sides agree to exchange lists of checksums and compressions.
+# This is the flag by which both sides agree to exchange lists of checksums and compressions.
 NEGOTIATES = 0x80
 DATA_FRAME = 7
-# Enough of the sender's output for its protocol version and flags.
+# This is enough of the sender's output for its protocol version and flags.
 SENDER_BYTES = 6
 # A pattern may have modifiers, such as the "p" that --partial-dir adds. "C" would read files.
 PATTERN_RULE = re.compile(rb"[+-][/!xsrp]{0,6} ")
@@ -25,7 +25,7 @@ PATTERN_RULE = re.compile(rb"[+-][/!xsrp]{0,6} ")
 
 def checked_length(client: bytes, sender: bytes, compresses: bool) -> int | None:
     """
-    How many of the client's first bytes may go to the sender now; None once all may.
+    Returns how many of the client's first bytes may go to the sender now; None once all may.
     `sender` is the beginning of the sender's output. Raises Denied.
     """
     if len(client) > MAX_OPENING:
@@ -50,13 +50,15 @@ def number(data: bytes) -> int:
 
 
 def string_end(data: bytes, at: int) -> int:
-    """Where a string with a length of one or two bytes ends; beyond the data if it is cut."""
+    """
+    Returns where a string with a length of one or two bytes ends; beyond the data if it is cut.
+    """
     first, second = data[at : at + 2].ljust(2, b"\0")
     return at + 2 + ((first & 0x7F) << 8) + second if first & 0x80 else at + 1 + first
 
 
 def unframed(data: bytes) -> bytes:
-    """The contents of the data frames at the beginning, up to the end of the rules."""
+    """Returns the contents of the data frames at the beginning, up to the end of the rules."""
     content, at = b"", 0
     while at + 4 <= len(data) and not rules_end(content):
         if data[at + 3] != DATA_FRAME:
@@ -67,7 +69,9 @@ def unframed(data: bytes) -> bytes:
 
 
 def rules_end(data: bytes) -> bool:
-    """True when the whole list of rules is there. Raises Denied for a rule that is no pattern."""
+    """
+    Tells whether the whole list of rules has arrived. Raises Denied for a rule that is no pattern.
+    """
     at = 0
     while at + 4 <= len(data):
         length = number(data[at : at + 4])

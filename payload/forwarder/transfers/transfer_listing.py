@@ -26,9 +26,9 @@ WALK_SECONDS = 20.0
 
 
 class Entry(NamedTuple):
-    # Below the ai-service folder.
+    # The path is below the ai-service folder.
     path: str
-    # Of a database: with its write-ahead log.
+    # A database's size includes its write-ahead log.
     size: int
     modified: float
     version: str
@@ -37,7 +37,7 @@ class Entry(NamedTuple):
 
 
 def entry_of(service: str, path: str) -> Entry:
-    """Raises OSError, also for anything but a regular file."""
+    """Returns a file's entry. Raises OSError, also for anything but a regular file."""
     full = os.path.join(service, path)
     return entry_from_stat(path, full, os.stat(full))
 
@@ -53,7 +53,7 @@ def entry_from_stat(path: str, full: str, info: os.stat_result) -> Entry:
     size, modified, version = info.st_size, info.st_mtime, f"{info.st_size}-{info.st_mtime_ns}"
     is_database = header.startswith(SQLITE_HEADER)
     if is_database:
-        # The change counter, for file systems with coarse times.
+        # This adds the change counter, for file systems with coarse times.
         version += "-" + header[24:].hex()
         log = log_of(os.path.realpath(full) if os.path.islink(full) else full)
         if log:
@@ -65,7 +65,9 @@ def entry_from_stat(path: str, full: str, info: os.stat_result) -> Entry:
 
 
 def log_of(database: str) -> os.stat_result | None:
-    """None also for the empty write-ahead log that any reader makes."""
+    """
+    Returns the stat of a write-ahead log; None if it is missing, or empty as readers leave it.
+    """
     try:
         info = os.stat(database + "-wal")
     except FileNotFoundError:
@@ -108,7 +110,7 @@ class Patterns:
 
 
 def remaining_patterns(patterns: list[tuple[str, ...]], names: list[str]) -> set[tuple[str, ...]]:
-    """What is left of the patterns after these names; an empty rest is a match."""
+    """Returns what is left of the patterns after these names; an empty rest is a match."""
     states = set(patterns)
     for name in names:
         pending, states = list(states), set()
@@ -164,7 +166,7 @@ class Walk:
             else:
                 self.entries.append(entry_from_stat(path, full, info))
         except FileNotFoundError:
-            # Removed meanwhile, or a link to nothing.
+            # The file was removed meanwhile, or is a link to nothing.
             return
         except OSError as error:
             self.problems.append(f"{path}: {error.strerror or error}")

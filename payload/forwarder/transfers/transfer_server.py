@@ -30,21 +30,24 @@ TRANSFERS = b"/.p2p/transfers/"
 LIST = TRANSFERS + b"list"
 TARGET = re.compile(re.escape(TRANSFERS) + rb"([0-9a-f]{32})(?:\?offset=(\d{1,15}))?")
 MAX_BODY = 64 << 10
-# Transfers that run, and those that are remembered so that their result can be asked for again.
+# These limit the transfers that run, and those that are remembered so that their result can be
+# asked for again.
 MAX_RUNNING, MAX_SESSIONS = 64, 256
-# Bytes of output that all running transfers keep together, and that one may always keep.
+# These are the bytes of output that all running transfers keep together, and that one may always
+# keep.
 SHARED_WINDOW, MIN_WINDOW = 4 << 20, 128 << 10
-# Seconds that a request waits for rsync, and after which a transfer without requests is dropped.
+# A request waits this many seconds for rsync, and a transfer without requests expires.
 WAIT, EXPIRY = 10.0, 120.0
-# Copies and listings at a time: in all, and for one node. The daemon's transfers do not wait.
+# This many copies and listings run at a time, in all and for one node. The daemon's transfers do
+# not wait.
 MAX_COPIES, MAX_COPIES_PER_NODE = 4, 2
-# Seconds without a request, after which a copy loses its turn: its receiver is busy or gone.
+# After this many seconds without a request, a copy loses its turn: its receiver is busy or gone.
 IDLE = 20.0
 CHUNK = 64 << 10
 
 
 class TransferServer:
-    """Sessions belong to the node that opened them."""
+    """Runs the sessions of transfers. Sessions belong to the node that opened them."""
 
     def __init__(self, fleet: Any) -> None:
         self.fleet = fleet
@@ -57,7 +60,7 @@ class TransferServer:
         self._offer = Offer()
 
     async def answer(self, exchange: Exchange, who: Any) -> bool:
-        """True when the connection may bring another request."""
+        """Answers a request. Returns whether the connection may bring another one."""
         try:
             return await self._answer(exchange, who)
         except Denied as denial:
@@ -191,7 +194,10 @@ async def read_body(exchange: Exchange) -> bytes:
 
 
 async def send_output(exchange: Exchange, chunks: list[bytes], lines: list[bytes]) -> bool:
-    """Chunk by chunk, because an encrypted transport keeps several copies of what waits in it."""
+    """
+    Sends output chunk by chunk, because an encrypted transport keeps several copies of what waits
+    in it.
+    """
     wire, length = exchange.client, sum(map(len, chunks))
     head = [b"Content-Type: application/octet-stream", b"Content-Length: %d" % length, *lines]
     wire.patience = exchange.stall
@@ -203,7 +209,7 @@ async def send_output(exchange: Exchange, chunks: list[bytes], lines: list[bytes
 
 
 async def wait_for_room(wire: Wire) -> None:
-    """Raises Gone."""
+    """Waits until the connection takes more data. Raises Gone."""
     while wire.congested and not wire.lost:
         drained = asyncio.Event()
         wire.drained = wire.woken = lambda *_, event=drained: event.set()

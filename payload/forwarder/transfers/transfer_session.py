@@ -1,4 +1,4 @@
-"""One rsync process that sends files to another node, with both of its streams by offset."""
+"""Runs one rsync process that sends files to another node, with both of its streams by offset."""
 
 from __future__ import annotations
 
@@ -19,21 +19,23 @@ MAX_ERROR_TEXT = 2000
 
 class Session(asyncio.Protocol):
     """
-    Output is kept until the client asks for a later offset, and repeated input is dropped. So any
-    request can be sent again, over any path. `window` gives the bytes of output that may be kept.
+    Connects requests to one rsync process. Output is kept until the client asks for a later offset,
+    and repeated input is dropped. So any request can be sent again, over any path. `window` gives
+    the bytes of output that may be kept.
     """
 
     def __init__(self, sender: Sender, window: Callable[[], int]) -> None:
         self.sender, self.window = sender, window
         self.used = time.monotonic()
         self.has_ended = False
-        # Offsets: of the first byte of output that is kept, after the last, and after the input.
+        # These are the offsets of the first kept byte of output, of the output's end, and of the
+        # input's end.
         self.kept_from = self.produced = self.received = 0
         self._output: collections.deque[bytes] = collections.deque()
         self._changed, self._ended = asyncio.Event(), asyncio.Event()
         self._transport: asyncio.Transport | None = None
         self._is_congested = False
-        # The input until its filter rules are checked, and how much of it rsync has.
+        # These hold the input until its filter rules are checked, and how much of it rsync has.
         self._opening: bytes | None = b""
         self._passed = 0
         self._greeting = b""
@@ -79,7 +81,9 @@ class Session(asyncio.Protocol):
         self._changed.set()
 
     async def read(self, offset: int, seconds: float) -> list[bytes]:
-        """Output from an offset on; empty if none comes in time, or there is no more."""
+        """
+        Returns the output from an offset on; empty if none comes in time, or there is no more.
+        """
         if not self.kept_from <= offset <= self.produced:
             raise Denied(f"offset {offset} is not between {self.kept_from} and {self.produced}")
         self._drop(offset - self.kept_from)
@@ -87,7 +91,7 @@ class Session(asyncio.Protocol):
         if offset != self.kept_from:
             # A repetition of this request has been answered meanwhile.
             return []
-        # Half of the window, so that rsync fills the other half while this one is sent.
+        # It takes half of the window, so that rsync fills the other half while this one is sent.
         chunks, room = [], self.window() // 2
         for chunk in self._output:
             if room <= 0:
@@ -97,7 +101,7 @@ class Session(asyncio.Protocol):
         return chunks
 
     async def write(self, offset: int, data: bytes, seconds: float) -> bool:
-        """Input at an offset; no data ends the input. False if rsync is not reading now."""
+        """Writes input at an offset; empty data ends it. Returns False if rsync is not reading."""
         if offset > self.received:
             raise Denied(f"offset {offset} is after {self.received}")
         if not await self._until(lambda: not self._is_congested, seconds):
@@ -120,7 +124,7 @@ class Session(asyncio.Protocol):
             await asyncio.wait_for(self._ended.wait(), seconds)
 
     async def result(self) -> tuple[int, str]:
-        """Exit code and error text, once the output has ended."""
+        """Returns the exit code and error text, once the output has ended."""
         while self._process.poll() is None:
             await asyncio.sleep(0.01)
         if self._denial is not None:

@@ -6,7 +6,9 @@ import asyncio
 
 
 class Turns:
-    """One node never has all turns, so that a slow one does not hold up the others."""
+    """
+    Hands out turns. One node never has all turns, so that a slow one does not hold up the others.
+    """
 
     def __init__(self, max_turns: int, max_per_node: int) -> None:
         self._max_turns, self._max_per_node = max_turns, max_per_node
@@ -14,7 +16,7 @@ class Turns:
         self._waiting: dict[asyncio.Future[None], str] = {}
 
     async def take(self, node: str, seconds: float) -> bool:
-        """False if the turn has not come in time."""
+        """Waits for a turn. Returns False if it has not come in time."""
         turn: asyncio.Future[None] = asyncio.get_running_loop().create_future()
         self._waiting[turn] = node
         self._hand_out()

@@ -1,1 +1,1 @@
-"""Requests that are signed with the fleet's secret, for stacks without mutual TLS."""
+"""Handles requests that are signed with the fleet's secret, for stacks without mutual TLS."""

@@ -1,4 +1,6 @@
-"""The direct path's certificates: one for each line of the fleet's secret, in a file beside it."""
+"""
+Loads the direct path's certificates: one for each line of the fleet's secret, in a file beside it.
+"""
 
 from __future__ import annotations
 
@@ -26,17 +28,22 @@ SEED_BYTES = 32
 
 class Contexts(NamedTuple):
     server: ssl.SSLContext
-    # Trusts this certificate only.
+    # The client trusts this certificate only.
     client: ssl.SSLContext
 
 
 def seed_of(secret: bytes) -> bytes:
-    """The Ed25519 key that components/paths/certificates.ts derives from a line of the secret."""
+    """
+    Returns the Ed25519 key that components/paths/certificates.ts derives from a line of the secret.
+    """
     return hmac.new(secret, b'["p2p relay certificate","direct"]', hashlib.sha256).digest()
 
 
 def read_certificates(data: bytes) -> dict[bytes, Contexts]:
-    """By seed, because the file may be older than the secret. Raises Mistake or OSError."""
+    """
+    Returns the TLS contexts by seed, because the file may be older than the secret. Raises Mistake
+    or OSError.
+    """
     try:
         return {
             base64.b64decode(entry["key"])[-SEED_BYTES:]: _contexts(entry[0])
@@ -53,7 +60,7 @@ def _contexts(text: bytes) -> Contexts:
         with _piped(text) as certificate, _piped(text) as key:
             server.load_cert_chain(certificate, key)
     except (FileNotFoundError, PermissionError):
-        # A sandbox without /dev/fd.
+        # Some sandboxes have no /dev/fd.
         with tempfile.NamedTemporaryFile(buffering=0) as file:
             file.write(text)
             server.load_cert_chain(file.name)
@@ -64,7 +71,7 @@ def _contexts(text: bytes) -> Contexts:
 
 @contextlib.contextmanager
 def _piped(text: bytes) -> Iterator[str]:
-    """A path from which the text can be read once. ENTRY keeps it smaller than any pipe."""
+    """Returns a path from which the text can be read once. ENTRY keeps it smaller than any pipe."""
     reading, writing = os.pipe()
     try:
         with open(writing, "wb") as stream:
