@@ -1,4 +1,6 @@
-"""Whether this host has a GPU. The daemon decides that by itself, whatever the inventory says."""
+"""
+Tells whether this host has a GPU. The daemon decides that by itself, whatever the inventory says.
+"""
 
 from __future__ import annotations
 
@@ -12,7 +14,10 @@ RETRY_SECONDS = 300
 
 
 class GpuWatch:
-    """A GPU that was found once counts for good, because the daemon also asks only at its start."""
+    """
+    Looks for a GPU until it finds one. A GPU that was found once counts for good, because the
+    daemon also asks only at its start.
+    """
 
     def __init__(self) -> None:
         system = os.uname()

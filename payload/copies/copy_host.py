@@ -1,4 +1,4 @@
-"""What the copier knows about its host. All of it is read again for each use."""
+"""Holds what the copier knows about its host. All of it is read again for each use."""
 
 from __future__ import annotations
 
@@ -23,7 +23,7 @@ def log(line: str) -> None:
 
 
 class Host:
-    """`folder` is the forwarder's."""
+    """Reads the host's settings and state from `folder`, which is the forwarder's."""
 
     def __init__(self, folder: str) -> None:
         self.folder = folder
@@ -45,7 +45,7 @@ class Host:
         return data_marks.Marks(self.forwarder_state, self.access().service, self.name)
 
     def peers(self) -> dict[str, tuple[str, int]]:
-        """The loopback address and the port of every other node."""
+        """Returns the loopback address and the port of every other node."""
         return {
             name: (str(FIRST_ADDRESS + node["number"]), node["port"])
             for name, node in self.read("nodes.json")["nodes"].items()
@@ -53,11 +53,16 @@ class Host:
         }
 
     def leader(self) -> leader_record.Record | None:
-        """The forwarder's record, which also knows of a move that no run has told this host."""
+        """
+        Returns the forwarder's record, which also knows of a move that no run has told this host.
+        """
         return leader_record.load(self.forwarder_state)
 
     def disk_percent(self) -> int:
-        """The limit from which the daemon gives this node no work. Its own variables come first."""
+        """
+        Returns the disk use from which the daemon gives this node no work. Its own variables come
+        first.
+        """
         values = []
         with contextlib.suppress(OSError, ValueError, KeyError):
             release = self.read(self.read("settings.json")["releaseFile"])

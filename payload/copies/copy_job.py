@@ -1,4 +1,4 @@
-"""One rule with one source: compares, copies what differs, and knows how far it is behind."""
+"""Copies one rule's files from one source to this host, and tracks how far it is behind."""
 
 from __future__ import annotations
 
@@ -22,7 +22,7 @@ from forwarder.transfers.transfer_listing import Entry
 
 # The daemon brings these files to the leader by itself, from the nodes that it can dial.
 DAEMON_SYNCS, DAEMON_SYNC_SECONDS = "data/selfplay/", 900
-# What a database may grow between its listing and its snapshot.
+# A database may grow by this much between its listing and its snapshot.
 GROWTH_BYTES = 8 << 20
 CHECKSUM = ".sha256"
 CHAMPIONS = "models/canonical_"
@@ -44,9 +44,9 @@ class Job:
     def __init__(self, host: Host, rule: Rule, source: Source) -> None:
         self.host, self.rule, self.source = host, rule, source
         self.listed: set[str] = set()
-        # By path: its size, and when it was first missed.
+        # This maps each missing path to its size and to when it was first missed.
         self.behind: dict[str, tuple[int, float]] = {}
-        # By path; "" for the source as a whole.
+        # The keys are paths, and "" stands for the source as a whole.
         self.troubles: dict[str, Trouble] = {}
         self.checked_at: float | None = None
         self.copied_files = self.copied_bytes = 0
@@ -56,11 +56,13 @@ class Job:
         self._receipts: dict[str, Receipt] = {}
         self._used: int | None = None
         self.listing = Listing(False, [], [])
-        # By path: the version that arrived damaged, and how. It is not fetched again.
+        # This maps a path to the version that arrived damaged, and to the error. That version is
+        # not fetched again.
         self._refused: dict[str, tuple[str, str]] = {}
-        # By path of a large database: when its last copy began, and how long it took.
+        # This maps each large database to the start and the duration of its last copy.
         self._costs: dict[str, tuple[float, float]] = {}
-        # The large databases that have changed and wait, with the time of their last copy.
+        # These are the large databases that have changed and wait, with the time of their last
+        # copy.
         self.paced: dict[str, float] = {}
         self.max_pause = 0.0 if rule.is_rescue else float("inf")
 
@@ -70,15 +72,18 @@ class Job:
 
     @property
     def given(self) -> tuple[int, int]:
-        """The term and the order of the source's latest list."""
+        """Returns the term and the order of the source's latest list."""
         return self.listing.tenure.led, self.listing.order
 
     def run(self, deadline: float) -> bool:
-        """One round. False if the time was over before the last file. Raises Busy."""
+        """
+        Compares with the source and copies what this host lacks. Returns False if the deadline came
+        before the last file. Raises Busy.
+        """
         return self.copy_all(self.without_deferred(self.compare()), deadline)
 
     def admit(self, listing: Listing) -> Listing:
-        """What may be copied of it. Raises Problem."""
+        """Returns the part of a listing that may be copied. Raises Problem if none may."""
         if self.place is None and listing.loss:
             raise Problem("leader", f"it has lost its data, and gives out none: {listing.loss}")
         if self.place is None and not listing.leads:
@@ -95,7 +100,7 @@ class Job:
         return None
 
     def compare(self, only: set[str] | None = None) -> list[Entry]:
-        """The files that this host lacks, of all or of some. Raises Busy."""
+        """Returns the source's files that this host lacks, limited to `only`. Raises Busy."""
         try:
             listing = self.admit(self.source.list_files(self.rule, self.report()))
             service = self.host.access().service
@@ -134,7 +139,10 @@ class Job:
         return 0 <= time.time() - began < min(seconds / TIME_SHARE, self.max_pause - seconds)
 
     def without_deferred(self, entries: list[Entry]) -> list[Entry]:
-        """Where the daemon has brought games of this source, it gets time to bring the new ones."""
+        """
+        Leaves out new games that the daemon still has time to bring by itself. This applies only if
+        it has brought games from this source before.
+        """
         if self.rule.into is None or not entries:
             return entries
         service, now = self.host.access().service, time.time()
@@ -144,7 +152,10 @@ class Job:
         return [one for one in entries if one.path not in deferred]
 
     def missing(self) -> dict[str, tuple[int, float]]:
-        """By path: its size, and from when its copy is due. It is not behind before that."""
+        """
+        Returns the size of each missing file, and when its copy is due. It is not behind before
+        that.
+        """
         wait = DAEMON_SYNC_SECONDS if self._defers else 0
         return {
             path: (size, since + wait if path.startswith(DAEMON_SYNCS) else since)
@@ -152,7 +163,10 @@ class Job:
         }
 
     def copy_all(self, entries: list[Entry], deadline: float = float("inf")) -> bool:
-        """False if the time was over before the last file. Raises Busy."""
+        """
+        Copies files from the source to this host, and saves their receipts. Returns False if the
+        deadline came before the last file. Raises Busy.
+        """
         before = dict(self._receipts)
         # What failed before comes last, so that it cannot use up the time of every round.
         ordered = sorted(
@@ -191,7 +205,7 @@ class Job:
         return self.troubles[path]
 
     def _awaited_path(self, entry: Entry) -> str:
-        """For a checksum whose file is still missing, that file's path; else the entry's own."""
+        """Returns the entry's path or, for a checksum whose file is missing, that file's path."""
         summed = entry.path[: -len(CHECKSUM)]
         return summed if entry.path.endswith(CHECKSUM) and summed in self.behind else entry.path
 
@@ -226,7 +240,10 @@ class Job:
         self._receipts[entry.path] = Receipt(entry.version, holder, stamp, *self.given)
 
     def _find_local_copy(self, access: Access, entry: Entry, own: str) -> str | None:
-        """A worker's file that the daemon has brought here, itself or by way of another worker."""
+        """
+        Returns the path of an identical copy of a worker's file that the daemon has brought here,
+        directly or through another worker.
+        """
         if self.rule.into is None:
             return None
         paths = [entry.path]
@@ -293,7 +310,8 @@ class Job:
 
     def _download(self, entry: Entry, max_bytes: int, part: str, target: str) -> None:
         if entry.is_database and os.path.isfile(target) and not os.path.islink(target):
-            # The basis. rsync writes another file, and renames that one to `part`.
+            # The old copy is the basis for the differences. rsync writes another file, and renames
+            # that one to `part`.
             with contextlib.suppress(OSError):
                 os.link(target, part)
         # Without a file of this name, rsync would make a folder for a source that sends many.
@@ -313,7 +331,10 @@ class Job:
 
     @contextlib.contextmanager
     def _reserve_room(self, entry: Entry, target: str) -> Iterator[tuple[int, Problem]]:
-        """Reserves the most bytes that may arrive. The problem is that of a larger snapshot."""
+        """
+        Reserves disk space for a file. Yields the maximum size that may arrive, and the problem to
+        raise for a larger snapshot.
+        """
         limits = [(entry.size, Problem("changing", "it has grown at the source"))]
         if entry.is_database:
             text = f"the database is larger than maxDatabase, {size_text(self.rule.max_database)}"

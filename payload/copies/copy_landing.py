@@ -1,4 +1,4 @@
-"""Where a copy may land, and how a whole file takes the place of the old one."""
+"""Checks where a copy may be stored, and replaces the old file with the complete new one."""
 
 from __future__ import annotations
 
@@ -17,7 +17,7 @@ from forwarder.transfers.rsync_command import Access
 from forwarder.transfers.rsync_links import is_within
 from forwarder.transfers.transfer_listing import COMPANIONS, SQLITE_HEADER, Entry, log_of
 
-# What a file or folder counts at least, so that a quota also limits their number.
+# A file or folder counts as at least this many bytes, so that a quota also limits their number.
 BLOCK = 4096
 PROTECTED = ("models", "data/training", "data/models")
 ARCHIVES, ZIP_HEADER = (".pth", ".npz"), b"PK\x03\x04"
@@ -27,7 +27,10 @@ _database_lock = threading.Lock()
 
 
 def destination(access: Access, place: str | None, path: str) -> str:
-    """`place` is INTO/NODE for a worker's file. Raises Problem."""
+    """
+    Returns the real path at which a copy is stored, after checking the links on the way. `place` is
+    INTO/NODE for a worker's file. Raises Problem.
+    """
     full = os.path.join(access.service, place or "", path)
     folder = os.path.realpath(os.path.dirname(full))
     if not access.allows(os.path.dirname(full)):
@@ -107,7 +110,10 @@ def land(part: str, target: str, entry: Entry, max_bytes: int) -> int:
 
 
 def replace_database(part: str, target: str) -> None:
-    """SQLite would apply an old log or journal to the new file, and so corrupt it."""
+    """
+    Moves a new database over a closed one, and removes the old log and journal. SQLite would apply
+    these to the new file, and so corrupt it. Raises Problem.
+    """
     with contextlib.ExitStack() as held:
         if os.path.isfile(target):
             require_closed(target)
@@ -127,7 +133,7 @@ def replace_database(part: str, target: str) -> None:
 
 
 def leftovers(database: str) -> list[str]:
-    """A log or journal that still holds changes. A finished journal is empty or zeroed."""
+    """Returns a log or journal that still holds changes. A finished journal is empty or zeroed."""
     found = [database + "-wal"] if log_of(database) else []
     with contextlib.suppress(FileNotFoundError), open(database + "-journal", "rb") as journal:
         if any(journal.read(8)):

@@ -1,4 +1,4 @@
-"""Which version of each file a receiver has, and when the leader gave that version out."""
+"""Records which version of each file a receiver has, and when the leader gave that version out."""
 
 from __future__ import annotations
 
@@ -13,12 +13,12 @@ FROM_LEADER = "data/.p2p-receipts"
 
 
 class Receipt(NamedTuple):
-    """A version that this host has, and the file that holds it, with its size and time."""
+    """Holds a version that this host has, and the file that holds it, with its size and time."""
 
     version: str
     file: str
     stamp: str
-    # The source's term, and the order of the list that first had this version.
+    # These are the source's term, and the order of the list that first had this version.
     term: int = 0
     order: int = 0
 
@@ -32,7 +32,7 @@ def stamp_of(path: str) -> str | None:
 
 
 def load(file: str) -> dict[str, Receipt]:
-    """Without receipts, files are compared by their checksums."""
+    """Reads a file of receipts. Without receipts, files are compared by their checksums."""
     try:
         return {path: Receipt(*one) for path, one in data_marks.read(file).items()}
     except TypeError:

@@ -24,7 +24,7 @@ RESERVATION = "reserved-"
 
 
 class Limit(enum.Enum):
-    """What limits a file's use of the disk."""
+    """Names what limits a file's use of the disk."""
 
     # The standby's small databases need only free bytes.
     FREE_SPACE = enum.auto()

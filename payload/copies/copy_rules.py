@@ -1,4 +1,4 @@
-"""A rule of `p2p:copies` as a receiver gets it, and what can keep a file from being copied."""
+"""Defines the rules of `p2p:copies` as a receiver gets them, and the problems of a copy."""
 
 from __future__ import annotations
 
@@ -14,10 +14,10 @@ class Rule(NamedTuple):
     exclude: list[str]
     interval: float
     max_database: int
-    # For files from workers, which land in INTO/NODE/; None for files from the leader.
+    # Files from workers are stored in INTO/NODE/. It is None for files from the leader.
     into: str | None = None
     quota: int = 0
-    # A rule for trainers, on a host whose entry names no GPU.
+    # This marks a rule for trainers, on a host whose entry names no GPU.
     needs_gpu: bool = False
 
     @property
@@ -27,19 +27,20 @@ class Rule(NamedTuple):
 
 
 class Standby(NamedTuple):
-    """`p2p:standby`, as the standby and the leader get it."""
+    """Holds `p2p:standby`, as the standby and the leader get it."""
 
     host: str
     rule: Rule
     games: Rule | None
-    # The rule's patterns for small databases, and of these the ones that do not shrink in use.
+    # These are the rule's patterns for small databases, and of these the ones that do not shrink in
+    # use.
     databases: list[str]
     lasting: list[str]
     generations: int
     max_age: int
-    # The leaders before the last move.
+    # These are the leaders before the last move.
     former: list[str]
-    # For how long a file is kept that the leader no longer has.
+    # A file that the leader no longer has is kept for this many days.
     keep_days: int = KEEP_DAYS
 
 
@@ -68,7 +69,7 @@ def parse_standby(document: Any) -> Standby | None:
 
 
 class Problem(Exception):
-    """Why a copy did not happen. components/host/facts/transfers.ts lists the kinds."""
+    """Says why a copy did not happen. components/host/facts/transfers.ts lists the kinds."""
 
     def __init__(self, kind: str, text: str) -> None:
         # The text may come from another node.
@@ -78,7 +79,7 @@ class Problem(Exception):
 
 
 class Busy(Exception):
-    """The source is serving others. It is no failure."""
+    """Signals that the source is serving others, which is not a failure."""
 
 
 def size_text(size: float) -> str:

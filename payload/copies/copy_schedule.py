@@ -1,4 +1,4 @@
-"""The copier as a service: which jobs there are, when each runs, and the status of all."""
+"""Runs the copier as a service: creates the jobs, starts each when due, and writes their status."""
 
 from __future__ import annotations
 
@@ -24,9 +24,9 @@ from forwarder.leader import tenure
 from forwarder.leader.leader_record import Record
 from forwarder.transfers.rsync_command import Denied
 
-# Jobs at a time, and the seconds after which one lets others run before its next file.
+# This many jobs run at a time. After this many seconds, a job lets others run before its next file.
 MAX_RUNNING, TURN_SECONDS = 16, 60
-# Seconds until a job runs again whose source was busy, or whose trouble has just begun.
+# A job is retried soon if its source was busy, or while its trouble is new.
 RETRY_SECONDS, NEW_TROUBLE_SECONDS = 3.0, 30
 # A trouble persists after this many intervals, and at least this many seconds.
 PERSISTS_INTERVALS, PERSISTS_SECONDS = 3, 600
@@ -37,14 +37,20 @@ WATCHED = ("copies.json", "nodes.json", "state/leader.json", "state/led.json")
 def sources_of(
     rule: Rule, own: str, leader: str | None, leads: bool, peers: list[str]
 ) -> list[str]:
-    """A leader that was replaced, or whose daemon has not started as the leader, gets nothing."""
+    """
+    Returns the nodes from which a rule copies. A leader that was replaced, or whose daemon has not
+    started as the leader, gets nothing.
+    """
     if rule.into is not None:
         return peers if leads else []
     return [leader] if leader in peers and leader != own and leader is not None else []
 
 
 def standby_source(standby: Standby, record: Record | None, last: str | None) -> str | None:
-    """While a move is held up, the old leader goes on, and so does the copy from it."""
+    """
+    Returns the node from which the standby copies. While a move is held up, the old leader goes on,
+    and so does the copy from it.
+    """
     if record is None:
         return None
     if record.confirmed or not standby.former:
@@ -53,7 +59,7 @@ def standby_source(standby: Standby, record: Record | None, last: str | None) ->
 
 
 def rule_status(rule: Rule, jobs: list[Job], idle: Trouble | None, now: float) -> dict[str, Any]:
-    """payload/agent/facts/copy_status.py reads it."""
+    """Sums up a rule's jobs for the status, which payload/agent/facts/copy_status.py reads."""
     patience = max(PERSISTS_SECONDS, PERSISTS_INTERVALS * rule.interval)
     missing = [one for job in jobs for one in job.missing().values()]
     behind = [(size, due) for size, due in missing if due <= now]
@@ -86,13 +92,13 @@ class Schedule:
     def __init__(self, host: Host) -> None:
         self._host = host
         self._rules: list[Rule] = []
-        # Only on the standby; its rules are among the others.
+        # This is set only on the standby, whose rules are also in `_rules`.
         self._standby: Standby | None = None
         self._jobs: dict[tuple[str, str], Job] = {}
         self._due: dict[Job, float] = {}
         self._running: set[Job] = set()
         self._ended: queue.SimpleQueue[tuple[Job, float]] = queue.SimpleQueue()
-        # Why rules have no source.
+        # This says, by rule, why it has no source.
         self._idle: dict[str, Trouble] = {}
         self._stamps: list[int] = []
         self._gpu = GpuWatch()
@@ -120,7 +126,7 @@ class Schedule:
                 written = rules, time.monotonic()
 
     def _seconds_until_due(self) -> float:
-        """Seconds until the next job is due; files are looked at once a second."""
+        """Returns the seconds until the next job is due: at most 1, to notice changed files."""
         now = time.monotonic()
         return min([1.0, *(moment - now for moment in self._due.values() if moment > now)])
 
@@ -227,7 +233,7 @@ class Schedule:
             if job.run(time.monotonic() + TURN_SECONDS):
                 ages = [time.time() - one.since for one in job.troubles.values()]
                 is_new = bool(ages) and max(ages) < NEW_TROUBLE_SECONDS
-                # Spread out, so that receivers which started together do not stay in step.
+                # The pause is random, so that receivers which started together do not stay in step.
                 pause = soon if is_new else job.rule.interval * random.uniform(0.8, 1)
         except Busy:
             pass

@@ -1,4 +1,6 @@
-"""The source's side of one copy. The forwarder starts it in place of rsync's sender."""
+"""
+Sends one file from the source to a receiver. The forwarder starts it in place of rsync's sender.
+"""
 
 from __future__ import annotations
 
@@ -17,7 +19,7 @@ from forwarder.transfers import data_marks, fatal_words
 from forwarder.transfers.rsync_command import FOR_STANDBY
 from forwarder.transfers.transfer_listing import Patterns, entry_of, log_of
 
-# Begins the line of standard error from which the receiver reads a problem's kind and text.
+# This begins the line of standard error from which the receiver reads a problem's kind and text.
 MARK = "p2p-copy:"
 LOCK_SECONDS = 30
 # A database of up to this many bytes does not wait for the snapshot of a large one.
@@ -27,8 +29,8 @@ GAME_FOLDERS = ("data/games/", "data/selfplay/")
 
 def send(host: Host, path: str, terms: str, rsync: list[str]) -> int:
     """
-    `terms` has the version that the receiver saw, and the most bytes that it takes. An exit code
-    other than 0 makes it discard what it got.
+    Sends a file, and returns the exit code. `terms` has the version that the receiver saw, and the
+    most bytes that it takes. An exit code other than 0 makes it discard what it got.
     """
     version, _, max_bytes = terms.partition(",")
     try:
@@ -52,7 +54,7 @@ def send_version(host: Host, path: str, version: str, max_bytes: int, rsync: lis
         sweep(host.state)
         limit = limit_for_standby(host, path) if is_for_standby else Limit.TEAM
         with staging(host.state, os.path.dirname(real)) as folder:
-            # One at a time, so that each sees the space that the others take.
+            # Snapshots are made in turn, so that each sees the space that the others take.
             lock = "small-snapshot.lock" if entry.size <= SMALL_DATABASE_BYTES else "snapshot.lock"
             with locked(f"{host.state}/{lock}"):
                 snapshot(host, real, folder + "/snapshot", max_bytes, limit)
@@ -93,7 +95,7 @@ def has_journal(database: str) -> bool:
 
 def snapshot(host: Host, database: str, target: str, max_bytes: int, limit: Limit) -> None:
     """Writes the database as of one moment, with what is only in its log. Raises Problem."""
-    # Not at the top: a Python without this module still copies all other files.
+    # It is imported here, so that a Python without this module still copies all other files.
     try:
         import sqlite3
     except ImportError as error:
@@ -104,7 +106,7 @@ def snapshot(host: Host, database: str, target: str, max_bytes: int, limit: Limi
         uri = f"file:{quote(os.fsencode(database))}?mode={mode}"
         opened = sqlite3.connect(uri, LOCK_SECONDS, isolation_level=None, uri=True)
         with contextlib.closing(opened) as source:
-            # One transaction for the size and the pages; a writer cannot make it start over.
+            # One transaction reads the size and the pages, so no writer can make it start over.
             source.execute("BEGIN")
             pages = source.execute("PRAGMA page_count").fetchone()[0]
             size = pages * source.execute("PRAGMA page_size").fetchone()[0]

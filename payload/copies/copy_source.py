@@ -1,4 +1,4 @@
-"""Another node as a receiver sees it. Nothing that it says or sends is trusted."""
+"""Lists and fetches the files of another node. Nothing that it says or sends is trusted."""
 
 from __future__ import annotations
 
@@ -45,17 +45,20 @@ class Listing(NamedTuple):
     tenure: Tenure = Tenure()
     # Of two lists of one term, the one with the higher order was given out later.
     order: int = 0
-    # What the source has lost of its data, and whether a person has accepted a loss there.
+    # These say what the source has lost of its data, and whether a person has accepted a loss
+    # there.
     loss: str | None = None
     is_accepted: bool = False
-    # The paths that the source took over from earlier leaders.
+    # These are the paths that the source took over from earlier leaders.
     inherited: tuple[str, ...] = ()
-    # The IDs of the source's data. It is None if its marker, or its forwarder, knows of none.
+    # These are the IDs of the source's data, or None if its marker or its forwarder knows of none.
     ids: list[str] | None = None
 
 
 def parse_listing(text: bytes, patterns: Patterns) -> Listing:
-    """Raises Problem for anything but files that were asked for."""
+    """
+    Parses a source's list of files. Raises Problem for anything but files that were asked for.
+    """
     try:
         answer = json.loads(text)
         entries = [Entry(*one) for one in answer["files"][:MAX_FILES]]
@@ -94,7 +97,7 @@ def failure_in(output: str, code: int) -> Problem | Busy:
 
 
 class Source:
-    # Process groups of the copies under way.
+    # These are process groups of the copies under way.
     running: set[int] = set()
 
     def __init__(self, host: Host, name: str, address: tuple[str, int]) -> None:
@@ -103,7 +106,10 @@ class Source:
         self._state = host.state
 
     def list_files(self, rule: Rule, report: object = None) -> Listing:
-        """Raises Problem and Busy. The standby sends a report of what it has confirmed."""
+        """
+        Asks the source for the files that match a rule. Raises Problem and Busy. The standby sends
+        a report of what it has confirmed.
+        """
         channel = Channel(*self.address, "/.p2p/transfers/list")
         wanted = {"files": rule.files, "exclude": rule.exclude, "standby": report}
         request = json.dumps(wanted).encode()
@@ -125,7 +131,10 @@ class Source:
         return parse_listing(bytes(text), Patterns(rule.files, rule.exclude))
 
     def fetch(self, entry: Entry, max_bytes: int, target: str) -> None:
-        """A file that is at `target` is the basis, so only the differences travel."""
+        """
+        Fetches a file from the source to `target`. A file that is at `target` is the basis, so only
+        the differences travel.
+        """
         options = ["--ignore-times", "-z" if entry.is_database else "--whole-file"]
         if os.path.isfile(target) and os.path.getsize(target) > MAX_DELTA_BLOCK**2:
             options.append(f"--block-size={MAX_DELTA_BLOCK}")
@@ -146,7 +155,10 @@ class Source:
     def _rsync(
         self, entry: Entry, max_bytes: int, options: list[str], target: str, folder: str
     ) -> str:
-        """Without -r, -l and -D, rsync makes nothing but a regular file. Returns its output."""
+        """
+        Runs rsync for one file, and returns its output. Without -r, -l and -D, rsync creates
+        nothing but a regular file.
+        """
         copy = f"rsync --copy={fatal_words.encode(entry.path)},{entry.version},{max_bytes}"
         rsync = [find_rsync(), *options, "-e", self._ssh, "--rsync-path", copy]
         # The target's folders may have a fatal word, so they stay out of the command line.

@@ -1,7 +1,7 @@
 """
-A hidden folder for a file that is not whole yet. No name in it has an extension, so no pattern of
-the daemon matches one. A locked note in the state folder lets a later process remove the folder of
-one that was killed.
+Provides a hidden folder for a file that is not whole yet. No name in it has an extension, so no
+pattern of the daemon matches one. A locked note in the state folder lets a later process remove the
+folder of one that was killed.
 """
 
 from __future__ import annotations

@@ -1,4 +1,4 @@
-"""Whether another process has a file open, as far as this user can see."""
+"""Tells whether another process has a file open, as far as this user can see."""
 
 from __future__ import annotations
 
@@ -24,7 +24,8 @@ def holds(pid: str, real: str, for_writing: bool) -> bool:
     except OSError:
         return False
     for link in links:
-        # Closed meanwhile. The link's own mode tells how the file was opened.
+        # The descriptor may have been closed meanwhile. The link's own mode tells how the file was
+        # opened.
         with contextlib.suppress(OSError):
             if os.readlink(link) == real and (
                 not for_writing or os.lstat(link).st_mode & stat.S_IWUSR
@@ -34,7 +35,10 @@ def holds(pid: str, real: str, for_writing: bool) -> bool:
 
 
 def is_open_by_lsof(real: str, for_writing: bool) -> bool:
-    """For macOS. A line `au` or `aw` stands for a descriptor that may write."""
+    """
+    Asks lsof, on macOS, whether a file is open. A line `au` or `aw` stands for a descriptor that
+    may write.
+    """
     command = [LSOF, "-w", "-Fa", "-p", f"^{os.getpid()}", "--", real]
     lines = subprocess.run(command, capture_output=True, check=False).stdout.split()
     return b"au" in lines or b"aw" in lines if for_writing else bool(lines)

@@ -12,16 +12,19 @@ from forwarder.transfers import data_marks
 
 
 class Delays:
-    """A pass writes to it, while the copier's main thread asks it for the status."""
+    """
+    Tracks the delays of one job. A pass writes to it, while the copier's main thread asks it for
+    the status.
+    """
 
     def __init__(self, file: str, allowance: float) -> None:
-        """`file` keeps the times through a restart. `allowance` is in seconds."""
+        """Loads the times that `file` keeps through a restart. `allowance` is in seconds."""
         self._file, self._allowance = file, allowance
         self._saved: dict[str, float] = data_marks.read(file)
         self._since = dict(self._saved)
-        # By path: when its copy last failed, and why.
+        # This maps a path to the time and the error of its last failed copy.
         self._failures: dict[str, tuple[float, str]] = {}
-        # The path that is being fetched, and the folder in which it arrives.
+        # This holds the path that is being fetched, and the folder in which it arrives.
         self._transfer: tuple[str, str] | None = None
         self._progressed_at = 0.0
 

@@ -1,4 +1,4 @@
-"""A pass that copies the leader's data into the store, and confirms it with a manifest."""
+"""Copies the leader's data into the standby's store, and confirms each pass with a manifest."""
 
 from __future__ import annotations
 
@@ -29,7 +29,10 @@ PERMANENT_PROBLEMS = ("emptied", "damaged")
 
 
 class GamesJob(StoreJob):
-    """Games follow the other data at their own pace. In a move, the caller has the store's lock."""
+    """
+    Copies the leader's games, at their own pace, after its other data. In a move, the caller has
+    the store's lock.
+    """
 
     def __init__(
         self, host: Host, rule: Rule, source: Source, is_move: bool = False, max_age: int = 0
@@ -67,14 +70,15 @@ class StandbyJob(StoreJob):
         self.max_pause = min(self.max_pause, standby.max_age / 2 - standby.rule.interval)
         self._small = Patterns(standby.databases, [])
         self._lasting = Patterns(standby.lasting, [])
-        # The files that another pass is fetching, while this one copies only the databases.
+        # These are the files that another pass is fetching, while this one copies only the
+        # databases.
         self._awaited: list[str] = []
 
     def disk_limit(self, path: str) -> Limit:
         return Limit.FREE_SPACE if self._small.matches(path) else super().disk_limit(path)
 
     def obstacle(self) -> str | None:
-        """Returns the first error that holds up a move. No room for a large file is none."""
+        """Returns the first error that blocks a move. Lack of room for a large file does not."""
         for path, trouble in sorted(self.troubles.items()):
             is_capped = trouble.kind == "disk" and self.disk_limit(path) is Limit.CAP
             if trouble.kind not in PERMANENT_PROBLEMS and not is_capped:
@@ -94,7 +98,9 @@ class StandbyJob(StoreJob):
         return {path: one.rows for path, one in known if one.rows and self._lasting.matches(path)}
 
     def lacks_lasting(self, store: Store) -> bool:
-        """Whether ratings or history that are sound at the source have never arrived from it."""
+        """
+        Tells whether ratings or history that are sound at the source have never arrived from it.
+        """
         arrived = {path for path, one in store.databases().items() if one.term == self.given[0]}
         failed = {path for path, one in self.troubles.items() if one.kind != "damaged"}
         return any(map(self._lasting.matches, failed - arrived))
@@ -188,7 +194,7 @@ class StandbyJob(StoreJob):
             return False
 
     def _is_usable(self) -> bool:
-        """One bad file does not keep a pass from being confirmed."""
+        """Tells whether the pass can be confirmed. One bad file does not prevent that."""
         kinds = {path: one.kind for path, one in self.troubles.items()}
         databases = {path for path in self.listed if self._small.matches(path)}
         failed = [
@@ -239,12 +245,18 @@ class StandbyJob(StoreJob):
             manifest.save()
 
     def _is_superseded(self) -> bool:
-        """The restore does not wait long for a pass of the service that hangs."""
+        """
+        Tells whether the pass was cancelled, or a restore has begun. The restore does not wait long
+        for a pass of the service that hangs.
+        """
         is_restoring = not self.is_move and tenure.is_restoring(self.host.forwarder_state)
         return self.is_cancelled or is_restoring
 
     def _publish(self, store: Store) -> dict[str, Database] | None:
-        """Returns the new generation. Nothing is taken of a leader that has lost its data."""
+        """
+        Makes the checked databases the store's current generation, and returns them. Nothing is
+        taken of a leader that has lost its data.
+        """
         found = self._check(store)
         if self.listing.problems:
             found = {**store.databases(), **found}
@@ -275,7 +287,10 @@ class StandbyJob(StoreJob):
         return found
 
     def _loss(self, store: Store, ratings: dict[str, int]) -> str | None:
-        """Ratings may shrink in use. Once they were lost, a few new ones do not replace them."""
+        """
+        Describes the ratings that the leader has lost, if any. Ratings may shrink in use. Once they
+        were lost, a few new ones do not replace them.
+        """
         for path, old in sorted(self._ratings(store).items()):
             rows = ratings.get(path, 0)
             is_lost = has_halved(rows, old) if store.record.get("isEmptied") else rows == 0
@@ -284,7 +299,10 @@ class StandbyJob(StoreJob):
         return None
 
     def _check(self, store: Store) -> dict[str, Database]:
-        """The source's databases. One that did not arrive, or is damaged, stays as it was."""
+        """
+        Checks and returns the source's databases. One that did not arrive, or is damaged, stays as
+        it was.
+        """
         known, found = store.databases(), {}
         # SQLite leaves an empty file until the first table is made.
         for path in [one.path for one in self.listing.entries if one.size]:

@@ -1,6 +1,7 @@
 """
-The manifest lists the files of the confirmed copy, each with its hash and with when the leader
-gave it out. `objects/` has a hard link for each hash, so later arrivals do not change that copy.
+Keeps the manifest, which lists the files of the confirmed copy, each with its hash and with when
+the leader gave it out. `objects/` has a hard link for each hash, so later arrivals do not change
+that copy.
 """
 
 from __future__ import annotations
@@ -35,41 +36,44 @@ MAX_DELETED = 5000
 
 class Item(NamedTuple):
     sha256: str
-    # The size and time of the file that was hashed.
+    # These are the size and time of the file that was hashed.
     stamp: str | None
-    # The latest list of a leader in which this version was current.
+    # This is the latest list of a leader in which this version was current.
     term: int
     order: int
 
 
 class Manifest:
-    """Use it only with the store's lock."""
+    """Reads and edits a store's manifest. Use it only with the store's lock."""
 
     def __init__(self, store: Store) -> None:
         self._store, self._file = store, store.folder + "/manifest.json"
         self._objects = store.folder + "/objects"
         stored = data_marks.read(self._file)
-        # The source, the term and the time of the pass that has confirmed it.
+        # These are the source, the term and the time of the pass that has confirmed it.
         self.head: dict[str, Any] = {key: stored.get(key) for key in ("source", "term", "at")}
         self.files = {
             path: Item(*(one[key] for key in Item._fields))
             for path, one in stored.get("files", {}).items()
         }
-        # Paths that a leader has had and deleted, the latest at the end.
+        # These are paths that a leader has had and deleted, the latest at the end.
         self.deleted: list[str] = stored.get("deleted", [])
-        # By path: why the copy lacks the leader's version.
+        # This says, by path, why the copy lacks the leader's version.
         self.older: dict[str, str] = stored.get("older", {})
         # The source took its ratings over from an earlier leader.
         self.has_inherited: bool = stored.get("hasInherited", False)
-        # The paths whose versions here are of data that the leader has lost or never had, and
-        # whether a person has accepted that. Whatever replaces such a version also deletes it.
+        # These are the paths whose versions here are of data that the leader has lost or never had,
+        # and whether a person has accepted that. Whatever replaces such a version also deletes it.
         self.lost: dict[str, bool] = stored.get("lost", {})
         self._dropped: dict[str, Item] = {}
         self._added: set[str] = set()
 
     @property
     def is_current(self) -> bool:
-        """False for a copy of 0.4.0, and until the first pass of a term has ended."""
+        """
+        Tells whether the manifest describes the store's present copy. It does not for a copy made
+        by 0.4.0, nor until the first pass of a term has ended.
+        """
         confirmed = self._store.record.get("confirmed") or {}
         is_behind = (self.head["at"] or 0) < confirmed.get("at", 0)
         return self.head["term"] == self._store.term and not is_behind
@@ -123,7 +127,10 @@ class Manifest:
         self._dropped = {}
 
     def _is_gone(self, path: str, old: str) -> bool:
-        """The team's programs replace a missing database of games with an empty one."""
+        """
+        Tells whether the leader has deleted, lost or emptied a file. The team's programs replace a
+        missing database of games with an empty one.
+        """
         if path not in self.files or path in self.lost:
             return True
         return path.startswith(GAMES) and is_emptied(self.object_of(self.files[path]), old)
@@ -179,6 +186,9 @@ class Manifest:
                 self.add(path, store.current(path), (database.term, 0))
 
     def give_up_files(self) -> None:
-        """After a restore the files are the leader's, which may write to them."""
+        """
+        Removes the store's links to the files. After a restore the files are the leader's, which
+        may write to them.
+        """
         for folder in (self._objects, self._store.latest):
             shutil.rmtree(folder, ignore_errors=True)

@@ -1,4 +1,7 @@
-"""The new leader's side of a move: a copy while the old one leads, the last copy, the restore."""
+"""
+Brings the data to a new leader: copies it while the old one leads, copies it a last time after that
+one has stopped, and restores it.
+"""
 
 from __future__ import annotations
 
@@ -19,7 +22,7 @@ from forwarder.leader import tenure
 from forwarder.transfers import data_marks
 from forwarder.transfers.transfer_listing import QUIET_SECONDS
 
-# Seconds for an old leader to answer at all, and then to hear of its successor and to stop.
+# An old leader has this long to answer at all, and then to hear of its successor and to stop.
 ANSWER_SECONDS, STOP_SECONDS = 15, 90
 LOCK_SECONDS, GAMES_SECONDS = 20, 180
 ATTEMPTS = 3
@@ -52,7 +55,7 @@ def ask(host: Host, standby: Standby, name: str) -> Asked | None:
 
 
 def latest_leader(host: Host, standby: Standby, names: list[str], known: int) -> Asked | None:
-    """Of those that answer, the one with the latest data, unless that is older than `known`."""
+    """Returns the answering node with the latest data, unless its term is before `known`."""
     deadline = time.monotonic() + ANSWER_SECONDS
     silent = set(names) & set(host.peers())
     answers: list[Asked] = []
@@ -79,7 +82,7 @@ def complete_pass(job: StandbyJob, store: Store) -> str | None:
 
 
 def copy_games(host: Host, standby: Standby, source: Source, deadline: float) -> list[str]:
-    """Returns why some have stayed behind."""
+    """Copies the old leader's games to this host, and returns why some have stayed behind."""
     if standby.games is None:
         return []
     job = GamesJob(host, standby.games, source, is_move=True)
@@ -92,7 +95,10 @@ def copy_games(host: Host, standby: Standby, source: Source, deadline: float) ->
 
 
 def prefetch(host: Host, standby: Standby, old: str) -> str | None:
-    """Keeps the time without a leader short. Returns why the old leader has to go on."""
+    """
+    Copies the data while the old leader still leads, which keeps the time without a leader short.
+    Returns why the old leader has to go on, or None.
+    """
     store = Store(host.access().service)
     found = latest_leader(host, standby, [old], 0)
     if found is None:
@@ -109,7 +115,10 @@ def prefetch(host: Host, standby: Standby, old: str) -> str | None:
 
 
 def last_copy(host: Host, standby: Standby, store: Store, old: Asked) -> list[str]:
-    """Returns what makes it less than that. Raises Problem if no recent copy stands in for it."""
+    """
+    Waits for the old leader to stop, and copies its data a last time. Returns why the copy is
+    incomplete. Raises Problem if it fails and no recent copy can replace it.
+    """
     name, deadline = old.source.name, time.monotonic() + STOP_SECONDS
     while not old.tenure.stopped and time.monotonic() < deadline:
         time.sleep(0.5)

@@ -28,13 +28,16 @@ from copies.standby_store import (
 from copies.standby_trash import Trash
 from forwarder.transfers.transfer_listing import COMPANIONS, Patterns
 
-# For the processes that the daemon of a follower has left.
+# Processes that a follower's daemon has left get this long to close their databases.
 CLOSE_SECONDS = 20
 
 
 class Restore:
     def __init__(self, host: Host, standby: Standby, store: Store, own_term: int) -> None:
-        """`own_term` is the term of this host's own data, or 0 if it has never led."""
+        """
+        Prepares a restore. `own_term` is the term of this host's own data, or 0 if it has never
+        led.
+        """
         self._host, self._standby, self._store, self._own_term = host, standby, store, own_term
         self._service = host.access().service
         self._small = Patterns(standby.databases, [])
@@ -48,12 +51,15 @@ class Restore:
         moment = time.strftime("%Y%m%dT%H%M%SZ", time.gmtime())
         self.replaced = f"{STORE}/replaced/{moment}-{os.getpid()}"
         self.has_replaced = False
-        # The files that are older than the leader's were, or missing, and the reasons.
+        # These are the files that are older than the leader's were, or missing, and the reasons.
         self.older = sorted(set(self.manifest.older) - {""})
         self.problems = [why for _, why in sorted(self.manifest.older.items())]
 
     def why_not(self) -> str | None:
-        """A former leader keeps its own data if its successor has begun without it."""
+        """
+        Returns why the copy must not be restored, or None. A former leader keeps its own data if
+        its successor has begun without it.
+        """
         # 0.4.0 left no marker after a restore, but took all files except the databases away.
         is_spent = self.manifest.head["at"] is None and not self._own_term
         is_spent = is_spent and all(map(self._small.matches, self.manifest.files))
@@ -70,7 +76,10 @@ class Restore:
         return None
 
     def run(self) -> None:
-        """Raises Problem and OSError."""
+        """
+        Puts the copy's files in place, and sets replaced and deleted ones aside. Raises Problem and
+        OSError.
+        """
         due = {path: one for path, one in self.manifest.files.items() if self._is_due(path, one)}
         sources = {path: self._source(path, item) for path, item in sorted(due.items())}
         deleted = self._deleted()
@@ -94,7 +103,10 @@ class Restore:
         return os.path.join(self._service, path)
 
     def _is_due(self, path: str, item: Item) -> bool:
-        """False if the file in place is of a higher term, or was given out later in this one."""
+        """
+        Tells whether a file has to be restored. The one in place stays if it is of a higher term,
+        or was given out later in the same term.
+        """
         if not os.path.exists(self._own(path)):
             return True
         if path in self._given:
@@ -120,7 +132,10 @@ class Restore:
         return stored
 
     def _earlier_version(self, path: str) -> str | None:
-        """Raises Problem rather than lead without the ratings."""
+        """
+        Returns a database's latest sound generation. Raises Problem rather than lead without the
+        ratings.
+        """
         for file in self._store.versions(path):
             with contextlib.suppress(Problem):
                 count_ratings(file)
@@ -174,7 +189,10 @@ class Restore:
         sync(folder)
 
     def _has_other_name(self, source: str, path: str) -> bool:
-        """The leader's programs write files in place, which would change every link."""
+        """
+        Tells whether a stored file has a hard link outside `latest/`. The leader's programs write
+        files in place, which would change every link.
+        """
         latest = os.path.join(self._store.latest, path)
         is_latest = os.path.exists(latest) and os.path.samefile(source, latest)
         return os.stat(source).st_nlink > 1 + is_latest
@@ -191,7 +209,10 @@ class Restore:
         sync(os.path.dirname(target))
 
     def _keep_training_files(self) -> None:
-        """The loop's next export replaces them, with whatever games this host has."""
+        """
+        Makes a second copy of the restored training files. The loop's next export replaces them,
+        with whatever games this host has.
+        """
         for path in sorted(self.manifest.files):
             own = self._own(path)
             kept = os.path.join(self._store.folder, f"moves/term-{self._store.term}", path)

@@ -17,14 +17,17 @@ MANY_FILES = 5
 
 
 class KeptFile(NamedTuple):
-    """A file that the leader no longer has. payload/agent/facts/copy_status.py reads these too."""
+    """
+    Describes a file that the leader no longer has. payload/agent/facts/copy_status.py reads these
+    too.
+    """
 
-    # Its path on the leader, and its place in the store.
+    # These are its path on the leader, and its place in the store.
     path: str
     file: str
     sha256: str
     size: int
-    # When the leader last wrote it, and when the standby first missed it.
+    # These say when the leader last wrote it, and when the standby first missed it.
     modified: float
     vanished: float
     # It has games, ratings or a champion, so it never goes early.

@@ -1,5 +1,5 @@
 """
-The copy of the leader's data in `data/standby`. Files arrive in `latest/`. A folder of
+Stores the copy of the leader's data in `data/standby`. Files arrive in `latest/`. A folder of
 `generations/` has hard links to checked databases; `copy.json` names the current one.
 standby_manifest.py keeps the list of what a restore applies.
 """
@@ -23,16 +23,16 @@ from forwarder.transfers.transfer_listing import COMPANIONS
 
 STORE = "data/standby"
 LATEST = STORE + "/latest"
-# A file in a generation that is never removed.
+# A generation that has a file of this name is never removed.
 PINNED = "pinned"
 HOUR_LENGTH = len("20260101T00")
 
 
 class Database(NamedTuple):
-    """One of the current generation."""
+    """Describes a database of the current generation."""
 
     term: int
-    # Its ratings. In a record of 0.4.0, the rows of all tables.
+    # This counts its ratings or, in a record of 0.4.0, the rows of all tables.
     rows: int
     stamp: str | None
 
@@ -123,7 +123,7 @@ def link_or_copy(source: str, target: str) -> None:
     try:
         os.link(source, target, follow_symlinks=False)
     except OSError:
-        # Another file system, or one without links.
+        # The target is on another file system, or on one without hard links.
         shutil.copy2(source, target, follow_symlinks=False)
         sync(target)
 
@@ -137,14 +137,20 @@ def sync(path: str) -> None:
 
 
 def outdated(names: list[str], keep: int) -> list[str]:
-    """Of names in the order of their making: all but the last of each of the latest hours."""
+    """
+    Returns the generations to remove: all but the last one of each of the latest `keep` hours.
+    `names` is in the order of creation.
+    """
     last_of_hour = {name.split("-")[1][:HOUR_LENGTH]: name for name in names}
     kept = sorted(last_of_hour.values())[-keep:]
     return [name for name in names if name not in kept]
 
 
 class Store:
-    """payload/agent/facts/copy_status.py also reads `copy.json`."""
+    """
+    Manages the store's folders and its record. payload/agent/facts/copy_status.py also reads
+    `copy.json`.
+    """
 
     def __init__(self, service: str) -> None:
         self.folder = os.path.join(service, STORE)
@@ -154,7 +160,7 @@ class Store:
         self.load()
 
     def load(self) -> None:
-        """Without a record, as after a deletion by hand, there is no copy."""
+        """Reads the record. Without a record, as after a deletion by hand, there is no copy."""
         self.record = data_marks.read(self.folder + "/copy.json")
 
     def update(self, **fields: object) -> None:
@@ -163,7 +169,10 @@ class Store:
 
     @contextlib.contextmanager
     def locked(self, patience: float = float("inf")) -> Iterator[None]:
-        """One pass at a time. After `patience` seconds, it goes on without the lock."""
+        """
+        Locks the store, so that one pass runs at a time. After `patience` seconds, it goes on
+        without the lock.
+        """
         os.makedirs(self.generations, exist_ok=True)
         deadline = time.monotonic() + patience
         with open(self.folder + "/.lock", "ab") as lock:
@@ -178,12 +187,15 @@ class Store:
 
     @property
     def term(self) -> int:
-        """Of the leader that the current generation is from; 0 without one."""
+        """Returns the term of the leader that the current generation is from, or 0 without one."""
         return int(self.record.get("term", 0))
 
     @property
     def ids(self) -> list[str]:
-        """The IDs of the data that this is a copy of. It is empty if the leader has named none."""
+        """
+        Returns the IDs of the data that this is a copy of. It is empty if the leader has named
+        none.
+        """
         return data_marks.parse_ids(self.record.get("ids"))
 
     def is_newer_than(self, term: int) -> bool:
@@ -191,7 +203,10 @@ class Store:
         return self.term > term and self.record.get("restoredTerm") != self.term
 
     def age(self, source: str | None = None) -> float | None:
-        """Since the last complete pass began; None if there is none, or none from this source."""
+        """
+        Returns the seconds since the last complete pass began. Returns None if there was none, or
+        none from this source.
+        """
         confirmed = self.record.get("confirmed")
         if not confirmed or source not in (None, confirmed["source"]):
             return None

@@ -23,7 +23,10 @@ DELETED, PREVIOUS, INDEX = "deleted", "previous", "deleted.json"
 
 
 class Trash:
-    """It has a lock of its own, because any copy may need its room while a long pass runs."""
+    """
+    Manages the kept files. It has a lock of its own, because any copy may need its room while a
+    long pass runs.
+    """
 
     def __init__(self, store: Store) -> None:
         self._store = store

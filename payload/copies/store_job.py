@@ -28,8 +28,8 @@ class StoreJob(Job):
         self, host: Host, rule: Rule, source: Source, is_move: bool, allowance: float
     ) -> None:
         """
-        With `is_move`, this host is about to take over from the source. A file may be behind for
-        `allowance` seconds.
+        Creates a job. With `is_move`, this host is about to take over from the source. A file may
+        be behind for `allowance` seconds.
         """
         super().__init__(host, rule, source)
         self.is_move = is_move
@@ -52,7 +52,7 @@ class StoreJob(Job):
             raise Problem("leader", "it does not lead; nothing is copied until a node does")
         if source.led < max(1, store.term, self.host.marks().term):
             raise Problem("leader", "its data is of an earlier term than what is here")
-        # Each daemon's own view of the mesh, wherever the team keeps it.
+        # These files hold each daemon's own view of the mesh, wherever the team keeps them.
         states = {f"{node}_state.db" for node in [self.host.name, *self.host.peers()]}
         entries = [one for one in listing.entries if os.path.basename(one.path) not in states]
         return listing._replace(entries=entries)
@@ -122,13 +122,19 @@ class StoreJob(Job):
             manifest.delete(filter(Patterns(self.rule.files, self.rule.exclude).matches, known))
 
     def _needed_bytes(self, entry: Entry) -> int:
-        """Without hard links, the manifest takes a second copy of all that this pass brings."""
+        """
+        Returns the room that a file needs. Without hard links, the manifest takes a second copy of
+        all that this pass brings.
+        """
         if self.disk_limit(entry.path) is not Limit.CAP or self.store().has_hard_links():
             return entry.size
         return 2 * entry.size + self.copied_bytes - self._bytes_before_pass
 
     def _has(self, service: str, entry: Entry) -> bool:
-        """Nothing opens a database here, so any change is a reason to copy it again."""
+        """
+        Tells whether this host has the listed version. Nothing opens a database here, so any change
+        is a reason to copy it again.
+        """
         receipt = self._receipts.get(entry.path)
         if receipt is None or not (self.is_move or receipt.file.startswith(LATEST)):
             return False
@@ -136,7 +142,10 @@ class StoreJob(Job):
         return (receipt.version, receipt.stamp) == (entry.version, stamp)
 
     def _find_local_copy(self, access: Access, entry: Entry, own: str) -> str | None:
-        """A move does not fetch what the new leader has in place already."""
+        """
+        Returns the path of a file that a new leader has in place already, so that a move does not
+        fetch it. Otherwise it tries to reuse a kept file, and returns None.
+        """
         if not self.is_move or not self._is_same(access, entry, entry.path):
             self._reuse_kept_file(access, entry, own)
             return None
