@@ -18,9 +18,9 @@ import sys
 BEGIN, END = b"\0begin\n", b"\0end %d\n"
 # A session whose link was cut can stay open for hours, so the agent also ends without requests.
 IDLE_SECONDS = 300
-# Seconds between SIGTERM and SIGKILL for a probe and for a phase that is out of time.
+# These are the seconds between SIGTERM and SIGKILL for a probe and for a phase that is out of time.
 PROBE_GRACE, PHASE_GRACE = 2, 10
-# The exit code of `timeout`, which limits the commands that run without this module.
+# This is the exit code of `timeout`, which limits the commands that run without this module.
 OUT_OF_TIME = 124
 
 

@@ -1,4 +1,4 @@
-"""Which version of p2p-fleet has last changed this host, and in which format it left it."""
+"""Records which version of p2p-fleet has last changed this host, and in which format it left it."""
 
 from __future__ import annotations
 
@@ -17,7 +17,7 @@ OWN: dict[str, Any] = {"version": "0", "format": 0}
 
 
 def fact() -> dict[str, Any] | None:
-    """None where no version has recorded itself."""
+    """Returns the version and format that last wrote here, or None if none is recorded."""
     found = state.load().get("writtenBy")
     return found if isinstance(found, dict) and isinstance(found.get("format"), int) else None
 
@@ -44,7 +44,7 @@ def record() -> tuple[str, str] | None:
 
 def admit(run: Run, allows_downgrade: bool = False) -> None:
     """
-    Comes before any change, so that an interrupted run has left its format too.
+    Records this version before any change, so that an interrupted run has left its format too.
     Raises Failed on a host of a newer format.
     """
     if not allows_downgrade:

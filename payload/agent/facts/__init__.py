@@ -1,1 +1,1 @@
-"""What a probe reports."""
+"""Collects what a probe reports."""

@@ -1,4 +1,6 @@
-"""Whether paths, relays and monitors carry requests, by this host's forwarder and Prometheus."""
+"""
+Tells whether paths, relays and monitors carry requests, by this host's forwarder and Prometheus.
+"""
 
 from __future__ import annotations
 
@@ -18,14 +20,17 @@ if TYPE_CHECKING:
 
 TARGETS = BASE + "/monitoring/nodes.json"
 PROMETHEUS_PORT = 9090
-# Seconds for which a check waits for the forwarder's pings. The controller asks again for the rest.
+# A check waits this long for the forwarder's pings. The controller asks again for the rest.
 PING_SECONDS = 2.0
 MAX_GROUPS, MAX_NODES = 16, 600
 UNREADABLE = (OSError, ValueError, KeyError, TypeError, AttributeError)
 
 
 def fact(check: dict[str, Any] | None) -> dict[str, Any]:
-    """With `check`, the forwarder pings the paths that have not carried a request."""
+    """
+    Returns the reports of the forwarder and the monitor. With `check`, the forwarder pings the
+    paths that have not carried a request.
+    """
     return {"forwarder": forwarder(check), "monitor": monitor()}
 
 
@@ -42,7 +47,7 @@ def forwarder(check: dict[str, Any] | None) -> dict[str, Any] | None:
 
 
 def ask_forwarder(port: int, check: dict[str, Any] | None) -> dict[str, Any] | None:
-    """None from a forwarder of a release without checks."""
+    """Returns the forwarder's report, or None if its release has no checks."""
     page = "/check?run=" + ((check or {}).get("run") or "")
     report = get(port, page if check is None else page + "&ping=1")
     end = time.monotonic() + PING_SECONDS
@@ -64,7 +69,7 @@ def monitor() -> dict[str, Any] | None:
 
 
 def scrapes(wanted: list[str], targets: list[dict[str, Any]]) -> dict[str, Any]:
-    """The nodes that Prometheus has not read, grouped by reason, and its Alertmanager."""
+    """Returns the nodes that Prometheus has not read, grouped by reason, and its Alertmanager."""
     nodes = {one["labels"].get("node"): one for one in targets if one["labels"]["job"] == "node"}
     groups: dict[tuple[str, str], list[str]] = {}
     unread = [(node, scrape_of(nodes.get(node))) for node in wanted]
@@ -82,7 +87,10 @@ def scrapes(wanted: list[str], targets: list[dict[str, Any]]) -> dict[str, Any]:
 
 
 def scrape_of(target: dict[str, Any] | None) -> tuple[str, str]:
-    """State and reason. Go's errors begin with the address, which would make each reason unique."""
+    """
+    Returns the state of a scrape, and its reason. Go's errors begin with the address, which would
+    make each reason unique.
+    """
     if target is None or target["health"] == "unknown":
         return "untried", ""
     if target["health"] == "up":
@@ -100,6 +108,9 @@ def get(port: int, page: str) -> dict[str, Any] | None:
 
 
 def silence(error: Exception) -> dict[str, Any]:
-    """A service that is slow to answer is not known to be broken."""
+    """
+    Describes a service that gave no report. A service that is slow to answer is not known to be
+    broken.
+    """
     state = "untried" if isinstance(error, socket.timeout) else "fails"
     return {"silent": {"state": state, "reason": getattr(error, "strerror", None) or str(error)}}

@@ -11,7 +11,10 @@ MAX_BYTES = 4 << 20
 
 
 def text_of(path: str) -> str:
-    """Returns no text where there is no regular file. Raises OSError if it cannot be read."""
+    """
+    Reads a file. Returns no text where there is no regular file. Raises OSError if it cannot be
+    read.
+    """
     try:
         # Without O_NONBLOCK, opening a named pipe would wait for a writer.
         handle = os.open(path, os.O_RDONLY | os.O_NONBLOCK)
@@ -25,7 +28,7 @@ def text_of(path: str) -> str:
 
 
 def is_present(folder: str, fault: dict[str, str]) -> bool:
-    """Raises OSError if the fault's file cannot be read."""
+    """Tells whether the checkout has a fault. Raises OSError if the fault's file cannot be read."""
     text = text_of(os.path.join(folder, fault["file"]))
     return bool(text and re.search(fault["sign"], text))
 

@@ -1,4 +1,6 @@
-"""How far this host's copies are behind. It imports nothing of the agent, for the exporter."""
+"""
+Reports how far this host's copies are behind. It imports nothing of the agent, for the exporter.
+"""
 
 from __future__ import annotations
 
@@ -11,7 +13,7 @@ TYPE_CHECKING = False
 if TYPE_CHECKING:
     from typing import Any
 
-# The forwarder's folder.
+# This is the forwarder's folder.
 PATHS = "/opt/ringrift-p2p/paths"
 NO_RULES = b'{"rules": []}'
 MAX_BYTES, MAX_LIST_BYTES = 1 << 20, 32 << 20
@@ -23,7 +25,10 @@ LEADS = "it leads now, so no host keeps a copy; name another voter in p2p:standb
 
 
 def fact(folder: str = PATHS) -> dict[str, Any] | None:
-    """None on a host without rules. Times become ages here, so that no two clocks are compared."""
+    """
+    Returns the status of the copies, or None on a host without rules. Times become ages here, so
+    that no two clocks are compared.
+    """
     if not _has_rules(folder):
         return None
     now = time.time()
@@ -38,7 +43,7 @@ def loss(folder: str = PATHS) -> str | None:
             return None
         node = read(os.path.realpath(folder + "/settings.json"))["node"]
         service = os.path.dirname(read(folder + "/transfers.json")["folders"][0])
-        # Not at the top: only a leader needs it.
+        # It is imported here, because only a leader needs it.
         from forwarder.transfers.data_marks import Marks
 
         return Marks(folder + "/state", service, node).loss() if _leads(folder, node) else None
@@ -47,13 +52,19 @@ def loss(folder: str = PATHS) -> str | None:
 
 
 def read(path: str, max_bytes: int = MAX_BYTES) -> Any:
-    """The file may belong to the daemon's user, and root may be reading it."""
+    """
+    Reads a JSON file without following a link or waiting for a pipe. The file may belong to the
+    daemon's user, and root may be reading it.
+    """
     with open(os.open(path, os.O_RDONLY | os.O_NONBLOCK | os.O_NOFOLLOW), "rb") as stream:
         return json.loads(stream.read(max_bytes))
 
 
 def _standby(folder: str, now: float) -> dict[str, Any] | None:
-    """From the store itself (payload/copies/standby_store.py), so a deleted copy has no age."""
+    """
+    Reads the standby's status from the store itself (payload/copies/standby_store.py), so a deleted
+    copy has no age.
+    """
     try:
         settings = read(folder + "/copies.json")["standby"]
         if settings["host"] != read(os.path.realpath(folder + "/settings.json"))["node"]:
@@ -141,7 +152,7 @@ def _copier(folder: str, now: float) -> dict[str, Any]:
 
 
 def _has_rules(folder: str) -> bool:
-    """The rules stay behind when transfers are turned off."""
+    """Tells whether any rule is in effect. The rules stay behind when transfers are turned off."""
     try:
         with open(folder + "/copies.json", "rb") as stream:
             is_empty = stream.read(len(NO_RULES)) == NO_RULES

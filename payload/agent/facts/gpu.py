@@ -12,11 +12,11 @@ import time
 
 from agent.system.shell import PATH
 
-# Where GKE, WSL, Flatcar and NixOS have it.
+# GKE, WSL, Flatcar and NixOS have nvidia-smi in the added folders.
 FOLDERS = PATH + ":/usr/local/nvidia/bin:/usr/lib/wsl/lib:/opt/bin:/run/current-system/sw/bin"
 QUERY = ["--query-gpu=name,memory.total,uuid,driver_version", "--format=csv,noheader,nounits"]
-# Locked with flock, which writes nothing. nvidia-smi inherits the lock, so while one hangs, neither
-# a probe nor the exporter starts another.
+# This path is locked with flock, which writes nothing. nvidia-smi inherits the lock, so while one
+# hangs, neither a probe nor the exporter starts another.
 LOCK = "/"
 PROBE_SECONDS = 5
 MAX_OUTPUT = 1 << 16
@@ -31,7 +31,7 @@ EXIT_CODES = {
 # It can print these in place of a GPU or of a value, and still exit with 0.
 FAULTS = ("unable to", "failed", "error", "err!", "no devices", "is lost", "requires reset")
 
-# Processes that had not ended when their check did.
+# These processes had not ended when their check did.
 unreaped: list[int] = []
 
 
@@ -45,7 +45,7 @@ class Check:
         self.error: str | None = None
         self.hangs = False
         self.pipe = -1
-        # Its version, once `result` has found that it works.
+        # This is the driver's version, once `result` has found that it works.
         self.driver: str | None = None
         unreaped[:] = [pid for pid in unreaped if os.waitpid(pid, os.WNOHANG)[0] == 0]
         self.start()
@@ -83,7 +83,10 @@ class Check:
             os.close(target)
 
     def result(self) -> dict[str, int | str | None]:
-        """`found` is None if it is not known; `error` is None if nvidia-smi works."""
+        """
+        Waits for the result. `found` is None if it is not known; `error` is None if nvidia-smi
+        works.
+        """
         try:
             found, error = self.finish()
         finally:
@@ -104,7 +107,8 @@ class Check:
         if self.pid is None:
             return None, self.error
         code, output = self.wait(self.pid)
-        # Also after its end, because what it has left running would keep the lock.
+        # The group is killed even after nvidia-smi has ended, because what it left running would
+        # keep the lock.
         kill_group(self.pid)
         if code is None:
             unreaped.append(self.pid)
@@ -118,7 +122,7 @@ class Check:
         return found, error
 
     def wait(self, pid: int) -> tuple[int | None, bytes]:
-        """(exit code, output); the code is None after the deadline."""
+        """Waits for the exit code and the output. The code is None after the deadline."""
         output, pipes = b"", [self.pipe]
         while True:
             ended, status = os.waitpid(pid, os.WNOHANG)
@@ -150,7 +154,7 @@ def take_lock(handle: int) -> bool:
 
 
 def judge(code: int, output: str) -> tuple[int | None, str | None]:
-    """(number of GPUs, error) from nvidia-smi's exit code and output."""
+    """Returns the number of GPUs and the error, from nvidia-smi's exit code and output."""
     lines = [line.strip() for line in output.splitlines() if line.strip()]
     faults = [line for line in lines if any(word in line.lower() for word in FAULTS)]
     if code:

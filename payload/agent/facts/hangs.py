@@ -1,4 +1,4 @@
-"""The watchdog's record of the hung daemons that it has restarted."""
+"""Reads the watchdog's record of the hung daemons that it has restarted."""
 
 from __future__ import annotations
 

@@ -1,4 +1,6 @@
-"""Whose installation this is, and what tells that two hosts have one machine or one checkout."""
+"""
+Reports whose installation this is, and IDs that show if two hosts share a machine or checkout.
+"""
 
 from __future__ import annotations
 
@@ -35,8 +37,8 @@ def release_node() -> str | None:
 
 def nodes() -> list[str]:
     """
-    The release's node, then that of the last run: two while a rename is not finished.
-    What came with another machine's disk is nobody's.
+    Returns the release's node, then that of the last run: two while a rename is not finished. What
+    came with another machine's disk is nobody's.
     """
     if machine.is_copy():
         return []
@@ -49,14 +51,17 @@ def digest(*parts: object) -> str:
 
 
 def kernel(mounts: str) -> object:
-    """Equal for containers on one host. LXC and systemd-nspawn give each a boot ID of its own."""
+    """
+    Returns a value that is equal for containers on one host. LXC and systemd-nspawn give each a
+    boot ID of its own.
+    """
     if f" {machine.BOOT_ID} " not in mounts:
         return machine.boot_id() or os.urandom(8)
     return re.findall(r"btime \d+", files.text_of("/proc/stat")), os.uname().version
 
 
 def running_machine() -> str | None:
-    """Differs between copies of one image, and between containers on one kernel."""
+    """Returns an ID that differs between copies of an image, and between a kernel's containers."""
     boot = machine.boot_id()
     if not boot:
         return None
@@ -65,7 +70,9 @@ def running_machine() -> str | None:
 
 
 def exported_path(path: str, mounts: str) -> str | None:
-    """A path's place on its file server, whose name may differ between hosts; None if local."""
+    """
+    Returns a path's place on its file server, whose name may differ between hosts; None if local.
+    """
     found, longest = None, -1
     for line in mounts.splitlines():
         words = [re.sub(r"\\040", " ", word) for word in line.split(" ")]
@@ -82,7 +89,10 @@ def exported_path(path: str, mounts: str) -> str | None:
 
 
 def checkout(path: str) -> dict[str, Any]:
-    """`folder` is also equal on copies of a disk; `disk` tells those apart."""
+    """
+    Returns the IDs of a checkout. `folder` is also equal on copies of a disk; `disk` tells those
+    apart.
+    """
     wanted = there = os.path.realpath(path)
     while not os.path.exists(there):
         there = os.path.dirname(there)

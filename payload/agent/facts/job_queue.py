@@ -1,5 +1,5 @@
 """
-A summary of the leader's queue of jobs, of a bounded size. `fleet status` and the exporter both
+Summarizes the leader's queue of jobs, within a bounded size. `fleet status` and the exporter both
 take it from here. Any worker can put names and error texts into the queue, so none is trusted.
 
 The daemon hands out what it has in memory, which /work/status and /work/metrics describe.
@@ -26,7 +26,7 @@ if TYPE_CHECKING:
 
 # The daemon's own totals span its whole life, and it may delete jobs that are older than this.
 WINDOW_SECONDS = 2 * 3600
-# Jobs that are read from the history. By default the queue holds no more pending ones.
+# This many jobs are read from the history. By default the queue holds no more pending ones.
 HISTORY_LIMIT = 1000
 MAX_ANSWER_BYTES = 16 << 20
 TIMEOUT_SECONDS = 5
@@ -62,7 +62,9 @@ def ask(address: str, port: int, path: str) -> Item:
 
 
 def items_in(body: Item, key: str) -> list[Item]:
-    """The jobs of an answer, with the fields that are read here, each of a safe type and size."""
+    """
+    Returns the jobs of an answer, with the fields that are read here, each of a safe type and size.
+    """
     if not isinstance(body.get(key), list):
         raise QueueError(f"the answer has no list `{key}`")
     return [
@@ -85,19 +87,19 @@ def name_of(value: object, max_length: int) -> str:
 
 
 def error_of(value: object) -> str:
-    """Cut by its size in JSON, where one character can take twelve bytes."""
+    """Returns an error's text, cut by its size in JSON, where a character can take twelve bytes."""
     text = (health.text(value) or "")[:MAX_ERROR_LENGTH]
     return text if len(json.dumps(text)) <= 2 * MAX_ERROR_LENGTH else text[: MAX_ERROR_LENGTH // 4]
 
 
 def number_of(value: object) -> float:
-    """A time or a count; 0 stands for none, as in the daemon."""
+    """Returns a time or a count; 0 stands for none, as in the daemon."""
     number = health.number(value)
     return float(number) if number is not None and number < 1 << 40 else 0.0
 
 
 def read(leader: str, address: str, port: int) -> Item:
-    """The summary; or only `leader` and `error`."""
+    """Asks the leader for its queue, and returns the summary, or only `leader` and `error`."""
     began = time.time()
     try:
         status = ask(address, port, "/work/status")
@@ -144,7 +146,7 @@ def by_type(jobs: list[Item]) -> Counter[str]:
 
 
 def ask_waiting(address: str, port: int) -> Counter[str]:
-    """The daemon's pending jobs by type; empty if it does not say."""
+    """Returns the daemon's pending jobs by type; empty if it does not say."""
     try:
         types = mapping_in(ask(address, port, "/work/metrics"), "by_work_type")
     except QueueError:
@@ -154,7 +156,9 @@ def ask_waiting(address: str, port: int) -> Counter[str]:
 
 
 def estimate_waiting(status: Item, running: list[Item], filed: list[Item]) -> Counter[str]:
-    """The file's pending jobs, but no more of a type than the daemon knows and is not running."""
+    """
+    Returns the file's pending jobs, but no more of a type than the daemon knows and is not running.
+    """
     types = mapping_in(status, "by_type")
     known = Counter({kind: int(number_of(jobs)) for kind, jobs in types.items()})
     return by_type(filed) & (known - by_type(running)) if known else by_type(filed)
@@ -164,8 +168,8 @@ def summarize(
     waiting: Counter[str], pending: list[Item], running: list[Item], latest: list[Item], now: float
 ) -> Item:
     """
-    `waiting`: the number of pending jobs by type. `pending`: those of them that are known.
-    `latest`: the history, which has the most recently ended jobs, then those that are open.
+    Builds the summary. `waiting` counts the pending jobs by type, and `pending` has those that are
+    known. `latest` is the history: the most recently ended jobs, then the open ones.
     """
 
     def age(at: float) -> int:
@@ -239,7 +243,7 @@ def type_rows(
 
 
 def node_rows(running: list[Item], ended: list[Item]) -> list[Item]:
-    """One for each node and type, the worst first. Zeros are left out."""
+    """Returns a row for each node and type, the worst first. Zeros are left out."""
     runs, ends = grouped(running, "node", "type"), grouped(ended, "node", "type")
     works_since = types_that_work(ends)
     rows = []
@@ -266,8 +270,9 @@ def last_end(jobs: list[Item], *statuses: str) -> float:
 
 def types_that_work(ends: dict[tuple[str, ...], list[Item]]) -> dict[str, float]:
     """
-    For each type, since when some node has completed it without a failure. Only later failures
-    count against a node: some types fail everywhere, such as tournaments while there is no model.
+    Returns, for each type, since when some node has completed it without a failure. Only later
+    failures count against a node: some types fail everywhere, such as tournaments while there is no
+    model.
     """
     since: dict[str, float] = {}
     for (_, kind), jobs in ends.items():
@@ -277,7 +282,7 @@ def types_that_work(ends: dict[tuple[str, ...], list[Item]]) -> dict[str, float]
 
 
 def claim_rows(running: list[Item], now: float) -> list[Item]:
-    """One for each batch of claims, named after its longest kind of job; the oldest first."""
+    """Returns a row for each batch of claims, oldest first, named after its longest kind of job."""
     batches: list[list[Item]] = []
     claimed = sorted((job for job in running if job["claimed"]), key=lambda job: job["claimed"])
     for jobs in grouped(claimed, "node").values():
@@ -300,7 +305,7 @@ def claim_rows(running: list[Item], now: float) -> list[Item]:
 
 
 def within(rows: list[Item], size: int) -> list[Item]:
-    """The first rows that take at most `size` bytes as JSON."""
+    """Returns the first rows that take at most `size` bytes as JSON."""
     for index, row in enumerate(rows):
         size -= len(json.dumps(row)) + 2
         if size < 0:
@@ -309,7 +314,9 @@ def within(rows: list[Item], size: int) -> list[Item]:
 
 
 def read_of_peer(leader: str, peers: Item) -> Item:
-    """Asks where this host's daemon does. `peers`: from its /status."""
+    """
+    Reads the leader's queue at its address in `peers`, from the /status of this host's daemon.
+    """
     peer = peers.get(leader)
     host, port = (peer.get("host"), peer.get("port")) if isinstance(peer, dict) else (None, None)
     if not (isinstance(host, str) and isinstance(port, int) and 0 < port < 1 << 16):

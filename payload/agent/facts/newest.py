@@ -1,4 +1,4 @@
-"""When a host last got a game or a model. Reads a limited number of directory entries."""
+"""Finds when a host last got a game or a model. It reads a limited number of directory entries."""
 
 from __future__ import annotations
 
@@ -13,13 +13,13 @@ TYPE_CHECKING = False
 if TYPE_CHECKING:
     from typing import Iterator
 
-# Folders below the daemon's, and the endings of the files that count.
+# These are folders below the daemon's, and the endings of the files that count.
 KINDS = {
     "game": (("data/selfplay", "data/games"), (".jsonl", ".jsonl.gz", ".db", ".db-wal")),
     "model": (("models", "data/models"), (".pth", ".pt")),
 }
-# What training and the loop write: the folder, and the names that count. Checkpoints and the
-# daemon's own exports do not; components/ringrift/copies.ts has the reasons.
+# This lists what training and the loop write: the folder, and the names that count. Checkpoints and
+# the daemon's own exports do not; components/ringrift/copies.ts has the reasons.
 CANDIDATE = r"candidate_(?!.*_(\d{8}_\d{6}|averaged)\.pth$).*\.pth"
 LOOP_KINDS = {
     "training-file": ("data/training", r"(?!tmp|auto_|jsonl_auto_|\.).*\.npz"),
@@ -39,7 +39,7 @@ FOLDER_COST = 4
 
 
 def names_in(root: str, folder: str) -> Iterator[tuple[str, str]]:
-    """Each entry's folder and name. A `*` in the folder stands for every name."""
+    """Yields each entry's folder and name. A `*` in the folder stands for every name."""
     outer, star, inner = folder.partition("*")
     try:
         with os.scandir(root + outer) as listing:
@@ -50,7 +50,7 @@ def names_in(root: str, folder: str) -> Iterator[tuple[str, str]]:
 
 
 def loop_output(service: str, kind: str) -> float | None:
-    """The last change of a file of `LOOP_KINDS`; None if there is none."""
+    """Returns the last change of a file of `LOOP_KINDS`; None if there is none."""
     folder, pattern = LOOP_KINDS[kind]
     latest, times = time.time() + MAX_SECONDS_AHEAD, []
     for parent, name in islice(names_in(f"{service}/", folder), MAX_LOOP_ENTRIES):

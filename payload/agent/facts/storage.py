@@ -65,9 +65,9 @@ class Folder:
     """Holds what is known of one folder, which stays true if `look` never returns."""
 
     def __init__(self, path: str, table: dict[str, list[str]]) -> None:
-        """`table` has the options of each mount point."""
+        """Starts as hung, until `look` returns. `table` has the options of each mount point."""
         self.path, self._table = path, table
-        # The real path that was touched last.
+        # This is the real path that was touched last.
         self.place = "/"
         self.cause: str | None = "hung"
         self.disk: tuple[int, dict[str, Any]] | None = None

@@ -1,5 +1,5 @@
 """
-What the daemon reports about its work, its limits, and which jobs it is meant to run.
+Collects what the daemon reports about its work, its limits, and which jobs it is meant to run.
 `fleet status` and the exporter both take them from here.
 """
 
@@ -17,7 +17,7 @@ TYPE_CHECKING = False
 if TYPE_CHECKING:
     from typing import Any
 
-# The daemon's variable for each limit, its default, and the highest value that it accepts.
+# This has the daemon's variable for each limit, its default, and the highest value that it accepts.
 LIMITS = {
     "diskPercent": ("RINGRIFT_P2P_DISK_WARNING_THRESHOLD", 70, None),
     "memoryPercent": ("RINGRIFT_P2P_MEMORY_WARNING_THRESHOLD", 75, 75),
@@ -26,14 +26,16 @@ LIMITS = {
 COORDINATOR = "RINGRIFT_IS_COORDINATOR"
 FLAGS = {"1": True, "true": True, "yes": True, "0": False, "false": False, "no": False}
 ENV_FILE_BYTES = 1 << 16
-# Directory entries that a probe reads for each kind of file.
+# A probe reads this many directory entries for each kind of file.
 PROBE_BUDGET = 80
 # A container has only the devices of its own GPUs, with the numbers that they have on its host.
 GPU_DEVICES = [f"/dev/nvidia{index}" for index in range(16)]
 
 
 def process_environment(pids: list[int | None]) -> dict[str, str]:
-    """The daemon's, found among the holders of its port; else that of the current release."""
+    """
+    Returns the daemon's variables, from a holder of its port, or else from the current release.
+    """
     for pid in pids:
         raw = inspection.quiet_read(f"/proc/{pid}/environ") or b""
         entries = [one.partition("=") for one in raw.decode("utf-8", "replace").split("\0")]
@@ -77,7 +79,10 @@ def limits(environment: dict[str, str]) -> dict[str, int]:
 def expected_jobs(
     environment: dict[str, str], switches: dict[str, bool], has_gpu: bool
 ) -> dict[str, bool]:
-    """The variable overrides the inventory's key. Without either, all but the coordinator work."""
+    """
+    Returns which kinds of job the node should run. The variable overrides the inventory's key.
+    Without either, all but the coordinator work.
+    """
 
     def is_enabled(kind: str) -> bool:
         variable = environment.get(f"RINGRIFT_{kind.upper()}_ENABLED", "")
@@ -91,7 +96,7 @@ def is_coordinator(environment: dict[str, str]) -> bool:
 
 
 def percent(value: object) -> float | None:
-    """None for anything but a number from 0 to 100."""
+    """Returns the value if it is a number from 0 to 100, and None otherwise."""
     number = health.number(value)
     return float(number) if number is not None and number <= 100 else None
 
@@ -102,7 +107,7 @@ def count(value: object) -> int | None:
 
 
 def sees_gpu(own: dict[str, Any], entry: dict[str, Any]) -> bool | None:
-    """None on a host without an NVIDIA GPU, and if the daemon does not say."""
+    """Tells whether the daemon sees the GPU; None without an NVIDIA GPU, or if it does not say."""
     seen = own.get("has_gpu")
     has_one = entry.get("gpus") or any(map(os.path.exists, GPU_DEVICES))
     return seen if has_one and isinstance(seen, bool) else None
@@ -110,8 +115,8 @@ def sees_gpu(own: dict[str, Any], entry: dict[str, Any]) -> bool | None:
 
 def claim_processes() -> int:
     """
-    The daemon's processes that work on a claimed job: training, and the transfer of its files.
-    Selfplay and tournaments are reported as completed when they start.
+    Counts the daemon's processes that work on a claimed job: training, and the transfer of its
+    files. Selfplay and tournaments are reported as completed when they start.
     """
     jobs = running_jobs.fact()
     training = sum(job["kind"] == "training" and job["accounted"] for job in jobs)
@@ -122,8 +127,9 @@ def describe(
     answers: dict[str, Any], environment: dict[str, str], entry: dict[str, Any]
 ) -> dict[str, Any]:
     """
-    `answers`: the daemon's `health`, and the `self` of its /status.
-    `entry`: what the inventory has, as `gpus` (a number) and `switches` (kind of job to boolean).
+    Sums up the daemon's jobs, use of resources and limits. `answers` has the daemon's `health`, and
+    the `self` of its /status. `entry` has the inventory's `gpus` (a number) and `switches` (a
+    boolean for each kind of job).
     """
     said, own = answers.get("health", {}), answers.get("self", {})
     has_gpu = own.get("has_gpu") is True or bool(entry.get("gpus"))
@@ -150,7 +156,7 @@ def describe(
 def fact(
     request: dict[str, Any], answers: dict[str, Any], pids: list[int | None]
 ) -> dict[str, Any]:
-    """For a probe. `pids`: the holders of the daemon's port."""
+    """Returns the workload for a probe. `pids` are the holders of the daemon's port."""
     folder = request["aiServicePath"]
     found = describe(answers, with_env_file(process_environment(pids), folder), request["work"])
     found["agesEstimated"] = False

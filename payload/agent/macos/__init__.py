@@ -1,4 +1,4 @@
-"""What the installer and the probe need on macOS in place of /proc and systemd."""
+"""Provides what the installer and the probe need on macOS in place of /proc and systemd."""
 
 import os
 

@@ -1,1 +1,1 @@
-"""Ports, the firewall, the tailnet and proxies."""
+"""Manages ports, the firewall, the tailnet and proxies."""

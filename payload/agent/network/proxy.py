@@ -1,4 +1,4 @@
-"""A host's way out through an HTTP proxy: which one, what bypasses it, and why it fails."""
+"""Chooses a host's HTTP proxy and what bypasses it, and explains why it fails."""
 
 from __future__ import annotations
 
@@ -12,15 +12,19 @@ TYPE_CHECKING = False
 if TYPE_CHECKING:
     from typing import Any
 
-# Loopback and the tailnet. apt, git and Python know no ranges, hence the single addresses too.
+# This covers loopback and the tailnet. apt, git and Python know no ranges, hence the single
+# addresses too.
 NEVER_PROXIED = "localhost,127.0.0.1,::1,127.0.0.0/8,100.64.0.0/10,fd7a:115c:a1e0::/48,.ts.net"
-# A name that cannot exist, to see whether the proxy accepts the login.
+# A request for this name, which cannot exist, shows whether the proxy accepts the login.
 NO_SERVER = "http://proxy-check.invalid/"
 TIMEOUT_SECONDS = 10
 
 
 class Proxy:
-    """`source` is the setting or file that names it; `urls` has http_proxy and https_proxy."""
+    """
+    Describes a proxy. `source` is the setting or file that names it; `urls` has http_proxy and
+    https_proxy.
+    """
 
     def __init__(self, source: str, urls: dict[str, str], exceptions: list[str]) -> None:
         self.source, self.urls, self.exceptions = source, urls, exceptions
@@ -29,7 +33,9 @@ class Proxy:
         return without_login(self.urls.get("https_proxy") or self.urls["http_proxy"])
 
     def variables(self) -> dict[str, str]:
-        """In both cases, because programs differ in which they read."""
+        """
+        Returns the variables in lower and upper case, since programs differ in which they read.
+        """
         entries = ["*"] if "*" in self.exceptions else dict.fromkeys(self.exceptions)
         lower = dict(self.urls, no_proxy=",".join(entries))
         return {**lower, **{name.upper(): value for name, value in lower.items()}}
@@ -55,7 +61,10 @@ def without_login(url: str) -> str:
 def choose(
     spec: dict[str, Any], login: dict[str, str] | None, system: tuple[str, dict[str, str]]
 ) -> Proxy | None:
-    """`spec` is a ProxySpec, empty for the default; `system` is what `system_proxy.find` gave."""
+    """
+    Returns the proxy to use, if any. `spec` is a ProxySpec, empty for the default; `system` is what
+    `system_proxy.find` gave.
+    """
     use, (source, found) = spec.get("use", "system"), system
     exceptions = found.get("no_proxy", "").replace(",", " ").split()
     urls = {name: value for name, value in found.items() if name != "no_proxy"}
@@ -69,7 +78,7 @@ def choose(
 
 
 def for_downloads(spec: dict[str, Any], login: dict[str, str] | None) -> Proxy | None:
-    """Also takes the proxy of the login session, if no file names one."""
+    """Returns the proxy for downloads. That of the login session counts if no file names one."""
     source, found = system_proxy.find(system_proxy.SOURCES)
     session = system_proxy.normalized(dict(os.environ))
     return choose(spec, login, (source, found) if found else ("the login session", session))
@@ -143,7 +152,7 @@ def fault_of(url: str, target: str) -> str | None:
 
 
 def ask(url: str, target: str) -> int:
-    """The proxy's HTTP status for a request like the one that failed."""
+    """Returns the proxy's HTTP status for a request like the one that failed."""
     import base64
     import urllib.parse
 

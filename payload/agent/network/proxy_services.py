@@ -60,7 +60,7 @@ def installed(name: str) -> proxy.Proxy | None:
 
 
 def difference(name: str, user: str, chosen: proxy.Proxy | None) -> dict[str, str] | None:
-    """Never quotes the file, which may have a password."""
+    """Returns the drift of a service's proxy file, without quoting it: it may have a password."""
     have = files.look(path_of(name))
     if have is None and chosen is None:
         return None
@@ -106,7 +106,7 @@ def write(name: str, user: str, chosen: proxy.Proxy | None) -> tuple[str, str]:
 
 
 def fact(request: dict[str, Any]) -> dict[str, Any] | None:
-    """None on a host that has no proxy and had none."""
+    """Returns the proxy and its drift, or None on a host that has no proxy and had none."""
     spec = request.get("proxy", {})
     chosen, changes = proxy.for_downloads(spec, spec.get("login")), []
     for name in (one["name"] for one in request["services"] if one["name"] in SERVICES):

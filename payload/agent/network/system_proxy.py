@@ -13,13 +13,13 @@ SOURCES = (
     "/etc/systemd/system.conf.d/*.conf",
     "/etc/systemd/system.conf",
 )
-# Where Tailscale's own package has it.
+# Tailscale's own package has its proxy in these files.
 TAILSCALED = ("/etc/default/tailscaled", "/etc/systemd/system/tailscaled.service.d/*.conf")
 SYSTEMD_KEYS = ("Environment=", "DefaultEnvironment=")
 
 
 def find(sources: tuple[str, ...]) -> tuple[str, dict[str, str]]:
-    """(file, variables by their lower-case names); both empty if there is no proxy."""
+    """Returns the first file with a proxy, and its variables in lower case; else both are empty."""
     for pattern in sources:
         for path in sorted(files.matching(pattern), reverse=True):
             try:
@@ -75,7 +75,7 @@ def words_of(line: str) -> list[str]:
 
 
 def normalized(variables: dict[str, str]) -> dict[str, str]:
-    """The proxy variables under their lower-case names, with a scheme in each address."""
+    """Returns the proxy variables under their lower-case names, with a scheme in each address."""
     found = {}
     for name in NAMES:
         value = variables.get(name) or variables.get(name.upper())

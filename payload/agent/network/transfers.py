@@ -1,4 +1,6 @@
-"""What other nodes' rsync calls need on this host: rsync, and the list of readable folders."""
+"""
+Installs what other nodes' rsync calls need on this host: rsync, and the list of readable folders.
+"""
 
 from __future__ import annotations
 
@@ -29,7 +31,7 @@ def access_text(spec: dict[str, object]) -> str:
 
 
 def fact(spec: dict[str, object] | None) -> dict[str, object]:
-    """`guard` is how the file for ssh differs."""
+    """Returns the state of transfers and copies. `guard` is how the file for ssh differs."""
     has_guard = spec is not None and os.path.isdir(SSH_FOLDER)
     text = files.text_of(ACCESS)
     copies, loss = copy_status.fact(), copy_status.loss()

@@ -1,1 +1,1 @@
-"""What the controller can ask the agent to do."""
+"""Implements the phases that the controller can ask the agent to run."""

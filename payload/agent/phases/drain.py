@@ -28,7 +28,8 @@ def begin(owner: str) -> None:
     if owner in _locks:
         return
     files.make_dirs(FOLDER)
-    # Locked under another name, so that the forwarder's test of the lock cannot get in the way.
+    # The file is locked under another name, so that the forwarder's test of the lock cannot get in
+    # the way.
     aside = f"{FOLDER}/{owner}.new"
     files.remove_tree(aside)
     handle = os.open(aside, os.O_WRONLY | os.O_CREAT | os.O_EXCL, 0o644)
@@ -46,7 +47,7 @@ def end(owner: str) -> None:
 
 
 def fact() -> dict[str, str | None] | None:
-    """The operator's drain, or None."""
+    """Returns the operator's drain, or None."""
     if not os.path.exists(OPERATOR_FILE):
         return None
     since: str | None
@@ -72,7 +73,7 @@ def _forwarder_state() -> str:
 
 
 def perform(run: Run, request: dict[str, object]) -> None:
-    """The phase `drain`. The request has `action` ("begin" or "end") and `operator`."""
+    """Runs the phase `drain`. The request has `action` ("begin" or "end") and `operator`."""
     if request.get("action") == "end":
         run.step("drain", files.remove_tree, OPERATOR_FILE)
     else:

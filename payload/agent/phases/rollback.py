@@ -1,4 +1,4 @@
-"""The phases `rollback` and `restart`, which an operator asks for."""
+"""Runs the phases `rollback` and `restart`, which an operator asks for."""
 
 from __future__ import annotations
 
@@ -39,7 +39,7 @@ def check_previous() -> None:
 
 
 def store_target(target: dict[str, Any]) -> None:
-    """Makes it the previous release with the present leadership."""
+    """Stores the previous release with the present leadership, and points `target` at it."""
     content = versions.previous_content(target)
     if content is None:
         raise Failed("the release in use was changed, so who leads is not known: `up` repairs it")

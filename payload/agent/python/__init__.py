@@ -1,1 +1,1 @@
-"""The daemon's venv and its packages."""
+"""Manages the daemon's venv and its packages."""

@@ -33,7 +33,10 @@ def outdated_files(venv: str) -> dict[str, bytes]:
 
 
 def is_installed(path: str, data: bytes) -> bool:
-    """Also checks the mode, because Python silently skips a .pth file that it cannot read."""
+    """
+    Tells whether a file has this content and mode 0644. Python silently skips a .pth file that it
+    cannot read.
+    """
     found = files.look(path)
     return bool(found and (found["digest"], found["mode"]) == (files.sha(data), "0644"))
 

@@ -1,4 +1,4 @@
-"""Installed Python packages and their versions, read from their metadata without an import."""
+"""Reads the installed Python packages and their versions from their metadata, without an import."""
 
 from __future__ import annotations
 
@@ -14,13 +14,16 @@ def normalize(name: str) -> str:
 
 
 def name_of(requirement: str) -> str:
-    """The normalized name at the start of a requirement."""
+    """Returns the normalized name at the start of a requirement."""
     ends = (at for at, one in enumerate(requirement) if not one.isalnum() and one not in "._-")
     return normalize(requirement[: next(ends, len(requirement))])
 
 
 def find(places: list[str]) -> dict[str, str]:
-    """Name -> path of its metadata. As for imports, the first place that has it counts."""
+    """
+    Returns the path of each package's metadata, by name. As for imports, the first place that has
+    it counts.
+    """
     found: dict[str, str] = {}
     for place in places:
         try:
@@ -54,13 +57,13 @@ def versions(places: list[str]) -> dict[str, str | None]:
 
 
 def numbers(text: str) -> tuple[int, ...]:
-    """The leading numbers of a version: (2, 5, 0) for 2.5.0a0+cu128."""
+    """Returns the leading numbers of a version: (2, 5, 0) for 2.5.0a0+cu128."""
     end = next((at for at, one in enumerate(text) if one not in "0123456789."), len(text))
     return tuple(int(part) for part in text[:end].split(".") if part)
 
 
 def with_dependencies(names: list[str], found: dict[str, str]) -> set[str]:
-    """Those of the names that are installed, and what they depend on without extras."""
+    """Returns those of the names that are installed, and what they depend on without extras."""
     result: set[str] = set()
     waiting = list(names)
     while waiting:

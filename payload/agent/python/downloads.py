@@ -1,4 +1,4 @@
-"""What pip has downloaded for the next venv. It is kept until that venv is built."""
+"""Keeps what pip has downloaded for the next venv, until that venv is built."""
 
 from __future__ import annotations
 
@@ -18,7 +18,7 @@ SCRIPT = CACHE + "/keeping_pip.py"
 
 
 def keeping(command: list[str], user: str) -> list[str]:
-    """`command`: one of `venv.pip_install`. The result runs the same pip, and keeps downloads."""
+    """Wraps a command of `venv.pip_install`, so that the same pip keeps its downloads."""
     files.make_dirs(FOLDER)
     as_user.give(FOLDER, user)
     loader: Any = keeping_pip.__loader__

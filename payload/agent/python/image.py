@@ -18,7 +18,7 @@ SYSTEM = PATH.split(":")
 IGNORED = ("/usr/games", "/usr/local/games", "/snap/bin")
 # RunPod and Vast.ai copy the container's variables into the first two, for logins.
 FILES = ("/etc/rp_environment", "/etc/environment", "/etc/profile.d/*.sh")
-# Environments that images activate only in interactive shells.
+# Images activate these environments only in interactive shells.
 USUAL_PREFIXES = ("/venv/main", "/opt/conda", "/opt/venv")
 # A child of process 1 that started within this time is the container's command.
 START_SECONDS = 10
@@ -29,7 +29,9 @@ def is_allowed(name: str) -> bool:
 
 
 def process_variables(pid: int) -> dict[str, str]:
-    """Empty for a process that overwrites them with its title, as sshd does."""
+    """
+    Returns a process's variables. One that overwrites them with its title, as sshd does, has none.
+    """
     text = (inspection.quiet_read(f"/proc/{pid}/environ") or b"").decode("utf-8", "replace")
     pairs = (entry.partition("=") for entry in text.split("\0"))
     return {name: value for name, equals, value in pairs if equals and name.isidentifier()}
@@ -43,7 +45,9 @@ def owner_of(pid: int) -> int | None:
 
 
 def container_processes() -> list[int]:
-    """The container's supervisord, the command that its init process started, and process 1."""
+    """
+    Returns the container's supervisord, the command that its init process started, and process 1.
+    """
     began = inspection.stat_of(1)[1] or 0
     supervisors, children = [], []
     for pid, argv in inspection.processes():
@@ -61,7 +65,7 @@ def container_processes() -> list[int]:
 
 
 def parse(text: str) -> dict[str, str]:
-    """Unindented assignments; indented ones depend on a condition."""
+    """Returns the unindented assignments of a script. Indented ones depend on a condition."""
     variables: dict[str, str] = {}
     for line in text.splitlines():
         name, equals, value = line[7 if line.startswith("export ") else 0 :].partition("=")
@@ -79,7 +83,7 @@ def parse(text: str) -> dict[str, str]:
 
 
 def sources() -> list[dict[str, str]]:
-    """Sets of variables, the most authoritative first."""
+    """Returns the sets of variables that the image has, the most authoritative first."""
     found = [process_variables(pid) for pid in container_processes()]
     for path in [path for pattern in FILES for path in sorted(files.matching(pattern))]:
         found.append(parse((inspection.quiet_read(path) or b"").decode("utf-8", "replace")))
@@ -87,7 +91,7 @@ def sources() -> list[dict[str, str]]:
 
 
 def remember_start() -> None:
-    """In a container's start script, whose variables a later login may not have."""
+    """Saves the variables of a container's start script, which a later login may not have."""
     state.update(startEnvironment=merge([dict(os.environ)]))
 
 
@@ -97,7 +101,7 @@ def folders_of(value: str) -> list[str]:
 
 
 def search_path(found: list[dict[str, str]]) -> list[str]:
-    """The image's folders, before or after the system's as in their source."""
+    """Returns the image's folders, before or after the system's as in their source."""
     before: list[str] = []
     after: list[str] = []
     for variables in found:
@@ -124,7 +128,7 @@ def python_in(folders: list[str]) -> str | None:
 
 
 def merge(found: list[dict[str, str]]) -> dict[str, str]:
-    """The allowed variables; PATH only if it has more than the system's folders."""
+    """Returns the allowed variables; PATH only if it has more than the system's folders."""
     merged = {
         name: value
         for variables in reversed(found)

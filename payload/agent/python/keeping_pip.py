@@ -25,7 +25,7 @@ def short_hash(text: str) -> str:
 
 
 def edition(response: Any) -> str:
-    """Differs if the server has another file at the same address."""
+    """Returns a hash that changes when the server has another file at the same address."""
     return short_hash(repr([response.headers.get(name) for name in VALIDATORS]))
 
 
@@ -50,7 +50,10 @@ def copy_while_read(response: Any, path: str) -> None:
 
 
 def keep_downloads(folder: str) -> None:
-    """Uses only the public interface of `requests`, because pip's own changes with each release."""
+    """
+    Patches pip to keep downloads in a folder and to reuse them. It uses only the public interface
+    of `requests`, because pip's own changes with each release.
+    """
     session = importlib.import_module("pip._vendor.requests").Session
     plain = session.request
 
@@ -60,7 +63,7 @@ def keep_downloads(folder: str) -> None:
         is_whole = method == "GET" and options.get("stream") and "Range" not in headers
         if not (is_whole and url.startswith("http") and name.endswith(ARCHIVES)):
             return plain(self, method, url, *arguments, **options)
-        # So that pip's cache does not hold a second copy.
+        # This keeps pip's cache from holding a second copy.
         options["headers"] = {**headers, "Cache-Control": "no-store"}
         start = short_hash(url) + "-"
         for kept in [one for one in os.listdir(folder) if one.startswith(start)]:

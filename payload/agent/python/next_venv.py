@@ -48,7 +48,10 @@ def own_packages() -> set[str]:
 
 
 def link_or_copy(source: str, target: str) -> None:
-    """pip replaces files instead of writing into them, so two venvs can share their packages."""
+    """
+    Links a file into the next venv, or else copies it. pip replaces files instead of writing into
+    them, so two venvs can share their packages.
+    """
     if source in (VENV + VENV_RECORD, VENV + runtime_switch.ID):
         return
     if not source.endswith((".pth", ".cfg")):
@@ -89,7 +92,10 @@ def write_lines(lines: list[str], user: str) -> str:
 
 
 def needed_modules(wanted: runtime.Wanted) -> list[str]:
-    """With the optional ones that work now: a support service may need them at its next start."""
+    """
+    Returns the required modules, and the optional ones that work now: a support service may need
+    them at its next start.
+    """
     spec = wanted.spec
     absent = venv.missing(PYTHON, spec["wanted"], spec["user"])
     modules = {**spec["wanted"], **spec["required"]}
@@ -97,7 +103,7 @@ def needed_modules(wanted: runtime.Wanted) -> list[str]:
 
 
 def install_own(wanted: runtime.Wanted, names: list[str], mirror: str | None) -> None:
-    """The packages of the daemon and its support services."""
+    """Installs the packages of the daemon and its support services."""
     spec = wanted.spec
     versions = distributions.versions(search_path(wanted))
     for requirement in runtime.outdated(spec, versions).values():
@@ -138,7 +144,10 @@ def pip(wanted: runtime.Wanted, arguments: list[str], mirror: str | None, cwd: s
 
 
 def relocate() -> None:
-    """Scripts name the venv's folder, and editable packages the commit's: both change."""
+    """
+    Rewrites the next venv's paths to those after the switch. Scripts name the venv's folder, and
+    editable packages name the commit's.
+    """
     paths = files.matching(NEXT_VENV + "/bin/*") + [NEXT_VENV + "/pyvenv.cfg"]
     for name in ("*.pth", "*.egg-link", "__editable__*.py"):
         paths += files.matching(f"{NEXT_VENV}/lib/*/site-packages/{name}")

@@ -1,6 +1,7 @@
 """
-pip's environment. pip reads none of the host's configuration files, in which `target`, `prefix`,
-`user` or `dry-run` would send packages elsewhere. What they say about downloads is passed on.
+Builds pip's environment. pip reads none of the host's configuration files, in which `target`,
+`prefix`, `user` or `dry-run` would send packages elsewhere. What they say about downloads is passed
+on.
 """
 
 from __future__ import annotations
@@ -18,7 +19,7 @@ if TYPE_CHECKING:
 FILES = ("/etc/xdg/pip/pip.conf", "/etc/pip.conf", "~/.pip/pip.conf", "~/.config/pip/pip.conf")
 HOME = "/root"
 ALWAYS = ("cert", "client-cert", "proxy", "trusted-host", "keyring-provider", "constraint")
-# Only where the stack names no index of its own.
+# These apply only where the stack names no index of its own.
 SOURCES = ("index-url", "extra-index-url", "find-links", "no-index")
 
 
@@ -31,7 +32,7 @@ def host_settings() -> dict[str, str]:
         try:
             parser.read(path.replace("~", HOME), encoding="utf-8")
         except (configparser.Error, ValueError) as error:
-            # Not its text, which may quote a password.
+            # The error's text is not logged, because it may quote a password.
             say("ignoring", path, type(error).__name__)
             continue
         for name in filter(parser.has_section, sections):

@@ -7,7 +7,7 @@ import re
 from agent.python.requirements import without_login
 from agent.system.shell import last_words
 
-# Errors of pip that name a package, the most useful first.
+# These errors of pip name a package. The most useful one comes first.
 NAMING_ERRORS = (
     "Cannot install",
     "No matching distribution",
@@ -18,14 +18,14 @@ NAMING_ERRORS = (
     "requires a different Python",
 )
 STEPS = ("Collecting ", "Processing ", "Obtaining ", "Installing collected packages: ")
-# In the output of a build or of git, the most useful first: a compiler's or git's own error, an
-# exception, any other error.
+# These match the cause in the output of a build or of git, the most useful first: a compiler's or
+# git's own error, an exception, any other error.
 CAUSES = (
     r"(\S+: (fatal )?error: |fatal: |ssh: |.*Permission denied \(|Host key verification)",
     r"([\w.]+(Error|Exception)|Exception): ",
     r"(?i)(error\b|cmake error|.*: (command )?not found)",
 )
-# Why pip saw no fitting version.
+# These match lines that say why pip saw no fitting version.
 NO_VERSION_CAUSES = (
     r"(?:connection broken by|Could not fetch URL \S+|WARNING: (?=40[13] Error)) ?(.*)",
     r"(Location '.*' is ignored.*|The repository located at \S+ is not a trusted or secure host)",
@@ -34,7 +34,7 @@ NO_VERSION_CAUSES = (
 
 
 def subprocess_output(lines: list[str]) -> list[str]:
-    """What the last failed program has printed. That of git comes before pip's frame."""
+    """Returns what the last failed program has printed. That of git comes before pip's frame."""
     starts = [at for at, line in enumerate(lines) if line.endswith(" lines of output]")]
     if starts:
         rest = lines[starts[0] + 1 :]
@@ -81,7 +81,7 @@ def error_of(lines: list[str]) -> str:
 
 
 def explain(output: str) -> str:
-    """pip's error, with the package that it was working on and the line that says why."""
+    """Returns pip's error, with the package that it was working on and the line that says why."""
     lines = [line.strip() for line in without_login(output).splitlines() if line.strip()]
     error = error_of(lines)
     cause = cause_of(error, lines)[:300]

@@ -1,4 +1,4 @@
-"""Wheels of pip, from which it runs. The system's may be too old for the daemon's Python."""
+"""Finds wheels from which pip can run. The system's may be too old for the daemon's Python."""
 
 from __future__ import annotations
 
@@ -23,7 +23,7 @@ ASK = (
 
 
 def found_in(*folders: str) -> list[str]:
-    """The newest first."""
+    """Returns pip's wheels in these folders, the newest first."""
     paths = [path for folder in folders for path in files.matching(folder + "/pip-*.whl")]
     return sorted(paths, key=version_of, reverse=True)
 
@@ -33,7 +33,10 @@ def version_of(wheel: str) -> tuple[int, ...]:
 
 
 def bundled_with(python: str, user: str) -> list[str]:
-    """What its ensurepip would install. Debian keeps the wheels of its own Python elsewhere."""
+    """
+    Returns the wheels that an interpreter's ensurepip would install. Debian keeps the wheels of its
+    own Python elsewhere.
+    """
     lines = shell.run([python, "-IBc", ASK], user=user, quiet=True)[1].splitlines()
     is_like_system = "{}.{}".format(*sys.version_info) in lines
     return found_in(*lines[-1:]) or (of_system() if is_like_system else [])
@@ -53,7 +56,7 @@ def is_installed(python: str, user: str) -> bool:
 
 
 def supports(wheel: str, version: str) -> bool:
-    """Whether its metadata names this version of Python."""
+    """Tells whether a wheel's metadata names this version of Python."""
     import zipfile
 
     line = "Programming Language :: Python :: {}.{}\n".format(*version.split("."))
@@ -66,12 +69,15 @@ def supports(wheel: str, version: str) -> bool:
 
 
 def works(python: str, wheel: str, user: str) -> bool:
-    """`--version` would not load the modules that a newer Python breaks."""
+    """
+    Tells whether a wheel of pip runs on this Python. `--version` would not load the modules that a
+    newer Python breaks.
+    """
     return succeeds([python, "-B", wheel + "/pip", "install", "--help"], user)
 
 
 def download(spec: dict[str, Any], version: str) -> list[str]:
-    """The system's pip gets one for this Python from the host's own index."""
+    """Downloads a pip for this version of Python from the host's index, with the system's pip."""
     wheels = of_system()
     pip = [wheels[0] + "/pip"] if wheels else ["-m", "pip"]
     files.remove_tree(DOWNLOADED)

@@ -19,7 +19,10 @@ NAME_IN_URL = r"[#&]egg=([\w.-]+)|([\w.]+)-[^/]*\.whl"
 
 
 class Requirements:
-    """`file`: None for a list. `lines`: without comments, and with those of included files."""
+    """
+    Holds the requirements. `file` is None if they were given as a list. `lines` has no comments,
+    and has the lines of included files.
+    """
 
     def __init__(self, file: str | None, lines: list[str]) -> None:
         self.file = file
@@ -29,7 +32,9 @@ class Requirements:
         return str(files.digest_of(sorted(self.lines))) if self.lines else None
 
     def shown(self) -> list[str]:
-        """The lines for records and previews: without hashes, and without logins in URLs."""
+        """
+        Returns the lines for records and previews: without hashes, and without logins in URLs.
+        """
         return [without_login(line.partition(" --hash")[0].strip()) for line in self.lines]
 
 
@@ -38,20 +43,20 @@ def names(lines: list[str]) -> list[str]:
 
 
 def unconstrained(line: str) -> str:
-    """The line as its constraints file has it."""
+    """Returns the line as its constraints file has it."""
     return unconstrained(line[3:]) if line.startswith("-c ") else line
 
 
 def is_direct(line: str) -> bool:
-    """Whether it names a URL, a folder or a file, in place of a package of the index."""
+    """Tells whether a line names a URL, a folder or a file instead of a package of the index."""
     text = line.partition(";")[0].strip()
     return text.startswith(".") or "/" in text or "@" in text or text.endswith(ARCHIVES)
 
 
 def sources(lines: list[str]) -> list[str]:
     """
-    The lines that say where packages come from or how they are built. pip does not apply them to a
-    package whose version is installed. Only the order of options matters.
+    Returns the lines that say where packages come from or how they are built. pip does not apply
+    them to a package whose version is installed. Only the order of options matters.
     """
     lines = [without_login(unconstrained(line)) for line in lines]
     options = [line for line in lines if line.startswith("-")]
@@ -60,7 +65,7 @@ def sources(lines: list[str]) -> list[str]:
 
 
 def direct(lines: list[str]) -> dict[str, str]:
-    """Name -> line, of the packages that are asked for by a URL or as a wheel."""
+    """Returns the line of each package that is asked for by a URL or as a wheel, by name."""
     found = {}
     for line in (line for line in lines if not line.startswith("-") and is_direct(line)):
         named = re.match(r"([\w.-]+) *(\[.*\])? *@", line) or re.search(NAME_IN_URL, line)

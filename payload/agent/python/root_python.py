@@ -1,6 +1,7 @@
 """
-The interpreter of our own supervisord, which is root's process. The daemon's venv loads files that
-the daemon's user can write, so for any user but root it gets a venv on the system's Python.
+Provides the interpreter of our own supervisord, which is root's process. The daemon's venv loads
+files that the daemon's user can write, so for any user but root it gets a venv on the system's
+Python.
 """
 
 from __future__ import annotations
@@ -18,7 +19,7 @@ if TYPE_CHECKING:
 
 FOLDER = BASE + "/root-venv"
 OWN = FOLDER + "/bin/python"
-# Written last. It names the version, because another one would not see the packages.
+# This file is written last. It names the version, because another one would not see the packages.
 COMPLETE = FOLDER + "/complete"
 VERSION = "{}.{}".format(*sys.version_info)
 MODULE = "supervisor.supervisord"
@@ -29,7 +30,7 @@ def path() -> str:
 
 
 def is_missing(spec: dict[str, Any]) -> bool:
-    """`spec`: that of the daemon's venv."""
+    """Tells whether root's venv is needed and incomplete. `spec` describes the daemon's venv."""
     is_needed = spec["user"] != "root" and MODULE in spec["required"]
     return is_needed and not (files.text_of(COMPLETE) == VERSION and os.path.exists(OWN))
 

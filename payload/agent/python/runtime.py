@@ -1,6 +1,7 @@
 """
-What the daemon and its jobs run on: an interpreter, packages, and the variables of a container's
-image. A venv records what it was built from, so that a probe can compare it without running pip.
+Describes what the daemon and its jobs run on: an interpreter, packages, and the variables of a
+container's image. A venv records what it was built from, so that a probe can compare it without
+running pip.
 """
 
 from __future__ import annotations
@@ -27,7 +28,9 @@ NO_TORCH = (
 
 
 class Wanted:
-    """A spec with what this host contributes: the interpreter's path and the image's variables."""
+    """
+    Holds a spec with what this host contributes: the interpreter's path and the image's variables.
+    """
 
     def __init__(
         self,
@@ -48,7 +51,7 @@ class Wanted:
         self.spec: dict[str, Any] = dict(spec, interpreter=interpreter)
 
     def requirements(self) -> requirements.Requirements:
-        """Of the commit that `prepare` has fetched, if that is not checked out yet."""
+        """Reads the requirements, from the fetched commit if that is not checked out yet."""
         fetched = NEXT_SOURCE + self.ai_service
         folder = fetched if self.reads_next_source and os.path.isdir(fetched) else self.ai_service
         try:
@@ -57,13 +60,15 @@ class Wanted:
             raise Failed(str(error).replace(NEXT_SOURCE, "")) from None
 
     def sources(self, lines: list[str]) -> str:
-        """A digest of where the requirements come from, with `p2p:packageIndex`."""
+        """Returns a digest of where the requirements come from, with `p2p:packageIndex`."""
         index = self.spec["index"] if lines else None
         return str(files.digest_of([index, requirements.sources(lines)]))
 
 
 def load(folder: str) -> dict[str, Any]:
-    """A venv's record. The state describes the venv in use, also one of an earlier version."""
+    """
+    Returns a venv's record. The state describes the venv in use, also one of an earlier version.
+    """
     record: dict[str, Any] = {"environment": {}, "digest": None, "lines": [], "versions": {}}
     try:
         record.update(json.loads(files.text_of(folder + VENV_RECORD)))
@@ -84,7 +89,10 @@ def save(folder: str, record: dict[str, Any]) -> None:
 def has_other_sources(
     wanted: Wanted, asked: requirements.Requirements, record: dict[str, Any]
 ) -> bool:
-    """False for a venv of an earlier version, whose record does not say."""
+    """
+    Tells whether a venv's packages came from other sources than the wanted ones. Returns False for
+    a venv of an earlier version, whose record does not say.
+    """
     return record.get("sources") not in (None, wanted.sources(asked.lines))
 
 
@@ -96,7 +104,7 @@ def adopt_sources(wanted: Wanted) -> None:
 
 
 def is_pending() -> bool:
-    """True until the daemon is healthy on a venv that was built for it."""
+    """Tells whether the daemon has yet to become healthy on a venv that was built for it."""
     return os.path.exists(NEXT_VENV + VENV_RECORD) or os.path.isdir(PREVIOUS_VENV)
 
 
@@ -141,7 +149,7 @@ def variable_changes(wanted: Wanted, record: dict[str, Any]) -> list[dict[str, s
 
 
 def outdated(spec: dict[str, Any], versions: dict[str, str | None]) -> dict[str, str]:
-    """Module -> requirement, of the daemon's packages that are older than it needs."""
+    """Returns the requirement of each of the daemon's packages that is too old, by module."""
     result = {}
     for module, requirement in spec["required"].items():
         minimum = distributions.numbers(requirement.partition(">=")[2])
@@ -177,7 +185,7 @@ def package_changes(wanted: Wanted, record: dict[str, Any]) -> list[dict[str, st
 
 
 def changes(wanted: Wanted) -> list[dict[str, str]]:
-    """How the venv in use differs from the wanted one."""
+    """Returns how the venv in use differs from the wanted one."""
     record = load(VENV)
     found = interpreter_changes(wanted, record)
     return found + package_changes(wanted, record) + variable_changes(wanted, record)
@@ -190,7 +198,7 @@ def has_torch(python: str, user: str) -> bool:
 
 
 def may_have_torch(user: str) -> bool:
-    """False where no file is named after it, so that the interpreter need not be started."""
+    """Tells whether any file is named after torch. If none is, Python need not be started."""
     places = state.load()["searchPath"]
     of_user = files.matching(files.account(user).pw_dir + "/.local/lib/*/site-packages")
     names = (name for place in places + of_user for name in files.fitting(place, "", ""))

@@ -27,7 +27,7 @@ TYPE_CHECKING = False
 if TYPE_CHECKING:
     from typing import Any, Callable
 
-# The record of a finished venv that must not be switched to.
+# This is the record of a finished venv that must not be switched to.
 HELD_RECORD = NEXT_VENV + "/p2p-fleet.held.json"
 
 
@@ -38,7 +38,10 @@ def converge(
     mirror: str | None,
     works: Callable[[dict[str, Any]], bool],
 ) -> bool:
-    """`works`: whether the imports need not be tried again. Returns False if there is no venv."""
+    """
+    Creates or repairs the venv, and builds the next one if it has to change. `works` tells whether
+    the imports need not be tried again. Returns False if there is no venv.
+    """
     wanted = runtime.Wanted(spec, ai_service, reads_next_source=True)
     is_unchanged = works(wanted.spec)
     if not is_unchanged:
@@ -60,7 +63,7 @@ def converge(
 
 
 def keep_venv(wanted: runtime.Wanted) -> None:
-    """Where the venv in use is the wanted one."""
+    """Keeps the venv in use, which is the wanted one, and discards the next one."""
     runtime_switch.discard()
     downloads.discard()
     runtime.adopt_sources(wanted)
@@ -109,7 +112,9 @@ def ensure_venv(wanted: runtime.Wanted, mirror: str | None) -> tuple[str, str] |
 def build(
     wanted: runtime.Wanted, changes: list[dict[str, str]], mirror: str | None
 ) -> tuple[str, str] | None:
-    """Returns None if an earlier run has built it."""
+    """
+    Builds the next venv, and offers it for the switch. Returns None if an earlier run has built it.
+    """
     kept = finished(wanted)
     record = kept or build_anew(wanted, mirror)
     if record:
@@ -120,7 +125,7 @@ def build(
 
 
 def switch_now() -> None:
-    """Where no release can be rolled back to."""
+    """Switches to the next venv at once. Use it only where there is no release to roll back to."""
     if os.path.isdir(VENV):
         # With an ID it is moved aside, which is quicker than to remove it first.
         runtime_switch.identify(VENV)
@@ -130,7 +135,7 @@ def switch_now() -> None:
 
 
 def finished(wanted: runtime.Wanted) -> dict[str, Any] | None:
-    """The record of the next venv, if that is the wanted one and still works."""
+    """Returns the record of the next venv, if that is the wanted one and still works."""
     try:
         record = json.loads(files.text_of(NEXT_VENV + VENV_RECORD) or files.text_of(HELD_RECORD))
         asked = wanted.requirements()
@@ -147,7 +152,7 @@ def finished(wanted: runtime.Wanted) -> dict[str, Any] | None:
 
 
 def build_anew(wanted: runtime.Wanted, mirror: str | None) -> dict[str, Any] | None:
-    """Returns the next venv's record; None where the venv in use will do."""
+    """Builds the next venv and returns its record, or None if the venv in use will do."""
     runtime_switch.discard()
     live = runtime.load(VENV)
     try:
@@ -176,7 +181,10 @@ def offer(record: dict[str, Any], user: str) -> None:
 
 
 def has_same_sources(wanted: runtime.Wanted, live: dict[str, Any]) -> bool:
-    """If not, a package may have other contents under the same version."""
+    """
+    Tells whether the wanted packages have the same sources as those in use. If not, a package may
+    have other contents under the same version.
+    """
     asked = wanted.requirements()
     if requirements.sources(asked.shown()) != requirements.sources(live["lines"]):
         return False
@@ -184,7 +192,7 @@ def has_same_sources(wanted: runtime.Wanted, live: dict[str, Any]) -> bool:
 
 
 def is_equivalent(wanted: runtime.Wanted, record: dict[str, Any], live: dict[str, Any]) -> bool:
-    """True if a restart would change nothing: the new requirements were satisfied already."""
+    """Tells whether a restart would change nothing, as the new requirements were met already."""
     if record["base"]["path"] != live["base"].get("path") or runtime.variable_changes(wanted, live):
         return False
     places = [place.replace(VENV, NEXT_VENV, 1) for place in record["searchPath"]]
@@ -193,7 +201,7 @@ def is_equivalent(wanted: runtime.Wanted, record: dict[str, Any], live: dict[str
 
 
 def installed(places: list[str], folder: str) -> dict[str, tuple[str | None, bool]]:
-    """Each package's version, and whether it is the venv's own: the image's may differ."""
+    """Returns each package's version, and whether it is the venv's own: the image's may differ."""
     found = distributions.find(places).items()
     return {
         name: (distributions.version(path), path.startswith(folder + "/")) for name, path in found

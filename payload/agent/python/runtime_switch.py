@@ -52,7 +52,7 @@ def new_place() -> str:
 
 
 def remove(folder: str) -> None:
-    """The ID goes first, so that half a venv is never found."""
+    """Removes a venv. The ID goes first, so that half a venv is never found."""
     files.remove_tree(folder + ID)
     files.remove_tree(folder)
 
@@ -92,12 +92,15 @@ def use(venv_id: str) -> tuple[str, str]:
 
 
 def is_pending() -> bool:
-    """The record is written last, so a venv that has one is complete."""
+    """
+    Tells whether a next venv waits for its switch. The record is written last, so a venv that has
+    one is complete.
+    """
     return os.path.exists(NEXT_VENV + VENV_RECORD)
 
 
 def plan() -> tuple[str | None, str | None]:
-    """IDs of the venv that was last healthy and of the wanted one; None where it stays."""
+    """Returns the IDs of the last healthy venv and of the wanted one; None if the venv stays."""
     # An earlier version of the agent was interrupted after its switch.
     old = PREVIOUS_VENV if os.path.isdir(PREVIOUS_VENV) else VENV
     new = NEXT_VENV if is_pending() else VENV

@@ -1,6 +1,6 @@
 """
-Whether torch can use the GPU. To import it takes seconds, so a run asks once for each venv and
-driver, and records the answer. A probe only looks it up.
+Tells whether torch can use the GPU. To import it takes seconds, so a run asks once for each venv
+and driver, and records the answer. A probe only looks it up.
 """
 
 from __future__ import annotations
@@ -21,7 +21,7 @@ if TYPE_CHECKING:
     from typing import Any
 
 RECORD = STATE + "/torch.json"
-# The venv in use, the next one and the previous one.
+# Answers are kept for the venv in use, the next one and the previous one.
 KEPT_ANSWERS = 3
 TIMEOUT_SECONDS = 60
 MARK = "torch says "
@@ -51,12 +51,12 @@ except Exception as error:
     answer = "%s: %s" % (type(error).__name__, error)
 print("\\n{MARK}" + json.dumps(answer), flush=True)
 """
-# The oldest driver for each major version of CUDA.
+# This lists the oldest driver for each major version of CUDA.
 DRIVERS = ((580, 13), (525, 12), (450, 11))
 
 
 class Torch:
-    """The torch that a venv sees, with the variables that jobs would get."""
+    """Describes the torch that a venv sees, with the variables that jobs would get."""
 
     def __init__(self, folder: str, record: dict[str, Any], user: str) -> None:
         self.python, self.user, self.record = folder + "/bin/python", user, record
@@ -76,14 +76,14 @@ class Torch:
         return {name: found[name] for name in found if name.startswith(daemon_env.ABOUT_MACHINE)}
 
     def key(self, driver: str) -> str:
-        """The same before and after the venv is switched to."""
+        """Returns the key of the recorded answer, which a switch to the venv does not change."""
         info = os.stat(self.path or "/")
         built_from = [self.record.get(name) for name in ("base", "digest", "versions")]
         stamp = [info.st_size, info.st_mtime_ns]
         return str(files.digest_of([driver, self.user, self.variables(), built_from, stamp]))
 
     def ask(self) -> str | None:
-        """Why it cannot use the GPU; None if it can."""
+        """Imports torch, and returns why it cannot use the GPU, or None if it can."""
         env = shell.environment(**self.variables())
         command = [self.python, "-Bc", ASK]
         code, output = shell.run(
@@ -95,7 +95,10 @@ class Torch:
         return " ".join(answer.split())[:200] if answer else None
 
     def recorded(self, driver: str) -> dict[str, Any] | None:
-        """A reboot may have repaired the GPU, so a fault counts only until then."""
+        """
+        Returns the recorded answer, if any. A reboot may have repaired the GPU, so a fault counts
+        only until then.
+        """
         key = self.key(driver)
         found = (one for one in answers() if one["key"] == key)
         return next(
@@ -103,7 +106,7 @@ class Torch:
         )
 
     def fault(self, driver: str | None, is_fresh: bool = False) -> str | None:
-        """Like `ask`, from the record if that has the answer."""
+        """Returns what `ask` does, from the record if that has the answer."""
         known = self.recorded(driver) if driver and not is_fresh else None
         if known:
             return str(known["fault"]) if known["fault"] else None
@@ -136,7 +139,7 @@ def in_use(user: str) -> Torch:
 
 
 def ask_driver() -> tuple[str | None, bool]:
-    """The driver's version if it works, and whether it hangs. torch would then hang too."""
+    """Returns the driver's version if it works, and whether it hangs. torch would then hang too."""
     check = gpu.Check(0)
     check.result()
     return check.driver, check.hangs
@@ -152,7 +155,7 @@ def remedy(old: Torch) -> str:
 
 
 def hold_if_lost(record: dict[str, Any], user: str) -> None:
-    """`record`: that of the next venv. Raises Held if only the venv in use can use the GPU."""
+    """Raises Held if the venv in use can use the GPU and the next one, of `record`, cannot."""
     old, new = in_use(user), Torch(NEXT_VENV, record, user)
     if old.path is None:
         return
@@ -167,21 +170,21 @@ def hold_if_lost(record: dict[str, Any], user: str) -> None:
 
 
 def check(torch: Torch) -> str | None:
-    """In a run. Returns a warning, where NVIDIA's driver works and torch cannot use it."""
+    """Returns a warning for a run, if NVIDIA's driver works and torch cannot use it."""
     driver = ask_driver()[0] if torch.path else None
     fault = torch.fault(driver) if driver else None
     return torch.warning(fault, driver) if fault and driver else None
 
 
 def refresh() -> None:
-    """After a switch, which may have brought other variables."""
+    """Checks torch again after a switch, which may have brought other variables."""
     content = release.load(release.current())
     if content:
         check(in_use(content["user"]))
 
 
 def fact(user: str, driver: str) -> dict[str, Any] | None:
-    """None without a torch, and until a release was healthy here."""
+    """Returns the recorded answer; None without torch, and until a release was healthy here."""
     torch = in_use(user)
     if torch.path is None or not state.load()["good"]:
         return None

@@ -1,6 +1,6 @@
 """
-Pinned wheels that a support service imports as they are. They come from the host's package index,
-and are kept like tools: no venv changes, and no release of the daemon depends on them.
+Installs pinned wheels that a support service imports as they are. They come from the host's package
+index, and are kept like tools: no venv changes, and no release of the daemon depends on them.
 """
 
 from __future__ import annotations
@@ -21,7 +21,9 @@ PIP_SECONDS = 180
 
 
 def converge(run: Run, spec: dict[str, Any]) -> set[str] | None:
-    """Returns the names of those that changed, or None if one cannot be had."""
+    """
+    Installs the wheels. Returns the names of those that changed, or None if one cannot be had.
+    """
     changed = set()
     for tool in spec["tools"]:
         if "wheel" not in tool:
@@ -34,7 +36,10 @@ def converge(run: Run, spec: dict[str, Any]) -> set[str] | None:
 
 
 def prune(spec: dict[str, Any]) -> None:
-    """For macOS, whose other programs are not ours. Elsewhere `tools.prune` does this."""
+    """
+    Removes unwanted wheels on macOS, whose other programs are not ours. Elsewhere `tools.prune`
+    does this.
+    """
     wanted = {tool["name"]: tool["version"] for tool in spec["tools"]}
     keep = {f"{BIN}/{name}" for name in wanted} | {tools.folder_of(*one) for one in wanted.items()}
     for path in {*files.matching(BIN + "/*"), *files.matching(TOOLS + "/*")} - keep:

@@ -1,1 +1,1 @@
-"""The daemon's releases: their content, the switch between them, and their health."""
+"""Manages the daemon's releases: their content, the switch between them, and their health."""

@@ -1,6 +1,6 @@
 """
-The files that the daemon's next start needs: interpreter, libraries, packages and sources. A run
-checks that they work and records their stamps. A probe only compares the stamps.
+Watches the files that the daemon's next start needs: interpreter, libraries, packages and sources.
+A run checks that they work and records their stamps. A probe only compares the stamps.
 """
 
 from __future__ import annotations
@@ -20,14 +20,18 @@ if TYPE_CHECKING:
     from typing import Any
 
 RECORD = STATE + "/built-on.json"
-# The imports of each source. They are kept apart from the record, which every probe reads.
+# This file has the imports of each source. They are kept apart from the record, which every probe
+# reads.
 PARSED = STATE + "/parsed-imports.json"
 ENTRY = "scripts/p2p_orchestrator.py"
 PARTS = {"packages": "interpreter and packages", "sources": "sources and their imports"}
 
 
 def stamp(path: str) -> list[int] | None:
-    """Without inode and ctime, which differ in a new container of the same image."""
+    """
+    Returns what shows a change of a file. It leaves out the inode and ctime, which differ in a new
+    container of the same image.
+    """
     try:
         info = os.stat(path)
     except OSError:
@@ -71,7 +75,10 @@ def drift(name: str, part: dict[str, Any] | None) -> list[dict[str, str]]:
 
 
 def changes(jobs: dict[str, Any]) -> list[dict[str, str]]:
-    """Empty until a release was healthy here, and where the facts in `jobs` ask for a new venv."""
+    """
+    Returns the drift of the recorded files. There is none until a release was healthy here, nor
+    where the facts in `jobs` ask for a new venv.
+    """
     if jobs.get("changes") or jobs.get("isPending") or not state.load()["good"]:
         return []
     record = load()
@@ -79,7 +86,10 @@ def changes(jobs: dict[str, Any]) -> list[dict[str, str]]:
 
 
 def worth_watching(paths: list[str]) -> list[str]:
-    """Python's own modules come and go together, so `os` stands for them."""
+    """
+    Returns the paths whose stamps are recorded. Python's own modules come and go together, so `os`
+    stands for them.
+    """
     own = tuple(path[: -len("os.py")] for path in paths if is_standard_os(path))
     return [
         path
@@ -99,7 +109,7 @@ def is_standard_os(path: str) -> bool:
 
 
 def import_packages(modules: dict[str, list[str]], user: str) -> list[str]:
-    """The files that the import has loaded."""
+    """Imports the daemon's packages, and returns the files that were loaded. Raises Failed."""
     names = modules["required"] + modules["wanted"]
     lacking, _, used = venv.check(PYTHON, names, user, bytecode=venv.own_bytecode(user))
     errors = [f"import {name}: {lacking[name]}" for name in modules["required"] if name in lacking]
@@ -114,7 +124,7 @@ def record_packages(modules: dict[str, list[str]], user: str, used: list[str] | 
 
 
 def just_imported() -> list[str] | None:
-    """What `prepare` has found a moment ago; None if a package is lacking."""
+    """Returns the files that `prepare` has just imported, or None if a package is missing."""
     try:
         return list(json.loads(files.text_of(imported.RECORD))[0])
     except ValueError:
@@ -156,7 +166,10 @@ def walk_sources(content: dict[str, Any], known: list[str], python: str = PYTHON
 
 
 def check_sources(has_started: bool = False) -> tuple[str, str] | None:
-    """`has_started`: the daemon has just become healthy on them, whatever the check says."""
+    """
+    Checks that the daemon's sources can be imported, and records their stamps. With `has_started`,
+    the daemon has just become healthy on them, so no fault is raised.
+    """
     content, part = release.load(release.current()), load().get("sources")
     place = [content["launch"]["workingDirectory"], content["user"]]
     if part and part["place"] != place:
@@ -186,7 +199,9 @@ def check_sources(has_started: bool = False) -> tuple[str, str] | None:
 
 
 def is_kept(spec: dict[str, Any]) -> bool:
-    """Whether the healthy release's sources stay in use. A fault must not hold up their repair."""
+    """
+    Tells whether the healthy release's sources stay in use. A fault must not hold up their repair.
+    """
     digest = release.current()
     if not state.load()["good"] or not release.intact(digest) or runtime_switch.is_pending():
         return False
@@ -197,7 +212,7 @@ def is_kept(spec: dict[str, Any]) -> bool:
 
 
 def converge(run: Run, spec: dict[str, Any]) -> None:
-    """In `prepare`, after it has repaired what it can."""
+    """Checks the packages and the sources, after `prepare` has repaired what it can."""
     if run.error is not None:
         return
     if runtime_switch.is_pending():
@@ -212,7 +227,10 @@ def converge(run: Run, spec: dict[str, Any]) -> None:
 
 
 def refresh(run: Run) -> None:
-    """After a switch or a restart. What fails here stays drift, and `prepare` reports it."""
+    """
+    Renews the record after a switch or a restart. What fails here stays drift, and `prepare`
+    reports it.
+    """
     from agent.python import torch_gpu
 
     if run.outcome in ("deferred", "blocked") or not state.load()["good"]:

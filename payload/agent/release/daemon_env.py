@@ -1,4 +1,4 @@
-"""The variables that the daemon gets from its launcher, for the team's services beside it."""
+"""Gives the team's services the variables that the daemon gets from its launcher."""
 
 from __future__ import annotations
 
@@ -10,8 +10,8 @@ TYPE_CHECKING = False
 if TYPE_CHECKING:
     from typing import Any, Mapping
 
-# Prefixes of container variables that the daemon gets: GPUs, their libraries, and the container's
-# ID, which the daemon looks up. All other variables belong to the container's owner.
+# These are the prefixes of container variables that the daemon gets: GPUs, their libraries, and the
+# container's ID, which the daemon looks up. All other variables belong to the container's owner.
 ABOUT_MACHINE = (
     "CUDA_",
     "CUDNN_",
@@ -49,7 +49,9 @@ def secrets_of(release: dict[str, Any]) -> dict[str, str]:
 
 
 def plain_variables(release: dict[str, Any], inherited: Mapping[str, str]) -> dict[str, str]:
-    """All but the secret ones, by the rules of launcher.py. A test compares the two."""
+    """
+    Returns the variables that are not secret, by the rules of launcher.py. A test compares the two.
+    """
     image = image_variables()
     machine = {
         name: value

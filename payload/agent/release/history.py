@@ -1,4 +1,4 @@
-"""The record of releases on this host, the newest first."""
+"""Keeps the record of releases on this host, the newest first."""
 
 from __future__ import annotations
 
@@ -28,7 +28,10 @@ def fact() -> list[dict[str, Any]]:
 
 
 def add(switch: dict[str, Any], outcome: str, error: str | None = None) -> None:
-    """`switch`: see switching.py. A host that is deferred again keeps its first entry."""
+    """
+    Records the outcome of a switch (see switching.py). A host that is deferred again keeps its
+    first entry.
+    """
     entry = {
         "digest": switch["target"]["digest"],
         "commit": switch["target"]["commit"],

@@ -1,6 +1,6 @@
 """
-The parts of a release that say who leads. No rollback returns to earlier ones: they are carried
-over. components/fleet/leader/part.ts and hosts/plan/environment.ts write them.
+Carries the parts that say who leads from one release to another, so that no rollback returns to an
+earlier leader. components/fleet/leader/part.ts and hosts/plan/environment.ts write them.
 """
 
 from __future__ import annotations
@@ -27,7 +27,10 @@ def leads(release: dict[str, Any]) -> bool:
 
 
 def without_leader_name(release: dict[str, Any]) -> dict[str, Any]:
-    """The variable only serves to restart a daemon, so its removal needs no restart."""
+    """
+    Returns the release without the variable that names the leader. The variable only serves to
+    restart a daemon, so its removal needs no restart.
+    """
     launch = release["launch"]
     if LEADER not in launch.get("environment", {}):
         return release
@@ -67,7 +70,7 @@ def carry_launch(launch: dict[str, Any], source: dict[str, Any]) -> dict[str, An
 
 
 def daemon_at(argv: list[str]) -> int:
-    """Where the daemon's own command line begins. The leader's starter comes before it."""
+    """Returns where the daemon's own command line begins. The leader's starter comes before it."""
     return max((at for at, word in enumerate(argv) if word == PYTHON), default=0)
 
 
@@ -85,7 +88,10 @@ def is_of_leader(service: dict[str, Any]) -> bool:
 
 
 def with_digest(service: dict[str, Any], release: dict[str, Any]) -> dict[str, Any]:
-    """As `renderTeamService` in components/host/renderTeamServices.ts."""
+    """
+    Returns the service with the digest that `renderTeamService` in
+    components/host/renderTeamServices.ts would give it.
+    """
     inputs = {
         "program": service["program"],
         **{key: release[key] for key in ("user", "secrets")},

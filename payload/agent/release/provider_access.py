@@ -1,6 +1,6 @@
 """
-The parts of a release that withhold the providers' commands and keys. No rollback gives these back.
-components/providerAccess/part.ts writes them.
+Carries over the parts of a release that withhold the providers' commands and keys. No rollback
+gives these back. components/providerAccess/part.ts writes them.
 """
 
 from __future__ import annotations
@@ -16,14 +16,16 @@ if TYPE_CHECKING:
     from typing import Any
 
 STAND_INS = BASE + "/no-providers"
-# components/ringrift/providers.ts has the same.
+# components/ringrift/providers.ts has the same keys.
 KEYS = ("HCLOUD_TOKEN", "LAMBDA_API_KEY", "RUNPOD_API_KEY", "VAST_API_KEY", "VULTR_API_KEY")
 NO_KEY_FOR_LOOP = "withheld-by-p2p-fleet"
 RENTING_KEY = re.compile(rb"""^[ \t]*LAMBDA_API_KEY[ \t]*=[ \t"']*[^\s"']""", re.MULTILINE)
 
 
 def has_renting_key(ai_service_path: str | None) -> bool:
-    """Whether the daemon finds the one key with which it rents. The value stays on the host."""
+    """
+    Tells whether the daemon finds the one key with which it rents. The value stays on the host.
+    """
     path = f"{ai_service_path}/.env.local"
     return os.path.isfile(path) and bool(RENTING_KEY.search(inspection.quiet_read(path) or b""))
 
@@ -33,7 +35,10 @@ def withholds(release: dict[str, Any]) -> bool:
 
 
 def carry(release: dict[str, Any], source: dict[str, Any]) -> dict[str, Any]:
-    """Returns `release`, which withholds the means if `source` does. Digests are not renewed."""
+    """
+    Returns `release`, changed to withhold the providers' commands and keys if `source` does.
+    Digests are not renewed.
+    """
     if withholds(release) == withholds(source):
         return release
     own, theirs = (one["launch"]["environment"] for one in (release, source))
@@ -54,7 +59,7 @@ def carry(release: dict[str, Any], source: dict[str, Any]) -> dict[str, Any]:
 
 def with_keys_withheld(service: dict[str, Any], keys: list[str]) -> dict[str, Any]:
     program = service["program"]
-    # A loop with its own PATH is without the means on every host.
+    # A loop with its own PATH lacks the commands and keys on every host.
     if STAND_INS in program["argv"]:
         return service
     own = {key: value for key, value in program["environment"].items() if value != NO_KEY_FOR_LOOP}

@@ -1,4 +1,4 @@
-"""The agent's view of the restore that a new leader's starter makes before the daemon starts."""
+"""Watches the restore that a new leader's starter runs before the daemon starts."""
 
 from __future__ import annotations
 
@@ -17,8 +17,8 @@ MAX_SHOWN = 3
 
 
 def wait(limit: float) -> float:
-    """Returns the seconds that it has waited; they do not count as the daemon's."""
-    # Not at the top: every probe would import it.
+    """Waits for a restore to end. Returns the seconds waited, which are not the daemon's."""
+    # It is imported here, because otherwise every probe would import it.
     from forwarder.leader import tenure
 
     began = time.monotonic()

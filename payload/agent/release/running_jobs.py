@@ -1,5 +1,5 @@
 """
-The jobs that run on this host, and whether the daemon may be restarted now.
+Finds the jobs that run on this host, and decides whether the daemon may be restarted now.
 
 Jobs are found by process. The daemon's own counts are only a hint: they are cached, and include
 every process that has `train_` somewhere in its command line.
@@ -34,13 +34,16 @@ TRANSFER_PROGRAMS = ("aws", "rsync")
 
 SELFPLAY_WORDS = ("selfplay", "self_play", "play_game")
 TRAINING_PROGRAMS = ("train", "run_nn_training_baseline", "run_gpu_cmaes")
-# Below the daemon only: elsewhere, such names belong to the team's own long-running loops.
+# These count only below the daemon. Elsewhere, such names belong to the team's own long-running
+# loops.
 TRAINING_WORDS = ("train", "cmaes", "jsonl_to_npz")
 OTHER_WORDS = ("gauntlet", "tournament", "export_replay", "improvement_eval", "parity_validation")
 
 
 def programs_of(argv: list[str]) -> list[str]:
-    """The scripts and modules in a Python command line. Other arguments may contain secrets."""
+    """
+    Returns the scripts and modules in a Python command line. Other arguments may contain secrets.
+    """
     if not os.path.basename(argv[0]).lower().startswith("python"):
         return []
     names = [
@@ -52,7 +55,7 @@ def programs_of(argv: list[str]) -> list[str]:
 
 
 def stem_of(program: str) -> str:
-    """`train` for both `train.py` and `app.training.train`."""
+    """Returns a program's bare name: `train` for both `train.py` and `app.training.train`."""
     return (program[:-3] if program.endswith(".py") else program).rpartition(".")[2]
 
 
@@ -70,7 +73,7 @@ def kind_of(program: str, below_daemon: bool) -> str | None:
 
 
 def ancestors_of(pid: int) -> list[int]:
-    """The parent first."""
+    """Returns the ancestors of a process, beginning with its parent."""
     found: list[int] = []
     parent = inspection.stat_of(pid)[0]
     while parent and parent not in found:
@@ -80,7 +83,7 @@ def ancestors_of(pid: int) -> list[int]:
 
 
 def is_in_container(pid: int) -> bool:
-    """True for a process of a container on this host, which has a daemon of its own or none."""
+    """Tells whether a process is in a container on this host, which has its own daemon or none."""
     try:
         return os.readlink(f"/proc/{pid}/ns/pid") != os.readlink("/proc/self/ns/pid")
     except OSError:
@@ -88,7 +91,7 @@ def is_in_container(pid: int) -> bool:
 
 
 def daemons_among(programs: dict[int, list[str]]) -> set[int]:
-    """Ours, and one that an old unit or a person has started."""
+    """Returns the daemons' process IDs: ours, and any that an old unit or a person has started."""
     return {pid for pid, names in programs.items() if DAEMON in map(stem_of, names)}
 
 
@@ -116,7 +119,10 @@ def job_of(pid: int, names: list[str], daemons: set[int]) -> dict[str, Any] | No
 
 
 def fact() -> list[dict[str, Any]]:
-    """Training first, then the oldest. A job's worker processes are not listed."""
+    """
+    Returns the running jobs: training first, then the oldest. A job's worker processes are not
+    listed.
+    """
     programs = {pid: programs_of(argv) for pid, argv in inspection.processes()}
     daemons = daemons_among(programs)
     found = (job_of(pid, names, daemons) for pid, names in programs.items())
@@ -132,12 +138,12 @@ def fact() -> list[dict[str, Any]]:
 
 
 def training() -> list[dict[str, Any]]:
-    """The training that a restart would end."""
+    """Returns the training that a restart would end."""
     return [job for job in fact() if job["kind"] == "training" and job["endsWithDaemon"]]
 
 
 def is_transferring() -> bool:
-    """True while a child of the daemon copies files."""
+    """Tells whether a child of the daemon is copying files."""
     commands = dict(inspection.processes())
     daemons = daemons_among({pid: programs_of(argv) for pid, argv in commands.items()})
     return any(
@@ -148,14 +154,17 @@ def is_transferring() -> bool:
 
 
 def counts_training(spec: dict[str, Any]) -> bool:
-    """Whether `/health` reports training. Its count lags behind the end of the process."""
+    """Tells whether `/health` reports training. Its count lags behind the end of the process."""
     where = spec.get("health")
     body = health.get(where["address"], where["port"], "/health", 2)[1] if where else None
     return bool(health.whole((body or {}).get("training_jobs")))
 
 
 def was_just_deferred() -> bool:
-    """The controller waits by repeating its command, and training may end between two of them."""
+    """
+    Tells whether a restart was deferred a moment ago. The controller waits by repeating its
+    command, and training may end between two of them.
+    """
     since = time.time() - float(state.load().get("deferredAt") or 0)
     return 0 <= since < REPORT_SECONDS
 
@@ -180,9 +189,10 @@ def wait_for_training(seconds: float) -> list[dict[str, Any]]:
 
 def may_restart(run: Run, spec: dict[str, Any], service: object = None) -> bool:
     """
-    Call it before the daemon is stopped or started, and `restarted` afterwards. Drains the node
-    and waits for training, for up to `drainSeconds`. False, with the outcome `deferred`, if
-    training still runs then. `service` makes no difference: an old daemon's training counts too.
+    Drains the node and waits for training, for up to `drainSeconds`. Returns False, with the
+    outcome `deferred`, if training still runs then. Call it before the daemon is stopped or
+    started, and `restarted` afterwards. `service` makes no difference: an old daemon's training
+    counts too.
     """
     if spec.get("endJobs"):
         for job in training():

@@ -15,7 +15,7 @@ if TYPE_CHECKING:
 
 
 def watch(service: Any, spec: dict[str, Any], seconds: float) -> None:
-    """The same process has to run throughout, and to answer at the end, however slowly."""
+    """Raises Failed unless the same process runs for `seconds` and then answers, however slowly."""
     where = spec["health"]
     pid, began = (service.fact() or {}).get("pid"), time.monotonic()
     while True:

@@ -21,7 +21,7 @@ if TYPE_CHECKING:
 
 
 def imports_of(path: str, package: str) -> Iterator[tuple[str, bool]]:
-    """Unconditional imports: (module, False where the name may also be an attribute)."""
+    """Yields a file's unconditional imports, each with False if it may also be an attribute."""
     import ast
 
     with open(path, "rb") as stream:
@@ -37,7 +37,9 @@ def imports_of(path: str, package: str) -> Iterator[tuple[str, bool]]:
 
 
 def locate(module: str, roots: list[str]) -> str | None:
-    """The file of a module in the checkout, or its folder if it is a package without one."""
+    """
+    Returns the file of a module in the checkout, or its folder if it is a package without one.
+    """
     stems = [os.path.join(root, *module.split(".")) for root in roots]
     paths = [stem + end for stem in stems for end in ("/__init__.py", ".py")]
     found = [*filter(os.path.isfile, paths), *filter(os.path.isdir, stems)]
@@ -45,7 +47,7 @@ def locate(module: str, roots: list[str]) -> str | None:
 
 
 def installed(name: str) -> str | None:
-    """The file of a top-level module outside the checkout; empty if it has none."""
+    """Returns the file of a top-level module outside the checkout; empty if it has none."""
     import importlib.util
 
     try:
@@ -72,7 +74,7 @@ class Walk:
         self.waiting = [(entry, "")]
 
     def visit(self, module: str) -> bool:
-        """False if there is no such module."""
+        """Finds a module and queues its source. Returns False if there is no such module."""
         if module in self.found:
             return True
         parent = module.rpartition(".")[0]
@@ -114,7 +116,10 @@ class Walk:
                 self.unknown.setdefault(module.partition(".")[0], path)
 
     def was_known(self, module: str) -> bool:
-        """One that was never found may come from a path that the daemon adds itself."""
+        """
+        Tells whether the last check found a module. One that was never found may come from a path
+        that the daemon adds itself.
+        """
         top = module.partition(".")[0]
         return module in self.known_before or (top in self.known_before and top not in self.found)
 
@@ -127,7 +132,10 @@ class Walk:
             return name.encode() not in stream.read()
 
     def lacks_file(self, module: str) -> bool:
-        """Of a package in the checkout that has no compiled extension of that name either."""
+        """
+        Tells whether a module's package is in the checkout, and has no compiled extension of that
+        name either.
+        """
         parent, _, name = module.rpartition(".")
         path = (locate(parent, self.roots) or "") if parent else ""
         folder = os.path.dirname(path) if path.endswith("/__init__.py") else path

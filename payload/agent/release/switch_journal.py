@@ -1,6 +1,7 @@
 """
-The journal of a switch, with a copy of the agent that can undo it. The launcher runs that copy when
-it finds a journal and no agent that expects the start. A guard process runs it if the agent dies.
+Keeps the journal of a switch, with a copy of the agent that can undo it. The launcher runs that
+copy when it finds a journal and no agent that expects the start. A guard process runs it if the
+agent dies.
 """
 
 from __future__ import annotations
@@ -49,7 +50,7 @@ def load() -> dict[str, Any] | None:
 
 
 def allow_starts() -> None:
-    """The files are whole: the launcher may start the daemon for as long as this process lives."""
+    """Lets the launcher start the daemon while this process lives. The files must be complete."""
     if not trial_locks and os.path.exists(SWITCH_TRIAL):
         trial_locks.append(os.open(SWITCH_TRIAL, os.O_RDONLY))
         fcntl.flock(trial_locks[0], fcntl.LOCK_EX)
@@ -61,7 +62,7 @@ def forbid_starts() -> None:
 
 
 def are_starts_allowed() -> bool:
-    """By another process."""
+    """Tells whether another process has called `allow_starts`."""
     try:
         with open(SWITCH_TRIAL, "rb") as stream:
             fcntl.flock(stream, fcntl.LOCK_SH | fcntl.LOCK_NB)

@@ -34,7 +34,7 @@ if TYPE_CHECKING:
 
 
 def repository_of(content: dict[str, Any]) -> git.Repository:
-    """As `source` in components/host/render.ts."""
+    """Returns a release's checkout, by the rule of `source` in components/host/render.ts."""
     folder = content["launch"]["workingDirectory"]
     top = folder[: -len("/ai-service")] if folder.endswith("/ai-service") else folder
     return git.at(top, content["user"])
@@ -59,7 +59,7 @@ def check_mounts(run: Run, digest: str) -> bool:
 
 
 def check_checkout(switch: dict[str, Any]) -> None:
-    """As `prepare` did, but hours of training may have passed since."""
+    """Repeats the checks of `prepare`, because hours of training may have passed since."""
     head, commit = switch["head"], switch["target"]["commit"]
     fallback = switch["fallback"]["commit"]
     if not commit or (not head and fallback in (None, commit)):
@@ -86,7 +86,7 @@ def move(
 
 
 def save_commit(run: Run, switch: dict[str, Any]) -> None:
-    """One that somebody has made during the switch gets a branch, before HEAD leaves it."""
+    """Saves a commit that somebody made during the switch on a branch, before HEAD leaves it."""
     version = switch["target" if switch["head"] else "fallback"]
     if not version["commit"]:
         return
@@ -100,7 +100,10 @@ def save_commit(run: Run, switch: dict[str, Any]) -> None:
 
 
 def move_back(run: Run, switch: dict[str, Any]) -> tuple[str, str] | None:
-    """A checkout that was deleted meanwhile is left to the next `prepare`."""
+    """
+    Moves the checkout back to the fallback's commit. A checkout that was deleted meanwhile is left
+    to the next `prepare`.
+    """
     target, fallback, result = switch["target"], switch["fallback"], None
     save_commit(run, switch)
     if switch["head"]:
@@ -116,7 +119,7 @@ def move_back(run: Run, switch: dict[str, Any]) -> tuple[str, str] | None:
 
 
 def put_in_place(digest: str, service: Any) -> tuple[str, str] | None:
-    """The link, the files and the service's text."""
+    """Points `current` at a release, and installs its files and its service."""
     content = release.load(digest)
     results = [release.switch(digest), release.put_files(content)]
     results.append(service.install(content["service"]))
@@ -174,7 +177,10 @@ def try_daemon(run: Run, switch: dict[str, Any], spec: dict[str, Any], service: 
 
 
 def try_target(run: Run, switch: dict[str, Any], spec: dict[str, Any], service: Any) -> bool:
-    """A service that fails is always an error, but only one of `services` undoes the switch."""
+    """
+    Starts the target's daemon and services, and returns whether the switch may stay. A service that
+    fails is always an error, but only one of `services` undoes the switch.
+    """
     digest = switch["target"]["digest"]
     if not team_control.remove_others(run, digest) or not try_daemon(run, switch, spec, service):
         return False
@@ -204,12 +210,15 @@ def restore(run: Run, switch: dict[str, Any], service: Any) -> bool:
 
 
 def use_if_kept(venv_id: str) -> tuple[str, str] | None:
-    """One that was deleted meanwhile must not keep the journal open for ever."""
+    """Switches to a venv if it still exists. A deleted one must not keep the journal open."""
     return runtime_switch.use(venv_id) if runtime_switch.find(venv_id) else None
 
 
 def undo(run: Run, switch: dict[str, Any], service: Any, restarts: bool) -> bool:
-    """The journal stays open until the files are back, so that no start finds a mixture."""
+    """
+    Puts the fallback back and starts it. The journal stays open until the files are back, so that
+    no start finds a mixture.
+    """
     if switch["head"] or is_code_new(switch):
         team_control.halt_all(run)
         if restarts:
@@ -229,7 +238,10 @@ def undo(run: Run, switch: dict[str, Any], service: Any, restarts: bool) -> bool
 
 
 def roll_back(run: Run, switch: dict[str, Any], spec: dict[str, Any], service: Any) -> None:
-    """If that fails too, its error is reported beside the first one."""
+    """
+    Undoes a failed switch, and waits for the fallback to be healthy. If that fails too, its error
+    is reported beside the first one.
+    """
     first, run.error = run.error, None
     digest, began = switch["fallback"]["digest"], time.time()
     is_done = undo(run, switch, service, switch["restarts"])
@@ -298,7 +310,8 @@ def perform(run: Run, switch: dict[str, Any], spec: dict[str, Any], service: Any
     target = switch["target"]
     has_way_back = switch["fallback"] != target
     is_new = has_way_back or switch["head"] or release.current() != target["digest"]
-    # One that is new or was failing already must not keep a release, or a leader, from this host.
+    # A service that is new or was failing already must not keep a release, or a leader, from this
+    # host.
     is_undoable = has_way_back and switch["action"] == "up"
     switch = dict(switch, services=team_services.running() if is_undoable else [])
     needs_journal = has_way_back or switch["head"] or "takesOver" in switch

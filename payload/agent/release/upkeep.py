@@ -1,4 +1,4 @@
-"""What is repaired around running services without a restart, and which limits a host enforces."""
+"""Repairs what needs no restart of a service, and finds which limits a host enforces."""
 
 from __future__ import annotations
 
@@ -22,7 +22,9 @@ REFUSED = "the kernel refuses to change which process is killed first for lack o
 
 
 def enforceable(init: str) -> list[str]:
-    """The keys of `p2p:limits` for which systemd has a cgroup controller, of version 2 or 1."""
+    """
+    Returns the keys of `p2p:limits` for which systemd has a cgroup controller, of version 2 or 1.
+    """
     if init != "systemd":
         return []
     unified = files.text_of(CGROUPS + "/cgroup.controllers").split()
@@ -34,14 +36,17 @@ def enforceable(init: str) -> list[str]:
 
 
 def unsafe_programs(init: str) -> list[Any]:
-    """Ours in the image's supervisord, as an earlier version wrote them or without their log."""
+    """Returns our programs in the image's supervisord that have an outdated text or no log."""
     names = [SERVICE, *(support.PREFIX + name for name in support.known())]
     programs = [services.Supervisord(name) for name in names] if init == "supervisord" else []
     return [program for program in programs if program.is_unsafe()]
 
 
 def leftovers(init: str) -> dict[int, str]:
-    """Process -> service, of support services that a killed supervisord left beside new copies."""
+    """
+    Returns the processes that a killed supervisord left beside new copies of support services, each
+    with the name of its service.
+    """
     pids = [] if init in ("systemd", "launchd") else [pid for pid, _ in inspection.processes()]
     members = {pid: name for pid, name in zip(pids, map(inspection.service_of, pids)) if name}
     parents = {pid: inspection.stat_of(pid)[0] for pid in members}
@@ -65,7 +70,10 @@ def end_leftovers() -> tuple[str, str] | None:
 
 
 def is_unprotected(name: str, pid: int | None) -> bool:
-    """Only root can lower a score at a service's start, unless systemd starts it."""
+    """
+    Tells whether a service lacks an OOM score that it could have. Only root can lower a score at a
+    service's start, unless systemd starts it.
+    """
     score = oom.score_of(pid) if name in oom.SERVICES else None
     if score is None or score <= oom.PROTECTED or not oom.may_lower():
         return False
@@ -74,7 +82,10 @@ def is_unprotected(name: str, pid: int | None) -> bool:
 
 
 def is_favoured(pid: int | None) -> bool:
-    """For the daemon only: its launcher has the supervisor's score for a moment."""
+    """
+    Tells whether a process is the daemon and has too low an OOM score. Its launcher does not count,
+    because that has the supervisor's score for a moment.
+    """
     score = oom.score_of(pid)
     return score is not None and score < oom.JOBS and inspection.is_daemon(inspection.argv_of(pid))
 
@@ -141,7 +152,10 @@ def changes(facts: dict[str, Any]) -> list[dict[str, str]]:
 
 
 def repair_programs() -> tuple[str, str] | None:
-    """supervisord reads the new text at its next start, or at the program's."""
+    """
+    Rewrites the unsafe programs. supervisord reads the new text at its next start, or at the
+    program's.
+    """
     programs = unsafe_programs(inspection.init())
     for program in programs:
         program.install(program.text())

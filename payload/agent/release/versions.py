@@ -1,7 +1,8 @@
 """
-A version is all that the daemon runs on: a release's `digest`, the `commit` of the checkout (None:
-not ours to switch) and the ID of a `venv` (None: the one in use). The previous one is kept.
-Who leads is no part of a version: see leadership.py.
+Records which versions were healthy on this host. A version is all that the daemon runs on: a
+release's `digest`, the `commit` of the checkout (None: not ours to switch) and the ID of a `venv`
+(None: the one in use). The previous one is kept. Who leads is no part of a version: see
+leadership.py.
 """
 
 from __future__ import annotations
@@ -28,7 +29,7 @@ WITHDRAWN = "the one before has a secret variable that was since taken from this
 
 
 def commit_of(digest: str | None) -> str | None:
-    """The commit of `p2p:source`, which every version of the agent has told the daemon."""
+    """Returns the commit of `p2p:source`, which every version of the agent has told the daemon."""
     content = release.load(digest) if digest else None
     commit: str | None = (
         (content or {}).get("launch", {}).get("environment", {}).get("RINGRIFT_BUILD_VERSION")
@@ -37,27 +38,34 @@ def commit_of(digest: str | None) -> str | None:
 
 
 def previous() -> dict[str, Any] | None:
-    """With `at`, when it was replaced. An earlier agent may have switched releases since."""
+    """
+    Returns the previous version, in which `at` says when it was replaced. An earlier agent may have
+    switched releases since.
+    """
     memory = state.load()
     record: dict[str, Any] | None = memory.get("previous")
     return record if record and record["replacedBy"] == memory["good"] else None
 
 
 def with_leadership(digest: str, source: str | None) -> dict[str, Any] | None:
-    """A release's content with the leadership of another; None if one is missing or edited."""
+    """
+    Returns a release's content with the leadership of another; None if one is missing or edited.
+    """
     if not source or not (release.gives_its_name(digest) and release.gives_its_name(source)):
         return None
     return leadership.carry(release.load(digest), release.load(source))
 
 
 def previous_content(record: dict[str, Any]) -> dict[str, Any] | None:
-    """What a rollback installs: the previous release, with the present leadership."""
+    """Returns what a rollback installs: the previous release, with the present leadership."""
     sources = (release.current(), state.load()["good"])
     return next(filter(None, (with_leadership(record["digest"], one) for one in sources)), None)
 
 
 def way_back() -> dict[str, Any] | None:
-    """`previous`, unless an earlier agent has recorded a mere move of the leader as a release."""
+    """
+    Returns `previous`, unless an earlier agent has recorded a mere move of the leader as a release.
+    """
     record, good = previous(), state.load()["good"]
     if record is None or record["venv"]:
         return record
@@ -93,7 +101,9 @@ def with_fallback(switch: dict[str, Any], is_running: bool) -> dict[str, Any]:
 
 
 def after_move(memory: dict[str, Any], before: str, digest: str) -> dict[str, Any]:
-    """The records once the healthy release has another leadership. The previous one stays."""
+    """
+    Returns the records once the healthy release has another leadership. The previous one stays.
+    """
     record = memory.get("previous")
     if before != memory["good"]:
         return memory
@@ -107,7 +117,7 @@ def confirm_fallback(switch: dict[str, Any]) -> None:
 
 
 def commits() -> set[str]:
-    """Those that a rollback may need."""
+    """Returns the commits that a rollback may need."""
     found = [commit_of(state.load()["good"]), (previous() or {}).get("commit")]
     return {commit for commit in found if commit}
 
@@ -140,7 +150,7 @@ def confirm(switch: dict[str, Any]) -> None:
 
 
 def mark_failed(switch: dict[str, Any]) -> None:
-    """The commit counts as failed only where it was new."""
+    """Records that the target has failed. The commit counts as failed only where it was new."""
     target = switch["target"]
     is_new = target["commit"] != switch["fallback"]["commit"]
     entry = {"digest": target["digest"], "commit": target["commit"] if is_new else None}
@@ -149,7 +159,7 @@ def mark_failed(switch: dict[str, Any]) -> None:
 
 
 def secrets_of(version: dict[str, Any] | None) -> set[str]:
-    """Paths of its files of secret variables."""
+    """Returns the paths of a version's files of secret variables."""
     content = release.load(version["digest"]) if version else None
     return {path for path in (content or {}).get("secrets", {}) if path.startswith(SECRET_ENV)}
 

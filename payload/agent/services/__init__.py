@@ -1,1 +1,1 @@
-"""Services under systemd or supervisord: the daemon, support services and the team's."""
+"""Manages services under systemd or supervisord: the daemon, support services and the team's."""

@@ -25,7 +25,10 @@ def leave_own(own: Own) -> None:
 
 
 def leave_image(service: Own) -> None:
-    """By our records, because that supervisord may be gone, or its configuration another one."""
+    """
+    Removes a service from the image's supervisord. It goes by our records, because that supervisord
+    may be gone, or may have another configuration.
+    """
     image = Supervisord(service.name)
     for path in list(state.load()["originals"]):
         if service.name not in path or f"\n[program:{service.name}]\n" not in files.text_of(path):
@@ -41,7 +44,10 @@ def leave_image(service: Own) -> None:
 
 
 def reclaim(service: Any) -> None:
-    """Call it before a stop or a start. Raises Failed, with nothing ended, if no start can work."""
+    """
+    Takes a service from the other supervisord, and ends its stray processes. Call it before a stop
+    or a start. Raises Failed, with nothing ended, if no start can work.
+    """
     if service.manager in ("systemd", "launchd"):
         return
     own = Own(name=service.name)
@@ -56,7 +62,7 @@ def reclaim(service: Any) -> None:
 
 
 def alterations(service: Any, holders: list[int | None]) -> list[dict[str, str]]:
-    """`holders`: the processes on the daemon's port."""
+    """Returns drift if a daemon among `holders`, the processes on its port, is unsupervised."""
     ours = [pid for pid in holders if pid and inspection.is_daemon(inspection.argv_of(pid))]
     if service.manager in ("systemd", "launchd") or all(map(service.supervises, ours)):
         return []

@@ -1,4 +1,4 @@
-"""The supervisord of a container's image: its configuration, and whether we can use it."""
+"""Reads the configuration of an image's supervisord, and tells whether we can use it."""
 
 from __future__ import annotations
 
@@ -9,7 +9,7 @@ from agent.paths import SERVICE
 from agent.system import files
 from agent.system.packages import which
 
-# supervisord's own search order; the first two are relative to its working directory.
+# This is supervisord's own search order; the first two are relative to its working directory.
 DEFAULT_PLACES = (
     "supervisord.conf",
     "etc/supervisord.conf",
@@ -24,7 +24,10 @@ def is_supervisord(argv: list[str]) -> bool:
 
 
 def is_root(pid: int) -> bool:
-    """The owner of /proc/PID does not tell: it stays root after a process has changed its user."""
+    """
+    Tells whether a process runs as root. The owner of /proc/PID does not tell: it stays root after
+    a process has changed its user.
+    """
     ids = files.text_of(f"/proc/{pid}/status").partition("\nUid:")[2].split()
     return bool(ids[1:2] == ["0"])
 
@@ -40,7 +43,7 @@ def given_conf(argv: list[str]) -> str | None:
 
 
 def conf_of(pid: int, argv: list[str]) -> str | None:
-    """The configuration file that a running supervisord was started with."""
+    """Returns the configuration file that a running supervisord was started with."""
     try:
         folder = os.readlink(f"/proc/{pid}/cwd")
     except OSError:
@@ -84,13 +87,15 @@ def patterns(conf: str | None) -> list[str]:
 
 
 def all_files(conf: str | None) -> list[str]:
-    """The main file and those that it includes."""
+    """Returns the main file and those that it includes."""
     found = [path for pattern in patterns(conf) for path in sorted(files.matching(pattern))]
     return [path for path in dict.fromkeys([conf, *found]) if path and os.path.isfile(path)]
 
 
 def program_path(conf: str | None, name: str) -> str | None:
-    """A file for a program of ours that the configuration includes; None if there can be none."""
+    """
+    Returns a file for a program of ours that the configuration includes; None if there can be none.
+    """
     for pattern in patterns(conf):
         folder, file = os.path.split(pattern)
         head, star, tail = file.partition("*")
@@ -100,7 +105,7 @@ def program_path(conf: str | None, name: str) -> str | None:
 
 
 def socket_of(conf: str | None) -> str:
-    """Empty where supervisorctl does not use a Unix socket."""
+    """Returns the path of supervisorctl's Unix socket, or an empty text if it uses none."""
     url = setting(conf, "supervisorctl", "serverurl")
     return url[len("unix://") :] if url.startswith("unix://") else ""
 
@@ -125,14 +130,17 @@ def has_section(conf: str, name: str) -> bool:
 
 
 def control_program(argv: list[str]) -> str | None:
-    """supervisorctl, which may be in the same venv as supervisord and not on our PATH."""
+    """Returns supervisorctl, which may be in the same venv as supervisord and not on our PATH."""
     beside = [word[:-1] + "ctl" for word in argv[:3] if word.endswith("/supervisord")]
     found: str | None = which("supervisorctl")
     return found or next((path for path in beside if os.access(path, os.X_OK)), None)
 
 
 def can_log_in(conf: str) -> bool:
-    """supervisorctl takes its login from the file, and does not get the container's variables."""
+    """
+    Tells whether supervisorctl can log in. supervisorctl takes its login from the file, and does
+    not get the container's variables.
+    """
     found = sections(conf)
     client = found.get("supervisorctl", {})
     server = found.get("unix_http_server" if socket_of(conf) else "inet_http_server", {})

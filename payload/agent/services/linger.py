@@ -1,6 +1,7 @@
 """
-When a user's last login ends, logind deletes that user's shared memory (RemoveIPC), which the data
-loaders of running jobs need. A lingering user never counts as logged out.
+Enables lingering for the daemon's user. When a user's last login ends, logind deletes that user's
+shared memory (RemoveIPC), which the data loaders of running jobs need. A lingering user never
+counts as logged out.
 """
 
 from __future__ import annotations
@@ -50,7 +51,7 @@ def converge(user: str) -> tuple[str, str] | None:
 
 
 def undo() -> tuple[str, str] | None:
-    """Only for users whose lingering we enabled."""
+    """Disables lingering, but only for the users for whom we enabled it."""
     users = [user for user in state.load().get("lingering", []) if is_enabled(user)]
     for user in users:
         # It fails without logind, and for a user who was deleted.

@@ -1,6 +1,7 @@
 """
-Whom the kernel kills first for lack of memory. The daemon and its jobs get a higher score, which
-needs no privilege. The services by which a host is reached get a lower one where that is allowed.
+Sets whom the kernel kills first for lack of memory. The daemon and its jobs get a higher score,
+which needs no privilege. The services by which a host is reached get a lower one where that is
+allowed.
 """
 
 from __future__ import annotations
@@ -26,14 +27,17 @@ def score_of(pid: int | None) -> int | None:
 
 
 def may_lower() -> bool:
-    """The capability counts only outside user namespaces. Rented containers seldom have it."""
+    """
+    Tells whether this process may lower a score. The capability counts only outside user
+    namespaces. Rented containers seldom have it.
+    """
     rights = files.text_of("/proc/self/status").partition("\nCapEff:")[2].split()[:1] or ["0"]
     is_outermost = files.text_of("/proc/self/uid_map").split() == ["0", "0", "4294967295"]
     return bool(int(rights[0], 16) >> CAP_SYS_RESOURCE & 1) and is_outermost
 
 
 def set_score(pid: int, score: int) -> bool:
-    """False if the kernel refuses it."""
+    """Sets the OOM score of a process. Returns False if the kernel refuses it."""
     try:
         with open(f"/proc/{pid}/oom_score_adj", "w") as stream:
             stream.write(str(score))
@@ -43,7 +47,10 @@ def set_score(pid: int, score: int) -> bool:
 
 
 def raise_family(pid: int) -> bool:
-    """The daemon first, so that jobs that it starts meanwhile inherit the score."""
+    """
+    Raises the scores of a daemon and its jobs. The daemon comes first, so that jobs which it starts
+    meanwhile inherit the score.
+    """
     is_done = set_score(pid, JOBS)
     for other, _ in inspection.processes():
         if pid in inspection.lineage(other) and (score_of(other) or 0) < JOBS:

@@ -1,6 +1,6 @@
 """
-Our programs as the image's supervisord gets them. It refuses to start, with all its owner's
-programs, if one names a user or a log folder that does not exist. So ours name neither.
+Adapts our programs to the image's supervisord. It refuses to start, with all its owner's programs,
+if one names a user or a log folder that does not exist. So ours name neither.
 """
 
 from __future__ import annotations
@@ -12,11 +12,11 @@ from agent.paths import LOG_DIR
 from agent.system import files
 
 LOG = f"\nstdout_logfile={LOG_DIR}/"
-# Directly in /var/log, and linked from our own folder.
+# This log is directly in /var/log, and linked from our own folder.
 SAFE_LOG = f"\nstdout_logfile={LOG_DIR}-"
 SETPRIV = "/usr/bin/setpriv"
 USER = "\nuser="
-# Keeps the place of the line, so that the text can be translated back.
+# This keeps the place of the line, so that the text can be translated back.
 NO_USER = "\n; user="
 COMMAND = "\ncommand="
 
@@ -26,7 +26,9 @@ def value_of(text: str, key: str) -> str:
 
 
 def has_setpriv() -> bool:
-    """BusyBox's is a link, and cannot change the user."""
+    """
+    Tells whether a usable setpriv is installed. BusyBox's is a link, and cannot change the user.
+    """
     return os.path.isfile(SETPRIV) and not os.path.islink(SETPRIV)
 
 
@@ -43,7 +45,7 @@ def safe(text: str) -> str:
 
 
 def plain(text: str) -> str:
-    """The reverse of `safe`: the text as the controller has rendered it."""
+    """Reverses `safe`, and returns the text as the controller has rendered it."""
     user, command = value_of(text, NO_USER), value_of(text, COMMAND)
     if command.startswith(f"{SETPRIV} --reuid={user} --regid="):
         text = text.replace(command, command.partition(" --init-groups ")[2])
@@ -60,7 +62,10 @@ def is_linked(link: str) -> bool:
 
 
 def link_log(link: str) -> None:
-    """A log of an earlier version is moved, so that a running program goes on writing to it."""
+    """
+    Links a log from our folder to its place in /var/log. A log of an earlier version is moved, so
+    that a running program goes on writing to it.
+    """
     if is_linked(link):
         return
     os.makedirs(LOG_DIR, exist_ok=True)

@@ -1,4 +1,4 @@
-"""The daemon or another service of ours as a job of launchd's system domain."""
+"""Runs the daemon or another service of ours as a job of launchd's system domain."""
 
 from __future__ import annotations
 

@@ -1,5 +1,5 @@
 """
-What the runner of a team's service (payload/services/runner.py) has recorded, and what that means.
+Reads and interprets what the runner of a team's service (payload/services/runner.py) has recorded.
 The supervisor sees only the runner, which also runs while the program waits or is about to crash.
 """
 
@@ -13,7 +13,8 @@ TYPE_CHECKING = False
 if TYPE_CHECKING:
     from typing import Any
 
-# Before the team's name, so that it never collides with a support service, also a future one.
+# This comes before the team's name, so that it never collides with a support service, also a future
+# one.
 PREFIX = "team-"
 # So many exits in so many seconds are a crash loop.
 LOOP_EXITS, LOOP_SECONDS = 3, 600
@@ -24,7 +25,10 @@ def path_of(name: str) -> str:
 
 
 def load(name: str) -> dict[str, Any]:
-    """`state` (running, ended, standby or waiting), `since`, `why`, `exits`, `ending`, `output`."""
+    """
+    Reads a service's record, which has `state` (running, ended, standby or waiting), `since`,
+    `why`, `exits`, `ending` and `output`.
+    """
     try:
         with open(path_of(name), "rb") as stream:
             record = json.loads(stream.read(65536))
@@ -38,7 +42,10 @@ def recent_exits(record: dict[str, Any], now: float) -> list[float]:
 
 
 def condition(supervised: str, record: dict[str, Any], start_seconds: int, now: float) -> str:
-    """running, standby, crashed, stopped or absent. `supervised`: the supervisor's word."""
+    """
+    Returns running, standby, crashed, stopped or absent. `supervised` is the state that the
+    supervisor reports.
+    """
     if supervised in ("absent", "stopped"):
         return supervised
     state = record.get("state")

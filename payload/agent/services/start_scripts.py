@@ -1,4 +1,6 @@
-"""Marked blocks of ours in a container's start script, which belongs to the container's owner."""
+"""
+Manages marked blocks of ours in a container's start script, which belongs to the container's owner.
+"""
 
 from __future__ import annotations
 
@@ -14,7 +16,10 @@ OPENING, CLOSING = "# >>> ringrift-p2p", "# <<< ringrift-p2p"
 
 
 def is_shell(text: str) -> bool:
-    """Our blocks would break a binary, or a script in another language."""
+    """
+    Tells whether a text is a shell script. Our blocks would break a binary, or a script in another
+    language.
+    """
     if "\0" in text[:1024]:
         return False
     words = text.partition("\n")[0][2:].split()
@@ -37,7 +42,10 @@ def without_block(text: str, block: str) -> str:
 
 
 def with_block(text: str, block: str) -> str:
-    """Right after the first line: start scripts often exit, or end in a program that stays."""
+    """
+    Inserts the block right after the first line: start scripts often exit, or end in a program that
+    stays.
+    """
     text = without_block(text, block)
     if not text.startswith("#!"):
         return block + text
@@ -46,7 +54,7 @@ def with_block(text: str, block: str) -> str:
 
 
 def reaches(text: str, block: str) -> bool:
-    """Whether the script has the block, and no command of its owner before it."""
+    """Tells whether the script has the block, and no command of its owner before it."""
     head, found, _ = (text + "\n").partition(block)
     is_ours = False
     for line in head.split("\n") if found else []:
@@ -61,7 +69,7 @@ def has_block(path: str, block: str) -> bool:
 
 
 def add(path: str, block: str) -> None:
-    """Makes the script if there is none."""
+    """Adds the block to a script, which it creates if there is none."""
     if not os.path.lexists(path):
         files.put(path, with_block(NEW_SCRIPT, block), "0755")
         return
@@ -71,7 +79,10 @@ def add(path: str, block: str) -> None:
 
 
 def remove(path: str, block: str) -> bool:
-    """A script that we made is removed too, unless somebody has added to it."""
+    """
+    Removes the block from a script. A script that we made is removed too, unless somebody has added
+    to it.
+    """
     is_changed = foreign_files.edit(path, lambda text: without_block(text, block))
     memory, text = state.load(), foreign_files.read(path)
     if path in memory["originals"] and OPENING not in text:

@@ -20,7 +20,7 @@ TYPE_CHECKING = False
 if TYPE_CHECKING:
     from typing import Any, Collection
 
-# For the supervisor and the runner, on top of a service's own `startSeconds`.
+# The supervisor and the runner get this long, on top of a service's own `startSeconds`.
 SLACK_SECONDS = 30
 
 
@@ -36,13 +36,13 @@ def halt(service: Any) -> tuple[str, str] | None:
 
 
 def halt_all(run: Run) -> None:
-    """Before the checkout or the venv changes under them."""
+    """Stops the team's services before the checkout or the venv changes under them."""
     for spec in specs_of(release.current()):
         run.step(label(spec["name"]) + " stop", halt, support.service_for(spec))
 
 
 def remove_others(run: Run, digest: str) -> bool:
-    """Removes those that this release does not have."""
+    """Removes the services that this release does not have."""
     gone = set(installed()) - {spec["name"] for spec in specs_of(digest)}
     return all(run.step(label(name) + " removal", support.remove, name) for name in sorted(gone))
 
@@ -61,7 +61,7 @@ def install(spec: dict[str, Any]) -> Any:
 def restart(spec: dict[str, Any]) -> tuple[str, str]:
     service = support.service_for(spec)
     handover.reclaim(service)
-    # Stopped first, so that the new record has no exit of the old program.
+    # It is stopped first, so that the new record has no exit of the old program.
     halt(service)
     files.remove_tree(service_record.path_of(spec["name"]))
     service.restart()
@@ -88,7 +88,9 @@ def start(run: Run, spec: dict[str, Any], is_forced: bool = False) -> bool:
 
 
 def wait(spec: dict[str, Any], since: float) -> None:
-    """Until the program has run for its `startSeconds`. Raises Failed if it exits after `since`."""
+    """
+    Waits until the program has run for its `startSeconds`. Raises Failed if it exits after `since`.
+    """
     deadline = time.monotonic() + spec["readySeconds"] + SLACK_SECONDS
     while True:
         record = service_record.load(spec["name"])
@@ -103,18 +105,18 @@ def wait(spec: dict[str, Any], since: float) -> None:
 
 
 def wait_for_all(run: Run, digest: str, names: Collection[str], since: float) -> set[str]:
-    """Returns those of `names` that have failed."""
+    """Waits for the named services to start, and returns those that have failed."""
     specs = [spec for spec in specs_of(digest) if spec["name"] in names]
     return {spec["name"] for spec in specs if not run.step(label(spec["name"]), wait, spec, since)}
 
 
 def start_all(run: Run, digest: str) -> set[str]:
-    """Returns the names of those that were started or left running."""
+    """Starts a release's services, and returns those that were started or left running."""
     return {spec["name"] for spec in specs_of(digest) if start(run, spec)}
 
 
 def bring_back(run: Run, digest: str, daemon: Any) -> None:
-    """After a switch was undone. It does not wait."""
+    """Starts a release's services again after a switch was undone. It does not wait."""
     remove_others(run, digest)
     # This may run in the start script of our supervisord, which then starts them.
     if daemon.manager == "own" and not daemon.running():
@@ -125,7 +127,7 @@ def bring_back(run: Run, digest: str, daemon: Any) -> None:
 
 
 def restart_one(run: Run, name: str) -> None:
-    """For `fleet restart --service`."""
+    """Restarts one service and waits for it, for `fleet restart --service`."""
     specs = {spec["name"]: spec for spec in specs_of(release.current())}
     if PREFIX + name not in specs:
         raise Failed(f"the release here has no service {name}")

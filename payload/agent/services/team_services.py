@@ -1,4 +1,6 @@
-"""The team's services (`p2p:services`) on this host: which ones are wanted, and how they are."""
+"""
+Reports the team's services (`p2p:services`) on this host: which ones are wanted, and how they are.
+"""
 
 from __future__ import annotations
 
@@ -28,7 +30,7 @@ def installed() -> list[str]:
 
 
 def last_error(record: dict[str, Any]) -> str | None:
-    """How the program last ended, with its last error or else its last line."""
+    """Returns how the program last ended, with its last error or else its last line."""
     if "ending" not in record:
         return None
     lines = record["output"].strip().splitlines()
@@ -37,7 +39,7 @@ def last_error(record: dict[str, Any]) -> str | None:
 
 
 def judge(spec: dict[str, Any], fact: dict[str, Any] | None) -> dict[str, Any]:
-    """`fact`: the supervisor's."""
+    """Returns a service's condition, from its record and from the supervisor's `fact`."""
     record, now = service_record.load(spec["name"]), time.time()
     state, detail = (fact["state"], fact["detail"]) if fact else ("absent", "not installed")
     condition = service_record.condition(state, record, spec["readySeconds"], now)
@@ -59,7 +61,7 @@ def condition_of(spec: dict[str, Any]) -> str:
 
 
 def conditions() -> dict[str, dict[str, Any]]:
-    """Of the services that the current release wants, by the team's names."""
+    """Returns the condition of each service of the current release, by the team's name for it."""
     return {
         spec["name"][len(PREFIX) :]: judge(spec, support.service_for(spec).fact())
         for spec in specs_of(release.current())
@@ -67,7 +69,7 @@ def conditions() -> dict[str, dict[str, Any]]:
 
 
 def facts(manager: str, start_script: str | None) -> dict[str, dict[str, Any]]:
-    """Like `conditions`, with what is installed; also of those that are no longer wanted."""
+    """Returns what `conditions` does, with what is installed, also for unwanted services."""
     wanted = {spec["name"]: spec for spec in specs_of(release.current())}
     found = support.facts(manager, start_script, [], installed())
     unwanted = {"readySeconds": 0, "program": {}}

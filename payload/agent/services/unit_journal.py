@@ -31,7 +31,7 @@ class Invocation:
 
     def __init__(self) -> None:
         self.output: list[dict[str, str]] = []
-        # systemd's own entries by message ID, in the order in which they first came.
+        # These are systemd's own entries by message ID, in the order in which they first came.
         self.events: dict[str, dict[str, str]] = {}
 
     def was_stopped(self) -> bool:

@@ -1,1 +1,1 @@
-"""The checkout of the daemon's repository."""
+"""Manages the checkout of the daemon's repository."""

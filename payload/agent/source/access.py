@@ -1,4 +1,6 @@
-"""Whether the checkout's owner can write what a move writes: owners, modes, mounts and room."""
+"""
+Tells whether the checkout's owner can write what a move writes: owners, modes, mounts and room.
+"""
 
 from __future__ import annotations
 
@@ -11,7 +13,7 @@ from agent.paths import NEXT_SOURCE
 from agent.source import differences, git
 from agent.system import files
 
-# What git writes besides the files: the index twice, logs and refs.
+# This is room for what git writes besides the files: the index twice, logs and refs.
 SPARE_BYTES = 16 << 20
 SHARED_PARTS = ("objects", "objects/pack", "refs", git.REFS.rstrip("/"))
 
@@ -21,7 +23,7 @@ def listed(names: list[str]) -> str:
 
 
 def folder_of(place: str) -> str:
-    """The nearest one above it that exists."""
+    """Returns the nearest existing folder above a path."""
     folder = os.path.dirname(place)
     return folder if os.path.isdir(folder) else folder_of(folder)
 
@@ -33,7 +35,7 @@ def is_writable(place: str) -> bool:
 
 
 def is_guarded(place: str) -> bool:
-    """In a sticky folder, only the owners may replace a file."""
+    """Tells whether a sticky folder keeps this user from replacing a file. Only owners may."""
     folder = os.stat(folder_of(place))
     if not folder.st_mode & stat.S_ISVTX or not os.path.lexists(place):
         return False
@@ -41,7 +43,10 @@ def is_guarded(place: str) -> bool:
 
 
 def of_git(repository: git.Repository) -> list[str]:
-    """git replaces most of its files, and appends to some."""
+    """
+    Returns why the owner cannot use git's own files. git replaces most of its files, and appends to
+    some.
+    """
     own, shared = repository.git_folders()[0], repository.git_folders()[-1]
     written = [own, *(f"{own}/{name}" for name in ("FETCH_HEAD", "logs/HEAD"))]
     written += [f"{shared}/{name}" for name in SHARED_PARTS]
@@ -73,7 +78,7 @@ def of_folders(repository: git.Repository, folders: list[str]) -> list[str]:
 
 
 def explain(repository: git.Repository, refused: list[str]) -> list[str]:
-    """One sentence with its remedy for each cause."""
+    """Returns one sentence with its remedy for each cause."""
     user, causes = repository.owner, {}
     for place in sorted(set(map(os.path.realpath, refused))):
         owner = files.owner_name(os.lstat(place).st_uid)
@@ -96,7 +101,7 @@ def explain(repository: git.Repository, refused: list[str]) -> list[str]:
 
 
 def sizes_of(repository: git.Repository, found: list[differences.Change]) -> list[int]:
-    """Those of the files that `prepare` has written aside, with their filters; else the blobs'."""
+    """Returns the sizes of the filtered files that `prepare` has exported, or else of the blobs."""
     try:
         return [os.lstat(f"{NEXT_SOURCE}{repository.path}/{one.path}").st_size for one in found]
     except OSError:
@@ -106,7 +111,10 @@ def sizes_of(repository: git.Repository, found: list[differences.Change]) -> lis
 
 
 def of_room(repository: git.Repository, found: list[differences.Change]) -> list[str]:
-    """The old files stay until the release is healthy, so they make no room."""
+    """
+    Returns an obstacle for each disk that is too full for the move. The old files stay until the
+    release is healthy, so they make no room.
+    """
     written = [one for one in found if one.is_written]
     own = repository.git_folders()[0]
     needs = {os.stat(own).st_dev: (repository.path, SPARE_BYTES, 16)}

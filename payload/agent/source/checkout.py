@@ -21,7 +21,10 @@ MAX_FLUSHED_FILES = 200
 
 
 def move(repository: git.Repository, old: str | None, new: str) -> list[str]:
-    """Returns the new names of files that were in the way, which only a check rules out."""
+    """
+    Moves the checkout from `old` to `new`. Returns the new names of files that were in the way,
+    which only a check rules out.
+    """
     forget(repository)
     everything = differences.changes(repository, old, new)
     found = differences.of_files(repository, everything)
@@ -48,7 +51,7 @@ def move_back(repository: git.Repository, old: str, new: str) -> list[str]:
     # The daemon does not need the index.
     with contextlib.suppress(Failed, OSError):
         git.checked(*update_index(repository, everything))
-        # Only saves later commands the hashing of these files.
+        # This only saves later commands the hashing of these files.
         repository.write((INDEX_LOCK,), "update-index", "-q", "--refresh")
     finish(repository, everything, new)
     return saved
@@ -77,7 +80,10 @@ def kept_as(repository: git.Repository, path: str, mode: str, blob: str) -> str:
 
 
 def keep(repository: git.Repository, one: Change) -> None:
-    """As a hard link, which takes no room. Where there can be none, git writes the file again."""
+    """
+    Keeps a file for the way back as a hard link, which takes no room. Where there can be none, git
+    writes the file again.
+    """
     kept = kept_as(repository, one.path, one.old_mode, one.old_blob)
     with contextlib.suppress(OSError):
         make_workplace(repository)
@@ -99,7 +105,7 @@ def put_back(repository: git.Repository, one: Change) -> bool:
 
 
 def clear_place(place: str) -> None:
-    """For a file: makes the folders above it, and removes empty ones that have its name."""
+    """Creates the folders above a file's path, and removes empty ones that have its name."""
     os.makedirs(os.path.dirname(place), exist_ok=True)
     if differences.is_folder(place):
         for folder, _, _ in os.walk(place, topdown=False):
@@ -117,7 +123,10 @@ def is_in_place(top: str, one: Change, blob: str | None) -> bool:
 def make_way(
     repository: git.Repository, found: list[Change], keeps: bool
 ) -> tuple[list[str], list[Change]]:
-    """Returns the new names of what was in the way, and the files that have to be written."""
+    """
+    Sets aside what is in the way, and removes deleted files. Returns the new names of what was in
+    the way, and the files that have to be written.
+    """
     top, blobs = repository.path, differences.blobs_on_disk(repository, found)
     saved = []
     for path in differences.in_the_way(top, found, blobs, True):
@@ -138,7 +147,10 @@ def make_way(
 
 
 def writer_of(repository: git.Repository, path: str) -> contextlib.AbstractContextManager[None]:
-    """A link may lead anywhere, also to a volume on which root has no rights."""
+    """
+    Returns a context that writes as the owner if the path is below a link. A link may lead
+    anywhere, also to a volume on which root has no rights.
+    """
     is_linked = differences.is_below_link(repository.path, path)
     return repository.as_owner() if is_linked else contextlib.nullcontext()
 
@@ -163,7 +175,10 @@ def export(
 
 
 def write(repository: git.Repository, found: list[Change], index: str | None = None) -> None:
-    """git would replace a link with a folder, so files below one are copied there."""
+    """
+    Writes files from the index to the work tree. git would replace a link with a folder, so files
+    below one are copied there.
+    """
     linked = [one for one in found if differences.is_below_link(repository.path, one.path)]
     plain = [one for one in found if not differences.is_below_link(repository.path, one.path)]
     if plain and not index:
@@ -214,21 +229,27 @@ def set_aside(path: str) -> str:
 
 
 def remove_empty_folders(repository: git.Repository, path: str) -> None:
-    """As git does. Only those that the owner could make again on the way back."""
+    """
+    Removes the empty folders above a path, as git does, but only those that the owner could create
+    again on the way back.
+    """
     with repository.as_owner(), contextlib.suppress(OSError):
         for above in reversed(differences.folders_above(path)):
             os.rmdir(f"{repository.path}/{above}")
 
 
 def flush(repository: git.Repository, found: list[Change]) -> None:
-    """git does not, and a power cut after the journal is closed must not leave empty files."""
+    """
+    Flushes the changed files to the disk. git does not, and a power cut after the journal is closed
+    must not leave empty files.
+    """
     if len(found) > MAX_FLUSHED_FILES:
         shell.run(["sync", "-f", repository.path], quiet=True)
         found = [one for one in found if differences.is_below_link(repository.path, one.path)]
     paths = [f"{repository.path}/{one.path}" for one in found if one.new_mode != LINK]
     paths += [f"{repository.git_folders()[0]}/{name}" for name in ("index", "HEAD")]
     for path in [*paths, *{os.path.dirname(path) for path in paths}]:
-        # Some are gone, and some network volumes cannot.
+        # Some paths are gone, and some network volumes cannot flush.
         with contextlib.suppress(OSError):
             handle = os.open(path, os.O_RDONLY)
             try:

@@ -1,4 +1,4 @@
-"""What differs between two commits, and what a checkout has at those paths. Only reads."""
+"""Finds what differs between two commits, and what a checkout has at those paths. It only reads."""
 
 from __future__ import annotations
 
@@ -13,7 +13,7 @@ ABSENT, PROGRAM, LINK, SUBMODULE = "000000", "100755", "120000", "160000"
 
 
 class Change:
-    """A path that differs, in git's raw format."""
+    """Describes a path that differs, in git's raw format."""
 
     def __init__(self, header: str, path: str) -> None:
         self.old_mode, self.new_mode, self.old_blob, self.new_blob, self.status = header[1:].split()
@@ -27,7 +27,7 @@ def parse(output: str) -> list[Change]:
 
 
 def hasher(kind: str, size: int, like: str) -> hashlib._Hash:
-    """For the ID of an object. `like`: another ID of the repository."""
+    """Starts the hash for an object's ID. `like` is another ID, which shows the algorithm."""
     return hashlib.new("sha1" if len(like) == 40 else "sha256", f"{kind} {size}\0".encode())
 
 
@@ -46,13 +46,16 @@ def changes(repository: git.Repository, old: str | None, new: str) -> list[Chang
 
 
 def managed(repository: git.Repository) -> set[str]:
-    """Files that we write into the checkout, such as the inventory. A commit may have them too."""
+    """
+    Returns the files that we write into the checkout, such as the inventory. A commit may have them
+    too.
+    """
     top = repository.path + "/"
     return {path[len(top) :] for path in contents.ours() if path.startswith(top)}
 
 
 def of_files(repository: git.Repository, found: list[Change]) -> list[Change]:
-    """The changes that reach the work tree."""
+    """Returns the changes that reach the work tree."""
     ours = managed(repository)
     return [
         one
@@ -75,7 +78,10 @@ def is_below_link(top: str, path: str) -> bool:
 
 
 def file_above(top: str, path: str, changed: set[str]) -> str | None:
-    """What stands where this path needs a folder. The team's own link to a folder is as good."""
+    """
+    Returns the file that is where this path needs a folder. The team's own link to a folder counts
+    as a folder.
+    """
     for above in folders_above(path):
         place = f"{top}/{above}"
         if not (is_folder(place) if above in changed else os.path.isdir(place)):
@@ -91,7 +97,7 @@ def files_below(top: str, path: str) -> set[str]:
 
 
 def unfiltered_blob(place: str, like: str) -> str:
-    """Empty where it cannot be read."""
+    """Returns a file's blob ID without git's filters, or an empty text if it cannot be read."""
     if os.path.islink(place):
         text = os.fsencode(os.readlink(place))
         digest = hasher("blob", len(text), like)
@@ -107,7 +113,7 @@ def unfiltered_blob(place: str, like: str) -> str:
 
 
 def blobs_on_disk(repository: git.Repository, found: list[Change]) -> dict[str, str]:
-    """For those of the paths that are files or links now."""
+    """Returns the blob ID of each changed path that is a file or a link now."""
     top, changed = repository.path, {one.path for one in found}
     blobs, rest = {}, []
     for one in found:
@@ -129,8 +135,8 @@ def blobs_on_disk(repository: git.Repository, found: list[Change]) -> dict[str, 
 
 def in_the_way(top: str, found: list[Change], blobs: dict[str, str], is_resumed: bool) -> list[str]:
     """
-    What a move would destroy. Files of the new commit may be there already if it `is_resumed`, and
-    on a volume, which other hosts may share.
+    Returns what a move would destroy. Files of the new commit may be there already if it
+    `is_resumed`, and on a volume, which other hosts may share.
     """
     changed, result = {one.path for one in found}, set()
     for one in found:
@@ -150,7 +156,9 @@ def in_the_way(top: str, found: list[Change], blobs: dict[str, str], is_resumed:
 
 
 def staged_in_the_way(repository: git.Repository, old: str | None, new: str) -> list[str]:
-    """Contents in the index that a move would drop. The files may not have them any more."""
+    """
+    Returns the paths whose staged contents a move would drop. The files may not have them any more.
+    """
     ours = managed(repository)
     wanted = {one.path: one.new_blob for one in changes(repository, old, new)}
     folders = {above for path in wanted for above in folders_above(path)}
@@ -171,7 +179,7 @@ def staged_in_the_way(repository: git.Repository, old: str | None, new: str) -> 
 
 
 def submodules(repository: git.Repository, old: str | None, new: str) -> list[str]:
-    """Those of the new commit."""
+    """Returns the paths of the new commit's submodules."""
     is_added = any(one.new_mode == SUBMODULE for one in changes(repository, old, new))
     if not is_added and not os.path.exists(repository.path + "/.gitmodules"):
         return []

@@ -21,13 +21,13 @@ WRITTEN = ("data", "logs", "models")
 READ = ("app", "config", "scripts", "venv")
 IGNORE = ".gitignore"
 IGNORE_TEXT = f"# {MARK}: links for parts of the daemon that name this folder twice.\n*\n"
-# Files that belong to a SQLite database by their names.
+# Files with these endings belong to a SQLite database.
 COMPANIONS = ("", "-wal", "-shm", "-journal")
 MAX_COUNTED = 100_000
 
 
 def folder_of(service: str) -> str | None:
-    """None where it is not ours to manage: the team's own link, or a checkout."""
+    """Returns the doubled folder, or None if it is the team's own link or a checkout."""
     folder = service + "/ai-service"
     if not os.path.isdir(service) or os.path.islink(folder) or os.path.isfile(folder):
         return None
@@ -45,7 +45,9 @@ def is_link(folder: str, name: str) -> bool:
 
 
 def stranded(folder: str) -> list[str]:
-    """What lies in the folder itself. The team's own links to the true folder do not count."""
+    """
+    Returns what lies in the folder itself. The team's own links to the true folder do not count.
+    """
     names = [name for name in entries(folder) if not is_link(folder, name)]
     real = os.path.realpath
     return [name for name in names if real(f"{folder}/{name}") != real(f"{folder}/../{name}")]
@@ -70,7 +72,7 @@ def count(paths: list[str]) -> int:
 
 
 def fact(service: str | None) -> dict[str, object] | None:
-    """None where there is nothing to do; `files` counts what has to be moved."""
+    """Returns how many `files` have to be moved, or None if there is nothing to do."""
     folder = folder_of(service) if service else None
     if not service or folder is None:
         return None
@@ -152,7 +154,7 @@ def move_file(path: str, place: str) -> None:
 
 
 def free_name(place: str) -> str:
-    """The name itself, else one with the same extension, by which the sync finds files."""
+    """Returns the name if it is free, else another with the extension that the sync looks for."""
     stem, extension = os.path.splitext(place)
     number = 0
     while any(os.path.lexists(place + suffix) for suffix in COMPANIONS):
@@ -162,7 +164,7 @@ def free_name(place: str) -> str:
 
 
 def rename(path: str, place: str) -> bool:
-    """False if they are on different file systems."""
+    """Renames a file or folder. Returns False if the paths are on different file systems."""
     try:
         os.rename(path, place)
     except OSError as error:
@@ -173,7 +175,7 @@ def rename(path: str, place: str) -> bool:
 
 
 def is_open(path: str) -> bool:
-    """Whether a process has the file open, or the database that it belongs to."""
+    """Tells whether a process has the file open, or the database that it belongs to."""
     real = os.path.realpath(path)
     names = {real[: len(real) - len(suffix)] for suffix in COMPANIONS if real.endswith(suffix)}
     if IS_MAC:
@@ -183,7 +185,7 @@ def is_open(path: str) -> bool:
             if os.readlink(link) in names:
                 return True
         except OSError:
-            # Closed meanwhile.
+            # The file was closed meanwhile.
             continue
     return False
 

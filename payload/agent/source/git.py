@@ -20,7 +20,7 @@ if TYPE_CHECKING:
     from typing import Iterator
 
 REFS = "refs/p2p-fleet/"
-# In the names of files and branches that keep the team's work.
+# This is in the names of files and branches that keep the team's work.
 SAVED = "p2p-saved-"
 SECONDS = 300
 REF_LOCKS = ("packed-refs.lock", REFS + "*.lock", "refs/remotes/p2p-fleet/**/*.lock")
@@ -32,7 +32,7 @@ class Repository:
         self.folders: list[str] = []
 
     def run(self, *words: str, stdin: bytes = b"", index: str | None = None) -> tuple[int, str]:
-        """(exit code, stdout); stderr in place of stdout if it failed."""
+        """Runs git, and returns its exit code with stdout, or with stderr if it failed."""
         entry = git_command.account(self.owner)
         env = dict(git_command.environment(entry), GIT_LITERAL_PATHSPECS="1")
         env.update(logins.for_git())
@@ -76,7 +76,7 @@ class Repository:
 
     @contextlib.contextmanager
     def as_owner(self) -> Iterator[None]:
-        """Meanwhile this process has the rights that git has."""
+        """Gives this process the rights of the checkout's owner for the length of the block."""
         entry = git_command.account(self.owner)
         if not entry:
             yield
@@ -92,7 +92,9 @@ class Repository:
             os.initgroups("root", group)
 
     def init(self) -> None:
-        """Without the host's template, which may bring hooks and settings."""
+        """
+        Creates the repository without the host's template, which may bring hooks and settings.
+        """
         code, output = self.run("init", "-q", "--template=")
         if not code or "chmod" not in output:
             checked(code, output)
@@ -105,7 +107,7 @@ class Repository:
             files.write(f"{self.path}/.git/{name}", text, owner=self.owner)
 
     def git_folders(self) -> list[str]:
-        """Its own first; a linked work tree shares a second one."""
+        """Returns git's folders: the checkout's own, then the shared one of a linked work tree."""
         own = self.path + "/.git"
         if os.path.isdir(own) and not os.path.exists(own + "/commondir"):
             return [own]
@@ -130,14 +132,14 @@ class Repository:
         return os.path.exists(self.git_folders()[-1] + "/shallow")
 
     def keeps(self, commit: str) -> bool:
-        """Without a process, so it misses a ref that git has packed."""
+        """Tells whether a ref of ours keeps a commit. It runs no git, so it misses packed refs."""
         return os.path.exists(f"{self.git_folders()[-1]}/{REFS}{commit}")
 
     def refs(self, *prefixes: str) -> list[str]:
         return self.must("for-each-ref", "--format=%(refname)", *prefixes).split()
 
     def remember(self) -> None:
-        """Before it gets refs of ours, so that they are removed when the host leaves."""
+        """Records the checkout before it gets our refs, so that they go when the host leaves."""
         known = state.load().get("checkouts", {})
         if known.get(self.path) != self.owner:
             state.update(checkouts={**known, self.path: self.owner})
@@ -165,8 +167,9 @@ def saved_name() -> str:
 
 def reason(output: str) -> str:
     """
-    git's first error has the cause, or the lines before it, which are from ssh, a filter or the
-    server. Its last error says what failed, and the rest is advice.
+    Extracts from git's output why it failed. git's first error has the cause, or the lines before
+    it, which are from ssh, a filter or the server. Its last error says what failed, and the rest is
+    advice.
     """
     lines = [line.strip() for line in output.splitlines()]
     lines = [one for one in lines if one and not one.lower().startswith(("warning:", "hint:"))]
@@ -184,7 +187,7 @@ def checked(code: int, output: str) -> str:
 
 
 def at(path: str, owner: str) -> Repository:
-    """The checkout at this path, or the one that has this folder among its files."""
+    """Returns the checkout at this path, or the one that has this folder among its files."""
     here = Repository(path, owner)
     if not os.path.lexists(path + "/.git"):
         code, output = here.run("rev-parse", "--show-toplevel")
@@ -217,7 +220,10 @@ def is_working_in(path: str) -> bool:
 
 
 def remove_our_locks() -> None:
-    """A lock is ours if our killed command takes it, it dates from then, and no git runs there."""
+    """
+    Removes the locks that a killed git of ours has left. A lock is ours if our killed command takes
+    it, it dates from then, and no git runs there.
+    """
     record = state.load().get("runningGit")
     if not record:
         return

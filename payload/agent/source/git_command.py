@@ -1,4 +1,6 @@
-"""git's command line and environment, so that git from 2.25 on behaves alike on every host."""
+"""
+Builds git's command line and environment, so that git from 2.25 on behaves alike on every host.
+"""
 
 from __future__ import annotations
 
@@ -30,13 +32,13 @@ SETTINGS = (
     # Some volumes show every file as executable, or none.
     "core.fileMode=false",
     "core.quotePath=false",
-    # For submodules. See `command` for the checkout itself.
+    # This is for submodules. See `command` for the checkout itself.
     "safe.directory=*",
 )
 
 
 def top_of(path: str) -> str | None:
-    """The nearest folder at or above this one that has a `.git`."""
+    """Returns the nearest folder at or above this one that has a `.git`."""
     folder = os.path.realpath(path)
     while not os.path.lexists(folder + "/.git"):
         if folder == "/":
@@ -47,8 +49,9 @@ def top_of(path: str) -> str | None:
 
 def command(path: str, *words: str) -> list[str]:
     """
-    Names the repository, which `core.worktree` could move otherwise. git then does not check its
-    owner either: before 2.38 it ignores `safe.directory` on the command line.
+    Returns git's command line. It names the repository, which `core.worktree` could move otherwise.
+    git then does not check its owner either: before 2.38 it ignores `safe.directory` on the command
+    line.
     """
     top = None if words[0] == "init" else top_of(path)
     places = [f"--git-dir={top}/.git", f"--work-tree={top}"] if top else []
@@ -57,7 +60,7 @@ def command(path: str, *words: str) -> list[str]:
 
 
 def account(user: str) -> struct_passwd | None:
-    """None where the agent need not change its user."""
+    """Returns the account as which git runs, or None if the agent need not change its user."""
     return shell.account(user) if user != "root" and os.geteuid() == 0 else None
 
 
@@ -71,14 +74,17 @@ def environment(entry: struct_passwd | None) -> dict[str, str]:
 
 
 def look(path: str, user: str, *words: str) -> list[str] | None:
-    """The lines that git prints, or None if it fails."""
+    """Returns the lines that git prints, or None if it fails."""
     entry = account(user)
     code, output = shell.look(command(path, *words), 15, environment(entry), entry)
     return None if code else os.fsdecode(output).split("\n")
 
 
 def is_change(folder: str, line: str) -> bool:
-    """For a line of `git status` there. git takes files below a link to a volume for deleted."""
+    """
+    Tells whether a line of `git status` in this folder shows a real change. git takes files below a
+    link to a volume for deleted.
+    """
     if line.startswith("1 .D "):
         above = os.path.dirname(line.split(" ", 8)[8].lstrip('"'))
         while above:
@@ -89,7 +95,7 @@ def is_change(folder: str, line: str) -> bool:
 
 
 def status(path: str, user: str, ours: list[str]) -> dict[str, object] | None:
-    """The commit, and whether tracked files other than `ours` were changed."""
+    """Returns the commit, and whether tracked files other than `ours` were changed."""
     if not top_of(path):
         return None
     below = [one[len(path) + 1 :] for one in ours if one.startswith(path + "/")]

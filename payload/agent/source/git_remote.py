@@ -21,18 +21,21 @@ ALL_REFSPECS = (
 )
 # With this, git asks the server also for a commit that it has.
 DEEPEN = ("--deepen=1",)
-# git's default for `gc.autoPackLimit`.
+# This is git's default for `gc.autoPackLimit`.
 MAX_PACKS = 50
 
 
 def host_of(url: str) -> str:
-    """Empty for a path."""
+    """Returns the host of a repository's address, or an empty text for a path."""
     found = re.match(r"\w[\w+.-]*://(?:[^/]*@)?(\[.*?\]|[^/:]*)|(?:[^/:]*@)?([^/:]+):", url)
     return (found.group(1) or found.group(2) or "").lower() if found else ""
 
 
 def local_options(url: str) -> list[str]:
-    """A repository on this host may have another owner. Old gits allow that only in a file."""
+    """
+    Returns the options for a fetch from a local path. A repository on this host may have another
+    owner. Old gits allow that only in a file.
+    """
     if host_of(url):
         return []
     files.make_dirs(SERVER_HOME)
@@ -41,7 +44,7 @@ def local_options(url: str) -> list[str]:
 
 
 def ask_for(repository: git.Repository, url: str, commit: str) -> None:
-    """If the server has this commit of the checkout too, `local_commits` knows that afterwards."""
+    """Asks the server for a commit of the checkout, so that `local_commits` knows if it has it."""
     if repository.is_shallow():
         fetch(repository, url, commit, DEEPEN)
     else:
@@ -49,7 +52,10 @@ def ask_for(repository: git.Repository, url: str, commit: str) -> None:
 
 
 def fetch(repository: git.Repository, url: str, commit: str | None, depth: tuple[str, ...]) -> None:
-    """A rewrite by the host is tried second, and only if it keeps the server, as for a login."""
+    """
+    Fetches a commit, or everything, from the address as it is written. A rewrite by the host is
+    tried second, and only if it keeps the server, as for a login.
+    """
     rewritten = repository.run("ls-remote", "--get-url", url)[1].strip()
     if rewritten == url or "=" in url:
         git.checked(*attempt(repository, url, commit, depth))

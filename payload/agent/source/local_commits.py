@@ -8,12 +8,15 @@ from agent.release import history, versions
 from agent.source import git
 from agent.system import files
 
-# A line of HEAD's log for a commit that came from another repository as it is.
+# This matches a line of HEAD's log for a commit that came from another repository as it is.
 ARRIVAL = re.compile(r"^\w+ (\w+) [^\t\n]*\t(?:clone: |pull\b.*: [Ff]ast-forward$)", re.MULTILINE)
 
 
 def known_elsewhere(repository: git.Repository) -> set[str]:
-    """What the team has shipped, and what anybody has fetched. The next fetch forgets some."""
+    """
+    Returns the commits that the team has shipped, or that anybody has fetched. The next fetch
+    forgets some.
+    """
     own, shared = repository.git_folders()[0], repository.git_folders()[-1]
     found = versions.commits() | {entry.get("commit") or "" for entry in history.fact()}
     for path in (own + "/FETCH_HEAD", shared + "/shallow"):
@@ -23,7 +26,10 @@ def known_elsewhere(repository: git.Repository) -> set[str]:
 
 
 def find(repository: git.Repository, head: str, known: set[str]) -> list[str]:
-    """The newest first. One on a branch `p2p-saved-…` is kept there, and may leave the files."""
+    """
+    Returns the local commits, the newest first. One on a branch `p2p-saved-…` is kept there, and
+    may leave the files.
+    """
     if head in known:
         return []
     text = "".join(f"^{commit}\n" for commit in known).encode()

@@ -1,4 +1,6 @@
-"""The files of a commit that is fetched and not checked out yet, at NEXT_SOURCE + their path."""
+"""
+Holds the files of a commit that is fetched and not checked out yet, at NEXT_SOURCE + their path.
+"""
 
 from __future__ import annotations
 
@@ -18,7 +20,10 @@ def discard() -> None:
 
 
 def mark_ready(commit: str) -> None:
-    """Once the commit's packages are there too. A switch uses this up, as it does their venv."""
+    """
+    Marks a commit as prepared, once its packages are there too. A switch uses this up, as it does
+    their venv.
+    """
     if os.path.isdir(NEXT_SOURCE):
         files.write(READY, commit.encode())
 
@@ -28,7 +33,7 @@ def is_ready(commit: str) -> bool:
 
 
 def may_leave(commit: str) -> bool:
-    """True where `prepare` has found that this is no local commit."""
+    """Tells whether `prepare` has found that this is not a local commit."""
     return bool(files.text_of(ORIGIN) == commit)
 
 
@@ -50,7 +55,7 @@ def export(repository: git.Repository, old: str, new: str, is_whole: bool) -> No
 
 
 def link_rest(repository: git.Repository, commit: str, changed: set[str]) -> None:
-    """Folders are real, so that `..` in a requirements file stays in the new commit."""
+    """Links the unchanged files. Folders are real, so `..` in requirements stays in the commit."""
     target = NEXT_SOURCE + repository.path
     entries = repository.must("ls-tree", "-r", "-d", "-z", commit).split("\0")
     folders = ["", *(one.partition("\t")[2] for one in entries if one.startswith("04"))]

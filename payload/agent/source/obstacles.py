@@ -1,4 +1,6 @@
-"""What would make a move or its way back fail, or cost somebody's work; each with its remedy."""
+"""
+Finds what would make a move or its way back fail, or cost somebody's work; each with its remedy.
+"""
 
 from __future__ import annotations
 
@@ -44,7 +46,10 @@ def local_change_obstacles(
 def path_obstacles(
     repository: git.Repository, old: str | None, new: str, fallback: str | None
 ) -> list[str]:
-    """`fallback`: the commit that a rollback ends at. After a pull by hand, it is not `old`."""
+    """
+    Returns the obstacles at the paths that a move or its rollback changes. `fallback` is the commit
+    at which a rollback ends. After a pull by hand, it is not `old`.
+    """
     found = differences.changes(repository, old, new)
     staged = differences.staged_in_the_way(repository, old, new)
     if old and fallback and fallback not in (old, new) and repository.has(fallback):
@@ -60,7 +65,7 @@ def of_room(repository: git.Repository, old: str | None, new: str) -> list[str]:
 
 
 def lock_obstacles(repository: git.Repository, waits: bool) -> list[str]:
-    """A git that is at work is given a moment."""
+    """Returns an obstacle for each lock of another git. With `waits`, that git gets a moment."""
     own = repository.git_folders()[0]
     locks = [f"{own}/{name}" for name in (checkout.INDEX_LOCK, checkout.HEAD_LOCK)]
     if waits and any(map(os.path.exists, locks)):
@@ -70,7 +75,7 @@ def lock_obstacles(repository: git.Repository, waits: bool) -> list[str]:
 
 
 def of_commits(repository: git.Repository, head: str, new: str) -> list[str]:
-    """Without the network."""
+    """Returns an obstacle if the move would leave local commits behind. It uses no network."""
     if head == new or next_source.may_leave(head):
         return []
     commits = local_commits.find(
@@ -86,7 +91,10 @@ def check(repository: git.Repository, old: str | None, new: str, fallback: str |
 
 
 def fact(path: str, owner: str, head: str, new: str) -> list[str]:
-    """For a preview. Until the new commit is fetched, nobody knows which paths it touches."""
+    """
+    Returns the obstacles for a preview. Until the new commit is fetched, nobody knows which paths
+    it touches.
+    """
     repository = git.at(path, owner)
     result = []
     try:
@@ -108,7 +116,10 @@ def fact(path: str, owner: str, head: str, new: str) -> list[str]:
 
 
 def folders_to_try(repository: git.Repository, head: str) -> list[str]:
-    """Only a read-only mount keeps root out, which is not worth a process."""
+    """
+    Returns the folders whose permissions a preview checks. Only a read-only mount keeps root out,
+    which is not worth a process.
+    """
     if repository.owner == "root":
         return [""]
     return repository.must("ls-tree", "-r", "-d", "-z", "--name-only", head).split("\0")

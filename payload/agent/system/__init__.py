@@ -1,1 +1,1 @@
-"""The host itself: files, users, programs and system packages."""
+"""Manages the host itself: files, users, programs and system packages."""

@@ -22,19 +22,19 @@ def line_with(output: str, *words: str) -> str:
 
 
 def first_error(output: str) -> str:
-    """Later errors of apt only say that it gave up."""
+    """Returns apt's first error. Later errors of apt only say that it gave up."""
     errors = (line for line in lines_of(output) if line.startswith(("E: ", "Error: ")))
     return next(errors, "")[:300] or str(last_words("\n".join(lines_of(output))))
 
 
 def failed_sources(update: str) -> list[str]:
-    """`URL (reason)` for each source that `apt-get update` could not read."""
+    """Returns `URL (reason)` for each source that `apt-get update` could not read."""
     found = dict(re.findall(r"(?m)^Err:\d+ (\S+).*\n(.*)", "\n".join(lines_of(update))))
     return [f"{url} ({' '.join(reason.split())[:100]})" for url, reason in found.items()]
 
 
 def failed_packages(output: str) -> list[str]:
-    """Those that dpkg could not unpack or configure."""
+    """Returns the packages that dpkg could not unpack or configure."""
     listed = re.findall(r"Errors were encountered while processing:\s*\n((?: \S+\s*?\n)+)", output)
     names = [word.rpartition("/")[2] for text in listed for word in text.split()]
     return list(dict.fromkeys(re.split("[:_]", name)[0] for name in names))
@@ -46,7 +46,10 @@ def dpkg_error(output: str) -> str:
 
 
 def explain(install: str, update: str, skipped: list[str]) -> str:
-    """`skipped`: files of sources that apt cannot parse, and that were left out."""
+    """
+    Returns why an installation failed, with the remedy. `skipped` has the files of sources that
+    were left out because apt cannot parse them.
+    """
     if line_with(install, *NO_SPACE):
         return f"{line_with(install, *NO_SPACE)[:300]}; free some disk space"
     if dpkg_error(install):

@@ -13,14 +13,17 @@ from agent.system.shell import run
 SOURCES = "/etc/apt/sources.list.d"
 USABLE = STATE + "/apt-sources"
 OWN_LISTS = STATE + "/apt-lists"
-# As long as apt itself waits for dpkg's lock.
+# This is as long as apt itself waits for dpkg's lock.
 LOCK_SECONDS = 60
 # Configuration files that the machine's owner edited stay.
 CONFIGURE = ["dpkg", "--force-confdef", "--force-confold", "--configure", "-a"]
 
 
 def download_lists(apt: list[str]) -> tuple[int, str]:
-    """apt does not wait for the lock of its lists, which a new machine's first update holds."""
+    """
+    Runs `apt-get update`, and repeats it while the lists are locked. apt does not wait for the lock
+    of its lists, which a new machine's first update holds.
+    """
     end = time.monotonic() + LOCK_SECONDS
     while True:
         code, output = run([*apt, "update"], timeout=180)
@@ -30,7 +33,10 @@ def download_lists(apt: list[str]) -> tuple[int, str]:
 
 
 def update(apt: list[str], has_own_sources: bool) -> tuple[list[str], str, list[str]]:
-    """Returns the command for later calls, what the update printed, and the files left out."""
+    """
+    Updates apt's lists. Returns the command for later calls, what the update printed, and the files
+    left out.
+    """
     code, output = download_lists(apt)
     skipped: list[str] = []
     if code and not has_own_sources:
@@ -44,15 +50,15 @@ def update(apt: list[str], has_own_sources: bool) -> tuple[list[str], str, list[
 
 
 def parse_error(apt: list[str]) -> str:
-    """Empty if apt can parse its sources."""
+    """Returns apt's error about its sources, or an empty text if it can parse them."""
     code, output = run([*apt, "--print-uris", "update"], quiet=True)
     return apt_errors.first_error(output) if code else ""
 
 
 def without_malformed(apt: list[str]) -> tuple[list[str], list[str]]:
     """
-    One malformed or contradicting file stops apt altogether. Returns the command that leaves such
-    files out, and their paths.
+    Returns a command that leaves out malformed or contradicting files, and their paths. One such
+    file stops apt altogether.
     """
     error = parse_error(apt)
     if not error or apt_errors.LOCKED in error:
@@ -78,7 +84,7 @@ def without_malformed(apt: list[str]) -> tuple[list[str], list[str]]:
 
 
 def install(command: list[str]) -> tuple[int, str]:
-    """Finishes the work of an interrupted dpkg first, as apt asks for."""
+    """Runs an installation. If apt asks for it, it first finishes an interrupted dpkg's work."""
     code, output = run(command, timeout=300)
     if code and apt_errors.INTERRUPTED in output:
         repair = run(CONFIGURE, timeout=300)[1]

@@ -15,14 +15,14 @@ ROOT_NETRC = "/root/.netrc"
 
 
 def give(folder: str, user: str) -> None:
-    """Folders are enough: pip replaces files instead of writing into them."""
+    """Gives a tree's folders to a user. That is enough, because pip only replaces files."""
     entry = shell.account(user)
     for _, _, _, handle in os.fwalk(folder):
         os.fchown(handle, entry.pw_uid, entry.pw_gid)
 
 
 def take_back(folder: str) -> None:
-    """Follows no link."""
+    """Gives a tree back to root, without following any link."""
     for _, folders, names, handle in os.fwalk(folder):
         os.fchown(handle, 0, 0)
         for name in folders + names:
@@ -31,7 +31,7 @@ def take_back(folder: str) -> None:
 
 
 class Lent:
-    """The user may write a folder of root's meanwhile."""
+    """Lets a user write to a folder of root's for the length of a `with` block."""
 
     def __init__(self, folder: str, user: str) -> None:
         self.folder, self.user = folder, user

@@ -13,7 +13,8 @@ TIME = r"^\[?\d{4}[-/]\d\d[-/]\d\d[ T]\d\d:\d\d:\d\d[\d.,:+Z]*\]?[\s|-]*"
 LEVEL = r"(?:\b|(?<=\[))(DEBUG|INFO|WARN|WARNING|ERR|ERROR|CRITICAL|CRIT|FATAL|FTL|PANIC)\b"
 NAMED_LEVEL = r"""(?i)(?:\b(?:level|levelname|severity)"?[=:] ?"?|\[)(debug|info|warn|warning|error|critical|fatal)\b"""  # noqa: E501
 EXCEPTION = r"(\w+\.)*\w*(Error|Exception|Interrupt|Exit)\b"
-# Of argparse, the loader, the shell, and the runtimes of C, C++, Go and Python.
+# These are the fatal errors of argparse, the loader, the shell, and the runtimes of C, C++, Go and
+# Python.
 FATAL = (
     r"^\S+: error: |error while loading shared libraries|symbol lookup error|version `.*' not found"
     r"|^Fatal Python error|^(panic|fatal|fatal error): |^what\(\): |Assertion .* failed"
@@ -25,7 +26,7 @@ ERROR = (
     r"|address already in use|read-only file system|cannot allocate memory|out of memory"
     r"|disk quota exceeded|operation not permitted"
 )
-# What a program complains of because it is ending.
+# This matches what a program complains of because it is ending.
 CHATTER = (
     r"(?i)unclosed (client session|connector)|task was destroyed|event loop is closed"
     r"|CancelledError|(during|while|on|at) (shutdown|cleanup|closing|stopping|shutting down)"
@@ -39,7 +40,10 @@ LOG_START = f'echo "{START_LINE}$$" >&2'
 
 
 def lines_of(text: str) -> list[str]:
-    """Without times, so that the same error has the same text on all hosts and at each start."""
+    """
+    Returns the lines without times, so that the same error has the same text on all hosts and at
+    each start.
+    """
     lines = (re.sub(TIME, "", line).rstrip() for line in re.sub(COLOUR, "", text).splitlines())
     return [line for line in lines if line and not line.startswith(START_LINE)]
 
@@ -129,7 +133,7 @@ def last_error(text: str, ending: str | None = None) -> str | None:
     error = error_in(lines, PLAIN)
     if error or not ending:
         return error or error_in(lines)
-    # Such as the text of sys.exit().
+    # The last line may be the text of sys.exit(), for example.
     plain = [line.strip() for line in lines[-1:] if level_of(line) not in ("DEBUG", "INFO")]
     said = plain[0] if plain else error_in(lines)
     return (f"{ending}: {said}" if said else ending)[:MAX_LENGTH]

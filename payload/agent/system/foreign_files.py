@@ -19,7 +19,10 @@ if TYPE_CHECKING:
 
 
 def read(path: str) -> str:
-    """Empty where there is no file. Bytes that are not UTF-8 survive an edit."""
+    """
+    Returns a file's text, which is empty if there is no file. Bytes that are not UTF-8 survive an
+    edit.
+    """
     data: bytes = files.read(path) or b""
     return data.decode("utf-8", "surrogateescape")
 
@@ -49,7 +52,10 @@ def remedy(error: OSError) -> str:
 
 
 def store(path: str, info: os.stat_result, data: bytes) -> None:
-    """A new file is safest, but it would part a hard link, and cannot replace a mount."""
+    """
+    Writes a file's new content. A new file is safest, but it would part a hard link, and cannot
+    replace a mount.
+    """
     if info.st_nlink == 1 and replace([path], info, data):
         return
     # A shell reads its script as it goes, and would run fragments of lines that have moved.
@@ -94,7 +100,7 @@ def replace(names: list[str], info: os.stat_result, data: bytes) -> bool:
 
 
 def copy_attributes(path: str, handle: int) -> None:
-    """ACLs and SELinux labels are extended attributes."""
+    """Copies a file's extended attributes, which include ACLs and SELinux labels."""
     if sys.platform == "darwin":
         return
     try:
@@ -122,22 +128,23 @@ def overwrite(path: str, data: bytes) -> None:
 
 
 def reader_of(info: os.stat_result) -> str | None:
-    """A process that has the file open."""
+    """Returns a process that has the file open."""
     for link in files.matching("/proc/*/fd/*"):
         try:
-            # Without a look at other open files, whose network volume may hang.
+            # The inode is compared first, because a stat of another open file may hang on a network
+            # volume.
             with open(link.replace("/fd/", "/fdinfo/")) as stream:
                 numbers = [line.split()[1] for line in stream if line.startswith("ino:")]
             if numbers in ([], [str(info.st_ino)]) and os.path.samestat(os.stat(link), info):
                 return str(link.split("/")[2])
         except OSError:
-            # Closed meanwhile.
+            # The file was closed meanwhile.
             continue
     return None
 
 
 def names_of(path: str, info: os.stat_result) -> list[str]:
-    """The file's hard links, searched in ever larger folders around it."""
+    """Returns the file's hard links, searched in ever larger folders around it."""
     names: list[str] = []
     folder = path
     while len(names) < info.st_nlink and not os.path.ismount(folder):

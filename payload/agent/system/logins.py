@@ -1,6 +1,6 @@
 """
-Logins for private repositories, indexes and mirrors. Specs have the addresses without them. They
-come on the standard input of `prepare`, and reach no command line, log or lasting file.
+Handles logins for private repositories, indexes and mirrors. Specs have the addresses without them.
+They come on the standard input of `prepare`, and reach no command line, log or lasting file.
 """
 
 from __future__ import annotations
@@ -56,14 +56,15 @@ def git_address(login: dict[str, str]) -> str | None:
     address = login["address"]
     if login["setting"] == "source.repository":
         return address
-    # pip's form: git+https://host/path@revision#egg=name
+    # pip's form is git+https://host/path@revision#egg=name.
     return address[4:].partition("#")[0].partition("@")[0] if address[:4] == "git+" else None
 
 
 def for_git() -> dict[str, str]:
     """
-    Variables with which git, also pip's and LFS, gets the logins from a credential helper. The
-    empty helper turns the user's own off for these addresses, so that none stores a password.
+    Returns the variables with which git, also pip's and LFS, gets the logins from a credential
+    helper. The empty helper turns the user's own off for these addresses, so that none stores a
+    password.
     """
     env, for_hosts, for_paths = {}, [], []
     for number, login in enumerate(known):
@@ -86,7 +87,10 @@ def for_git() -> dict[str, str]:
 
 
 def fits_netrc(login: dict[str, str]) -> bool:
-    """The netrc of Python 3.10 has no quoting, and later ones give some characters a meaning."""
+    """
+    Tells whether a login can be written to a netrc file. The netrc of Python 3.10 has no quoting,
+    and later ones give some characters a meaning.
+    """
     return all(
         word and word[0] not in "#\"'" and all(" " < one <= "~" and one != "\\" for one in word)
         for word in (login["user"], login["password"])
@@ -94,7 +98,10 @@ def fits_netrc(login: dict[str, str]) -> bool:
 
 
 def netrc() -> str:
-    """For pip, which puts the index's address on the command line of its build steps."""
+    """
+    Returns the netrc entry for the index. The login is kept out of the address, which pip puts on
+    the command line of its build steps.
+    """
     import urllib.parse
 
     login = of(INDEX)
@@ -115,7 +122,7 @@ def with_index_login(command: list[str], env: dict[str, str]) -> list[str]:
 
 
 def in_requirement(line: str) -> str:
-    """The line with its login, but for git's: pip would put that on a command line."""
+    """Adds the login to a requirement, except for git: pip would put that on a command line."""
     for login in known:
         is_mine = login["setting"] == "requirements" and not git_address(login)
         if is_mine and login["address"] in line:
@@ -124,7 +131,10 @@ def in_requirement(line: str) -> str:
 
 
 def in_apt_source(line: str) -> str:
-    """apt's auth.conf has no escapes for blanks, and its list of sources is decoded twice."""
+    """
+    Adds the mirror's login to a line of apt's sources. apt's auth.conf has no escapes for blanks,
+    and its list of sources is decoded twice.
+    """
     login = of(APT)
     if not login:
         return line
@@ -133,7 +143,9 @@ def in_apt_source(line: str) -> str:
 
 
 def urlopen(request: Any, timeout: int, setting: str) -> Any:
-    """Like urllib's. Only the setting's own server gets its login, also after a redirect."""
+    """
+    Opens a URL as urllib does. Only the setting's own server gets its login, also after a redirect.
+    """
     import base64
     import urllib.request
 
@@ -169,7 +181,7 @@ def scrub(spec: dict[str, Any]) -> tuple[str, str] | None:
 
 
 def mask_file(path: str) -> bool:
-    """In place, because the log is open."""
+    """Masks the logins in a file. It writes in place, because the log is open."""
     if os.path.islink(path) or not os.path.isfile(path):
         return False
     with open(os.open(path, os.O_RDWR | os.O_NOFOLLOW), "r+b") as stream:

@@ -1,5 +1,5 @@
 """
-Modes and owners on volumes that ignore or refuse them, as many network volumes do. What such a
+Sets modes and owners on volumes that ignore or refuse them, as many network volumes do. What such a
 volume made of a file of ours is recorded, so that the difference is not drift.
 """
 
@@ -21,7 +21,7 @@ REFUSALS = (errno.EPERM, errno.EACCES, errno.EINVAL, errno.ENOSYS, errno.EOPNOTS
 
 
 def attempt(call: Callable[..., object], *args: object) -> None:
-    """For chmod, chown and the like, which a volume may refuse."""
+    """Calls chmod, chown or the like, and ignores a volume's refusal."""
     try:
         call(*args)
     except OSError as error:
@@ -35,7 +35,7 @@ def apply(file: int | str, mode: int, uid: int, gid: int) -> None:
 
 
 def load() -> dict[str, list[list[int]]]:
-    """Path -> [mode, uid] as we set them, and as the volume showed them."""
+    """Returns each path's [mode, uid] as we set them, and as the volume showed them."""
     try:
         with open(RECORD) as stream:
             return dict(json.load(stream))
@@ -48,7 +48,7 @@ def shown(info: os.stat_result) -> list[int]:
 
 
 def record(path: str, mode: int, uid: int) -> None:
-    """After the file was written with this mode and owner."""
+    """Records what the volume made of the mode and owner with which a file was just written."""
     before, found = load(), shown(os.lstat(path))
     after = {name: pair for name, pair in before.items() if name != path}
     if found != [mode, uid]:
@@ -59,6 +59,6 @@ def record(path: str, mode: int, uid: int) -> None:
 
 
 def effective(path: str, info: os.stat_result) -> list[int]:
-    """[mode, uid]: those that we set, while the volume shows what it made of them."""
+    """Returns [mode, uid]: those that we set, while the volume shows what it made of them."""
     wanted, found = load().get(path, [[], []])
     return wanted if found == shown(info) else shown(info)

@@ -1,1 +1,1 @@
-"""Daemons and managers that were on the host before us."""
+"""Takes over from daemons and managers that were on the host before us."""

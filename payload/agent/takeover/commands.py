@@ -12,7 +12,7 @@ from agent.paths import BASE, MARK, START_SCRIPTS, TAILNET_VOLUME
 from agent.system import files
 from agent.takeover import shell_text
 
-# The daemon, and the team's programs whose job is to keep it running.
+# These are the daemon, and the team's programs whose job is to keep it running.
 SCRIPTS = (
     r"p2p_orchestrator(\.py)?",
     r"ensure_p2p_running\.sh",

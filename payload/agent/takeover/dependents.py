@@ -1,6 +1,7 @@
 """
-Units that depend on an old unit of the daemon. Their dependencies cannot be removed, so a takeover
-makes the old unit do nothing: they go on running, and starting them starts no second daemon.
+Handles units that depend on an old unit of the daemon. Their dependencies cannot be removed, so a
+takeover makes the old unit do nothing: they go on running, and starting them starts no second
+daemon.
 """
 
 from __future__ import annotations
@@ -9,12 +10,12 @@ from agent.paths import MARK
 from agent.system import files
 from agent.system.shell import must, run
 
-# The reverse of Requires=, PartOf=, Wants= and Upholds=.
+# These are the reverse of Requires=, PartOf=, Wants= and Upholds=.
 LOOSE = ("RequiredBy", "ConsistsOf", "WantedBy", "UpheldBy")
-# The reverse of BindsTo= and Requisite=: these run only while the old unit is active.
+# These are the reverse of BindsTo= and Requisite=: these run only while the old unit is active.
 BOUND = ("BoundBy", "RequisiteOf")
 PROPERTIES = ",".join((*LOOSE, *BOUND, "MainPID"))
-# Stops or starts one unit, and no other with it.
+# This option stops or starts one unit, and no other with it.
 ALONE = "--job-mode=ignore-dependencies"
 IDLE = f"""\
 # {MARK}: ringrift-p2p-node runs the daemon. This unit stays for others that depend on it.
@@ -43,7 +44,7 @@ def drop_in(unit: str) -> str:
 
 
 def named(properties: dict[str, str], keys: tuple[str, ...] = LOOSE + BOUND) -> set[str]:
-    """From the output of `systemctl show`; targets only group units."""
+    """Returns the dependent units in `systemctl show`, except targets, which only group units."""
     names = {name for key in keys for name in properties.get(key, "").split()}
     return {name for name in names if not name.endswith(".target")}
 

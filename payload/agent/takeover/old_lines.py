@@ -10,9 +10,9 @@ from agent.takeover import shell_text
 from agent.takeover.commands import OLD, Reading, find_old, home_of
 
 COMMENT = "# p2p-fleet took over: "
-# Commands for a branch or a loop that would be empty. An empty loop must not spin.
+# These commands fill a branch or a loop that would be empty. An empty loop must not spin.
 NOTHING, PAUSE = ": " + COMMENT, "sleep 1 " + COMMENT
-# Before a script's name, in a line that cannot be left out, such as the head of a loop.
+# This goes before a script's name, in a line that cannot be left out, such as the head of a loop.
 RENAMED = "p2p-fleet-took-over-"
 NAME = OLD + r"|(?<![\w.-])([\w-]+\.sh|ringrift-[\w-]+)\b(?!/)"
 CONTINUED = ("\\", "&&", "||", "|")
@@ -67,7 +67,7 @@ def disabled(kind: str, path: str, text: str) -> str:
 
 
 def commands(text: str) -> list[list[str]]:
-    """The lines, grouped where one continues in the next."""
+    """Returns the lines, grouped where one continues in the next."""
     groups: list[list[str]] = []
     for line in text.split("\n"):
         last = groups[-1][-1] if groups else ""

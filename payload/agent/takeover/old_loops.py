@@ -1,4 +1,4 @@
-"""Training loops that the team runs itself. They are named, and never stopped."""
+"""Finds training loops that the team runs itself. They are named, and never stopped."""
 
 from __future__ import annotations
 
@@ -15,12 +15,12 @@ TYPE_CHECKING = False
 if TYPE_CHECKING:
     from typing import Any
 
-# components/host/notes/loop.ts has the same.
+# components/host/notes/loop.ts has the same pattern.
 LOOP = r"(?<![\w.-])(master_loop\.py|scripts\.master_loop)(?![\w.-])"
-# Only switches and numbers, so that no secret leaves the host.
+# This matches only switches and numbers, so that no secret leaves the host.
 SETTING = r"(?i)\b((?:RINGRIFT|VAST)_\w+)(?:=|</key>\s*<string>)[\"']?(\d{1,12}|true|false)\b"
 ABOUT_RESTARTS = ("RECOVERY", "FAILURES", "ISOLATION", "IDLE")
-# Files that start something at boot or on a schedule.
+# These files start something at boot or on a schedule.
 STARTERS = {
     "unit": ["/etc/systemd/system/*.wants/*.service", "/home/*/.config/systemd/user/*.wants/*"],
     "cron": competitors.CRONTABS,
@@ -34,7 +34,7 @@ def search(text: str) -> Any:
 
 
 def is_loop(argv: list[str]) -> bool:
-    """Not an editor that has the script open, nor a call that only prints the loop's status."""
+    """Tells whether a command runs the loop. An editor or a call with --status does not."""
     return "--status" not in argv and any(map(search, running_jobs.programs_of(argv)))
 
 

@@ -1,4 +1,7 @@
-"""Programs of the image's supervisord that start an old daemon. Its other programs keep running."""
+"""
+Disables programs of the image's supervisord that start an old daemon. Its other programs keep
+running.
+"""
 
 from __future__ import annotations
 
@@ -19,7 +22,7 @@ if TYPE_CHECKING:
 
 # The section stays, because supervisord does not start if a group names an unknown program.
 IDLE = ("command=/bin/true ; p2p-fleet took over", "autostart=false ; p2p-fleet took over")
-# What earlier versions appended to the file's name.
+# This is what earlier versions appended to the file's name.
 RENAMED = ".p2p-fleet-disabled"
 
 
@@ -91,7 +94,10 @@ def group_of(conf: str | None, name: str) -> str | None:
 
 
 def apply(names: list[str], verb: str) -> None:
-    """Updating a group would restart its other programs, so a member is only stopped or started."""
+    """
+    Makes supervisord stop or start the edited programs. Updating a group would restart its other
+    programs, so a member is only stopped or started.
+    """
     image = Supervisord()
     for name in names if image.conf else []:
         group = group_of(image.conf, name)

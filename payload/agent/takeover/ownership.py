@@ -34,7 +34,10 @@ class Access:
         self.groups = os.getgrouplist(user, self.gid)
 
     def allows(self, info: os.stat_result, wanted: int) -> bool:
-        """`wanted` is made of os.R_OK, os.W_OK and os.X_OK. An owner's own modes are its choice."""
+        """
+        Tells whether the user has the wanted access. `wanted` is made of os.R_OK, os.W_OK and
+        os.X_OK. An owner's own modes are its choice.
+        """
         granted = info.st_mode >> (3 if info.st_gid in self.groups else 0)
         return self.uid in (0, info.st_uid) or granted & wanted == wanted
 
@@ -82,7 +85,7 @@ def temporary_files(owner: str) -> list[str]:
 
 
 def is_owned_by(info: os.stat_result, former: str) -> bool:
-    """A user that was deleted has only its number."""
+    """Tells whether root, the former user or a deleted user, who has only a number, owns a file."""
     owner = files.owner_name(info.st_uid)
     return owner in ("root", former) or owner.isdigit()
 

@@ -21,7 +21,7 @@ TYPE_CHECKING = False
 if TYPE_CHECKING:
     from typing import Any
 
-# components/fleet/takeover/succession.ts has the same.
+# components/fleet/takeover/succession.ts has the same name.
 START_STEP = "start check"
 # These files mean nothing without their process or their checkout.
 NO_DATA = (".lock", ".pid", "-wal", "-shm", ".gitkeep", ".gitignore", ".md")

@@ -18,7 +18,7 @@ TYPE_CHECKING = False
 if TYPE_CHECKING:
     from typing import Any
 
-# components/fleet/takeover/succession.ts has the same.
+# components/fleet/takeover/succession.ts has the same name.
 OLD_DAEMON = "old daemon"
 
 
