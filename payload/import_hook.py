@@ -11,7 +11,7 @@ from types import CodeType, ModuleType
 
 
 class PackedModules:
-    """A finder and loader. Both tables go by a file's path, such as `agent/main.py`."""
+    """Finds and loads packed modules. Both tables go by a file's path, such as `agent/main.py`."""
 
     def __init__(self, sources: dict[str, str], compiled: dict[str, CodeType]) -> None:
         self._sources = sources
@@ -30,7 +30,7 @@ class PackedModules:
         return ModuleSpec(name, self, origin=file, is_package=is_package)  # type: ignore[arg-type]
 
     def create_module(self, spec: ModuleSpec) -> None:
-        """Leaves it to Python."""
+        """Lets Python create the module in its default way."""
 
     def exec_module(self, module: ModuleType) -> None:
         file = self._path_of(module.__name__)
@@ -42,5 +42,5 @@ class PackedModules:
 
 
 def install(sources: dict[str, str], compiled: dict[str, CodeType]) -> None:
-    """The hook comes first, so that no package on the host can take the place of one of ours."""
+    """Installs the hook first, so that no package on the host can replace one of ours."""
     sys.meta_path.insert(0, PackedModules(sources, compiled))

@@ -40,7 +40,7 @@ class DataFile(NamedTuple):
 
 
 class Scan:
-    """The files below a host's data folders: models first, then the newest."""
+    """Lists the files below a host's data folders: models first, then the newest."""
 
     def __init__(self, service: str, more: tuple[str, ...] = ()) -> None:
         self.unreadable = 0
@@ -76,7 +76,9 @@ class Scan:
 
 
 def fingerprint(file: DataFile) -> str | None:
-    """The size, and a hash of the start, the middle and the end. None if it cannot be read."""
+    """
+    Returns the size, and a hash of the start, the middle and the end. None if it cannot be read.
+    """
     digest = hashlib.sha256()
     last = max(0, file.size - SAMPLE_BYTES)
     try:
@@ -105,7 +107,7 @@ def find_copies(service: str, wanted: set[str]) -> dict[str, object]:
 
 
 def _places_of_copies() -> list[str]:
-    """Where the rules of p2p:copies put the workers' files."""
+    """Returns where the rules of p2p:copies put the workers' files."""
     try:
         with open(BASE + "/paths/copies.json") as stream:
             return [rule["into"] for rule in json.load(stream)["rules"] if "into" in rule]
@@ -114,7 +116,7 @@ def _places_of_copies() -> list[str]:
 
 
 def name_rest(service: str, copied: set[str], after: str) -> dict[str, object]:
-    """A page of the paths without a copy. A log or a journal stands for its database."""
+    """Returns a page of the paths without a copy. A log or a journal stands for its database."""
     rest = (file for file in Scan(service).files if not copied or fingerprint(file) not in copied)
     paths = {re.sub(r"-(wal|journal)$", "", _shown(file.path, service, 400)) for file in rest}
     left = sorted(path for path in paths if path > after)
@@ -125,7 +127,7 @@ def name_rest(service: str, copied: set[str], after: str) -> dict[str, object]:
 
 
 def describe_rest(service: str, copied: set[str]) -> dict[str, object]:
-    """The files without a copy. One that was written since the comparison is among them."""
+    """Returns the files without a copy. One that was written since the comparison is among them."""
     scan = Scan(service)
     compared = scan.files[:MAX_FINGERPRINTS]
     rest = [file for file in compared if not copied or fingerprint(file) not in copied]
@@ -147,7 +149,10 @@ def _shown(path: str, service: str, max_length: int = 300) -> str:
 
 
 def _service_folder(given: str | None) -> str:
-    """The inventory names no folder for a retired host, but its last release does."""
+    """
+    Returns the ai-service folder. The inventory names no folder for a retired host, but its last
+    release does.
+    """
     if given is None:
         with open(BASE + "/current/release.json") as stream:
             given = str(json.load(stream)["launch"]["workingDirectory"])

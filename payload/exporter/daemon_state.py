@@ -1,6 +1,6 @@
 """
-The daemon's state in the words of `fleet status`. components/fleet/report/state.ts has the same
-rules; test/components/fleet/report/daemonCases.ts is run against both.
+Judges the daemon's state in the words of `fleet status`. components/fleet/report/state.ts has the
+same rules; test/components/fleet/report/daemonCases.ts is run against both.
 """
 
 from __future__ import annotations
@@ -10,7 +10,7 @@ from typing import Any
 from agent.release import health
 from exporter.trouble import kind_of
 
-# Seconds after its start in which a daemon need not answer yet.
+# A daemon need not answer for this long after its start.
 START_SECONDS = 60
 # From this number of automatic restarts on, a daemon crashes again and again.
 CRASH_LOOP = 3

@@ -26,7 +26,10 @@ def samples_of(result: dict[str, Any]) -> list[tuple[str, dict[str, str], Any]]:
 
 
 class GpuWatch:
-    """`GPUS` in the environment is the inventory's number; without it nothing is checked."""
+    """
+    Checks the GPUs at intervals. `GPUS` in the environment is the inventory's number; without it
+    nothing is checked.
+    """
 
     def __init__(self) -> None:
         self.samples: list[tuple[str, dict[str, str], Any]] = []

@@ -1,4 +1,4 @@
-"""What this host knows about self-managed nodes, by the rules of `fleet status`."""
+"""Tells what this host knows about self-managed nodes, by the rules of `fleet status`."""
 
 from __future__ import annotations
 
@@ -9,12 +9,15 @@ from agent.facts import forwarder_status
 from agent.release import health
 from exporter.daemon_watch import option, release
 
-# Four heartbeats: daemons list a dead peer as alive for minutes.
+# This is four heartbeats: daemons list a dead peer as alive for minutes.
 RECENT_SECONDS = 60
 
 
 def is_up(name: str, status: dict[str, Any], watched: dict[str, Any]) -> bool:
-    """The forwarder's word comes first, because it notices a change within seconds."""
+    """
+    Tells whether a node's daemon is up. The forwarder's word comes first, because it notices a
+    change within seconds.
+    """
     peer = watched.get(name)
     if peer and not peer["up"]:
         return False

@@ -1,4 +1,4 @@
-"""On a monitor: reads the leader's queue in a thread, so that a busy leader delays no metric."""
+"""Reads the leader's queue on a monitor, in a thread, so that a busy leader delays no metric."""
 
 from __future__ import annotations
 
@@ -19,7 +19,7 @@ STATES = ("pending", "running", "completed", "failed")
 
 
 def samples_of(queue: dict[str, Any]) -> list[tuple[str, dict[str, str], Any]]:
-    """`queue`: the result of `job_queue.read`."""
+    """Turns the result of `job_queue.read` into samples."""
     if queue["error"] is not None:
         return [("p2p_queue_error_info", {"error": steady(queue["error"])}, 1)]
     samples: list[tuple[str, dict[str, str], Any]] = [
@@ -59,7 +59,7 @@ def samples_of(queue: dict[str, Any]) -> list[tuple[str, dict[str, str], Any]]:
 
 
 class QueueWatch:
-    """`READS_QUEUE` in the environment turns it on."""
+    """Reads the queue at intervals, if the environment has `READS_QUEUE`."""
 
     def __init__(self, daemon: DaemonWatch) -> None:
         self._daemon = daemon

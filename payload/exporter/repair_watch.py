@@ -1,4 +1,4 @@
-"""When a pass of `fleet repair` that could have acted last left its note on this host."""
+"""Reports when a pass of `fleet repair` that could have acted last left its note on this host."""
 
 from __future__ import annotations
 
@@ -12,7 +12,10 @@ NOTE = BASE + "/repair/pass.json"
 
 
 def look() -> list[tuple[str, dict[str, str], float]]:
-    """By the file's time, so that the clock of the pass's machine does not matter."""
+    """
+    Returns the note's age by the file's time, so that the clock of the pass's machine does not
+    matter.
+    """
     try:
         return [("p2p_repair_age_seconds", {}, round(time.time() - os.stat(NOTE).st_mtime))]
     except FileNotFoundError:

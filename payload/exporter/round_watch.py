@@ -1,4 +1,4 @@
-"""The team's services and this host's copies, as `fleet status` reads them."""
+"""Reports the team's services and this host's copies, as `fleet status` reads them."""
 
 from __future__ import annotations
 

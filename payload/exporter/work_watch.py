@@ -1,4 +1,6 @@
-"""Jobs, use of GPU, memory and disk, and the daemon's limits, as `fleet status` reads them."""
+"""
+Reports jobs, use of GPU, memory and disk, and the daemon's limits, as `fleet status` reads them.
+"""
 
 from __future__ import annotations
 
@@ -13,13 +15,13 @@ from agent.phases import drain
 from agent.release import health
 from exporter.daemon_watch import DaemonWatch
 
-# Directory entries that are read for each kind of file, and seconds between two searches.
+# A search reads this many directory entries for each kind of file, and runs at this interval.
 SEARCH_BUDGET = 5000
 SEARCH_INTERVAL = 60
 
 
 def samples_of(work: dict[str, Any], is_drained: bool) -> list[tuple[str, dict[str, str], Any]]:
-    """`work`: the result of `workload.describe`."""
+    """Turns the result of `workload.describe` into samples."""
     limits = work["limits"]
     return [
         ("p2p_jobs", {"kind": "selfplay"}, work["selfplayJobs"]),
@@ -42,7 +44,10 @@ def samples_of(work: dict[str, Any], is_drained: bool) -> list[tuple[str, dict[s
 
 
 class WorkWatch:
-    """`GPUS` and `JOB_SWITCHES` in the environment come from the host's inventory entry."""
+    """
+    Samples the daemon's work. `GPUS` and `JOB_SWITCHES` in the environment come from the host's
+    inventory entry.
+    """
 
     def __init__(self, daemon: DaemonWatch) -> None:
         self._daemon = daemon
@@ -71,14 +76,17 @@ class WorkWatch:
         return samples_of(work, is_drained) + self._search(daemon["folder"])
 
     def _inspect(self, daemon: dict[str, Any]) -> None:
-        """/status is expensive for the daemon, so it is asked once after each start."""
+        """
+        Reads the daemon's /status and its variables. /status is expensive for the daemon, so it is
+        asked once after each start.
+        """
         answers: dict[str, Any] = {}
         health.status_fact(daemon["address"], daemon["port"], answers=answers)
         self._own, self._started = answers["self"], daemon["startedAt"]
         self._environment = workload.process_environment(ports.holders(daemon["port"]))
 
     def _search(self, folder: str) -> list[tuple[str, dict[str, str], Any]]:
-        """Files and processes."""
+        """Returns the samples of the newest files and of claims' processes, renewed when due."""
         if time.monotonic() >= self._next_search:
             self._next_search = time.monotonic() + SEARCH_INTERVAL
             times = {

@@ -26,7 +26,7 @@ from agent.takeover import succession
 
 
 def prepare(run: Run, folder: NodeFolder, programs: dict[str, str]) -> None:
-    """`programs` has the paths of python3 and of Homebrew's programs."""
+    """Installs the venv, files and support services. `programs` has each program's path."""
     python = dict(folder.prepare["python"], interpreter=programs["python3"], isMac=True)
     spec = dict(folder.prepare, python=python)
     adopt_earlier_records(spec)

@@ -47,7 +47,10 @@ def check(folder: NodeFolder, end_jobs: bool, is_by_run: bool) -> dict[str, str]
 
 
 def missing_programs(spec: dict[str, Any], found: dict[str, str]) -> Iterator[str]:
-    """Adds the others to `found`. The stack's own downloads are for Linux."""
+    """
+    Yields a problem for each missing program, and adds the others to `found`. The stack's own
+    downloads are for Linux.
+    """
     names = [tool["name"] for tool in spec["tools"] if "wheel" not in tool]
     for name in names + ["rsync"] * bool(spec.get("transfers")):
         path = shutil.which(name, path=PROGRAM_FOLDERS)

@@ -1,4 +1,4 @@
-"""The folder that `fleet outputs --format node` wrote, checked against its manifest."""
+"""Reads the folder that `fleet outputs --format node` wrote, and checks it by its manifest."""
 
 from __future__ import annotations
 
@@ -10,12 +10,12 @@ import zlib
 from typing import Any
 
 WRITE_AGAIN = "write the folder again with fleet outputs, and copy all of it"
-# Only for people, and some ways of copying leave them out.
+# These files are only for people, and some ways of copying leave them out.
 OPTIONAL = (".gitignore", "README.txt")
 
 
 class InstallError(Exception):
-    """Ends the installer, with a message for people."""
+    """Ends the installer with a message for the user."""
 
 
 class NodeFolder:
@@ -44,7 +44,7 @@ class NodeFolder:
             raise InstallError(f"{name}: {error.strerror}; {WRITE_AGAIN}") from error
 
     def verify(self) -> None:
-        """Also makes the secrets private again, since a copy may have lost their mode."""
+        """Checks the files' checksums, and makes the secrets private: a copy may lose modes."""
         for name, checksum in self.manifest["checksums"].items():
             if name not in OPTIONAL and hashlib.sha256(self.read(name)).hexdigest() != checksum:
                 raise InstallError(f"{name} was edited or is damaged; {WRITE_AGAIN}")
@@ -91,5 +91,5 @@ def make_private(path: str) -> None:
     try:
         os.chmod(path, 0o600)
     except OSError:
-        # A read-only medium; the installed copies get their mode in any case.
+        # The medium may be read-only. The installed copies get their mode in any case.
         return

@@ -1,4 +1,4 @@
-"""Checks that are made before anything is changed."""
+"""Checks the machine before anything is changed."""
 
 from __future__ import annotations
 
@@ -31,7 +31,10 @@ OTHER_PYTHON = (
 
 
 def check_format(folder: NodeFolder) -> None:
-    """The agent would refuse too, but cannot tell the owner of a folder what to do."""
+    """
+    Refuses a machine that has a newer format. The agent would refuse too, but cannot tell the owner
+    of a folder what to do.
+    """
     own = folder.manifest["writtenBy"]
     try:
         with open(STATE, encoding="utf-8") as stream:
@@ -106,7 +109,7 @@ def interpreters(folder: NodeFolder) -> list[str]:
 
 def ask(folder: NodeFolder, path: str) -> tuple[list[int], str | None] | None:
     """Returns the version, and the problem with TLS if that matters; None if it does not run."""
-    # Not as root, because the daemon's user may have written this interpreter.
+    # It does not run as root, because the daemon's user may have written this interpreter.
     account = pwd.getpwnam(folder.prepare["python"]["user"])
 
     def become() -> None:
@@ -128,7 +131,10 @@ def ask(folder: NodeFolder, path: str) -> tuple[list[int], str | None] | None:
 
 
 def check_tls(folder: NodeFolder) -> None:
-    """On Linux the agent chooses the interpreter, and reports other problems with it."""
+    """
+    Raises InstallError if no interpreter has the TLS that the forwarder needs. On Linux the agent
+    chooses the interpreter, and reports other problems with it.
+    """
     answers = [answer for answer in (ask(folder, path) for path in interpreters(folder)) if answer]
     if answers and all(problem for _, problem in answers):
         raise InstallError(f"{answers[0][1]}; {OTHER_PYTHON}")

@@ -1,4 +1,4 @@
-"""The installer's steps. They import the agent's modules, which install.py has unpacked."""
+"""Runs the installer's steps with the agent's modules, which install.py has unpacked."""
 
 from __future__ import annotations
 
@@ -50,7 +50,7 @@ def report(verdict: dict[str, Any]) -> None:
 def run_agent(folder: NodeFolder, phase: str, request: object, prefix: str = "") -> dict[str, Any]:
     """Runs the command that a run sends to a Linux host, and returns its verdict."""
     command = folder.manifest["commands"][phase]
-    # In a session of its own, so that Ctrl-C does not stop the agent in the middle of a switch.
+    # The agent gets its own session, so that Ctrl-C does not stop it in the middle of a switch.
     agent = subprocess.Popen(
         ["sh", "-c", command], stdin=subprocess.PIPE, stdout=subprocess.PIPE, start_new_session=True
     )

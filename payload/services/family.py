@@ -1,4 +1,7 @@
-"""The processes that a service has started, also those that have left its process group."""
+"""
+Finds and ends the processes that a service has started, also those that have left its process
+group.
+"""
 
 from __future__ import annotations
 
@@ -27,7 +30,10 @@ def is_member(pid: int, mark: bytes) -> bool:
 
 
 def members() -> list[int]:
-    """Without the runner. macOS has no /proc, so only the process group is found there."""
+    """
+    Returns the service's processes, except the runner. macOS has no /proc, so only the process
+    group is found there.
+    """
     if os.path.isdir("/proc/self"):
         mark = f"{VARIABLE}={os.environ[VARIABLE]}".encode()
         pids = [int(name) for name in os.listdir("/proc") if name.isdigit()]
@@ -40,7 +46,7 @@ def members() -> list[int]:
 
 
 def end(seconds: float) -> None:
-    """SIGTERM for all members, and SIGKILL for those that are left after some seconds."""
+    """Sends SIGTERM to all members, and SIGKILL to those that are left after `seconds`."""
     for number, patience in ((signal.SIGTERM, seconds), (signal.SIGKILL, 1)):
         deadline = time.monotonic() + patience
         told: set[int] = set()

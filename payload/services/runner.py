@@ -29,19 +29,19 @@ from forwarder.transfers import fatal_words
 from services import family
 
 UNIT_PREFIX = "ringrift-p2p-"
-# Together less than the 20 s after which the supervisors kill the runner.
+# Together these are less than the 20 s after which the supervisors kill the runner.
 PROGRAM_STOP_SECONDS, FAMILY_STOP_SECONDS = 12, 4
 POLL_SECONDS = 1
 # After a jump of the clock, the forwarder needs a moment to correct the lease.
 FENCE_POLLS = 4
 FENCED = "fenced by p2p:failover: this leader hears neither a quorum of the voters nor its standby"
 KEPT_BYTES = 4096
-# As for the daemon: killed for lack of memory before the services by which the host is reached.
+# Like the daemon, a service is killed for lack of memory before those by which the host is reached.
 OOM_SCORE = "500"
 
 
 class Stopped(BaseException):
-    """The supervisor has asked for the end."""
+    """Signals that the supervisor has asked for the end."""
 
 
 def on_signal(_number: int, _frame: object) -> None:
@@ -56,14 +56,17 @@ def say(text: str) -> None:
 
 
 def record(name: str, state: str, **fields: object) -> None:
-    """A full disk does not stop the service."""
+    """Records the service's state. A full disk does not stop the service."""
     value = {**service_record.load(name), "state": state, "since": time.time(), **fields}
     with contextlib.suppress(OSError):
         atomic.write_json(service_record.path_of(name), value, 0o600)
 
 
 def is_switching() -> bool:
-    """True while code and packages may be a mixture. The agent's switch_journal has the lock."""
+    """
+    Tells whether code and packages may be a mixture of two releases. The agent's switch_journal has
+    the lock.
+    """
     try:
         with open(SWITCH_TRIAL, "rb") as stream:
             fcntl.flock(stream, fcntl.LOCK_SH | fcntl.LOCK_NB)
@@ -75,17 +78,20 @@ def is_switching() -> bool:
 
 
 def successor(program: dict[str, Any]) -> str | None:
-    """For a service of the leader: the host that has replaced this one."""
+    """Returns the host that has replaced this one, for a service of the leader."""
     return leader_start.successor(*program["leader"]) if program.get("leader") else None
 
 
 def is_fenced(program: dict[str, Any]) -> bool:
-    """For a service of the leader: whether the voters may soon replace this host unnoticed."""
+    """Tells whether a leader's service must stop, as voters may soon replace the host unnoticed."""
     return bool(program.get("leader")) and fence.seconds_left(program["leader"][2]) <= 0
 
 
 def why_not_yet(program: dict[str, Any]) -> str | None:
-    """With a standby, a service of the leader needs the data, and a peer's word on who leads."""
+    """
+    Returns why a service of the leader has to wait, or None. With a standby, a service of the
+    leader needs the data, and a peer's word on who leads.
+    """
     if not program.get("leader") or successor(program):
         return None
     if is_fenced(program):
@@ -158,7 +164,10 @@ def describe(status: int, fatal_word: str | None = None) -> str:
 
 
 def watch(child: subprocess.Popen[bytes], program: dict[str, Any]) -> str | None:
-    """Returns how the program has ended; None after a step-down, and if it is fenced."""
+    """
+    Waits for the program, and then ends its processes. Returns how the program has ended; None
+    after a step-down, and if it is fenced.
+    """
     fenced_polls, fatal_word = 0, fatal_words.find(" ".join(program["argv"]))
     try:
         while successor(program) is None and fenced_polls < FENCE_POLLS:
@@ -191,7 +200,9 @@ def unless_fault(program: dict[str, Any], folder: str) -> dict[str, str]:
 
 
 def run_once(name: str, release: dict[str, Any], program: dict[str, Any]) -> tuple[str | None, str]:
-    """Returns what `watch` does, and the end of the output without secret values."""
+    """
+    Runs the program. Returns what `watch` does, and the end of the output without secret values.
+    """
     kept = bytearray()
     try:
         secrets = daemon_env.secrets_of(release)
@@ -233,8 +244,11 @@ def run_with_lock(
 
 
 def serve(name: str) -> None:
-    """Returns when the program has ended by itself. The supervisor then starts the next runner."""
-    # What a runner that was killed has left behind.
+    """
+    Runs the program whenever it may run, until it ends by itself. The supervisor then starts the
+    next runner.
+    """
+    # This ends what a runner that was killed has left behind.
     family.end(FAMILY_STOP_SECONDS)
     ending = None
     while ending is None:

@@ -1,1 +1,3 @@
-"""The daemon's `ssh`, which carries rsync through the forwarders. transfer_ssh.py starts it."""
+"""
+Provides the daemon's `ssh`, which carries rsync through the forwarders. transfer_ssh.py starts it.
+"""

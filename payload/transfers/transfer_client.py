@@ -1,4 +1,4 @@
-"""One rsync connection to another node: standard input and output, carried by the forwarders."""
+"""Carries the standard input and output of one rsync to another node, through the forwarders."""
 
 from __future__ import annotations
 
@@ -12,22 +12,23 @@ import threading
 import time
 
 INPUT_BYTES, OUTPUT_BYTES = 60 << 10, 256 << 10
-# Seconds in which a request is repeated: until a transfer has begun, and in its course.
+# A request is repeated for this many seconds: before a transfer has begun, and in its course.
 OPEN_PATIENCE, PATIENCE = 15.0, 90.0
-# Seconds without a byte, after which the request is repeated on a new connection.
+# After this many seconds without a byte, the request is repeated on a new connection.
 SILENCE = 30.0
-# Seconds between two signs of life. That keeps the sender's session, but not its turn.
+# This many seconds pass between two signs of life. That keeps the sender's session, but not its
+# turn.
 KEEP_ALIVE = 25.0
-# The forwarders' answers while no path works or a node is busy.
+# Forwarders answer with these while no path works or a node is busy.
 TEMPORARY = (429, 502, 503, 504)
 
 
 class TransferError(Exception):
-    """The transfer cannot go on; the text says why."""
+    """Signals that the transfer cannot go on; the text says why."""
 
 
 class Channel:
-    """One direction's HTTP connection to the node's loopback address."""
+    """Holds one direction's HTTP connection to the node's loopback address."""
 
     def __init__(self, address: str, port: int, target: str) -> None:
         self.connection = http.client.HTTPConnection(address, port, timeout=SILENCE)
@@ -36,7 +37,9 @@ class Channel:
     def request(
         self, method: str, offset: int, body: bytes | None, patience: float = PATIENCE
     ) -> http.client.HTTPResponse:
-        """An answer with status 200. Raises TransferError."""
+        """
+        Repeats a request until it gets status 200, and returns that answer. Raises TransferError.
+        """
         deadline = time.monotonic() + patience
         while True:
             try:
@@ -59,7 +62,7 @@ class Channel:
         try:
             response.read()
         except (OSError, http.client.HTTPException):
-            # The status has said all.
+            # Only the status matters, and that has arrived.
             self.connection.close()
 
 
@@ -125,7 +128,7 @@ def receive_output(channel: Channel) -> int:
                 write_all(buffer[:count])
                 offset += count
         if response.length != 0:
-            # Cut off: the next request asks for the rest.
+            # The answer was cut off, so the next request asks for the rest.
             channel.connection.close()
         elif is_result:
             result = json.loads(text)

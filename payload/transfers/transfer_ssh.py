@@ -1,6 +1,6 @@
 """
-The `ssh` that the daemon finds first on its PATH. rsync calls to a node's loopback address go
-through the forwarders; other destinations get the machine's own ssh, unchanged.
+Acts as the `ssh` that the daemon finds first on its PATH. rsync calls to a node's loopback address
+go through the forwarders; other destinations get the machine's own ssh, unchanged.
 """
 
 from __future__ import annotations
@@ -24,7 +24,7 @@ NODE_ADDRESSES = ipaddress.IPv4Network("127.64.0.0/10")
 SSH_OPTIONS = "1246AaCfGgKkMNnqsTtVvXxYyB:b:c:D:E:e:F:I:i:J:L:l:m:O:o:P:p:Q:R:S:W:w:"
 FORWARDING = {"-D", "-L", "-N", "-R", "-W", "-w"}
 DEFAULT_PORT = 8770
-# As ssh ends when it has no connection.
+# ssh exits with this code when it has no connection.
 FAILED = 255
 
 
@@ -46,7 +46,9 @@ def main(argv: list[str]) -> None:
 
 
 def read_arguments(argv: list[str]) -> tuple[ipaddress.IPv4Address | None, str]:
-    """The node's address, None for any other destination, and the command. Raises Denied."""
+    """
+    Returns the node's address, None for any other destination, and the command. Raises Denied.
+    """
     try:
         before, (destination, *rest) = getopt.getopt(argv, SSH_OPTIONS)
         after, command = getopt.getopt(rest, SSH_OPTIONS)

@@ -11,7 +11,7 @@ TICKS_PER_SECOND = os.sysconf("SC_CLK_TCK")
 class Thread(NamedTuple):
     state: str
     cpu_seconds: float
-    # Time on a run queue. The kernel adds to it only when the thread gets a CPU.
+    # This is the time on a run queue. The kernel adds to it only when the thread gets a CPU.
     queued_seconds: float
 
 

@@ -26,7 +26,9 @@ MAX_DOUBLINGS = 4
 
 
 class Daemon:
-    """The watched process. Its start time tells it from a later process with the same ID."""
+    """
+    Represents the watched process. Its start time tells it from a later process with the same ID.
+    """
 
     def __init__(self, pid: int) -> None:
         self.pid = pid
@@ -50,7 +52,10 @@ class Daemon:
         select.select(self.exit_event, [], [], max(0.0, deadline - time.monotonic()))
 
     def kill(self) -> None:
-        """A hung daemon cannot handle SIGTERM. Its group goes too: a fork may hold the port."""
+        """
+        Kills the daemon, which cannot handle SIGTERM while it hangs. Its group is killed too,
+        because a fork may hold the port.
+        """
         if os.getpgid(self.pid) == self.pid:
             os.killpg(self.pid, signal.SIGKILL)
         else:
@@ -58,7 +63,7 @@ class Daemon:
 
 
 class Silence:
-    """The time without an answer, less the time in which the daemon could not run."""
+    """Measures the time without an answer, less the time in which the daemon could not run."""
 
     def __init__(self, pid: int) -> None:
         self.pid = pid
@@ -88,7 +93,9 @@ def read_json(path: str) -> dict[str, Any]:
 
 
 class Record:
-    """The last restarts, and how many starts in a row were killed before their first answer."""
+    """
+    Holds the last restarts, and how many starts in a row were killed before their first answer.
+    """
 
     def __init__(self, folder: str) -> None:
         self.path = f"{folder}/restarts.json"
