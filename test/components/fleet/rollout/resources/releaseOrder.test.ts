@@ -166,7 +166,7 @@ describe("new code", () => {
     const dead = withWork(host("w1", {}, { facts: undefined }), hold("no route"));
     const { order, waiting } = await ship([...voters(), dead]);
     expect(order).toEqual([]);
-    expect(waiting["v2"]).toMatch(/^held: .* tried on a worker first \(w1: no route\); P2P_LIMIT/);
+    expect(waiting["v2"]).toMatch(/^held: .* tried on a worker first \(w1: no route\); --limit/);
     expect((await ship([...voters(), dead], {}, { limit: ["v*"] })).order[0]).toBe("v2 soaks");
   });
 });
