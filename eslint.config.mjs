@@ -168,10 +168,10 @@ export default tseslint.config(
       "**/hosts/plan/*",
       "**/components/*",
       "**/cli/*",
-      "!**/cli/stack",
+      "!**/components/pulumiFiles",
     ],
     message:
-      "The engine and its providers import only cli/stack/ of the product, and no simulated fleet.",
+      "The engine and its providers import only components/pulumiFiles/ of the product, and no simulated fleet.",
   }),
   prettier,
 );

@@ -78,6 +78,14 @@ describe("imports", () => {
     expect(findCircle(imports)).toBeUndefined();
   });
 
+  it("has none from lab/ to cli/, which imports the lab", () => {
+    const ofLab = [...projectImports()].flatMap(([file, all]) =>
+      file.startsWith("lab/") ? all : [],
+    );
+    expect(ofLab).toContain("components/projectRoot.ts");
+    expect(ofLab.filter((file) => file.startsWith("cli/"))).toEqual([]);
+  });
+
   it("has no cycle between the folders of components/", () => {
     const folderOf = (file: string) => /^components\/([^/]+)/.exec(file)?.slice(1) ?? [];
     const folders = new Map<string, string[]>();

@@ -6,7 +6,7 @@ import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { foreground } from "../foreground";
 import { tellOfPreview } from "../monitors/tellPreview";
-import { projectRoot } from "../projectRoot";
+import { projectRoot } from "../../components/projectRoot";
 import { recapOf } from "../recapLast";
 import { ESC_OPTIONAL } from "../stack/mistakes";
 import { choosePulumi, runPulumi } from "../stack/pulumi";

@@ -7,7 +7,7 @@ import { FIDO_KEY, readKeyFile } from "../../components/ssh/keyFile";
 import { Agent, type Identities } from "../../components/ssh/sshAgent";
 import { isSelfManaged } from "../../hosts/plan/selfManaged";
 import { type Connection, type FleetPlan } from "../../hosts/plan/types";
-import { findExecutable } from "../stack/executables";
+import { findExecutable } from "../../components/pulumiFiles/executables";
 import { type Check, failed, ok, reasonOf, skipped, warning } from "./check";
 
 /** By default, sshd hangs up after this many keys. */

@@ -3,7 +3,7 @@
 import { readFileSync } from "node:fs";
 import { isDeepStrictEqual } from "node:util";
 import { atomicWrite } from "../../components/atomicWrite";
-import { parseYaml } from "../stack/projectFile";
+import { parseYaml } from "../../components/pulumiFiles/projectFile";
 import { UsageError } from "../usageError";
 import { withValue } from "../yamlEdit/change";
 import { setPath } from "../yamlEdit/setPath";

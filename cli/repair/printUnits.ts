@@ -3,9 +3,9 @@
 import { existsSync } from "node:fs";
 import { userInfo } from "node:os";
 import { dirname, join, resolve } from "node:path";
-import { projectRoot } from "../projectRoot";
-import { findExecutable } from "../stack/executables";
-import { findProjectFile } from "../stack/projectFile";
+import { projectRoot } from "../../components/projectRoot";
+import { findExecutable } from "../../components/pulumiFiles/executables";
+import { findProjectFile } from "../../components/pulumiFiles/projectFile";
 import { choosePulumi } from "../stack/pulumi";
 import { loadStackContext } from "../stack/settings";
 import { UsageError } from "../usageError";

@@ -6,7 +6,12 @@ import { escapeControls } from "../../hosts/finding";
 import { DEFAULT_INVENTORY } from "../inventoryFile";
 import { peekStackFiles } from "./files";
 import { shortName } from "./name";
-import { findProjectFile, isRecord, parseYaml, readSettingsBlock } from "./projectFile";
+import {
+  findProjectFile,
+  isRecord,
+  parseYaml,
+  readSettingsBlock,
+} from "../../components/pulumiFiles/projectFile";
 import { selectedStacks } from "./selection";
 
 type Choice = { readonly root: string } & (

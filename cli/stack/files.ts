@@ -10,7 +10,7 @@ import {
   openEnvironment,
   secretVariables,
 } from "./environment";
-import { openConfig, type Refuse } from "./openConfig";
+import { openConfig, type Refuse } from "../../components/pulumiFiles/openConfig";
 import {
   findProjectFile,
   isRecord,
@@ -18,7 +18,7 @@ import {
   parseYaml,
   readSettingsBlock,
   StackFileError,
-} from "./projectFile";
+} from "../../components/pulumiFiles/projectFile";
 import { UsageError } from "../usageError";
 
 export interface StackFiles {

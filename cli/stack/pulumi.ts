@@ -2,9 +2,9 @@
 
 import { spawnSync } from "node:child_process";
 import { join } from "node:path";
-import { projectRoot } from "../projectRoot";
+import { projectRoot } from "../../components/projectRoot";
 import { UsageError } from "../usageError";
-import { findPulumiCli, withoutLabFolders } from "./executables";
+import { findPulumiCli, withoutLabFolders } from "../../components/pulumiFiles/executables";
 
 export interface PulumiCommand {
   readonly command: string;

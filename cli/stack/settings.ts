@@ -28,7 +28,7 @@ import { rememberedFailover } from "./failover";
 import { readStackFiles, type StackFiles, type Unopened } from "./files";
 import { goOnWithout, type Mistake, mistakeOf, type Needs, refuseOrWarn } from "./mistakes";
 import { siblingOf } from "./name";
-import { type Refuse } from "./openConfig";
+import { type Refuse } from "../../components/pulumiFiles/openConfig";
 import { UsageError } from "../usageError";
 
 export const stackOption = (): Option =>

@@ -8,7 +8,7 @@ import { bundled, startInLab } from "./background";
 import { enterLab } from "./enter";
 import { type LabDirectory } from "./labDirectory";
 import { LAB_ADDRESS, MIRROR } from "./network";
-import { projectRoot } from "../../cli/projectRoot";
+import { projectRoot } from "../../components/projectRoot";
 import { run, runChecked } from "./run";
 
 /** Versions of the connector in the mirror: the current one, and an older one. */

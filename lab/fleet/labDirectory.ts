@@ -15,7 +15,7 @@ import { atomicWrite } from "../../components/atomicWrite";
 import { type Machine } from "../hosts/machine";
 import { LabError } from "./labError";
 import { identify, isRunning, parseIdentity, type ProcessIdentity } from "./processes";
-import { projectRoot } from "../../cli/projectRoot";
+import { projectRoot } from "../../components/projectRoot";
 import { type SharedPython } from "./sharedPython";
 import { type LabService } from "./services";
 

@@ -18,7 +18,7 @@ import { prepareMachine } from "./machineCheck";
 import { DISK_SIZE, type LabOptions } from "./options";
 import { startPackageIndex } from "./packageIndex";
 import { type Progress, silent } from "./progress";
-import { projectRoot } from "../../cli/projectRoot";
+import { projectRoot } from "../../components/projectRoot";
 import { checkPythonOnHosts, describePython } from "./python";
 import { fillTeamWheels, type TeamWheels } from "./requirements";
 import { trainingContainer } from "./roundSettings";

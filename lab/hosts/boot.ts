@@ -6,7 +6,7 @@ import { enterHost, enterLab } from "../fleet/enter";
 import { type KeyPair } from "../fleet/keys";
 import { type LabDirectory, type LabRecord } from "../fleet/labDirectory";
 import { LabError } from "../fleet/labError";
-import { projectRoot } from "../../cli/projectRoot";
+import { projectRoot } from "../../components/projectRoot";
 import { run, runChecked } from "../fleet/run";
 import { until } from "../fleet/until";
 import {

@@ -1,6 +1,6 @@
 import { readFileSync } from "node:fs";
 import { join } from "node:path";
-import { projectRoot } from "../../cli/projectRoot";
+import { projectRoot } from "../../components/projectRoot";
 
 const PROGRAMS = ["command.sh", "lab_macos.py", "launchctl.py", "processes.py"];
 

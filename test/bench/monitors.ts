@@ -25,7 +25,7 @@ import { setTimeout as sleep } from "node:timers/promises";
 import { loadInventory } from "../../hosts/inventory";
 import { fillMonitoringCache, monitoringArchive } from "../../lab/fleet/monitoringCache";
 import { silent } from "../../lab/fleet/progress";
-import { projectRoot } from "../../cli/projectRoot";
+import { projectRoot } from "../../components/projectRoot";
 import { until } from "../../lab/fleet/until";
 import {
   DISCORD_WEBHOOK,

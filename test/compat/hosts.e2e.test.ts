@@ -1,6 +1,6 @@
 /** Today's code continues the stack and the hosts that each release stored, on the real CLI. */
 
-import { projectRoot } from "../../cli/projectRoot";
+import { projectRoot } from "../../components/projectRoot";
 import { machineFacts, whyNoLab } from "../../lab/fleet/machineCheck";
 import { isSoak } from "../e2e/soak";
 import { remediesFor, titleOf } from "./exceptions";

@@ -1,6 +1,6 @@
 /** The projects of every release run on today's code, with the stacks that it stored: the scripts that need no host. */
 
-import { projectRoot } from "../../cli/projectRoot";
+import { projectRoot } from "../../components/projectRoot";
 import { digestOf, projectsOf, recordOf, versions } from "./releases";
 import { expectAsReleased } from "./today";
 import { Workspace } from "./workspace";

@@ -2,7 +2,7 @@ import pLimit from "p-limit";
 import * as fs from "node:fs";
 import * as path from "node:path";
 import { machineFacts, whyNoLab } from "../../lab/fleet/machineCheck";
-import { projectRoot } from "../../cli/projectRoot";
+import { projectRoot } from "../../components/projectRoot";
 
 import { compare, type Comparison, table } from "./comparison";
 import { type EngineName, findRealCli } from "./engine";

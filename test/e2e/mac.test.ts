@@ -4,7 +4,7 @@ import { type ChildProcess, spawn } from "node:child_process";
 import { appendFileSync, cpSync, mkdtempSync, rmSync } from "node:fs";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
-import { projectRoot } from "../../cli/projectRoot";
+import { projectRoot } from "../../components/projectRoot";
 import { machineFacts, whyNoLab } from "../../lab/fleet/machineCheck";
 import { LAB_ADDRESS } from "../../lab/fleet/network";
 import { silent } from "../../lab/fleet/progress";

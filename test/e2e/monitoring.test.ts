@@ -3,7 +3,7 @@ import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { setTimeout as sleep } from "node:timers/promises";
 import { machineFacts, whyNoLab } from "../../lab/fleet/machineCheck";
-import { projectRoot } from "../../cli/projectRoot";
+import { projectRoot } from "../../components/projectRoot";
 import { until } from "../../lab/fleet/until";
 import { randomNumbers } from "../conformance/random";
 import { faultMatrixTests, KINDS } from "./faultMatrix";

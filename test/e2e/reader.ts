@@ -3,7 +3,7 @@
 import { cpSync, mkdirSync, readFileSync, symlinkSync, writeFileSync } from "node:fs";
 import { dirname, join } from "node:path";
 import { parseDocument } from "yaml";
-import { projectRoot } from "../../cli/projectRoot";
+import { projectRoot } from "../../components/projectRoot";
 import { type Lab } from "../../lab/fleet/lab";
 import { labEngine } from "../../lab/fleet/labEngine";
 

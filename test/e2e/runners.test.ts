@@ -2,7 +2,7 @@ import { execFileSync } from "node:child_process";
 import { cpSync, mkdtempSync, readFileSync, rmSync, writeFileSync } from "node:fs";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
-import { projectRoot } from "../../cli/projectRoot";
+import { projectRoot } from "../../components/projectRoot";
 import { phaseText } from "../../components/host/remoteText";
 import { machineFacts, whyNoLab } from "../../lab/fleet/machineCheck";
 import { silent } from "../../lab/fleet/progress";

@@ -6,7 +6,7 @@ import { stringify } from "yaml";
 import { cachePaths } from "../../lab/fleet/cache";
 import { machineFacts, whyNoLab } from "../../lab/fleet/machineCheck";
 import { LAB_ADDRESS } from "../../lab/fleet/network";
-import { projectRoot } from "../../cli/projectRoot";
+import { projectRoot } from "../../components/projectRoot";
 import { until } from "../../lab/fleet/until";
 import { rootFromOutside } from "../../lab/hosts/boot";
 import { LabFleet } from "./labFleet";

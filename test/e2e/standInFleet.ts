@@ -12,7 +12,7 @@ import { stringify } from "yaml";
 import { makeGoals } from "../../components/fleet/resources/goals";
 import { readConfig } from "../../components/fleet/resources/config";
 import { loadInventory } from "../../hosts/inventory";
-import { projectRoot } from "../../cli/projectRoot";
+import { projectRoot } from "../../components/projectRoot";
 import { pulumiEnv } from "../../lab/fleet/program";
 import { run, type RunResult } from "../../lab/fleet/run";
 import { type Facts } from "../../components/host/facts";

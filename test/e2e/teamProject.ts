@@ -6,7 +6,7 @@ import { join } from "node:path";
 import { parse, parseDocument } from "yaml";
 import { labEngine } from "../../lab/fleet/labEngine";
 import { pulumiEnv } from "../../lab/fleet/program";
-import { projectRoot } from "../../cli/projectRoot";
+import { projectRoot } from "../../components/projectRoot";
 import { runChecked, type RunOptions, type RunResult } from "../../lab/fleet/run";
 import { installPackage } from "../package/installed";
 import { type LabFleet } from "./labFleet";

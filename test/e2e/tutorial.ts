@@ -6,7 +6,7 @@ import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { stringify } from "yaml";
 import { type Check } from "../../cli/doctor/check";
-import { projectRoot } from "../../cli/projectRoot";
+import { projectRoot } from "../../components/projectRoot";
 import { fillMonitoringCache } from "../../lab/fleet/monitoringCache";
 import { MIRROR } from "../../lab/fleet/network";
 import { silent } from "../../lab/fleet/progress";

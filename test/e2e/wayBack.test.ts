@@ -3,7 +3,7 @@
 import { mkdirSync, mkdtempSync, readFileSync, rmSync, symlinkSync, writeFileSync } from "node:fs";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
-import { projectRoot } from "../../cli/projectRoot";
+import { projectRoot } from "../../components/projectRoot";
 import { FORMAT, THIS_VERSION } from "../../components/version";
 import { pathForRealCli } from "../../lab/engine/launch/plugins";
 import { pulumiEnv } from "../../lab/fleet/program";

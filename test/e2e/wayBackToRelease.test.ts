@@ -3,7 +3,7 @@
 import { cpSync, mkdirSync, mkdtempSync, readFileSync, rmSync, symlinkSync } from "node:fs";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
-import { projectRoot } from "../../cli/projectRoot";
+import { projectRoot } from "../../components/projectRoot";
 import { FORMAT, THIS_VERSION, VERSION } from "../../components/version";
 import { cloudflareSettings } from "../../lab/fleet/cloudflare";
 import { labEngine } from "../../lab/fleet/labEngine";

@@ -10,7 +10,7 @@ import { connect, createServer } from "node:net";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { parseDocument } from "yaml";
-import { projectRoot } from "../../cli/projectRoot";
+import { projectRoot } from "../../components/projectRoot";
 import { labEngine } from "../../lab/fleet/labEngine";
 import { machineFacts, whyNoLab } from "../../lab/fleet/machineCheck";
 import { runChecked } from "../../lab/fleet/run";

@@ -6,7 +6,7 @@ import { join } from "node:path";
 import { Command } from "commander";
 import { stringify } from "yaml";
 import { foreground } from "../../cli/foreground";
-import { projectRoot } from "../../cli/projectRoot";
+import { projectRoot } from "../../components/projectRoot";
 import { runProgram } from "../../cli/runProgram";
 import { runPulumi } from "../../cli/stack/pulumi";
 import { runStatus } from "../../cli/status/run";

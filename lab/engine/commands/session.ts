@@ -2,8 +2,12 @@ import * as fs from "node:fs";
 import { type Cipher } from "../crypto/passphrase";
 import { Vault } from "../crypto/vault";
 import { type Masker } from "../display/mask";
-import { hasSecure, openConfig, type ProgramConfig } from "../../../cli/stack/openConfig";
-import { isRecord } from "../../../cli/stack/projectFile";
+import {
+  hasSecure,
+  openConfig,
+  type ProgramConfig,
+} from "../../../components/pulumiFiles/openConfig";
+import { isRecord } from "../../../components/pulumiFiles/projectFile";
 import { loadProject, type Project } from "../project/project";
 import {
   openCipher,

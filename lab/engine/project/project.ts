@@ -6,7 +6,7 @@ import {
   parseYaml,
   type ProjectSettings,
   readSettingsBlock,
-} from "../../../cli/stack/projectFile";
+} from "../../../components/pulumiFiles/projectFile";
 import { EngineError, Unsupported } from "../errors";
 
 /** The contents of Pulumi.yaml. */

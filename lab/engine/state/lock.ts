@@ -9,7 +9,7 @@ import {
   hereNow,
   isStale,
   type LockOwner,
-} from "../../../cli/stack/locks";
+} from "../../../components/pulumiFiles/locks";
 import { EngineError } from "../errors";
 
 /**

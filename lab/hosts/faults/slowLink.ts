@@ -1,6 +1,6 @@
 import { join } from "node:path";
 import { enterLab } from "../../fleet/enter";
-import { projectRoot } from "../../../cli/projectRoot";
+import { projectRoot } from "../../../components/projectRoot";
 import { runChecked } from "../../fleet/run";
 import { type LabHandle, linkOf } from "../boot";
 import { type Machine } from "../machine";

@@ -22,7 +22,7 @@ import { join, resolve } from "node:path";
 import { parseArgs } from "node:util";
 import { format } from "prettier";
 import { silent } from "../../../lab/fleet/progress";
-import { projectRoot } from "../../../cli/projectRoot";
+import { projectRoot } from "../../../components/projectRoot";
 import { ensurePulumi } from "../../../lab/fleet/pulumiCli";
 import { useRealisticDaemon, useRepository } from "./commits";
 import {

@@ -8,7 +8,7 @@ import { join } from "node:path";
 import { type Broker as Kinds } from "../../../hosts/plan/mailboxes";
 import { brokerFolder, fillBrokerCache } from "../../../lab/fleet/brokerCache";
 import { silent } from "../../../lab/fleet/progress";
-import { projectRoot } from "../../../cli/projectRoot";
+import { projectRoot } from "../../../components/projectRoot";
 import { run } from "../../../lab/fleet/run";
 import { eventually } from "../../eventually";
 import { atTheEnd, freePort, temporaryFolder } from "../paths/forwarders";

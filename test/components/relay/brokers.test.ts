@@ -1,5 +1,5 @@
 import { execFileSync, spawnSync } from "node:child_process";
-import { projectRoot } from "../../../cli/projectRoot";
+import { projectRoot } from "../../../components/projectRoot";
 import { eventually } from "../../eventually";
 import { answers as reaches, certified } from "../paths/certified";
 import { cleanUp, link, temporaryFolder } from "../paths/forwarders";

@@ -9,7 +9,7 @@ import { LabDirectory } from "../../../lab/fleet/labDirectory";
 import { machineFacts, whyNoLab } from "../../../lab/fleet/machineCheck";
 import { cleanOrphans } from "../../../lab/fleet/makeLab";
 import { silent } from "../../../lab/fleet/progress";
-import { projectRoot } from "../../../cli/projectRoot";
+import { projectRoot } from "../../../components/projectRoot";
 import { until } from "../../../lab/fleet/until";
 import { pinned, tracesOf, unpin } from "./traces";
 
@@ -51,7 +51,14 @@ onLab(title, () => {
       bundle(entry: string, external: string[]): string;
     };
     const files = ["--inventory", one.inventory, "--machines", one.machines];
-    const argv = [bundle("lab/main.ts", ["ssh2"]), "up", "--no-converge", "--id", id, ...files];
+    const argv = [
+      bundle("test/lab/hosts/labMain.ts", ["ssh2"]),
+      "up",
+      "--no-converge",
+      "--id",
+      id,
+      ...files,
+    ];
     return spawn(process.execPath, argv, {
       stdio: ["ignore", "ignore", "pipe"],
       cwd: projectRoot(),

@@ -1,3 +1,0 @@
-import { labCommand } from "../cli/lab/command";
-
-void labCommand().parseAsync(process.argv);

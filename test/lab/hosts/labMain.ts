@@ -1,0 +1,3 @@
+import { labCommand } from "../../../cli/lab/command";
+
+void labCommand().parseAsync(process.argv);
