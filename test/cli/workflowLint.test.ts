@@ -1,8 +1,9 @@
-/** Runs actionlint and zizmor on the workflow of `fleet init`, at its place in a team's repository. */
+/** Runs actionlint and zizmor on the workflow of `fleet init`, at its place in a team's repository, and on our own. */
 
 import { mkdtempSync, readFileSync, rmSync, writeFileSync } from "node:fs";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
+import { projectRoot } from "../../components/projectRoot";
 import { run } from "../../lab/fleet/run";
 import { fleet } from "./run";
 import { findLinter, type LinterName } from "./workflowLinters";
@@ -11,19 +12,19 @@ const FILE = join(".github", "workflows", "fleet.yml");
 
 const LINTERS: readonly {
   readonly name: LinterName;
-  readonly args: readonly string[];
+  readonly args: (file: string) => readonly string[];
   /** The finding for a pull request's title used in a script. */
   readonly complaint: string;
 }[] = [
   {
     name: "actionlint",
     // The result does not depend on other tools installed on the machine.
-    args: ["-no-color", "-shellcheck=", "-pyflakes=", FILE],
+    args: (file) => ["-no-color", "-shellcheck=", "-pyflakes=", file],
     complaint: "is potentially untrusted",
   },
   {
     name: "zizmor",
-    args: ["--offline", "--no-progress", "--color=never", ".github"],
+    args: () => ["--offline", "--no-progress", "--color=never", ".github"],
     complaint: "template-injection",
   },
 ];
@@ -33,8 +34,8 @@ for (const { name, args, complaint } of LINTERS) {
   const title = linter === null ? `${name} (skipped here: it cannot be installed)` : name;
   (linter === null ? describe.skip : describe)(`${title} on the workflow for GitHub`, () => {
     let folder: string;
-    const lint = async () => {
-      const { code, stdout, stderr } = await run([linter ?? "", ...args], { cwd: folder });
+    const lint = async (cwd = folder, file = FILE) => {
+      const { code, stdout, stderr } = await run([linter ?? "", ...args(file)], { cwd });
       return { code, said: code === 0 ? "" : stdout + stderr };
     };
     beforeAll(() => {
@@ -45,6 +46,10 @@ for (const { name, args, complaint } of LINTERS) {
 
     it("finds nothing in the generated workflow", async () => {
       expect(await lint()).toEqual({ code: 0, said: "" });
+    });
+
+    it("finds nothing in this repository's workflow", async () => {
+      expect(await lint(projectRoot(), ".github/workflows/test.yml")).toEqual({ code: 0, said: "" });
     });
 
     it("finds mistakes", async () => {
