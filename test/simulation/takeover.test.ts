@@ -142,8 +142,9 @@ describe("a run that would cut hosts off from the leader", () => {
   it("is not held if it uninstalls", async () => {
     await stack.up();
     stack.settings = { ...FORWARDERS, state: "absent" };
-    await stack.up({ P2P_LIMIT: "w1" });
+    const { said } = await stack.up({ P2P_LIMIT: "w1" });
     expect(stack.states().w1).toBe("absent");
+    expect(said).toContain("Voters: 3 of 3 can vote");
   });
 });
 

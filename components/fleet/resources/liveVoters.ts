@@ -12,12 +12,15 @@ type End = Pick<RunEnd, "tasks" | "results" | "members">;
 
 /**
  * Counts the live voters. As in `fleet status`, a voter that cannot be probed does not count.
- * @returns undefined if the voters belong to another stack, and no daemon of this one can tell
+ * @returns undefined if the voters belong to another stack, and no daemon of this one can tell; also if an uninstall
+ * may leave a daemon running, because it asks none for its health
  */
 export function votersAlive({ effective }: VoterPlan, end: End): number | undefined {
   const { tasks, results, members } = end;
   const states = effective.map((name) => {
     const [task, member] = [tasks.get(name), members?.get(name)];
+    if (task?.activate.spec.state === "absent")
+      return leavesNoDaemon(task, results.get(name)) ? false : undefined;
     if (task) return runsAfter(task, results.get(name));
     if (member) return member.outcome.kind === "member";
     const seen = [...tasks.values()].map((other) => witnessed(other.name, other.facts, name));
@@ -26,8 +29,17 @@ export function votersAlive({ effective }: VoterPlan, end: End): number | undefi
   return states.includes(undefined) ? undefined : states.filter(Boolean).length;
 }
 
-function runsAfter({ name, facts, activate }: Task, result: TaskResult | undefined): boolean {
-  if (isPlanned(result) || isActivated(result)) return activate.spec.state === "present";
+/** Returns whether the host ends up uninstalled, and this run has brought no old daemon back. */
+function leavesNoDaemon({ facts }: Task, result: TaskResult | undefined): boolean {
+  const steps = result?.activate?.kind === "verdict" ? result.activate.verdict.steps : [];
+  const isRestored = steps.some(
+    ({ name, status }) => name === "old managers" && status === "changed",
+  );
+  return !isRestored && (isPlanned(result) || isActivated(result) || facts?.traces.length === 0);
+}
+
+function runsAfter({ name, facts }: Task, result: TaskResult | undefined): boolean {
+  if (isPlanned(result) || isActivated(result)) return true;
   const activation = result?.activate;
   if (activation?.kind === "lost") return false;
   if (activation?.kind !== "verdict") return isAlive(name, facts);
