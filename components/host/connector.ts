@@ -6,12 +6,13 @@
 import { type Duplex } from "node:stream";
 import { type Connection } from "../../hosts/plan/types";
 import { type TimeLimits } from "../ssh/budget";
+import { saying } from "../ssh/output";
 import { type RunResult } from "../ssh/runOnHost";
 import { type ScanResult, type ScanTarget } from "../ssh/scan";
 import { type Stream, type RemoteExit, type RemoteRun } from "../ssh/stream";
 import { type ProbeOptions, type ProbeResult, type ProbeTarget } from "./probe/types";
 import { type Phase, type RemoteScript } from "./remoteText";
-import { type Verdict } from "./verdict";
+import { parseVerdict, type Verdict } from "./verdict";
 
 export type { RemoteExit, RemoteRun, RunResult, ScanResult, Stream };
 
@@ -58,3 +59,19 @@ export type PhaseRunner = Connector["runPhase"];
 
 /** A phase gets a little more than the host's own limit (`timeout 900`) plus the dial. */
 export const MAX_COMMAND_MS = 1_000_000;
+
+/** Reads the verdict from what a phase's command has returned. */
+export function phaseResultOf(phase: Phase, result: RunResult): PhaseResult {
+  const lost = (why: string): PhaseResult => ({
+    kind: "lost",
+    why: `${phase}: the command did not finish: ${why}`,
+  });
+  if (!result.ok) return lost(result.reason);
+  const parsed = parseVerdict(result.stdout);
+  if (parsed.ok) return { kind: "verdict", verdict: parsed.value };
+  // The command exits with 0 whenever it runs to its end.
+  const said = saying(result.stderr);
+  if (result.code === 0) return { kind: "lost", why: `${parsed.error}${said}` };
+  const code = result.code === null ? "" : ` with code ${result.code}`;
+  return lost(`the SSH session ended${code}${said}`);
+}

@@ -3,12 +3,10 @@
 import { setTimeout as sleep } from "node:timers/promises";
 import { type Connection } from "../../hosts/plan/types";
 import { type DialContext } from "../ssh/dialContext";
-import { saying } from "../ssh/output";
 import { NOT_TAKEN } from "../ssh/resident";
 import { runOnHost, type RunResult } from "../ssh/runOnHost";
-import { MAX_COMMAND_MS, type PhaseResult } from "./connector";
+import { MAX_COMMAND_MS, type PhaseResult, phaseResultOf } from "./connector";
 import { type Phase, phaseText, type RemoteScript, residentRequest } from "./remoteText";
-import { parseVerdict } from "./verdict";
 
 const DIALS = 3;
 const REDIAL_PAUSE_MS = 1000;
@@ -45,19 +43,4 @@ async function send(
     if (result.ok || FINAL.includes(result.kind) || dial === DIALS) return result;
     await sleep(REDIAL_PAUSE_MS);
   }
-}
-
-export function phaseResultOf(phase: Phase, result: RunResult): PhaseResult {
-  const lost = (why: string): PhaseResult => ({
-    kind: "lost",
-    why: `${phase}: the command did not finish: ${why}`,
-  });
-  if (!result.ok) return lost(result.reason);
-  const parsed = parseVerdict(result.stdout);
-  if (parsed.ok) return { kind: "verdict", verdict: parsed.value };
-  // The command exits with 0 whenever it runs to its end.
-  const said = saying(result.stderr);
-  if (result.code === 0) return { kind: "lost", why: `${parsed.error}${said}` };
-  const code = result.code === null ? "" : ` with code ${result.code}`;
-  return lost(`the SSH session ended${code}${said}`);
 }

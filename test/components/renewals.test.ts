@@ -15,6 +15,7 @@ import { keysOf, replacedKeys } from "../../components/tailnet/classKeys";
 import { CloudflareApi } from "../../components/tunnels/api";
 import { tunnelsFeature } from "../../components/tunnels/feature";
 import * as connections from "../../components/tunnels/resources/connections";
+import type * as fleetTunnels from "../../components/tunnels/resources/fleetTunnels";
 import { SimulatedStack, withoutWaiting } from "../simulation/stack";
 
 const NOW = "2027-01-01T00:00:00Z";
@@ -26,7 +27,7 @@ const ANSWERS: Record<string, object> = {
 
 jest.mock("../../components/tunnels/resources/connections");
 jest.mock("../../components/tunnels/resources/fleetTunnels", () => {
-  type Module = typeof import("../../components/tunnels/resources/fleetTunnels");
+  type Module = typeof fleetTunnels;
   const real = jest.requireActual<Module>("../../components/tunnels/resources/fleetTunnels");
   const withToken = { access: { expiresAt: "2027-01-01T12:00:00Z" }, exposure: () => null };
   return {

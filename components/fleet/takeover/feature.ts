@@ -8,9 +8,9 @@ import { isWitnessed } from "../quorum";
 import { type Feature, type Notice, type RunEnd, type RunStart } from "../resources/feature";
 import { isActivated, postponeTask, restarts, type Task } from "../resources/task";
 import { isUnattended } from "../unattended";
-import { findCutOff } from "./cutOff";
-import { nextStep } from "./nextStep";
-import { deployerNotices, keptManagerNotices, newIdNotices } from "./notices";
+import { findCutOff } from "./resources/cutOff";
+import { nextStep } from "./resources/nextStep";
+import { deployerNotices, keptManagerNotices, newIdNotices } from "./resources/notices";
 import { ALLOW_CUT_OFF, isSet } from "./succession";
 
 /** This output is true while the leader's daemon may have read the hosts' logins. It keeps them until it restarts. */

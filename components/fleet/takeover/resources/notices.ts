@@ -1,13 +1,13 @@
 /** Words what a person has to know of the old fleet. Unlike notes on hosts, the recap never shortens these. Pure. */
 
-import { formerId } from "../../host/oldDaemon";
-import { leads } from "../leader/leadership";
-import { hasDaemon } from "../quorum";
-import { groupBy } from "../report/groupBy";
-import { hostList } from "../report/hostList";
-import { type Notice, type RunEnd } from "../resources/feature";
-import { isActivated, type Task } from "../resources/task";
-import { awaitsTakeover } from "./succession";
+import { formerId } from "../../../host/oldDaemon";
+import { leads } from "../../leader/leadership";
+import { hasDaemon } from "../../quorum";
+import { groupBy } from "../../report/groupBy";
+import { hostList } from "../../report/hostList";
+import { type Notice, type RunEnd } from "../../resources/feature";
+import { isActivated, type Task } from "../../resources/task";
+import { awaitsTakeover } from "../succession";
 
 const SHOWN_HOSTS = 50;
 

@@ -1,13 +1,13 @@
 /** Holds the hosts of a run that would end with daemons that cannot reach their live leader. Pure. */
 
-import { type CommandDecision, defer, hold } from "../commandDecision";
-import { judgeLeadership } from "../leader/leadership";
-import { mayBeWorking } from "../quorum";
-import { hostList } from "../report/hostList";
-import { type RunStart } from "../resources/feature";
-import { type Task } from "../resources/task";
-import { keepRunningWork } from "../rollout/resources/runningWork";
-import { ALLOW_CUT_OFF } from "./succession";
+import { type CommandDecision, defer, hold } from "../../commandDecision";
+import { judgeLeadership } from "../../leader/leadership";
+import { mayBeWorking } from "../../quorum";
+import { hostList } from "../../report/hostList";
+import { type RunStart } from "../../resources/feature";
+import { type Task } from "../../resources/task";
+import { keepRunningWork } from "../../rollout/resources/runningWork";
+import { ALLOW_CUT_OFF } from "../succession";
 
 const SHOWN_HOSTS = 4;
 const OVERRIDE = `${ALLOW_CUT_OFF}=true overrides this for one run`;

@@ -1,14 +1,14 @@
 /** Names the next step of a takeover, as a command that can be pasted. Pure. */
 
-import { shellWord } from "../../../hosts/finding";
-import { trainingOf } from "../../host/facts/jobs";
-import { hostList } from "../report/hostList";
-import { type NextStep } from "../report/report";
-import { failureOf } from "../resources/commandResult";
-import { type RunEnd, type RunStart } from "../resources/feature";
-import { isActivated, type Task } from "../resources/task";
-import { leads } from "../leader/leadership";
-import { awaitsTakeover, CHOWN } from "./succession";
+import { shellWord } from "../../../../hosts/finding";
+import { trainingOf } from "../../../host/facts/jobs";
+import { hostList } from "../../report/hostList";
+import { type NextStep } from "../../report/report";
+import { failureOf } from "../../resources/commandResult";
+import { type RunEnd, type RunStart } from "../../resources/feature";
+import { isActivated, type Task } from "../../resources/task";
+import { leads } from "../../leader/leadership";
+import { awaitsTakeover, CHOWN } from "../succession";
 
 const SHOWN_HOSTS = 4;
 
