@@ -272,6 +272,8 @@ journalctl --sync`,
     fleet.edit(["hosts", "h6", "ringrift_path"], `${folder}/ai-service`);
     fleet.edit(["hosts", "h6", "note"], note);
     const started = await fleet.startTimes(LIVE);
+    // The daemon may have made files since the copy.
+    fleet.environment["P2P_LEAVE_DATA"] = "true";
     await fleet.mustUp();
     expect(await restartedSince(started)).toEqual(["h6"]);
     expect(await fleet.on("h6", "ls /tmp/pwned 2>/dev/null || true")).toBe("");

@@ -1,5 +1,6 @@
 /** What runs do with daemons that work already: those of old managers, and ours under another user or folder. */
 
+import { renderText } from "../../components/fleet/report/text";
 import { NO_OBSTACLE, type OldDaemon, withOldDaemons } from "./oldDaemons";
 import { SimulatedStack, withoutWaiting } from "./stack";
 
@@ -106,6 +107,17 @@ describe("a host gets nothing", () => {
     expect(changes()).not.toContain("h1 prepare");
     await stack.up({ P2P_LEAVE_DATA: "true" });
     expect(changes()).toEqual(inTurn("h1"));
+  });
+
+  it("with the command that moves its data on one line, however long that is", async () => {
+    await stack.up();
+    const to = `/srv/${"long".repeat(30)}`;
+    stack.edit("h1", { ringrift_path: `${to}/ai-service` });
+    const succession = { ...NO_OBSTACLE, leftBehind: { path: "models/a.pth", canRename: true } };
+    stack.hosts.moreFacts = (name) => (name === "h1" ? { succession } : {});
+    expect(renderText((await stack.up()).recap, 80)).toMatch(
+      new RegExp(`^ +mkdir -p /srv && mv /srv/r ${to} && .* && chown -R \\w+: ${to}$`, "m"),
+    );
   });
 });
 

@@ -1,7 +1,9 @@
 /** Renders the recap as text for a terminal. */
 
 import { clip, columnsOf, wrap } from "../../columns";
+import { singleLine } from "../../untrusted";
 import { describeCheck } from "../checks/text";
+import { BEFORE_COMMAND } from "../takeover/succession";
 import { type RunRecap } from "./commits";
 import { ALIKE, foldRecap } from "./foldRecap";
 import { groupBy } from "./groupBy";
@@ -116,10 +118,12 @@ function groupsOf({ groups }: Recap, width: number, indent: number, longest: num
     return [
       ...members.slice(0, members.length - more.length).flatMap((group) => {
         const place = " ".repeat(indent);
-        const said = withoutKind(kind, group.detail, longest);
+        const { text, commands } = splitOffCommand(group);
+        const said = withoutKind(kind, text, longest);
         return [
           ...wrap(`${group.hosts.length} ${named(group.hosts)}`, width, kind.padEnd(indent), place),
           ...(said === "" ? [] : wrap(said, width, `${place}  `, `${place}  `)),
+          ...commands.map((command) => `${place}    ${command}`),
         ];
       }),
       ...(hosts.length === 0
@@ -132,6 +136,16 @@ function groupsOf({ groups }: Recap, width: number, indent: number, longest: num
           )),
     ];
   });
+}
+
+/** Separates a hold's command from its text. A command that is cut or wrapped is not safe to paste. */
+function splitOffCommand({ kind, detail }: Recap["groups"][number]) {
+  const start = kind === "held" ? detail.indexOf(BEFORE_COMMAND) : -1;
+  if (start === -1) return { text: detail, commands: [] };
+  const end = start + BEFORE_COMMAND.length;
+  const alike = detail.endsWith(ALIKE) ? ALIKE : "";
+  const command = detail.slice(end, detail.length - alike.length).trim();
+  return { text: `${detail.slice(0, end - 1)}${alike}:`, commands: [singleLine(command)] };
 }
 
 /** Returns how many items to show. "1 more" takes a line too, so a single one is shown in its place. */

@@ -10,6 +10,9 @@ export const START_STEP = "start check";
 /** The agent reports a rollback to this, in place of a release. */
 export const OLD_DAEMON = "old daemon";
 
+/** In the reason for a hold, all that follows these words is a command. */
+export const BEFORE_COMMAND = "run as root there:";
+
 /** Each of these variables, set to `true`, lifts one kind of hold for one run. */
 export const CHOWN = "P2P_CHOWN";
 export const LEAVE_DATA = "P2P_LEAVE_DATA";
@@ -55,6 +58,6 @@ function howToMove({ release }: ActivatePresent, old: string, canRename: boolean
   );
   // After a rename, the link keeps the running daemon's paths valid. A copy of an open database would be damaged.
   return canRename
-    ? `To move it, run as root there: mkdir -p ${above} && mv ${from} ${to} && ln -s ${to} ${from} && chown -R ${user}: ${to}`
-    : `To copy it, stop the daemon, and run as root there: mkdir -p ${to} && cp -aT ${from} ${to} && chown -R ${user}: ${to}`;
+    ? `To move it, ${BEFORE_COMMAND} mkdir -p ${above} && mv ${from} ${to} && ln -s ${to} ${from} && chown -R ${user}: ${to}`
+    : `To copy it, stop the daemon, and ${BEFORE_COMMAND} mkdir -p ${to} && cp -aT ${from} ${to} && chown -R ${user}: ${to}`;
 }
