@@ -22,12 +22,12 @@ export const REMEDIES: Readonly<Record<Problem["kind"], string>> = {
   "training-files-stale": "the training loop exports them: check that it runs, and gets games",
   "promoted-models-stale":
     "the training loop promotes them: check that it runs, and evaluates the candidates",
-  "jobs-fail": "repair what the error names, or keep jobs away with npx fleet drain",
+  "jobs-fail": "repair what the error names, or keep jobs away with fleet drain",
   "job-abandoned":
     "the job is handed out again when its claim expires; POST /work/cancel on the leader ends it now",
   "gpu-unseen": "the daemon looks for a GPU only once: restart it",
   "service-down":
-    "npx fleet logs HOST --service NAME has its output, and npx fleet up starts one that is stopped",
+    "fleet logs HOST --service NAME has its output, and fleet up starts one that is stopped",
   "copy-fails": "docs/troubleshoot/messages.md#when-a-copy-fails has the remedy for each error",
   "standby-stale": "docs/operate/standby.md#when-the-copy-is-stale has the remedy for each cause",
   "standby-behind":
