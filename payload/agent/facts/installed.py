@@ -3,10 +3,13 @@
 from __future__ import annotations
 
 import json
-from typing import Any
 
 from agent.release import release
 from agent.services import support
+
+TYPE_CHECKING = False
+if TYPE_CHECKING:
+    from typing import Any
 
 # The controller rejects facts of more than 256 KiB as a whole, so longer values are left out.
 MAX_CHARACTERS = 65536
