@@ -432,7 +432,9 @@ done`);
       ).toBe(
         "/srv/venv/lib/python3/site-packages/psutil.py /opt/ringrift-p2p/venv/lib/python3/site-packages/aiohttp.py\n",
       );
-      expect(statuses(run("prepare", spec))).toEqual(["ok"]);
+      // A long verdict leaves out the steps that were in order.
+      const { ok, steps } = run("prepare", spec);
+      expect([ok, steps.filter(({ status }) => status !== "ok")]).toEqual([true, []]);
       expect(box.sh("ls /srv/venv/lib/python3.*/site-packages")).toBe("psutil.py\n");
       expect([run("prepare", prepare).ok, run("activate", activate).ok]).toEqual([true, true]);
       box.sh("rm -r /srv/venv");
