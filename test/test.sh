@@ -17,8 +17,8 @@ cd "$(dirname "$0")/.." || exit 1
 
 part=${1:-short}
 case $part in
-  short) services="" compute_workers=2 ;;
-  all | unit | e2e) services=--with=tailnet,pulumi,monitoring compute_workers=1 ;;
+  short) services="" ;;
+  all | unit | e2e) services=--with=tailnet,pulumi,monitoring ;;
   *) echo "usage: $0 [all|unit|e2e]" >&2 && exit 2 ;;
 esac
 export TEST_SIZE=$part
@@ -104,8 +104,8 @@ else
     run servers --maxWorkers=3
     servers_code=$?
     say "in the background: the other unit tests"
-    # With a memory limit, jest uses a worker that it can replace, even if there is only one.
-    run compute --maxWorkers="$compute_workers" --workerIdleMemoryLimit=1GB --testTimeout=600000 &
+    # With a memory limit, jest replaces a worker that has grown.
+    run compute --maxWorkers=2 --workerIdleMemoryLimit=1GB --testTimeout=600000 &
     compute=$!
   fi
   if ! wait "$builds"; then
