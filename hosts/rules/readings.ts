@@ -17,7 +17,7 @@ const OWN_KEYS = Object.entries(HOST_SCHEMA).map(
   ([key, type]) => [key, (type.meta() as unknown as KeyDoc).type] as const,
 );
 const isTextType = (type: string) =>
-  type !== "boolean" && type !== "price" && !type.startsWith("integer");
+  !type.startsWith("boolean") && type !== "price" && !type.startsWith("integer");
 const TEXT_KEYS: ReadonlySet<string> = new Set([
   ...OWN_KEYS.filter(([, type]) => isTextType(type)).map(([key]) => key),
   ...FOREIGN_TEXT_KEYS,
