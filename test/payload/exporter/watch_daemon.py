@@ -15,7 +15,7 @@ from exporter import daemon_watch
 def samples_of(facts, now):
     service = mock.Mock()
     service.fact.return_value = facts["service"]
-    service.tail.return_value = facts["lastError"] or ""
+    service.last_exit.return_value = (facts["lastError"] or "", None)
     service.starts.return_value = []
     launch = {"argv": ["--node-id", facts["node"]]}
     release = {"manager": "systemd", "startScript": None, "launch": launch}

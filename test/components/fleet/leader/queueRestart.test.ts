@@ -114,6 +114,7 @@ describe("the leader's restart for new hosts", () => {
       expect(endQueueRestart(restart, "hub", { tasks, results }, isPreview)).toEqual({
         unknown,
         notices: [text],
+        ...(text === WAITS && { isRefusing: true }),
       });
     },
   );
