@@ -119,7 +119,7 @@ onLab(title, () => {
     words.some((word) => SERVICES.includes(word));
 
   describeInAll("as the manual shows", () => {
-    it.each(others.filter((one) => !needServices(one)))(
+    it.each(others.filter((one) => !needServices(one) && !one[1].includes("--in-use")))(
       "accepts the documented %s",
       async (_, [, , ...words]) => expect(await lab(...words)).toMatchObject({ code: 0 }),
       // This builds the real CLI if it is missing.
@@ -127,6 +127,14 @@ onLab(title, () => {
     );
 
     it("stops them", async () => expect(await lab("down")).toMatchObject({ code: 0 }));
+
+    it("boots a fleet that is in use, which needs a new lab", async () => {
+      const { inventory, machines } = smallLab(folder, { hosts, voters });
+      const up = await lab("up", "--in-use", "--inventory", inventory, "--machines", machines);
+      expect(up).toMatchObject({ code: 0 });
+      expect(up.stdout + up.stderr).toContain("docs/start/takeover.md");
+      expect(await lab("down")).toMatchObject({ code: 0 });
+    });
 
     it("adds a tailnet and Cloudflare, as the docs show", async () => {
       const commands = others.filter(needServices).map(([, [, , ...words]]) => words);
