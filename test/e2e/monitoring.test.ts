@@ -31,6 +31,7 @@ import {
   queryOn,
   withReceiver,
 } from "./monitoringLab";
+import { preferLab } from "./preferLab";
 import { queueAlertTests } from "./queueAlerts";
 import { type Message, type Receiver } from "./receiver";
 import { breakHosts, expectVerdicts, faultsFor, type Round } from "./verdicts";
@@ -111,6 +112,8 @@ const asOver = (title: string): string => title.replace(/^\d+ ×/, "OK:");
 
   beforeAll(async () => {
     fleet = await monitoringLab(folder, isSoak ? ["cloudflare"] : [], HOSTS);
+    // The monitors report a lost quorum if the daemons start half a minute after them.
+    preferLab(fleet.lab.id);
     receiver = await withReceiver(fleet);
     fleet.edit(["hosts", "h6", "status"], "offline");
     await fleet.mustUp();
