@@ -64,7 +64,8 @@ describe("the checks for Python and shell", () => {
     );
     expect(status).toBe(1);
     expect(output.match(/^\S+(?= error:)/gm)).toEqual(
-      [2, 3, 4].map((line) => `payload/forwarder/added.py:${line}:`),
+      // Each is found once for Linux, and once for macOS.
+      [2, 3, 4, 2, 3, 4].map((line) => `payload/forwarder/added.py:${line}:`),
     );
   });
 
