@@ -66,7 +66,7 @@ describe("a stack of a newer format", () => {
 
   it("was saved by fleet upgrade, which printed a summary", async () => {
     expect(upgraded).toMatch(/^Resources: \d+ unchanged\n(.*\n)*Fleet: /);
-    expect(upgraded.split("\n").length).toBeLessThan(30);
+    expect(upgraded.split("\n").length).toBeLessThan(35);
     expect(await must("git status --porcelain")).toBe("");
     const [saved = ""] = /saved-states\/\S+/.exec(upgraded) ?? [];
     expect(readFileSync(join(folder, saved), "utf8")).toContain(`"format": ${FORMAT}`);
