@@ -49,7 +49,10 @@ for (const { name, args, complaint } of LINTERS) {
     });
 
     it("finds nothing in this repository's workflow", async () => {
-      expect(await lint(projectRoot(), ".github/workflows/test.yml")).toEqual({ code: 0, said: "" });
+      expect(await lint(projectRoot(), ".github/workflows/test.yml")).toEqual({
+        code: 0,
+        said: "",
+      });
     });
 
     it("finds mistakes", async () => {
