@@ -134,7 +134,7 @@ hosts:
     [
       "hosts: { a: { ssh_host: 10.77.0.9 } }",
       "a: { kind: windows }",
-      'machines:\n✖ Invalid option: expected one of "systemd"|"supervisord"|"bare"|"dead"\n  → at a.kind',
+      'machines:\n✖ Invalid option: expected one of "systemd"|"supervisord"|"bare"|"mac"|"dead"\n  → at a.kind',
     ],
     [
       "hosts: { 'a b': { ssh_host: 10.77.0.9 } }",
