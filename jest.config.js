@@ -1,5 +1,4 @@
 const { filesOf } = require("./test/groups");
-const soakOnly = require("./test/soakOnly");
 
 /** swc only removes the types, which is fast; `npm run types` checks them. */
 const transform = {
@@ -69,7 +68,6 @@ const long = [
 /** The only end-to-end file of `npm test`, which runs its main job (test/size.ts). */
 const mainJob = ["test/e2e/installed.test.ts"];
 const isShort = process.env.TEST_SIZE === "short";
-const leftOut = process.env.TEST_SIZE === "all" ? soakOnly : [];
 const ignoring = (paths) => ["/node_modules/", ...paths.map((path) => `<rootDir>/${path}`)];
 
 /** Limits the unit tests to one group of test/groups.js. */
@@ -95,7 +93,7 @@ module.exports = {
       ...common,
       displayName: "unit",
       testMatch: unitFiles.map((name) => `<rootDir>/test/${name}`),
-      testPathIgnorePatterns: ignoring([...notUnit, ...leftOut]),
+      testPathIgnorePatterns: ignoring(notUnit),
     },
     {
       ...common,
@@ -103,13 +101,12 @@ module.exports = {
       testMatch: (isShort ? mainJob : slow).map(
         (path) => `<rootDir>/${path}${path.endsWith("/") ? "**/*.test.ts" : ""}`,
       ),
-      testPathIgnorePatterns: ignoring([...alone, ...leftOut]),
+      testPathIgnorePatterns: ignoring(alone),
     },
     {
       ...common,
       displayName: "alone",
       testMatch: alone.map((path) => `<rootDir>/${path}`),
-      testPathIgnorePatterns: ignoring(leftOut),
     },
   ],
 };

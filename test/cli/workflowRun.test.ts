@@ -4,6 +4,8 @@ import { execFileSync } from "node:child_process";
 import { existsSync, mkdirSync, mkdtempSync, readFileSync, rmSync, writeFileSync } from "node:fs";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
+import { NEEDS_SOAK } from "../e2e/soak";
+import { describeUnless } from "../skip";
 import { type JobResult, runWorkflow, type Trigger } from "./actionsRunner";
 import { GitHubServer } from "./githubServer";
 import { fleet, root } from "./run";
@@ -85,7 +87,7 @@ exit ${code}
   return { jobs, ran: ran.join(", "), deployed };
 }
 
-describe("without required reviewers", () => {
+describeUnless(NEEDS_SOAK)("without required reviewers", () => {
   it("a push ends after the preview, and says how to deploy", async () => {
     const { jobs, ran, deployed } = await start({ name: "push" });
     expect({ ran, deployed }).toEqual({ ran: "preview: success", deployed: false });
@@ -111,7 +113,7 @@ describe("without required reviewers", () => {
   });
 });
 
-describe("with required reviewers", () => {
+describeUnless(NEEDS_SOAK)("with required reviewers", () => {
   beforeEach(() => github.environments.set("fleet", REVIEWERS));
 
   it("a push deploys once it is approved, also to a red fleet", async () => {

@@ -2,22 +2,23 @@ import pLimit from "p-limit";
 import * as fs from "node:fs";
 import * as path from "node:path";
 
+import { NEEDS_SOAK } from "../e2e/soak";
+import { describeUnless } from "../skip";
 import { type Finished, findRealCli, Project } from "./engine";
 import { processesOf, type RunProcess, waitUntilGone } from "./processes";
 import { everyObject, existingObjects, readJournal } from "./provider/cloud";
 import { randomNumbers } from "./random";
-import { sample, seed } from "./sample";
+import { seed } from "./sample";
 import { normaliseState } from "./state";
-import { isSoak } from "../e2e/soak";
 
 const timeout = 600_000;
 /** Timeout in milliseconds for processes to exit after their engine has died. */
 const noticed = 300_000;
 const up = ["up", "--yes", "--skip-preview", "--non-interactive", "--stack", "test"];
-const kills = isSoak ? 100 : 3;
+const kills = Number(process.env["CASES"] ?? 100);
 
 /** Where the engine kills itself: PULUMI_ENGINE_CRASH_AT=<boundary>:<n>[:<method>]. */
-const allBoundaries = [
+const boundaries = [
   "before-call:1:update",
   "after-call:1:update",
   "before-call:1:create",
@@ -32,7 +33,6 @@ const allBoundaries = [
   "before-save:4",
   "after-save:4",
 ];
-const boundaries = sample(allBoundaries, 2);
 
 /** A project with the program's first step deployed, and its own state and fake cloud. */
 async function prepare(): Promise<Project> {
@@ -135,7 +135,7 @@ function killIfThere({ pid }: RunProcess): void {
   }
 }
 
-describe("the embedded engine is killed", () => {
+describeUnless(NEEDS_SOAK)("the embedded engine is killed", () => {
   let prepared: Project;
   const limit = pLimit(2);
   const runs = new Map<string, Promise<string[]>>();
@@ -209,7 +209,7 @@ describe("the embedded engine is killed", () => {
  * Checks what the real CLI guarantees: its lock needs `pulumi cancel`, and an interrupted create is repeated, since the
  * CLI does not ask the provider. test/e2e/faults.test.ts proves that the fleet's own resources tolerate this.
  */
-describe("the real CLI is killed", () => {
+describeUnless(NEEDS_SOAK)("the real CLI is killed", () => {
   const random = randomNumbers(seed + 1);
   const kinds = ["engine", "language", "program", "provider"] as const;
   const count = Math.max(2, Math.floor(kills / 5));

@@ -1,6 +1,8 @@
 import * as fs from "node:fs";
 import * as path from "node:path";
 
+import { NEEDS_SOAK } from "../e2e/soak";
+import { describeUnless } from "../skip";
 import { type EngineName, findRealCli, Project } from "./engine";
 import { existingObjects, readJournal } from "./provider/cloud";
 import { type Json, normaliseState } from "./state";
@@ -106,7 +108,7 @@ function essence(resources: Json[]): Json[] {
   }));
 }
 
-describe("a state that moves between the engines", () => {
+describeUnless(NEEDS_SOAK)("a state that moves between the engines", () => {
   let real: Handover;
   let embedded: Handover;
 

@@ -2,6 +2,8 @@ import pLimit from "p-limit";
 import * as fs from "node:fs";
 import * as path from "node:path";
 
+import { NEEDS_SOAK } from "../e2e/soak";
+import { describeUnless } from "../skip";
 import { embeddedCli, Project } from "./engine";
 import { readJournal } from "./provider/cloud";
 
@@ -101,38 +103,41 @@ function replaceIn(file: string, pattern: RegExp, text: string): (project: Proje
 const refused = { changes: 0, missing: [] };
 
 if (fs.existsSync(embeddedCli)) {
-  describe("D the embedded engine names unsupported features, and changes nothing", () => {
-    it.concurrent.each(features)(
-      "in a program: %s",
-      async (feature, words) => {
-        const prepare = (project: Project) => project.configure({ feature });
-        const refusal = await limit(() => refuse("../shared/refused.js", prepare, up, words));
-        expect(refusal).toEqual({ ...refused, exitCode: 1 });
-      },
-      timeout,
-    );
+  describeUnless(NEEDS_SOAK)(
+    "D the embedded engine names unsupported features, and changes nothing",
+    () => {
+      it.concurrent.each(features)(
+        "in a program: %s",
+        async (feature, words) => {
+          const prepare = (project: Project) => project.configure({ feature });
+          const refusal = await limit(() => refuse("../shared/refused.js", prepare, up, words));
+          expect(refusal).toEqual({ ...refused, exitCode: 1 });
+        },
+        timeout,
+      );
 
-    it.concurrent.each(commands)(
-      "on the command line: %s",
-      async (command, words) => {
-        const prepare = (project: Project) => project.configure({ step: "1" });
-        const { exitCode, ...rest } = await limit(() =>
-          refuse("update.js", prepare, [...command.split(" "), "--non-interactive"], words),
-        );
-        expect(rest).toEqual(refused);
-        expect(exitCode).not.toBe(0);
-      },
-      timeout,
-    );
+      it.concurrent.each(commands)(
+        "on the command line: %s",
+        async (command, words) => {
+          const prepare = (project: Project) => project.configure({ step: "1" });
+          const { exitCode, ...rest } = await limit(() =>
+            refuse("update.js", prepare, [...command.split(" "), "--non-interactive"], words),
+          );
+          expect(rest).toEqual(refused);
+          expect(exitCode).not.toBe(0);
+        },
+        timeout,
+      );
 
-    it.concurrent.each(projects)(
-      "in a project: %s",
-      async (_name, change, words) => {
-        const { exitCode, ...rest } = await limit(() => refuse("update.js", change, up, words));
-        expect(rest).toEqual(refused);
-        expect(exitCode).not.toBe(0);
-      },
-      timeout,
-    );
-  });
+      it.concurrent.each(projects)(
+        "in a project: %s",
+        async (_name, change, words) => {
+          const { exitCode, ...rest } = await limit(() => refuse("update.js", change, up, words));
+          expect(rest).toEqual(refused);
+          expect(exitCode).not.toBe(0);
+        },
+        timeout,
+      );
+    },
+  );
 }

@@ -6,16 +6,15 @@ import { availableParallelism, tmpdir } from "node:os";
 import { join } from "node:path";
 import { parse, stringify } from "yaml";
 import { machineFacts, whyNoLab } from "../../lab/fleet/machineCheck";
+import { describeUnless } from "../skip";
 import { inside } from "./firewallLab";
 import { LabFleet } from "./labFleet";
 import { smallLab } from "./smallLab";
+import { NEEDS_SOAK } from "./soak";
 
 // Not covered: fifty machines with busy CPUs of their own. Here one host answers for all of them, with a separate login,
 // agent and daemon process for each.
 
-const why = whyNoLab(machineFacts());
-const onLab = why === null ? describe : describe.skip;
-const title = why === null ? "a busy machine" : `a busy machine (skipped here: ${why})`;
 const NAMES = Array.from({ length: 50 }, (_, index) => `g${index + 1}`);
 
 /** Runs the requested command, and replaces the name h1 in its output with the name for the address that was contacted. */
@@ -26,7 +25,7 @@ sh -c "$SSH_ORIGINAL_COMMAND" | sed "s/\\"h1\\"/\\"g\${3##*.}\\"/g"
 
 jest.setTimeout(1_800_000);
 
-onLab(title, () => {
+describeUnless(NEEDS_SOAK || whyNoLab(machineFacts()))("a busy machine", () => {
   let fleet: LabFleet;
   const folder = mkdtempSync(join(tmpdir(), "busy-"));
   const load: ChildProcess[] = [];

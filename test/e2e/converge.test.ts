@@ -3,10 +3,11 @@ import { join } from "node:path";
 import { machineFacts, whyNoLab } from "../../lab/fleet/machineCheck";
 import { projectRoot } from "../../components/projectRoot";
 import { until } from "../../lab/fleet/until";
+import { itUnless } from "../skip";
 import { difference, type HostSnapshot, snapshot } from "./hostSnapshot";
 import { LabFleet } from "./labFleet";
 import { findInFolder, findOnHost, watchCommandLines } from "./secretSearch";
-import { soakIt } from "./soak";
+import { NEEDS_SOAK } from "./soak";
 
 // Not covered: the real orchestrator, which is a stand-in here, and macOS (launchd files are only rendered and parsed).
 
@@ -238,7 +239,7 @@ journalctl --sync`,
     expect(await fleet.on("h2", `grep -c 'in the copy' ${copy} || true`)).toBe("0");
   });
 
-  soakIt(
+  itUnless(NEEDS_SOAK)(
     "restarts no daemon when a worker is added, and only the hosts whose settings changed",
     async () => {
       const started = await fleet.startTimes(LIVE);

@@ -4,8 +4,9 @@ import { readFileSync } from "node:fs";
 import { join } from "node:path";
 import { Repository } from "../cli/deploy/repository";
 import { commandsToRun } from "../docs/commandsToRun";
+import { itUnless } from "../skip";
 import { HostlessStack } from "./hostlessStack";
-import { soakIt } from "./soak";
+import { NEEDS_SOAK } from "./soak";
 
 class SourceStack extends HostlessStack {
   readonly repository = new Repository(join(this.folder, "repository"));
@@ -50,13 +51,13 @@ it("ships a branch", async () => {
   expect(commits()).toEqual([commit, commit, commit]);
 }, 600_000);
 
-soakIt("explains a typing error in --limit in a few lines", async () => {
+itUnless(NEEDS_SOAK)("explains a typing error in --limit in a few lines", async () => {
   const { code, stderr } = await stack.command("deploy", "--limit", "g11", "--stack", "lab");
   expect([code, stderr]).toEqual([2, expect.stringContaining("--limit matches no host")]);
   expect(stderr.split("\n").length).toBeLessThan(8);
 });
 
-soakIt("shows the plan of each documented command, and changes nothing", async () => {
+itUnless(NEEDS_SOAK)("shows the plan of each documented command, and changes nothing", async () => {
   stack.repository.commit("Second", "trial");
   const before = file();
   const names = { BRANCH: "trial", REF: "trial", "gpu-7": "g1" };
@@ -68,18 +69,21 @@ soakIt("shows the plan of each documented command, and changes nothing", async (
   expect(file()).toBe(before);
 });
 
-soakIt("confirms the old pin after a bad commit, also with an encrypted repository", async () => {
-  stack.repository.commit("Second");
-  const address = ["--path", "p2p:source.repository", stack.repository.folder];
-  await stack.pulumi("config", "set", "--secret", ...address);
-  const before = file();
-  expect(before).toContain("secure:");
-  stack.simulated.faults.set("g1", "bad release");
-  expect(await stack.command("deploy", "--yes", "--stack", "lab")).toMatchObject({
-    code: 1,
-    stdout: expect.stringContaining("again, and fleet repair goes on"),
-  });
-  expect(file()).toBe(before);
-  const words = ["preview", "--stack", "lab", "--expect-no-changes"];
-  expect(await stack.command(...words)).toMatchObject({ code: 0 });
-});
+itUnless(NEEDS_SOAK)(
+  "confirms the old pin after a bad commit, also with an encrypted repository",
+  async () => {
+    stack.repository.commit("Second");
+    const address = ["--path", "p2p:source.repository", stack.repository.folder];
+    await stack.pulumi("config", "set", "--secret", ...address);
+    const before = file();
+    expect(before).toContain("secure:");
+    stack.simulated.faults.set("g1", "bad release");
+    expect(await stack.command("deploy", "--yes", "--stack", "lab")).toMatchObject({
+      code: 1,
+      stdout: expect.stringContaining("again, and fleet repair goes on"),
+    });
+    expect(file()).toBe(before);
+    const words = ["preview", "--stack", "lab", "--expect-no-changes"];
+    expect(await stack.command(...words)).toMatchObject({ code: 0 });
+  },
+);

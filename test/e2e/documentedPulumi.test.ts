@@ -14,6 +14,8 @@ import { readSettings } from "../../components/fleet/settings/fleetSettings";
 import { fleet } from "../cli/run";
 import { commandsToRun } from "../docs/commandsToRun";
 import { documentedCommands } from "../docs/documentedCommands";
+import { describeUnless } from "../skip";
+import { NEEDS_SOAK } from "./soak";
 
 const PASSPHRASE = "passphrase of a test";
 const CONFIG = "config";
@@ -51,7 +53,7 @@ function completed(words: readonly string[]): readonly string[] {
   return isAsked && !words.includes("--yes") ? [...words, "--yes"] : words;
 }
 
-describe("the documented pulumi commands", () => {
+describeUnless(NEEDS_SOAK)("the documented pulumi commands", () => {
   const folder = mkdtempSync(join(tmpdir(), "documented-"));
   let pulumi: string;
 

@@ -5,9 +5,10 @@ import { setTimeout as sleep } from "node:timers/promises";
 import { machineFacts, whyNoLab } from "../../lab/fleet/machineCheck";
 import { until } from "../../lab/fleet/until";
 import { eventually } from "../eventually";
+import { itUnless } from "../skip";
 import { AFTER_SECONDS, FailoverLab } from "./failoverLab";
 import { QUEUE_TRAINING, TRAINER } from "./hostCommands";
-import { soakIt } from "./soak";
+import { NEEDS_SOAK } from "./soak";
 
 const why = whyNoLab(machineFacts());
 const title = why === null ? "failover" : `failover (skipped here: ${why})`;
@@ -38,21 +39,21 @@ const MINUTES = 60_000;
     rmSync(folder, { recursive: true });
   });
 
-  soakIt("keeps a leader that only the controller cannot reach", async () => {
+  itUnless(NEEDS_SOAK)("keeps a leader that only the controller cannot reach", async () => {
     await lab.fleet.lab.break("h1", "stalled-sshd");
     await longEnough();
     expect(await lab.pass()).toMatchObject({ outcome: "done", movedLeader: null });
     await lab.fleet.lab.heal("h1");
   });
 
-  soakIt("starts a leader that is only stopped", async () => {
+  itUnless(NEEDS_SOAK)("starts a leader that is only stopped", async () => {
     await lab.inside("h1", "systemctl stop ringrift-p2p-node");
     await longEnough();
     expect(await lab.pass()).toMatchObject({ repaired: [{ hosts: ["h1"] }], movedLeader: null });
     await lab.rate("h1", "second");
   });
 
-  soakIt("does nothing in a pass that is paused, refused or a dry run", async () => {
+  itUnless(NEEDS_SOAK)("does nothing in a pass that is paused, refused or a dry run", async () => {
     await lab.command("repair", "--pause");
     await lab.fleet.lab.break("h1", "cut");
     await longEnough();
@@ -96,7 +97,7 @@ const MINUTES = 60_000;
     expect(await lab.fleet.startedAt("h2")).toBe(started);
   });
 
-  soakIt("is forgotten once the inventory agrees, without a restart", async () => {
+  itUnless(NEEDS_SOAK)("is forgotten once the inventory agrees, without a restart", async () => {
     const started = await lab.fleet.startTimes(["h2", "h5", "c2"]);
     expect(await lab.command("leader", "h2", "--write")).toMatchObject({ code: 0 });
     await lab.fleet.up();

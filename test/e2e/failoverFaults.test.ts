@@ -6,9 +6,10 @@ import { type LeaderState } from "../../components/fleet/state/leader";
 import { machineFacts, whyNoLab } from "../../lab/fleet/machineCheck";
 import { until } from "../../lab/fleet/until";
 import { randomNumbers } from "../conformance/random";
+import { describeUnless } from "../skip";
 import { AFTER_SECONDS, FailoverLab, VOTERS } from "./failoverLab";
 import { killRun, processesOf } from "./runProcesses";
-import { isSoak } from "./soak";
+import { NEEDS_SOAK } from "./soak";
 
 // A seed fixes the faults and their delays, but not what a pass is doing at that moment.
 const FIRST = Number(process.env["SEED"] ?? 1);
@@ -17,11 +18,9 @@ const ROUNDS = 5;
 const MINUTES = 60_000;
 const RUN_PARTS = ["engine", "language", "program"] as const;
 
-const why = isSoak ? whyNoLab(machineFacts()) : "npm run test:soak";
-const title = `failover under faults${why === null ? "" : ` (skipped here: ${why})`}`;
 jest.setTimeout(30 * MINUTES);
 
-(why === null ? describe : describe.skip)(title, () => {
+describeUnless(NEEDS_SOAK || whyNoLab(machineFacts()))("failover under faults", () => {
   const folder = mkdtempSync(join(tmpdir(), "failover-"));
   let lab: FailoverLab;
   /** Every rating, with the time after its commit. */

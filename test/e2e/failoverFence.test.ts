@@ -3,16 +3,15 @@ import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { machineFacts, whyNoLab } from "../../lab/fleet/machineCheck";
 import { until } from "../../lab/fleet/until";
+import { describeUnless, itUnless } from "../skip";
 import { FailoverLab, VOTERS } from "./failoverLab";
-import { isSoak, soakIt } from "./soak";
+import { NEEDS_SOAK } from "./soak";
 
 const MINUTES = 60_000;
-const why = isSoak ? whyNoLab(machineFacts()) : "npm run test:soak";
-const title = `failover with a fence${why === null ? "" : ` (skipped here: ${why})`}`;
 jest.setTimeout(30 * MINUTES);
 
 // The tests share one lab, in this order.
-(why === null ? describe : describe.skip)(title, () => {
+describeUnless(NEEDS_SOAK || whyNoLab(machineFacts()))("failover with a fence", () => {
   const folder = mkdtempSync(join(tmpdir(), "fence-"));
   let lab: FailoverLab;
 
@@ -30,7 +29,7 @@ jest.setTimeout(30 * MINUTES);
     rmSync(folder, { recursive: true });
   });
 
-  soakIt(
+  itUnless(NEEDS_SOAK)(
     "stops the loop of a leader that hears no voter, says so, and starts it again",
     async () => {
       const routes = async (action: "replace" | "del") => {
@@ -50,29 +49,32 @@ jest.setTimeout(30 * MINUTES);
     },
   );
 
-  soakIt("never runs two loops while a leader that is cut off is replaced", async () => {
-    // The old loop is gone before any pass may decide.
-    const began = Date.now();
-    await lab.fleet.lab.break("h1", "cut");
-    expect(await loopsAre("")).toBe(true);
-    expect(Date.now() - began).toBeLessThan(60_000);
+  itUnless(NEEDS_SOAK)(
+    "never runs two loops while a leader that is cut off is replaced",
+    async () => {
+      // The old loop is gone before any pass may decide.
+      const began = Date.now();
+      await lab.fleet.lab.break("h1", "cut");
+      expect(await loopsAre("")).toBe(true);
+      expect(Date.now() - began).toBeLessThan(60_000);
 
-    const seen = new Set<string>();
-    let isOver = false;
-    const look = async () => seen.add((await lab.loops()).join()) && isOver;
-    const watching = until(look, 25 * MINUTES, 1000);
-    try {
-      const timer = async () => (await lab.pass())?.movedLeader ?? null;
-      expect(await until(timer, 10 * MINUTES, 5000)).toEqual({ from: "h1", to: "h2" });
-      expect(await loopsAre("h2")).toBe(true);
-      await lab.fleet.lab.heal("h1");
-      const hasOneLeader = async () => (await lab.leadership()).leaders.join() === "h2";
-      expect(await until(hasOneLeader, 5 * MINUTES, 3000)).toBe(true);
-    } finally {
-      isOver = true;
-      await watching;
-    }
-    expect([...seen].sort()).toEqual(["", "h2"]);
-    expect(await lab.ratings("h2")).toEqual(["first", "second"]);
-  });
+      const seen = new Set<string>();
+      let isOver = false;
+      const look = async () => seen.add((await lab.loops()).join()) && isOver;
+      const watching = until(look, 25 * MINUTES, 1000);
+      try {
+        const timer = async () => (await lab.pass())?.movedLeader ?? null;
+        expect(await until(timer, 10 * MINUTES, 5000)).toEqual({ from: "h1", to: "h2" });
+        expect(await loopsAre("h2")).toBe(true);
+        await lab.fleet.lab.heal("h1");
+        const hasOneLeader = async () => (await lab.leadership()).leaders.join() === "h2";
+        expect(await until(hasOneLeader, 5 * MINUTES, 3000)).toBe(true);
+      } finally {
+        isOver = true;
+        await watching;
+      }
+      expect([...seen].sort()).toEqual(["", "h2"]);
+      expect(await lab.ratings("h2")).toEqual(["first", "second"]);
+    },
+  );
 });

@@ -3,9 +3,10 @@ import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { machineFacts, whyNoLab } from "../../lab/fleet/machineCheck";
 import { until } from "../../lab/fleet/until";
+import { itUnless } from "../skip";
 import { FailoverLab, VOTERS } from "./failoverLab";
 import { copyNodeFolder } from "./nodeFolder";
-import { soakIt } from "./soak";
+import { NEEDS_SOAK } from "./soak";
 
 const why = whyNoLab(machineFacts());
 const title = `the standby of a self-managed leader${why === null ? "" : ` (skipped here: ${why})`}`;
@@ -14,7 +15,7 @@ jest.setTimeout(900_000);
 const MINUTES = 60_000;
 
 (why === null ? describe : describe.skip)(title, () => {
-  soakIt("keeps its ratings, and takes over when it is destroyed", async () => {
+  itUnless(NEEDS_SOAK)("keeps its ratings, and takes over when it is destroyed", async () => {
     const folder = mkdtempSync(join(tmpdir(), "failover-"));
     const lab = await FailoverLab.up(folder);
     try {

@@ -2,16 +2,14 @@ import { mkdtempSync, rmSync } from "node:fs";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { machineFacts, whyNoLab } from "../../lab/fleet/machineCheck";
+import { describeUnless } from "../skip";
 import { LabFleet } from "./labFleet";
 import { smallLab } from "./smallLab";
-import { soakIt } from "./soak";
+import { NEEDS_SOAK } from "./soak";
 
 // Effects on the daemon and its peers of a forwarder that is killed, has a full disk or gets invalid settings, on a
 // systemd machine and on a container whose port 8779 its provider maps.
 
-const why = whyNoLab(machineFacts());
-const onLab = why === null ? describe : describe.skip;
-const title = why === null ? "a forwarder" : `a forwarder (skipped here: ${why})`;
 jest.setTimeout(900_000);
 
 const HOSTS = ["h1", "h2", "c1"];
@@ -25,7 +23,7 @@ interface Summary {
   readonly cutOff: readonly string[];
 }
 
-onLab(title, () => {
+describeUnless(NEEDS_SOAK || whyNoLab(machineFacts()))("a forwarder", () => {
   let fleet: LabFleet;
   let before: Record<string, number | null>;
   let addresses: Record<string, string>;
@@ -137,30 +135,27 @@ onLab(title, () => {
     await until("it serves", () => serves("h1"));
   });
 
-  soakIt(
-    "stops on all hosts when paths are turned off, and the daemons reach each other again",
-    async () => {
-      fleet.configure("p2p:paths", { enabled: false });
-      const said = "p2p:paths is off now: all daemons that had a forwarder restart at once";
-      expect((await fleet.pulumi("preview")).stdout).toContain(said);
-      expect(await fleet.mustUp()).toContain(said);
-      const after = await fleet.startTimes(HOSTS);
-      expect(HOSTS.filter((host) => after[host] === before[host])).toEqual([]);
-      before = after;
-      expect(await Promise.all(HOSTS.map(summary))).toEqual(HOSTS.map(() => undefined));
-      const hears = async (host: string, peer: string): Promise<boolean> => {
-        const argv = ["curl", "-s", "-m", "60", "http://127.0.0.1:8770/status?no_cache=true"];
-        const { stdout: text } = await fleet.lab.inside(host, argv);
-        const { all_peers: peers } = JSON.parse(text || "{}") as {
-          all_peers?: Record<string, { host: string; is_alive: boolean }>;
-        };
-        const seen = peers?.[peer];
-        return seen?.is_alive === true && seen.host === fleet.get(["hosts", peer, "ssh_host"]);
+  it("stops on all hosts when paths are turned off, and the daemons reach each other again", async () => {
+    fleet.configure("p2p:paths", { enabled: false });
+    const said = "p2p:paths is off now: all daemons that had a forwarder restart at once";
+    expect((await fleet.pulumi("preview")).stdout).toContain(said);
+    expect(await fleet.mustUp()).toContain(said);
+    const after = await fleet.startTimes(HOSTS);
+    expect(HOSTS.filter((host) => after[host] === before[host])).toEqual([]);
+    before = after;
+    expect(await Promise.all(HOSTS.map(summary))).toEqual(HOSTS.map(() => undefined));
+    const hears = async (host: string, peer: string): Promise<boolean> => {
+      const argv = ["curl", "-s", "-m", "60", "http://127.0.0.1:8770/status?no_cache=true"];
+      const { stdout: text } = await fleet.lab.inside(host, argv);
+      const { all_peers: peers } = JSON.parse(text || "{}") as {
+        all_peers?: Record<string, { host: string; is_alive: boolean }>;
       };
-      await until("h1 hears h2", () => hears("h1", "h2"));
-      await until("h2 hears h1", () => hears("h2", "h1"));
-      const { code } = await fleet.pulumi("preview", "--expect-no-changes");
-      expect(code).toBe(0);
-    },
-  );
+      const seen = peers?.[peer];
+      return seen?.is_alive === true && seen.host === fleet.get(["hosts", peer, "ssh_host"]);
+    };
+    await until("h1 hears h2", () => hears("h1", "h2"));
+    await until("h2 hears h1", () => hears("h2", "h1"));
+    const { code } = await fleet.pulumi("preview", "--expect-no-changes");
+    expect(code).toBe(0);
+  });
 });

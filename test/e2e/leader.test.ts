@@ -7,14 +7,14 @@ import { RINGRIFT_COPIES } from "../../components/ringrift/copies";
 import { machineFacts, whyNoLab } from "../../lab/fleet/machineCheck";
 import { until } from "../../lab/fleet/until";
 import { eventually } from "../eventually";
+import { describeUnless } from "../skip";
 import { LabFleet } from "./labFleet";
 import { smallLab } from "./smallLab";
+import { NEEDS_SOAK } from "./soak";
 
 // Three voters with path forwarders, on systemd (h1, h2) and on our own supervisord (c2). The stand-in behaves as if
 // the Raft library were installed.
 
-const why = whyNoLab(machineFacts());
-const title = why === null ? "the leader" : `the leader (skipped here: ${why})`;
 jest.setTimeout(900_000);
 
 const HOSTS = ["h1", "h2", "c2"];
@@ -31,7 +31,7 @@ const CANDIDATES = {
 
 const oneLine = (text: string) => text.replace(/[\s│]+/g, " ");
 
-(why === null ? describe : describe.skip)(title, () => {
+describeUnless(NEEDS_SOAK || whyNoLab(machineFacts()))("the leader", () => {
   const folder = mkdtempSync(join(tmpdir(), "leader-"));
   let fleet: LabFleet;
 

@@ -17,6 +17,7 @@ import { describeUnless } from "../skip";
 import { LabFleet } from "./labFleet";
 import { preferLab } from "./preferLab";
 import { smallLab } from "./smallLab";
+import { NEEDS_SOAK } from "./soak";
 
 const [MAC, WORKER, RENTAL] = ["h1", "h2", "c2"];
 const HOSTS = [MAC, WORKER, RENTAL];
@@ -24,7 +25,7 @@ const OLD_JOB = "/Users/team/Library/LaunchAgents/com.ringrift.p2p-orchestrator.
 const MODULE = "scripts/p2p/__init__.py";
 const REPOSITORY = `git://${LAB_ADDRESS}/ringrift`;
 
-describeUnless(whyNoLab(machineFacts()))("a Mac that leads", () => {
+describeUnless(NEEDS_SOAK || whyNoLab(machineFacts()))("a Mac that leads", () => {
   let folder: string;
   let fleet: LabFleet;
   let repository: Repository;

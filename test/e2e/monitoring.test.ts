@@ -6,7 +6,7 @@ import { machineFacts, whyNoLab } from "../../lab/fleet/machineCheck";
 import { projectRoot } from "../../components/projectRoot";
 import { until } from "../../lab/fleet/until";
 import { randomNumbers } from "../conformance/random";
-import { faultMatrixTests, KINDS } from "./faultMatrix";
+import { describeUnless, itUnless } from "../skip";
 import { Cuts } from "./cuts";
 import { lastRecap, recapWith } from "./failedChecks";
 import { type LabFleet } from "./labFleet";
@@ -32,21 +32,15 @@ import {
   withReceiver,
 } from "./monitoringLab";
 import { preferLab } from "./preferLab";
-import { queueAlertTests } from "./queueAlerts";
 import { type Message, type Receiver } from "./receiver";
-import { breakHosts, expectVerdicts, faultsFor, type Round } from "./verdicts";
-import { workAlertTests } from "./workAlerts";
-import { isSoak } from "./soak";
+import { isSoak, NEEDS_SOAK } from "./soak";
+import { breakHosts, expectVerdicts, faultsFor, KINDS, type Round } from "./verdicts";
 
 // The real Prometheus and Alertmanager on two hosts of a lab; a fake receiver stands in for Slack, Discord and the dead
 // man's switch, so their handling of messages is not covered. All faults are injected at once, each on its own host, to
 // share the waiting time. Delays of minutes are shortened on the monitors (HURRY): promtool's tests (test/lab/monitoring)
 // cover the rules' real delays.
 
-const why = whyNoLab(machineFacts());
-const title = why === null ? "monitoring" : `monitoring (skipped here: ${why})`;
-/** The long tests take half an hour, mostly waiting. */
-const long = isSoak ? it : it.skip;
 /** How long the healthy fleet is watched, with the real delays. */
 const QUIET_MINUTES = Number(process.env["MONITORING_QUIET_MINUTES"] ?? 0);
 jest.setTimeout(1_800_000 + QUIET_MINUTES * 60_000);
@@ -62,7 +56,7 @@ const PSUTIL = /No module named 'psutil'/;
 
 const asOver = (title: string): string => title.replace(/^\d+ ×/, "OK:");
 
-(why === null ? describe : describe.skip)(title, () => {
+describeUnless(whyNoLab(machineFacts()))("monitoring", () => {
   let fleet: LabFleet;
   let receiver: Receiver;
   const folder = mkdtempSync(join(tmpdir(), "monitoring-lab-"));
@@ -168,132 +162,141 @@ const asOver = (title: string): string => title.replace(/^\d+ ×/, "OK:");
     "1 × StorageFails at nebius",
   ];
 
-  long("tells of every fault once, with its reason, and once when it is over", async () => {
-    const from = receiver.messages.length;
-    await onEach(MONITORS, `${HURRY}; ${LOOK}`);
-    await Promise.all([fleet.on("h3", CLOCK_FAST), fleet.on("h6", setLeader(true))]);
-    await fleet.lab.break("h4", "daemon-missing-module");
-    await fleet.on("h4", LOOK);
-    await fleet.on("h3", "systemctl stop ringrift-p2p-node");
-    await fleet.on("h5", "systemctl kill -s STOP ringrift-p2p-node");
-    await fleet.lab.break("h5", "disk-full");
-    await fleet.on("h5", LOOK);
-    await fleet.on("h6", cut(EVERY_PATH));
-    await fleet.on("c1", "supervisorctl stop ringrift-p2p-exporter");
-    const all = [...CHANGED, ...FAULTS];
-    const told = await heard(all, from, PATHS);
-    expectOnce(told, all, FIRST);
-    const texts = new Map(told.map((message) => [message.title, message.text]));
-    expect(texts.get("1 × DaemonCrashLoop at nebius")).toMatch(
-      /^• h4: daemon started \d+ times in 5 min, .*No module named 'psutil'\n.*#daemoncrashloop$/,
-    );
-    expect(texts.get("1 × SeveralLeaders")).toContain("h1 h6 lead at the same time");
-    expect(texts.get("1 × ClockOff at aws")).toMatch(/h3: the clock is off by [45](\.\d+)?s/);
-    for (const name of ["alertmanager", "prometheus", "rules"])
-      expect(texts.get("1 × Drift at hetzner")).toContain(`${FOLDER}/${name}.yml`);
-    expect(
-      receiver
-        .told("/discord", from)
-        .map((message) => message.title)
-        .filter((one) => !PATHS.test(one))
-        .sort(),
-    ).toEqual([...all].sort());
+  itUnless(NEEDS_SOAK)(
+    "tells of every fault once, with its reason, and once when it is over",
+    async () => {
+      const from = receiver.messages.length;
+      await onEach(MONITORS, `${HURRY}; ${LOOK}`);
+      await Promise.all([fleet.on("h3", CLOCK_FAST), fleet.on("h6", setLeader(true))]);
+      await fleet.lab.break("h4", "daemon-missing-module");
+      await fleet.on("h4", LOOK);
+      await fleet.on("h3", "systemctl stop ringrift-p2p-node");
+      await fleet.on("h5", "systemctl kill -s STOP ringrift-p2p-node");
+      await fleet.lab.break("h5", "disk-full");
+      await fleet.on("h5", LOOK);
+      await fleet.on("h6", cut(EVERY_PATH));
+      await fleet.on("c1", "supervisorctl stop ringrift-p2p-exporter");
+      const all = [...CHANGED, ...FAULTS];
+      const told = await heard(all, from, PATHS);
+      expectOnce(told, all, FIRST);
+      const texts = new Map(told.map((message) => [message.title, message.text]));
+      expect(texts.get("1 × DaemonCrashLoop at nebius")).toMatch(
+        /^• h4: daemon started \d+ times in 5 min, .*No module named 'psutil'\n.*#daemoncrashloop$/,
+      );
+      expect(texts.get("1 × SeveralLeaders")).toContain("h1 h6 lead at the same time");
+      expect(texts.get("1 × ClockOff at aws")).toMatch(/h3: the clock is off by [45](\.\d+)?s/);
+      for (const name of ["alertmanager", "prometheus", "rules"])
+        expect(texts.get("1 × Drift at hetzner")).toContain(`${FOLDER}/${name}.yml`);
+      expect(
+        receiver
+          .told("/discord", from)
+          .map((message) => message.title)
+          .filter((one) => !PATHS.test(one))
+          .sort(),
+      ).toEqual([...all].sort());
 
-    const page = join(folder, "page.html");
-    const table = await command("status", "--html", page, fleet.lab.inventory);
-    for (const text of [table, readFileSync(page, "utf8").replaceAll("&#39;", "'")])
-      expect(text).toMatch(/h4\b[^]*CRASHED[^]*No\s+module\s+named\s+'psutil'/);
+      const page = join(folder, "page.html");
+      const table = await command("status", "--html", page, fleet.lab.inventory);
+      for (const text of [table, readFileSync(page, "utf8").replaceAll("&#39;", "'")])
+        expect(text).toMatch(/h4\b[^]*CRASHED[^]*No\s+module\s+named\s+'psutil'/);
 
-    await fleet.lab.heal("h4");
-    await fleet.lab.heal("h5");
-    await fleet.on("h3", `systemctl start ringrift-p2p-node; ${CLOCK_RIGHT}`);
-    await fleet.on("h5", `systemctl kill -s CONT ringrift-p2p-node; ${LOOK}`);
-    await fleet.on("h6", `${MEND}; ${setLeader(false)}`);
-    await fleet.on("c1", "supervisorctl start ringrift-p2p-exporter");
-    const over = FAULTS.map(asOver);
-    expectOnce(await heard([...all, ...over], from, PATHS), [...all, ...over], FIRST);
-    expect(receiver.told("/slack", from).at(-1)?.text).toMatch(/, over after (\d+m)?\d+s\n/);
-  });
+      await fleet.lab.heal("h4");
+      await fleet.lab.heal("h5");
+      await fleet.on("h3", `systemctl start ringrift-p2p-node; ${CLOCK_RIGHT}`);
+      await fleet.on("h5", `systemctl kill -s CONT ringrift-p2p-node; ${LOOK}`);
+      await fleet.on("h6", `${MEND}; ${setLeader(false)}`);
+      await fleet.on("c1", "supervisorctl start ringrift-p2p-exporter");
+      const over = FAULTS.map(asOver);
+      expectOnce(await heard([...all, ...over], from, PATHS), [...all, ...over], FIRST);
+      expect(receiver.told("/slack", from).at(-1)?.text).toMatch(/, over after (\d+m)?\d+s\n/);
+    },
+  );
 
-  long("still says everything once when the monitor that speaks is gone", async () => {
-    const GONE = [
-      "1 × DaemonNotRunning at aws",
-      "1 × DaemonNotRunning at hetzner",
-      "1 × OtherMonitorDown",
-      "1 × ProviderDown at nebius",
-      "1 × QuorumLost",
-      "2 × ServiceNotReady at hetzner",
-    ];
-    const inventory = ["--file", fleet.lab.inventory];
-    const silenced = await command("silence", "vast", "1h", "it moves", ...inventory);
-    expect(silenced).toMatch(/provider=vast .* it moves/);
-    const from = receiver.messages.length;
-    // The exporter is stopped first, because it might see one service stopped and the other still running.
-    await fleet.on(
-      FIRST,
-      `systemctl stop ringrift-p2p-exporter
+  itUnless(NEEDS_SOAK)(
+    "still says everything once when the monitor that speaks is gone",
+    async () => {
+      const GONE = [
+        "1 × DaemonNotRunning at aws",
+        "1 × DaemonNotRunning at hetzner",
+        "1 × OtherMonitorDown",
+        "1 × ProviderDown at nebius",
+        "1 × QuorumLost",
+        "2 × ServiceNotReady at hetzner",
+      ];
+      const inventory = ["--file", fleet.lab.inventory];
+      const silenced = await command("silence", "vast", "1h", "it moves", ...inventory);
+      expect(silenced).toMatch(/provider=vast .* it moves/);
+      const from = receiver.messages.length;
+      // The exporter is stopped first, because it might see one service stopped and the other still running.
+      await fleet.on(
+        FIRST,
+        `systemctl stop ringrift-p2p-exporter
       systemctl stop ringrift-p2p-prometheus ringrift-p2p-alertmanager; systemctl start ringrift-p2p-exporter`,
-    );
-    await onEach([FIRST, "h3"], "systemctl stop ringrift-p2p-node");
-    for (const host of ["h4", "h5", "h6", "c1"]) await fleet.lab.break(host, "cut");
-    // The second monitor repeats all active alerts when it takes over.
-    const all = [...CHANGED, ...GONE];
-    expectOnce(await heard(all, from), all, SECOND);
-    // Dependent alerts are active but inhibited.
-    expect(await alerts(SECOND)).toContain("NodeDown");
-    for (const host of ["h4", "h5", "h6", "c1"]) await fleet.lab.heal(host);
-    await onEach([FIRST, "h3"], "systemctl start ringrift-p2p-node");
-    // The monitor and its services recover together, and then the first monitor sends the messages itself.
-    const over = GONE.filter((one) => !/Monitor|Service/.test(one)).map(asOver);
-    expectOnce(await heard([...all, ...over], from), [...all, ...over], SECOND);
-    await fleet.mustUp();
-    const told = await heard(["OK: OtherMonitorDown"], from);
-    expect(told.map((message) => message.title)).toContain("OK: OtherMonitorDown");
-    await command("silence", "vast", "--end", ...inventory);
-    expect(await command("silence", ...inventory)).not.toContain("it moves");
-    expect(await command("status", "--history", "h4", fleet.lab.inventory)).toMatch(
-      /NOT HEALTHY +ModuleNotFoundError: No module named\s+'psutil'/,
-    );
-  });
-
-  long("warns before something fails, and when a monitor has lost its Prometheus", async () => {
-    const tokenFor = async (accessDuration: string) => {
-      const settings = fleet.config<object>("p2p:cloudflare");
-      fleet.configure("p2p:cloudflare", { ...settings, accessDuration });
+      );
+      await onEach([FIRST, "h3"], "systemctl stop ringrift-p2p-node");
+      for (const host of ["h4", "h5", "h6", "c1"]) await fleet.lab.break(host, "cut");
+      // The second monitor repeats all active alerts when it takes over.
+      const all = [...CHANGED, ...GONE];
+      expectOnce(await heard(all, from), all, SECOND);
+      // Dependent alerts are active but inhibited.
+      expect(await alerts(SECOND)).toContain("NodeDown");
+      for (const host of ["h4", "h5", "h6", "c1"]) await fleet.lab.heal(host);
+      await onEach([FIRST, "h3"], "systemctl start ringrift-p2p-node");
+      // The monitor and its services recover together, and then the first monitor sends the messages itself.
+      const over = GONE.filter((one) => !/Monitor|Service/.test(one)).map(asOver);
+      expectOnce(await heard([...all, ...over], from), [...all, ...over], SECOND);
       await fleet.mustUp();
-    };
-    const EARLY = [
-      "1 × OneFailureFromCutOff at nebius",
-      "1 × OtherMonitorDown",
-      "1 × PathLost at nebius",
-      "1 × SecretExpires",
-      "1 × ServiceNotReady at aws",
-    ];
-    await tokenFor("120h");
-    await onEach(MONITORS, LOOK);
-    await until(async () => (await isQuiet(FIRST)) && (await isQuiet(SECOND)), 300_000, 2_000);
-    // Alertmanager may still report the end of earlier faults. It never does if their monitor was down.
-    await until(hasReportedEveryEnd, 90_000, 500);
-    const from = receiver.messages.length;
-    await onEach(MONITORS, `${HURRY}; ${LOOK}`);
-    await fleet.on("h6", cut(DIRECT));
-    await fleet.on(SECOND, `systemctl stop ringrift-p2p-prometheus; ${LOOK}`);
-    // Alertmanager was reloaded while the drift of the shortened delays ended, and does not repeat it for hours.
-    const drift = /Drift/;
-    expectOnce(await heard(EARLY, from, drift), EARLY, FIRST);
-    // Its own Alertmanager knows, and says nothing, because the other monitor does.
-    expect(await until(() => isBlind(SECOND), 120_000, 1_000)).toBe(true);
+      const told = await heard(["OK: OtherMonitorDown"], from);
+      expect(told.map((message) => message.title)).toContain("OK: OtherMonitorDown");
+      await command("silence", "vast", "--end", ...inventory);
+      expect(await command("silence", ...inventory)).not.toContain("it moves");
+      expect(await command("status", "--history", "h4", fleet.lab.inventory)).toMatch(
+        /NOT HEALTHY +ModuleNotFoundError: No module named\s+'psutil'/,
+      );
+    },
+  );
 
-    await fleet.on("h6", MEND);
-    await fleet.on(SECOND, `systemctl start ringrift-p2p-prometheus; ${LOOK}`);
-    expect(await until(async () => !(await isBlind(SECOND)), 120_000, 1_000)).toBe(true);
-    await tokenFor("8760h");
-    await onEach(MONITORS, LOOK);
-    const all = [...EARLY, ...EARLY.map(asOver)];
-    expectOnce(await heard(all, from, drift), all, FIRST);
-  });
+  itUnless(NEEDS_SOAK)(
+    "warns before something fails, and when a monitor has lost its Prometheus",
+    async () => {
+      const tokenFor = async (accessDuration: string) => {
+        const settings = fleet.config<object>("p2p:cloudflare");
+        fleet.configure("p2p:cloudflare", { ...settings, accessDuration });
+        await fleet.mustUp();
+      };
+      const EARLY = [
+        "1 × OneFailureFromCutOff at nebius",
+        "1 × OtherMonitorDown",
+        "1 × PathLost at nebius",
+        "1 × SecretExpires",
+        "1 × ServiceNotReady at aws",
+      ];
+      await tokenFor("120h");
+      await onEach(MONITORS, LOOK);
+      await until(async () => (await isQuiet(FIRST)) && (await isQuiet(SECOND)), 300_000, 2_000);
+      // Alertmanager may still report the end of earlier faults. It never does if their monitor was down.
+      await until(hasReportedEveryEnd, 90_000, 500);
+      const from = receiver.messages.length;
+      await onEach(MONITORS, `${HURRY}; ${LOOK}`);
+      await fleet.on("h6", cut(DIRECT));
+      await fleet.on(SECOND, `systemctl stop ringrift-p2p-prometheus; ${LOOK}`);
+      // Alertmanager was reloaded while the drift of the shortened delays ended, and does not repeat it for hours.
+      const drift = /Drift/;
+      expectOnce(await heard(EARLY, from, drift), EARLY, FIRST);
+      // Its own Alertmanager knows, and says nothing, because the other monitor does.
+      expect(await until(() => isBlind(SECOND), 120_000, 1_000)).toBe(true);
 
-  long(
+      await fleet.on("h6", MEND);
+      await fleet.on(SECOND, `systemctl start ringrift-p2p-prometheus; ${LOOK}`);
+      expect(await until(async () => !(await isBlind(SECOND)), 120_000, 1_000)).toBe(true);
+      await tokenFor("8760h");
+      await onEach(MONITORS, LOOK);
+      const all = [...EARLY, ...EARLY.map(asOver)];
+      expectOnce(await heard(all, from, drift), all, FIRST);
+    },
+  );
+
+  itUnless(NEEDS_SOAK)(
     "tells of a host that is down, a daemon without peers or a package, and of no leader",
     async () => {
       const LAST = [
@@ -324,22 +327,25 @@ const asOver = (title: string): string => title.replace(/^\d+ ×/, "OK:");
     },
   );
 
-  long("tells that the scheduled preview finds changes, and when it finds none", async () => {
-    const from = receiver.messages.length;
-    // Also a manual change that the preview finds.
-    await onEach(MONITORS, HURRY);
-    const drift = await fleet.command("ci", "drift", "--stack", "lab");
-    expect(drift).toMatchObject({ code: 7, stderr: expect.not.stringMatching(/^fleet:/m) });
-    const name = /^1 × PreviewDrift/;
-    const told = await receiver.heard("/slack", name, 600, from);
-    expect(told?.text).toMatch(/2 hosts/);
-    await fleet.mustUp();
-    expect((await fleet.command("ci", "drift", "--stack", "lab")).code).toBe(0);
-    const over = await receiver.heard("/slack", /^OK: PreviewDrift/, 600, from);
-    expect(over?.text).toMatch(/, over after /);
-    const titles = receiver.told("/slack", from).map(({ title }) => title);
-    expect(titles.filter((title) => name.test(title))).toHaveLength(1);
-  });
+  itUnless(NEEDS_SOAK)(
+    "tells that the scheduled preview finds changes, and when it finds none",
+    async () => {
+      const from = receiver.messages.length;
+      // Also a manual change that the preview finds.
+      await onEach(MONITORS, HURRY);
+      const drift = await fleet.command("ci", "drift", "--stack", "lab");
+      expect(drift).toMatchObject({ code: 7, stderr: expect.not.stringMatching(/^fleet:/m) });
+      const name = /^1 × PreviewDrift/;
+      const told = await receiver.heard("/slack", name, 600, from);
+      expect(told?.text).toMatch(/2 hosts/);
+      await fleet.mustUp();
+      expect((await fleet.command("ci", "drift", "--stack", "lab")).code).toBe(0);
+      const over = await receiver.heard("/slack", /^OK: PreviewDrift/, 600, from);
+      expect(over?.text).toMatch(/, over after /);
+      const titles = receiver.told("/slack", from).map(({ title }) => title);
+      expect(titles.filter((title) => name.test(title))).toHaveLength(1);
+    },
+  );
 
   it("takes less than 30 MB of memory and 1% of a core on a host", async () => {
     // Average since its start, including the lab's boot.
@@ -355,7 +361,7 @@ const asOver = (title: string): string => title.replace(/^\d+ ×/, "OK:");
   });
 
   // The faults stay, so later tests can only use the voters. The alert's delays are the real ones.
-  (isSoak ? it.skip : it)(
+  itUnless(isSoak && "npm run test:all")(
     `tells of a missing module under supervisord, and agrees with preview and status on three more faults (seed ${seed})`,
     async () => {
       const random = randomNumbers(seed);
@@ -373,7 +379,7 @@ const asOver = (title: string): string => title.replace(/^\d+ ×/, "OK:");
   );
 
   // After the tests of messages, because it raises alerts.
-  (isSoak ? it.skip : it)("names a host that a monitor cannot read", async () => {
+  itUnless(isSoak && "npm run test:all")("names a host that a monitor cannot read", async () => {
     const cuts = new Cuts(fleet.lab, FIRST);
     await cuts.set(`ip saddr ${cuts.address(SECOND)} ip daddr ${cuts.address("h3")}`);
     const named = new RegExp(
@@ -382,15 +388,3 @@ const asOver = (title: string): string => title.replace(/^\d+ ×/, "OK:");
     expect(await recapWith(named, () => fleet.pulumi("preview"))).toMatch(named);
   });
 });
-
-(why === null && isSoak ? describe : describe.skip)("the alerts about work", workAlertTests);
-
-(why === null && isSoak ? describe : describe.skip)(
-  "status and alerts about the queue",
-  queueAlertTests,
-);
-
-(why === null && isSoak ? describe : describe.skip)(
-  "preview, status and the metrics",
-  faultMatrixTests,
-);

@@ -9,14 +9,12 @@ import { machineFacts, whyNoLab } from "../../lab/fleet/machineCheck";
 import { comparePrepare } from "../../components/host/compare";
 import { renderAbsent } from "../../components/host/render";
 import { type FirewallSpec } from "../../components/host/spec";
+import { describeUnless } from "../skip";
 import { AgentOnLab } from "./agentOnLab";
 import { inside, listen, openPorts, wishFor } from "./firewallLab";
+import { NEEDS_SOAK } from "./soak";
 
 // Debian's ufw and firewalld, with a user's own rules, in addition to our firewall. Other versions are not covered.
-
-const why = whyNoLab(machineFacts());
-const onLab = why === null ? describe : describe.skip;
-const title = why === null ? "beside ours" : `beside ours (skipped here: ${why})`;
 
 // The first run fills the cache: packages, base root.
 jest.setTimeout(900_000);
@@ -68,7 +66,7 @@ firewall-cmd -q --reload`,
   },
 ];
 
-onLab(title, () => {
+describeUnless(NEEDS_SOAK || whyNoLab(machineFacts()))("beside ours", () => {
   const folder = mkdtempSync(join(tmpdir(), "other-firewalls-"));
   let lab: Lab;
 

@@ -4,6 +4,7 @@ import { join } from "node:path";
 import { hashNumber, loopbackAddress } from "../../hosts/plan/number";
 import { machineFacts, whyNoLab } from "../../lab/fleet/machineCheck";
 import { until } from "../../lab/fleet/until";
+import { itUnless } from "../skip";
 import { Cuts, EDGE, type Rule, tailnet } from "./cuts";
 import { lastRecap } from "./failedChecks";
 import { LabFleet } from "./labFleet";
@@ -12,7 +13,7 @@ import { joinThroughEntry } from "./newcomer";
 import { Observer, restarts, summary, withoutQuorum } from "./observer";
 import { quickest } from "./quickest";
 import { smallLab } from "./smallLab";
-import { isSoak, soakIt } from "./soak";
+import { isSoak, NEEDS_SOAK } from "./soak";
 
 // A mesh over the tailnet and tunnels, on systemd machines with a TUN device and on containers without one: every
 // daemon knows each node by one address, and a failed path restarts no daemon. Not covered: elections of the real
@@ -22,7 +23,6 @@ import { isSoak, soakIt } from "./soak";
 const why = whyNoLab(machineFacts());
 const onLab = why === null ? describe : describe.skip;
 const title = why === null ? "paths" : `paths (skipped here: ${why})`;
-const long = isSoak ? it : it.skip;
 jest.setTimeout(1_800_000);
 
 const VOTERS = isSoak ? ["h1", "h2", "h3", "h4", "h5"] : ["h1", "h2", "h3"];
@@ -87,10 +87,13 @@ onLab(title, () => {
     rmSync(folder, { recursive: true, force: true });
   });
 
-  long("are given to a running fleet with one restart of each daemon, in waves", async () => {
-    await switchOn();
-    expect(await watchedUp(FIRST, "switched on")).toEqual([]);
-  });
+  itUnless(NEEDS_SOAK)(
+    "are given to a running fleet with one restart of each daemon, in waves",
+    async () => {
+      await switchOn();
+      expect(await watchedUp(FIRST, "switched on")).toEqual([]);
+    },
+  );
 
   it("converge in one run: the next one has nothing to change, and the outputs have every path", async () => {
     expect((await lastRecap(fleet)).failedChecks).toBeUndefined();
@@ -170,7 +173,7 @@ onLab(title, () => {
     measured["longest silence between two nodes"] = watch.longestSilence();
   });
 
-  long("change a path at most once for ten flaps in a minute", async () => {
+  itUnless(NEEDS_SOAK)("change a path at most once for ten flaps in a minute", async () => {
     expect(await mesh.allOn("tailscale")).toBe(true);
     const { from, to } = { from: cuts.address("c2"), to: cuts.address("c2") };
     const moves = async () =>
@@ -245,7 +248,7 @@ onLab(title, () => {
       expect(await fleet.on(host, `grep -rl '${words}' ${places} 2>/dev/null || true`)).toBe("");
   });
 
-  soakIt("accept a machine that knows only the entry", async () => {
+  itUnless(NEEDS_SOAK)("accept a machine that knows only the entry", async () => {
     // Its stack cannot issue a certificate of this fleet.
     await fleet.setSecret("p2p:fleetSecret", FLEET_SECRET);
     fleet.configure("p2p:identity", "both");
@@ -279,7 +282,7 @@ onLab(title, () => {
     expect(await until(follows, 120_000, 500)).toBe(true);
   });
 
-  long("let a host go without a restart of any other daemon", async () => {
+  itUnless(NEEDS_SOAK)("let a host go without a restart of any other daemon", async () => {
     const others = HOSTS.filter((host) => host !== "c3");
     const before = await fleet.startTimes(others);
     const pids = await forwarders(others);
@@ -289,14 +292,18 @@ onLab(title, () => {
     expect(await forwarders(others)).toEqual(pids);
   });
 
-  long("are taken away again with one restart of each daemon, all at once", async () => {
-    const others = HOSTS.filter((host) => host !== "c3");
-    // Without forwarders the voters need reachable addresses of their own.
-    fleet.edit(["p2p_discovery", "methods"], undefined);
-    fleet.edit(["hosts", "h2", "p2p_public_host"], cuts.address("h2"));
-    fleet.configure("p2p:identity", "off");
-    paths({ enabled: false });
-    expect(await watchedUp(others, "switched off")).not.toEqual([]);
-    for (const host of others) expect([host, await mesh.summary(host)]).toEqual([host, undefined]);
-  });
+  itUnless(NEEDS_SOAK)(
+    "are taken away again with one restart of each daemon, all at once",
+    async () => {
+      const others = HOSTS.filter((host) => host !== "c3");
+      // Without forwarders the voters need reachable addresses of their own.
+      fleet.edit(["p2p_discovery", "methods"], undefined);
+      fleet.edit(["hosts", "h2", "p2p_public_host"], cuts.address("h2"));
+      fleet.configure("p2p:identity", "off");
+      paths({ enabled: false });
+      expect(await watchedUp(others, "switched off")).not.toEqual([]);
+      for (const host of others)
+        expect([host, await mesh.summary(host)]).toEqual([host, undefined]);
+    },
+  );
 });

@@ -7,8 +7,9 @@ import { loopbackAddress } from "../../hosts/plan/number";
 import { checkout, cleanUp, temporaryFolder } from "../lab/daemon/standIn";
 import { ensurePython } from "../lab/daemon/venv";
 import { FORWARDER, SECRET } from "../components/paths/forwarders";
+import { describeUnless } from "../skip";
 import { quickest } from "./quickest";
-import { isSoak, soakIt } from "./soak";
+import { NEEDS_SOAK } from "./soak";
 
 // Five stand-in daemons and five forwarders at their default settings, each pair in a network namespace of its own,
 // with two networks between them that are cut and restored. Times are measured and printed; only the limit is checked.
@@ -20,7 +21,6 @@ const canMesh = ((): boolean => {
   const made = ip("netns", "add", `pm${id}`);
   return made && ip("netns", "del", `pm${id}`);
 })();
-const onMesh = canMesh ? describe : describe.skip;
 
 jest.setTimeout(900_000);
 const NODES = ["n1", "n2", "n3", "n4", "n5"];
@@ -128,8 +128,8 @@ async function regain(
 const everyoneCutOff = () =>
   until("everybody is cut off", async () => ((await admin("n4"))?.cutOff.length ?? 0) >= 4);
 
-onMesh(
-  canMesh ? "a mesh over two networks" : "a mesh (skipped here: no network namespaces)",
+describeUnless(NEEDS_SOAK || (!canMesh && "no network namespaces"))(
+  "a mesh over two networks",
   () => {
     beforeAll(async () => {
       const python = ensurePython();
@@ -238,90 +238,84 @@ onMesh(
       expect((await admin("n4"))?.peers["n1"]?.active).toBe("tailscale");
     });
 
-    soakIt(
-      "recovers in time from any cut, without a restart and with no node marked dead",
-      async () => {
-        const started = async () =>
-          (await Promise.all(NODES.map(status))).map((one) => one?.stand_in_details.started_at);
-        const before = await started();
-        const bridge = (name: string, state: "up" | "down") =>
-          must("-n", HUB, "link", "set", name, state);
+    it("recovers in time from any cut, without a restart and with no node marked dead", async () => {
+      const started = async () =>
+        (await Promise.all(NODES.map(status))).map((one) => one?.stand_in_details.started_at);
+      const before = await started();
+      const bridge = (name: string, state: "up" | "down") =>
+        must("-n", HUB, "link", "set", name, state);
 
-        const mended = async () => void (await heard("mended", NODES));
+      const mended = async () => void (await heard("mended", NODES));
 
-        const first = (state: "up" | "down") => must("-n", HUB, "link", "set", "n2first", state);
-        const joinAgain = () => (first("up"), mended());
-        await regain("first network of one host cut", () => first("down"), joinAgain);
-        first("up");
+      const first = (state: "up" | "down") => must("-n", HUB, "link", "set", "n2first", state);
+      const joinAgain = () => (first("up"), mended());
+      await regain("first network of one host cut", () => first("down"), joinAgain);
+      first("up");
 
-        const firstBack = () => (bridge("first", "up"), mended());
-        await regain("first network of all cut", () => bridge("first", "down"), firstBack);
-        const cutBoth = async (last: string) => {
-          bridge(last, "down");
-          await everyoneCutOff();
-        };
-        const [secondUp, firstUp] = [() => bridge("second", "up"), () => bridge("first", "up")];
-        await cutBoth("second");
-        await regain("both cut, second back", secondUp, () => cutBoth("second"));
-        await cutBoth("second");
-        await regain("both cut, first back", firstUp, () => cutBoth("first"));
-        bridge("second", "up");
+      const firstBack = () => (bridge("first", "up"), mended());
+      await regain("first network of all cut", () => bridge("first", "down"), firstBack);
+      const cutBoth = async (last: string) => {
+        bridge(last, "down");
+        await everyoneCutOff();
+      };
+      const [secondUp, firstUp] = [() => bridge("second", "up"), () => bridge("first", "up")];
+      await cutBoth("second");
+      await regain("both cut, second back", secondUp, () => cutBoth("second"));
+      await cutBoth("second");
+      await regain("both cut, first back", firstUp, () => cutBoth("first"));
+      bridge("second", "up");
 
-        // Packets from others still reach n3, but its own are dropped.
-        const HALVES = ["198.51.100.0/25", "198.51.100.128/25"];
-        const blackhole = (verb: "replace" | "del") =>
-          HALVES.forEach((half) => must("-n", space("n3"), "route", verb, "blackhole", half));
-        const routeBack = () => (blackhole("del"), mended());
-        const loseRoute = () => blackhole("replace");
-        await regain("first network cut in one direction", loseRoute, routeBack, ["n3"]);
+      // Packets from others still reach n3, but its own are dropped.
+      const HALVES = ["198.51.100.0/25", "198.51.100.128/25"];
+      const blackhole = (verb: "replace" | "del") =>
+        HALVES.forEach((half) => must("-n", space("n3"), "route", verb, "blackhole", half));
+      const routeBack = () => (blackhole("del"), mended());
+      const loseRoute = () => blackhole("replace");
+      await regain("first network cut in one direction", loseRoute, routeBack, ["n3"]);
 
-        expect(await started()).toEqual(before);
-        for (const name of NODES) {
-          const seen = await status(name);
-          const hosts = Object.entries(seen?.all_peers ?? {}).map(([peer, { host, is_alive }]) => [
-            peer,
-            host,
-            is_alive,
-          ]);
-          const others = NODES.filter((other) => other !== name).map((other) => [
-            other,
-            loopback(other),
-            true,
-          ]);
-          expect([name, hosts.sort()]).toEqual([name, others]);
-        }
-        blackhole("del");
-        const late = Object.entries(measured).filter(([, seconds]) => seconds > MOST);
-        expect(late).toEqual([]);
-      },
-    );
+      expect(await started()).toEqual(before);
+      for (const name of NODES) {
+        const seen = await status(name);
+        const hosts = Object.entries(seen?.all_peers ?? {}).map(([peer, { host, is_alive }]) => [
+          peer,
+          host,
+          is_alive,
+        ]);
+        const others = NODES.filter((other) => other !== name).map((other) => [
+          other,
+          loopback(other),
+          true,
+        ]);
+        expect([name, hosts.sort()]).toEqual([name, others]);
+      }
+      blackhole("del");
+      const late = Object.entries(measured).filter(([, seconds]) => seconds > MOST);
+      expect(late).toEqual([]);
+    });
 
-    (isSoak ? it : it.skip)(
-      "changes a path at most once for ten flaps in a minute (npm run test:soak)",
-      async () => {
-        type Moves = { events: { what: string; peer: string }[] };
-        const moves = async () =>
-          ((await get<Moves>("n4", 8778, "/events"))?.events ?? []).filter(
-            ({ what }) => what === "active",
-          );
-        await until(
-          "n4 is on the first network",
-          async () => {
-            const peers = Object.values((await admin("n4"))?.peers ?? {});
-            return peers.every(({ active }) => active === "tailscale");
-          },
-          240,
+    it("changes a path at most once for ten flaps in a minute", async () => {
+      type Moves = { events: { what: string; peer: string }[] };
+      const moves = async () =>
+        ((await get<Moves>("n4", 8778, "/events"))?.events ?? []).filter(
+          ({ what }) => what === "active",
         );
-        const before = (await moves()).length;
-        for (let flap = 0; flap < 10; flap += 1)
-          for (const state of ["down", "up"]) {
-            must("-n", HUB, "link", "set", "n4first", state);
-            await new Promise((resolve) => setTimeout(resolve, 3_000));
-          }
-        const after = (await moves()).slice(before);
-        const times = NODES.map((name) => after.filter(({ peer }) => peer === name).length);
-        expect(Math.max(...times)).toBeLessThanOrEqual(1);
-      },
-    );
+      await until(
+        "n4 is on the first network",
+        async () => {
+          const peers = Object.values((await admin("n4"))?.peers ?? {});
+          return peers.every(({ active }) => active === "tailscale");
+        },
+        240,
+      );
+      const before = (await moves()).length;
+      for (let flap = 0; flap < 10; flap += 1)
+        for (const state of ["down", "up"]) {
+          must("-n", HUB, "link", "set", "n4first", state);
+          await new Promise((resolve) => setTimeout(resolve, 3_000));
+        }
+      const after = (await moves()).slice(before);
+      const times = NODES.map((name) => after.filter(({ peer }) => peer === name).length);
+      expect(Math.max(...times)).toBeLessThanOrEqual(1);
+    });
   },
 );

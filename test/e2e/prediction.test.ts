@@ -4,9 +4,10 @@ import { readFileSync, rmSync } from "node:fs";
 import { recapVariable } from "../../components/fleet/report/recapFile";
 import { type Recap } from "../../components/fleet/report/report";
 import { courseOf, Dice, plannedStarts } from "../prediction";
+import { describeUnless } from "../skip";
 import { type LabFleet } from "./labFleet";
 import { withSharedLab } from "./sharedLab";
-import { isSoak, soakIt } from "./soak";
+import { NEEDS_SOAK } from "./soak";
 
 const SEED = Number(process.env["SEED"] ?? 1);
 const STEPS = Number(process.env["STEPS"] ?? 40);
@@ -91,8 +92,7 @@ async function compareStep(fleet: LabFleet, dice: Dice, step: number): Promise<v
   expect([preview.code, up.code]).toEqual([0, up.recap.light === "red" ? 1 : 0]);
 }
 
-if (!isSoak) soakIt("a preview predicts its up on a lab", () => Promise.resolve());
-else
+describeUnless(NEEDS_SOAK)("on a lab", () => {
   withSharedLab("a preview", { hosts: HOSTS, voters: VOTERS }, (lab) => {
     const dice = new Dice(SEED);
 
@@ -113,3 +113,4 @@ else
     for (let step = 1; step <= STEPS; step++)
       it(`predicts its up after step ${step}`, () => compareStep(lab(), dice, step));
   });
+});

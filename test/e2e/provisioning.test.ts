@@ -5,12 +5,13 @@ import { parseDocument, type YAMLMap } from "yaml";
 import { hashNumber, loopbackAddress } from "../../hosts/plan/number";
 import { machineFacts, whyNoLab } from "../../lab/fleet/machineCheck";
 import { until } from "../../lab/fleet/until";
+import { itUnless } from "../skip";
 import { Cuts, tailnet } from "./cuts";
 import { LabFleet } from "./labFleet";
 import { startWithUserData } from "./cloudInit";
 import { addContainer, MeshLab } from "./meshLab";
 import { type LabFiles, smallLab } from "./smallLab";
-import { isSoak, soakIt } from "./soak";
+import { isSoak, NEEDS_SOAK } from "./soak";
 
 // Machines without any login: they have the start script, its variables as the provider sets them, and a checkout.
 // The fleet starts with p2p:identity both, for a script from before identities, and then runs at required.
@@ -167,17 +168,20 @@ onLab(title, () => {
     expect(stdout + stderr).toContain("vast-4711003 is unmanaged");
   });
 
-  soakIt("returns on an empty disk as the same node and the same device", async () => {
-    const before = await device(FIRST);
-    expect(before).toBeDefined();
-    const address = async () => (await mesh.status("h1"))?.all_peers["vast-4711003"]?.host;
-    const known = await address();
-    await fleet.lab.recreate(FIRST);
-    await start(FIRST, "4711003");
-    expect(await joined(FIRST, "4711003")).toBeLessThanOrEqual(MOST_SECONDS);
-    expect(await address()).toBe(known);
-    expect(await until(async () => (await device(FIRST)) === before, 60_000)).toBe(true);
-  });
+  itUnless(NEEDS_SOAK)(
+    "returns on an empty disk as the same node and the same device",
+    async () => {
+      const before = await device(FIRST);
+      expect(before).toBeDefined();
+      const address = async () => (await mesh.status("h1"))?.all_peers["vast-4711003"]?.host;
+      const known = await address();
+      await fleet.lab.recreate(FIRST);
+      await start(FIRST, "4711003");
+      expect(await joined(FIRST, "4711003")).toBeLessThanOrEqual(MOST_SECONDS);
+      expect(await address()).toBe(known);
+      expect(await until(async () => (await device(FIRST)) === before, 60_000)).toBe(true);
+    },
+  );
 
   it("joins through the entry while the tailnet is unreachable, and joins the tailnet later", async () => {
     const cuts = new Cuts(fleet.lab, "h1");
@@ -207,7 +211,7 @@ onLab(title, () => {
     expect(await until(async () => (await devices()) === AT_ONCE, 300_000, 1_000)).toBe(true);
   });
 
-  soakIt(
+  itUnless(NEEDS_SOAK)(
     "accepts machines with cloud-init that have only their user data, also after a reboot",
     async () => {
       await Promise.all(

@@ -4,24 +4,21 @@ import { join } from "node:path";
 import { run } from "../../lab/fleet/run";
 import { machineFacts, whyNoLab } from "../../lab/fleet/machineCheck";
 import { until } from "../../lab/fleet/until";
+import { describeUnless } from "../skip";
 import { LabFleet } from "./labFleet";
 import { smallLab } from "./smallLab";
+import { NEEDS_SOAK } from "./soak";
 import { TailnetLab } from "./tailnetLab";
 import { type CloudflareState } from "./tunnelLab";
-import { isSoak } from "./soak";
 
 // Life cycle of a fleet of rented machines. Each step checks which daemons restarted, and which objects the tailnet and
 // Cloudflare still have.
-const why = isSoak ? whyNoLab(machineFacts()) : "npm run test:soak runs it";
-const onLab = why === null ? describe : describe.skip;
-const title =
-  why === null ? "machines that come and go" : `machines that come and go (skipped: ${why})`;
 jest.setTimeout(1_800_000);
 
 const ZONE = "fleet.example";
 const HOSTS = ["h1", "h2", "h3", "h4", "h5"];
 
-onLab(title, () => {
+describeUnless(NEEDS_SOAK || whyNoLab(machineFacts()))("machines that come and go", () => {
   const folder = mkdtempSync(join(tmpdir(), "life-"));
   let fleet: LabFleet;
   let tailnet: TailnetLab;

@@ -4,19 +4,17 @@ import { mkdtempSync, rmSync } from "node:fs";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { machineFacts, whyNoLab } from "../../lab/fleet/machineCheck";
+import { describeUnless } from "../skip";
 import { smallLab } from "./smallLab";
-import { isSoak } from "./soak";
+import { NEEDS_SOAK } from "./soak";
 import { both, TailnetLab } from "./tailnetLab";
 import { LabFleet } from "./labFleet";
-
-const why = isSoak ? whyNoLab(machineFacts()) : "npm run test:soak";
-const onLab = why === null ? describe : describe.skip;
 
 const TAILSCALE = "/opt/ringrift-p2p/bin/tailscale";
 
 jest.setTimeout(900_000);
 
-onLab(`Pulumi's options${why === null ? "" : ` (skipped here: ${why})`}`, () => {
+describeUnless(NEEDS_SOAK || whyNoLab(machineFacts()))("Pulumi's options", () => {
   const folder = mkdtempSync(join(tmpdir(), "options-"));
   const plan = join(folder, "plan.json");
   let fleet: LabFleet;

@@ -3,15 +3,12 @@ import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { machineFacts, whyNoLab } from "../../lab/fleet/machineCheck";
 import { projectRoot } from "../../components/projectRoot";
+import { describeUnless } from "../skip";
 import { LabFleet } from "./labFleet";
 import { smallLab } from "./smallLab";
 import { changeEveryHost } from "./trial";
-import { isSoak } from "./soak";
 
 // CI has the decisions in test/simulation/rollout.test.ts, and what a real host answers in contract.test.ts.
-const why = isSoak ? whyNoLab(machineFacts()) : "npm run test:soak";
-const onLab = why === null ? describe : describe.skip;
-const title = why === null ? "what a run refuses" : `what a run refuses (skipped here: ${why})`;
 
 const VOTERS = ["h1", "h2", "h3"];
 const WORKERS = ["h4", "h5", "h6"];
@@ -21,7 +18,7 @@ const DEAD = ["c1", "c2", "d1"];
 const TOKEN = "planted-cluster-token-77ab10";
 
 // The tests build on each other, because runs take most of the time here.
-onLab(title, () => {
+describeUnless(whyNoLab(machineFacts()))("what a run refuses", () => {
   const folder = mkdtempSync(join(tmpdir(), "quorum-"));
   let fleet: LabFleet;
   /** Inventory entries of hosts that are added later. */

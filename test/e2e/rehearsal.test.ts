@@ -15,7 +15,8 @@ import { judgeProviders } from "../../lab/rehearsal/providers";
 import { type Rehearsal } from "../../lab/rehearsal/report";
 import { configOf } from "../../lab/rehearsal/rounds";
 import { fleetAsync, root } from "../cli/run";
-import { soakIt } from "./soak";
+import { itUnless } from "../skip";
+import { NEEDS_SOAK } from "./soak";
 
 const ID = "rehtest";
 const ROUND = LINKS.map(({ name }) => name);
@@ -83,7 +84,7 @@ const title = why === null ? "the rehearsal" : `the rehearsal (skipped here: ${w
   describe("on a new lab", () => {
     beforeEach(() => Lab.find(ID)?.down());
 
-    soakIt(
+    itUnless(NEEDS_SOAK)(
       "goes round twice with a long training, and once more after the loss of the leader",
       async () => {
         const { code, stderr, states } = await rehearse(

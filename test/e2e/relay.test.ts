@@ -8,6 +8,7 @@ import { LAB_ADDRESS, MIRROR } from "../../lab/fleet/network";
 import { silent } from "../../lab/fleet/progress";
 import { type Kind, ownServer } from "../components/relay/brokerServers";
 import { cleanUp } from "../components/paths/forwarders";
+import { itUnless } from "../skip";
 import { Cuts } from "./cuts";
 import { lastRecap, recapWith } from "./failedChecks";
 import { LabFleet } from "./labFleet";
@@ -16,7 +17,7 @@ import { installServers, serversOf } from "./ownServers";
 import { preferLab } from "./preferLab";
 import { RelayLab } from "./relayLab";
 import { smallLab } from "./smallLab";
-import { soakIt } from "./soak";
+import { isSoak, NEEDS_SOAK } from "./soak";
 
 // Two minimal containers with outgoing connections only, without tailnet and tunnels: their daemons see each other over
 // each kind of relay. A provider's real NAT and the real daemon are not covered.
@@ -176,7 +177,7 @@ onLab(title, () => {
     expect((await lab.curl("c3", lab.url("h1", "/.p2p/register")))[0]).toBe("200");
   });
 
-  soakIt("serves others while one host floods it and another one reads slowly", () =>
+  itUnless(NEEDS_SOAK)("serves others while one host floods it and another one reads slowly", () =>
     lab.withTestServer("c3", "h3", async () => {
       // Over h1, the first relay of c3 and c4: c2 reads from c3 over a line that is slow from h1, c3 floods c4, and h3 reaches c4 meanwhile.
       const line = `ip saddr ${lab.address("h1")} ip daddr ${lab.address("c2")}`;
@@ -210,25 +211,26 @@ onLab(title, () => {
     await mesh.whole();
   });
 
-  soakIt("recovers in time from a restart, and from the loss of one of two relays", async () => {
-    const before = await fleet.startTimes(HOSTS);
-    for (const relay of RELAYS) {
-      await lab.killForwarder(relay);
-      measured[`forwarder of ${relay} killed`] = await lab.contact("c2", "c3");
-    }
-    for (const relay of RELAYS) {
-      await lab.cutOff(relay);
-      measured[`${relay} dead`] = await lab.contact("c2", "c3");
-      await lab.cut();
-      await mesh.whole();
-    }
-    expect(late()).toEqual([]);
-    expect(await fleet.startTimes(HOSTS)).toEqual(before);
-  });
+  itUnless(NEEDS_SOAK)(
+    "recovers in time from a restart, and from the loss of one of two relays",
+    async () => {
+      const before = await fleet.startTimes(HOSTS);
+      for (const relay of RELAYS) {
+        await lab.killForwarder(relay);
+        measured[`forwarder of ${relay} killed`] = await lab.contact("c2", "c3");
+      }
+      for (const relay of RELAYS) {
+        await lab.cutOff(relay);
+        measured[`${relay} dead`] = await lab.contact("c2", "c3");
+        await lab.cut();
+        await mesh.whole();
+      }
+      expect(late()).toEqual([]);
+      expect(await fleet.startTimes(HOSTS)).toEqual(before);
+    },
+  );
 
-  /** State of the servers that a relay already had before ours were installed. */
-  let own: string;
-  soakIt("installs servers on relays, beside existing ones", async () => {
+  async function offerBrokers(): Promise<void> {
     await fillBrokerCache(silent);
     const mirrored = (name: string) => join(fleet.lab.directory.mirror(), name);
     symlinkSync(join(brokerFolder(), "nats-io"), mirrored("nats-io"));
@@ -236,39 +238,48 @@ onLab(title, () => {
     const source = `deb [trusted=yes] ${MIRROR}/brokers/ ./`;
     for (const relay of RELAYS)
       await fleet.on(relay, `echo '${source}' > /etc/apt/sources.list.d/brokers.list`);
-    await installServers(fleet, "h1");
-    own = await serversOf(fleet, "h1");
     fleet.configure("p2p:mirror", MIRROR);
     await fleet.setSecret("p2p:relaySecret", "planted-relay-secret-of-the-lab");
+  }
+
+  /** State of the servers that a relay already had before ours were installed. */
+  let own: string | undefined;
+  itUnless(NEEDS_SOAK)("installs servers on relays, beside existing ones", async () => {
+    await offerBrokers();
+    await installServers(fleet, "h1");
+    own = await serversOf(fleet, "h1");
   });
 
-  soakIt.each(KINDS)(
-    "does the same over %s servers that the stack runs on relays",
-    async (kind) => {
-      const pin = kind === "nats" ? natsPin() : { version: packedVersion(`${kind}-server`) };
-      fleet.configure("p2p:relay", { kind, [kind]: pin });
-      expect(await fleet.mustUp()).not.toContain("Not working");
-      expect(await fleet.steps()).toEqual([]);
-      expect(await wheelsOn("c2")).toEqual(
-        libraryTools(kind)
-          .map(({ name }) => name)
-          .sort(),
-      );
-      measured[`first contact, ${kind}`] = await lab.contact("c2", "c3");
-      await carry(kind, "c3");
-      const kill = `systemctl kill -s KILL ringrift-p2p-relay-${kind}`;
-      await Promise.all(RELAYS.map((relay) => fleet.on(relay, kill)));
-      measured[`both ${kind} servers killed`] = await lab.contact("c2", "c3");
-      await lab.cutOff("h1");
-      measured[`h1 dead, ${kind}`] = await lab.contact("c2", "c3");
-      await lab.cut();
-      await mesh.whole();
-      expect(late()).toEqual([]);
-      expect(await serversOf(fleet, "h1")).toEqual(own);
-    },
-  );
+  for (const kind of KINDS)
+    itUnless(kind !== "nats" && NEEDS_SOAK)(
+      `does the same over ${kind} servers that the stack runs on relays`,
+      async () => {
+        if (own === undefined) await offerBrokers();
+        const pin = kind === "nats" ? natsPin() : { version: packedVersion(`${kind}-server`) };
+        fleet.configure("p2p:relay", { kind, [kind]: pin });
+        expect(await fleet.mustUp()).not.toContain("Not working");
+        expect(await fleet.steps()).toEqual([]);
+        expect(await wheelsOn("c2")).toEqual(
+          libraryTools(kind)
+            .map(({ name }) => name)
+            .sort(),
+        );
+        measured[`first contact, ${kind}`] = await lab.contact("c2", "c3");
+        await carry(kind, "c3");
+        if (!isSoak) return;
+        const kill = `systemctl kill -s KILL ringrift-p2p-relay-${kind}`;
+        await Promise.all(RELAYS.map((relay) => fleet.on(relay, kill)));
+        measured[`both ${kind} servers killed`] = await lab.contact("c2", "c3");
+        await lab.cutOff("h1");
+        measured[`h1 dead, ${kind}`] = await lab.contact("c2", "c3");
+        await lab.cut();
+        await mesh.whole();
+        expect(late()).toEqual([]);
+        expect(await serversOf(fleet, "h1")).toEqual(own);
+      },
+    );
 
-  soakIt.each(KINDS)("does the same over the user's own %s server", async (kind) => {
+  itUnless(NEEDS_SOAK).each(KINDS)("does the same over the user's own %s server", async (kind) => {
     const place = { address: LAB_ADDRESS, argv: (argv: readonly string[]) => fleet.lab.argv(argv) };
     const server = await ownServer(kind, place);
     fleet.configure("p2p:relay", { kind });
@@ -288,16 +299,19 @@ onLab(title, () => {
     expect(late()).toEqual([]);
   });
 
-  soakIt("names a relay that is dead and a path that is filtered, in a yellow recap", async () => {
-    await lab.cut(`ip daddr ${lab.address("h3")} tcp dport 8779`);
-    const path = "path direct to h3: filtered";
-    const relay = `relay \\S+ from ${[...HOSTS].sort().join(", ")}: refused`;
-    const named = new RegExp(`^Fleet: yellow .* Not working:.* ${path} .* ${relay}`);
-    expect(await recapWith(named, () => fleet.up())).toMatch(named);
-    await lab.cut();
-  });
+  itUnless(NEEDS_SOAK)(
+    "names a relay that is dead and a path that is filtered, in a yellow recap",
+    async () => {
+      await lab.cut(`ip daddr ${lab.address("h3")} tcp dport 8779`);
+      const path = "path direct to h3: filtered";
+      const relay = `relay \\S+ from ${[...HOSTS].sort().join(", ")}: refused`;
+      const named = new RegExp(`^Fleet: yellow .* Not working:.* ${path} .* ${relay}`);
+      expect(await recapWith(named, () => fleet.up())).toMatch(named);
+      await lab.cut();
+    },
+  );
 
-  soakIt("keeps a relay's own servers, and removes those of the stack", async () => {
+  itUnless(NEEDS_SOAK)("keeps a relay's own servers, and removes those of the stack", async () => {
     expect(await serversOf(fleet, "h1")).toEqual(own);
     const ours = "ls /opt/ringrift-p2p/tools; systemctl list-units --all 'ringrift-p2p-*'";
     expect(await fleet.on("h1", ours)).not.toMatch(

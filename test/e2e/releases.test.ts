@@ -3,20 +3,16 @@ import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { setTimeout as sleep } from "node:timers/promises";
 import { machineFacts, whyNoLab } from "../../lab/fleet/machineCheck";
+import { describeUnless } from "../skip";
 import { type Killed, Observer, withoutQuorum } from "./observer";
 import { planKills, shipAndKill } from "./releasesKills";
 import { type Commit, type HostRelease, HOSTS, ReleasesLab, VOTERS, WORKERS } from "./releasesLab";
-import { isSoak } from "./soak";
+import { NEEDS_SOAK } from "./soak";
 
-// By itself, this file ships one bad commit and kills once; `npm run test:soak` ships all three.
 // Not covered: a power cut that loses unwritten disk blocks, since a killed lab host keeps its page cache.
 
-const why = whyNoLab(machineFacts());
-const onLab = why === null ? describe : describe.skip;
-const title = why === null ? "bad releases" : `bad releases (skipped here: ${why})`;
-
 const seed = Number(process.env["RELEASE_SEED"] ?? Date.now() % 1_000_000);
-const kills = planKills(seed, isSoak ? 20 : 1);
+const kills = planKills(seed, Number(process.env["CASES"] ?? 20));
 
 const BAD: { commit: Commit; reason: RegExp; starts: number }[] = [
   { commit: "broken", reason: /RuntimeError: cannot start/, starts: 1 },
@@ -25,7 +21,7 @@ const BAD: { commit: Commit; reason: RegExp; starts: number }[] = [
 ];
 
 // The tests share one lab, and each leaves all hosts on a good release.
-onLab(`${title}, seed ${seed}`, () => {
+describeUnless(NEEDS_SOAK || whyNoLab(machineFacts()))(`bad releases, seed ${seed}`, () => {
   const folder = mkdtempSync(join(tmpdir(), "releases-"));
   let lab: ReleasesLab;
   let good: Commit = "first";
@@ -62,7 +58,7 @@ onLab(`${title}, seed ${seed}`, () => {
     rmSync(folder, { recursive: true });
   });
 
-  it.each(isSoak ? BAD : BAD.slice(0, 1))(
+  it.each(BAD)(
     "the $commit commit ends red with all hosts on the former release, also after a reboot",
     async ({ commit, reason, starts }) => {
       const { fleet } = lab;
@@ -106,7 +102,7 @@ onLab(`${title}, seed ${seed}`, () => {
       expect(VOTERS.filter((name) => lab.startedOn(next).includes(name))).toEqual([]);
   });
 
-  (isSoak ? it : it.skip)("fleet rollback returns all hosts to the previous commit", async () => {
+  it("fleet rollback returns all hosts to the previous commit", async () => {
     const { fleet } = lab;
     const previous = good;
     const next = good === "first" ? "second" : "first";

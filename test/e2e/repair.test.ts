@@ -7,16 +7,14 @@ import { type PassReport } from "../../cli/repair/report";
 import { NODE_CONF } from "../../components/host/names";
 import { machineFacts, whyNoLab } from "../../lab/fleet/machineCheck";
 import { until } from "../../lab/fleet/until";
+import { describeUnless } from "../skip";
 import { LabFleet } from "./labFleet";
 import { Receiver } from "./receiver";
 import { processesOf } from "./runProcesses";
 import { smallLab } from "./smallLab";
-import { isSoak } from "./soak";
+import { NEEDS_SOAK } from "./soak";
 
 // Not covered: Pulumi Cloud's lock, and the real Slack and Discord.
-
-const why = isSoak ? whyNoLab(machineFacts()) : "npm run test:soak";
-const onLab = why === null ? describe : describe.skip;
 
 jest.setTimeout(900_000);
 
@@ -24,7 +22,7 @@ const [VOTER, WORKER] = ["h1", "h2"];
 const STOP = "systemctl stop ringrift-p2p-node";
 
 // The tests share one lab, in this order.
-onLab(why === null ? "fleet repair" : `fleet repair (skipped here: ${why})`, () => {
+describeUnless(NEEDS_SOAK || whyNoLab(machineFacts()))("fleet repair", () => {
   const folder = mkdtempSync(join(tmpdir(), "repair-"));
   let fleet: LabFleet;
   let chat: Receiver;

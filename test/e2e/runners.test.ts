@@ -9,9 +9,10 @@ import { silent } from "../../lab/fleet/progress";
 import { ensurePulumi } from "../../lab/fleet/pulumiCli";
 import { rootFromOutside } from "../../lab/hosts/boot";
 import { eventually } from "../eventually";
+import { itUnless } from "../skip";
 import { LabFleet } from "./labFleet";
 import { smallLab } from "./smallLab";
-import { soakIt } from "./soak";
+import { NEEDS_SOAK } from "./soak";
 
 // Not covered: the official command plugin and language host, for which the lab has stand-ins.
 
@@ -157,19 +158,22 @@ onLab(title, () => {
   describe.each(RUNNERS)("with the %s", (runner) => {
     beforeAll(() => fleet.configure("p2p:commandRunner", runner));
 
-    soakIt("rolls a bad commit back, and shows the failure in the canary's row", async () => {
-      const before = await Promise.all(HOSTS.map(running));
-      select("broken");
-      const result = await up();
-      expect(result).toEqual(
-        ended(1, /Command \(c1-activate\):\n\s+error: activate: .*cannot start/s),
-      );
-      expect(result.said).toContain("c1-activate **updating failed");
-      expect(result.said).toMatch(/Fleet: red.*held +2 c2, h1\n\s+canary c1 failed/s);
-      expect(await Promise.all(HOSTS.map(running))).toEqual(before);
-    });
+    itUnless(NEEDS_SOAK)(
+      "rolls a bad commit back, and shows the failure in the canary's row",
+      async () => {
+        const before = await Promise.all(HOSTS.map(running));
+        select("broken");
+        const result = await up();
+        expect(result).toEqual(
+          ended(1, /Command \(c1-activate\):\n\s+error: activate: .*cannot start/s),
+        );
+        expect(result.said).toContain("c1-activate **updating failed");
+        expect(result.said).toMatch(/Fleet: red.*held +2 c2, h1\n\s+canary c1 failed/s);
+        expect(await Promise.all(HOSTS.map(running))).toEqual(before);
+      },
+    );
 
-    soakIt(
+    itUnless(NEEDS_SOAK)(
       "ships a new commit, where a lost session fails one host and drops nothing from the state",
       async () => {
         const urns = async () => (await commands()).map(({ urn }) => urn).sort();
@@ -191,43 +195,49 @@ onLab(title, () => {
     );
   });
 
-  soakIt("skips hosts outside --target, also a voter that the quorum would hold", async () => {
-    const started = await fleet.startTimes([VOTER, CANARY]);
-    fleet.configure("p2p:commandRunner", undefined);
-    fleet.configure("p2p:allowQuorumLoss", undefined);
-    fleet.configure("p2p:env", { TRIAL: "target" });
-    const target = ["--target", "**c2-*"];
-    const skipped = /limited +2 c1, h1\n\s+skipped: left out by --target or --exclude/;
-    const { stdout } = await fleet.command("preview", "--stack", "lab", ...target);
-    expect(stdout).toMatch(skipped);
-    expect(stdout).toMatch(/planned +1 c2\n/);
-    const result = await up(...target);
-    expect(result).toEqual(ended(0, skipped));
-    expect(result.said).toMatch(/Fleet: green.*changed +1 c2\n/s);
-    expect(await fleet.startTimes([VOTER, CANARY])).toEqual(started);
-  });
+  itUnless(NEEDS_SOAK)(
+    "skips hosts outside --target, also a voter that the quorum would hold",
+    async () => {
+      const started = await fleet.startTimes([VOTER, CANARY]);
+      fleet.configure("p2p:commandRunner", undefined);
+      fleet.configure("p2p:allowQuorumLoss", undefined);
+      fleet.configure("p2p:env", { TRIAL: "target" });
+      const target = ["--target", "**c2-*"];
+      const skipped = /limited +2 c1, h1\n\s+skipped: left out by --target or --exclude/;
+      const { stdout } = await fleet.command("preview", "--stack", "lab", ...target);
+      expect(stdout).toMatch(skipped);
+      expect(stdout).toMatch(/planned +1 c2\n/);
+      const result = await up(...target);
+      expect(result).toEqual(ended(0, skipped));
+      expect(result.said).toMatch(/Fleet: green.*changed +1 c2\n/s);
+      expect(await fleet.startTimes([VOTER, CANARY])).toEqual(started);
+    },
+  );
 
-  soakIt("says after Ctrl-C which host is still finishing, and what to run next", async () => {
-    fleet.configure("p2p:allowQuorumLoss", true);
-    select("first");
-    await slowDown(CANARY);
-    const starting = `${rootFromOutside(fleet.lab, CANARY)}/srv/starting`;
-    // The official language host passes the signal on to the program; the lab's does not.
-    const program = "$(pgrep -P $(pgrep -P $$ -f pulumi-language-nodejs))";
-    const script = `#!/bin/sh
+  itUnless(NEEDS_SOAK)(
+    "says after Ctrl-C which host is still finishing, and what to run next",
+    async () => {
+      fleet.configure("p2p:allowQuorumLoss", true);
+      select("first");
+      await slowDown(CANARY);
+      const starting = `${rootFromOutside(fleet.lab, CANARY)}/srv/starting`;
+      // The official language host passes the signal on to the program; the lab's does not.
+      const program = "$(pgrep -P $(pgrep -P $$ -f pulumi-language-nodejs))";
+      const script = `#!/bin/sh
 [ $1 != up ] || (until [ -e ${starting} ]; do sleep 0.1; done; kill -INT $PPID ${program}) &
 exec ${await ensurePulumi(silent)} "$@"
 `;
-    fleet.environment = { FLEET_PULUMI: join(folder, "pulumi") };
-    writeFileSync(join(folder, "pulumi"), script, { mode: 0o755 });
-    const { code, said } = await up();
-    fleet.environment = {};
-    await sh(CANARY, "rm /srv/slow");
-    const words =
-      "interrupted while these hosts were still finishing, which they do by themselves: c1 (activate). To do the rest, run: npx fleet up --stack lab\n";
-    expect(code).not.toBe(0);
-    expect(said).toContain(`warning: ${words}`);
-    expect(said.slice(-words.length)).toBe(words);
-    expect(await up()).toEqual(ended(0, "Fleet: green"));
-  });
+      fleet.environment = { FLEET_PULUMI: join(folder, "pulumi") };
+      writeFileSync(join(folder, "pulumi"), script, { mode: 0o755 });
+      const { code, said } = await up();
+      fleet.environment = {};
+      await sh(CANARY, "rm /srv/slow");
+      const words =
+        "interrupted while these hosts were still finishing, which they do by themselves: c1 (activate). To do the rest, run: npx fleet up --stack lab\n";
+      expect(code).not.toBe(0);
+      expect(said).toContain(`warning: ${words}`);
+      expect(said.slice(-words.length)).toBe(words);
+      expect(await up()).toEqual(ended(0, "Fleet: green"));
+    },
+  );
 });

@@ -6,9 +6,10 @@ import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { machineFacts, whyNoLab } from "../../lab/fleet/machineCheck";
 import { until } from "../../lab/fleet/until";
+import { itUnless } from "../skip";
 import { LabFleet } from "./labFleet";
 import { smallLab } from "./smallLab";
-import { isSoak, soakIt } from "./soak";
+import { isSoak, NEEDS_SOAK } from "./soak";
 
 const why = whyNoLab(machineFacts());
 const title = why === null ? "the team's services" : `the team's services (skipped here: ${why})`;
@@ -109,20 +110,23 @@ const oneLine = (text: string) => text.replace(/[\s│]+/g, " ");
     expect(await fleet.startTimes(HOSTS)).toEqual(daemons);
   });
 
-  soakIt("change without a restart of a daemon, and go back with fleet rollback", async () => {
-    const daemons = await fleet.startTimes(HOSTS);
-    const loop = await pidsOf("h1", "master_loop.py");
-    fleet.configure("p2p:services", { helper: helper("two"), "training-loop": LOOP });
-    await fleet.mustUp();
-    for (const host of HOSTS) expect(await wordOn(host)).toBe("WORD=two");
-    expect(await fleet.startTimes(HOSTS)).toEqual(daemons);
-    expect(await pidsOf("h1", "master_loop.py")).toBe(loop);
-    expect(await fleet.steps()).toEqual([]);
-    expect(await command("rollback", "c2", "--yes")).toMatchObject({ code: 0 });
-    expect(await wordOn("c2")).toBe("WORD=one");
-  });
+  itUnless(NEEDS_SOAK)(
+    "change without a restart of a daemon, and go back with fleet rollback",
+    async () => {
+      const daemons = await fleet.startTimes(HOSTS);
+      const loop = await pidsOf("h1", "master_loop.py");
+      fleet.configure("p2p:services", { helper: helper("two"), "training-loop": LOOP });
+      await fleet.mustUp();
+      for (const host of HOSTS) expect(await wordOn(host)).toBe("WORD=two");
+      expect(await fleet.startTimes(HOSTS)).toEqual(daemons);
+      expect(await pidsOf("h1", "master_loop.py")).toBe(loop);
+      expect(await fleet.steps()).toEqual([]);
+      expect(await command("rollback", "c2", "--yes")).toMatchObject({ code: 0 });
+      expect(await wordOn("c2")).toBe("WORD=one");
+    },
+  );
 
-  soakIt("outlive a restart of the daemon, and restart alone", async () => {
+  itUnless(NEEDS_SOAK)("outlive a restart of the daemon, and restart alone", async () => {
     const before = await everywhere("train_helper.py");
     expect(await command("restart", "c1", "h1", "--yes")).toMatchObject({ code: 0 });
     expect(await everywhere("train_helper.py")).toEqual(before);
@@ -136,13 +140,13 @@ const oneLine = (text: string) => text.replace(/[\s│]+/g, " ");
     expect(await fleet.startTimes(HOSTS)).toEqual(daemons);
   });
 
-  soakIt("move with the leader", async () => {
+  itUnless(NEEDS_SOAK)("move with the leader", async () => {
     await command("leader", "c2", "--write");
     await fleet.mustUp();
     expect(await withLoop()).toEqual(["c2"]);
   });
 
-  soakIt("stop on an old leader that returns, also after its next boot", async () => {
+  itUnless(NEEDS_SOAK)("stop on an old leader that returns, also after its next boot", async () => {
     await fleet.lab.break("c2", "off");
     await command("leader", "h1", "--write");
     await fleet.up();
@@ -158,32 +162,37 @@ const oneLine = (text: string) => text.replace(/[\s│]+/g, " ");
     expect(await withLoop()).toEqual(["h1"]);
   });
 
-  soakIt("start again on that host when it is chosen again", async () => {
+  itUnless(NEEDS_SOAK)("start again on that host when it is chosen again", async () => {
     await command("leader", "c2", "--write");
     await fleet.mustUp();
     expect(await withLoop()).toEqual(["c2"]);
     await command("leader", "h1", "--write");
   });
 
-  soakIt("are removed with their entry, and never start beside the team's own loop", async () => {
-    fleet.configure("p2p:services", undefined);
-    await fleet.mustUp();
-    expect((await everywhere("(train_helper|master_loop).py")).join("")).toBe("");
-    const unit = `[Service]\nEnvironment=RINGRIFT_NODE_ID=h1 TEAM_KEY=x\nWorkingDirectory=~/ringrift/ai-service\nExecStart=/usr/bin/python3 master_loop.py\n[Install]\nWantedBy=multi-user.target`;
-    await fleet.on(
-      "h1",
-      `echo "${unit}" | sed "s|~|$HOME|" > ${OLD_UNIT}; systemctl enable --now master-loop`,
-    );
-    const theirs = await pidsOf("h1", "master_loop.py");
-    fleet.configure("p2p:services", { "training-loop": LOOP });
-    const said = await failedUp();
-    expect(said).toContain("has a training loop already: unit master-loop.service");
-    expect(said).toContain("the training loop of unit master-loop.service may replace the daemon");
-    expect(await pidsOf("h1", "master_loop.py")).toBe(theirs);
-    await fleet.on("h1", "systemctl disable --now master-loop");
-    await fleet.mustUp();
-    expect(await withLoop()).toEqual(["h1"]);
-  });
+  itUnless(NEEDS_SOAK)(
+    "are removed with their entry, and never start beside the team's own loop",
+    async () => {
+      fleet.configure("p2p:services", undefined);
+      await fleet.mustUp();
+      expect((await everywhere("(train_helper|master_loop).py")).join("")).toBe("");
+      const unit = `[Service]\nEnvironment=RINGRIFT_NODE_ID=h1 TEAM_KEY=x\nWorkingDirectory=~/ringrift/ai-service\nExecStart=/usr/bin/python3 master_loop.py\n[Install]\nWantedBy=multi-user.target`;
+      await fleet.on(
+        "h1",
+        `echo "${unit}" | sed "s|~|$HOME|" > ${OLD_UNIT}; systemctl enable --now master-loop`,
+      );
+      const theirs = await pidsOf("h1", "master_loop.py");
+      fleet.configure("p2p:services", { "training-loop": LOOP });
+      const said = await failedUp();
+      expect(said).toContain("has a training loop already: unit master-loop.service");
+      expect(said).toContain(
+        "the training loop of unit master-loop.service may replace the daemon",
+      );
+      expect(await pidsOf("h1", "master_loop.py")).toBe(theirs);
+      await fleet.on("h1", "systemctl disable --now master-loop");
+      await fleet.mustUp();
+      expect(await withLoop()).toEqual(["h1"]);
+    },
+  );
 
   it("are removed when the hosts leave", async () => {
     fleet.configure("p2p:state", "absent");

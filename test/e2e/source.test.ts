@@ -9,9 +9,10 @@ import { LAB_ADDRESS } from "../../lab/fleet/network";
 import { projectRoot } from "../../components/projectRoot";
 import { until } from "../../lab/fleet/until";
 import { rootFromOutside } from "../../lab/hosts/boot";
+import { itUnless } from "../skip";
 import { LabFleet } from "./labFleet";
 import { smallLab } from "./smallLab";
-import { soakIt } from "./soak";
+import { NEEDS_SOAK } from "./soak";
 
 const why = whyNoLab(machineFacts());
 const onLab = why === null ? describe : describe.skip;
@@ -159,6 +160,15 @@ ls /usr/lib/python3.11/EXTERNALLY-MANAGED; python3 -m pip --version`,
     expect(await fleet.on("h1", "cat ~/ringrift/ai-service/NEWS")).toBe("second");
   });
 
+  it("returns to the previous commit with fleet rollback", async () => {
+    const { h1 } = await heads();
+    const previous = execFileSync("git", ["rev-parse", "HEAD~1"], { cwd: work }).toString().trim();
+    const { code, stdout } = await fleet.command("rollback", "c2", "--stack", "lab", "--yes");
+    expect([code, stdout]).toEqual([0, expect.stringContaining(previous.slice(0, 12))]);
+    expect(await heads()).toEqual({ h1, c2: previous });
+    expect(await fleet.startTimes(["c2"])).toEqual({ c2: expect.any(Number) as unknown });
+  });
+
   it("installs a package without restarting services, also with needrestart", async () => {
     await fleet.on("h1", "NEEDRESTART_SUSPEND=1 apt-get -qq -y purge git > /dev/null");
     const before = await fleet.startTimes(["h1"]);
@@ -175,7 +185,7 @@ ls /usr/lib/python3.11/EXTERNALLY-MANAGED; python3 -m pip --version`,
     expect(preview.stdout).toMatch(new RegExp(`${setting}: absent → as written`));
   });
 
-  soakIt("only lists differing versions when no source is set", async () => {
+  itUnless(NEEDS_SOAK)("only lists differing versions when no source is set", async () => {
     fleet.configure("p2p:source", undefined);
     await fleet.mustUp();
     const { h1: commit = "" } = await heads();

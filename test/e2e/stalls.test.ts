@@ -3,14 +3,11 @@ import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { machineFacts, whyNoLab } from "../../lab/fleet/machineCheck";
 import { until } from "../../lab/fleet/until";
+import { describeUnless } from "../skip";
 import { LabFleet } from "./labFleet";
 import { smallLab } from "./smallLab";
+import { NEEDS_SOAK } from "./soak";
 import { changeEveryHost } from "./trial";
-import { soakIt } from "./soak";
-
-const why = whyNoLab(machineFacts());
-const onLab = why === null ? describe : describe.skip;
-const title = why === null ? "a stalling sshd" : `a stalling sshd (skipped here: ${why})`;
 
 // A frozen sshd is noticed only after 75 s without a keepalive.
 jest.setTimeout(900_000);
@@ -58,7 +55,7 @@ esac`;
 const NAMES = STAGES.map(([stage]) => `stalls-${stage}`);
 const addressOf = (index: number): string => `10.77.0.${101 + index}`;
 
-onLab(title, () => {
+describeUnless(NEEDS_SOAK || whyNoLab(machineFacts()))("a stalling sshd", () => {
   const folder = mkdtempSync(join(tmpdir(), "stalls-"));
   let fleet: LabFleet;
 
@@ -144,7 +141,7 @@ onLab(title, () => {
     await fleet.mustUp();
   });
 
-  soakIt("does not block the end of a run when it stalls after the probe", async () => {
+  it("does not block the end of a run when it stalls after the probe", async () => {
     // Leaves time to inject the fault: h2 is the canary, and h4 and h5 restart together beside the voter.
     for (const host of ["h2", "h4"])
       await inside(

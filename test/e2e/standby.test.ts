@@ -6,12 +6,10 @@ import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { machineFacts, whyNoLab } from "../../lab/fleet/machineCheck";
 import { until } from "../../lab/fleet/until";
+import { describeUnless } from "../skip";
 import { LabFleet } from "./labFleet";
 import { smallLab } from "./smallLab";
-import { isSoak } from "./soak";
 
-const why = isSoak ? whyNoLab(machineFacts()) : "npm run test:soak";
-const title = why === null ? "the standby" : `the standby (skipped here: ${why})`;
 jest.setTimeout(1_800_000);
 
 const HOSTS = ["h1", "h2", "c2"];
@@ -26,7 +24,7 @@ time.sleep(1e6)`;
 
 const oneLine = (text: string) => text.replace(/[\s│]+/g, " ");
 
-(why === null ? describe : describe.skip)(title, () => {
+describeUnless(whyNoLab(machineFacts()))("the standby", () => {
   const folder = mkdtempSync(join(tmpdir(), "standby-"));
   let fleet: LabFleet;
 

@@ -17,17 +17,13 @@ import {
   type SupportService,
 } from "../../components/host/spec";
 import { planOf } from "../components/host/plans";
+import { describeUnless } from "../skip";
 import { AgentOnLab } from "./agentOnLab";
 import { CONTROL, installSystemd, managerPromises } from "./managerPromises";
-import { isSoak } from "./soak";
+import { NEEDS_SOAK } from "./soak";
 
 // One conformance test for the daemon and the services beside it, on the three kinds of Linux hosts. The services are
 // two web servers; the behaviour of the real ones with a tailnet or a tunnel is not covered.
-
-const why = whyNoLab(machineFacts());
-const onLab = why === null ? describe : describe.skip;
-/** `npm run test:soak` runs every test on every kind; by itself, this file runs the less common ones on one kind. */
-const title = why === null ? "support services" : `support services (skipped here: ${why})`;
 
 // The first run fills the cache: packages, base root, wheels.
 jest.setTimeout(900_000);
@@ -68,7 +64,7 @@ function partOf(port: number, version: string): HostPart {
   };
 }
 
-onLab(title, () => {
+describeUnless(NEEDS_SOAK || whyNoLab(machineFacts()))("support services", () => {
   let lab: Lab;
 
   beforeAll(async () => {
@@ -82,7 +78,6 @@ onLab(title, () => {
     ["p1", "supervisord"],
     ["b1", "own"],
   ] as const)("on %s (%s)", (host, supervisor) => {
-    const often = isSoak || supervisor === "systemd" ? it : it.skip;
     let agent: AgentOnLab;
     const connection = { ...planOf().connection, user: "root" };
     const plan = planOf({
@@ -174,7 +169,7 @@ onLab(title, () => {
       expect(await driftOf()).toEqual([]);
     });
 
-    often("restarts only what changed, and keeps the version before", async () => {
+    it("restarts only what changed, and keeps the version before", async () => {
       const before = (await look()).services;
       const verdict = await agent.run("prepare", wish(8099, "2"));
       expect(verdict.ok).toBe(true);
@@ -186,7 +181,7 @@ onLab(title, () => {
       );
     });
 
-    often("reports a crash loop, and heals it", async () => {
+    it("reports a crash loop, and heals it", async () => {
       // The other service already uses the port.
       const broken = wish(8098, "2");
       const verdict = await agent.run("prepare", broken);
@@ -200,7 +195,7 @@ onLab(title, () => {
       expect(await driftOf()).toEqual([]);
     });
 
-    often("shows an edit of its own files and a stop by hand, and heals both", async () => {
+    it("shows an edit of its own files and a stop by hand, and heals both", async () => {
       await agent.on("echo '# edited' >> /opt/ringrift-p2p/services/early/run");
       const stop = supervisor === "systemd" ? "disable --now" : "stop";
       await agent.on(`${CONTROL[supervisor]} ${stop} ringrift-p2p-late`);

@@ -5,10 +5,11 @@ import { machineFacts, whyNoLab } from "../../lab/fleet/machineCheck";
 import { runChecked } from "../../lab/fleet/run";
 import { until } from "../../lab/fleet/until";
 import { rootFromOutside } from "../../lab/hosts/boot";
+import { describeUnless, itUnless } from "../skip";
 import { LabFleet } from "./labFleet";
 import { findInFolder, findOnHost, watchCommandLines } from "./secretSearch";
+import { NEEDS_SOAK } from "./soak";
 import { both, NOTHING, tailnetFiles, TailnetLab } from "./tailnetLab";
-import { describeInSoak, soakIt } from "./soak";
 
 const obstacle = whyNoLab(machineFacts());
 const onLab = obstacle === null ? describe : describe.skip;
@@ -135,26 +136,29 @@ onLab(title, () => {
     expect(await tailnet.healthOf("h2", at("h1", 0))).toBe("h1");
   });
 
-  soakIt("is reachable again after its daemon or its tailscaled was killed", async () => {
-    const addresses = await tailnet.addresses();
-    for (const what of ["daemon", "tailscaled"]) {
-      const before = await fleet.startTimes(HOSTS);
-      await Promise.all(
-        HOSTS.map(async (host) => {
-          if (what === "tailscaled") return fleet.on(host, "kill -KILL $(pidof tailscaled)");
-          await fleet.killDaemon(host);
-          return fleet.restarted(host, before[host] ?? null);
-        }),
-      );
-      const pairs = HOSTS.map((to, index) => [HOSTS[(index + 1) % 4] ?? "", to] as const);
-      for (const [from, to] of pairs)
-        expect({ what, to, node: await tailnet.healthOf(from, addresses[to] ?? "") }).toEqual({
-          ...{ what, to, node: to },
-        });
-    }
-    const preview = await fleet.pulumi("preview", "--expect-no-changes");
-    expect(preview.code === 0 ? "nothing" : both(preview)).toBe("nothing");
-  });
+  itUnless(NEEDS_SOAK)(
+    "is reachable again after its daemon or its tailscaled was killed",
+    async () => {
+      const addresses = await tailnet.addresses();
+      for (const what of ["daemon", "tailscaled"]) {
+        const before = await fleet.startTimes(HOSTS);
+        await Promise.all(
+          HOSTS.map(async (host) => {
+            if (what === "tailscaled") return fleet.on(host, "kill -KILL $(pidof tailscaled)");
+            await fleet.killDaemon(host);
+            return fleet.restarted(host, before[host] ?? null);
+          }),
+        );
+        const pairs = HOSTS.map((to, index) => [HOSTS[(index + 1) % 4] ?? "", to] as const);
+        for (const [from, to] of pairs)
+          expect({ what, to, node: await tailnet.healthOf(from, addresses[to] ?? "") }).toEqual({
+            ...{ what, to, node: to },
+          });
+      }
+      const preview = await fleet.pulumi("preview", "--expect-no-changes");
+      expect(preview.code === 0 ? "nothing" : both(preview)).toBe("nothing");
+    },
+  );
 
   it("leaves no key on a host, in a process, a journal, the output or the state", async () => {
     const found = async (host: string) => {
@@ -208,7 +212,7 @@ onLab(title, () => {
     expect((await fleet.pulumi("preview", "--expect-no-changes")).code).toBe(0);
   });
 
-  describeInSoak("a host whose device was deleted", () => {
+  describeUnless(NEEDS_SOAK)("a host whose device was deleted", () => {
     let before: unknown;
     const others = ["h1", "h2", "c1"];
 
@@ -283,7 +287,7 @@ onLab(title, () => {
     });
   });
 
-  soakIt(
+  itUnless(NEEDS_SOAK)(
     "changes no joined host when another joins, a class gets its key or the API's token is rotated",
     async () => {
       const before = await standing(HOSTS);
@@ -308,7 +312,7 @@ onLab(title, () => {
     },
   );
 
-  soakIt("finds no change with an OAuth client either", async () => {
+  itUnless(NEEDS_SOAK)("finds no change with an OAuth client either", async () => {
     const access = fleet.lab.tailnet();
     const usual = fleet.environment;
     fleet.environment = {
@@ -324,17 +328,20 @@ onLab(title, () => {
     });
   });
 
-  soakIt("keeps the device of a host in maintenance, also in the outputs", async () => {
-    const deviceOf = async () =>
-      ((await fleet.outputs()) as { hosts: Record<string, { tailnet: unknown }> }).hosts["c1"]
-        ?.tailnet;
-    const device = await deviceOf();
-    expect(device).toMatchObject({ addresses: expect.any(Array) as unknown });
-    fleet.edit(["hosts", "c1", "status"], "maintenance");
-    await fleet.mustUp();
-    expect(Object.keys(await tailnet.devices())).toContain("c1");
-    expect(await deviceOf()).toEqual(device);
-  });
+  itUnless(NEEDS_SOAK)(
+    "keeps the device of a host in maintenance, also in the outputs",
+    async () => {
+      const deviceOf = async () =>
+        ((await fleet.outputs()) as { hosts: Record<string, { tailnet: unknown }> }).hosts["c1"]
+          ?.tailnet;
+      const device = await deviceOf();
+      expect(device).toMatchObject({ addresses: expect.any(Array) as unknown });
+      fleet.edit(["hosts", "c1", "status"], "maintenance");
+      await fleet.mustUp();
+      expect(Object.keys(await tailnet.devices())).toContain("c1");
+      expect(await deviceOf()).toEqual(device);
+    },
+  );
 
   it("logs out a retired host, deletes its device and leaves nothing on it", async () => {
     const devices = async () => Object.keys(await tailnet.devices()).sort();
@@ -348,45 +355,51 @@ onLab(title, () => {
     expect(await fleet.on("c1", left)).toBe("");
   });
 
-  soakIt("gives a machine with a copied disk its own device, and retires only that", async () => {
-    const before = await tailnet.standing(["h2"]);
-    fleet.edit(["hosts", "h3", "status"], "retired");
-    await fleet.mustUp();
-    const [from, to] = ["h2", "h3"].map((host) => rootFromOutside(fleet.lab, host));
-    const places =
-      "opt/ringrift-p2p etc/ringrift etc/systemd/system/ringrift-p2p-tailscaled.service";
-    await runChecked("copy a disk", ["sh", "-ec", `cd ${from}; cp -a --parents ${places} ${to}`]);
-    await fleet.on("h3", "systemctl daemon-reload; systemctl start ringrift-p2p-tailscaled");
-    fleet.edit(["hosts", "h3", "status"], "ready");
-    expect(both(await fleet.pulumi("preview", "--diff"))).toContain(
-      "copied with another machine's disk → its own",
-    );
-    await fleet.mustUp();
-    const { h2, h3 } = await tailnet.devices();
-    expect(h3?.nodeId).not.toBe(h2?.nodeId);
-    expect(await tailnet.standing(["h2"])).toEqual(before);
-    // Already deleted when its host is retired.
-    await tailnet.request("DELETE", `/api/v2/device/${h3?.nodeId}`);
-    fleet.edit(["hosts", "h3", "status"], "retired");
-    await fleet.mustUp();
-    expect(Object.keys(await tailnet.devices()).sort()).toEqual(["c2", "h1", "h2", "x1"]);
-    expect(await tailnet.standing(["h2"])).toEqual(before);
-  });
+  itUnless(NEEDS_SOAK)(
+    "gives a machine with a copied disk its own device, and retires only that",
+    async () => {
+      const before = await tailnet.standing(["h2"]);
+      fleet.edit(["hosts", "h3", "status"], "retired");
+      await fleet.mustUp();
+      const [from, to] = ["h2", "h3"].map((host) => rootFromOutside(fleet.lab, host));
+      const places =
+        "opt/ringrift-p2p etc/ringrift etc/systemd/system/ringrift-p2p-tailscaled.service";
+      await runChecked("copy a disk", ["sh", "-ec", `cd ${from}; cp -a --parents ${places} ${to}`]);
+      await fleet.on("h3", "systemctl daemon-reload; systemctl start ringrift-p2p-tailscaled");
+      fleet.edit(["hosts", "h3", "status"], "ready");
+      expect(both(await fleet.pulumi("preview", "--diff"))).toContain(
+        "copied with another machine's disk → its own",
+      );
+      await fleet.mustUp();
+      const { h2, h3 } = await tailnet.devices();
+      expect(h3?.nodeId).not.toBe(h2?.nodeId);
+      expect(await tailnet.standing(["h2"])).toEqual(before);
+      // Already deleted when its host is retired.
+      await tailnet.request("DELETE", `/api/v2/device/${h3?.nodeId}`);
+      fleet.edit(["hosts", "h3", "status"], "retired");
+      await fleet.mustUp();
+      expect(Object.keys(await tailnet.devices()).sort()).toEqual(["c2", "h1", "h2", "x1"]);
+      expect(await tailnet.standing(["h2"])).toEqual(before);
+    },
+  );
 
-  soakIt("takes over the login of a machine's own tailscaled, and keeps its settings", async () => {
-    await fleet.on(
-      "x1",
-      "ln -s /root/tailscale /usr/local/bin; tailscale set --ssh --accept-routes --advertise-routes=192.0.2.0/24",
-    );
-    const settings = async () => {
-      const prefs = JSON.parse(await fleet.on("x1", "tailscale debug prefs")) as object;
-      return { ...prefs, Config: null, AdvertiseTags: null };
-    };
-    const before = await settings();
-    fleet.edit(["hosts", "x1", "p2p_enabled"], true);
-    fleet.configure("p2p:takeover", "true");
-    await fleet.mustUp();
-    expect((await tailnet.devices())["x1"]?.tags).toEqual(["tag:hetzner-nodes"]);
-    expect(await settings()).toEqual(before);
-  });
+  itUnless(NEEDS_SOAK)(
+    "takes over the login of a machine's own tailscaled, and keeps its settings",
+    async () => {
+      await fleet.on(
+        "x1",
+        "ln -s /root/tailscale /usr/local/bin; tailscale set --ssh --accept-routes --advertise-routes=192.0.2.0/24",
+      );
+      const settings = async () => {
+        const prefs = JSON.parse(await fleet.on("x1", "tailscale debug prefs")) as object;
+        return { ...prefs, Config: null, AdvertiseTags: null };
+      };
+      const before = await settings();
+      fleet.edit(["hosts", "x1", "p2p_enabled"], true);
+      fleet.configure("p2p:takeover", "true");
+      await fleet.mustUp();
+      expect((await tailnet.devices())["x1"]?.tags).toEqual(["tag:hetzner-nodes"]);
+      expect(await settings()).toEqual(before);
+    },
+  );
 });

@@ -5,15 +5,14 @@ import { machineFacts, whyNoLab } from "../../lab/fleet/machineCheck";
 import { projectRoot } from "../../components/projectRoot";
 import { runChecked } from "../../lab/fleet/run";
 import { until } from "../../lab/fleet/until";
+import { describeUnless } from "../skip";
 import { LabFleet } from "./labFleet";
+import { NEEDS_SOAK } from "./soak";
 import { both, tailnetFiles, TailnetLab } from "./tailnetLab";
-import { soakIt } from "./soak";
 
 // Operation of a fleet with a tailnet: address changes, a lock-out, and leaving the tailnet.
 
 const obstacle = whyNoLab(machineFacts());
-const onLab = obstacle === null ? describe : describe.skip;
-const title = `the life of a tailnet on a lab${obstacle === null ? "" : ` (no lab here: ${obstacle})`}`;
 
 jest.setTimeout(900_000);
 
@@ -27,7 +26,7 @@ const THEIR_DNS = {
 /** Does not respond, and forwards no traffic. */
 const DEAF = "#!/bin/sh\ncase $1 in --cleanup) exit 0;; esac\nexec sleep 1000\n";
 
-onLab(title, () => {
+describeUnless(NEEDS_SOAK || obstacle)("the life of a tailnet on a lab", () => {
   let fleet: LabFleet;
   let tailnet: TailnetLab;
   const folder = mkdtempSync(join(tmpdir(), "tailnet-life-"));
@@ -142,7 +141,7 @@ onLab(title, () => {
     const warned = (host: string) =>
       new RegExp(`${host}.*warning: its tailscaled restarts, and the host is reached through it`);
 
-    soakIt("restores the previous tailscaled when the new one accepts no connections", async () => {
+    it("restores the previous tailscaled when the new one accepts no connections", async () => {
       const { nodes } = await tailnet.standing(HOSTS);
       await another("1.0.1", async (into) => {
         for (const tool of ["tailscale", "tailscaled"])
@@ -167,32 +166,29 @@ onLab(title, () => {
     });
 
     const runs = (host: string) => fleet.on(host, "readlink -f /opt/ringrift-p2p/bin/tailscaled");
-    soakIt(
-      "updates its tailscaled over its own address, in two runs without a TUN device",
-      async () => {
-        const { nodes } = await tailnet.standing(HOSTS);
-        await another("1.102.9", async (into) => {
-          const archive = fleet.lab.directory.file("mirror/stable/tailscale_1.102.2_amd64.tgz");
-          await runChecked("tar", ["tar", "xzf", archive, "--strip-components=1", "-C", into]);
-        });
-        // With userspace networking this ends the session, so the verdict is lost (docs/network/tailnet.md).
-        const printed = await fleet.up();
-        expect(printed.code).not.toBe(0);
-        for (const host of HOSTS) expect(both(printed)).toMatch(warned(host));
-        expect(both(printed)).toMatch(/c1.*error: prepare: the command did not finish/);
-        // A new connection through the new tailscaled has stopped the timer.
-        expect(both(printed)).not.toContain("the host reverts");
-        for (const host of HOSTS) expect(await runs(host)).toContain("tailscaled-1.102.9");
-        await fleet.mustUp();
-        await nothingToDo();
-        fleet.configure("p2p:mirror", usualMirror());
-        settings(LIVING);
-        await fleet.up();
-        await fleet.mustUp();
-        expect((await tailnet.standing(HOSTS)).nodes).toEqual(nodes);
-        await nothingToDo();
-      },
-    );
+    it("updates its tailscaled over its own address, in two runs without a TUN device", async () => {
+      const { nodes } = await tailnet.standing(HOSTS);
+      await another("1.102.9", async (into) => {
+        const archive = fleet.lab.directory.file("mirror/stable/tailscale_1.102.2_amd64.tgz");
+        await runChecked("tar", ["tar", "xzf", archive, "--strip-components=1", "-C", into]);
+      });
+      // With userspace networking this ends the session, so the verdict is lost (docs/network/tailnet.md).
+      const printed = await fleet.up();
+      expect(printed.code).not.toBe(0);
+      for (const host of HOSTS) expect(both(printed)).toMatch(warned(host));
+      expect(both(printed)).toMatch(/c1.*error: prepare: the command did not finish/);
+      // A new connection through the new tailscaled has stopped the timer.
+      expect(both(printed)).not.toContain("the host reverts");
+      for (const host of HOSTS) expect(await runs(host)).toContain("tailscaled-1.102.9");
+      await fleet.mustUp();
+      await nothingToDo();
+      fleet.configure("p2p:mirror", usualMirror());
+      settings(LIVING);
+      await fleet.up();
+      await fleet.mustUp();
+      expect((await tailnet.standing(HOSTS)).nodes).toEqual(nodes);
+      await nothingToDo();
+    });
 
     it("is not logged out over its own address", async () => {
       settings({ enabled: false });

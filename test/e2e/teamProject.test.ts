@@ -6,14 +6,12 @@ import { join } from "node:path";
 import { parse } from "yaml";
 import { machineFacts, whyNoLab } from "../../lab/fleet/machineCheck";
 import { commandsOfShell } from "../docs/documentedCommands";
+import { describeUnless } from "../skip";
 import { faultOf, fleetCommands } from "./documentedFleet";
 import { LabFleet } from "./labFleet";
 import { smallLab } from "./smallLab";
+import { NEEDS_SOAK } from "./soak";
 import { hasReleased, TeamProject } from "./teamProject";
-
-const why = whyNoLab(machineFacts());
-const onLab = why === null ? describe : describe.skip;
-const title = why === null ? "a team's project" : `a team's project (skipped here: ${why})`;
 
 const INVENTORY = "distributed_hosts.yaml";
 const SETTINGS = "Pulumi.prod.yaml";
@@ -57,7 +55,7 @@ module.exports = async () => {
 };
 `;
 
-onLab(title, () => {
+describeUnless(NEEDS_SOAK || whyNoLab(machineFacts()))("a team's project", () => {
   const folder = mkdtempSync(join(tmpdir(), "team-"));
   const files = mkdtempSync(join(tmpdir(), "team-lab-"));
   let lab: LabFleet;

@@ -2,18 +2,16 @@ import { createHmac } from "node:crypto";
 import { join } from "node:path";
 import { machineFacts, whyNoLab } from "../../lab/fleet/machineCheck";
 import { until } from "../../lab/fleet/until";
+import { describeUnless, itUnless } from "../skip";
 import { LabFleet } from "./labFleet";
 import { PeerWatch, type Watched } from "./peerWatch";
-import { isSoak, soakIt } from "./soak";
+import { NEEDS_SOAK } from "./soak";
 
 // The stand-in daemon refuses requests as the real one does; how long the real one takes after a restart to report its
 // peers as alive again is not covered.
 
 const why = whyNoLab(machineFacts());
-const onLab = why === null ? describe : describe.skip;
-/** Tests that take more than two minutes: `npm run test:soak`. */
-const onSoak = why === null && isSoak ? describe : describe.skip;
-const title = why === null ? "the cluster token" : `the cluster token (skipped here: ${why})`;
+const title = "the cluster token";
 
 // The first run fills the cache: packages, base root, wheels.
 jest.setTimeout(900_000);
@@ -116,7 +114,7 @@ function expectWaves({ lost, mostAway, withoutQuorum }: Watched): void {
 const ONE_EACH = Object.fromEntries(HOSTS.map((host) => [host, 1]));
 const PATHS = { "p2p:paths": { enabled: true } };
 
-onLab(`${title}, behind path forwarders`, () => {
+describeUnless(why)(`${title}, behind path forwarders`, () => {
   let tokens: TokenFleet;
   let fleet: LabFleet;
   beforeAll(async () => {
@@ -141,7 +139,7 @@ onLab(`${title}, behind path forwarders`, () => {
     expect((await fleet.pulumi("preview", "--expect-no-changes")).code).toBe(0);
   });
 
-  soakIt(
+  itUnless(NEEDS_SOAK)(
     "is rotated without an interruption, also when a wave fails and a later run continues",
     async () => {
       // The drop-in applies to all services, because the agent would remove one for the daemon's own unit.
@@ -172,7 +170,7 @@ onLab(`${title}, behind path forwarders`, () => {
     },
   );
 
-  onSoak("in the long form", () => {
+  describeUnless(NEEDS_SOAK)("in the long form", () => {
     it("is disabled without an interruption", async () => {
       fleet.configure("p2p:requireAuth", false);
       const seen = await tokens.watch("turning off", () => fleet.mustUp());
@@ -183,7 +181,7 @@ onLab(`${title}, behind path forwarders`, () => {
   });
 });
 
-onSoak(`${title}, without path forwarders`, () => {
+describeUnless(NEEDS_SOAK || why)(`${title}, without path forwarders`, () => {
   let tokens: TokenFleet;
   let fleet: LabFleet;
   beforeAll(async () => {

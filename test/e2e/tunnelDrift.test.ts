@@ -2,9 +2,10 @@ import { LAB_ACCOUNT_ID, LAB_ZONE } from "../../lab/cloudflare/names";
 import { tunnelSecret, tunnelToken } from "../../components/tunnels/token";
 import { eventually } from "../eventually";
 import { ACCOUNT, RECORDS } from "../lab/cloudflare/loopback";
+import { itUnless } from "../skip";
 import { CloudflareStack, STACK_SECRET } from "./cloudflareStack";
 import { killRun } from "./runProcesses";
-import { soakIt } from "./soak";
+import { NEEDS_SOAK } from "./soak";
 
 // Not covered: hosts, and the real Cloudflare.
 
@@ -124,7 +125,7 @@ afterEach(async () => {
   theirs = [];
 });
 
-soakIt(
+itUnless(NEEDS_SOAK)(
   "delays neither hosts nor the end of the run when an answer is lost or never comes",
   async () => {
     stack = await CloudflareStack.start();

@@ -3,9 +3,10 @@ import { join } from "node:path";
 import { LAB_ACCOUNT_ID, LAB_ZONE } from "../../lab/cloudflare/names";
 import { ACCOUNT, API_TOKEN, RECORDS } from "../lab/cloudflare/loopback";
 import { tunnelSecret, tunnelToken } from "../../components/tunnels/token";
+import { describeUnless } from "../skip";
 import { CloudflareStack, STACK_SECRET } from "./cloudflareStack";
 import { killRun } from "./runProcesses";
-import { isSoak } from "./soak";
+import { NEEDS_SOAK } from "./soak";
 
 // Not covered: hosts, which cannot be logged in to here (see tunnels.test.ts), and the real Cloudflare.
 
@@ -46,7 +47,7 @@ const settled = async (): Promise<string> => {
   return code === 0 && NOTHING.test(stdout) ? "settled" : stdout + stderr;
 };
 
-describe("tunnels at Cloudflare", () => {
+describeUnless(NEEDS_SOAK)("tunnels at Cloudflare", () => {
   it("are created once and listed in the outputs, with no secret in clear text", async () => {
     const printed = await stack.mustUp();
     expect(await stack.names()).toEqual(STANDING);
@@ -216,10 +217,8 @@ describe("tunnels at Cloudflare", () => {
     ["POST", "policies"],
     ["POST", "apps"],
   ] as const;
-  // The soak test includes all of them.
-  const here = isSoak ? cuts : cuts.slice(0, 1);
 
-  it.each(here)("recover from a run that is killed at its first %s %s", async (method, path) => {
+  it.each(cuts)("recover from a run that is killed at its first %s %s", async (method, path) => {
     await killedAt(method, path);
     await recovered();
   });

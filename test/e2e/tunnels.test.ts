@@ -3,8 +3,9 @@ import { readdirSync, readFileSync, statSync } from "node:fs";
 import { join } from "node:path";
 import { machineFacts, whyNoLab } from "../../lab/fleet/machineCheck";
 import { until } from "../../lab/fleet/until";
+import { itUnless } from "../skip";
+import { NEEDS_SOAK } from "./soak";
 import { TunnelLab } from "./tunnelLab";
-import { soakIt } from "./soak";
 
 // Not covered: the real Cloudflare; its API, edge, DNS and connector are stand-ins here.
 
@@ -140,7 +141,7 @@ onLab(title, () => {
     expect(leaks).toEqual([]);
   });
 
-  soakIt("accept every request while the service token is rotated", async () => {
+  itUnless(NEEDS_SOAK)("accept every request while the service token is rotated", async () => {
     const stop = `/tmp/stop-${randomBytes(3).toString("hex")}`;
     const urls = ["h2", "c2", "p2p"].map(url).join(" ");
     const watching = fleet().lab.ssh("h1", `python3 /root/client.py watch ${stop} ${urls}`);

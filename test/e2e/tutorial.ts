@@ -12,14 +12,13 @@ import { MIRROR } from "../../lab/fleet/network";
 import { silent } from "../../lab/fleet/progress";
 import { TAILNET_URL } from "../../lab/fleet/tailnet";
 import { until } from "../../lab/fleet/until";
+import { itUnless } from "../skip";
 import { LabFleet } from "./labFleet";
 import { giveTemplates } from "./monitoringLab";
 import { linesOf, Reader } from "./reader";
 import { Receiver } from "./receiver";
-import { isSoak } from "./soak";
+import { isSoak, NEEDS_SOAK } from "./soak";
 
-/** The tutorial after its first chapter. */
-const long = isSoak ? it : it.skip;
 const MINUTES = 60_000;
 
 const HUBS = ["hub-1", "hub-2", "hub-3"];
@@ -130,7 +129,7 @@ export function tutorialTests(installation: string): void {
     15 * MINUTES,
   );
 
-  long(
+  itUnless(NEEDS_SOAK)(
     "adds the tailnet",
     async () => {
       reader.configure(["p2p:mirror"], MIRROR);
@@ -145,7 +144,7 @@ export function tutorialTests(installation: string): void {
     30 * MINUTES,
   );
 
-  long(
+  itUnless(NEEDS_SOAK)(
     "adds a rented container",
     async () => {
       const ssh_host = fleet.lab.machine(RENTED).address;
@@ -170,7 +169,7 @@ export function tutorialTests(installation: string): void {
     30 * MINUTES,
   );
 
-  long(
+  itUnless(NEEDS_SOAK)(
     "adds monitors, which report to the dead man's switch",
     async () => {
       const cache = await fillMonitoringCache(silent);
@@ -189,7 +188,7 @@ export function tutorialTests(installation: string): void {
     30 * MINUTES,
   );
 
-  long(
+  itUnless(NEEDS_SOAK)(
     "ships a branch and takes it back, with one command each",
     async () => {
       const second = commit("second", "trial");
@@ -206,7 +205,7 @@ export function tutorialTests(installation: string): void {
     30 * MINUTES,
   );
 
-  long(
+  itUnless(NEEDS_SOAK)(
     "leads on to production, where the doctor misses nothing",
     async () => {
       const step = (number: number) => linesOf("docs/start/production.md", `${number}.`);

@@ -1,6 +1,7 @@
 import { presentPulumi } from "../../lab/fleet/pulumiCli";
+import { describeUnless } from "../skip";
+import { NEEDS_SOAK } from "./soak";
 import { type Engine, StandInFleet } from "./standInFleet";
-import { isSoak } from "./soak";
 
 /** Two terminal screens. */
 const LINES = 100;
@@ -14,10 +15,9 @@ const linesOf = (text: string): string[] =>
 
 const real = presentPulumi();
 const engines: Engine[] = real === null ? [] : [{ name: "the real CLI", pulumi: real }];
-// Real stacks never run on the embedded engine, so the short form uses it only where there is no CLI.
-if (real === null || isSoak) engines.push({ name: "the embedded engine", pulumi: undefined });
+engines.push({ name: "the embedded engine", pulumi: undefined });
 
-describe.each(engines)("D the output for 50 hosts, on $name", (engine) => {
+describeUnless(NEEDS_SOAK).each(engines)("D the output for 50 hosts, on $name", (engine) => {
   let fleet: StandInFleet;
   beforeAll(async () => {
     fleet = await StandInFleet.start(engine);

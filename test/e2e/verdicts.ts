@@ -11,6 +11,9 @@ import { type FaultName, FAULTS } from "../../lab/hosts/faults";
 import { type LabFleet } from "./labFleet";
 import { queryOn } from "./monitoringLab";
 
+/** By their login: systemd with sudo, systemd, supervisord, and a bare container. */
+export const KINDS = { h4: "ubuntu", h6: "root", c1: "root", c2: "root" } as const;
+
 /** `daemon` is a state of `fleet status`, or another text where a source says something unexpected. */
 interface Verdict {
   readonly daemon: string;

@@ -3,17 +3,15 @@ import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { machineFacts, whyNoLab } from "../../lab/fleet/machineCheck";
 import { waitForLogin } from "../../lab/hosts/boot";
+import { describeUnless } from "../skip";
 import { LabFleet } from "./labFleet";
 import { smallLab } from "./smallLab";
-
-const why = whyNoLab(machineFacts());
-const onLab = why === null ? describe : describe.skip;
-const title = why === null ? "containers that share a volume" : `containers (skipped here: ${why})`;
+import { NEEDS_SOAK } from "./soak";
 
 const CONTAINERS = ["c1", "c2"];
 const FOLDER = "/workspace/.ringrift-p2p";
 
-onLab(title, () => {
+describeUnless(NEEDS_SOAK || whyNoLab(machineFacts()))("containers that share a volume", () => {
   const folder = mkdtempSync(join(tmpdir(), "volume-"));
   let fleet: LabFleet;
 

@@ -13,9 +13,10 @@ import { runChecked } from "../../lab/fleet/run";
 import { tailnetSettings } from "../../lab/fleet/tailnet";
 import { eventually } from "../eventually";
 import { installPackage } from "../package/installed";
+import { describeUnless } from "../skip";
 import { LabFleet } from "./labFleet";
 import { smallLab } from "./smallLab";
-import { isSoak } from "./soak";
+import { NEEDS_SOAK } from "./soak";
 import { TailnetLab } from "./tailnetLab";
 import { hasReleased, TeamProject } from "./teamProject";
 import { type CloudflareState } from "./tunnelLab";
@@ -30,10 +31,11 @@ const SETTINGS = "Pulumi.prod.yaml";
 const INVENTORY = "distributed_hosts.yaml";
 const MODEL = "models/canonical_hex8_2p.pth";
 
-const canRun = isSoak && whyNoLab(machineFacts()) === null && hasReleased();
+const why =
+  NEEDS_SOAK || (whyNoLab(machineFacts()) ?? (!hasReleased() && "needs the released commit"));
 jest.setTimeout(1_800_000);
 
-(canRun ? describe : describe.skip)(`the way back to ${RELEASE} (npm run test:soak)`, () => {
+describeUnless(why)(`the way back to ${RELEASE}`, () => {
   const files = mkdtempSync(join(tmpdir(), "way-back-"));
   const packageIn = (name: string) => join(files, name, "node_modules", "p2p-fleet");
   let fleet: LabFleet;
@@ -178,7 +180,7 @@ jest.setTimeout(1_800_000);
   });
 });
 
-(canRun ? describe : describe.skip)("a host of a newer format (npm run test:soak)", () => {
+describeUnless(why)("a host of a newer format", () => {
   const files = mkdtempSync(join(tmpdir(), "way-back-"));
   const file = "/opt/ringrift-p2p/state/state.json";
   let fleet: LabFleet;

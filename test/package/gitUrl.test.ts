@@ -6,12 +6,13 @@
 import { existsSync, mkdtempSync, rmSync, writeFileSync } from "node:fs";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
+import { itUnless } from "../skip";
 import { installed, installPackage } from "./installed";
 
 const root = join(__dirname, "..", "..");
 const isRepository = existsSync(join(root, ".git"));
 
-(isRepository ? it : it.skip)(
+itUnless(!isRepository && "needs a Git checkout")(
   "works from a git URL, as it was committed last",
   async () => {
     const folder = mkdtempSync(join(tmpdir(), "git-url-"));

@@ -4,6 +4,8 @@ import { type Phase, phaseText } from "../../../components/host/remoteText";
 import { probeScript, stageScript } from "../../../components/host/remoteText";
 import { renderAbsent, renderActivate, renderPrepare } from "../../../components/host/render";
 import { parseFacts, parseVerdict, type Verdict } from "../../../components/host/verdict";
+import { NEEDS_SOAK } from "../../e2e/soak";
+import { describeUnless } from "../../skip";
 import { Box } from "./box";
 import { planOf } from "./plans";
 
@@ -12,7 +14,6 @@ import { planOf } from "./plans";
 jest.setTimeout(900_000);
 
 const obstacle = Box.obstacle();
-const inBox = obstacle === null ? describe : describe.skip;
 
 const FOLDER = "/srv/ringrift/ai-service";
 const BASE = "/opt/ringrift-p2p";
@@ -33,7 +34,7 @@ supervisor.rpcinterface_factory=supervisor.rpcinterface:make_main_rpcinterface
 `;
 const COMPLETE = `${MINIMAL}${SOCKET}[include]\nfiles = extra.ini\n  %(here)s/conf.d/app-*.ini\n`;
 
-inBox("a container with a supervisord of its own", () => {
+describeUnless(NEEDS_SOAK || obstacle)("a container with a supervisord of its own", () => {
   let box: Box;
   const plan = planOf({
     name: "c1",

@@ -20,6 +20,8 @@ import {
 } from "../../../components/host/render";
 import { restartsDaemon } from "../../../components/host/restart";
 import { parseFacts, parseVerdict, type Verdict } from "../../../components/host/verdict";
+import { NEEDS_SOAK } from "../../e2e/soak";
+import { describeUnless } from "../../skip";
 import { Box } from "../host/box";
 import { planOf } from "../host/plans";
 
@@ -62,7 +64,7 @@ function specsOf(changes: Partial<RenderOptions>) {
 
 const obstacle = Box.obstacle();
 
-(obstacle === null ? describe : describe.skip)(`jobs in a container ${obstacle ?? ""}`, () => {
+describeUnless(NEEDS_SOAK || obstacle)("jobs in a container", () => {
   let box: Box;
 
   function run(phase: Phase, spec: object): Verdict {

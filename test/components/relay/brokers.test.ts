@@ -1,12 +1,13 @@
 import { execFileSync, spawnSync } from "node:child_process";
 import { projectRoot } from "../../../components/projectRoot";
+import { NEEDS_SOAK } from "../../e2e/soak";
 import { eventually } from "../../eventually";
+import { itUnless } from "../../skip";
 import { answers as reaches, certified } from "../paths/certified";
 import { cleanUp, link, temporaryFolder } from "../paths/forwarders";
 import { CUT_SETTINGS, Halves } from "../paths/halves";
 import { type Broker, type Kind, ownServer } from "./brokerServers";
 import { isAt, type Member, relayed } from "./relayed";
-import { isSoak } from "../../e2e/soak";
 
 // Two nodes whose only relay is the user's own broker, with one login for all nodes. servers.test.ts covers failing
 // servers, for which there is no difference to the stack's own.
@@ -68,25 +69,27 @@ describe.each<Kind>(["nats", "redis", "rabbitmq"])("%s as the relay", (kind) => 
     expect((await post("/start_job", Buffer.from("{}"))).status).toBe(403);
   });
 
-  // Only Redis resumes streams; test/soak.sh has the others too.
-  const onCuts = kind === "redis" || isSoak ? it : it.skip;
-  onCuts("never lets a body that was cut look whole", async () => {
-    const wire = await link(server.port);
-    const url = server.url.replace(/\d+$/, String(wire.port));
-    const halves = new Halves();
-    const { near, far } = (await relayed({
-      nodes: ["near", "far"],
-      brokers: { [relay]: { kind, loginOf: () => ({ url }) } },
-      own: CUT_SETTINGS,
-      handle: halves.handle,
-    })) as { near: Member; far: Member };
-    await halves.expectEveryCutNoticed({
-      near: near.forwarder,
-      far: far.forwarder,
-      to: near.at("far"),
-      wire,
-    });
-  });
+  // Only Redis resumes streams.
+  itUnless(kind !== "redis" && NEEDS_SOAK)(
+    "never lets a body that was cut look whole",
+    async () => {
+      const wire = await link(server.port);
+      const url = server.url.replace(/\d+$/, String(wire.port));
+      const halves = new Halves();
+      const { near, far } = (await relayed({
+        nodes: ["near", "far"],
+        brokers: { [relay]: { kind, loginOf: () => ({ url }) } },
+        own: CUT_SETTINGS,
+        handle: halves.handle,
+      })) as { near: Member; far: Member };
+      await halves.expectEveryCutNoticed({
+        near: near.forwarder,
+        far: far.forwarder,
+        to: near.at("far"),
+        wire,
+      });
+    },
+  );
 
   const skipped = released ? "" : " (skipped here: no Git history)";
   (released ? it : it.skip)(`connects to a forwarder of the last release${skipped}`, async () => {

@@ -11,11 +11,11 @@ import {
   stageScript,
 } from "../../../components/host/remoteText";
 import { parseFacts, parseVerdict, type Verdict } from "../../../components/host/verdict";
-import { isSoak } from "../../e2e/soak";
+import { NEEDS_SOAK } from "../../e2e/soak";
+import { describeUnless, itUnless } from "../../skip";
 import { Box } from "../host/box";
 import { planOf } from "../host/plans";
 import { specsWith } from "./read";
-import { describeUnless } from "../../skip";
 
 jest.setTimeout(900_000);
 
@@ -112,7 +112,7 @@ cat running; rm running`);
     expect(started()).toBe("one 4.0");
   });
 
-  (isSoak ? it : it.skip)("comes back when the agent is killed in a switch", () => {
+  itUnless(NEEDS_SOAK)("comes back when the agent is killed in a switch", () => {
     const { prepare, activate } = specsOf("two");
     run("prepare", prepare);
     box.sh(

@@ -6,9 +6,10 @@ import * as fs from "node:fs";
 import { dirname, join } from "node:path";
 import { sshProgram } from "../../../components/transfers/part";
 import { forwarderProgram } from "../../../components/paths/forwarder";
-import { isSoak, soakIt } from "../../e2e/soak";
+import { isSoak, NEEDS_SOAK } from "../../e2e/soak";
 import { eventually } from "../../eventually";
 import { fromCondaForge } from "../../payload/otherPrograms";
+import { itUnless } from "../../skip";
 import {
   ask,
   cleanUp,
@@ -302,7 +303,7 @@ withRsync(`large and slow copies${skipped}`, () => {
     expect((await put("")).status).toBe(410);
   }, 400_000);
 
-  soakIt(
+  itUnless(NEEDS_SOAK)(
     "update a database of 1.2 GB from rsync 3.2.7 with zlib, which is all that 3.1.3 has",
     async () => {
       const [folder, rsync] = [temporaryFolder(), `${fromCondaForge("rsync", "3.2.7")}/bin/rsync`];

@@ -4,14 +4,12 @@ import { join } from "node:path";
 import { Lab } from "../../../lab/fleet/lab";
 import { machineFacts, whyNoLab } from "../../../lab/fleet/machineCheck";
 import { until } from "../../../lab/fleet/until";
+import { NEEDS_SOAK } from "../../e2e/soak";
+import { describeUnless } from "../../skip";
 import { pinned, tracesOf, unpin } from "./traces";
 
 // Not covered: systems with only control groups v2, and systemd as the machine's own PID 1 (docs/internals/lab.md describes how
 // they were tested), because this depends on the test machine.
-
-const why = whyNoLab(machineFacts());
-const onLab = why === null ? describe : describe.skip;
-const title = why === null ? "a lab of one host of each kind" : `a lab (skipped here: ${why})`;
 
 // The first run fills the cache: packages, base root, wheels.
 jest.setTimeout(900_000);
@@ -35,7 +33,7 @@ startretries=1000
 `;
 const UNIT_FILE = "/etc/systemd/system/ringrift-p2p-node.service";
 
-onLab(title, () => {
+describeUnless(NEEDS_SOAK || whyNoLab(machineFacts()))("a lab of one host of each kind", () => {
   let lab: Lab;
   let namespaces: string[];
 

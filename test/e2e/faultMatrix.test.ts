@@ -3,15 +3,18 @@
 import { mkdtempSync, rmSync } from "node:fs";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
+import { machineFacts, whyNoLab } from "../../lab/fleet/machineCheck";
+import { describeUnless } from "../skip";
 import { type LabFleet } from "./labFleet";
 import { monitoringLab } from "./monitoringLab";
-import { breakHosts, expectVerdicts, faultsFor, type Round } from "./verdicts";
+import { NEEDS_SOAK } from "./soak";
+import { breakHosts, expectVerdicts, faultsFor, KINDS, type Round } from "./verdicts";
 
 const MONITOR = "h1";
-/** By their login: systemd with sudo, systemd, supervisord, and a bare container. */
-export const KINDS = { h4: "ubuntu", h6: "root", c1: "root", c2: "root" } as const;
 
-export function faultMatrixTests(): void {
+jest.setTimeout(1_800_000);
+
+describeUnless(NEEDS_SOAK || whyNoLab(machineFacts()))("preview, status and the metrics", () => {
   let folder: string;
   let fleet: LabFleet;
   const hosts = Object.keys(KINDS);
@@ -45,4 +48,4 @@ export function faultMatrixTests(): void {
   it("agree that all are healthy again", async () => {
     await agreeOn(Object.fromEntries(hosts.map((host) => [host, null])));
   });
-}
+});

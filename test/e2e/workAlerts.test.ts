@@ -3,19 +3,24 @@
 import { mkdtempSync, rmSync } from "node:fs";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
+import { machineFacts, whyNoLab } from "../../lab/fleet/machineCheck";
 import { type FleetStatus } from "../../cli/status/fleetStatus";
 import { until } from "../../lab/fleet/until";
 import { GPU_LOAD_FILE } from "../../lab/hosts/gpu";
+import { describeUnless } from "../skip";
 import { type LabFleet } from "./labFleet";
 import { monitoringLab, withReceiver } from "./monitoringLab";
 import { type Receiver } from "./receiver";
+import { NEEDS_SOAK } from "./soak";
 
 const [LEADER, WORKER] = ["h1", "h6"];
 const GAME = "~/ringrift/ai-service/data/selfplay/games.jsonl";
 const FILL_TO_80_PERCENT =
   "fallocate -l $(df -B1 --output=size,used / | awk 'NR == 2 { printf \"%.0f\", $1 * 0.8 - $2 }') /root/filler";
 
-export function workAlertTests(): void {
+jest.setTimeout(1_800_000);
+
+describeUnless(NEEDS_SOAK || whyNoLab(machineFacts()))("the alerts about work", () => {
   let folder: string;
   let fleet: LabFleet;
   let receiver: Receiver;
@@ -86,4 +91,4 @@ export function workAlertTests(): void {
     await setGpu(90);
     await expectNext("OK: GpuIdle at nebius");
   });
-}
+});

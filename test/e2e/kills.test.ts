@@ -1,0 +1,10 @@
+import { machineFacts, whyNoLab } from "../../lab/fleet/machineCheck";
+import { describeUnless } from "../skip";
+import { killCase, seed, trialTests } from "./faultTrials";
+import { NEEDS_SOAK } from "./soak";
+
+const KILLS = Number(process.env["CASES"] ?? 20);
+
+describeUnless(NEEDS_SOAK || whyNoLab(machineFacts()))(`kills during a run, seed ${seed}`, () => {
+  trialTests(Array.from({ length: KILLS }, (_, index) => killCase(index)));
+});
