@@ -2,7 +2,8 @@
 
 import { hostList } from "../../components/fleet/report/hostList";
 import { whyInvalid } from "../../components/ssh/certificate";
-import { type Credential, Credentials } from "../../components/ssh/credentials";
+import { type Credential, Credentials, BEFORE_SSH_ADD } from "../../components/ssh/credentials";
+import { DialFailure } from "../../components/ssh/failure";
 import { FIDO_KEY, readKeyFile } from "../../components/ssh/keyFile";
 import { Agent, type Identities } from "../../components/ssh/sshAgent";
 import { isSelfManaged } from "../../hosts/plan/selfManaged";
@@ -63,10 +64,11 @@ async function checkKeys(hosts: Hosts): Promise<Check[]> {
     try {
       return await judgeKey(keyPath, await credentials.get(keyPath), whose);
     } catch (error) {
-      const [why, load] = reasonOf(error).split("; load it: ");
-      const fix = why?.includes(FIDO_KEY)
-        ? OTHER_KEY
-        : (load ?? "name the key with ssh_key, or load it into an ssh agent with ssh-add");
+      const [why, load] = reasonOf(error).split(BEFORE_SSH_ADD);
+      const fix =
+        error instanceof DialFailure && error.keyFault === "needs-ssh"
+          ? OTHER_KEY
+          : (load ?? "name the key with ssh_key, or load it into an ssh agent with ssh-add");
       return failed("ssh key", `${why} (${whose})`, fix);
     }
   });
@@ -82,9 +84,10 @@ async function judgeKey(
   const valid = credential.certified.find((_, index) => faults[index] === undefined);
   const message = `${credential.label}${valid ? ` with ${valid.certificate.label}` : ""}, ${whose}`;
   // Only a host can say whether it accepts the remaining keys, so these are warnings.
-  const fault = valid ? undefined : (faults.at(-1) ?? credential.leftOut[0]);
-  if (fault !== undefined)
-    return warning("ssh key", `${message}: ${fault}`, fault.includes(FIDO_KEY) ? OTHER_KEY : RENEW);
+  const [unused] = credential.leftOut;
+  if (!valid && faults.length > 0) return warning("ssh key", `${message}: ${faults.at(-1)}`, RENEW);
+  if (!valid && unused)
+    return warning("ssh key", `${message}: ${unused.why}`, unused.isFido ? OTHER_KEY : RENEW);
   if (credential.kind === "key" || credential.isPicked) return ok("ssh key", message);
   const length = credential.agent.keys.length + (valid ? 1 : 0);
   if (length > MAX_AUTH_TRIES)

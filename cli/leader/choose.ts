@@ -26,7 +26,7 @@ export async function chooseLeader(name: string, options: LeaderOptions): Promis
   const obstacle = whyCannotLead(name, fleet, plan);
   if (obstacle) {
     // Only the stack's settings tell whether the tailnet or a tunnel leads to a voter.
-    const needsStack = stack === undefined && obstacle.reason.includes("unroutable");
+    const needsStack = stack === undefined && obstacle.isUnroutable;
     const hint = needsStack ? `give --stack, or ${obstacle.remedy}` : obstacle.remedy;
     throw new UsageError(`${name} cannot lead: ${obstacle.reason}`, hint);
   }

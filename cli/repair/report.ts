@@ -6,6 +6,7 @@ import { type Recap } from "../../components/fleet/report/report";
 import { shortDigest } from "../../components/host/digest";
 import { type Hindrance } from "../../components/repair/notes";
 import { type FinishedPass } from "../../components/repair/state";
+import { KEY_CHANGED } from "../../components/ssh/failure";
 import { type Fetched } from "./fetch";
 
 export interface HostGroup {
@@ -31,7 +32,6 @@ export interface PassReport {
 }
 
 const SHOWN = 8;
-const KEY_CHANGED = "the host key has changed";
 const FAULTS: readonly OutcomeKind[] = ["failed", "held", "blocked", "untrusted"];
 const WAITING: readonly OutcomeKind[] = ["deferred", "unreachable", "isolated"];
 
@@ -44,7 +44,7 @@ export function withoutRun(
 }
 
 export function reportOf(recap: Recap, pass: FinishedPass): PassReport {
-  const { kept, movedLeader, renewals = [] } = pass;
+  const { kept, movedLeader, renewals = [], news = [] } = pass;
   const groups = (kinds: readonly OutcomeKind[]): HostGroup[] =>
     recap.groups
       .map(({ hosts, kind, summary, detail }): HostGroup => {
@@ -56,10 +56,9 @@ export function reportOf(recap: Recap, pass: FinishedPass): PassReport {
   const isRed = recap.light === "red";
   const reasons = [
     ...recap.reasons.filter(
-      (reason) =>
-        isRed || recap.forOperator?.includes(reason) || /failover|keeps crashing/.test(reason),
+      (reason) => isRed || recap.forOperator?.includes(reason) || news.includes(reason),
     ),
-    ...(recap.notices ?? []).filter((notice) => /failover/.test(notice)),
+    ...(recap.notices ?? []).filter((notice) => news.includes(notice)),
     ...(kept.length > 0 ? [`only fleet up deletes ${hostList(kept, SHOWN)}`] : []),
   ];
   return {

@@ -1,8 +1,8 @@
 /** Judges the last pass of `fleet repair` by the notes that the hosts keep. Pure. */
 
+import { describeAge } from "../../components/age";
 import { minute } from "../../components/fleet/report/text";
 import { type RepairSettings } from "../../components/fleet/settings/features/repair";
-import { describeAge } from "../../components/fleet/work/text";
 import { type Hindrance, lastSignOfLife, type Notes } from "../../components/repair/notes";
 
 export interface RepairStatus {

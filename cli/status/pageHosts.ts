@@ -1,12 +1,12 @@
 /** Renders the status page's table of hosts. Pure. */
 
+import { describeAge } from "../../components/age";
 import { unusedKindOf } from "../../components/cost/cost";
 import { describePrice } from "../../components/cost/text";
 import { shortCommit } from "../../components/fleet/report/versions";
 import { describePaths } from "../../components/paths/health";
 import {
   describeActivity,
-  describeAge,
   describeJobCounts,
   describePercent,
 } from "../../components/fleet/work/text";
@@ -86,7 +86,7 @@ function jobsCell(work: WorkStatus): string {
   const remark = isAmiss(work) ? `<b class="warn">${activity}</b>` : activity;
   const jobs = work.idle && activity !== "" ? "" : escape(describeJobCounts(work));
   const age = (kind: string, seconds: number | null) =>
-    seconds === null ? [] : [`${kind} ${describeAge(seconds, work.agesEstimated)}`];
+    seconds === null ? [] : [`${kind} ${describeAge(seconds, { isEstimate: work.agesEstimated })}`];
   const ages = [...age("game", work.gameAgeSeconds), ...age("model", work.modelAgeSeconds)];
   const newest = ages.length === 0 ? "" : `newest ${ages.join(", ")}`;
   return [jobs, remark].filter(Boolean).join(", ") + small(escape(newest));

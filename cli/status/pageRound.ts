@@ -1,8 +1,8 @@
 /** Renders the status page's problems, and its tables of the queue, services and copies. Pure. */
 
+import { describeAge } from "../../components/age";
 import { hostList } from "../../components/fleet/report/hostList";
 import { type Queue, type QueueFact } from "../../components/host/facts/queue";
-import { describeAge } from "../../components/fleet/work/text";
 import { type Problem } from "../../components/fleet/work/types";
 import { type Column, escape, small, table } from "./html";
 import { groupProblems, REMEDIES } from "./problems";

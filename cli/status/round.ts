@@ -1,5 +1,6 @@
 /** Judges whether the work goes round: the queue, the team's services, copies and results. Pure. */
 
+import { describeAge } from "../../components/age";
 import { type Lag, lagOf } from "../../components/copies/lag";
 import { describeLoss } from "../../components/copies/loss";
 import {
@@ -18,7 +19,6 @@ import { type CopiesFact, type StandbyCopy } from "../../components/host/facts/t
 import { roundLinks } from "../../components/fleet/work/links";
 import { queueOf, workProblems } from "../../components/fleet/work/problems";
 import { type QueueFact } from "../../components/host/facts/queue";
-import { describeAge } from "../../components/fleet/work/text";
 import { type Link, type Problem } from "../../components/fleet/work/types";
 
 type Results = NonNullable<NonNullable<Facts["paths"]>["results"]>;
@@ -102,7 +102,10 @@ function problemsOf(round: RoundHost): Problem[] {
   return [
     ...(deletion ? [problem("large-deletion", `it ${deletion}`)] : []),
     ...storage.map((one) => problem("storage-fails", describeStorage(one))),
-    ...faults.map((one) => problem("service-down", `service ${describeService(one)}`)),
+    ...faults.map((one) => ({
+      ...problem("service-down", `service ${describeService(one)}`),
+      service: one.name,
+    })),
     ...(copies?.failing ?? []).map((text) => problem("copy-fails", text)),
     ...(standby?.isStale ? [problem("standby-stale", describeCopy(standby))] : []),
     ...(behind ? [problem("standby-behind", `its copy ${behind}`)] : []),

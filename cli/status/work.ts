@@ -1,9 +1,9 @@
 /** Renders the section `work` of `fleet status`. */
 
+import { describeAge } from "../../components/age";
 import { jobCount } from "../../components/fleet/work/judge";
 import {
   describeActivity,
-  describeAge,
   describePercent,
   remedyOf,
   summarizeWork,
@@ -37,8 +37,8 @@ function cellsOf(work: WorkStatus): string[] {
     describePercent(work.gpuPercent),
     marked(describePercent(work.memoryPercent), "memory"),
     marked(describePercent(work.diskPercent), "disk"),
-    describeAge(work.gameAgeSeconds, work.agesEstimated),
-    describeAge(work.modelAgeSeconds, work.agesEstimated),
+    describeAge(work.gameAgeSeconds, { isEstimate: work.agesEstimated }),
+    describeAge(work.modelAgeSeconds, { isEstimate: work.agesEstimated }),
     describeActivity(work),
   ];
 }

@@ -6,7 +6,7 @@ import { type Facts } from "../../components/host/facts";
 import { type HistoryEntry } from "../../components/host/facts/history";
 import { type RunningJob } from "../../components/host/facts/jobs";
 import { type ProbeResult } from "../../components/host/probe/types";
-import { type UnreachableKind } from "../../components/ssh/failure";
+import { type UnreachableKind, type KeyFault } from "../../components/ssh/failure";
 import { NO_JOBS, stragglers } from "../../components/fleet/leader/followers";
 import { isBroken } from "../../components/fleet/leader/leadership";
 import { describeLeadership } from "../../components/fleet/leader/leadershipText";
@@ -34,6 +34,7 @@ export interface Login {
   readonly result: "ok" | "degraded" | "slow" | "untrusted" | UnreachableKind;
   /** This is empty if the login worked. */
   readonly reason: string;
+  readonly keyFault?: KeyFault;
   /** The host whose key is not pinned: this one, or its jump host. */
   readonly unpinned: string | null;
 }
@@ -179,6 +180,7 @@ function loginOf({ name, connection }: DeployHostPlan, probe: ProbeResult): Logi
     jump: jump && (jump.name ?? hostPort(jump.host, jump.port)),
     result: result === "ready" ? "ok" : result,
     reason: "reason" in probe ? probe.reason : "",
+    ...("keyFault" in probe && { keyFault: probe.keyFault }),
     unpinned: result !== "untrusted" ? null : hostKey === null ? name : (jump?.name ?? name),
   };
 }

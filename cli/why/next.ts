@@ -4,6 +4,7 @@ import { type NodeState } from "../../components/fleet/report/state";
 import { GPU_REMEDY } from "../../components/host/facts/gpu";
 import { remedyOf } from "../../components/fleet/work/text";
 import { type Problem } from "../../components/fleet/work/types";
+import { type KeyFault } from "../../components/ssh/failure";
 import { shellWord } from "../../hosts/finding";
 import { type InventoryOptions } from "../remote/target";
 import { REMEDIES } from "../status/problems";
@@ -163,7 +164,7 @@ function forUnreachable(explanation: Explanation, commands: Commands): NextStep 
       "find out why the key has changed; only then",
       commands.fleet("trust", "--replace", host),
     );
-  if (login?.result === "login-refused") return forRefusedLogin(login.reason, commands);
+  if (login?.result === "login-refused") return forRefusedLogin(login.keyFault, commands);
   const isHeard = mesh.state === "up" || mesh.state === "silent";
   const isUp = isHeard && !mayHaveStopped(explanation);
   if (Object.hasOwn(LIST_APIS, provider) && login?.result !== "stalled")
@@ -183,11 +184,10 @@ function forUnreachable(explanation: Explanation, commands: Commands): NextStep 
   );
 }
 
-function forRefusedLogin(reason: string, commands: Commands): NextStep {
-  if (/ certificate .* expired at /.test(reason))
-    return step("renew the SSH certificate, then", commands.onHost("why"));
+function forRefusedLogin(fault: KeyFault | undefined, commands: Commands): NextStep {
+  if (fault === "expired") return step("renew the SSH certificate, then", commands.onHost("why"));
   // `fleet ssh` may succeed here, and so would prove nothing.
-  if (reason.includes("which only ssh can"))
+  if (fault === "needs-ssh")
     return step(
       "let the host accept a key that needs no token or second step, name it with ssh_key, then",
       commands.onHost("why"),
@@ -196,7 +196,7 @@ function forRefusedLogin(reason: string, commands: Commands): NextStep {
 }
 
 function forProblem(
-  { kind, host, text }: Problem,
+  { kind, host, service: named }: Problem,
   explanation: Explanation,
   commands: Commands,
 ): NextStep {
@@ -204,9 +204,7 @@ function forProblem(
   if (kind === "data-lost")
     return step(`${remedy}; to see the copy`, commands.fleet("status", "--full"));
   if (kind === "gpu-unseen") return step(remedy, commands.onHost("restart"));
-  const service = explanation.status?.services?.find(({ name }) =>
-    text.startsWith(`service ${name} `),
-  );
+  const service = explanation.status?.services?.find(({ name }) => name === named);
   if (kind === "service-down" && service)
     return service.state === "crashed"
       ? step("read why the service ends", commands.onHost("logs", "--service", service.name))

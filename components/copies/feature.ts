@@ -1,6 +1,7 @@
 /** Files that keep themselves current, and the standby's copy: receivers pull them through the transfers. */
 
-import { type Feature, type FeatureRun, type Notice } from "../fleet/resources/feature";
+import { type Notice } from "../fleet/report/notice";
+import { type Feature, type FeatureRun } from "../fleet/resources/feature";
 import { sha256 } from "../host/digest";
 import { carriesTransfers } from "../fleet/settings/transfersMode";
 import { assignLeader } from "../fleet/state/leader";

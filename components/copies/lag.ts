@@ -1,8 +1,8 @@
 /** How far a receiver of copies is behind, and what keeps failing. Pure. */
 
+import { describeAge } from "../age";
 import { plural, size } from "../fleet/report/amounts";
 import { type CopiesFact } from "../host/facts/transfers";
-import { describeAge } from "../fleet/work/text";
 
 export interface Lag {
   readonly files: number;

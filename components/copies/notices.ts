@@ -1,6 +1,7 @@
 /** What a run says about copies. Pure. */
 
 import { type FleetPlan } from "../../hosts/plan/types";
+import { type Notice } from "../fleet/report/notice";
 import { type FleetSettings } from "../fleet/settings/fleetSettings";
 import { carriesTransfers, stepsToTransfers } from "../fleet/settings/transfersMode";
 import { type Facts } from "../host/facts";
@@ -40,18 +41,13 @@ export function copiesNotices(
 }
 
 /** What a run has to say about the leader's data; the fields are those of a feature's notice. */
-export interface DataNotice {
-  readonly light: "green" | "yellow" | "red";
-  readonly reason: string;
-  readonly isForOperator?: true;
-}
 
 /** For a run that does not move the leader. */
 export function dataNotices(
   facts: ReadonlyMap<string, Facts | undefined>,
   leader: string,
   standby: string | undefined,
-): DataNotice[] {
+): Notice[] {
   const loss = describeLoss(facts, leader);
   if (loss !== undefined) return [{ light: "red", reason: `${loss}; ${LOSS_REMEDY}` }];
   const found = standby === undefined ? undefined : facts.get(standby);

@@ -4,7 +4,8 @@ import * as pulumi from "@pulumi/pulumi";
 import * as z from "zod";
 import { isFlagged } from "../fleet/leader/handover";
 import { areGone, leadsUnseen } from "../fleet/leader/leadership";
-import { type Notice, type RunEnd, type RunStart } from "../fleet/resources/feature";
+import { type Notice } from "../fleet/report/notice";
+import { type RunEnd, type RunStart } from "../fleet/resources/feature";
 import { type Task } from "../fleet/resources/task";
 import { assignLeader } from "../fleet/state/leader";
 import { VENV_PYTHON } from "../host/names";
@@ -17,8 +18,6 @@ import { COPIER } from "./part";
 
 /** The copier ends a copy that stalls; this only has to outlast 100 GB on a slow line. */
 const DEADLINE_MILLISECONDS = 24 * 3600 * 1000;
-/** Begins a note of payload/agent/release/restore_watch.py. */
-const INCOMPLETE = "the leader's data is incomplete";
 
 const answer = z.object({ obstacle: text(800).nullable() });
 
@@ -75,9 +74,7 @@ async function prefetch(
 
 export function restoreNotices({ results }: Pick<RunEnd, "results">): Notice[] {
   const lacking = [...results].filter(
-    ([, { activate }]) =>
-      activate.kind === "verdict" &&
-      activate.verdict.notes.some((note) => note.startsWith(INCOMPLETE)),
+    ([, { activate }]) => activate.kind === "verdict" && activate.verdict.lacksData,
   );
   return lacking.map(([host]) => ({
     light: "yellow",

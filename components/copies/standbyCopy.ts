@@ -1,7 +1,7 @@
 /** Whether the standby's copy of the leader's data is fresh, and how it is described. Pure. */
 
+import { describeAge } from "../age";
 import { plural, size } from "../fleet/report/amounts";
-import { describeAge } from "../fleet/work/text";
 import { type Facts } from "../host/facts";
 import { type StandbyCopy } from "../host/facts/transfers";
 

@@ -3,9 +3,9 @@
 import { posix } from "node:path";
 import { type FleetPlan } from "../../hosts/plan/types";
 import { storagePathsOf } from "../../hosts/storagePaths";
+import { type Notice } from "../fleet/report/notice";
 import { type FleetSettings } from "../fleet/settings/fleetSettings";
 import { STANDBY_FILES } from "../ringrift/copies";
-import { type DataNotice } from "./notices";
 
 const REMEDY =
   "Copies read only below ai-service: make data/games, data/training or models there a link to the folder, and name the link in storage_paths; back up other folders yourself";
@@ -15,11 +15,11 @@ export function uncoveredStorage(
   inventory: string,
   plan: Pick<FleetPlan, "hosts" | "coordinator">,
   { copies, standby }: Pick<FleetSettings, "copies" | "standby">,
-): DataNotice[] {
+): Notice[] {
   const ofStandby = standby
     ? [...STANDBY_FILES.files, ...(standby.games ? STANDBY_FILES.games : [])]
     : [];
-  return [...plan.hosts.values()].flatMap((host): DataNotice[] => {
+  return [...plan.hosts.values()].flatMap((host): Notice[] => {
     if (host.action !== "deploy") return [];
     const leads = host.name === plan.coordinator;
     const rules = Object.values(copies).filter(({ from }) => (from === "leader") === leads);

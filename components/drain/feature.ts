@@ -1,7 +1,8 @@
 /** Warns of games and models that exist only on a host that is being retired. */
 
 import * as pulumi from "@pulumi/pulumi";
-import { type Feature, type FeatureRun, type Notice } from "../fleet/resources/feature";
+import { type Notice } from "../fleet/report/notice";
+import { type Feature, type FeatureRun } from "../fleet/resources/feature";
 import { type Task } from "../fleet/resources/task";
 import { isAllCopied, listFiles, summarizeData } from "./text";
 import { findUniqueData, type UniqueData } from "./uniqueData";

@@ -1,11 +1,11 @@
 /** Whether the standby replaces the leader. Pure. */
 
 import { type DeployHostPlan, type FleetPlan } from "../../hosts/plan/types";
+import { describeAge } from "../age";
 import { describeCopy, isFresh, standbyCopyOf } from "../copies/standbyCopy";
 import { GRACE_SECONDS } from "../fleet/leader/leadership";
 import { CRASH_LOOP, isAlive } from "../fleet/quorum";
 import { whyNoStandby } from "../fleet/settings/features/standby";
-import { describeAge } from "../fleet/work/text";
 import { type Facts } from "../host/facts";
 import { findStorageProblem } from "../host/facts/storage";
 

@@ -7,7 +7,8 @@ import * as pulumi from "@pulumi/pulumi";
 import { type Failover } from "../../hosts/plan/types";
 import { factsOf } from "../fleet/commandDecision";
 import { isWitnessed } from "../fleet/quorum";
-import { type Feature, type Notice, type RunEnd, type RunStart } from "../fleet/resources/feature";
+import { type Notice } from "../fleet/report/notice";
+import { type Feature, type RunEnd, type RunStart } from "../fleet/resources/feature";
 import { noteOwnWork } from "../fleet/resources/stackRun";
 import { isActivated, type Task } from "../fleet/resources/task";
 import { assignLeader } from "../fleet/state/leader";
@@ -34,7 +35,11 @@ export const failoverFeature: Feature = (start) => {
       const at = new Date().toISOString().replace(/\.\d+Z$/, "Z");
       failover = { from: decision.from, to: decision.to, at };
     },
-    notices: () => [...decisionNotices(decision), ...standingNotices(start, failover)],
+    notices: () =>
+      [...decisionNotices(decision), ...standingNotices(start, failover)].map((notice) => ({
+        ...notice,
+        isNews: true,
+      })),
     outputs: (_, { leader }) =>
       Promise.resolve(
         failover && leader

@@ -1,12 +1,8 @@
 /** Names the known faults of the team's code, and gives the loop its evaluations where the code allows that. */
 
 import { type DeployHostPlan, type FleetPlan } from "../../hosts/plan/types";
-import {
-  type Feature,
-  type FeatureRun,
-  type Notice,
-  type RunStart,
-} from "../fleet/resources/feature";
+import { type Notice } from "../fleet/report/notice";
+import { type Feature, type FeatureRun, type RunStart } from "../fleet/resources/feature";
 import { type Facts } from "../host/facts";
 import { checkoutOf, type Checkouts, faultyCode, rememberedCheckouts } from "./checkouts";
 import { daemonUrl, withEvaluations, withholdingHosts } from "./evaluations";

@@ -2,7 +2,8 @@
 
 import { groupBy } from "../fleet/report/groupBy";
 import { hostList } from "../fleet/report/hostList";
-import { type Feature, type Notice, type RunEnd } from "../fleet/resources/feature";
+import { type Notice } from "../fleet/report/notice";
+import { type Feature, type RunEnd } from "../fleet/resources/feature";
 
 const SHOWN_HOSTS = 5;
 

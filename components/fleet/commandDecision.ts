@@ -5,6 +5,7 @@ import { type Drift } from "../host/compare";
 import { type Facts } from "../host/facts";
 import { findStorageProblem } from "../host/facts/storage";
 import { type ProbeResult } from "../host/probe/types";
+import { DEFERRED } from "./report/outcome";
 
 export type CommandDecision =
   /** No drift: the resource keeps its inputs. */
@@ -54,7 +55,7 @@ export function hold(why: string): CommandDecision {
 
 /** Unlike a held host, a deferred one is no failure: it waits for running work. */
 export function defer(why: string): CommandDecision {
-  return { kind: "waiting", cause: "deferred", why: `deferred: ${why}` };
+  return { kind: "waiting", cause: "deferred", why: DEFERRED + why };
 }
 
 /** Returns why nothing can be done on the host, or undefined if something can. */

@@ -127,11 +127,12 @@ export function comparePrepare(spec: PrepareSpec, facts: Facts): Drift[] {
     ...compareSupport(spec, facts),
     ...(facts.proxy?.changes ?? []).map(asDrift),
     ...compareFirewall(spec, facts),
-    ...(facts.upkeep?.changes ?? []),
+    ...(facts.upkeep?.changes ?? []).map(({ what, want, is }) => ({ what, want, is })),
     ...(spec.dropsSecrets ? leftoverSecrets([], facts) : []),
   );
   if (spec.source && facts.source?.commit !== spec.source.commit) {
-    const remarks = [...(facts.source?.dirty ? [LOCAL_CHANGES] : []), ...(facts.obstacles ?? [])];
+    const obstacles = (facts.obstacles ?? []).map(({ text }) => text);
+    const remarks = [...(facts.source?.dirty ? [LOCAL_CHANGES] : []), ...obstacles];
     drift.push({
       what: "source",
       want: spec.source.commit,

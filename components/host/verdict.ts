@@ -52,6 +52,10 @@ export const verdictSchema = z
       .optional(),
     /** Has remarks that are no failures, such as `not started at boot`, or competitors. */
     notes: list(text(400), 40).default([]),
+    /** The positions of the notes which say that a service waits for a secret. */
+    untilSecrets: list(count, 40).optional(),
+    /** The host has begun to lead without the old leader's latest data. */
+    lacksData: z.boolean().optional(),
     /** Dead-man timers, which undo a change unless the controller opens a new connection in time. */
     armed: list(text(64), 8).optional(),
     release: text(64).optional(),

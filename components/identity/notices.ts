@@ -2,12 +2,8 @@
 
 import { type FleetPlan } from "../../hosts/plan/types";
 import { hostList } from "../fleet/report/hostList";
+import { type Notice } from "../fleet/report/notice";
 import { type IdentityState } from "../fleet/state/identity";
-
-interface Notice {
-  readonly light: "green" | "yellow";
-  readonly reason: string;
-}
 
 /** Deployed hosts of this stack, by whether they have the run's list. */
 export interface ListReach {

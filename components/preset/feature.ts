@@ -1,6 +1,7 @@
 /** What a run adds to `p2p:ringrift`: it starts no second training loop, and says what written entries lack. */
 
-import { type Feature, type FeatureRun, type Notice } from "../fleet/resources/feature";
+import { type Notice } from "../fleet/report/notice";
+import { type Feature, type FeatureRun } from "../fleet/resources/feature";
 import { type HostPart } from "../host/spec";
 import { LOOP_NAME } from "../ringrift/loop";
 import { type SecondLoop, secondLoop, suppliesLoop } from "./secondLoop";

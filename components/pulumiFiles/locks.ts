@@ -3,6 +3,7 @@
 import * as fs from "node:fs";
 import * as os from "node:os";
 import * as path from "node:path";
+import { describeAge } from "../age";
 
 export interface LockOwner {
   pid: number;
@@ -57,20 +58,13 @@ interface Here {
 
 /** Describes an owner: who, since when, and whether the process may still run. */
 export function describeLock(owner: LockOwner, here: Here): string {
-  const since = Date.parse(owner.timestamp);
-  const age = Number.isNaN(since) ? "" : `, ${describeAge(here.now - since)} ago`;
+  const seconds = Math.max(0, (here.now - Date.parse(owner.timestamp)) / 1000);
+  const age = Number.isNaN(seconds) ? "" : `, ${describeAge(seconds, { isDetailed: true })} ago`;
   const text = `taken by ${owner.username}@${owner.hostname} (pid ${owner.pid})${age}`;
   if (owner.hostname !== here.hostname) return text;
   return here.isAlive(owner.pid)
     ? `${text}; that process is running`
     : `${text}; that process is gone, so the run was killed: the lock is stale`;
-}
-
-function describeAge(milliseconds: number): string {
-  const seconds = Math.max(0, Math.round(milliseconds / 1000));
-  if (seconds < 120) return `${seconds} s`;
-  if (seconds < 7200) return `${Math.round(seconds / 60)} min`;
-  return `${Math.round(seconds / 3600)} h`;
 }
 
 function isAlive(pid: number): boolean {

@@ -1,5 +1,7 @@
 /** Tells of credentials that a person has to renew. Pure. */
 
+import { type Notice } from "../fleet/report/notice";
+
 /** A credential is in the recap from this long before it expires. */
 export const NOTICE_MS = 30 * 86_400_000;
 
@@ -12,15 +14,9 @@ export interface Credential {
   readonly isReplaced?: boolean;
 }
 
-interface Renewal {
-  readonly light: "green" | "yellow";
-  readonly reason: string;
-  readonly isRenewal: true;
-}
-
 /** Returns a notice for each credential that expires soon. It names the day, so that it is the same in every run. */
-export function renewalNotices(credentials: readonly Credential[], now: string): Renewal[] {
-  return credentials.flatMap(({ name, end, remedy, isReplaced }): Renewal[] => {
+export function renewalNotices(credentials: readonly Credential[], now: string): Notice[] {
+  return credentials.flatMap(({ name, end, remedy, isReplaced }): Notice[] => {
     const time = Date.parse(end ?? "");
     const left = time - Date.parse(now);
     // APIs in Go write the year 1 for "never".

@@ -110,10 +110,11 @@ async function endPass(
   const [from, to] = [previous.leader?.node, leader?.node];
   const movedLeader = from && to && from !== to ? { from, to } : null;
   const hasWork = stackRun().hasOwnWork || recap.groups.some(({ kind }) => kind === "planned");
-  const renewals = features
-    .flatMap((feature) => feature.notices?.() ?? [])
-    .flatMap(({ reason, isRenewal }) => (isRenewal ? [reason] : []));
-  tell({ outcome: "finished", hasFailed: hasRunFailed(), hasWork, kept, renewals, movedLeader });
+  const notices = features.flatMap((feature) => feature.notices?.() ?? []);
+  const renewals = notices.flatMap(({ reason, isRenewal }) => (isRenewal ? [reason] : []));
+  const news = notices.flatMap(({ reason, isNews }) => (isNews ? [reason] : []));
+  const hasFailed = hasRunFailed();
+  tell({ outcome: "finished", hasFailed, hasWork, kept, renewals, news, movedLeader });
   return { repair: afterPass(repairStateIn(config.scope.lastOutputs), end, now) };
 }
 

@@ -50,6 +50,8 @@ export interface FinishedPass {
   readonly kept: readonly string[];
   /** The recap's sentences about credentials that a person has to renew. @default none */
   readonly renewals?: readonly string[];
+  /** The recap's sentences that the pass reports also when the run is not red. @default none */
+  readonly news?: readonly string[];
   readonly movedLeader: { readonly from: string; readonly to: string } | null;
 }
 

@@ -2,7 +2,8 @@
 
 import * as pulumi from "@pulumi/pulumi";
 import { hasFolder, hostsWithFolder } from "../../hosts/plan/selfManaged";
-import { type Feature, type FeatureRun, type Notice } from "../fleet/resources/feature";
+import { type Notice } from "../fleet/report/notice";
+import { type Feature, type FeatureRun } from "../fleet/resources/feature";
 import { type GoalOptions, presentGoal } from "../fleet/resources/goals";
 import { wasDeployed } from "../fleet/membership/dropped";
 import { fatalCommandWarnings } from "../fleet/report/fatalCommands";

@@ -1,9 +1,10 @@
 /** Hosts get the team's services with their release, and the recap says what a host cannot enforce, and what crashes. */
 
-import { type Feature, type FeatureRun, type Notice } from "../fleet/resources/feature";
+import { type Notice } from "../fleet/report/notice";
+import { type Feature, type FeatureRun } from "../fleet/resources/feature";
 import { isUnattended } from "../fleet/unattended";
 import { servicesPart } from "./part";
-import { leaveToSupervisors, supervisedNotices } from "./resources/supervised";
+import { leaveToSupervisors, supervisedNotices } from "./resources";
 import { unenforcedNotes } from "./warnings";
 
 export const servicesFeature: Feature = ({ config, plan, part }): Promise<FeatureRun> => {

@@ -15,8 +15,8 @@ interface Extras {
    * needs.
    */
   readonly certified: readonly CertifiedKey[];
-  /** A sentence about each key or certificate that was found, but cannot be offered. */
-  readonly leftOut: readonly string[];
+  /** The keys and certificates that were found, but cannot be offered. */
+  readonly leftOut: readonly { readonly why: string; readonly isFido: boolean }[];
 }
 
 interface Named {
@@ -51,6 +51,8 @@ const DEFAULT_KEYS = ["rsa", "ecdsa", "ecdsa_sk", "ed25519", "ed25519_sk"].map(
   (type) => `~/.ssh/id_${type}`,
 );
 const FIDO_IN_AGENT = `the ssh agent holds ${FIDO_KEY}`;
+/** Separates a reason from the command that loads the key. */
+export const BEFORE_SSH_ADD = "; load it: ";
 const NO_AGENT = "SSH_AUTH_SOCK names no ssh agent";
 export const MORE_IN_AGENT =
   "unlike ssh, a run offers no other key of the ssh agent: remove ssh_key, or set it to the right key's .pub file";
@@ -96,8 +98,8 @@ export class Credentials {
     const held = loaded.certified.filter((one) => one.certificate.publicKey.equals(publicKey));
     const signer = key ?? held[0];
     if (!signer) {
-      const { kind, message } = unusable(keyPath, file, "the ssh agent does not hold it");
-      throw new DialFailure(kind, `${message}; ${MORE_IN_AGENT}`);
+      const { message, keyFault } = unusable(keyPath, file, "the ssh agent does not hold it");
+      throw DialFailure.loginRefused(`${message}; ${MORE_IN_AGENT}`, keyFault);
     }
     const extras = merged([
       await beside(keyPath, publicKey, signer),
@@ -136,19 +138,22 @@ export class Credentials {
       }
       const signer = inAgent ?? (file.kind === "private" ? file.key : undefined);
       if (signer) extras.push(await beside(path, signer.getPublicSSH(), signer));
-      else if (file.kind === "fido") extras.push(remark(`${path} is ${FIDO_KEY}`));
+      else if (file.kind === "fido") extras.push(remark(`${path} is ${FIDO_KEY}`, true));
     }
     if (typeof loaded === "object") {
       const ordered = { ...loaded, keys: [...new Set([...first, ...held])] };
       return allKeys(ordered, ["the keys of the ssh agent", ...paths].join(", "), keys, extras);
     }
     if (keys.length > 0) {
-      if (loaded === FIDO_IN_AGENT) extras.push(remark(loaded));
+      if (loaded === FIDO_IN_AGENT) extras.push(remark(loaded, true));
       return { kind: "key", keys, label: paths.join(", "), ...merged(extras) };
     }
     const why = loaded === NO_AGENT ? `ssh_key is not set, and ${loaded}` : loaded;
-    const reasons = [why, ...merged(extras).leftOut].join("; ");
-    throw new DialFailure("login-refused", `no key to log in with: ${reasons}`);
+    const { leftOut } = merged([remark(why, loaded === FIDO_IN_AGENT), ...extras]);
+    throw DialFailure.loginRefused(
+      `no key to log in with: ${leftOut.map((one) => one.why).join("; ")}`,
+      leftOut.some(({ isFido }) => isFido) ? "needs-ssh" : undefined,
+    );
   }
 }
 
@@ -166,8 +171,8 @@ async function beside(keyPath: string, publicKey: Buffer, signer: ParsedKey): Pr
   return { certified: found ? [certified(signer, found)] : [], leftOut: [] };
 }
 
-function remark(sentence: string): Extras {
-  return { certified: [], leftOut: [sentence] };
+function remark(why: string, isFido = false): Extras {
+  return { certified: [], leftOut: [{ why, isFido }] };
 }
 
 /**
@@ -192,19 +197,20 @@ function allKeys(
   ofFiles: readonly Extras[] = [],
 ): Credential {
   const agent = new AgentKeys(loaded.agent, loaded.keys);
-  const ofAgent = { certified: loaded.certified, leftOut: loaded.hasFido ? [FIDO_IN_AGENT] : [] };
+  const leftOut = loaded.hasFido ? [{ why: FIDO_IN_AGENT, isFido: true }] : [];
+  const ofAgent = { certified: loaded.certified, leftOut };
   return { kind: "agent", agent, keys, isPicked: false, label, ...merged([...ofFiles, ofAgent]) };
 }
 
 function unusable(keyPath: string, file: UnusableKeyFile, agentFault: string): DialFailure {
   if (file.kind === "fido")
-    return new DialFailure("login-refused", `no login with ${keyPath}: ${file.why}`);
+    return DialFailure.loginRefused(`no login with ${keyPath}: ${file.why}`, "needs-ssh");
   const privatePath = file.kind === "public" ? keyPath.replace(/(-cert)?\.pub$/, "") : keyPath;
   const canBeLoaded = file.kind === "encrypted" || privatePath !== keyPath;
-  const advice = canBeLoaded ? `; load it: ssh-add ${privatePath}` : "";
-  return new DialFailure(
-    "login-refused",
+  const advice = canBeLoaded ? `${BEFORE_SSH_ADD}ssh-add ${privatePath}` : "";
+  return DialFailure.loginRefused(
     `no login with ${keyPath}: ${file.why}, and ${agentFault}${advice}`,
+    agentFault === FIDO_IN_AGENT ? "needs-ssh" : undefined,
   );
 }
 

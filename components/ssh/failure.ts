@@ -3,6 +3,12 @@ import { singleLine } from "../untrusted";
 /** How a connection was turned away, if a limit could have done it: by a firewall, or by sshd before its banner. */
 export type Rejection = "refused" | "dropped" | "busy";
 
+/** Why the operator's key is of no use: its certificate has expired, or the login needs what only `ssh` can do. */
+export type KeyFault = "expired" | "needs-ssh";
+
+/** Begins the reason of `host-key-changed`. The recap keeps only the reason, so its readers look for this. */
+export const KEY_CHANGED = "the host key has changed";
+
 /** Why a host could not be reached. The message is one line for operators, without secrets. */
 export class DialFailure extends Error {
   override readonly name = "DialFailure";
@@ -12,6 +18,7 @@ export class DialFailure extends Error {
     /** True if the connection was closed before any data, as a busy sshd does. */
     readonly mayRetry = false,
     readonly rejection: Rejection | null = null,
+    readonly keyFault?: KeyFault,
   ) {
     // It may quote the server.
     super(singleLine(reason));
@@ -22,9 +29,13 @@ export class DialFailure extends Error {
     return new DialFailure(kind, reason, false, kind === "refused" ? "refused" : "dropped");
   }
 
+  static loginRefused(reason: string, keyFault: KeyFault | undefined): DialFailure {
+    return new DialFailure("login-refused", reason, false, null, keyFault);
+  }
+
   /** Returns the same failure as one of the jump host. */
   at(place: string): DialFailure {
-    return new DialFailure(this.kind, `${place}: ${this.message}`);
+    return new DialFailure(this.kind, `${place}: ${this.message}`, false, null, this.keyFault);
   }
 }
 

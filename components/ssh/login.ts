@@ -12,7 +12,7 @@ import { clean } from "../untrusted";
 import { type Budget } from "./budget";
 import { type CertifiedKey, whyInvalid, whyRefused } from "./certificate";
 import { type Credential, MORE_IN_AGENT } from "./credentials";
-import { DialFailure, seconds } from "./failure";
+import { DialFailure, seconds, KEY_CHANGED, type KeyFault } from "./failure";
 import { algorithmsOf, fingerprint, type HostKey, hostKeyFromWire } from "./hostKey";
 import { DEADLINE } from "./limits";
 import { saying } from "./output";
@@ -98,7 +98,7 @@ export async function login(
   } catch (error) {
     const isRefused = error instanceof DialFailure && error.kind === "login-refused";
     if (isRefused && !otherDemand(refusals) && (await credential.hasAgentMore?.()))
-      throw new DialFailure(error.kind, `${error.message}; ${MORE_IN_AGENT}`);
+      throw DialFailure.loginRefused(`${error.message}; ${MORE_IN_AGENT}`, error.keyFault);
     throw error;
   }
   return client;
@@ -147,21 +147,29 @@ function causesOf(user: string, credential: Credential, refusals: readonly Refus
   const refused = validFirst(credential.certified).map(({ certificate }) =>
     whyRefused(certificate, user, Date.now()),
   );
-  const causes = new Set([...refused.slice(0, SHOWN_CERTIFICATES), ...credential.leftOut]);
+  const leftOut = credential.leftOut.map(({ why }) => why);
+  const causes = new Set([...refused.slice(0, SHOWN_CERTIFICATES), ...leftOut]);
   return [...causes].map((cause) => `; ${cause}`).join("");
+}
+
+function keyFaultOf(credential: Credential, refusals: readonly Refusal[]): KeyFault | undefined {
+  if (otherDemand(refusals)) return "needs-ssh";
+  const shown = validFirst(credential.certified).slice(0, SHOWN_CERTIFICATES);
+  if (shown.some(({ certificate }) => certificate.validUntil <= Date.now())) return "expired";
+  return credential.leftOut.some(({ isFido }) => isFido) ? "needs-ssh" : undefined;
 }
 
 function keyChanged(pinned: HostKey, shown: HostKey): DialFailure {
   return new DialFailure(
     "host-key-changed",
-    `the host key has changed: pinned ${pinned.type} ${fingerprint(pinned)}, shown ${shown.type} ${fingerprint(shown)}`,
+    `${KEY_CHANGED}: pinned ${pinned.type} ${fingerprint(pinned)}, shown ${shown.type} ${fingerprint(shown)}`,
   );
 }
 
 function keyMissing(pinned: HostKey): DialFailure {
   return new DialFailure(
     "host-key-changed",
-    `the host key has changed: pinned ${pinned.type} ${fingerprint(pinned)}, but no key of that type is offered`,
+    `${KEY_CHANGED}: pinned ${pinned.type} ${fingerprint(pinned)}, but no key of that type is offered`,
   );
 }
 
@@ -179,14 +187,14 @@ function describe(
     !credential.isPicked &&
     /too many authentication failures/i.test(text)
   )
-    return new DialFailure(
-      "login-refused",
+    return DialFailure.loginRefused(
       `login refused for ${user}: sshd allows fewer attempts (MaxAuthTries) than the ssh agent has keys; name the key or its .pub file with ssh_key${causes}`,
+      keyFaultOf(credential, refusals),
     );
   if (error.level === "client-authentication" || /authentication failures/i.test(text))
-    return new DialFailure(
-      "login-refused",
+    return DialFailure.loginRefused(
       `login refused for ${user} with ${credential.label}${causes}${saying(said)}`,
+      keyFaultOf(credential, refusals),
     );
   if (error.level === "agent")
     return new DialFailure("login-refused", `login failed for ${user}: the ssh agent: ${text}`);

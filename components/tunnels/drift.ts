@@ -15,9 +15,8 @@ export interface LeftTunnel extends RememberedTunnel {
 
 /** Returns a line for each object of the tunnel that has changed. */
 export function tunnelDrift(left: LeftTunnel, survey: Survey): string[] {
-  const { id, record: recordId, hostname, port, paths, comment } = left;
+  const { id, record: recordId, hostname, comment } = left;
   const tunnel = survey.tunnels.find((one) => one.id === id);
-  const rules = survey.rules.get(id);
   const record = survey.records.find((one) => one.id === recordId);
   const wanted = wantedRecord(hostname, id, comment);
   const changed = record ? recordDifferences(record, wanted) : [];
@@ -26,9 +25,7 @@ export function tunnelDrift(left: LeftTunnel, survey: Survey): string[] {
     ...(tunnel && tunnel.name !== hostname
       ? [`the tunnel ${hostname} was renamed to ${tunnel.name}`]
       : []),
-    ...(rules && !areSameRules(rules, ingressRules(hostname, port, paths))
-      ? [`the rules of the tunnel ${hostname} were changed`]
-      : []),
+    ...(hasOtherRules(left, survey) ? [`the rules of the tunnel ${hostname} were changed`] : []),
     ...(recordId !== null && record === undefined
       ? [`the DNS record ${hostname} was deleted`]
       : []),
@@ -38,6 +35,11 @@ export function tunnelDrift(left: LeftTunnel, survey: Survey): string[] {
         ]
       : []),
   ];
+}
+
+export function hasOtherRules({ id, hostname, port, paths }: LeftTunnel, survey: Survey): boolean {
+  const rules = survey.rules.get(id);
+  return !!rules && !areSameRules(rules, ingressRules(hostname, port, paths));
 }
 
 /** Compares rules, ignoring additions without a meaning, such as an empty `originRequest`. */

@@ -81,10 +81,8 @@ export function limitWarnings(counts: TunnelCounts): string[] {
 }
 
 function near(count: number, limit: number, what: string): string[] {
-  if (count > limit) return [`${count} of ${what}: Cloudflare allows ${limit}`];
-  return count >= limit * 0.9
-    ? [`${count} of ${what}, of the ${limit} that Cloudflare allows`]
-    : [];
+  if (count > limit) return [`${count} ${what}: Cloudflare allows ${limit}`];
+  return count >= limit * 0.9 ? [`${count} ${what}, of the ${limit} that Cloudflare allows`] : [];
 }
 
 /** Returns how many Access applications the names need. */

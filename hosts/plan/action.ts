@@ -10,6 +10,10 @@ export interface Decision {
   readonly reason: string;
 }
 
+export const ON_LOCALHOST = "localhost: only from that machine itself (p2p:controller)";
+/** In a reason, the word of the host's status follows this. */
+const STATUS = "status: ";
+
 /** @param controller the host on which the program runs, if it is one of the fleet's */
 export function decideAction(
   name: string,
@@ -28,13 +32,13 @@ export function decideAction(
 
 /** Returns why the file excludes the host, if it does; the status takes precedence. */
 export function skipReason(host: Host, controller: string | undefined): string | undefined {
-  if (host.status.kind !== "active") return `status: ${host.status.word}`;
+  if (host.status.kind !== "active") return STATUS + host.status.word;
   if (host.p2pEnabled === undefined) return "p2p_enabled is not set";
   if (!host.p2pEnabled) return withNote("p2p_enabled: false", host);
   if (host.role === "proxy") return "role: proxy";
   if (host.ringriftPath === undefined) return "no ringrift_path: no checkout to run";
   if (isLoopback(host.ssh.host) && host.name !== controller && host.p2pManaged !== false)
-    return "localhost: only from that machine itself (p2p:controller)";
+    return ON_LOCALHOST;
   return undefined;
 }
 
@@ -42,7 +46,7 @@ export function skipReason(host: Host, controller: string | undefined): string |
 export function isGone(host: HostPlan | undefined): boolean {
   if (host === undefined) return true;
   if (host.action !== "skip") return false;
-  return host.leaving || isGoneWord(host.reason.replace(/^status: /, ""));
+  return host.leaving || isGoneWord(host.reason.replace(STATUS, ""));
 }
 
 /**
@@ -54,7 +58,7 @@ export function losesCertificate(host: HostPlan | undefined): boolean {
 }
 
 function deployReason(host: Host): string {
-  if (isManaged(host)) return withNote(`status: ${host.status.word}`, host);
+  if (isManaged(host)) return withNote(STATUS + host.status.word, host);
   const why = host.p2pManaged === false ? "p2p_managed: false" : "macOS";
   return withNote(`${why}: its team installs it`, host);
 }

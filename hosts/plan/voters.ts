@@ -1,7 +1,7 @@
 /** Declared voters, effective voters, and the margin to the quorum. */
 
 import { type CheckedInventory } from "../checkedInventory";
-import { type Decision } from "./action";
+import { type Decision, ON_LOCALHOST } from "./action";
 import { type VoterPlan } from "./types";
 
 /** Returns floor(n / 2) + 1. It is computed here, because the daemon's `voter_quorum_ok` is always true. */
@@ -19,6 +19,11 @@ export function declaredVoters(fleet: Pick<CheckedInventory, "voters" | "hosts">
   return [...new Set(declared)].sort();
 }
 
+/** Returns whether a rejected voter lacks only an address at which the others reach it. */
+export function isUnroutable({ action, reason }: Decision): boolean {
+  return action === "deploy" || reason === ON_LOCALHOST;
+}
+
 /** Returns why a declared voter cannot vote; undefined if it can. */
 function rejection(
   node: string,
@@ -29,7 +34,7 @@ function rejection(
   if (!decision) return "no such host";
   if (decision.action === "refused") return `refused: ${decision.reason}`;
   if (decision.action === "skip")
-    return decision.reason.startsWith("localhost") ? "localhost, unroutable" : decision.reason;
+    return isUnroutable(decision) ? "localhost, unroutable" : decision.reason;
   return isReachable(node) ? undefined : "unroutable: no tailnet address, tunnel or public address";
 }
 

@@ -8,6 +8,8 @@ import { type FleetPlan } from "../plan/types";
 export interface Obstacle {
   readonly reason: string;
   readonly remedy: string;
+  /** The host is a voter without an address at which the others reach it. */
+  readonly isUnroutable?: true;
 }
 
 /** Returns why a host could not lead even with `role: coordinator`; undefined if it could. */
@@ -35,7 +37,11 @@ export function whyCannotLead(
   if (effective.length === 0 || effective.includes(name)) return undefined;
   const rejection = rejected.find(({ node }) => node === name);
   return rejection
-    ? { reason: `it cannot vote (${rejection.reason})`, remedy: "name an effective voter" }
+    ? {
+        reason: `it cannot vote (${rejection.reason})`,
+        remedy: "name an effective voter",
+        isUnroutable: true,
+      }
     : { reason: "it is not a voter", remedy: "list it in p2p_voters, or name a voter" };
 }
 

@@ -34,7 +34,7 @@ function targetRules(
     code: isLost ? ("relay-unusable" as const) : ("relay-target" as const),
     path: ["hosts", host.name, key],
     message: `${quote(node)} cannot relay: ${why}`,
-    ...(why === "no such host" ? fleet.suggestName(node) : usable(fleetPlan)),
+    ...(fleet.hosts.has(node) ? usable(fleetPlan) : fleet.suggestName(node)),
   }));
   if (isLost && faults.length === 0) {
     reports.push({

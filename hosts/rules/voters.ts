@@ -4,6 +4,7 @@ import { type CheckedInventory } from "../checkedInventory";
 import { cite, type Path, quote, type Report } from "../finding";
 import { isRelayed } from "../plan/addresses";
 import { type FleetPlan } from "../plan/types";
+import { isUnroutable } from "../plan/voters";
 
 export function voterRules(fleet: CheckedInventory, plan: FleetPlan): Report[] {
   const placeOf = placesOf(fleet);
@@ -52,11 +53,12 @@ function rejectedVoters(fleet: CheckedInventory, plan: FleetPlan, placeOf: Place
   return plan.voters.rejected.map(({ node, reason }): Report => {
     const path = placeOf(node);
     const counts = "it stays in the declared number, so it counts against the quorum";
-    if (reason === "no such host") {
+    const host = plan.hosts.get(node);
+    if (!host) {
       const message = `${quote(node)} is not a host of the file; ${counts}`;
       return { code: "voter-unknown", path, message, ...fleet.suggestName(node) };
     }
-    const code = reason.includes("unroutable") ? "voter-unroutable" : "voter-inactive";
+    const code = isUnroutable(host) ? "voter-unroutable" : "voter-inactive";
     return { code, path, message: `${quote(node)} cannot vote: ${cite(reason)}; ${counts}` };
   });
 }

@@ -102,8 +102,10 @@ class Run:
             self.error = "%s: %s" % (name, step["error"])
         return step["status"] in ("ok", "changed")
 
-    def note(self, text):
+    def note(self, text, until_secrets: bool = False):
         if text not in self.notes:
+            if until_secrets and len(self.notes) < 40:
+                self.more.setdefault("untilSecrets", []).append(len(self.notes))
             self.notes.append(text[:400])
 
     def verdict(self):

@@ -19,7 +19,14 @@ from copies.copy_staging import staging
 from forwarder.leader.tenure import Tenure
 from forwarder.transfers import data_marks, fatal_words
 from forwarder.transfers.rsync_command import SYSTEM_PATH, find_rsync
-from forwarder.transfers.transfer_listing import MAX_FILES, MAX_PROBLEMS, Entry, Patterns
+from forwarder.transfers.transfer_listing import (
+    BUSY,
+    MAX_FILES,
+    MAX_PROBLEMS,
+    UNKNOWN_REQUEST,
+    Entry,
+    Patterns,
+)
 from transfers.transfer_client import Channel, TransferError
 
 MAX_LISTING, LISTING_SECONDS = 12 << 20, 120
@@ -90,9 +97,7 @@ def failure_in(output: str, code: int) -> Problem | Busy:
     if at_source:
         return Problem(at_source[1], at_source[2])
     if on_the_way:
-        return (
-            Busy() if on_the_way[1].startswith("busy:") else Problem("unreachable", on_the_way[1])
-        )
+        return Busy() if on_the_way[1].startswith(BUSY) else Problem("unreachable", on_the_way[1])
     return Problem("error", f"rsync ended with {code}: {output.strip()}")
 
 
@@ -121,9 +126,9 @@ class Source:
                 if len(text) > MAX_LISTING or time.monotonic() > deadline:
                     raise Problem("error", "its list of files is too long, or comes too slowly")
         except (TransferError, OSError, http.client.HTTPException) as error:
-            if str(error).startswith("busy:"):
+            if str(error).startswith(BUSY):
                 raise Busy from error
-            if "no request of a transfer" in str(error):
+            if UNKNOWN_REQUEST in str(error):
                 raise Problem("error", "its forwarder is too old; run `up` for it") from error
             raise Problem("unreachable", str(error)) from error
         finally:

@@ -115,7 +115,8 @@ def outlook(folder: NodeFolder) -> Iterator[str]:
     head = wanted and inspection.commit(wanted["path"], contents.ours(), wanted["owner"])
     if head and head["commit"] != wanted["commit"]:
         yield f"the checkout will move from {head['commit'][:12]} to {wanted['commit'][:12]}"
-        yield from obstacles.fact(wanted["path"], wanted["owner"], head["commit"], wanted["commit"])
+        found = obstacles.fact(wanted["path"], wanted["owner"], head["commit"], wanted["commit"])
+        yield from (str(obstacle["text"]) for obstacle in found)
 
 
 def old_managers(folder: NodeFolder) -> Iterator[str]:

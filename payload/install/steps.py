@@ -39,7 +39,8 @@ def report(verdict: dict[str, Any]) -> None:
     if changed and verdict["phase"] != "stage":
         print(f"{verdict['phase']}: changed {', '.join(changed)}", flush=True)
     # The secrets phase follows.
-    print_notes(note for note in verdict.get("notes", []) if " waits for /" not in note)
+    outdated = verdict.get("untilSecrets", [])
+    print_notes(note for at, note in enumerate(verdict.get("notes", [])) if at not in outdated)
     if verdict.get("outcome") == "deferred":
         raise InstallError(preflight.TRAINING_RUNS)
     if not verdict["ok"]:

@@ -2,6 +2,7 @@
 
 import * as pulumi from "@pulumi/pulumi";
 import { hold, type CommandDecision } from "../commandDecision";
+import { type Notice } from "../report/notice";
 import { type Handover, isFlagged, planHandover } from "./handover";
 import {
   assignLeader,
@@ -13,7 +14,7 @@ import { leaderPart, starterProgram } from "./part";
 import { isSpared } from "./spared";
 import { formerLeaderWarning } from "./leadershipText";
 import { sha256 } from "../../host/digest";
-import { type Feature, type Notice, type RunEnd, type RunStart } from "../resources/feature";
+import { type Feature, type RunEnd, type RunStart } from "../resources/feature";
 import { isActivated, type Task } from "../resources/task";
 import { endQueueRestart, planQueueRestart, type QueueRestart } from "./resources/queueRestart";
 

@@ -5,12 +5,12 @@
 import * as pulumi from "@pulumi/pulumi";
 import { formerAddressRemarks } from "../../../hosts/addressKeys";
 import { matchesLimit } from "../limit";
+import { type Notice } from "../report/notice";
 import {
   type CommonOutputs,
   type Feature,
   type FeatureRun,
   type Members,
-  type Notice,
   type RunEnd,
   type RunStart,
 } from "../resources/feature";

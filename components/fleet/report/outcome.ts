@@ -42,6 +42,9 @@ export interface Debt {
   readonly why: string;
 }
 
+/** Begins the `why` of a deferred host. Stored debts have no other mark, so this is part of the format. */
+export const DEFERRED = "deferred: ";
+
 const PENDING: readonly OutcomeKind[] = ["unreachable", "untrusted", "deferred"];
 /** The run did not get to these hosts, so one that was deferred still is. */
 const PASSED_OVER: readonly OutcomeKind[] = ["limited", "held"];
@@ -56,7 +59,7 @@ export function debtsOf(
     outcomes.flatMap(({ host, kind, detail }): [string, Debt][] => {
       const old = previous[host];
       if (PENDING.includes(kind)) return [[host, { since: old?.since ?? now, why: detail }]];
-      return PASSED_OVER.includes(kind) && old?.why.startsWith("deferred: ") ? [[host, old]] : [];
+      return PASSED_OVER.includes(kind) && old?.why.startsWith(DEFERRED) ? [[host, old]] : [];
     }),
   );
 }

@@ -1,5 +1,6 @@
 /** Defines what a feature (tailnet, tunnels, paths …) can add to a run. `Features` combines all of them. */
 
+import { type Notice } from "../report/notice";
 import { type FleetConfig } from "./config";
 import { type Inventory } from "../../../hosts/inventory";
 import { type DeployHostPlan, type FleetPlan } from "../../../hosts/plan/types";
@@ -44,19 +45,6 @@ export interface RunEnd {
   readonly members?: Members;
   /** True while our software may still run on a host that is leaving: until a probe finds nothing there. */
   mayStillRun(node: string): boolean;
-}
-
-/** A remark about the whole fleet, which the recap prints. */
-export interface Notice {
-  /** The best light that the run can still get; a green notice is only a note. */
-  readonly light: "green" | "yellow" | "red";
-  readonly reason: string;
-  /** No run can mend it, so `fleet repair` reports it, also to the chat. */
-  readonly isForOperator?: true;
-  /** Makes a green notice the next step, with which the recap ends. */
-  readonly command?: string;
-  /** It asks a person to renew a credential. A pass of `fleet repair` tells the chat of it. */
-  readonly isRenewal?: true;
 }
 
 /** Every run has these outputs, whichever features are on. */

@@ -1,11 +1,12 @@
 /** Combines plan and results into one outcome for every host of the file. */
 
+import { type Verdict } from "../../host/verdict";
 import { type CommandDecision } from "../commandDecision";
 import { type FleetPlan, type HostPlan } from "../../../hosts/plan/types";
 import { commitOf, SERVICE_RESTART } from "../../host/restart";
 import { compareVenv } from "../../host/compareJobs";
 import { type HostChange, summarizeChange } from "../report/changes";
-import { type Outcome, type OutcomeKind } from "../report/outcome";
+import { type Outcome, type OutcomeKind, DEFERRED } from "../report/outcome";
 import { failureOf } from "./commandResult";
 import { restarts, type Task, type TaskResult } from "./task";
 import { TRAINING } from "../rollout/resources/runningWork";
@@ -71,7 +72,7 @@ function endOf(
     ...new Set([
       ...notesOf(asked, task.facts),
       ...more,
-      ...verdicts.flatMap((verdict) => verdict.notes).filter((note) => !isOver(note, result)),
+      ...verdicts.flatMap((verdict) => currentNotes(verdict, result)),
     ]),
   ];
   const failures = results.map(failureOf).filter((failure) => failure !== undefined);
@@ -82,8 +83,7 @@ function endOf(
   if (failures.length > 0) return { kind: "failed", detail: failures.join("; "), notes };
   const blocked = verdicts.find(({ outcome }) => outcome === "blocked");
   if (blocked) return { kind: "blocked", detail: blocked.error ?? "blocked", notes };
-  if (verdicts.length < all.length)
-    return { kind: "deferred", detail: `deferred: ${TRAINING}`, notes };
+  if (verdicts.length < all.length) return { kind: "deferred", detail: DEFERRED + TRAINING, notes };
   const decisions = [task.prepare, task.secrets, task.join].flatMap((step) =>
     step ? [step.decision] : [],
   );
@@ -111,7 +111,11 @@ function endOf(
     kind: "planned",
     detail: planned,
     summary: summarizeChange(changeOf(task, restarts(task)), "planned"),
-    notes: [...notes, ...(task.facts?.obstacles ?? []), ...(task.plannedNotes ?? [])],
+    notes: [
+      ...notes,
+      ...(task.facts?.obstacles ?? []).map(({ text }) => text),
+      ...(task.plannedNotes ?? []),
+    ],
   };
 }
 
@@ -143,9 +147,10 @@ function scopeOf({ activate, facts }: Task): HostChange["scope"] {
   return facts?.release.current === null ? "first" : "update";
 }
 
-/** Returns whether a note is outdated: it says that a service waits for a secret, which has been written since. */
-function isOver(note: string, { secrets }: TaskResult): boolean {
-  return secrets.kind === "verdict" && secrets.verdict.ok && / waits for \//.test(note);
+/** Returns a verdict's notes, without those about a secret that has been written since. */
+function currentNotes({ notes, untilSecrets = [] }: Verdict, { secrets }: TaskResult): string[] {
+  const hasSecrets = secrets.kind === "verdict" && secrets.verdict.ok;
+  return notes.filter((_, index) => !hasSecrets || !untilSecrets.includes(index));
 }
 
 /** Removes host-specific paths, so that the same change on two hosts has the same text. */

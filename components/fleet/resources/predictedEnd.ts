@@ -3,8 +3,9 @@
 import { hasFailedBefore } from "../../host/restart";
 import { judgeLeader, type LeaderVerdict } from "../leader/resources/recap";
 import { hostList } from "../report/hostList";
+import { type Notice } from "../report/notice";
 import { afterRestart, isPlanned, verdictOf } from "../rollout/resources/forecast";
-import { type Notice, type RunEnd, type RunStart } from "./feature";
+import { type RunEnd, type RunStart } from "./feature";
 import { type Task } from "./task";
 
 const SHOWN_HOSTS = 3;

@@ -3,6 +3,7 @@
 import * as pulumi from "@pulumi/pulumi";
 import { checkFleet } from "../checks/resources";
 import { summarizeChecks } from "../checks/text";
+import { type Notice } from "../report/notice";
 import { exposedHosts } from "./exposed";
 import { hostCommits } from "./hostCommits";
 import { type FleetConfig } from "./config";
@@ -23,7 +24,6 @@ import {
   type CommonOutputs,
   type Features,
   type Members,
-  type Notice,
   type RunEnd,
   type RunStart,
 } from "./feature";

@@ -8,8 +8,8 @@ import { type ActivateSpec } from "../../host/spec";
 import { isFlagged } from "../leader/handover";
 import { groupBy } from "../report/groupBy";
 import { hostList } from "../report/hostList";
+import { type Notice } from "../report/notice";
 import { hasFlag } from "../state/leader";
-import { type Notice } from "./feature";
 import { type Task } from "./task";
 
 const SHOWN_HOSTS = 5;

@@ -1,9 +1,9 @@
 /** Finds when each link of the training round last moved. Pure. Problems and alerts are judged by the same ages. */
 
+import { describeAge } from "../../age";
 import { type Queue } from "../../host/facts/queue";
 import { plural } from "../report/amounts";
 import { loopFileAge, type WorkView } from "./problems";
-import { describeAge } from "./text";
 import { type Link } from "./types";
 
 /** A copy keeps its file's time, but hosts are probed at different moments and have their own clocks. */

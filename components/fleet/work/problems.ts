@@ -4,12 +4,12 @@
  * run against both.
  */
 
+import { describeAge } from "../../age";
 import { gpuStatus } from "../../host/facts/gpu";
 import { type Facts } from "../../host/facts";
 import { type WorkAlerts } from "../settings/features/monitoring";
 import { type WorkFact } from "../../host/facts/work";
 import { type Claim, type Queue, type QueueFact } from "../../host/facts/queue";
-import { describeAge } from "./text";
 import { type Problem } from "./types";
 
 /** This many failed jobs in a row, each after all its attempts, are a problem. Fewer may be the fault of the jobs. */

@@ -1,5 +1,6 @@
 /** Puts a node's work into words. Pure. */
 
+import { describeAge } from "../../age";
 import { CAP_PERCENT, CLEAN_UP_PERCENT } from "../../ringrift/cleanUp";
 import { hostList } from "../report/hostList";
 import { GPU_STALLED_PERCENT, jobCount } from "./judge";
@@ -41,15 +42,6 @@ export function describePercent(percent: number | null): string {
   return percent === null ? "-" : `${Math.floor(percent)} %`;
 }
 
-export function describeAge(seconds: number | null, isEstimate = false): string {
-  if (seconds === null) return "-";
-  const about = isEstimate ? "~" : "";
-  if (seconds < 60) return `${about}${seconds} s`;
-  if (seconds < 2 * 3600) return `${about}${Math.floor(seconds / 60)} min`;
-  if (seconds < 2 * 86_400) return `${about}${Math.floor(seconds / 3600)} h`;
-  return `${about}${Math.floor(seconds / 86_400)} days`;
-}
-
 /** Returns a text such as `3 selfplay, 1 training`. */
 export function describeJobCounts(work: WorkStatus): string {
   if (jobCount(work) === null) return "jobs unknown";
@@ -74,7 +66,7 @@ export function describeWork(work: WorkStatus): string {
   const newest = (kind: string, seconds: number | null) =>
     seconds === null
       ? `no ${kind}`
-      : `newest ${kind} ${describeAge(seconds, work.agesEstimated)} old`;
+      : `newest ${kind} ${describeAge(seconds, { isEstimate: work.agesEstimated })} old`;
   return [
     describeJobCounts(work),
     ...(work.gpuPercent === null ? [] : [`GPU ${describePercent(work.gpuPercent)}`]),

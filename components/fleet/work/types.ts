@@ -84,4 +84,6 @@ export interface Problem {
   /** This is null for a problem of the whole fleet. */
   readonly host: string | null;
   readonly text: string;
+  /** The name of the service, for `service-down`. */
+  readonly service?: string;
 }

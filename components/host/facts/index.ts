@@ -164,7 +164,7 @@ export const factsSchema = z.object({
   /** IDs of the known faults of the team's code that the checkout has; left out where none was looked for. */
   codeFaults: codeFaultsFact.optional(),
   /** Lists what would keep the wanted commit from being checked out, each with its remedy. */
-  obstacles: list(text(600), 8).optional(),
+  obstacles: list(z.object({ text: text(600), isCertain: z.boolean() }), 8).optional(),
   competitors: list(competitor, 64),
   keptManagers: list(keptManager, 32).optional(),
   oldDaemon: oldDaemon.nullable().default(null),

@@ -1,6 +1,7 @@
 /** Describes the job processes that a probe finds on a host (payload/agent/release/running_jobs.py). */
 
 import * as z from "zod";
+import { describeAge } from "../../age";
 import { count, list, text } from "../../untrusted";
 
 const job = z.object({
@@ -40,7 +41,8 @@ export function trainingOf(facts: JobFacts | undefined): RunningJob[] {
 /** Lists jobs for a message, such as `training app.training.train (pid 812, 3 h 5 min), selfplay …`. */
 export function describeJobs(jobs: readonly RunningJob[]): string {
   const shown = jobs.slice(0, SHOWN_JOBS).map(({ kind, program, pid, ageSeconds }) => {
-    return `${kind === "other" ? "" : `${kind} `}${program} (pid ${pid}, ${age(ageSeconds)})`;
+    const age = describeAge(ageSeconds, { isDetailed: true });
+    return `${kind === "other" ? "" : `${kind} `}${program} (pid ${pid}, ${age})`;
   });
   const more = jobs.length - shown.length;
   return shown.join(", ") + (more > 0 ? ` and ${more} more` : "");
@@ -50,12 +52,4 @@ export function describeJobs(jobs: readonly RunningJob[]): string {
 export function jobRemarks(facts: JobFacts): string[] {
   const strays = (facts.runningJobs ?? []).filter(({ accounted }) => !accounted);
   return strays.length === 0 ? [] : [`jobs that no daemon accounts for: ${describeJobs(strays)}`];
-}
-
-function age(seconds: number): string {
-  const minutes = Math.floor(seconds / 60);
-  const hours = Math.floor(minutes / 60);
-  if (minutes === 0) return `${seconds} s`;
-  if (hours === 0) return `${minutes} min`;
-  return hours < 48 ? `${hours} h ${minutes % 60} min` : `${Math.floor(hours / 24)} days`;
 }

@@ -6,7 +6,16 @@ import { list, text } from "../../untrusted";
  */
 export const upkeepFact = z
   .object({
-    changes: list(z.object({ what: text(300), want: text(300), is: text(300) }), 32),
+    changes: list(
+      z.object({
+        what: text(300),
+        want: text(300),
+        is: text(300),
+        /** What has happened to a file that the next start needs. */
+        startFile: z.enum(["changed", "gone"]).optional(),
+      }),
+      32,
+    ),
     enforces: list(text(32), 8),
   })
   .optional();

@@ -1,11 +1,11 @@
 import { type Facts } from "../facts";
 
-function changedFiles({ upkeep }: Pick<Facts, "upkeep">): string[] {
-  const changes = (upkeep?.changes ?? []).filter(({ want }) => want === "known to start");
-  return changes.map(({ is }) => is).filter((text) => text !== "not checked yet");
+function findFile(
+  { upkeep }: Pick<Facts, "upkeep">,
+  state: "changed" | "gone",
+): string | undefined {
+  return upkeep?.changes.find(({ startFile }) => startFile === state)?.is;
 }
-
-const GONE = / is gone( \(and \d+ more\))?$/;
 
 /**
  * Returns whether a file that the next start needs is gone, or `up` has failed on changed ones. Most other changes are
@@ -13,16 +13,12 @@ const GONE = / is gone( \(and \d+ more\))?$/;
  */
 export function lacksStartFiles(facts: Pick<Facts, "upkeep" | "lastRun">): boolean {
   const hasFailed = facts.lastRun?.phase === "prepare" && !facts.lastRun.ok;
-  return changedFiles(facts).some((text) => hasFailed || GONE.test(text));
+  return Boolean(findFile(facts, "gone") ?? (hasFailed && findFile(facts, "changed")));
 }
 
-/**
- * Returns why a running daemon might not come back after a crash. The texts are those of payload/agent/release/built_on.py and
- * payload/agent/services/handover.py.
- */
+/** Returns why a running daemon might not come back after a crash. */
 export function startWarnings({ upkeep, service }: Pick<Facts, "upkeep" | "service">): string[] {
-  const texts = changedFiles({ upkeep });
-  const changed = texts.find((text) => GONE.test(text)) ?? texts[0];
+  const changed = findFile({ upkeep }, "gone") ?? findFile({ upkeep }, "changed");
   const isUnsupervised = service?.alterations.some(({ want }) => want === "supervised");
   return [
     ...(isUnsupervised ? ["the daemon has outlived its supervisord: run up"] : []),

@@ -66,8 +66,10 @@ async function probeOn(
         class: "untrusted",
         reason: `${error.message}; to see it and record it: npx fleet trust ${target.name}`,
       };
-    if (error instanceof DialFailure)
-      return { class: "unreachable", kind: error.kind, reason: error.message, milliseconds };
+    if (error instanceof DialFailure) {
+      const { kind, message: reason, keyFault } = error;
+      return { class: "unreachable", kind, reason, milliseconds, ...(keyFault && { keyFault }) };
+    }
     if (error instanceof TooSlow)
       return { class: "slow", reason: `${error.message} (p2p:probeSeconds)`, milliseconds };
     if (error instanceof NoAnswer)

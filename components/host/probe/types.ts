@@ -3,7 +3,7 @@
 import { type Connection } from "../../../hosts/plan/types";
 import { type Facts } from "../facts";
 import { type FactsRequest } from "../spec";
-import { type UnreachableKind } from "../../ssh/failure";
+import { type UnreachableKind, type KeyFault } from "../../ssh/failure";
 import { type TimeLimits } from "../../ssh/budget";
 
 export interface ProbeTarget {
@@ -29,6 +29,7 @@ export type ProbeResult =
   | {
       readonly class: "unreachable";
       readonly kind: UnreachableKind;
+      readonly keyFault?: KeyFault;
       readonly reason: string;
       readonly milliseconds: number;
     };

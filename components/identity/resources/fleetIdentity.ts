@@ -3,12 +3,8 @@
 import * as pulumi from "@pulumi/pulumi";
 import { losesCertificate } from "../../../hosts/plan/action";
 import { type DeployHostPlan } from "../../../hosts/plan/types";
-import {
-  type FeatureRun,
-  type Notice,
-  type RunEnd,
-  type RunStart,
-} from "../../fleet/resources/feature";
+import { type Notice } from "../../fleet/report/notice";
+import { type FeatureRun, type RunEnd, type RunStart } from "../../fleet/resources/feature";
 import { ConfigError } from "../../fleet/resources/config";
 import { type Task } from "../../fleet/resources/task";
 import { canonicalJson, sha256 } from "../../host/digest";

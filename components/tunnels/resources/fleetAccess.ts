@@ -4,6 +4,7 @@
  */
 
 import * as pulumi from "@pulumi/pulumi";
+import { type Notice } from "../../fleet/report/notice";
 import { type Facts } from "../../host/facts";
 import { type Secret } from "../part";
 import { type CloudflareApi } from "../api";
@@ -13,7 +14,6 @@ import { guardedNames, recordComment, type Survey } from "../survey";
 import { contentDigest } from "../token";
 import { type Guards } from "./access";
 import { AccessGuard } from "./accessGuard";
-import { type Notice } from "../../fleet/resources/feature";
 import { messageOf, report, type TunnelOwnership } from "./ownership";
 import { accessForRun, maySkipAccess } from "./partialRun";
 import { type TunnelsArgs } from "./types";

@@ -1,11 +1,11 @@
 /** Access in a stack without the voters: the service token is the other stack's, and so is the guard of every name. */
 
 import * as pulumi from "@pulumi/pulumi";
+import { type Notice } from "../../fleet/report/notice";
 import { type Secret } from "../part";
 import { guardedNames } from "../survey";
 import { contentDigest } from "../token";
 import { type Guards } from "./access";
-import { type Notice } from "../../fleet/resources/feature";
 import { FleetAccess, openText, type TunnelAccessControl } from "./fleetAccess";
 import { type TunnelOwnership } from "./ownership";
 import { type TunnelsArgs } from "./types";

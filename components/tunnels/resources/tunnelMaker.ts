@@ -5,7 +5,7 @@
 
 import * as pulumi from "@pulumi/pulumi";
 import { type CloudflareApi } from "../api";
-import { tunnelDrift } from "../drift";
+import { hasOtherRules, type LeftTunnel, tunnelDrift } from "../drift";
 import { ingressRules } from "../ingress";
 import { type MadeTunnel, makeRecord, makeTunnel, wantedRecord } from "../make";
 import { type Registration } from "../stateEntries";
@@ -25,16 +25,20 @@ export class TunnelMaker {
 
   /** Returns what was deleted or changed at Cloudflare since the last finished run. */
   drift(): string[] {
-    return Object.keys(this.args.previous?.tunnels ?? {}).flatMap((key) => this.driftOf(key));
+    const { survey } = this.ownership;
+    return Object.keys(this.args.previous?.tunnels ?? {}).flatMap((key) => {
+      const left = this.asLeft(key);
+      return left && survey ? tunnelDrift(left, survey) : [];
+    });
   }
 
-  private driftOf(key: string): string[] {
+  /** Returns the tunnel as the last finished run left it. */
+  private asLeft(key: string): LeftTunnel | undefined {
     const { previous, settings, secret } = this.args;
-    const { survey } = this.ownership;
     const left = previous?.tunnels[key];
-    if (!left || !survey) return [];
+    if (!left) return undefined;
     const comment = recordComment(secret, left.hostname);
-    return tunnelDrift({ ...left, paths: left.paths ?? settings.paths, comment }, survey);
+    return { ...left, paths: left.paths ?? settings.paths, comment };
   }
 
   /**
@@ -50,7 +54,8 @@ export class TunnelMaker {
     const made = await makeTunnel(maker.api, maker.survey, {
       ...{ accountId, wanted, secret: this.secretOf(key), hasSecret: this.hasSecret(key) },
     });
-    if (this.driftOf(key).some((line) => line.startsWith("the rules ")))
+    const left = this.asLeft(key);
+    if (left && hasOtherRules(left, maker.survey))
       await maker.api.putRules(accountId, made.id, ingressRules(hostname, port, paths));
     return made;
   }

@@ -1,6 +1,7 @@
 /** What a run's tunnels are made from, and what the program uses of them. */
 
 import { type DeployHostPlan, type FleetPlan } from "../../../hosts/plan/types";
+import { type Notice } from "../../fleet/report/notice";
 import { type Facts } from "../../host/facts";
 import { type HostPart } from "../../host/spec";
 import { type CloudflareSettings } from "../../fleet/settings/features/tunnels";
@@ -8,7 +9,6 @@ import { type CloudflareApi } from "../api";
 import { type TunnelState } from "../../fleet/state/tunnels";
 import { type Secret } from "../part";
 import { type TunnelPlan } from "../plan";
-import { type Notice } from "../../fleet/resources/feature";
 import { type PartialRun } from "../../fleet/resources/partialRun";
 import { type OtherStacks } from "./otherStacks";
 import { type Scope } from "../../fleet/resources/scope";

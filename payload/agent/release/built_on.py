@@ -69,9 +69,10 @@ def drift(name: str, part: dict[str, Any] | None) -> list[dict[str, str]]:
     paths = sorted(changed(part), key=lambda path: (stamp(path) is not None, path))
     if not paths:
         return []
-    first = f"{paths[0][-240:]} {'was changed' if stamp(paths[0]) else 'is gone'}"
+    is_gone = stamp(paths[0]) is None
+    first = f"{paths[0][-240:]} {'is gone' if is_gone else 'was changed'}"
     more = f" (and {len(paths) - 1} more)" if len(paths) > 1 else ""
-    return [{**item, "is": first + more}]
+    return [{**item, "is": first + more, "startFile": "gone" if is_gone else "changed"}]
 
 
 def changes(jobs: dict[str, Any]) -> list[dict[str, str]]:

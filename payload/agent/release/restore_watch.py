@@ -11,7 +11,6 @@ from agent.paths import BASE
 STATE = BASE + "/paths/state"
 # With the daemon's own start, it has to fit the time limit of a command.
 RESTORE_SECONDS = 540
-# components/copies/resources.ts looks for it.
 INCOMPLETE = "the leader's data is incomplete: "
 MAX_SHOWN = 3
 
@@ -34,6 +33,8 @@ def note(run: Run, since: float) -> None:
         if report["at"] >= since and "outcome" in report:
             for line in describe(**report).splitlines():
                 run.note(line)
+            if report["outcome"] != "last":
+                run.more["lacksData"] = True
     except (OSError, ValueError, KeyError, TypeError):
         return
 

@@ -154,7 +154,7 @@ def converge(run, spec, touched=(), undos={}):
     lacking = missing_secrets(spec)
     if lacking:
         # The secrets phase will start it. If it runs already, it keeps running with its old secrets.
-        run.note("%s waits for %s" % (name, ", ".join(lacking)))
+        run.note("%s waits for %s" % (name, ", ".join(lacking)), until_secrets=True)
         return True
     began = started(name)
     if began == spec["digest"] and not edited and settled(service, spec):

@@ -90,29 +90,30 @@ def check(repository: git.Repository, old: str | None, new: str, fallback: str |
     hold_for(path_obstacles(repository, old, new, fallback))
 
 
-def fact(path: str, owner: str, head: str, new: str) -> list[str]:
+def fact(path: str, owner: str, head: str, new: str) -> list[dict[str, object]]:
     """
-    Returns the obstacles for a preview. Until the new commit is fetched, nobody knows which paths
-    it touches.
+    Returns the obstacles for a preview. Some are not certain: until the new commit is fetched,
+    nobody knows which paths it touches, or whether the repository has the local commits.
     """
     repository = git.at(path, owner)
-    result = []
+    result: list[str] = []
+    uncertain: list[str] = []
     try:
         result += access.of_git(repository) + access.of_room(repository, [])
         # `prepare` removes those of a killed git of ours.
         result += [] if state.load().get("runningGit") else lock_obstacles(repository, False)
-        result += of_commits(repository, head, new)
+        uncertain += of_commits(repository, head, new)
         if head == new or repository.keeps(new):
             result += path_obstacles(
                 repository, head, new, versions.commit_of(state.load()["good"])
             )
         else:
             refusals = access.of_folders(repository, folders_to_try(repository, head))
-            result += [f"if {new[:12]} changes files there: {one}" for one in refusals]
+            uncertain += [f"if {new[:12]} changes files there: {one}" for one in refusals]
     except (Failed, OSError):
         # `prepare` meets the same error, and reports it.
         pass
-    return [one[:600] for one in result[:8]]
+    return [{"text": one[:600], "isCertain": one in result} for one in (result + uncertain)[:8]]
 
 
 def folders_to_try(repository: git.Repository, head: str) -> list[str]:

@@ -19,6 +19,9 @@ SQLITE_HEADER = b"SQLite format 3\0"
 COMPANIONS = ("-wal", "-shm", "-journal")
 # A file that changed more recently may still be in the middle of a write.
 QUIET_SECONDS = 2.0
+# The copier tells refusals apart by these, because only their text passes through rsync. Forwarders
+# of older versions send them too, so they are part of the protocol.
+BUSY, UNKNOWN_REQUEST = "busy:", "this is no request of a transfer"
 MAX_FILES, MAX_DEPTH, MAX_PATH, MAX_PROBLEMS = 20_000, 16, 400, 5
 # Many stars make a match take very long.
 MAX_PATTERNS, MAX_STARS = 32, 4

@@ -22,7 +22,7 @@ from forwarder.transfers.rsync_command import (
     read_access,
     sender_for,
 )
-from forwarder.transfers.transfer_listing import listing
+from forwarder.transfers.transfer_listing import BUSY, UNKNOWN_REQUEST, listing
 from forwarder.transfers.transfer_session import Session
 from forwarder.transfers.transfer_turns import Turns
 
@@ -81,7 +81,7 @@ class TransferServer:
         if (request.method, request.target.partition(b"?")[0]) == (b"POST", LIST):
             return await self._list(exchange, who)
         if target is None or request.method not in (b"PUT", b"POST", b"GET"):
-            raise Unanswered(400, "this is no request of a transfer")
+            raise Unanswered(400, UNKNOWN_REQUEST)
         key, offset = (who.sender, target[1]), int(target[2] or 0)
         body = await read_body(exchange)
         if request.method == b"PUT" and body and key not in self.sessions:
@@ -105,7 +105,7 @@ class TransferServer:
         body, access = await read_body(exchange), read_access(os.path.dirname(self.fleet.nodes))
         state, node = self.fleet.state, self.fleet.settings.node
         if not await self._listings.take(who.sender, WAIT):
-            raise Unanswered(429, "busy: other nodes are listing files")
+            raise Unanswered(429, f"{BUSY} other nodes are listing files")
         try:
             loop = asyncio.get_running_loop()
             text = await loop.run_in_executor(
@@ -131,7 +131,7 @@ class TransferServer:
         turns = self._standby_files if key[0] == standby_of(folder) else self._copies
         turns = self._standby_databases if copy.is_for_standby else turns
         if not await turns.take(key[0], WAIT):
-            raise Unanswered(429, "busy: other copies are running")
+            raise Unanswered(429, f"{BUSY} other copies are running")
         try:
             # A repetition of this request may have had its turn meanwhile.
             if key not in self.sessions:

@@ -121,9 +121,12 @@ describe("comparePrepare", () => {
     expect(comparePrepare(spec, found(true))).toEqual([
       { ...item, detail: expect.stringMatching(/^has local changes, which are kept;/) as string },
     ]);
-    const obstacles = ["has a local commit", "has a lock"];
+    const obstacles = ["has a local commit", "has a lock"].map((text) => ({
+      text,
+      isCertain: true,
+    }));
     expect(comparePrepare(spec, { ...found(false), obstacles })).toEqual([
-      { ...item, detail: obstacles.join("\n") },
+      { ...item, detail: "has a local commit\nhas a lock" },
     ]);
     expect(comparePrepare(prepare, found(true))).toEqual([]);
   });

@@ -27,13 +27,13 @@ describe("limitWarnings", () => {
   it("name the account's limits as they come near, and when they are exceeded", () => {
     const calls = expect.stringContaining("calls") as string;
     expect(limitWarnings(counts(899, { applications: 0 }))).toEqual([
-      "900 of tunnels in an account, of the 1000 that Cloudflare allows",
+      "900 tunnels in an account, of the 1000 that Cloudflare allows",
       calls,
     ]);
     expect(limitWarnings(counts(1000, { applications: 501, serviceTokens: 51 }))).toEqual([
-      "1001 of tunnels in an account: Cloudflare allows 1000",
-      "501 of Access applications in an account: Cloudflare allows 500",
-      "51 of Access service tokens in an account: Cloudflare allows 50",
+      "1001 tunnels in an account: Cloudflare allows 1000",
+      "501 Access applications in an account: Cloudflare allows 500",
+      "51 Access service tokens in an account: Cloudflare allows 50",
       calls,
     ]);
   });
@@ -41,10 +41,10 @@ describe("limitWarnings", () => {
   it("name the zone's quota of DNS records, which others use too", () => {
     const usage = { record_quota: 200, record_usage: 150 };
     expect(limitWarnings(counts(45, { usage }))).toEqual([
-      "196 of DNS records in the zone, of the 200 that Cloudflare allows",
+      "196 DNS records in the zone, of the 200 that Cloudflare allows",
     ]);
     expect(limitWarnings(counts(60, { usage }))).toEqual([
-      "211 of DNS records in the zone: Cloudflare allows 200",
+      "211 DNS records in the zone: Cloudflare allows 200",
     ]);
     expect(limitWarnings(counts(60, { usage, toMake: 0 }))).toEqual([]);
     expect(limitWarnings(counts(60, { usage: { ...usage, record_quota: null } }))).toEqual([]);

@@ -144,7 +144,8 @@ class Host:
         self.confirm(switch)
 
     def preview(self, commit):
-        return " ".join(obstacles.fact(str(self.top), self.owner, self.repository.head(), commit))
+        found = obstacles.fact(str(self.top), self.owner, self.repository.head(), commit)
+        return " ".join(obstacle["text"] for obstacle in found)
 
     def is_dirty(self):
         return inspection.commit(str(self.top), [], self.owner)["dirty"]

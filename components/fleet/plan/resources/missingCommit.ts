@@ -1,6 +1,7 @@
 import * as pulumi from "@pulumi/pulumi";
 import { lacksCommit } from "../../../gitClone";
-import { type Notice, type RunEnd, type RunStart } from "../../resources/feature";
+import { type Notice } from "../../report/notice";
+import { type RunEnd, type RunStart } from "../../resources/feature";
 import { isUnattended } from "../../unattended";
 
 /** Warns in a preview of a commit that hosts would have to fetch, and that the repository does not have. */

@@ -11,9 +11,6 @@ import { isAlive, isWitnessed } from "../../quorum";
 import { type ActivateOptions } from "../../resources/p2pHost";
 import { type Task, type TaskResult } from "../../resources/task";
 
-/** Matches the obstacles that may vanish once `prepare` has asked the repository (payload/agent/source/). */
-const UNCERTAIN = /^if \w+ changes files there: | has the local commit /;
-
 export class Forecast {
   private readonly facts: Map<string, Facts>;
   /** A restarted daemon will meet these self-managed voters, besides the probed hosts. */
@@ -55,8 +52,8 @@ export function prepareFailure(task: Task): Verdict | undefined {
     !prepare.decision.drift.some(({ what }) => what === "source")
   )
     return undefined;
-  const certain = (facts?.obstacles ?? []).filter(
-    (obstacle) => !UNCERTAIN.test(obstacle) || facts?.lastRun?.error?.includes(obstacle),
+  const certain = (facts?.obstacles ?? []).flatMap(({ text, isCertain }) =>
+    isCertain || facts?.lastRun?.error?.includes(text) ? [text] : [],
   );
   if (certain.length === 0) return undefined;
   const error = `would fail: ${certain.join(". ")}`;

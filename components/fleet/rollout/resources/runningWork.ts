@@ -3,6 +3,7 @@
 import { describeJobs, interruptedJobs, trainingOf } from "../../../host/facts/jobs";
 import { undoesRollback } from "../../../host/restart";
 import { hostList } from "../../report/hostList";
+import { DEFERRED } from "../../report/outcome";
 import { type RolloutSettings } from "../../settings/rollout";
 import { defer, type CommandDecision } from "../../commandDecision";
 import { postponeTask, restarts, type Task } from "../../resources/task";
@@ -45,7 +46,7 @@ export function keepRunningWork(tasks: readonly Task[], settings: RolloutSetting
     }
     const why = isTraining || !joint ? TRAINING : joint.why;
     const jobs = isTraining ? [`running: ${describeJobs(interruptedJobs(task.facts))}`] : [];
-    const warnings = [...task.warnings, `deferred: ${why}`, ...jobs, ...rollbackNotes(task)];
+    const warnings = [...task.warnings, DEFERRED + why, ...jobs, ...rollbackNotes(task)];
     return { ...deferred(task, why), warnings };
   });
 }

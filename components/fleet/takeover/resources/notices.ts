@@ -5,7 +5,8 @@ import { leads } from "../../leader/leadership";
 import { hasDaemon } from "../../quorum";
 import { groupBy } from "../../report/groupBy";
 import { hostList } from "../../report/hostList";
-import { type Notice, type RunEnd } from "../../resources/feature";
+import { type Notice } from "../../report/notice";
+import { type RunEnd } from "../../resources/feature";
 import { isActivated, type Task } from "../../resources/task";
 import { awaitsTakeover } from "../succession";
 

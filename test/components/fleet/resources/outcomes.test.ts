@@ -23,7 +23,11 @@ describe("the notes on a host", () => {
   const notes = (secrets: CommandResult) => {
     const waits = ["cloudflared waits for /etc/ringrift/tunnel-token", "competes: unit p2p"];
     const result: TaskResult = {
-      ...{ prepare: ended("prepare", { notes: waits }), secrets, activateDecision: decision },
+      ...{
+        prepare: ended("prepare", { notes: waits, untilSecrets: [0] }),
+        secrets,
+        activateDecision: decision,
+      },
       ...{ join: { kind: "not run" }, activate: { kind: "not run" } },
     };
     const plan = { hosts: new Map([["h1", planOf({ name: "h1" })]]) } as unknown as FleetPlan;

@@ -40,14 +40,14 @@ describe("an obstacle in the checkout", () => {
   const COMMIT = "/r has the local commit 1a2b, which no other repository is known to have";
 
   it.each([
-    ["/r/.git/index.lock belongs to another git", null, true],
-    ["if 1a2b changes files there: /r/data is read-only", null, false],
-    [COMMIT, null, false],
-    [COMMIT, `source: ${COMMIT}`, true],
-  ])("%s, after the error %s: is certain: %s", (obstacle, error, isCertain) => {
+    ["/r/.git/index.lock belongs to another git", true, null, true],
+    ["if 1a2b changes files there: /r/data is read-only", false, null, false],
+    [COMMIT, false, null, false],
+    [COMMIT, false, `source: ${COMMIT}`, true],
+  ])("%s (certain: %s), after the error %s, fails: %s", (text, isCertain, error, fails) => {
     const lastRun = { id: "", phase: "prepare", at: "", ok: error === null, error };
-    expect(prepareFailure(task({ obstacles: [obstacle], lastRun }))?.error).toBe(
-      isCertain ? `would fail: ${obstacle}` : undefined,
+    expect(prepareFailure(task({ obstacles: [{ text, isCertain }], lastRun }))?.error).toBe(
+      fails ? `would fail: ${text}` : undefined,
     );
   });
 });

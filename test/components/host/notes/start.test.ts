@@ -5,11 +5,14 @@ import { type FleetPlan } from "../../../../hosts/plan/types";
 import { planOf } from "../plans";
 import { FACTS } from "../probe/facts";
 
-const warnings = (want: string, is: string) =>
-  startWarnings({ service: null, upkeep: { changes: [{ what: "x", want, is }], enforces: [] } });
+const warnings = (want: string, is: string, startFile?: "gone") =>
+  startWarnings({
+    service: null,
+    upkeep: { changes: [{ what: "x", want, is, startFile }], enforces: [] },
+  });
 
 test("status names a file that the daemon's next start needs, and no other upkeep", () => {
-  expect(warnings("known to start", "/srv/a.py is gone")).toEqual([
+  expect(warnings("known to start", "/srv/a.py is gone", "gone")).toEqual([
     "may not start again: /srv/a.py is gone; up checks that",
   ]);
   expect(warnings("known to start", "not checked yet")).toEqual([]);
@@ -17,18 +20,18 @@ test("status names a file that the daemon's next start needs, and no other upkee
 });
 
 test.each([
-  ["/srv/a.py is gone (and 2 more)", true, "DEGRADED"],
-  ["/srv/a.py was changed", false, "DEGRADED"],
-  ["/srv/a.py was changed", true, "HEALTHY"],
-  ["not checked yet", false, "HEALTHY"],
-])("a running daemon where %s, after a run with ok: %s, is %s", (is, ok, state) => {
+  ["/srv/a.py is gone (and 2 more)", true, "DEGRADED", "gone"],
+  ["/srv/a.py was changed", false, "DEGRADED", "changed"],
+  ["/srv/a.py was changed", true, "HEALTHY", "changed"],
+  ["not checked yet", false, "HEALTHY", undefined],
+])("a running daemon where %s, after a run with ok: %s, is %s", (is, ok, state, startFile) => {
   const host = planOf({ name: "h1" });
   const facts = {
     ...FACTS,
     service: { state: "running", alterations: [] },
     health: { status: 200, nodeId: "h1" },
     lastRun: { phase: "prepare", ok },
-    upkeep: { changes: [{ what: "x", want: "known to start", is }], enforces: [] },
+    upkeep: { changes: [{ what: "x", want: "known to start", is, startFile }], enforces: [] },
   } as unknown as Facts;
   const voters = { declared: [], effective: [], quorum: 0 };
   const plan = { voters, coordinator: null, hosts: new Map() } as unknown as FleetPlan;

@@ -1,14 +1,14 @@
 /** Services that do not run although nothing is wrong with their installation, so that a restart mends nothing. Pure. */
 
-import { groupBy } from "../../fleet/report/groupBy";
-import { hostList } from "../../fleet/report/hostList";
-import { type Notice } from "../../fleet/resources/feature";
-import { type Task } from "../../fleet/resources/task";
-import { compareInstalled } from "../../host/compareParts";
-import { serviceLabel } from "../../host/compareServices";
-import { type TeamServiceFact } from "../../host/facts/teamServices";
-import { SERVICE_RESTART } from "../../host/restart";
-import { teamName } from "../../host/serviceNames";
+import { groupBy } from "../fleet/report/groupBy";
+import { hostList } from "../fleet/report/hostList";
+import { type Notice } from "../fleet/report/notice";
+import { type Task } from "../fleet/resources/task";
+import { compareInstalled } from "../host/compareParts";
+import { serviceLabel } from "../host/compareServices";
+import { type TeamServiceFact } from "../host/facts/teamServices";
+import { SERVICE_RESTART } from "../host/restart";
+import { teamName } from "../host/serviceNames";
 
 const SHOWN_HOSTS = 3;
 /** Exits in ten minutes, from which on a crash is no accident. */
@@ -59,15 +59,17 @@ export function supervisedNotices(tasks: readonly Task[], isPass: boolean): Noti
         state: condition === "crashed" ? crash : "waits",
         why,
         light,
+        keepsCrashing,
       };
     }),
   );
   return groupBy(
     found,
     ({ name, state, light }) => `${name} ${state} ${light}`,
-    ([{ name, state, why, light }], alike) => {
+    ([{ name, state, why, light, keepsCrashing }], alike) => {
       const hosts = hostList(alike.map(({ host }) => host).sort(), isPass ? Infinity : SHOWN_HOSTS);
-      return { light, reason: `the service ${name} ${state} on ${hosts}: ${why ?? "see its log"}` };
+      const reason = `the service ${name} ${state} on ${hosts}: ${why ?? "see its log"}`;
+      return { light, reason, ...(keepsCrashing && { isNews: true as const }) };
     },
   );
 }
