@@ -17,6 +17,8 @@ module.exports = class PlainEnvironment extends TestEnvironment {
     // The test gets a copy of the variables, but programs that it starts without one inherit the original.
     const endRecord = recordCpuTime(given[1].testPath, process.env);
     super(...given);
+    // jest gives a proxy, which only Windows needs, and the YAML parser reads a variable for each token.
+    this.global.process.env = { ...this.global.process.env };
     this.endRecord = endRecord;
   }
 

@@ -158,7 +158,9 @@ export function sshArgv(
   command: readonly string[],
   flags: readonly string[] = [],
 ): string[] {
-  const ssh = ["ssh", "-F", lab.directory.sshConfig(), ...flags, host, ...command];
+  // OpenSSH's default key exchange takes a quarter of a second of CPU time for each login.
+  const quick = ["-o", "KexAlgorithms=^curve25519-sha256"];
+  const ssh = ["ssh", "-F", lab.directory.sshConfig(), ...quick, ...flags, host, ...command];
   return enterLab(lab.init, "network", ssh);
 }
 

@@ -17,7 +17,7 @@ const STAND_IN = join(projectRoot(), "lab", "daemon");
 
 /** The package with the additional sources of the realistic daemon. */
 const MANY = "app/many";
-const REALISTIC = { sources: 400, functions: 40, startSeconds: 3, stopSeconds: 10 };
+const REALISTIC = { sources: 400, functions: 40, startSeconds: 3 };
 
 const workTree = ({ folder }: BenchLab): string => join(folder, "repo");
 
@@ -54,7 +54,6 @@ export function publishCommit(bench: BenchLab): void {
   const settings = parseDocument(readFileSync(file, "utf8"));
   settings.setIn(["config", "p2p:source"], { repository: REPOSITORY, commit: latestCommit(bench) });
   settings.setIn(["config", "p2p:rollout"], { soakSeconds: 0 });
-  if (isRealistic) settings.setIn(["config", "p2p:stopSeconds"], REALISTIC.stopSeconds);
   writeFileSync(file, settings.toString({ lineWidth: 0 }));
 }
 
