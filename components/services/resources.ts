@@ -47,7 +47,7 @@ export function leaveToSupervisors(task: Task): Task {
 /** @param isPass nobody watches the run, so these services are its problems and not only notes */
 export function supervisedNotices(tasks: readonly Task[], isPass: boolean): Notice[] {
   const found = tasks.flatMap((task) =>
-    supervisedServices(task).map(({ name, condition, exits, why }) => {
+    supervisedServices(task).map(({ name, condition, exits, why, leaderOnly }) => {
       const keepsCrashing = condition === "crashed" && exits >= REPEATED;
       const crash = keepsCrashing ? "keeps crashing" : "has crashed";
       // What else the run mends there, such as a stopped daemon, may have been the cause.
@@ -59,17 +59,18 @@ export function supervisedNotices(tasks: readonly Task[], isPass: boolean): Noti
         state: condition === "crashed" ? crash : "waits",
         why,
         light,
-        keepsCrashing,
+        // A service of the leader waits for example behind the fence, and then nothing trains.
+        isNews: keepsCrashing || (leaderOnly && condition === "stopped"),
       };
     }),
   );
   return groupBy(
     found,
     ({ name, state, light }) => `${name} ${state} ${light}`,
-    ([{ name, state, why, light, keepsCrashing }], alike) => {
+    ([{ name, state, why, light, isNews }], alike) => {
       const hosts = hostList(alike.map(({ host }) => host).sort(), isPass ? Infinity : SHOWN_HOSTS);
       const reason = `the service ${name} ${state} on ${hosts}: ${why ?? "see its log"}`;
-      return { light, reason, ...(keepsCrashing && { isNews: true as const }) };
+      return { light, reason, ...(isNews && { isNews }) };
     },
   );
 }

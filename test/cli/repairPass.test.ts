@@ -239,7 +239,10 @@ describe("the chat", () => {
       "the service a keeps crashing on h1",
       "the service b waits on h1: fenced by p2p:failover",
     ];
-    endings["look"] = finished({ light: "yellow", reasons: [...told, "1 worker is deferred"] });
+    endings["look"] = finished(
+      { light: "yellow", reasons: [...told, "1 worker is deferred"] },
+      { news: told },
+    );
     await pass();
     expect(chat).toEqual([["fleet repair (prod)", ...told].join("\n")]);
   });

@@ -43,7 +43,7 @@ function allFacts(host: SimulatedHost, request: FactsRequest, around: Surroundin
       host.secrets.map(({ path, digest, owner }) => [path, { digest, mode: "0600", owner }]),
     ),
     source: request.source === null || commit === null ? null : { commit, dirty: false },
-    obstacles: host.fault === "lock" && isMoving ? [LOCK] : [],
+    obstacles: host.fault === "lock" && isMoving ? [{ text: LOCK, isCertain: true }] : [],
     ...(host.fault === "full disk" && { disk: [{ path: "/", freeBytes: 0, totalBytes: 1e9 }] }),
     // A probe of a leaving host does not look at its daemon.
     ...(request.manager === null && { service: null, port: [], health: null, status: null }),

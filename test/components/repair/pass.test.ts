@@ -248,6 +248,18 @@ describe("a service of the team", () => {
   });
 
   it.each([
+    [{ condition: "crashed", exits: 3 }, 1],
+    [{ condition: "crashed", exits: 1, why: "failover keeps crashing" }, 0],
+    [{ condition: "stopped", leaderOnly: true }, 1],
+    [{ condition: "stopped" }, 0],
+  ])("with %j gives the chat %i sentences", async (fact, count) => {
+    becomes(fact);
+    await pass();
+    const { news } = JSON.parse(readFileSync(join(folder, "result.json"), "utf8")) as FinishedPass;
+    expect(news).toHaveLength(count);
+  });
+
+  it.each([
     ["stopped", { condition: "stopped" }, { state: "stopped" }],
     ["given up by its supervisor", { condition: "crashed", exits: 3 }, { state: "failed" }],
     ["edited, and crashes", { condition: "crashed", exits: 3 }, { digest: null }],

@@ -139,6 +139,7 @@ class BeforeTheStop(Case):
         host, commits = self.start(owner=OTHER)
         os.chown(host.top / "notes", 0, 0)
         self.assertRegex(host.preview(commits[1]), "^if .* may not write .*/notes, owned by root")
+        self.assertFalse(host.obstacles(commits[1])[0]["isCertain"])
         host.ship(commits[1])
         self.assert_held(commits[2], f"`sudo chown -R {OTHER} {host.top}/notes`")
         host.give()

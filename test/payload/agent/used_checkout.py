@@ -143,9 +143,11 @@ class Host:
         self.move(switch)
         self.confirm(switch)
 
+    def obstacles(self, commit):
+        return obstacles.fact(str(self.top), self.owner, self.repository.head(), commit)
+
     def preview(self, commit):
-        found = obstacles.fact(str(self.top), self.owner, self.repository.head(), commit)
-        return " ".join(obstacle["text"] for obstacle in found)
+        return " ".join(obstacle["text"] for obstacle in self.obstacles(commit))
 
     def is_dirty(self):
         return inspection.commit(str(self.top), [], self.owner)["dirty"]
