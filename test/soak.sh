@@ -1,9 +1,39 @@
 #!/usr/bin/env bash
-# Runs the files of test/soakOnly.js and the long forms of other tests, which takes hours. SEED=N chooses other random faults.
+# Runs the tests that are marked with NEEDS_SOAK, and the long forms of others (test/e2e/soak.ts), one file at a time.
 set -uo pipefail
 cd "$(dirname "$0")/.." || exit 1
+. lab/scripts/common.sh
 
-# A test has a long form if it, or a helper that it imports, uses test/e2e/soak.ts.
-# shellcheck disable=SC2016
-mapfile -t long < <(node -p 'require("./test/groups.js").filesOf("soak", `${process.cwd()}/test`).map((name) => `test/${name}`).concat(require("./test/soakOnly.js")).join("\n")' | sort -u)
-SOAK=1 npx jest --runInBand --testTimeout=7200000 --runTestsByPath "${long[@]}"
+plan=$(node test/soakParts.js) || exit 1
+last=$(awk 'END { print $1 }' <<<"$plan")
+usage="usage: npm run test:soak [-- PART...]   runs some of the parts 1 to $last, or all; each takes under an hour
+       npm run test:soak -- --list      prints each file with its part and its minutes"
+
+for word in "$@"; do
+  case $word in
+    --list) echo "$plan" && exit 0 ;;
+    -h | --help) echo "$usage" && exit 0 ;;
+  esac
+  if ! seq "$last" | grep -qxF -- "$word"; then
+    echo "The soak has no part \"$word\"."$'\n'"$usage" >&2
+    exit 2
+  fi
+done
+
+ensure_node_modules || exit 1
+ensure_debian_packages
+mkdir -p .cache/soak
+trap 'exit 130' INT
+status=0
+results=()
+for part in ${*:-$(seq "$last")}; do
+  say "part $part of $last"
+  files=()
+  while read -r number _ file; do [ "$number" != "$part" ] || files+=("$file"); done <<<"$plan"
+  result=.cache/soak/$part.json
+  results+=("$result")
+  rm -f "$result"
+  SOAK=1 npx jest --runInBand --testTimeout=3600000 --json --outputFile="$result" --runTestsByPath "${files[@]}" || status=1
+done
+node test/count.js "${results[@]}" || status=1
+exit "$status"
