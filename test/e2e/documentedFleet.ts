@@ -5,7 +5,7 @@ import { type TeamProject } from "./teamProject";
 
 const NAMES = {
   ...{ "gpu-7": "h2", h4: "h2", HOST: "h2", NAME: "h2" },
-  ...{ "vast-*": "h*", "vast-3": "h2", MONITOR: "h1" },
+  ...{ "vast-*": "h*", "vast-3": "h2", d1: "h2", MONITOR: "h1" },
 };
 
 /** In this order: commands that restart a daemon come before the `up` that waits for it. */
@@ -23,8 +23,9 @@ const ELSEWHERE: readonly string[] = [
   "onstart-env",
   // Needs a forge: test/cli/workflowRun.test.ts.
   "--allow-red",
-  // Needs a GPU. Other documented commands cover `fleet exec`.
+  // Need a GPU, or a kernel of their own. Other documented commands cover `fleet exec`.
   "nvidia-smi",
+  "dmesg",
   // Needs a self-managed node: selfManaged.test.ts.
   "node",
   // Needs a service: services.test.ts.

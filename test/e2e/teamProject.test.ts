@@ -238,7 +238,7 @@ describeUnless(NEEDS_SOAK || whyNoLab(machineFacts()))("a team's project", () =>
       await lab.lab.break("h2", "unit-edited");
       const { code, comment } = await told("preview", () => undefined);
       expect(comment).toContain("### Fleet `prod`: 1 host to change\n");
-      expect(comment).toMatch(/\| planned \| 1 \| h2 \|/);
+      expect(comment).toContain("Without a restart of the daemon:\n  h2: update service\n");
       expect(code).toBe(0);
     });
   });

@@ -6,6 +6,7 @@ import { projectRoot } from "../../components/projectRoot";
 
 /** Installs the folder that package.json names as the package; the project has its dependencies already. */
 const NPM = `#!/bin/sh -e
+case "$*" in "install --save-exact @pulumi/pulumi@"*) exit ;; esac
 [ "$1" = ci ] || sed -i 's|"p2p-fleet": *"[^"]*"|"p2p-fleet": "file:'"$2"'"|' package.json
 cp package.json package-lock.json
 source=$(sed -n 's|.*"p2p-fleet": *"file:\\([^"]*\\)".*|\\1|p' package.json)
