@@ -1,5 +1,6 @@
 /** Runs the preview of the version that was just installed. It may be any version, so only public options are used. */
 
+import { withoutValues } from "../../components/fleet/plan/text";
 import { canAsk } from "../confirm";
 import { foreground } from "../foreground";
 import { askForPassphrase } from "../secrets/session";
@@ -36,7 +37,8 @@ export async function previewBriefly(
   )
     return previewBriefly(command, place, await askForPassphrase(false));
   const summary = summarizePreview(json);
-  process.stdout.write(summary?.map((line) => `${line}\n`).join("") ?? json);
-  process[summary ? "stdout" : "stderr"].write(rest);
+  // The values of an upgrade are mostly our own files, and would bury the restarts.
+  process.stdout.write(summary ? withoutValues([...summary, rest].join("\n")) : json);
+  if (!summary) process.stderr.write(rest);
   return code;
 }

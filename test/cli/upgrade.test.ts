@@ -138,6 +138,15 @@ describe("fleet upgrade", () => {
     expect(upgrade()).toMatchObject({ code: 5, stdout: "Resources: 3 to update\nFleet: red\n" });
   });
 
+  it("keeps the plan's restarts in the summary, and leaves its values to the whole preview", () => {
+    project(GIT);
+    const restarts = "Plan: 1 host to change.\nRestarts:\n  h1: restart\n";
+    const text = `${restarts}Changed values:\n  h1:\n    /opt/a.py: new content\nFleet: green`;
+    const script = `console.log('{"changeSummary":{}}'); console.error(${JSON.stringify(text)});`;
+    write("node_modules/p2p-fleet/bin/fleet.js", script);
+    expect(upgrade().stdout).toBe(`${restarts}Fleet: green\n`);
+  });
+
   it("saves the state where only its owner reads it, and git does not see it", () => {
     project(GIT);
     const { stderr } = upgrade(["--stack", "team/prod"]);

@@ -60,6 +60,11 @@ export function planLines(plan: ChangePlan, width: number, details = false): str
   return [`Plan: ${summarizePlan(plan) ?? "no changes to the fleet"}.`, ...sections];
 }
 
+/** Removes the section of values from a text that contains plans. */
+export function withoutValues(text: string): string {
+  return text.replace(new RegExp(`^${SECTIONS.values}:\n(  .*\n)*`, "gm"), "");
+}
+
 /** Puts the hosts before their only change if that fits, and otherwise above their changes. */
 function block(hosts: string, lines: readonly string[], width: number): string[] {
   if (hosts === "") return lines.map((line) => `  ${line}`);
