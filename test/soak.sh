@@ -26,7 +26,8 @@ mkdir -p .cache/soak
 trap 'exit 130' INT
 status=0
 results=()
-for part in ${*:-$(seq "$last")}; do
+parts=${*:-$(seq "$last")}
+for part in $parts; do
   say "part $part of $last"
   files=()
   while read -r number _ file; do [ "$number" != "$part" ] || files+=("$file"); done <<<"$plan"
