@@ -40,7 +40,8 @@ class Sources:
         return path in (codes or self.unpacked())
 
     def __getitem__(self, path):
-        return codes[path] if isinstance(codes.get(path), str) else self.unpacked()[path]
+        text = codes.get(path + " text", codes.get(path))
+        return text if isinstance(text, str) else self.unpacked()[path]
 
     def items(self):
         return self.unpacked().items()

@@ -11,6 +11,8 @@ with open(sys.argv[2]) as stream:
     p = stream.read()
 exec(zlib.decompressobj().decompress(binascii.a2b_base64(p[:8000])).split(bytes(1))[0])
 """
+# Probes and releases need the text of these. Without it beside their code, each would unpack all sources.
+READ_AS_TEXT = ("data_guard_hook.py", "descent.py", "mounts.py", "start_check.py")
 
 
 def starters(modules, packed):
@@ -20,7 +22,9 @@ def starters(modules, packed):
 
 def code(modules, packed):
     """Compiled modules for boot.py. Without them, compiling would take a third of a probe's processor time, and more of a phase's."""
-    data = marshal.dumps({name: compile(text, name, "exec", optimize=2) if name.endswith(".py") else text for name, text in modules.items()})
+    compiled = {name: compile(text, name, "exec", optimize=2) if name.endswith(".py") else text for name, text in modules.items()}
+    texts = {name + " text": text for name, text in modules.items() if os.path.basename(name) in READ_AS_TEXT}
+    data = marshal.dumps({**compiled, **texts})
     return b"%08x" % zlib.crc32((sys.version + packed).encode() + data) + data
 
 

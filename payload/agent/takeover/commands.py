@@ -59,6 +59,9 @@ PLUMBING = OBSERVERS | frozenset(
 )
 # A takeover edits these line by line, so a call of one is not followed.
 EDITED_BY_LINE = (*START_SCRIPTS, "/rc.local", "/.bashrc", "/.profile", "/.bash_profile")
+# Ubuntu's own crontab calls these on every host, and reading them would slow every probe down.
+UBUNTU_SCRIPTS = ("/e2scrub_all", "/e2scrub_all_cron")
+NOT_FOLLOWED = (*EDITED_BY_LINE, *UBUNTU_SCRIPTS)
 MAX_DEPTH = 4
 MAX_SCRIPT_BYTES = 100_000
 
@@ -96,6 +99,8 @@ class Reading:
         return any(LOOP in name for name in self.others)
 
     def read(self, text: str, depth: int) -> None:
+        if not text.strip():
+            return
         self.repeats |= shell_text.has_loop(text)
         self.functions |= shell_text.functions_in(text)
         for written in shell_text.simple_commands(text):
@@ -180,7 +185,7 @@ class Reading:
         """Returns the text of one of the team's scripts, or nothing."""
         for folder in (self.folder, "/usr/local/bin", "/usr/local/sbin"):
             path = os.path.join(folder, program)
-            is_skipped = path.startswith((BASE, TAILNET_VOLUME)) or path.endswith(EDITED_BY_LINE)
+            is_skipped = path.startswith((BASE, TAILNET_VOLUME)) or path.endswith(NOT_FOLLOWED)
             if not is_skipped and os.path.isfile(path) and os.access(path, os.R_OK):
                 text = files.text_of(path) if os.path.getsize(path) < MAX_SCRIPT_BYTES else ""
                 return "" if MARK in text[:300] else text

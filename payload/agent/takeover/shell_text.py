@@ -47,7 +47,7 @@ def has_loop(text: str) -> bool:
 
 
 def is_assignment(word: str) -> bool:
-    return re.match(r"\w+\+?=", word) is not None
+    return "=" in word and re.match(r"\w+\+?=", word) is not None
 
 
 def without_launchers(words: list[str]) -> list[str]:

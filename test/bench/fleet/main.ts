@@ -9,7 +9,7 @@
  *
  * `--against` adds the program of another checkout of this project, with its node_modules, under its commit ID.
  * `--only` takes beginnings of scenario names. `--without pyinfra:nothing` leaves a tool out of one scenario.
- * Default: 10, 50 and 100 hosts with systemd, then 50 and 200 containers; 3 rounds. What takes more than 300 s is done once.
+ * Default: 10, 50 and 100 hosts with systemd, then 50 and 200 containers; 3 rounds. What takes more than 180 s is done once.
  * Containers have no service manager, so more of them fit on a machine; only plain ssh and this project look at those.
  *
  * Writes its results into docs/internals/performance.md, replacing older ones of the same kind, and redraws the picture.
@@ -52,7 +52,7 @@ import { copyWanted } from "./wanted";
 const say = (text: string): void => void process.stderr.write(`${text}\n`);
 
 /** Seconds of a run that is not repeated. */
-const TOO_LONG = 300;
+const TOO_LONG = 180;
 
 async function rounds(
   bench: BenchLab,
