@@ -2,7 +2,7 @@ const [MINUTE, HOUR, DAY] = [60, 3600, 86_400];
 
 interface AgeOptions {
   readonly isEstimate?: boolean;
-  /** Writes `90 s` and `3 h 5 min`, for something whose end the reader waits for. */
+  /** Writes `3 h 5 min`, for something whose end the reader waits for. */
   readonly isDetailed?: boolean;
 }
 
@@ -11,7 +11,7 @@ export function describeAge(seconds: number | null, options: AgeOptions = {}): s
   if (seconds === null) return "-";
   const { isEstimate = false, isDetailed = false } = options;
   const whole = (unit: number): string => `${isEstimate ? "~" : ""}${Math.floor(seconds / unit)}`;
-  if (seconds < (isDetailed ? 2 : 1) * MINUTE) return `${whole(1)} s`;
+  if (seconds < MINUTE) return `${whole(1)} s`;
   if (seconds < (isDetailed ? 1 : 2) * HOUR) return `${whole(MINUTE)} min`;
   if (seconds >= 2 * DAY) return `${whole(DAY)} days`;
   const minutes = isDetailed ? ` ${Math.floor((seconds % HOUR) / MINUTE)} min` : "";

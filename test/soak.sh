@@ -6,7 +6,7 @@ cd "$(dirname "$0")/.." || exit 1
 
 plan=$(node test/soakParts.js) || exit 1
 last=$(awk 'END { print $1 }' <<<"$plan")
-usage="usage: npm run test:soak [-- PART...]   runs some of the parts 1 to $last, or all; each takes under an hour
+usage="usage: npm run test:soak [-- PART...]   runs some of the parts 1 to $last, or all; each is planned for under an hour
        npm run test:soak -- --list      prints each file with its part and its minutes"
 
 for word in "$@"; do

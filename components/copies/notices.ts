@@ -40,9 +40,7 @@ export function copiesNotices(
   return uselessReceivers(settings.copies, hosts);
 }
 
-/** What a run has to say about the leader's data; the fields are those of a feature's notice. */
-
-/** For a run that does not move the leader. */
+/** Returns what a run that does not move the leader has to say about the leader's data. */
 export function dataNotices(
   facts: ReadonlyMap<string, Facts | undefined>,
   leader: string,

@@ -59,7 +59,7 @@ interface Here {
 /** Describes an owner: who, since when, and whether the process may still run. */
 export function describeLock(owner: LockOwner, here: Here): string {
   const seconds = Math.max(0, (here.now - Date.parse(owner.timestamp)) / 1000);
-  const age = Number.isNaN(seconds) ? "" : `, ${describeAge(seconds, { isDetailed: true })} ago`;
+  const age = Number.isNaN(seconds) ? "" : `, ${describeAge(seconds)} ago`;
   const text = `taken by ${owner.username}@${owner.hostname} (pid ${owner.pid})${age}`;
   if (owner.hostname !== here.hostname) return text;
   return here.isAlive(owner.pid)

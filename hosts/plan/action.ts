@@ -46,7 +46,9 @@ export function skipReason(host: Host, controller: string | undefined): string |
 export function isGone(host: HostPlan | undefined): boolean {
   if (host === undefined) return true;
   if (host.action !== "skip") return false;
-  return host.leaving || isGoneWord(host.reason.replace(STATUS, ""));
+  return (
+    host.leaving || (host.reason.startsWith(STATUS) && isGoneWord(host.reason.slice(STATUS.length)))
+  );
 }
 
 /**

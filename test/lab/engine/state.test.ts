@@ -299,13 +299,13 @@ describe("a lock", () => {
   });
 
   it.each([
-    ["here", true, "taken by u@here (pid 7), 90 s ago; that process is running"],
+    ["here", true, "taken by u@here (pid 7), 1 min ago; that process is running"],
     [
       "here",
       false,
-      "taken by u@here (pid 7), 90 s ago; that process is gone, so the run was killed: the lock is stale",
+      "taken by u@here (pid 7), 1 min ago; that process is gone, so the run was killed: the lock is stale",
     ],
-    ["there", false, "taken by u@there (pid 7), 90 s ago"],
+    ["there", false, "taken by u@there (pid 7), 1 min ago"],
   ])("taken at %s (alive: %s)", (hostname, alive, expected) => {
     const owner = { pid: 7, username: "u", hostname, timestamp: "2026-01-01T00:00:00Z" };
     const here = {
