@@ -46,10 +46,22 @@ async function prepare(): Promise<Project> {
 
 function copyOf(prepared: Project): Project {
   const project = new Project("embedded", "../shared/crash.js");
-  fs.cpSync(prepared.cloud, project.cloud, { recursive: true });
-  fs.cpSync(prepared.backend, project.backend, { recursive: true });
+  for (const folder of ["cloud", "backend", "keys"] as const)
+    fs.cpSync(prepared[folder], project[folder], { recursive: true });
   project.configure({ step: "2" });
   return project;
+}
+
+/** Measures the milliseconds of the second step without a kill, on this machine at its current load. */
+async function durationOfRun(prepared: Project): Promise<number> {
+  const project = copyOf(prepared);
+  try {
+    const begun = Date.now();
+    expect(await project.run(up)).toMatchObject({ exitCode: 0 });
+    return Date.now() - begun;
+  } finally {
+    project.remove();
+  }
 }
 
 /** The next run; if the killed run's lock is still there, it reports that, and `cancel` removes the lock. */
@@ -163,10 +175,8 @@ describeUnless(NEEDS_SOAK)("the embedded engine is killed", () => {
   }
 
   beforeAll(async () => {
-    const begun = Date.now();
     prepared = await prepare();
-    // Duration of a complete run on this machine at the current load.
-    const duration = Date.now() - begun;
+    const duration = await durationOfRun(prepared);
     for (const boundary of boundaries) {
       start(boundary, async (project) => {
         const { signal, text } = await crash(project, { PULUMI_ENGINE_CRASH_AT: boundary });

@@ -50,6 +50,8 @@ export class Project {
   readonly directory: string;
   readonly cloud: string;
   readonly backend: string;
+  /** The folder of keptKey.js. */
+  readonly keys: string;
 
   /**
    * @param program file of the program, relative to programs/
@@ -63,8 +65,8 @@ export class Project {
     this.directory = fs.mkdtempSync(path.join(os.tmpdir(), "conformance-"));
     this.cloud = path.join(this.directory, "cloud");
     this.backend = path.join(this.directory, "backend");
-    fs.mkdirSync(this.backend);
-    fs.mkdirSync(this.cloud);
+    this.keys = path.join(this.directory, "keys");
+    for (const folder of [this.backend, this.cloud, this.keys]) fs.mkdirSync(folder);
     this.write(program);
   }
 
@@ -130,6 +132,8 @@ export class Project {
       PULUMI_NODEJS_TRANSPILE_ONLY: "true",
       PULUMI_ENGINE: this.engine === "real" ? "pulumi" : "embedded",
       CONF_CLOUD: this.cloud,
+      CONF_KEYS: this.keys,
+      NODE_OPTIONS: `--require ${JSON.stringify(path.join(here, "keptKey.js"))}`,
       ...extra,
     };
   }
