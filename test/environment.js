@@ -7,9 +7,20 @@ require("./compileOnce.js");
 const { recordCpuTime } = require("./cpuTime.js");
 const { TestEnvironment } = require("jest-environment-node");
 
+/**
+ * Node parses its extra certificates at every start. If they are the system's whole bundle, that takes longer than the
+ * rest of the start, and tests start Node thousands of times. Only npm needs them, for its registry.
+ */
+function leaveCertificatesToNpm(env) {
+  if (!env.SSL_CERT_FILE || env.NODE_EXTRA_CA_CERTS !== env.SSL_CERT_FILE) return;
+  env.npm_config_cafile ??= env.SSL_CERT_FILE;
+  delete env.NODE_EXTRA_CA_CERTS;
+}
+
 module.exports = class PlainEnvironment extends TestEnvironment {
   constructor(...given) {
     for (const name of ["FORCE_COLOR", "LANG", "LANGUAGE"]) delete process.env[name];
+    leaveCertificatesToNpm(process.env);
     // If there is no Pulumi CLI, tests build it, and access only package registries.
     const plain = { NO_COLOR: "1", LC_ALL: "C.UTF-8", FLEET_PULUMI_DOWNLOAD: "off" };
     // Pulumi's CLI collects garbage less often, which saves a tenth of a small run's processor time.

@@ -95,6 +95,7 @@ describeUnless(NEEDS_SOAK || whyNoLab(machineFacts()))("the workflow on a lab", 
       PULUMI_DISABLE_AUTOMATIC_PLUGIN_ACQUISITION: "true",
       // This machine's access to the package registry.
       NODE_EXTRA_CA_CERTS: process.env["NODE_EXTRA_CA_CERTS"],
+      npm_config_cafile: process.env["npm_config_cafile"],
       npm_config_registry: (await sh("npm config get registry")).trim(),
       npm_config_cache: (await sh("npm config get cache")).trim(),
       npm_config_prefer_offline: "true",
