@@ -6,17 +6,22 @@ const { createHash } = require("node:crypto");
 const fs = require("node:fs");
 const { createRequire, wrap } = require("node:module");
 const path = require("node:path");
+const { cachedDataVersionTag } = require("node:v8");
 const vm = require("node:vm");
 const { cacheFolder } = require("./cacheFolder.js");
 
-/** V8 only compares the length of the source, and keeps the bundle's path for stack traces, so the name hashes both. */
+/**
+ * V8 only compares the length of the source, and keeps the bundle's path for stack traces, so the name hashes both. It
+ * rejects code that was compiled with other flags, such as those of smallHeap.js, so the extension stands for the flags.
+ */
 function codeFile(bundle, source) {
   const digest = createHash("sha256")
     .update(`${bundle}\0`)
     .update(source)
     .digest("hex")
     .slice(0, 32);
-  return path.join(cacheFolder("code"), `${path.basename(bundle)}.${digest}`);
+  const name = `${path.basename(bundle)}.${digest}.${cachedDataVersionTag()}`;
+  return path.join(cacheFolder("code"), name);
 }
 
 /** Undefined if there is none yet, or no cache folder. */
@@ -31,8 +36,9 @@ function readCode(bundle, source) {
 function writeCode(bundle, source, code) {
   try {
     const file = codeFile(bundle, source);
-    const folder = path.dirname(file);
-    const isOld = (name) => name.startsWith(`${path.basename(bundle)}.`);
+    const { dir: folder, name: current } = path.parse(file);
+    const isOld = (name) =>
+      name.startsWith(`${path.basename(bundle)}.`) && !name.startsWith(`${current}.`);
     for (const name of fs.readdirSync(folder).filter(isOld)) fs.rmSync(path.join(folder, name));
     fs.writeFileSync(`${file}.${process.pid}`, code);
     fs.renameSync(`${file}.${process.pid}`, file);
