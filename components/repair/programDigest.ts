@@ -34,7 +34,7 @@ const isFile = (path: string): boolean => {
 
 /** Every file that an import may mean, because Node and TypeScript prefer different ones. */
 function filesFor(path: string): string[] {
-  const stems = [path, path.replace(/\.[cm]?js$/, ""), join(path, "index")];
+  const stems = [...new Set([path, path.replace(/\.[cm]?js$/, ""), join(path, "index")])];
   return [path, ...stems.flatMap((stem) => EXTENSIONS.map((end) => stem + end))].filter(isFile);
 }
 
@@ -44,15 +44,25 @@ function mainOf(file: string): string[] {
   return typeof main === "string" ? [resolve(dirname(file), main)] : [];
 }
 
+/** Returns the files of these modules, and of all that they import. Each module is resolved once. */
+function filesImportedBy(entries: readonly string[]): Set<string> {
+  const modules = new Set(entries);
+  const files = new Set<string>();
+  // The loop also visits what it adds.
+  for (const module of modules)
+    for (const file of filesFor(module)) {
+      files.add(file);
+      for (const [, path = ""] of readFileSync(file, "utf8").matchAll(IMPORT))
+        modules.add(resolve(dirname(file), path));
+    }
+  return files;
+}
+
 /** @param root folder of Pulumi.yaml */
 export function programDigest(root: string): string {
   const projectFiles = PROJECT_FILES.map((name) => join(root, name));
   const [main = root] = projectFiles.flatMap(mainOf);
-  const files = new Set([main, ...mainOf(join(main, "package.json"))].flatMap(filesFor));
-  // The loop also visits what it adds.
-  for (const file of files)
-    for (const [, path = ""] of readFileSync(file, "utf8").matchAll(IMPORT))
-      for (const found of filesFor(resolve(dirname(file), path))) files.add(found);
+  const files = filesImportedBy([main, ...mainOf(join(main, "package.json"))]);
   const manifests = [root, main].flatMap((folder) => MANIFESTS.map((name) => join(folder, name)));
   const all = [...files, ...projectFiles, ...manifests].filter(isFile);
   return shortDigest(
