@@ -48,12 +48,20 @@ def reading_of(path: str) -> commands.Reading:
     return reading
 
 
+def is_alias(path: str) -> bool:
+    """Tells whether this is only a second name of a package's unit, such as sshd.service."""
+    if "@" in path or not os.path.islink(path):
+        return False
+    folder, name = os.path.split(os.readlink(path))
+    return folder in SYSTEM_FOLDERS and name != os.path.basename(path)
+
+
 def unit_files() -> dict[str, str]:
     """Returns the file of each of the team's units. An instance has that of its template."""
     found = {name: f"{top}/{name}" for top in SYSTEM_FOLDERS for name in UNITS}
     for top in reversed(TEAM_FOLDERS):
         paths = files.matching(top + "/*.service") + files.matching(top + "/*.timer")
-        found.update({os.path.basename(path): path for path in paths})
+        found.update({os.path.basename(path): path for path in paths if not is_alias(path)})
         for link in files.matching(top + "/*.wants/*.service"):
             name = os.path.basename(link)
             found.setdefault(name, f"{top}/{name.partition('@')[0]}@.service")

@@ -88,6 +88,16 @@ class Managers(InFolder):
         for name in ("loop.service", "ringrift-supervisor.service"):
             self.assertIsNone(old_units.reading_of(self.write(name, loop)).manages)
 
+    def test_include_linked_units_and_instances_but_no_second_name_of_a_packages_unit(self):
+        self.write("etc/own.service")
+        links = {"sshd": "lib/ssh", "same": "lib/same", "p2p@a": "lib/p2p@", "p2p": "opt/daemon"}
+        for name, target in links.items():
+            os.symlink(self.write(target + ".service"), self.top / f"etc/{name}.service")
+        folders = {"TEAM_FOLDERS": [f"{self.top}/etc"], "SYSTEM_FOLDERS": [f"{self.top}/lib"]}
+        with mock.patch.multiple(old_units, **folders):
+            names = sorted(Path(name).stem for name in old_units.unit_files())
+        self.assertEqual(names, ["own", "p2p", "p2p@a", "same"])
+
 
 class Successors(InFolder):
     def fact(self, user="nobody", folder="old", started=None):
