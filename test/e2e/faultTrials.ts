@@ -8,6 +8,7 @@ import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { FAULT_SUMMARIES, type FaultName } from "../../lab/hosts/faults/summaries";
 import { randomNumbers } from "../conformance/random";
+import { eventually } from "../eventually";
 import { LabFleet } from "./labFleet";
 import { Observer, summary, withoutQuorum } from "./observer";
 import { killRun, type RunPart } from "./runProcesses";
@@ -107,7 +108,10 @@ export function trialTests(cases: readonly Case[]): void {
   const disturbanceOf = ({ name, host, fault, part, moment: share }: Case): Disturbance => {
     const disturb = async (): Promise<void> => {
       if (part !== undefined) killRun(fleet.lab.id, part);
-      else if (host !== undefined) await fleet.lab.break(host, fault ?? "off");
+      if (host === undefined) return;
+      const cause = () => fleet.lab.break(host, fault ?? "off").then(() => true);
+      // While the run restarts a daemon, there is none to kill.
+      await (fault === "daemon-killed" ? eventually(cause, 300) : cause());
     };
     const during = async (): Promise<void> => {
       await new Promise((resolve) => setTimeout(resolve, (share ?? 0) * usual));

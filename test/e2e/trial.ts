@@ -54,7 +54,8 @@ export async function tryOut(
   changeEveryHost(fleet);
   await disturbance.before?.();
   const running = fleet.up();
-  await disturbance.during?.();
+  // If the fault cannot be caused, the run must still end before the next trial begins.
+  await disturbance.during?.().finally(() => running);
   const first = await running;
   trouble.push(...(await doubted(fleet)));
   await disturbance.undo?.();
