@@ -54,8 +54,12 @@ export async function tryOut(
   changeEveryHost(fleet);
   await disturbance.before?.();
   const running = fleet.up();
-  // If the fault cannot be caused, the run must still end before the next trial begins.
-  await disturbance.during?.().finally(() => running);
+  try {
+    await disturbance.during?.();
+  } finally {
+    // If the fault cannot be caused, the run must still end before the next trial begins.
+    await running;
+  }
   const first = await running;
   trouble.push(...(await doubted(fleet)));
   await disturbance.undo?.();
