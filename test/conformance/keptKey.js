@@ -1,6 +1,6 @@
 /**
  * Preloaded into the embedded engine, so that it derives a passphrase's key once for each project. The derivation is
- * half of a small run's processor time, and a kill at a random moment would often hit it instead of the run.
+ * much of a small run's processor time, and a kill at a random moment would often hit it instead of the run.
  */
 const crypto = require("node:crypto");
 const fs = require("node:fs");
