@@ -108,7 +108,7 @@ class Job:
             self.note("", error)
             return []
         self._used, self.checked_at, self.listing = None, time.time(), listing
-        stored = copy_receipts.load(self._receipts_file())
+        stored = self._load_receipts()
         self._receipts = {
             one.path: stored[one.path] for one in listing.entries if one.path in stored
         }
@@ -361,10 +361,18 @@ class Job:
     def _folders_size(self, entry: Entry) -> int:
         return landing.BLOCK * (entry.path.count("/") + 1)
 
+    def _load_receipts(self) -> dict[str, Receipt]:
+        file = self._receipts_file()
+        if self.place is None and not os.path.exists(file):
+            # 0.5.0 named the file after the rule alone.
+            file = f"{os.path.dirname(file)}/{self.rule.name}.json"
+        return copy_receipts.load(file)
+
     def _receipts_file(self) -> str:
         if self.place is None:
             folder = os.path.join(self.host.access().service, copy_receipts.FROM_LEADER)
-            return f"{folder}/{self.rule.name}.json"
+            # With the host's name, a copy of another host's `data` does not overwrite the file.
+            return f"{folder}/{self.rule.name}@{self.host.name}.json"
         return f"{self.host.state}/{self.rule.name}@{self.place.replace('/', '@')}.json"
 
     def _say(self, text: str) -> None:

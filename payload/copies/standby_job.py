@@ -284,6 +284,9 @@ class StandbyJob(StoreJob):
         store.publish(self.source.name, self.given[0], found, self.standby.generations)
         if store.record.get("isEmptied") or store.record.get("isAccepting"):
             store.update(isEmptied=False, isAccepting=False, loss=None)
+            # Until the leader hears of this, it gives nothing to its workers or to a successor.
+            with contextlib.suppress(Problem, Busy):
+                self.source.list_files(self.rule._replace(files=[]), self.report())
         return found
 
     def _loss(self, store: Store, ratings: dict[str, int]) -> str | None:

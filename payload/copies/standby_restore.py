@@ -155,12 +155,13 @@ class Restore:
         # A list with problems may have left files out.
         received = [] if "" in manifest.older else filter(is_copied, self._given)
         unlisted = {*manifest.deleted, *received} - set(manifest.files) - set(manifest.older)
+        has_led = self._host.marks().has_led
         return sorted(
             path
             for path in unlisted
             if os.path.isfile(self._own(path)) and self._given.get(path, (0, 0)) <= latest
             # A file that this host has made without ever leading is its own.
-            if path in self._given or self._own_term
+            if path in self._given or has_led
         )
 
     def _await_closed(self, paths: list[str]) -> None:

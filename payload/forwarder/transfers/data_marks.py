@@ -103,6 +103,12 @@ class Marks:
         return max(self._led, marked if isinstance(marked, int) else 0)
 
     @property
+    def has_led(self) -> bool:
+        """Tells whether this host has ever led, also if `data` has another node's marker by now."""
+        models = read(os.path.join(self._service, MARKERS[1]))
+        return self.term > 0 or models.get("node") == self._node
+
+    @property
     def inherited(self) -> list[str]:
         """Returns the paths that earlier leaders had, as the restore of this term found them."""
         return list(self._own_marker().get("inherited", []))

@@ -86,6 +86,13 @@ class Identity(WithClock):
         self.bring_back()
         self.assertEqual({"loss", "kept"} & set(self.copy()), set())
 
+    def test_the_leader_hears_of_the_end_of_a_loss_in_the_same_pass(self):
+        (self.leader.folder / "models").rename(self.root / "away")
+        self.copy()
+        (self.root / "away").rename(self.leader.folder / "models")
+        self.copy()
+        self.assertIsNone(self.leader.marks().loss())
+
     def test_an_accepted_loss_keeps_the_old_files_without_a_second_alarm(self):
         champion = (self.leader.folder / CHAMPION).read_bytes()
         self.rebuild()

@@ -110,6 +110,35 @@ class Restores(WithLeader):
         self.restore()
         self.assertEqual(self.own(MODEL), archive("rolled back"))
 
+    def test_receipts_outlast_a_copy_of_another_host_s_folder(self):
+        with mock.patch.object(self.host, "name", "other"):
+            self.receive()
+        receipts = self.service / "data/.p2p-receipts"
+        receipts.rename(self.root / "other")
+        self.confirm()
+        self.leader.write(MODEL, archive("second"))
+        self.receive()
+        shutil.copytree(self.root / "other", receipts, dirs_exist_ok=True)
+        self.restore()
+        self.assertEqual(self.own(MODEL), archive("second"))
+
+    def test_receipts_without_a_host_s_name_still_count(self):
+        self.receive()
+        [file] = self.service.glob("data/.p2p-receipts/*.json")
+        file.rename(file.with_name("models.json"))
+        self.assertEqual(Job(self.host, MODELS, self.leader).compare(), [])
+
+    def test_a_former_leader_with_a_copied_marker_brings_back_no_deleted_file(self):
+        self.leader.write(SAMPLES, archive("bad"))
+        self.confirm()
+        (self.service / SAMPLES).parent.mkdir()
+        (self.leader.folder / SAMPLES).rename(self.service / SAMPLES)
+        self.confirm()
+        self.host.marks().mark(1, [])
+        (self.service / "data/.p2p-marker").write_text('{"id": "1", "node": "l", "term": 1}')
+        self.restore()
+        self.assertFalse((self.service / SAMPLES).exists())
+
     def test_a_model_that_was_given_out_before_the_copy_is_replaced_and_kept(self):
         self.receive()
         self.leader.write(MODEL, archive("rolled back"), modified=5)
