@@ -1,6 +1,7 @@
 /** Describes what `fleet deploy` is about to do and how it has ended, and makes the decisions between the two. Pure. */
 
 import { matchesLimit } from "../../components/fleet/limit";
+import { type PlanEntry } from "../../components/fleet/plan/types";
 import { type RunRecap } from "../../components/fleet/report/commits";
 import { type Target } from "./repository";
 
@@ -15,6 +16,8 @@ export interface Deployment {
   readonly limit: readonly string[] | null;
   /** The hosts that leave the fleet, according to the plan. @default none */
   readonly leaving?: readonly string[];
+  /** The entries of the plan that the user has seen. @default none */
+  readonly shown?: readonly PlanEntry[];
   readonly hasRepair: boolean;
   /** Other stacks take their commit from this one (`p2p:shard`). */
   readonly hasOtherStacks: boolean;
@@ -42,11 +45,28 @@ export function hostsOn(commit: string, recap: RunRecap | undefined): string[] {
  * consent. After `fleet rollback`, for example, the old pin is the commit that was taken back.
  * @param preview of all hosts, with the old pin
  */
-export function unaskedChanges({ pinned, limit }: Deployment, preview: RunRecap): string[] {
+export function unaskedChanges(
+  { pinned, limit, shown = [] }: Deployment,
+  preview: RunRecap,
+): string[] {
   const moved = (preview.commits ?? []).flatMap(({ host, commit, daemon }) =>
     daemon === "restart" || (daemon === "start" && commit !== pinned) ? [host] : [],
   );
   const planned = preview.groups.flatMap(({ kind, hosts }) => (kind === "planned" ? hosts : []));
   const outside = planned.filter((host) => !matchesLimit(host, limit ?? []));
-  return [...new Set([...moved, ...outside])].sort();
+  return [...new Set([...moved, ...outside, ...unshownHarm(shown, preview)])].sort();
+}
+
+/**
+ * Returns the hosts with a deletion or a service's restart that the user's plan did not have. Such a change may have waited
+ * with the new commit, and be free with the old one.
+ */
+function unshownHarm(shown: readonly PlanEntry[], { plan, commits = [] }: RunRecap): string[] {
+  const stopped = commits.filter(({ daemon }) => daemon === "start").map(({ host }) => host);
+  return (plan?.entries ?? []).flatMap(({ section, name, text, hosts }) => {
+    const known = shown.flatMap((one) => (one.name === name && one.text === text ? one.hosts : []));
+    const isHarmed = (host: string): boolean =>
+      section === "irreversible" || (section === "restarts" && !stopped.includes(host));
+    return hosts.filter((host) => isHarmed(host) && !known.includes(host));
+  });
 }

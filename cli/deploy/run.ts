@@ -120,7 +120,7 @@ async function showPlan(
       `to ship it all the same: npx fleet deploy ${name}${limitFlag}${stackFlag}`,
     );
   }
-  return { ...deployment, leaving: previewed.plan?.leaving };
+  return { ...deployment, leaving: previewed.plan?.leaving, shown: previewed.plan?.entries };
 }
 
 function planText(

@@ -23,6 +23,8 @@ jest.mock("../../../cli/runProgram", () => ({ runProgram: jest.fn() }));
 
 const FIRST_SEED = Number(process.env["SEED"] ?? 1);
 const SEEDS = Number(process.env["CASES"] ?? (isSoak ? 40 : 2));
+/** With this seed, the run that confirms the old pin would remove a service. */
+const UNSHOWN_REMOVAL = 38;
 const STEPS = 5;
 const WORKERS = ["h4", "h5", "h6"];
 const HOSTS = ["h1", "h2", "h3", ...WORKERS];
@@ -142,7 +144,9 @@ afterAll(() => {
   rmSync(folder, { recursive: true });
 });
 
-it.each(Array.from({ length: SEEDS }, (_, index) => FIRST_SEED + index))(
+const seeds = Array.from({ length: SEEDS }, (_, index) => FIRST_SEED + index);
+
+it.each([...new Set([...seeds, UNSHOWN_REMOVAL])])(
   "has every restart, deletion and revocation in all three renderings, seed %d",
   async (seed) => {
     const dice = new Dice(seed);
