@@ -15,6 +15,7 @@ import {
   type RunStart,
 } from "../resources/feature";
 import { type Task } from "../resources/task";
+import { isPlanned } from "../rollout/resources/forecast";
 import { type Decision, decideVoters } from "./decision";
 import { droppedHosts, droppedNotices } from "./dropped";
 import { isSameList, leaderList } from "./lease";
@@ -84,8 +85,7 @@ class Membership implements FeatureRun {
     const isApplied =
       isSameList(list, plan.voters.declared) ||
       plan.coordinator === null ||
-      pulumi.runtime.isDryRun() ||
-      hasSwitched(results.get(plan.coordinator));
+      (pulumi.runtime.isDryRun() ? isPlanned : hasSwitched)(results.get(plan.coordinator));
     if (this.isHeld || !isApplied) this.remaining = list;
     return Promise.resolve();
   }

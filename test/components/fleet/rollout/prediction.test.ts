@@ -88,6 +88,15 @@ describe("a preview", () => {
     expect(courseOf(await stack.compare())).toMatchObject({ light: "red", waiting: ["h1 held"] });
   });
 
+  it("is yellow for a change of voters whose limit leaves the leader out", async () => {
+    const stack = await installed(["h1", "h2", "h3", "h4"]);
+    stack.voters = ["h1", "h2", "h3"];
+    stack.settings = { limit: "h2,h5" };
+    expect((await stack.compare()).reasons).toEqual([
+      "the change of voters is not finished: the leader has h1, h2, h3, h4",
+    ]);
+  });
+
   it("counts a voter that up would start, and not one that is off", async () => {
     const stack = await installed(["h1", "h2", "h3"]);
     stack.hosts.faults.set("h2", "stopped").set("h3", "off");
