@@ -74,6 +74,15 @@ def one_job_at_a_time(module: ModuleType) -> None:
     module.WorkerPullLoop.__init__ = create_paced
 
 
+@after_import("scripts.p2p.worker")
+def train_on_the_new_file(module: ModuleType) -> None:
+    """Makes the stand-in's worker, too, ask for a training only once the new file has arrived."""
+    allowed = module.allowed_work_types
+    vars(module)["allowed_work_types"] = lambda settings: [
+        one for one in allowed(settings) if one != "training" or wanted_now(one)
+    ]
+
+
 def skip_games(module: ModuleType) -> None:
     """Loads each model once, but decides its games without playing them."""
     load, games = module.create_neural_ai, itertools.count()

@@ -57,7 +57,10 @@ const SURROUNDINGS = [
 
 /** What hosts.ts, rehearsal_jobs.py and rehearsal_modules.py change. */
 export const SMALLER = {
-  standIn: ["The programs are the lab's stand-ins, and play one game in a round.", ...SURROUNDINGS],
+  standIn: [
+    "The programs are the lab's stand-ins, and play one game in a round. A training waits for the new file.",
+    ...SURROUNDINGS,
+  ],
   real: [
     "The real selfplay program never runs. In its place, one job of a round plays 8 random games of hex8 for two with run_self_play_soak.py. All other selfplay waits, and tournaments fail.",
     "An export needs 8 games in place of 50, and waits for new games. The exports of all other configurations are made to fail.",

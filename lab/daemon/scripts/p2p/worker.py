@@ -17,6 +17,12 @@ LOG = logging.getLogger("p2p")
 CAPABILITIES = ("selfplay", "training", "tournament", "gauntlet")
 
 
+def allowed_work_types(settings: Settings) -> list[str]:
+    """Returns the types of job that this host asks for."""
+    entry = settings.hosts_at_start.hosts.get(settings.node_id, {})
+    return [kind for kind in CAPABILITIES if entry.get(f"{kind}_enabled", True)]
+
+
 def _leader_address(members: Members) -> Address | None:
     leader = members.peers.get(members.leader_id() or "")
     if leader is None or leader.node_id == members.own.node_id:
@@ -44,15 +50,14 @@ async def _execute(node_id: str, jobs: Jobs, work: dict[str, Any]) -> tuple[str,
 
 async def run_worker(settings: Settings, members: Members, client: Client, jobs: Jobs) -> None:
     """Asks the current leader for work in a loop, and waits a limited time for each item."""
-    entry = settings.hosts_at_start.hosts.get(settings.node_id, {})
-    kinds = ",".join(k for k in CAPABILITIES if entry.get(f"{k}_enabled", True))
-    claim = f"/work/claim?node_id={settings.node_id}&capabilities={kinds}"
     running: set[asyncio.Task[Any]] = set()
     while True:
         await asyncio.sleep(knobs.seconds("CLAIM_SECONDS"))
         leader = _leader_address(members)
+        kinds = ",".join(allowed_work_types(settings))
         if leader is None or not kinds:
             continue
+        claim = f"/work/claim?node_id={settings.node_id}&capabilities={kinds}"
         work = ((await client.get(leader, claim)).body or {}).get("work")
         if not work:
             continue
