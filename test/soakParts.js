@@ -1,53 +1,56 @@
 /** Divides the soak's files into parts of under an hour. It prints `PART MINUTES FILE` for each file. */
 const { filesOf } = require("./groups.js");
 
-/** It leaves a reserve for the set-up. */
+/** It leaves a reserve for the set-up. A longer file is a part of its own. */
 const PART_MINUTES = 50;
 /** Assumed for a file that is not listed below. */
 const USUAL_MINUTES = 5;
 
-/** The minutes of the longer files. */
+/** The minutes of the longer files, measured on two cores. Most ran beside other files, and are quicker alone. */
 const MINUTES = {
-  // Measured on two cores, beside two to four other files.
+  "e2e/failoverFaults": 55,
+  "e2e/failoverMoreFaults": 52,
+  "e2e/kills": 46,
   "e2e/releases": 39,
+  // This is five times the minutes of one seed, measured alone.
+  "components/copies/mishaps": 38,
+  "e2e/faultsBefore": 38,
+  "e2e/partialRuns": 34,
   "e2e/monitoring": 33,
   "e2e/prediction": 29,
+  "e2e/installed": 27,
+  "conformance/crash": 21,
+  "e2e/faultMatrix": 21,
+  "e2e/faults": 21,
+  "e2e/relay": 20,
+  "e2e/rehearsal": 19,
+  "components/fleet/rollout/prediction": 18,
+  "e2e/paths": 17,
   "e2e/repair": 16,
   "e2e/support": 16,
+  "e2e/converge": 15,
+  "e2e/tailnet": 15,
   "e2e/tunnelResources": 15,
+  "conformance/conformance": 13,
   "e2e/failover": 12,
+  "e2e/services": 12,
   "e2e/wayBackToRelease": 12,
+  "cli/deploy/wholeTruth": 11,
+  "compat/hosts.e2e": 11,
+  "e2e/provisioning": 11,
   "e2e/tailnetLife": 10,
+  "e2e/teamProject": 10,
   "e2e/workAlerts": 10,
   "e2e/mac": 9,
-  "e2e/teamProject": 9,
+  "e2e/queueAlerts": 9,
   "e2e/tunnelDrift": 9,
-  "e2e/workflow": 9,
+  "e2e/runners": 7,
   "e2e/source": 7,
+  "e2e/token": 7,
   "e2e/provisioningLife": 6,
+  "e2e/tunnels": 6,
   "e2e/twoScreens": 6,
-  // Estimated.
-  "e2e/failoverFaults": 45,
-  "e2e/failoverMoreFaults": 45,
-  "e2e/kills": 45,
-  "conformance/conformance": 25,
-  "conformance/crash": 25,
-  "e2e/faultMatrix": 25,
-  "e2e/faults": 25,
-  "e2e/faultsBefore": 25,
-  "e2e/partialRuns": 25,
-  "e2e/paths": 25,
-  "e2e/relay": 25,
-  "compat/hosts.e2e": 15,
-  "components/copies/mishaps": 15,
-  "components/fleet/rollout/prediction": 15,
-  "e2e/converge": 15,
-  "e2e/installed": 15,
-  "e2e/provisioning": 15,
-  "e2e/queueAlerts": 15,
-  "e2e/tailnet": 15,
-  "e2e/takeover": 15,
-  "e2e/token": 15,
+  "e2e/workflow": 6,
 };
 
 /** @param {string} file relative to test/ */
