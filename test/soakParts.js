@@ -31,7 +31,7 @@ const MINUTES = {
   "e2e/converge": 15,
   "e2e/tailnet": 15,
   "e2e/tunnelResources": 15,
-  "conformance/conformance": 13,
+  "conformance/conformance": 15,
   "e2e/failover": 12,
   "e2e/services": 12,
   "e2e/wayBackToRelease": 12,

@@ -3,6 +3,8 @@ import * as fs from "node:fs";
 import * as path from "node:path";
 import { machineFacts, whyNoLab } from "../../lab/fleet/machineCheck";
 import { projectRoot } from "../../components/projectRoot";
+import { NEEDS_SOAK } from "../e2e/soak";
+import { itUnless } from "../skip";
 
 import { compare, type Comparison, table } from "./comparison";
 import { type EngineName, findRealCli } from "./engine";
@@ -18,9 +20,9 @@ const programs = only
   ? loadPrograms().filter(({ name }) => only.includes(name))
   : sample(loadPrograms(), 4);
 
-const why = whyNoLab(machineFacts());
-/** Only on request (CONFORMANCE_ONLY=lab): it creates and destroys a small fleet twice. */
-const onLab = why === null && only?.includes("lab") ? it : it.skip;
+const notChosen = only ? !only.includes("lab") && "not in CONFORMANCE_ONLY" : NEEDS_SOAK;
+/** It creates and destroys a small fleet twice. */
+const onLab = itUnless(whyNoLab(machineFacts()) ?? notChosen);
 
 describe(`the real CLI and the embedded engine (seed ${seed})`, () => {
   const runs = new Map<string, Promise<Run>>();
@@ -70,7 +72,7 @@ describe(`the real CLI and the embedded engine (seed ${seed})`, () => {
     );
 
   onLab(
-    `behave the same with this project on a lab (${why ?? "on request"})`,
+    "behave the same with this project on a lab",
     async () => {
       const comparison = await compareOnLab();
       comparisons.push(comparison);
