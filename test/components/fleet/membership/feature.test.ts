@@ -69,7 +69,13 @@ async function preview(edit: Edit) {
   const run = await membershipFeature(start);
   await run.publish?.(new Map(given.map(({ name, facts }) => [name, facts])));
   const tasks = (await run.register?.(given)) ?? [];
-  const end = { tasks: new Map(), results: new Map() } as unknown as RunEnd;
+  const results = new Map(
+    tasks.map(({ name, activate }) => [
+      name,
+      { activateDecision: activate.decision, activate: { kind: "not run" } },
+    ]),
+  );
+  const end = { tasks: new Map(), results } as unknown as RunEnd;
   await run.finish?.(end);
   const common = { ...planOutputs(start.plan, inventory, { nodes: {}, entry: null }), hosts: {} };
   const said = (light: string) =>
