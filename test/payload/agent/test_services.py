@@ -22,7 +22,8 @@ from agent.system import inspection
 from agent.takeover import old_loops
 from forwarder.leader import fence, tenure
 
-NAME = "team-training-loop"
+# A runner ends all processes of its service's name, and this suite runs on two Pythons at once.
+NAME = f"team-training-loop-{os.getpid()}"
 # Starts the runner with this test's paths, which come from the environment.
 START = """import json, os, sys
 payload, values = json.loads(os.environ["PLACES"])
