@@ -14,6 +14,7 @@ import { type FactsRequest } from "../../components/host/spec";
 import { HANDSHAKES_PER_CORE } from "../../components/ssh/limits";
 import { probeFleet } from "../../components/host/probe/probe";
 import { type ProbeTarget } from "../../components/host/probe/types";
+import { nextOutput } from "../nextOutput";
 
 export interface SshServers {
   readonly port: number;
@@ -40,8 +41,8 @@ export async function startServers(program: string): Promise<SshServers> {
   const ended = once(server, "exit");
   // The answer has the length of this machine's.
   server.stdin.end(answerOfThisMachine());
-  const [line] = (await once(server.stdout, "data")) as [Buffer];
-  const said = JSON.parse(line.toString()) as Pick<SshServers, "port" | "hostKey" | "operatorKey">;
+  const line = await nextOutput(server);
+  const said = JSON.parse(line) as Pick<SshServers, "port" | "hostKey" | "operatorKey">;
   const keyPath = join(folder, "operator");
   writeFileSync(keyPath, said.operatorKey, { mode: 0o600 });
   return {

@@ -6,10 +6,11 @@
 import { type AddressInfo } from "node:net";
 import { readFileSync } from "node:fs";
 import { Server, utils } from "ssh2";
+import { makeKeyPair } from "../../lab/fleet/keys";
 
 const answer = readFileSync(0, "utf8");
-const host = utils.generateKeyPairSync("ed25519");
-const operator = utils.generateKeyPairSync("ed25519");
+const host = makeKeyPair();
+const operator = makeKeyPair();
 const allowed = utils.parseKey(operator.public);
 if (allowed instanceof Error) throw allowed;
 
@@ -38,6 +39,6 @@ const server = new Server({ hostKeys: [host.private] }, (client) => {
 });
 server.listen(0, "0.0.0.0", () => {
   const { port } = server.address() as AddressInfo;
-  const hostKey = host.public.split(" ").slice(0, 2).join(" ");
-  process.stdout.write(`${JSON.stringify({ port, hostKey, operatorKey: operator.private })}\n`);
+  const access = { port, hostKey: host.public, operatorKey: operator.private };
+  process.stdout.write(`${JSON.stringify(access)}\n`);
 });

@@ -20,6 +20,7 @@ import { describeUnless } from "../skip";
 import { LabFleet } from "./labFleet";
 import { smallLab } from "./smallLab";
 import { NEEDS_SOAK } from "./soak";
+import { nextOutput } from "../nextOutput";
 
 const INVENTORY = "distributed_hosts.yaml";
 
@@ -58,7 +59,7 @@ describeUnless(NEEDS_SOAK || whyNoLab(machineFacts()))("the workflow on a lab", 
     const [program = "", ...args] = lab.lab.argv([process.execPath, "-e", BRIDGE, socket]);
     const inside = spawn(program, args);
     cleanUp.push(() => [inside.stdin.end(), github.close(), outside.close()]);
-    return `http://127.0.0.1:${String(await once(inside.stdout, "data")).trim()}`;
+    return `http://127.0.0.1:${(await nextOutput(inside)).trim()}`;
   }
 
   beforeAll(async () => {

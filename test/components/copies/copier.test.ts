@@ -1,7 +1,6 @@
 /** The copier between real forwarders. */
 
 import { randomBytes } from "node:crypto";
-import { once } from "node:events";
 import * as fs from "node:fs";
 import { join } from "node:path";
 import { lagOf } from "../../../components/copies/lag";
@@ -11,6 +10,7 @@ import { type DeployHostPlan } from "../../../hosts/plan/types";
 import { eventually } from "../../eventually";
 import { ask, cleanUp, temporaryFolder } from "../paths/forwarders";
 import { age, background, end, type Node, PAUSE, python, startNodes, write } from "./nodes";
+import { nextOutput } from "../../nextOutput";
 
 const { games: GAMES, "promoted-models": MODELS, "training-files": TRAINING } = RINGRIFT_COPIES;
 const MODEL = "models/canonical_hex8_2p.pth";
@@ -34,7 +34,7 @@ async function connect(path: string, first: string) {
   const child = background("-c", OPEN + loop, path);
   const run = async (script: string) => {
     child.stdin?.write(`${script}\n`);
-    if (child.stdout) await once(child.stdout, "data");
+    await nextOutput(child);
   };
   await run(first);
   return { child, run };

@@ -21,6 +21,7 @@ import {
   start,
   starter,
 } from "./standbyNodes";
+import { nextOutput } from "../../nextOutput";
 
 jest.setTimeout(300_000);
 afterEach(cleanUp);
@@ -99,7 +100,7 @@ it("takes a last copy from a leader that no run has told, and brings the data ba
   const writer = `import signal, sys, time
 signal.signal(signal.SIGTERM, lambda *_: time.sleep(2) or exec(sys.argv[3], {})); print(flush=True); time.sleep(999)`;
   const daemon = background(...starter(l, writer, l.path(ELO), "1", ADD));
-  await new Promise((resolve) => daemon.stdout?.once("data", resolve));
+  await nextOutput(daemon);
   add(l, 4);
   add(l, 2, GAMES);
   l.write(MODEL, "promoted");

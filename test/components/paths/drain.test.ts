@@ -7,6 +7,7 @@ import type * as http from "node:http";
 import * as path from "node:path";
 import { ask, atTheEnd, cleanUp, type Forwarder, pair, type Pair } from "./forwarders";
 import { itUnless, NEEDS_LOOPBACK_RANGE } from "../../skip";
+import { nextOutput } from "../../nextOutput";
 
 const it = itUnless(NEEDS_LOOPBACK_RANGE);
 
@@ -125,7 +126,7 @@ time.sleep(60)`;
     const modules = path.join(__dirname, "..", "..", "..", "payload");
     const agent = spawn("python3", ["-Bc", program, modules, folderOf(nodes.a)]);
     atTheEnd(() => void agent.kill("SIGKILL"));
-    await once(agent.stdout, "data");
+    await nextOutput(agent);
     await fromA("GET", CLAIM);
     expect(arrived()).toEqual([]);
     agent.kill("SIGKILL");

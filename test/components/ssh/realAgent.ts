@@ -5,6 +5,7 @@ import { once } from "node:events";
 import { mkdtempSync, rmSync } from "node:fs";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
+import { nextOutput } from "../../nextOutput";
 
 export interface RealAgent {
   readonly socket: string;
@@ -16,7 +17,7 @@ export async function startRealAgent(privateKeys: readonly string[]): Promise<Re
   const socket = join(folder, "socket");
   const child = spawn("ssh-agent", ["-D", "-a", socket], { stdio: ["ignore", "pipe", "ignore"] });
   // It prints its variables when it listens.
-  await once(child.stdout, "data");
+  await nextOutput(child);
   const env = { PATH: process.env["PATH"], SSH_AUTH_SOCK: socket };
   for (const input of privateKeys) execFileSync("ssh-add", ["-q", "-"], { input, env });
   return {

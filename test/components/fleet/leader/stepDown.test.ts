@@ -17,6 +17,7 @@ import {
   type NodeEntry,
 } from "../../paths/forwarders";
 import { itUnless, NEEDS_LOOPBACK_RANGE } from "../../../skip";
+import { nextOutput } from "../../../nextOutput";
 
 const it = itUnless(NEEDS_LOOPBACK_RANGE);
 
@@ -78,9 +79,9 @@ async function startDaemon(host: Forwarder, inventory = COPY) {
   });
   const ended = once(child, "exit").then(([, signal]) => signal as string);
   atTheEnd(() => void child.kill("SIGKILL"));
-  const [line] = (await once(child.stdout, "data")) as [Buffer];
+  const line = await nextOutput(child);
   const copy = readFileSync(file("copy.yaml"), "utf8");
-  return { child, ended, flag: line.toString().trim(), copy };
+  return { child, ended, flag: line.trim(), copy };
 }
 
 describe("an old leader", () => {
