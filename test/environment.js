@@ -4,6 +4,7 @@
  * a shell might warn that it is not installed.
  */
 require("./compileOnce.js");
+const { runInContext } = require("node:vm");
 const { recordCpuTime } = require("./cpuTime.js");
 const { TestEnvironment } = require("jest-environment-node");
 
@@ -15,6 +16,15 @@ function leaveCertificatesToNpm(env) {
   if (!env.SSL_CERT_FILE || env.NODE_EXTRA_CA_CERTS !== env.SSL_CERT_FILE) return;
   env.npm_config_cafile ??= env.SSL_CERT_FILE;
   delete env.NODE_EXTRA_CA_CERTS;
+}
+
+/** The language's own globals that no test replaces. Fake timers replace `Date` and `Intl`. */
+const BUILT_INS = `Array, ArrayBuffer, BigInt, Boolean, DataView, Error, JSON, Map, Math, Number, Object, Promise,
+  Reflect, RegExp, Set, SharedArrayBuffer, String, Symbol, Uint8Array, WeakMap, isNaN, parseInt`;
+
+/** In a test's context, each use of a global calls into Node's C++ code. Constants of the same names avoid that. */
+function bindBuiltIns(context) {
+  runInContext(`const { ${BUILT_INS} } = globalThis;`, context);
 }
 
 module.exports = class PlainEnvironment extends TestEnvironment {
@@ -30,6 +40,7 @@ module.exports = class PlainEnvironment extends TestEnvironment {
     super(...given);
     // jest gives a proxy, which only Windows needs, and the YAML parser reads a variable for each token.
     this.global.process.env = { ...this.global.process.env };
+    bindBuiltIns(this.context);
     this.endRecord = endRecord;
   }
 
