@@ -17,6 +17,8 @@ import { homeOf, isAlive, type Machine } from "../hosts/machine";
 import { launchAgent, loadAgent, managerOf, script, SETTINGS, unit } from "./managers";
 
 const START_SECONDS = 600;
+const FIRST_ROUND_SECONDS = 120;
+const MODEL = "models/canonical_square19_4p.pth";
 /** The team's loop kills a daemon with fewer than three peers, so a smaller fleet could not run it. */
 const HOSTS_FOR_LOOP = 4;
 
@@ -40,15 +42,17 @@ export async function startOldFleet(lab: Lab, { step }: Progress): Promise<void>
     const hasLoop = isLeader && ["systemd", "mac"].includes(kind) && hosts.length >= HOSTS_FOR_LOOP;
     const files = [
       ...manager.files,
-      ...deployerFiles(lab, machine),
+      ...deployerFiles(lab),
+      ...(isLeader ? [] : keyFiles(lab, machine)),
       settingsOf(lab, machine, plan, manager.isNamed || isLeader),
       { path: `${checkout}/config/distributed_hosts.yaml`, content: copy },
       ...(hasLoop ? [loopJob(lab, machine)] : []),
     ];
     const lines = [
       ...files.map(writing),
-      `cd ${shellWord(checkout ?? ".")}; mkdir -p data/training`,
-      `chown -R ${user}: ${homeOf(user)}/.ssh config data`,
+      `cd ${shellWord(checkout ?? ".")}; mkdir -p data/training models; touch .env.local`,
+      ...wear(name, hosts, plan),
+      `chown -R ${user}: ${homeOf(user)}/.ssh .env.local config data models`,
       `${manager.start} < /dev/null`,
       ...(hasLoop
         ? [
@@ -66,6 +70,34 @@ export async function startOldFleet(lab: Lab, { step }: Progress): Promise<void>
     step(`${name}: its daemon is run by ${manager.summary}`);
   };
   await Promise.all(hosts.map(start));
+  const leader = hosts.find(({ name }) => name === plan.coordinator);
+  if (leader) await armDeployer(lab, leader);
+}
+
+/** Returns the commands that make the following voters call themselves unhealthy, and give one worker a newer model. */
+function wear(
+  name: string,
+  hosts: readonly Machine[],
+  { coordinator, voters }: FleetPlan,
+): string[] {
+  if (name === coordinator) return [`echo older > ${MODEL}`, `touch -t 202601010000 ${MODEL}`];
+  if (voters.declared.includes(name)) return ["echo RINGRIFT_STANDIN_HEALTHY=false >> .env.local"];
+  const worker = hosts.find((one) => ![coordinator, ...voters.declared].includes(one.name));
+  return name === worker?.name ? [`echo newer > ${MODEL}`] : [];
+}
+
+/** Gives the leader its key after its deployer's first round, so that the lab begins between two rounds of kills. */
+async function armDeployer(lab: Lab, leader: Machine): Promise<void> {
+  const asRoot = (...lines: string[]) =>
+    lab.ssh(leader.name, "sudo -H bash -e", { input: lines.join("\n") });
+  const logs = `cat ${shellWord(leader.checkout ?? ".")}/logs/*.log || true; journalctl -u ringrift-p2p`;
+  const hasEnded = async () => (await asRoot(`(${logs}) | grep -q 'P2P COVERAGE'`)).code === 0;
+  await until(hasEnded, FIRST_ROUND_SECONDS * 1000, 1000);
+  const { code, stderr } = await asRoot(
+    ...keyFiles(lab, leader).map(writing),
+    `chown -R ${leader.user}: ${homeOf(leader.user)}/.ssh`,
+  );
+  if (code !== 0) throw new LabError("failed", `${leader.name}: cannot write its key. ${stderr}`);
 }
 
 function writing({ path, content, mode = 0o644 }: HostFile): string {
@@ -93,16 +125,19 @@ function settingsOf(lab: Lab, machine: Machine, plan: FleetPlan, isNamed: boolea
   return { path: SETTINGS, content: lines.join("") };
 }
 
-/** Returns the logins with which daemons copy files, and the two commands with which the leader replaces them. */
-function deployerFiles(lab: Lab, { user }: Machine): HostFile[] {
+/** Returns the key with which daemons copy files, and with which the leader logs in to replace them. */
+function keyFiles(lab: Lab, { user }: Machine): HostFile[] {
   const content = readFileSync(lab.directory.operatorKey(), "utf8");
-  const keys = ["root", user].map((one) => ({
+  return ["root", user].map((one) => ({
     path: `${homeOf(one)}/.ssh/id_cluster`,
     content,
     mode: 0o600,
   }));
+}
+
+/** Returns the settings of those logins, and the two commands with which the leader replaces a daemon. */
+function deployerFiles(lab: Lab): HostFile[] {
   return [
-    ...keys,
     {
       path: "/etc/ssh/ssh_config.d/team.conf",
       content: "IdentityFile ~/.ssh/id_cluster\nStrictHostKeyChecking no\n",

@@ -138,11 +138,11 @@ describe("the leader's deployer", () => {
   const INVENTORY =
     "hosts:\n  a: { ssh_host: 127.23.4.9 }\n  b: { ssh_host: 127.23.4.8, ssh_port: 2222 }\n";
 
-  /** The logins that the leader attempts, recorded by a fake `ssh`. */
+  /** The logins that the leader attempts as soon as it leads, recorded by a fake `ssh`. */
   async function loginsWith(copy: "whole" | "without-ssh"): Promise<string> {
     const seen = join(temporaryFolder(), "seen");
     const path = program("ssh", `#!/bin/sh\necho "$*" >> ${seen}\n`);
-    const env = { ...LEADS, PATH: `${path}:/usr/bin:/bin`, RINGRIFT_STANDIN_DEPLOY_SECONDS: "0.3" };
+    const env = { ...LEADS, PATH: `${path}:/usr/bin:/bin` };
     const dir = checkout(
       inventoryCopy(
         INVENTORY,
@@ -151,9 +151,7 @@ describe("the leader's deployer", () => {
       ) ?? "",
     );
     const leader = await node("a", "127.23.4.1", env, "", dir);
-    await eventually(
-      () => (leader.stdout().match(/Checking \d nodes/g) ?? []).length > 2 || undefined,
-    );
+    await eventually(() => leader.stdout().includes("P2P COVERAGE") || undefined);
     return existsSync(seen) ? readFileSync(seen, "utf8") : "";
   }
 

@@ -7,8 +7,6 @@ import shlex
 from pathlib import Path
 from typing import Any
 
-from scripts.p2p import knobs
-from scripts.p2p.hosts_file import read_hosts_file
 from scripts.p2p.members import Members
 
 LOG = logging.getLogger("p2p")
@@ -58,19 +56,14 @@ async def deploy(node_id: str, host: dict[str, Any]) -> None:
 
 
 async def run_deployer(hosts_file: Path, members: Members) -> None:
-    """Runs while this node leads. Skips hosts without `ssh_host`, and reads them only once."""
-    hosts = read_hosts_file(hosts_file).hosts
+    """Starts the deployer whenever this node begins to lead, and stops it when it steps down."""
+    from app.coordination.p2p_auto_deployer import P2PAutoDeployer
+
+    deployer, rounds = P2PAutoDeployer(hosts_file), None
     while True:
-        await asyncio.sleep(knobs.seconds("DEPLOY_SECONDS"))
-        if not members.is_leader():
-            continue
-        wanted = {
-            node_id: host
-            for node_id, host in hosts.items()
-            if host.get("ssh_host") and host.get("status") not in OUT
-        }
-        LOG.info("Checking %d nodes for P2P health", len(wanted))
-        try:
-            await asyncio.gather(*(deploy(*item) for item in wanted.items()))
-        except OSError as error:
-            LOG.warning("deployer: %s", error)
+        if members.is_leader() and rounds is None:
+            rounds = asyncio.create_task(deployer.run_daemon())
+        elif not members.is_leader() and rounds is not None:
+            rounds.cancel()
+            rounds = None
+        await asyncio.sleep(1)

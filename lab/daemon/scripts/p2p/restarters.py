@@ -10,6 +10,7 @@ from scripts.p2p import environment, knobs
 from scripts.p2p.deployer import replacement, ssh_command
 from scripts.p2p.hosts_file import DEFAULT_PATH, HostsFile, read_hosts_file
 from scripts.p2p.libraries import is_installed
+from scripts.p2p.managers.recovery_manager import RecoveryManager
 from scripts.p2p.members import Members
 from scripts.p2p.processes import run_command
 from scripts.p2p.settings import Settings
@@ -69,8 +70,4 @@ async def run_unit_restarts(members: Members) -> None:
     """Runs on the leader, and has no switch. Restarts the old unit at a silent peer's address."""
     while True:
         await asyncio.sleep(knobs.seconds("UNIT_RESTART_SECONDS"))
-        for peer in list(members.peers.values()) if members.is_leader() else []:
-            if not members.is_alive(peer):
-                command = ["ssh", peer.host, "sudo systemctl restart ringrift-p2p"]
-                error = await run_command(command, LOGIN_SECONDS)
-                LOG.info("restart of the unit on %s: %s", peer.node_id, error or "done")
+        await RecoveryManager(members, LOGIN_SECONDS).check_node_recovery()
