@@ -12,6 +12,7 @@ import {
 import { plural, size } from "../../components/fleet/report/amounts";
 import { type Facts } from "../../components/host/facts";
 import { describeStorage, type StorageProblem } from "../../components/host/facts/storage";
+import { displacedNotes } from "../../components/host/notes/displaced";
 import { type Leadership } from "../../components/fleet/leader/leadership";
 import { workAlerts, type WorkAlerts } from "../../components/fleet/settings/features/monitoring";
 import { judgeServices, type ServiceStatus } from "../../components/services/status";
@@ -26,7 +27,7 @@ type Results = NonNullable<NonNullable<Facts["paths"]>["results"]>;
 /** These keys are part of a host's status. Each is left out if the host has no such thing. */
 export interface HostRound {
   readonly services?: readonly ServiceStatus[];
-  readonly copies?: Lag & Pick<CopiesFact, "rules">;
+  readonly copies?: Lag & Pick<CopiesFact, "rules" | "displaced">;
   /** Its copy of the leader's data. */
   readonly standby?: StandbyCopy & { readonly isStale: boolean };
   /** The results of the host's jobs that the leader has not taken. */
@@ -61,7 +62,9 @@ export function hostRound(facts: Facts): HostRound {
   const results = facts.paths?.results;
   return {
     ...(services.length > 0 ? { services } : {}),
-    ...(copies ? { copies: { ...lagOf(copies), rules: copies.rules } } : {}),
+    ...(copies
+      ? { copies: { ...lagOf(copies), rules: copies.rules, displaced: copies.displaced } }
+      : {}),
     ...(copy ? { standby: { ...copy, isStale: !isFresh(copy, copy.source ?? "") } } : {}),
     ...(results ? { results } : {}),
     ...(facts.storage?.length ? { storage: facts.storage } : {}),
@@ -173,7 +176,9 @@ export function copyRows(hosts: readonly RoundHost[]): { summary: string; behind
     paced === 0
       ? ""
       : `; ${plural(paced, "large database")} copied less often, to take at most 5 % of the time`;
-  return { summary: summary + wait + pace, behind };
+  const kept = all.flatMap((row) => displacedNotes(row).map((note) => `; on ${row.host}, ${note}`));
+  const more = kept.length > 1 ? `; likewise on ${plural(kept.length - 1, "other host")}` : "";
+  return { summary: summary + wait + pace + (kept[0] ?? "") + more, behind };
 }
 
 /** Describes the standby's copy, or returns undefined if no standby has answered. */

@@ -12,6 +12,7 @@ import time
 from urllib.parse import unquote
 
 from agent.system import mounts
+from copies.copy_displaced import DISPLACED
 from copies.copy_host import Host
 from copies.copy_job import Job
 from copies.copy_rules import Busy, Problem, Rule, parse_standby
@@ -28,7 +29,13 @@ from forwarder.transfers.transfer_listing import QUIET_SECONDS
 # The folders and endings are those of payload/drain/data_files.py.
 COLLECT = Rule(
     name="collect",
-    files=["models/**", "data/models/**", "data/selfplay/**", "data/games/**"],
+    files=[
+        "models/**",
+        "data/models/**",
+        "data/selfplay/**",
+        "data/games/**",
+        DISPLACED + "/models/**",
+    ],
     exclude=["*.log", "*.lock", "*.tmp", "*.pid"],
     interval=0,
     max_database=100 << 30,

@@ -10,6 +10,7 @@ from typing import Iterator, NamedTuple
 
 from copies import copy_landing as landing
 from copies import copy_receipts
+from copies.copy_displaced import keep_if_newer
 from copies.copy_host import Host, log
 from copies.copy_receipts import Receipt, stamp_of
 from copies.copy_room import Limit, reserve
@@ -291,6 +292,8 @@ class Job:
                 if self.is_cancelled:
                     raise Problem("leader", "the leader or the rule changed during the copy")
                 self._require_whole(entry, part, target)
+                if self.place is None:
+                    keep_if_newer(self.host, entry, target)
                 size = landing.land(part, target, entry, max_bytes)
         if self._used is not None:
             self._used += max(size, landing.BLOCK) - old + self._folders_size(entry) * (not old)

@@ -19,6 +19,7 @@ BASE = "/opt/ringrift-p2p"
 FOLDERS = {
     "models": "model",
     "data/models": "model",
+    "data/displaced/models": "model",
     "data/selfplay": "games",
     "data/games": "games",
 }

@@ -71,6 +71,8 @@ const copiesFact = z.object({
   rules: list(copyRule, 40),
   /** Only the standby has this. It is also right while the copier is not running. */
   standby: standbyCopy.optional(),
+  /** Names the host's own newer files that the leader's have replaced. It is left out if it keeps none. */
+  displaced: z.object({ files: count, paths: list(text(400), 3) }).optional(),
 });
 
 export type CopiesFact = z.infer<typeof copiesFact>;

@@ -32,8 +32,8 @@ def fact(folder: str = PATHS) -> dict[str, Any] | None:
     if not _has_rules(folder):
         return None
     now = time.time()
-    standby = _standby(folder, now)
-    return {**_copier(folder, now), **({"standby": standby} if standby else {})}
+    more = {"standby": _standby(folder, now), "displaced": _displaced(folder)}
+    return {**_copier(folder, now), **{key: value for key, value in more.items() if value}}
 
 
 def loss(folder: str = PATHS) -> str | None:
@@ -42,7 +42,7 @@ def loss(folder: str = PATHS) -> str | None:
         if not os.path.exists(folder + "/state/expected.json"):
             return None
         node = read(os.path.realpath(folder + "/settings.json"))["node"]
-        service = os.path.dirname(read(folder + "/transfers.json")["folders"][0])
+        service = _service(folder)
         # It is imported here, because only a leader needs it.
         from forwarder.transfers.data_marks import Marks
 
@@ -60,6 +60,21 @@ def read(path: str, max_bytes: int = MAX_BYTES) -> Any:
         return json.loads(stream.read(max_bytes))
 
 
+def _service(folder: str) -> str:
+    return os.path.dirname(str(read(folder + "/transfers.json")["folders"][0]))
+
+
+def _displaced(folder: str) -> dict[str, Any] | None:
+    """Names the host's own newer files that copies have replaced (copies/copy_displaced.py)."""
+    try:
+        top = _service(folder) + "/data/displaced"
+    except (OSError, ValueError, LookupError, TypeError):
+        return None
+    found = (f"{parent}/{name}"[len(top) :] for parent, _, names in os.walk(top) for name in names)
+    paths = sorted(path[1:] for path in found if "/." not in path and not path.endswith(".sha256"))
+    return {"files": len(paths), "paths": paths[:SHOWN_PATHS]} if paths else None
+
+
 def _standby(folder: str, now: float) -> dict[str, Any] | None:
     """
     Reads the standby's status from the store itself (payload/copies/standby_store.py), so a deleted
@@ -69,7 +84,7 @@ def _standby(folder: str, now: float) -> dict[str, Any] | None:
         settings = read(folder + "/copies.json")["standby"]
         if settings["host"] != read(os.path.realpath(folder + "/settings.json"))["node"]:
             return None
-        store = os.path.dirname(read(folder + "/transfers.json")["folders"][0]) + "/data/standby"
+        store = _service(folder) + "/data/standby"
     except (OSError, ValueError, LookupError, TypeError):
         return None
     copy: dict[str, Any] = {

@@ -1,0 +1,63 @@
+"""A copy from the leader meets a file that the worker has made itself."""
+
+import os
+from unittest import mock
+
+from test_manifest import MODEL, archive
+from test_room import PERCENT, OnSmallDisk
+from test_standby import make_database
+
+from agent.facts import copy_status
+
+KEPT = "data/displaced/" + MODEL
+
+
+class Displaced(OnSmallDisk):
+    def setUp(self):
+        super().setUp()
+        quiet = mock.patch("copies.copy_displaced.log")
+        quiet.start()
+        self.addCleanup(quiet.stop)
+        self.fill(82, limit=85)
+
+    def named(self):
+        return copy_status.fact(str(self.root)).get("displaced")
+
+    def test_the_latest_newer_file_is_kept_and_named(self):
+        for content in (b"mine", b"mine again"):
+            (self.service / MODEL).write_bytes(content)
+            self.assertEqual(self.receive().troubles, {})
+            self.assertEqual((self.own(MODEL), self.own(KEPT)), (archive("first"), content))
+        self.assertEqual(self.named(), {"files": 1, "paths": [MODEL]})
+
+    def test_a_file_of_the_leader_s_does_not_push_it_out(self):
+        (self.service / MODEL).write_bytes(b"mine")
+        self.receive()
+        self.leader.write(MODEL, archive("rolled back"), modified=5)
+        self.receive()
+        self.assertEqual((self.own(MODEL), self.own(KEPT)), (archive("rolled back"), b"mine"))
+
+    def test_an_equal_or_older_file_is_not_kept(self):
+        for content, modified in ((archive("first"), 9999), (b"stale", 5)):
+            (self.service / MODEL).write_bytes(content)
+            os.utime(self.service / MODEL, (0, modified))
+            self.receive()
+            self.assertEqual((self.own(MODEL), self.named()), (archive("first"), None))
+
+    def test_a_database_is_kept_with_what_only_its_log_has(self):
+        self.leader.write("models/a.db", 2)
+        make_database(self.service / "models/a.db", 7, leaves_log=True)
+        os.utime(self.service / "models/a.db", (0, 5))
+        self.receive()
+        places = ("models/a.db", "data/displaced/models/a.db")
+        self.assertEqual([self.rows(self.service / one) for one in places], [2, 7])
+
+    def test_it_stays_in_place_while_another_volume_has_no_room_for_it(self):
+        mine = b"m" * 2 * PERCENT
+        (self.service / MODEL).write_bytes(mine)
+        with mock.patch("os.link", side_effect=OSError):
+            self.assertIn("is newer, and cannot be kept", self.receive().troubles[MODEL].error)
+            self.assertEqual(self.own(MODEL), mine)
+            self.fill(60)
+            self.receive()
+        self.assertEqual((self.own(MODEL), self.own(KEPT)), (archive("first"), mine))
