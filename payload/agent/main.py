@@ -5,7 +5,7 @@ from agent.facts import facts
 from agent.journal import MOST_OF_SUCCESS, MOST_OF_VERDICT, Failed, OutOfTime, Run, brief, now, open_log, reply_with
 from agent.network import firewall
 from agent.phases import drain, stage
-from agent.python import data_guard
+from agent.python import guards
 from agent.release import built_on, running_jobs
 from agent.services import deadman, undo
 from agent.system import contents, files, machine
@@ -54,7 +54,8 @@ def perform(doing, request, modules, packed):
             return
     # This comes before anything that can fail or be held, such as the check for free space.
     if doing.phase in ("stage", "prepare"):
-        doing.step(data_guard.STEP, data_guard.converge)
+        for one in guards.ALL:
+            doing.step(one.step, one.converge)
     if doing.node and not machine.is_copy(doing.node):
         machine.remember()
     if doing.phase == "stage":
@@ -109,7 +110,7 @@ def leave(run: Run, spec: dict) -> None:
     if running_jobs.may_restart(run, spec, None):
         # The checkout stays, so it has to be whole.
         switching.recover(run, False)
-        absent.absent(run)
+        absent.absent(run, spec.get("oldDaemon"))
 
 
 def guard(doing, action, request):

@@ -2,7 +2,7 @@
 import sys, time
 from agent import state
 from agent.network import firewall
-from agent.python import data_guard
+from agent.python import guards
 from agent.release import release
 from agent.services import support
 from agent.system import contents, files, tools
@@ -58,7 +58,7 @@ def of_firewall():
 
 
 def of_venvs() -> list:
-    return [data_guard.STEP] if data_guard.unguarded_venvs() else []
+    return [guard.step for guard in guards.ALL if guard.unguarded_venvs()]
 
 
 def search(service: "dict | None") -> list:

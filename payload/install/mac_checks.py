@@ -2,6 +2,7 @@
 
 from __future__ import annotations
 
+import json
 import os
 import shlex
 import shutil
@@ -14,17 +15,18 @@ from node_folder import InstallError, NodeFolder
 from agent import state
 from agent.journal import Failed
 from agent.network import ports
-from agent.paths import STATE, VENV
+from agent.paths import SECRET_ENV, STATE, VENV
 from agent.phases import prepare
 from agent.python import runtime
 from agent.release import health, running_jobs
 from agent.services.service_launchd import Launchd
 from agent.source import obstacles
 from agent.system import contents, inspection, shell
-from agent.takeover import competitors, old_processes, succession
+from agent.takeover import competitors, old_environment, old_processes, succession
 
 PROGRAM_FOLDERS = "/opt/homebrew/bin:/usr/local/bin:/usr/bin"
 TAKE_OVER = "to replace it, run pulumi config set p2p:takeover true, and then up"
+LOSE_TORCH = "P2P_ALLOW_NO_TORCH"
 
 
 def check(folder: NodeFolder, end_jobs: bool, is_by_run: bool) -> dict[str, str]:
@@ -39,6 +41,7 @@ def check(folder: NodeFolder, end_jobs: bool, is_by_run: bool) -> dict[str, str]
         *missing_programs(folder.prepare, programs),
         *file_problems(folder),
         *([] if is_by_run else daemon_problems(folder, end_jobs)),
+        *([] if is_by_run else torch_problems(folder, programs["python3"])),
         *data_access.problems(folder, programs["python3"]),
     ]
     if problems:
@@ -107,6 +110,32 @@ def daemon_problems(folder: NodeFolder, end_jobs: bool) -> Iterator[str]:
         yield f"{user} cannot write {found['foreign']['path']}; run: {remedy}"
 
 
+def old_environment_of(folder: NodeFolder, **python: str) -> dict[str, Any]:
+    """Compares an old daemon with its successor. The result is empty if there is none."""
+    old, spec = succession.first_daemon(), {**folder.prepare["python"], **python}
+    return old_environment.fact(old["pid"], spec, folder.prepare["aiServicePath"]) if old else {}
+
+
+def torch_problems(folder: NodeFolder, interpreter: str) -> Iterator[str]:
+    found = old_environment_of(folder, interpreter=interpreter)
+    if found.get("losesTorch") and os.environ.get(LOSE_TORCH) not in ("1", "true"):
+        remedy = "add torch to p2p:requirements"
+        if found["torchPrefix"]:
+            script = shlex.quote(found["torchPrefix"] + "/bin/activate")
+            remedy = f"add `venv_activate: source {script}` to this host's entry"
+        yield (
+            f"the new daemon would lack the torch of {found['interpreter']}; {remedy}, and make"
+            f" the folder again. To go on without torch: sudo {LOSE_TORCH}=true sh install.sh"
+        )
+
+
+def lost_variables(folder: NodeFolder) -> list[str]:
+    given = set(folder.activate["release"]["launch"]["environment"])
+    for file in folder.secrets()["files"]:
+        given.update(json.loads(file["content"]) if file["path"].startswith(SECRET_ENV) else ())
+    return [name for name in old_environment_of(folder).get("variables", []) if name not in given]
+
+
 def outlook(folder: NodeFolder) -> Iterator[str]:
     """Yields what an installation would replace or disable, and what might hold its commit."""
     for path in replaced_files(folder):
@@ -126,3 +155,5 @@ def old_managers(folder: NodeFolder) -> Iterator[str]:
         yield f"{one['kind']} {one['id']} manages an old daemon; {fate}"
     for one in survey["keptManagers"]:
         yield f"{one['file']} manages the daemon too, and stays because it {one['why']}"
+    if names := ", ".join(lost_variables(folder)):
+        yield f"the new daemon does not get {names}; set those that it needs in p2p:env"

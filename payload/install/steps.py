@@ -144,5 +144,8 @@ def uninstall(folder: NodeFolder, end_jobs: bool) -> None:
     # The installer refuses another node's Mac, and advises this command.
     node = (folder.is_mac and installation.release_node()) or folder.node
     request = {"state": "absent", "node": node, "endJobs": end_jobs}
-    report(run_agent(folder, "activate", request))
+    verdict = run_agent(folder, "activate", {**request, "oldDaemon": folder.activate["health"]})
+    report(verdict)
+    if verdict.get("oldDaemonAnswers") is False:
+        print("warning: the old managers are back, but the old daemon does not answer; see its log")
     print("the node is removed; its checkout and data stay")

@@ -10,14 +10,14 @@ from agent.macos import IS_MAC
 from agent.network import firewall, ports, proxy_services, tailnet, transfers
 from agent.paths import BASE, LOG_DIR, MARK, PYTHON, SERVICE, START_SCRIPTS, UNIT
 from agent.phases import drain, stage
-from agent.python import data_guard, root_python, runtime, venv
+from agent.python import guards, root_python, runtime, venv
 from agent.release import built_on, health, history, provider_access, release, running_jobs, upkeep, versions
 from agent.services import handover, linger, program_text, service_systemd, services, support, team_services
 from agent.services.service_own import OPEN
 from agent.source import doubled
 from agent.system import contents, files, host_keys, inspection, machine, needrestart, tools
 from agent.system.packages import which
-from agent.takeover import competitors, old_loops, old_processes, succession
+from agent.takeover import competitors, holdings, old_environment, old_loops, old_processes, succession
 
 # One file for each table of iptables' `recent` match, with which `ufw limit` counts connections.
 RECENT_TABLES = "/proc/net/xt_recent"
@@ -206,7 +206,8 @@ def collect(request, modules, packed):
     except Exception as error:
         facts["error"] = "imports: %s" % error
     guarded(facts, "jobs", lambda: dict(runtime.fact(request), linger=linger.fact(request["user"])))
-    guarded(facts, "lacksDataGuard", lambda: bool(data_guard.unguarded_venvs()))
+    guarded(facts, "lacksDataGuard", lambda: bool(guards.data_guard.unguarded_venvs()))
+    guarded(facts, "killGuard", lambda: guards.kill_guard_fact(started))
     guarded(facts, "lacksRootVenv", lambda: "python" in request and root_python.is_missing(request["python"]))
     guarded(facts, "source", lambda: inspection.commit(request["source"] or request["aiServicePath"], contents.ours(), request["user"]))
     if facts["source"] and "commit" in request and {facts["source"]["commit"], facts["release"].get("goodCommit")} - {None, request["commit"]}:
@@ -221,6 +222,10 @@ def collect(request, modules, packed):
     facts.update(facts.pop("managers", {}))
     if request["aiServicePath"] and facts["elevated"]:
         guarded(facts, "succession", lambda: succession.fact(request["aiServicePath"], request["user"], facts["oldDaemon"]))
+        if facts["oldDaemon"] and "python" in request and not facts["release"]["good"]:
+            guarded(facts, "oldEnvironment", lambda: old_environment.fact(facts["oldDaemon"]["pid"], request["python"], request["aiServicePath"]))
+    if request.get("holdings"):
+        guarded(facts, "holdings", lambda: holdings.fact(request["aiServicePath"], request["user"]))
     guarded(facts, "listening", lambda: [{"address": address, "port": port} for address, port in listening(listeners)])
     guarded(facts, "traces", lambda: traces(request["node"]))
     guarded(facts, "needrestart", needrestart.fact)

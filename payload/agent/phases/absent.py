@@ -18,7 +18,7 @@ def check_owner(node: str) -> None:
         raise Failed("the installation here belongs to %s, not to %s; nothing was removed" % (owners[0], node))
 
 
-def absent(run):
+def absent(run, old_daemon: "dict | None" = None):
     run.step("timers", deadman.disarm_all)
     own_identity(run)
     # Connectors first. What the controller's own connection may depend on comes last.
@@ -37,6 +37,8 @@ def absent(run):
     run.step("doubled folder", doubled.remove)
     run.step("lingering", linger.undo)
     run.step("old managers", way_back.start_old, (succession.place_of(state.load()["good"]) or {}).get("user", "root"))
+    if old_daemon:
+        run.step(way_back.OLD_DAEMON, way_back.check_return, run, old_daemon)
     run.step("packages", packages.remove_ours)
     dirs = state.load()["dirs"]
     run.step("directories", remove_dirs, dirs)

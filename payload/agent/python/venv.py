@@ -3,7 +3,7 @@ import json, os, re, sys
 from agent import state
 from agent.journal import Failed
 from agent.paths import BYTECODE, CACHE, PYTHON
-from agent.python import data_guard, imported, pip_config, pip_errors, pip_wheels
+from agent.python import guards, imported, pip_config, pip_errors, pip_wheels
 from agent.system import as_user, files, logins, packages
 from agent.system.shell import account, last_words, run
 
@@ -120,7 +120,8 @@ def create(folder, base, about, mirror, user):
             code, output = run(make, user=user)
     if code:
         raise Failed("venv: " + last_words(output))
-    data_guard.install(folder)
+    for guard in guards.ALL:
+        guard.install(folder)
     if about["venv"]:
         # A venv sees only its own and the system's packages; a .pth file adds those of the plan's venv.
         places = sorted({about["lib"], about["plat"]})

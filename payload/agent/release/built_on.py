@@ -11,7 +11,7 @@ import os
 from agent import state
 from agent.journal import Failed, Run, say
 from agent.paths import PYTHON, STATE
-from agent.python import data_guard, imported, runtime_switch, venv
+from agent.python import guards, imported, runtime_switch, venv
 from agent.release import release, start_check, versions
 from agent.system import files, shell
 
@@ -96,7 +96,7 @@ def worth_watching(paths: list[str]) -> list[str]:
         path
         for path in paths
         if path.startswith("/")
-        and not path.endswith((".pyc", data_guard.MODULE + ".pth"))
+        and not path.endswith((".pyc", *(guard.module + ".pth" for guard in guards.ALL)))
         and (
             is_standard_os(path)
             or "-packages/" in path

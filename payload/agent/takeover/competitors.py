@@ -92,5 +92,5 @@ def give_back():
     for start in memory.get("oldProcesses", []):
         old_processes.start_again(start)
     result = ("%d old managers disabled" % len(memory["takeover"]), "restored") if memory["takeover"] else None
-    state.update(takeover=[], oldProcesses=[])
+    state.update(takeover=[], oldProcesses=[], unitLinks={})
     return result

@@ -6,10 +6,14 @@ daemon.
 
 from __future__ import annotations
 
+import os
+
+from agent import state
 from agent.paths import MARK
 from agent.system import files
 from agent.system.shell import must, run
 
+UNITS = "/etc/systemd/system"
 # These are the reverse of Requires=, PartOf=, Wants= and Upholds=.
 LOOSE = ("RequiredBy", "ConsistsOf", "WantedBy", "UpheldBy")
 # These are the reverse of BindsTo= and Requisite=: these run only while the old unit is active.
@@ -40,7 +44,7 @@ ExecStopPost=
 
 
 def drop_in(unit: str) -> str:
-    return f"/etc/systemd/system/{unit}.d/zz-ringrift-p2p-takeover.conf"
+    return f"{UNITS}/{unit}.d/zz-ringrift-p2p-takeover.conf"
 
 
 def named(properties: dict[str, str], keys: tuple[str, ...] = LOOSE + BOUND) -> set[str]:
@@ -53,21 +57,44 @@ def is_idle(unit: str, properties: dict[str, str]) -> bool:
     return properties.get("MainPID") == "0" and files.text_of(drop_in(unit)).startswith(IDLE)
 
 
+def enabling_links(unit: str) -> dict[str, str]:
+    """Returns the target of each link that makes another unit want this one, or is its alias."""
+    patterns = ("*", "*.wants/*", "*.requires/*", "*.upholds/*")
+    paths = (path for pattern in patterns for path in files.matching(f"{UNITS}/{pattern}"))
+    return {
+        path: os.readlink(path)
+        for path in paths
+        if os.path.islink(path) and path != f"{UNITS}/{unit}"
+        if unit in map(os.path.basename, (path, os.readlink(path)))
+    }
+
+
 def disable(unit: str) -> None:
     """Disables and stops an old unit; units that depend on it keep their processes."""
     lines = must(["systemctl", "show", "-p", PROPERTIES, unit]).splitlines()
     is_bound = bool(named(dict(line.split("=", 1) for line in lines if "=" in line), BOUND))
     if unit.endswith(".service"):
         files.put(drop_in(unit), IDLE + f"RemainAfterExit={'yes' if is_bound else 'no'}\n")
-    # This also loads the drop-in.
-    must(["systemctl", "disable", unit], timeout=120)
+    # `systemctl disable` would also delete the link to a unit file in the checkout, and disable the
+    # units of Also=. And `systemctl enable` brings back only the links that [Install] names.
+    links, known = enabling_links(unit), state.load().get("unitLinks", {})
+    state.update(unitLinks={**known, unit: {**known.get(unit, {}), **links}})
+    for path in links:
+        os.unlink(path)
+    must(["systemctl", "daemon-reload"], timeout=120)
     must(["systemctl", ALONE, "restart" if is_bound else "stop", unit], timeout=120)
 
 
 def restore(unit: str, was_enabled: bool, was_active: bool) -> None:
     files.put_back(drop_in(unit))
+    links = state.load().get("unitLinks", {}).get(unit)
+    for path, target in (links or {}).items():
+        if not os.path.lexists(path):
+            os.makedirs(os.path.dirname(path), exist_ok=True)
+            os.symlink(target, path)
     run(["systemctl", "daemon-reload"])
-    if was_enabled:
+    # Versions up to 0.6.0 recorded no links.
+    if was_enabled and not links:
         run(["systemctl", "enable", unit])
     if was_active:
         # An idle unit may be active, so that a start would do nothing.

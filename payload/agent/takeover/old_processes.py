@@ -48,6 +48,7 @@ def old_daemon(pids: list[int | None]) -> dict[str, Any] | None:
             told[name] = value if is_joined else following
     has_option = any(word.startswith("--auth-token") for word in argv)
     return {
+        "pid": pid,
         "manager": ports.unit_of(pid),
         "user": files.owner_name(inspection.uid_of(pid)),
         "folder": script_path(pid, argv).rpartition("/scripts/")[0] or link_of(pid, "cwd"),

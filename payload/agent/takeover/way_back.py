@@ -6,13 +6,13 @@ import time
 
 from agent import state
 from agent.journal import Failed, Run
-from agent.network import firewall, transfers
+from agent.network import firewall, ports, transfers
 from agent.paths import CURRENT
 from agent.release import health
 from agent.services import services, support
 from agent.source import doubled
 from agent.system import contents, files
-from agent.takeover import competitors, ownership, succession
+from agent.takeover import competitors, old_processes, ownership
 
 TYPE_CHECKING = False
 if TYPE_CHECKING:
@@ -20,6 +20,8 @@ if TYPE_CHECKING:
 
 # components/fleet/takeover/succession.ts has the same name.
 OLD_DAEMON = "old daemon"
+# A daemon that listens on every address is asked on the loopback.
+ANY_ADDRESS = {"0.0.0.0": "127.0.0.1", "::": "::1"}
 
 
 def stop_old(content: dict[str, Any], old: dict[str, Any] | None) -> tuple[str, str] | None:
@@ -57,12 +59,30 @@ def undo_takeover(run: Run, content: dict[str, Any]) -> None:
     run.step("old managers back", start_old, content["user"])
 
 
+def old_daemon_answers(port: int) -> bool:
+    """Tells whether an old daemon answers on the port, at any address and under any name."""
+    listeners = [one for one in ports.listeners() if one[1] == port]
+    if not old_processes.old_daemon(ports.holders(port, listeners)):
+        return False
+    addresses = (ANY_ADDRESS.get(address, address) for address, _, _ in listeners)
+    return any(health.get(address, port, "/health", 5)[0] for address in addresses)
+
+
 def wait_for_old(where: dict[str, Any]) -> None:
-    """Waits until an old daemon answers, whatever it calls itself."""
+    """Waits until an old daemon answers. Raises Failed after the deadline."""
     end = time.monotonic() + where["deadlineSeconds"]
-    while not (
-        health.get(where["address"], where["port"], "/health", 5)[0] and succession.first_daemon()
-    ):
+    while not old_daemon_answers(where["port"]):
         if time.monotonic() > end:
             raise Failed(f"it does not answer after {where['deadlineSeconds']} s")
         time.sleep(1)
+
+
+def check_return(run: Run, where: dict[str, Any]) -> None:
+    """Waits for the daemon that ran at the takeover. The removal goes on if it stays away."""
+    if not state.load().get("oldDaemon"):
+        return
+    try:
+        wait_for_old(where)
+        run.more["oldDaemonAnswers"] = True
+    except Failed:
+        run.more["oldDaemonAnswers"] = False

@@ -14,7 +14,8 @@ import private
 # isort: split
 from agent import main, paths
 from agent.journal import Failed, Run
-from agent.python import data_guard, venv
+from agent.python import venv
+from agent.python.guards import data_guard, kill_guard
 from agent.release import built_on
 from agent.system import files
 from exporter import alterations
@@ -90,6 +91,7 @@ class Guard(unittest.TestCase):
     def test_a_damaged_guard_is_drift_but_endangers_no_start(self):
         data_guard.converge()
         module, loader = sorted(files.matching(paths.VENV + "/lib/*/site-packages/p2p*"), key=len)
+        kill_guard.converge()
         for path in (module, loader):
             for damage in (
                 os.unlink,

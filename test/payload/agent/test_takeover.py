@@ -2,6 +2,8 @@
 
 import os
 import pwd
+import subprocess
+import sys
 import tempfile
 import time
 import unittest
@@ -11,7 +13,8 @@ from unittest import mock
 from private import needs_root
 
 from agent import paths, state
-from agent.takeover import commands, old_lines, old_units, ownership, succession
+from agent.journal import Run
+from agent.takeover import commands, old_lines, old_units, ownership, succession, way_back
 
 DAEMON = "python3 scripts/p2p_orchestrator.py --node-id $(hostname)"
 
@@ -155,3 +158,32 @@ class Successors(InFolder):
             ownership.give_own_files(spec, "root")
         owners = [os.stat(path).st_uid for path in (events.parent, events, identity, token)]
         self.assertEqual(owners, [pwd.getpwnam("nobody").pw_uid] * 3 + [0])
+
+
+SERVER = """import http.server
+class Health(http.server.BaseHTTPRequestHandler):
+    def do_GET(self):
+        self.wfile.write(b"HTTP/1.0 200 OK\\r\\nContent-Length: 2\\r\\n\\r\\n{}")
+server = http.server.HTTPServer(("127.0.0.1", 0), Health)
+print(server.server_port, flush=True)
+server.serve_forever()
+"""
+
+
+class WayBack(InFolder):
+    def answers(self, program, memory):
+        argv = [sys.executable, self.write("scripts/" + program, SERVER)]
+        with subprocess.Popen(argv, stdout=subprocess.PIPE) as server, mock.patch("sys.stdout"):
+            try:
+                run, port = Run("absent", "h1"), int(server.stdout.readline())
+                with mock.patch.object(state, "load", return_value=memory):
+                    way_back.check_return(run, {"port": port, "deadlineSeconds": 0})
+                return run.verdict().get("oldDaemonAnswers")
+            finally:
+                server.kill()
+
+    def test_it_asks_for_a_daemon_only_where_one_ran(self):
+        ran = {"oldDaemon": {"user": "root"}}
+        self.assertIs(self.answers("p2p_orchestrator.py", ran), True)
+        self.assertIs(self.answers("another.py", ran), False)
+        self.assertIsNone(self.answers("another.py", {}))

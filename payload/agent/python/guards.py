@@ -1,0 +1,93 @@
+"""
+Installs our guards into every venv on which a daemon runs or may run again. A guard is a module,
+and a .pth file that loads it into one of the team's scripts when that script starts.
+"""
+
+from __future__ import annotations
+
+import os
+
+from agent.journal import Failed
+from agent.paths import BASE, KEPT_VENVS, NEXT_VENV, PREVIOUS_VENV, VENV
+from agent.python import data_guard_hook, kill_guard_hook
+from agent.system import files
+
+TYPE_CHECKING = False
+if TYPE_CHECKING:
+    from types import ModuleType
+
+# components/fleet/takeover/killGuard.ts writes this file.
+KILL_GUARD_SWITCH = BASE + "/kill-guard"
+# The start of a process is known only to about a second.
+START_SLACK_SECONDS = 2
+
+
+class Guard:
+    def __init__(self, step: str, hook: ModuleType, script: str, argument: str) -> None:
+        """Describes a guard. `argument` is the expression that the hook's `protect` gets."""
+        self.step, self._hook = step, hook
+        self.module = "p2p_fleet_" + step.replace(" ", "_")
+        self._loader = (
+            f"import sys; getattr(sys, 'argv', [''])[0].rpartition('/')[2] == '{script}'"
+            f" and __import__('{self.module}').protect({argument})\n"
+        )
+
+    def wanted_files(self, venv: str) -> dict[str, bytes]:
+        source = vars(self._hook)["__loader__"].get_source(self._hook.__name__)
+        # The module comes first, so that the loader never runs without it.
+        return {
+            f"{site}/{self.module}{extension}": text.encode()
+            for site in files.matching(venv + "/lib/*/site-packages")
+            for extension, text in ((".py", source), (".pth", self._loader))
+        }
+
+    def outdated_files(self, venv: str) -> dict[str, bytes]:
+        """Returns the wanted content, by path, of the files that are missing or changed."""
+        wanted = self.wanted_files(venv).items()
+        return {path: data for path, data in wanted if not is_installed(path, data)}
+
+    def unguarded_venvs(self) -> list[str]:
+        """Returns the venvs that lack the guard, beginning with the one in use."""
+        venvs = [VENV, NEXT_VENV, PREVIOUS_VENV, *files.matching(KEPT_VENVS + "/*")]
+        return [venv for venv in venvs if self.outdated_files(venv)]
+
+    def install(self, venv: str) -> None:
+        """Writes the guard into one venv. Raises Failed and OSError."""
+        for path, data in self.outdated_files(venv).items():
+            # Root writes here, and the daemon's user could have made links while it built the venv.
+            if not os.path.realpath(os.path.dirname(path)).startswith(os.path.realpath(venv) + "/"):
+                raise Failed(f"{os.path.dirname(path)} leads out of {venv}")
+            files.write(path, data)
+
+    def converge(self) -> tuple[str, str] | None:
+        """Writes the guard into all venvs that lack it, as a step of a run."""
+        venvs = self.unguarded_venvs()
+        for venv in venvs:
+            self.install(venv)
+        return ("missing", "installed") if venvs else None
+
+
+# Each clean-up is a new process, so this guard works without a restart of the daemon.
+data_guard = Guard("data guard", data_guard_hook, "disk_monitor.py", "sys.argv[0]")
+kill_guard = Guard("kill guard", kill_guard_hook, "p2p_orchestrator.py", repr(KILL_GUARD_SWITCH))
+ALL = (data_guard, kill_guard)
+
+
+def is_installed(path: str, data: bytes) -> bool:
+    """
+    Tells whether a file has this content and mode 0644. Python silently skips a .pth file that it
+    cannot read.
+    """
+    found = files.look(path)
+    return bool(found and (found["digest"], found["mode"]) == (files.sha(data), "0644"))
+
+
+def kill_guard_fact(started: float | None) -> str:
+    """Says whether the kill guard is missing, or is in effect in a daemon that started then."""
+    if kill_guard.unguarded_venvs():
+        return "missing"
+    paths = filter(os.path.exists, [*kill_guard.wanted_files(VENV), KILL_GUARD_SWITCH])
+    is_later = (
+        started and max(map(os.path.getmtime, paths), default=0) > started + START_SLACK_SECONDS
+    )
+    return "inactive" if is_later or kill_guard_hook.is_off(KILL_GUARD_SWITCH) else "active"

@@ -1,0 +1,110 @@
+"""
+Finds what an old daemon has and its successor would lack: torch, and variables. Only the names of
+variables leave the host.
+"""
+
+from __future__ import annotations
+
+import os
+import re
+
+from agent.journal import Failed
+from agent.macos import IS_MAC
+from agent.paths import PYTHON, VENV
+from agent.python import distributions, runtime, venv
+from agent.system import files, inspection, shell
+from agent.takeover import old_processes
+
+TYPE_CHECKING = False
+if TYPE_CHECKING:
+    from typing import Any
+
+# These variables are not the team's. Each line has those of one origin.
+NOT_THE_TEAMS = r"""(?x)
+    _.* | HOME | HOSTNAME | LANG(UAGE)? | LC_.* | LOGNAME | MAIL(TO)? | (OLD)?PWD | PATH | USER
+  | SHELL | SHLVL | PS[1-4] | (COLOR)?TERM(_.*|CAP)? | LS_COLORS | LESS.* | MOTD_SHOWN
+  | SSH_.* | SUDO_.* | XDG_(SESSION_.*|RUNTIME_DIR|DATA_DIRS) | DBUS_.* | TMUX.* | STY | WINDOW
+  | INVOCATION_ID | JOURNAL_STREAM | NOTIFY_SOCKET | SYSTEMD_.* | WATCHDOG_(PID|USEC)
+  | MEMORY_PRESSURE_.* | (RUNTIME|STATE|CACHE|LOGS)_DIRECTORY | SUPERVISOR_.*
+  | XPC_.* | COMMAND_MODE | SECURITYSESSIONID | HOMEBREW_.*
+  | CONDA_.* | VIRTUAL_ENV.* | PYENV_.*
+  | container.* | DEBIAN_FRONTEND | NV_.* | NVARCH | RUNPOD_(?!API_KEY).* | VAST_(TCP|UDP)_PORT_.*
+"""
+# On macOS, ps does not show where a value ends, so a word of a value must not pass for a name.
+NAME = r"(?!TMPDIR$)[A-Z][A-Z0-9_]*|[a-z]+_proxy" if IS_MAC else r"\w+"
+# These decide where an interpreter finds packages.
+SEARCH_VARIABLES = ("HOME", "PYTHONHOME", "PYTHONNOUSERSITE", "PYTHONPATH", "PYTHONUSERBASE")
+FIND_TORCH = "import importlib.util as u; raise SystemExit(not u.find_spec('torch').origin)"
+BRINGS_TORCH = {"torch", "torchaudio", "torchvision"}
+# payload/install/install.sh looks for a Mac's interpreter in these folders, after PATH.
+MAC_FOLDERS = ["/opt/homebrew/bin", "/usr/local/bin"]
+
+
+def fact(pid: int, spec: dict[str, Any], folder: str) -> dict[str, Any]:
+    """Compares the old daemon's process with the Python of `spec`, for a daemon in `folder`."""
+    if IS_MAC and not os.path.isabs(spec["interpreter"]):
+        spec = dict(spec, interpreter=mac_python(spec["user"]) or spec["interpreter"])
+    wanted = runtime.Wanted(dict(spec, isMac=IS_MAC), folder)
+    variables, cwd = old_processes.environment_of(pid), inspection.link_of(pid, "cwd")
+    python = interpreter_of(inspection.argv_of(pid)[0], variables, cwd)
+    python = python or inspection.link_of(pid, "exe")
+    search = {name: variables[name] for name in SEARCH_VARIABLES if name in variables}
+    user = files.owner_name(inspection.uid_of(pid))
+    loses_torch = finds_torch(python, user, cwd, **search) and not gets_torch(wanted)
+    # Torch may also come from the old user's own packages, or from PYTHONPATH.
+    prefix = os.path.dirname(os.path.dirname(python))
+    is_remedy = loses_torch and finds_torch(prefix + "/bin/python", spec["user"])
+    return {
+        "interpreter": python,
+        "losesTorch": loses_torch,
+        "torchPrefix": prefix if is_remedy else None,
+        "variables": own_variables(variables, wanted),
+    }
+
+
+def mac_python(user: str) -> str | None:
+    """Returns the interpreter that the installer will choose. Apple's own is too old."""
+    for path in (folder + "/python3" for folder in os.get_exec_path() + MAC_FOLDERS):
+        about = os.path.isfile(path) and venv.ask(path, user)
+        if about and not runtime.is_too_old(about["version"]):
+            return path
+    return None
+
+
+def interpreter_of(command: str, variables: dict[str, str], cwd: str) -> str | None:
+    """Returns the path by which Python was started. Its real path would lead out of a venv."""
+    # A framework build on macOS starts itself again under another path.
+    command = variables.get("__PYVENV_LAUNCHER__", command)
+    folders = [""] if "/" in command else variables.get("PATH", shell.PATH).split(":")
+    paths = (os.path.normpath(os.path.join(cwd, folder, command)) for folder in folders)
+    return next((path for path in paths if os.path.isfile(path) and os.access(path, os.X_OK)), None)
+
+
+def finds_torch(python: str, user: str, cwd: str = "/", **variables: str) -> bool:
+    """Asks an interpreter as this user, who may have written it. It does not import torch."""
+    if user.isdigit() or not os.path.basename(python).lower().startswith("python"):
+        return False
+    command, env = [python, "-Bc", FIND_TORCH], shell.environment(**variables)
+    return bool(shell.run(command, timeout=30, user=user, cwd=cwd, env=env, quiet=True)[0] == 0)
+
+
+def gets_torch(wanted: runtime.Wanted) -> bool:
+    # An earlier run may have built our venv already.
+    is_built = runtime.load(VENV).get("interpreter") == wanted.interpreter
+    python = PYTHON if is_built else wanted.interpreter
+    if finds_torch(python, wanted.spec["user"], PYTHONPATH=wanted.ai_service):
+        return True
+    try:
+        return not BRINGS_TORCH.isdisjoint(map(distributions.name_of, wanted.requirements().lines))
+    except Failed:
+        return False
+
+
+def own_variables(variables: dict[str, str], wanted: runtime.Wanted) -> list[str]:
+    """Returns the names that the team has set, and that nothing on this host would pass on."""
+    # The daemon reads this file itself.
+    text = files.text_of(wanted.ai_service + "/.env.local")
+    kept = {name for name, value in wanted.environment.items() if variables.get(name) == value}
+    kept.update(re.findall(r"(?m)^\s*(\w+)\s*=", text), old_processes.TOKEN_VARIABLES)
+    names = (name for name in variables.keys() - kept if re.fullmatch(NAME, name))
+    return sorted(name for name in names if not re.fullmatch(NOT_THE_TEAMS, name))

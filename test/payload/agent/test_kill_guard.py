@@ -1,0 +1,72 @@
+"""The kill guard in a real venv, against a daemon that imports its killers as RingRift's does."""
+
+import os
+import pathlib
+import shutil
+import subprocess
+import time
+
+from private import needs_root
+from test_data_guard import make_venv
+from test_takeover import InFolder
+
+from agent import paths
+from agent.python import guards
+
+DAEMON = """import asyncio
+from scripts.p2p.managers.recovery_manager import RecoveryManager
+async def lead():
+    from app.coordination.p2p_auto_deployer import P2PAutoDeployer
+    await asyncio.create_task(P2PAutoDeployer().run_daemon())
+    await RecoveryManager().check_node_recovery()
+    await RecoveryManager().probe()
+asyncio.run(lead())
+"""
+DEPLOYER = "class P2PAutoDeployer:\n    async def run_daemon(self): print('kills')\n"
+RECOVERY = """class RecoveryManager:
+    async def check_node_recovery(self): print('restarts')
+    async def probe(self): print('probes')
+"""
+UNGUARDED = "kills restarts probes"
+
+
+@needs_root
+class KillGuard(InFolder):
+    def setUp(self):
+        super().setUp()
+        self.switch = pathlib.Path(paths.BASE, "kill-guard")
+        self.addCleanup(self.switch.unlink, missing_ok=True)
+        self.addCleanup(shutil.rmtree, paths.VENV)
+        self.write("app/coordination/p2p_auto_deployer.py", DEPLOYER)
+        self.write("scripts/p2p/managers/recovery_manager.py", RECOVERY)
+        make_venv(paths.VENV)
+
+    def output(self, script="p2p_orchestrator.py", text=DAEMON):
+        command = [paths.PYTHON, "-B", self.write("scripts/" + script, text)]
+        env = {**os.environ, "PYTHONPATH": str(self.top)}
+        said = subprocess.check_output(command, env=env, stderr=subprocess.STDOUT, text=True)
+        return " ".join(said.split())
+
+    def test_it_stops_both_killers_quietly_and_only_in_the_daemon(self):
+        self.assertEqual(self.output(), UNGUARDED)
+        guards.kill_guard.converge()
+        self.assertEqual(self.output(), "probes")
+        self.assertEqual(self.output("batch_deploy_p2p.py"), UNGUARDED)
+
+    def test_only_its_switch_turns_it_off(self):
+        guards.kill_guard.converge()
+        for text, said in (("# off\non\n", "probes"), ("", "probes"), ("#\noff\n", UNGUARDED)):
+            self.switch.write_text(text)
+            self.assertEqual(self.output(), said)
+
+    def test_a_daemon_whose_code_has_changed_starts_with_a_warning(self):
+        guards.kill_guard.converge()
+        self.write("app/coordination/p2p_auto_deployer.py", "")
+        said = self.output(text="import app.coordination.p2p_auto_deployer")
+        self.assertEqual(said, "p2p-fleet: the kill guard finds no P2PAutoDeployer.run_daemon")
+
+    def test_a_probe_knows_that_an_earlier_daemon_has_not_loaded_it(self):
+        self.assertEqual(guards.kill_guard_fact(time.time()), "missing")
+        guards.kill_guard.converge()
+        self.assertEqual(guards.kill_guard_fact(time.time() - 600), "inactive")
+        self.assertEqual(guards.kill_guard_fact(time.time()), "active")
