@@ -2,6 +2,7 @@
 
 import { hasSwitch, parseArguments, valuesOf, wordsOf } from "../components/fleet/pulumiArguments";
 import { interruptedText } from "../components/fleet/report/stepNotes";
+import { shellWord } from "../hosts/finding";
 import { engineSettings } from "./engineSettings";
 import { foreground } from "./foreground";
 import { clearPendingCreates } from "./pendingCreates";
@@ -69,8 +70,10 @@ export async function runProgram(
   // With --json, standard output contains nothing else.
   if (showsRecap)
     process[hasSwitch(parseArguments(args), "json") ? "stderr" : "stdout"].write(result.recap);
-  if (showsRecap && interrupted && result.code !== 0)
-    process.stderr.write(`${interruptedText(interrupted, retry.up)}\n`);
+  if (showsRecap && interrupted && result.code !== 0) {
+    const selection = wordsOf(parseArguments(args), "target", "exclude").map(shellWord);
+    process.stderr.write(`${interruptedText(interrupted, [retry.up, ...selection].join(" "))}\n`);
+  }
   return { ...result, interrupted };
 }
 

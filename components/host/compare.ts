@@ -83,6 +83,7 @@ export function factsRequest(
     port: activate.health.port,
     source: prepare.source?.path ?? null,
     ...(prepare.source ? { commit: prepare.source.commit } : {}),
+    ...(activate.takeover ? { holdings: true } : {}),
     tools: prepare.tools.map(({ name }) => name),
     firewall: prepare.firewall,
     ...(prepare.transfers ? { transfers: prepare.transfers } : {}),
@@ -102,9 +103,12 @@ export function comparePrepare(spec: PrepareSpec, facts: Facts): Drift[] {
     return [{ what: "python3", want: "installed", is: "missing" }];
   }
   if (facts.runner !== VENV_PYTHON) {
-    drift.push({ what: "interpreter", want: VENV_PYTHON, is: facts.runner ?? "none" });
+    const is = facts.oldEnvironment?.interpreter ?? facts.runner ?? "none";
+    drift.push({ what: "interpreter", want: VENV_PYTHON, is });
   }
   if (facts.lacksDataGuard) drift.push({ what: "data guard", want: "installed", is: "missing" });
+  if (facts.killGuard === "missing")
+    drift.push({ what: "kill guard", want: "installed", is: "missing" });
   if (facts.lacksRootVenv) drift.push({ what: "root's venv", want: "present", is: "absent" });
   if (facts.isCopy)
     drift.push({ what: "identity", want: "its own", is: "copied with another machine's disk" });

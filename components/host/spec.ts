@@ -274,6 +274,8 @@ export interface PreparePresent {
 export interface Absent {
   readonly state: "absent";
   readonly node: string;
+  /** Says where and how long to wait for a daemon that ran at the takeover. @default none is waited for */
+  readonly oldDaemon?: { readonly port: number; readonly deadlineSeconds: number };
 }
 
 export type PrepareSpec = PreparePresent | Absent;
@@ -387,6 +389,8 @@ export interface FactsRequest {
   readonly commit?: string;
   /** Report which of these faults the checkout has. The probe adds them to every request. */
   readonly faults?: readonly Readonly<Record<"id" | "file" | "sign", string>>[];
+  /** Report the promoted models and the repository, for a takeover. @default false */
+  readonly holdings?: boolean;
   /** Ask nvidia-smi, which has to find this many GPUs. @default no check */
   readonly gpus?: number;
   /** Report the daemon's work; the values are the plan's. @default no report */

@@ -56,6 +56,8 @@ export const verdictSchema = z
     untilSecrets: list(count, 40).optional(),
     /** The host has begun to lead without the old leader's latest data. */
     lacksData: z.boolean().optional(),
+    /** Says whether the daemon that ran at the takeover is back. It is left out if none was waited for. */
+    oldDaemonAnswers: z.boolean().optional(),
     /** Dead-man timers, which undo a change unless the controller opens a new connection in time. */
     armed: list(text(64), 8).optional(),
     release: text(64).optional(),

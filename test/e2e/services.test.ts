@@ -184,9 +184,7 @@ const oneLine = (text: string) => text.replace(/[\s│]+/g, " ");
       fleet.configure("p2p:services", { "training-loop": LOOP });
       const said = await failedUp();
       expect(said).toContain("has a training loop already: unit master-loop.service");
-      expect(said).toContain(
-        "the training loop of unit master-loop.service may replace the daemon",
-      );
+      expect(said).toContain("unit master-loop.service runs a training loop outside p2p:services");
       expect(await pidsOf("h1", "master_loop.py")).toBe(theirs);
       await fleet.on("h1", "systemctl disable --now master-loop");
       await fleet.mustUp();

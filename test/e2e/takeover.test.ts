@@ -25,6 +25,12 @@ const VOTERS = ["h1", "h4", "h5"];
 const HOSTS = [...VOTERS, "c1", "c2"];
 const MANAGERS =
   "/etc/ringrift/node.conf /etc/cron.d/team /etc/supervisor/conf.d/team.conf /root/onstart.sh config/distributed_hosts.yaml";
+/** A further manager, which lies in the checkout, has an alias, and was added to a target by hand. */
+const LINKED_UNIT = `printf '%s\\n' [Service] 'ExecStart=/bin/sleep 99999' [Install] WantedBy=multi-user.target Alias=keep.service > ringrift-keepalive.service
+systemctl enable --now "$PWD/ringrift-keepalive.service"; systemctl add-wants timers.target ringrift-keepalive`;
+const LINKS =
+  "find /etc/systemd/system -lname '*keepalive*' -printf '%p %l\\n' | sort; systemctl is-active ringrift-keepalive";
+const MODEL = "models/canonical_square19_4p.pth";
 const TRAINING = "python3 -m app.training.train";
 
 /** In CI the leader is a Mac with a LaunchAgent. The soak takes the same walk with a Linux leader and its unit. */
@@ -55,7 +61,7 @@ describeUnless(whyNoLab(machineFacts()))("a fleet that is in use", () => {
       host === MAC
         ? "ps -o uid=,command= -p $(lsof -t -iTCP:8770); ls /Users/*/Library/LaunchAgents"
         : "ps -o user=,args= -p $(ss -Hltnp 'sport = :8770' | grep -oP 'pid=\\K\\d+')";
-    const rest = `md5sum ${MANAGERS}; systemctl is-enabled ringrift-p2p; nft list tables`;
+    const rest = `md5sum ${MANAGERS}; systemctl is-enabled ringrift-p2p; nft list tables; ${LINKS}`;
     return `${id} ${await asRoot(host, `${daemon}; ${rest}`)}`;
   }
 
@@ -96,11 +102,13 @@ describeUnless(whyNoLab(machineFacts()))("a fleet that is in use", () => {
     const files = smallLab(folder, { hosts: HOSTS, voters: VOTERS, mac: MAC });
     fleet = await LabFleet.up({ ...files, inUse: true });
     preferLab(fleet.lab.id);
-    // Only the test's own jobs run, so that it knows which hosts train.
-    const knobs = "STOP_SECONDS=1 START_SECONDS=3 CLAIM_SECONDS=2 JOBS_SECONDS=9999";
+    // Only the test's own jobs run, so that it knows which hosts train. A deployer has only its first round.
+    const knobs =
+      "STOP_SECONDS=1 START_SECONDS=3 CLAIM_SECONDS=2 JOBS_SECONDS=9999 DEPLOY_SECONDS=9999";
     for (const host of HOSTS)
       await asRoot(host, `printf 'RINGRIFT_STANDIN_%s\\n' ${knobs} > .env.local`);
     await startOldFleet(fleet.lab, silent);
+    await asRoot("h4", LINKED_UNIT);
     reader = new Reader(fleet.lab, join(folder, "home"), folder);
     reader.replacements["fleet up"] = "fleet up --skip-preview";
     cpSync(files.inventory, join(reader.project, "distributed_hosts.yaml"));
@@ -124,6 +132,10 @@ describeUnless(whyNoLab(machineFacts()))("a fleet that is in use", () => {
     expect(text).toContain("from h5.internal to h5");
     expect(text).toContain("ubuntu cannot write the daemon's files, which root owns");
     expect(text).toContain("/etc/cron.d/team:2 starts or kills the daemon, but also runs tar");
+    expect(text).toMatch(/h4: its takeover will disable unit ringrift-keepalive.service; cron /);
+    expect(text).toContain("while the old leader h1 runs, it kills the daemons of h4, h5");
+    expect(text).toContain(`c1: these models are newer here than on h1: ${MODEL}`);
+    expect(text).toMatch(/does not get the old one's ADDRESS, CODE, /);
   });
 
   it("gets an old daemon back whose successor does not start", async () => {
@@ -155,6 +167,11 @@ describeUnless(whyNoLab(machineFacts()))("a fleet that is in use", () => {
     expect(await Promise.all(VOTERS.map(idOf))).toEqual(VOTERS);
     expect(await oldState("c2")).toBe(installed.c2);
     await expectModel();
+    for (const host of ["h4", "h5"])
+      expect(await asRoot(host, "systemctl show -p NRestarts ringrift-p2p-node")).toBe(
+        "NRestarts=0",
+      );
+    expect(await asRoot("h4", "systemctl is-active ringrift-keepalive")).toBe("inactive");
     expect(await asRoot("c2", `pkill --count -f '^${TRAINING}'`)).toBe("1");
     await follow();
   });
@@ -165,6 +182,8 @@ describeUnless(whyNoLab(machineFacts()))("a fleet that is in use", () => {
     await expectModel();
     expect(await asRoot("h1", "grep -c ssh_host: config/distributed_hosts.yaml")).toBe("0");
     expect(await asRoot("h1", "ps -axo command=")).toContain("/copier.py");
+    await until(async () => (await asRoot("c1", `cat ${MODEL}`)) === "older", 180_000, 1000);
+    expect(await asRoot("c1", `cat ${MODEL} data/displaced/${MODEL}`)).toBe("older\nnewer");
     expect([loop, await loopProcess()]).toEqual([expect.stringMatching(/^\d+$/), loop]);
   });
 
@@ -172,9 +191,10 @@ describeUnless(whyNoLab(machineFacts()))("a fleet that is in use", () => {
     const [, setting = "", up = ""] =
       /back: `(.*?)`, and then `(.*?)`/.exec(said.replace(/\s+/g, " ")) ?? [];
     await reader.paste(setting, `${up} --limit h5`);
+    expect(await idOf("h5")).toBe("h5.internal");
     expect(await oldState("h5")).toBe(installed.h5);
     expect(await oldState("h4")).not.toBe(installed.h4);
-    await reader.paste(up);
+    expect(await reader.paste(up)).toMatch(/^Fleet: green/m);
     for (const host of HOSTS) expect(await oldState(host)).toBe(installed[host]);
     await expectModel();
   });

@@ -51,7 +51,7 @@ export function transferTests(lab: SharedLab): void {
   it("says without forwarders that models will not arrive, and counts misplaced files", async () => {
     const { stdout, stderr } = await fleet.pulumi("preview");
     expect(oneLine(stdout + stderr)).toContain("models will not reach the leader");
-    expect(oneLine(stdout + stderr)).toContain("move 2 files out of <ai-service>/ai-service");
+    expect(oneLine(stdout + stderr)).toContain("move 2 files out of ai-service/ai-service");
   });
 
   it("shows the new access in preview, and sets it up in one run", async () => {

@@ -9,7 +9,7 @@ import { commitOf } from "../../components/host/restart";
 import { type FactsRequest, type RenderedService } from "../../components/host/spec";
 import { IDENTITY_FILE } from "../../components/identity/part";
 import { THIS_VERSION } from "../../components/version";
-import { VENV_PYTHON } from "../../components/host/names";
+import { BASE, VENV_PYTHON } from "../../components/host/names";
 import { factsInOrder } from "../components/host/facts";
 import { SOUND_HOST } from "../soundHost";
 import { LOCK, type SimulatedHost, TRAINING } from "./host";
@@ -77,6 +77,7 @@ function preparedFacts(host: SimulatedHost): object {
   const has = (name: string) => services.some((service) => service.name === name);
   return {
     ...{ runner: VENV_PYTHON, writtenBy: THIS_VERSION, lacksDataGuard: host.lacksDataGuard },
+    killGuard: host.text(`${BASE}/kill-guard`)?.endsWith("off\n") ? "inactive" : "active",
     tools: Object.fromEntries(
       tools.map(({ name, version, sources, wheel }) => [
         name,

@@ -54,6 +54,8 @@ export class SimulatedHost {
   agent: string | null = null;
   /** True for a venv of 0.5.0, until the agent is staged or `prepare` begins. */
   lacksDataGuard = false;
+  /** Says whether the daemon that ran at the takeover would start again. It is undefined if none ran. */
+  oldDaemonStarts: boolean | undefined;
   /** Staged texts by digest. */
   readonly contents = new Map<string, string>();
   prepared: PreparePresent | undefined;
@@ -184,7 +186,8 @@ export class SimulatedHost {
     const endsJobs = "endJobs" in spec && spec.endJobs === true;
     if (restarts && fault === "training" && active && !endsJobs)
       return { ok: true, outcome: "deferred" };
-    if (spec.state === "absent") return this.remove();
+    if (spec.state === "absent")
+      return { ...this.remove(), oldDaemonAnswers: spec.oldDaemon && this.oldDaemonStarts };
     const lacking = Object.entries(spec.release.secrets).find(
       ([path, digest]) => !this.secrets.some((one) => one.path === path && one.digest === digest),
     );

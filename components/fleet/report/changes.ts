@@ -74,7 +74,7 @@ export function summarizeChange(change: HostChange, tense: "planned" | "done"): 
   const moves = change.drift.flatMap(({ what }) => {
     const [, files] = MOVE.exec(what) ?? [];
     if (files === undefined) return [];
-    return `${tense === "planned" ? `move ${files}` : `${files} moved`} out of <ai-service>/ai-service`;
+    return `${tense === "planned" ? `move ${files}` : `${files} moved`} out of ai-service/ai-service`;
   });
   if (change.scope !== "update") return [verb(change.scope), ...moves].join("; ");
   const { updated, repaired } = partsOf(change);

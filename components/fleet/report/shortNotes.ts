@@ -9,6 +9,7 @@ const SHORT: readonly (readonly [RegExp, string])[] = [
   [/^(\S+ was edited by hand and is kept); .*/, "$1"],
   [/^its volume ignores file modes, .*/, "whoever shares its volume can read its keys"],
   [/^(models will not reach the leader), .*/, "$1: see docs/operate/transfers.md"],
+  [/^(.* a training loop outside p2p:services: .*?)\. It .*/, "$1; --details says more"],
   [/^(cloudflared cannot use the host's proxy): .*/, "$1"],
 ];
 

@@ -1,5 +1,6 @@
-/** Words what a run says about the engine's steps. Pure. */
+/** Words what a run says about the engine's steps. */
 
+import { asThisRun } from "../overrides";
 import { groupBy } from "./groupBy";
 import { hostList } from "./hostList";
 
@@ -26,7 +27,7 @@ export interface RunningCommand {
 
 /**
  * Says which hosts were at work when the run was interrupted.
- * @param up the command that continues the run
+ * @param up the command that continues the run, without its overrides and its limit
  */
 export function interruptedText(running: readonly RunningCommand[], up: string): string {
   const phases = groupBy(
@@ -42,5 +43,5 @@ export function interruptedText(running: readonly RunningCommand[], up: string):
     phases.length === 0
       ? "while no host was at work"
       : `while these hosts were still finishing, which they do by themselves: ${phases.join("; ")}`;
-  return `interrupted ${hosts}. To do the rest, run: ${up}`;
+  return `interrupted ${hosts}. To do the rest, run: ${asThisRun(up)}`;
 }

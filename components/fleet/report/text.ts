@@ -3,7 +3,7 @@
 import { clip, columnsOf, wrap } from "../../columns";
 import { singleLine } from "../../untrusted";
 import { describeCheck } from "../checks/text";
-import { BEFORE_COMMAND } from "../takeover/succession";
+import { BEFORE_LINE } from "../takeover/succession";
 import { type RunRecap } from "./commits";
 import { ALIKE, foldRecap } from "./foldRecap";
 import { groupBy } from "./groupBy";
@@ -140,9 +140,9 @@ function groupsOf({ groups }: Recap, width: number, indent: number, longest: num
 
 /** Separates a hold's command from its text. A command that is cut or wrapped is not safe to paste. */
 function splitOffCommand({ kind, detail }: Recap["groups"][number]) {
-  const start = kind === "held" ? detail.indexOf(BEFORE_COMMAND) : -1;
-  if (start === -1) return { text: detail, commands: [] };
-  const end = start + BEFORE_COMMAND.length;
+  const phrase = kind === "held" ? BEFORE_LINE.exec(detail) : null;
+  if (!phrase) return { text: detail, commands: [] };
+  const end = phrase.index + phrase[0].length;
   const alike = detail.endsWith(ALIKE) ? ALIKE : "";
   const command = detail.slice(end, detail.length - alike.length).trim();
   return { text: `${detail.slice(0, end - 1)}${alike}:`, commands: [singleLine(command)] };

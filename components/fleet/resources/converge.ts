@@ -243,6 +243,6 @@ function reportFindings({ findings }: Inventory, config: FleetConfig, plan: Flee
   const { mistakes, matchesNone } = strayNames(config, plan);
   if (matchesNone) throw new InventoryRunError(mistakes.join("\n"));
   for (const line of mistakes) warn(line);
-  if (config.inventoryCopy === "whole") warn(WHOLE_COPY);
+  if (config.inventoryCopy === "whole" && !config.takeover) warn(WHOLE_COPY);
   if (!config.probe) warn("p2p:probe is off: hosts are not probed, and drift is not detected");
 }

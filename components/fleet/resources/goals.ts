@@ -69,7 +69,7 @@ export function makeGoals(plan: FleetPlan, options: GoalOptions): HostGoal[] {
     if (host.action === "deploy" && options.config.state === "present")
       return [presentGoal(host, options)];
     return host.connection && (host.action === "deploy" || isTakenDown(host))
-      ? [absentGoal(host, host.connection)]
+      ? [absentGoal(host, host.connection, options.config)]
       : [];
   });
 }
@@ -171,15 +171,35 @@ function stagedContent(file: ManagedFile, texts: ReadonlyMap<string, string>): [
   return text === undefined ? [] : [[file.digest, text]];
 }
 
-function absentGoal(host: HostPlan, connection: ProbeTarget["connection"]): HostGoal {
+/** An old daemon that cron starts may have to wait this long for its turn. */
+const CRON_SECONDS = 60;
+/** The removal has to fit the time limit of a command too. */
+const MAX_WAIT_SECONDS = 600;
+
+function absentGoal(
+  host: HostPlan,
+  connection: ProbeTarget["connection"],
+  { healthSeconds }: FleetConfig,
+): HostGoal {
   const spec = renderAbsent(host.name);
+  // Nobody needs the old daemon of a retired host.
+  const activate =
+    host.action === "deploy"
+      ? {
+          ...spec,
+          oldDaemon: {
+            port: host.port,
+            deadlineSeconds: Math.min(healthSeconds + CRON_SECONDS, MAX_WAIT_SECONDS),
+          },
+        }
+      : spec;
   const request = { ...factsRequest(spec, spec, null), tailnet: true };
   const target = { name: host.name, connection, request };
   const isVoter = host.action === "deploy" && host.voter;
   const contents = new Map<string, string>();
   return {
     ...{ name: host.name, target, isVoter, contents },
-    ...{ prepare: spec, activate: spec, secrets: undefined },
+    ...{ prepare: spec, activate, secrets: undefined },
   };
 }
 

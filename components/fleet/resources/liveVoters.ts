@@ -4,7 +4,7 @@ import { type VoterPlan } from "../../../hosts/plan/types";
 import { SERVICE_RESTART } from "../../host/restart";
 import { isAlive, witnessed } from "../quorum";
 import { type RunEnd } from "./feature";
-import { isActivated, type Task, type TaskResult } from "./task";
+import { isActivated, oldDaemonAnswers, type Task, type TaskResult } from "./task";
 import { isPlanned } from "../rollout/resources/forecast";
 import { type Light } from "../report/policy";
 
@@ -13,14 +13,17 @@ type End = Pick<RunEnd, "tasks" | "results" | "members">;
 /**
  * Counts the live voters. As in `fleet status`, a voter that cannot be probed does not count.
  * @returns undefined if the voters belong to another stack, and no daemon of this one can tell; also if an uninstall
- * may leave a daemon running, because it asks none for its health
+ * may leave a daemon running that it has not waited for
  */
 export function votersAlive({ effective }: VoterPlan, end: End): number | undefined {
   const { tasks, results, members } = end;
   const states = effective.map((name) => {
     const [task, member] = [tasks.get(name), members?.get(name)];
     if (task?.activate.spec.state === "absent")
-      return leavesNoDaemon(task, results.get(name)) ? false : undefined;
+      return (
+        oldDaemonAnswers(results.get(name)) ??
+        (leavesNoDaemon(task, results.get(name)) ? false : undefined)
+      );
     if (task) return runsAfter(task, results.get(name));
     if (member) return member.outcome.kind === "member";
     const seen = [...tasks.values()].map((other) => witnessed(other.name, other.facts, name));

@@ -156,7 +156,7 @@ function currentNotes({ notes, untilSecrets = [] }: Verdict, { secrets }: TaskRe
 /** Removes host-specific paths, so that the same change on two hosts has the same text. */
 export function withoutPaths(name: string, { prepare: { spec } }: Task): string {
   if (spec.state === "absent") return name;
-  return name.replace(`${spec.aiServicePath}/`, "<ai-service>/");
+  return name.replace(`${spec.aiServicePath}/`, "ai-service/");
 }
 
 /** Lists the names of what `up` would change. The plan has the old and new values. */

@@ -99,6 +99,13 @@ export function isActivated(result: TaskResult | undefined): boolean {
   return switched || (ok && outcome !== "deferred");
 }
 
+/** Returns whether the old daemon is back after our removal, or undefined if the run has not waited for one. */
+export function oldDaemonAnswers(result: TaskResult | undefined): boolean | undefined {
+  return result?.activate?.kind === "verdict"
+    ? result.activate.verdict.oldDaemonAnswers
+    : undefined;
+}
+
 /** Returns whether the run starts or restarts the host's daemon. */
 export function restarts({ activate, keepsRunning }: Task): boolean {
   return activate.decision.kind === "needed" && keepsRunning !== true;

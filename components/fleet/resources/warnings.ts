@@ -6,6 +6,7 @@ import { isLoopback } from "../../../hosts/checkedInventory";
 import { gpuNotes } from "../../host/facts/gpu";
 import { isYielded } from "../../host/compare";
 import { diskWarnings } from "../../host/notes/disk";
+import { displacedNotes } from "../../host/notes/displaced";
 import { type Competitor, type Facts } from "../../host/facts";
 import { jobWarnings } from "../../host/notes/jobs";
 import { oldDaemonNote } from "../../host/oldDaemon";
@@ -30,11 +31,7 @@ export function warningsOf(
     decision.kind === "waiting" ? [`${decision.why}; left unchanged, the next up retries it`] : [],
   );
   const takeover = facts
-    ? [
-        ...oldDaemonNotes(specs, facts),
-        ...facts.competitors.flatMap(dependentsNote),
-        ...ownLoopNotes(specs, facts),
-      ]
+    ? [...oldDaemonNotes(specs, facts), ...facts.competitors.flatMap(dependentsNote)]
     : [];
   return [...new Set([...waiting, ...takeover])];
 }
@@ -59,6 +56,7 @@ export function notesOf(specs: HostSpecs, facts: Facts | undefined): string[] {
     ...(specs.prepare.state === "present" ? volumeWarnings(facts) : []),
     ...(specs.prepare.state === "present" ? jobWarnings(specs.prepare.python, facts) : []),
     ...(specs.prepare.state === "present" ? diskWarnings(facts) : []),
+    ...displacedNotes(facts.transfers.copies),
     ...gpuNotes(facts.gpu),
     ...proxyNotes(specs.prepare, facts),
     ...[refusalOf(facts)].filter((note) => note !== null),

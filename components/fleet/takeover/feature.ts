@@ -4,18 +4,31 @@ import * as pulumi from "@pulumi/pulumi";
 import { selfManagedVoters } from "../../../hosts/plan/selfManaged";
 import { withForcedRestart } from "../leader/resources/queueRestart";
 import { matchesLimit } from "../limit";
+import { ALLOW_CUT_OFF, isSet } from "../overrides";
 import { isWitnessed } from "../quorum";
 import { type Notice } from "../report/notice";
 import { type Feature, type RunEnd, type RunStart } from "../resources/feature";
 import { isActivated, postponeTask, restarts, type Task } from "../resources/task";
+import { carriesTransfers } from "../settings/transfersMode";
 import { isUnattended } from "../unattended";
+import { killGuardPart } from "./killGuard";
+import { completionNotices, hostsLeft } from "./resources/completion";
 import { findCutOff } from "./resources/cutOff";
-import { nextStep } from "./resources/nextStep";
-import { deployerNotices, keptManagerNotices, newIdNotices } from "./resources/notices";
-import { ALLOW_CUT_OFF, isSet } from "./succession";
+import { killNotices } from "./resources/kills";
+import { nextStep, upCommand } from "./resources/nextStep";
+import {
+  keptManagerNotices,
+  lostVariableNotices,
+  newerModelNotices,
+  newIdNotices,
+  waitingManagerNotices,
+  wayBackNotices,
+} from "./resources/notices";
 
 /** This output is true while the leader's daemon may have read the hosts' logins. It keeps them until it restarts. */
 const HAS_LOGINS = "leaderHasLogins";
+/** This output is true while some hosts have missed the last step of a takeover. */
+const IS_UNFINISHED = "takeoverIsUnfinished";
 
 export const takeoverFeature: Feature = (start) => {
   const { config } = start;
@@ -23,7 +36,10 @@ export const takeoverFeature: Feature = (start) => {
   const endsStage = !isStage && config.scope.lastOutputs[HAS_LOGINS] === true;
   const notices: Notice[] = [];
   let hasLogins = isStage || endsStage;
+  const isEnding = endsStage || (!isStage && config.scope.lastOutputs[IS_UNFINISHED] === true);
+  let isUnfinished = false;
   return Promise.resolve({
+    part: () => killGuardPart(config),
     register(given) {
       const cutOff = isSet(ALLOW_CUT_OFF) ? undefined : findCutOff(given, start);
       const held = new Set(cutOff?.hosts.map(({ name }) => name));
@@ -46,18 +62,29 @@ export const takeoverFeature: Feature = (start) => {
       if (endsStage && hasLeaderRestarted(start, end)) hasLogins = false;
       const stack = stackName();
       const step = nextStep(start, end, stack);
+      const leader = isStage || carriesTransfers(config) ? start.plan.coordinator : null;
       notices.push(
-        ...deployerNotices(end, hasLogins),
+        ...killNotices(start, end, hasLogins, (hosts) => upCommand(start, hosts, stack, true)),
         ...newIdNotices(end),
+        ...waitingManagerNotices(end),
         ...keptManagerNotices(end),
+        ...lostVariableNotices(end),
+        ...(leader === null ? [] : newerModelNotices(end, leader)),
+        ...wayBackNotices(end),
       );
       if (step) notices.push({ light: "green", reason: step.text, command: step.command });
-      else if (endsStage && !hasLogins && config.takeover && config.state === "present")
-        notices.push({ light: "green", reason: complete(stack) });
+      if (isEnding && !hasLogins && config.takeover && config.state === "present") {
+        isUnfinished = hostsLeft(end).length > 0;
+        notices.push(...completionNotices(start, end, stack));
+      }
       return Promise.resolve();
     },
     notices: () => notices,
-    outputs: () => Promise.resolve(hasLogins ? { [HAS_LOGINS]: true } : {}),
+    outputs: () =>
+      Promise.resolve({
+        ...(hasLogins && { [HAS_LOGINS]: true }),
+        ...(isUnfinished && { [IS_UNFINISHED]: true }),
+      }),
   });
 };
 
@@ -73,9 +100,6 @@ function whyNoSpareVote(tasks: readonly Task[], { config, plan }: RunStart): str
   const isApart = leader !== undefined && config.paths !== null && !isWitnessed(leader, seen);
   return isApart && declared.length - 1 <= quorum ? `until the voters reach ${leader}` : undefined;
 }
-
-const complete = (stack: string): string =>
-  `the takeover is complete. Should you ever want the old managers back: \`pulumi config set p2p:state absent --stack ${stack}\`, and then \`npx fleet up --stack ${stack}\`, for one host with --limit`;
 
 /** Returns the name for `--stack`. Only Pulumi Cloud has real organizations. */
 function stackName(): string {

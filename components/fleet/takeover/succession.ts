@@ -4,22 +4,17 @@ import { posix } from "node:path";
 import { shellWord } from "../../../hosts/finding";
 import { type Facts } from "../../host/facts";
 import { type ActivatePresent, type ActivateSpec } from "../../host/spec";
+import { ALLOW_NO_TORCH, CHOWN, isSet, LEAVE_DATA } from "../overrides";
 
 /** The agent's step that checks the new daemon's sources and packages. */
 export const START_STEP = "start check";
 /** The agent reports a rollback to this, in place of a release. */
 export const OLD_DAEMON = "old daemon";
 
-/** In the reason for a hold, all that follows these words is a command. */
-export const BEFORE_COMMAND = "run as root there:";
-
-/** Each of these variables, set to `true`, lifts one kind of hold for one run. */
-export const CHOWN = "P2P_CHOWN";
-export const LEAVE_DATA = "P2P_LEAVE_DATA";
-export const ALLOW_CUT_OFF = "P2P_ALLOW_CUT_OFF";
-
-export const isSet = (name: string, environment: NodeJS.ProcessEnv = process.env): boolean =>
-  ["1", "true"].includes(environment[name] ?? "");
+const BEFORE_COMMAND = "run as root there:";
+const BEFORE_KEY = "add to its entry in the inventory:";
+/** In the reason for a hold, all that follows one of these phrases is a line to be pasted. */
+export const BEFORE_LINE = new RegExp(`${BEFORE_COMMAND}|${BEFORE_KEY}`);
 
 /** Returns whether an old daemon runs on a host that has never had a healthy release of ours. */
 export const awaitsTakeover = (facts: Facts | undefined): boolean =>
@@ -43,9 +38,19 @@ export function whyNoSuccessor(spec: ActivateSpec, facts: Facts): string | undef
   if (closed)
     return `${user} may not enter ${closed}. Choose another ringrift_path, or run there: sudo chmod o+x ${shellWord(closed)}`;
   if (readOnly) return `${readOnly} is on a read-only file system. Mount it for writing`;
+  if (facts.oldEnvironment?.losesTorch && !isSet(ALLOW_NO_TORCH)) {
+    const { interpreter, torchPrefix } = facts.oldEnvironment;
+    return `the old daemon's ${interpreter} has torch, which the new one would lack. ${ALLOW_NO_TORCH}=true goes on without it. To keep it, ${howToKeepTorch(torchPrefix)}`;
+  }
   if (foreign && !isSet(CHOWN))
     return `${user} cannot write the daemon's files, which ${foreign.owner} owns. With ${CHOWN}=true, up changes their owner once the present daemon has stopped`;
   return undefined;
+}
+
+function howToKeepTorch(prefix: string | null): string {
+  return prefix === null
+    ? "add torch to p2p:requirements"
+    : `${BEFORE_KEY} venv_activate: source ${shellWord(`${prefix}/bin/activate`)}`;
 }
 
 function howToMove({ release }: ActivatePresent, old: string, canRename: boolean): string {

@@ -37,6 +37,7 @@ export const daemonStatus = z.object({
 
 /** Describes a daemon on our port that we did not start. */
 export const oldDaemon = z.object({
+  pid: count.optional(),
   /** Its systemd unit; null where it has none. */
   manager: text(128).nullable(),
   user: text(64),
@@ -46,6 +47,24 @@ export const oldDaemon = z.object({
   told: record(text(4096), 16),
   /** It was started with a cluster token. */
   hasToken: z.boolean().optional(),
+});
+
+/** Describes what an old daemon has, and its successor may lack. */
+export const oldEnvironment = z.object({
+  interpreter: text(300),
+  losesTorch: z.boolean(),
+  /** The environment in which the new daemon's user would find that torch; null if there is none. */
+  torchPrefix: text(300).nullable(),
+  /** The names of the variables that the team has set, and that nothing on the host passes on. */
+  variables: list(text(128), 256),
+});
+
+/** Describes what a checkout brings to a takeover. */
+export const holdings = z.object({
+  /** The promoted models by their files' names. `modified` is in seconds since 1970. */
+  models: record(z.object({ modified: z.number(), fingerprint: text(16) }), 64),
+  /** The repository's address; null if there is none, or if it may contain a login. */
+  origin: text(300).nullable(),
 });
 
 /** Something that starts or kills the daemon, and that a takeover leaves alone. */

@@ -8,7 +8,15 @@ import { ownLoopsFact, teamServicesFact } from "./teamServices";
 import { storageFact } from "./storage";
 import { NO_TRANSFERS, transfersFact } from "./transfers";
 import { workFact } from "./work";
-import { daemonStatus, health, keptManager, oldDaemon, succession } from "./daemon";
+import {
+  daemonStatus,
+  health,
+  holdings,
+  keptManager,
+  oldDaemon,
+  oldEnvironment,
+  succession,
+} from "./daemon";
 import { historyFact } from "./history";
 import { upkeepFact } from "./upkeep";
 import { hangFact } from "./hang";
@@ -169,6 +177,8 @@ export const factsSchema = z.object({
   keptManagers: list(keptManager, 32).optional(),
   oldDaemon: oldDaemon.nullable().default(null),
   succession: succession.nullish(),
+  oldEnvironment: oldEnvironment.optional(),
+  holdings: holdings.optional(),
   /** This is null if the probe did not ask, or the host has no tailscale. */
   tailnet: tailnetFact.nullable().default(null),
   /** This is null if the host has no path forwarder. */
@@ -209,6 +219,8 @@ export const factsSchema = z.object({
   proxy: proxyFact,
   /** One of our venvs would let the daemon's clean-up remove the data folder. */
   lacksDataGuard: z.boolean().optional(),
+  /** The guard is `inactive` if it is switched off, or was installed after the daemon's start. */
+  killGuard: z.enum(["missing", "inactive", "active"]).optional(),
   /** Our own supervisord would run on the venv of a user other than root. */
   lacksRootVenv: z.boolean().optional(),
   /** Its firewall counts new connections by address, as for `ufw limit ssh`. */

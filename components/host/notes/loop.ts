@@ -1,5 +1,6 @@
 /** Warns of training loops that the team runs itself, and of what they do without their protective variables. Pure. */
 
+import { posix } from "node:path";
 import { type Facts } from "../facts";
 import { type ReleasedService } from "../spec";
 import { teamName } from "../serviceNames";
@@ -37,7 +38,7 @@ export function loopDanger(variables: Variables): string | undefined {
 }
 
 /**
- * Returns the notes about each training loop that runs outside `p2p:services`.
+ * Returns one note about all that runs a training loop outside `p2p:services`.
  * @param services those that the host is to run
  */
 export function loopNotes(
@@ -45,16 +46,24 @@ export function loopNotes(
   services: readonly ReleasedService[] = [],
 ): string[] {
   const ours = services.find(({ program }) => isLoop(program.argv));
-  return ownLoops.flatMap(({ kind, id, variables }) => {
-    const danger = loopDanger(variables);
-    const advice = ours
-      ? `the service ${teamName(ours.name)} does not start until you stop and disable it`
-      : "it is left alone, and does not move with the leader (docs/operate/services.md)";
-    return [
-      `${kind} ${id} runs a training loop outside p2p:services: ${advice}`,
-      ...(danger === undefined ? [] : [`the training loop of ${kind} ${id} ${danger}`]),
-      `the training loop of ${kind} ${id} rents and destroys machines with any provider's command or key that it finds: ` +
-        "only a loop in p2p:services runs without them (docs/reference/daemon.md)",
-    ];
-  });
+  // A loop is found both as a process and as the job that starts it. The process has the true variables.
+  const running = ownLoops.filter(({ kind }) => kind === "process");
+  const starters = ownLoops.filter(({ kind }) => kind !== "process");
+  const names = (starters.length > 0 ? starters : running).map(
+    ({ kind, id }) => `${kind} ${kind === "launchd" ? posix.basename(id, ".plist") : id}`,
+  );
+  if (names.length === 0) return [];
+  const [danger] = (running.length > 0 ? running : starters).flatMap(
+    ({ variables }) => loopDanger(variables) ?? [],
+  );
+  const fate = ours
+    ? `the service ${teamName(ours.name)} does not start until you stop and disable it`
+    : `it is left alone, and may ${danger ? "kill daemons and " : ""}rent machines (docs/operate/services.md)`;
+  const sentences = [
+    `${names.join(" and ")} ${names.length > 1 ? "run" : "runs"} a training loop outside p2p:services: ${fate}`,
+    "It does not move with the leader",
+    "It rents and destroys machines with any provider's command or key that it finds: only a loop in p2p:services runs without them",
+    ...(danger ? [`It ${danger}`] : []),
+  ];
+  return [sentences.join(". ")];
 }

@@ -27,8 +27,10 @@ export function renderFolder(
   const secretFiles = goal.secrets?.files ?? [];
   const secrets = secretFiles.map(({ path, digest, owner }) => ({ path, digest, owner }));
   // Without the agent and the installer: as on a managed host, a newer one alone changes nothing.
-  // A new agent alone needs no installation, but a new data guard does.
-  const guard = readSource("payload/agent/python/data_guard_hook.py");
+  // A new agent alone needs no installation, but a new guard does.
+  const guard = ["data", "kill"].map((name) =>
+    readSource(`payload/agent/python/${name}_guard_hook.py`),
+  );
   const digest = shortDigest({ prepare, activate, secrets, guard });
   const agent = packAgent();
   const files: Record<string, FolderFile> = {

@@ -155,9 +155,9 @@ describe("warnings", () => {
   it("name a loop that the team runs itself", () => {
     const facts = { ownLoops: [{ kind: "unit" as const, id: "old.service", variables: {} }] };
     expect(loopNotes(facts)).toEqual([
-      expect.stringMatching(/^unit old.service runs a training loop .* left alone/),
-      expect.stringContaining("VAST_IDLE_ENABLED=false"),
-      expect.stringMatching(/rents and destroys machines .* only a loop in p2p:services/),
+      expect.stringMatching(
+        /^unit old.service runs a training loop .* left alone.* rents and destroys machines .* only a loop in p2p:services.* VAST_IDLE_ENABLED=false/,
+      ),
     ]);
     const { services } = specsWith(LEADER, RINGRIFT_SERVICES).activate.release;
     expect(loopNotes(facts, services)[0]).toContain("training-loop does not start until");

@@ -7,7 +7,7 @@ import { hostList } from "../../report/hostList";
 import { type RunStart } from "../../resources/feature";
 import { type Task } from "../../resources/task";
 import { keepRunningWork } from "../../rollout/resources/runningWork";
-import { ALLOW_CUT_OFF } from "../succession";
+import { ALLOW_CUT_OFF } from "../../overrides";
 
 const SHOWN_HOSTS = 4;
 const OVERRIDE = `${ALLOW_CUT_OFF}=true overrides this for one run`;

@@ -1,4 +1,4 @@
-/** Names the next step of a takeover, as a command that can be pasted. Pure. */
+/** Names the next step of a takeover, as a command that can be pasted. */
 
 import { shellWord } from "../../../../hosts/finding";
 import { trainingOf } from "../../../host/facts/jobs";
@@ -8,7 +8,10 @@ import { failureOf } from "../../resources/commandResult";
 import { type RunEnd, type RunStart } from "../../resources/feature";
 import { isActivated, type Task } from "../../resources/task";
 import { leads } from "../../leader/leadership";
-import { awaitsTakeover, CHOWN } from "../succession";
+import { matchesLimit } from "../../limit";
+import { CHOWN, withOverrides } from "../../overrides";
+import { awaitsTakeover } from "../succession";
+import { callsItselfUnhealthy, oldLeaderFirst } from "./kills";
 
 const SHOWN_HOSTS = 4;
 
@@ -21,10 +24,12 @@ export function nextStep(start: RunStart, end: RunEnd, stack: string): NextStep 
   const tasks = [...end.tasks.values()].filter(({ facts }) => facts);
   if (config.state !== "present" || tasks.length === 0) return undefined;
   const left = tasks.filter(({ name }) => !isActivated(end.results.get(name)));
-  const old = left.filter(({ facts }) => awaitsTakeover(facts));
+  // An old leader may have put a daemon of its own in the place of ours.
+  const old = left.filter(({ facts }) =>
+    isStage(config) ? facts?.oldDaemon : awaitsTakeover(facts),
+  );
   const option = `--stack ${shellWord(stack)}`;
-  const up = (hosts: readonly Task[]) =>
-    `${hosts.some(hasForeignFiles) ? `${CHOWN}=true ` : ""}npx fleet up ${option}`;
+  const up = (hosts: readonly Task[]) => upCommand(start, hosts, stack);
 
   if (old.length > 0 && !config.takeover) {
     const isNew = tasks.every(({ facts }) => !facts?.release.good);
@@ -41,8 +46,12 @@ export function nextStep(start: RunStart, end: RunEnd, stack: string): NextStep 
   const hasOurs = left.length < tasks.length || tasks.some(({ facts }) => facts?.release.good);
   const first = hasOurs ? undefined : firstWorker(old);
   if (first) {
-    const command = `${up([first])} --limit ${shellWord(first.name)}`;
-    return { text: `${next} take over one worker:`, command };
+    const leaders = callsItselfUnhealthy(first) ? oldLeaderFirst(old) : [];
+    const [what, hosts] =
+      leaders.length > 0
+        ? ["the leader, which would kill a worker's new daemon", leaders]
+        : ["one worker", [first]];
+    return { text: `${next} take over ${what}:`, command: upCommand(start, hosts, stack, true) };
   }
   if (old.length > 0) {
     const names = hostList(
@@ -56,22 +65,55 @@ export function nextStep(start: RunStart, end: RunEnd, stack: string): NextStep 
   }
   if (left.some(hasForeignFiles))
     return { text: "To give the daemons' files to their new users:", command: up(left) };
-  if (!config.takeover || config.inventoryCopy !== "whole" || !hasOurs) return undefined;
+  if (!isStage(config) || !hasOurs) return undefined;
+  const silent = [...end.tasks.values()].flatMap(({ name, facts, activate }) =>
+    facts || activate.spec.state === "absent" ? [] : name,
+  );
+  const warning =
+    silent.length > 0
+      ? ` The next step cuts off ${hostList(silent, SHOWN_HOSTS)}, which this run has not reached.`
+      : "";
   return {
-    text: "No old daemon is left on the hosts that answer. Next, turn on the forwarders and take the logins from the leader, which restarts every daemon:",
+    text: `No old daemon is left on the hosts that answer.${warning} Next, turn on the forwarders and take the logins from the leader, which restarts every daemon:`,
     command: [...endOfStage(start), "npx fleet secrets", "npx fleet up"]
       .map((command) => `${command} ${option}`)
       .join(" && "),
   };
 }
 
+const isStage = ({ takeover, inventoryCopy }: RunStart["config"]): boolean =>
+  takeover && inventoryCopy === "whole";
+
+/**
+ * Returns the command that takes these hosts over. An override that ends jobs or loses something is repeated only for
+ * hosts that this run was meant for.
+ */
+export function upCommand(
+  { config }: RunStart,
+  hosts: readonly Task[],
+  stack: string,
+  isLimited = false,
+): string {
+  const names = hosts.map(({ name }) => name);
+  const isWithinRun = isLimited
+    ? names.every((name) => matchesLimit(name, config.limit))
+    : !process.env["P2P_LIMIT"];
+  const limit = isLimited ? ` --limit ${shellWord(names.join())}` : "";
+  return withOverrides(`npx fleet up --stack ${shellWord(stack)}${limit}`, {
+    ...(isWithinRun && process.env),
+    [CHOWN]: hosts.some(hasForeignFiles) ? "true" : process.env[CHOWN],
+  });
+}
+
 const hasForeignFiles = ({ facts }: Task): boolean => Boolean(facts?.succession?.foreign);
 
-/** Prefers a worker that nothing holds, and that does not train. */
+/** Prefers a worker that does not train, that the old leader would not kill, and that nothing holds. */
 function firstWorker(old: readonly Task[]): Task | undefined {
   const workers = old.filter(({ isVoter, name, facts }) => !isVoter && !leads(name, facts));
   const idle = workers.filter(({ facts }) => trainingOf(facts).length === 0);
-  return idle.find(({ activate }) => activate.decision.kind === "needed") ?? idle[0] ?? workers[0];
+  const safe = idle.filter((task) => !callsItselfUnhealthy(task));
+  const best = safe.length > 0 ? safe : idle;
+  return best.find(({ activate }) => activate.decision.kind === "needed") ?? best[0] ?? workers[0];
 }
 
 function endOfStage({ config, plan }: RunStart): string[] {

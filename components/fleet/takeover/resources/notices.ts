@@ -1,14 +1,12 @@
 /** Words what a person has to know of the old fleet. Unlike notes on hosts, the recap never shortens these. Pure. */
 
+import { SECRET_ENV } from "../../../host/names";
 import { formerId } from "../../../host/oldDaemon";
-import { leads } from "../../leader/leadership";
-import { hasDaemon } from "../../quorum";
 import { groupBy } from "../../report/groupBy";
 import { hostList } from "../../report/hostList";
 import { type Notice } from "../../report/notice";
 import { type RunEnd } from "../../resources/feature";
-import { isActivated, type Task } from "../../resources/task";
-import { awaitsTakeover } from "../succession";
+import { oldDaemonAnswers, type Task } from "../../resources/task";
 
 const SHOWN_HOSTS = 50;
 
@@ -37,17 +35,72 @@ export function keptManagerNotices({ tasks }: RunEnd): Notice[] {
   );
 }
 
-/** Names the daemons that the leader's deployer kills. An old leader has the team's own inventory, and so the logins. */
-export function deployerNotices({ tasks, results }: RunEnd, hasLogins: boolean): Notice[] {
-  const all = [...tasks.values()];
-  const isOldLeader = ({ name, facts }: Task) =>
-    awaitsTakeover(facts) && leads(name, facts) && !isActivated(results.get(name));
-  const victims = all.filter(({ facts }) => hasDaemon(facts) && facts?.health?.healthy === false);
-  if (victims.length === 0 || !(hasLogins || all.some(isOldLeader))) return [];
-  const names = hostList(
-    victims.map(({ name }) => name),
-    SHOWN_HOSTS,
+/** Names the managers of the hosts that wait. The plan has only those of the hosts that change. */
+export function waitingManagerNotices({ tasks, results }: RunEnd): Notice[] {
+  return byHosts(tasks, ({ name, facts, activate: { spec } }) => {
+    const decision = results.get(name)?.activateDecision;
+    const waits = decision?.kind === "waiting" && decision.cause !== "limited";
+    if (!waits || spec.state === "absent" || !spec.takeover || !facts?.competitors.length) return;
+    const managers = facts.competitors.map(({ kind, id, detail }) =>
+      kind === "process" ? detail : `${kind} ${id}`,
+    );
+    return `its takeover will disable ${managers.join("; ")}`;
+  });
+}
+
+/** Names the old daemons' variables that no setting gives to the new ones. */
+export function lostVariableNotices({ tasks, results }: RunEnd): Notice[] {
+  return byHosts(tasks, ({ name, facts, secrets, activate: { spec } }) => {
+    const decision = results.get(name)?.activateDecision;
+    if (spec.state === "absent" || (decision?.kind === "waiting" && decision.cause === "limited"))
+      return;
+    const given = (secrets?.spec.files ?? [])
+      .filter(({ path }) => path.startsWith(SECRET_ENV))
+      .map(({ content }) => JSON.parse(content) as object)
+      .concat(spec.release.launch.environment)
+      .flatMap((variables) => Object.keys(variables));
+    const lost = facts?.oldEnvironment?.variables.filter((one) => !given.includes(one)) ?? [];
+    if (lost.length === 0) return;
+    return `the new daemon does not get the old one's ${lost.join(", ")}; set those that it needs in p2p:env, p2p_env or p2p:secretEnv`;
+  });
+}
+
+/** Names the promoted models that are newer on a worker than on the leader, until that worker receives copies. */
+export function newerModelNotices({ tasks }: RunEnd, leader: string): Notice[] {
+  const ofLeader = tasks.get(leader)?.facts?.holdings?.models;
+  const fate = "Once copies run, the leader's take their place, and these move to data/displaced";
+  return byHosts(tasks, ({ facts }) => {
+    const models = Object.entries(facts?.holdings?.models ?? {});
+    if (facts?.transfers.access !== "absent" || models.length === 0) return;
+    if (!ofLeader)
+      return `some promoted models may be newer than those of ${leader}, which cannot be probed. ${fate}`;
+    const newer = models.filter(([file, { modified, fingerprint }]) => {
+      const other = ofLeader[file];
+      return other && other.fingerprint !== fingerprint && other.modified <= modified;
+    });
+    if (newer.length === 0) return;
+    const files = newer.map(([file]) => `models/${file}`).join(", ");
+    return `these models are newer here than on ${leader}: ${files}. ${fate}. To use them instead, copy them to ${leader} first`;
+  });
+}
+
+/** Names the hosts on which the way back has left no daemon. */
+export function wayBackNotices({ tasks, results }: RunEnd): Notice[] {
+  const text = "the old managers are back, but the old daemon does not answer; see its own log";
+  return byHosts(tasks, ({ name }) =>
+    oldDaemonAnswers(results.get(name)) === false ? text : undefined,
+  ).map((notice) => ({ ...notice, light: "yellow" }));
+}
+
+/** Returns one note for each text, with all hosts that have it. */
+function byHosts(tasks: RunEnd["tasks"], textOf: (task: Task) => string | undefined): Notice[] {
+  const found = [...tasks.values()].map((task) => ({ name: task.name, text: textOf(task) ?? "" }));
+  return groupBy(
+    found.filter(({ text }) => text !== ""),
+    ({ text }) => text,
+    ([{ text }], alike): Notice => {
+      const names = alike.map(({ name }) => name);
+      return { light: "green", reason: `${hostList(names, SHOWN_HOSTS)}: ${text}` };
+    },
   );
-  const reason = `while the leader has the whole inventory, it kills the daemons of ${names} every five minutes, because they call themselves unhealthy; a disk that is 70 % full is enough`;
-  return [{ light: "yellow", reason }];
 }

@@ -21,8 +21,8 @@ it.each<[Partial<HostChange>, string, string]>([
   [{ scope: "first", drift: drift("firewall"), daemon: "start" }, "install", "installed"],
   [
     { scope: "takeover", drift: drift("/x/ai-service (2 files to move)") },
-    "take over; move 2 files out of <ai-service>/ai-service",
-    "taken over; 2 files moved out of <ai-service>/ai-service",
+    "take over; move 2 files out of ai-service/ai-service",
+    "taken over; 2 files moved out of ai-service/ai-service",
   ],
   [{ scope: "removal" }, "remove", "removed"],
   [

@@ -1,0 +1,70 @@
+/** Finds whether the leader kills daemons, and says what ends that. Pure. */
+
+import { shellWord } from "../../../../hosts/finding";
+import { formerId } from "../../../host/oldDaemon";
+import { leads } from "../../leader/leadership";
+import { hasDaemon } from "../../quorum";
+import { hostList } from "../../report/hostList";
+import { type Notice } from "../../report/notice";
+import { type RunEnd, type RunStart } from "../../resources/feature";
+import { isActivated, restarts, type Task } from "../../resources/task";
+import { isPlanned } from "../../rollout/resources/forecast";
+import { allowsKills } from "../killGuard";
+
+const SHOWN_HOSTS = 50;
+
+/** Returns whether the deployer of a leader without the guard would kill this host's daemon. */
+export const callsItselfUnhealthy = ({ facts }: Task): boolean =>
+  hasDaemon(facts) && facts?.health?.healthy === false;
+
+/**
+ * Returns the hosts whose takeover replaces the old leader, or none if no old daemon leads. They include the voters
+ * with another ID, because the leader's restart needs their votes.
+ */
+export function oldLeaderFirst(tasks: readonly Task[]): Task[] {
+  const leader = tasks.find(({ name, facts }) => facts?.oldDaemon && leads(name, facts));
+  const voters = tasks.filter(({ name, facts, isVoter }) => isVoter && formerId(name, facts));
+  return leader ? [...new Set([leader, ...voters])] : [];
+}
+
+/**
+ * Names the daemons that the leader's deployer kills.
+ * @param hasLogins a leader of ours has read the whole inventory, as an old one always has
+ * @param up returns the command that takes these hosts over
+ */
+export function killNotices(
+  { config, plan }: RunStart,
+  { tasks, results, members }: RunEnd,
+  hasLogins: boolean,
+  up: (hosts: readonly Task[]) => string,
+): Notice[] {
+  const victims = [...tasks.values()].filter(callsItselfUnhealthy).map(({ name }) => name);
+  if (victims.length === 0) return [];
+  const kills = `it kills the daemons of ${hostList(victims, SHOWN_HOSTS)} every five minutes, because they call themselves unhealthy; a disk that is 70 % full is enough`;
+  if (allowsKills(config))
+    return [{ light: "yellow", reason: `while the leader has the whole inventory, ${kills}` }];
+
+  /** A preview has the colour of the `up` that follows it. */
+  const untilRestart = (leader: Task, reason: string): Notice[] => {
+    const result = restarts(leader) ? results.get(leader.name) : undefined;
+    return isActivated(result) ? [] : [{ light: isPlanned(result) ? "green" : "yellow", reason }];
+  };
+  const first = oldLeaderFirst([...tasks.values()]);
+  if (first[0])
+    return untilRestart(
+      first[0],
+      `while the old leader ${first[0].name} runs, ${kills}. Ours kills none, so take the leader over first: \`${up(first)}\``,
+    );
+  const name = plan.coordinator ?? "";
+  const leader = tasks.get(name);
+  if (!hasLogins) return [];
+  if (leader?.facts && hasDaemon(leader.facts) && leader.facts.killGuard !== "active")
+    return untilRestart(
+      leader,
+      `the leader was started without the kill guard, so ${kills}. After up, run \`npx fleet restart ${shellWord(name)}\``,
+    );
+  if (leader?.facts) return [];
+  const remedy = members?.has(name) ? "Install its folder" : "Take it over";
+  const reason = `the leader ${name} cannot be probed. If its old daemon still runs, ${kills}. ${remedy} first`;
+  return [{ light: "green", reason }];
+}
