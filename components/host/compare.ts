@@ -83,7 +83,7 @@ export function factsRequest(
     port: activate.health.port,
     source: prepare.source?.path ?? null,
     ...(prepare.source ? { commit: prepare.source.commit } : {}),
-    ...(activate.takeover ? { holdings: true } : {}),
+    ...(activate.takeover ? { takeover: true } : {}),
     tools: prepare.tools.map(({ name }) => name),
     firewall: prepare.firewall,
     ...(prepare.transfers ? { transfers: prepare.transfers } : {}),

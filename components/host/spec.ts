@@ -389,8 +389,8 @@ export interface FactsRequest {
   readonly commit?: string;
   /** Report which of these faults the checkout has. The probe adds them to every request. */
   readonly faults?: readonly Readonly<Record<"id" | "file" | "sign", string>>[];
-  /** Report the promoted models and the repository, for a takeover. @default false */
-  readonly holdings?: boolean;
+  /** Report the promoted models, the repository, and an old daemon that is still starting. @default false */
+  readonly takeover?: boolean;
   /** Ask nvidia-smi, which has to find this many GPUs. @default no check */
   readonly gpus?: number;
   /** Report the daemon's work; the values are the plan's. @default no report */

@@ -46,6 +46,12 @@ describe("daemons that call themselves unhealthy", () => {
     expect(stack.hosts.started).toEqual(["h3", "h1"]);
   });
 
+  it("still count as old just after the leader has killed them", async () => {
+    const more = { oldDaemon: null, port: [], health: null, status: null, succession: null };
+    for (const name of stack.voters) old[name] = { more };
+    expect((await stack.up({ P2P_LIMIT: "w1" })).recap.next?.text).toContain("over h1, h2, h3");
+  });
+
   it("are safe under our leader, unless the team asks for the whole inventory outside a takeover", async () => {
     await stack.up();
     sicken();

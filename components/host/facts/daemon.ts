@@ -35,7 +35,7 @@ export const daemonStatus = z.object({
   error: text(300).nullable(),
 });
 
-/** Describes a daemon on our port that we did not start. */
+/** Describes a daemon that we did not start. It has our port, or is still starting in a takeover. */
 export const oldDaemon = z.object({
   pid: count.optional(),
   /** Its systemd unit; null where it has none. */

@@ -220,11 +220,14 @@ def collect(request, modules, packed):
         guarded(facts, "tailnet", lambda: tailnet.fact(request["node"]))
     guarded(facts, "managers", competitors.survey)
     facts.update(facts.pop("managers", {}))
+    if request.get("takeover") and not facts["port"]:
+        # An old daemon needs about a minute to open its port, and its leader may kill it every five.
+        guarded(facts, "oldDaemon", succession.first_daemon)
     if request["aiServicePath"] and facts["elevated"]:
         guarded(facts, "succession", lambda: succession.fact(request["aiServicePath"], request["user"], facts["oldDaemon"]))
         if facts["oldDaemon"] and "python" in request and not facts["release"]["good"]:
             guarded(facts, "oldEnvironment", lambda: old_environment.fact(facts["oldDaemon"]["pid"], request["python"], request["aiServicePath"]))
-    if request.get("holdings"):
+    if request.get("takeover"):
         guarded(facts, "holdings", lambda: holdings.fact(request["aiServicePath"], request["user"]))
     guarded(facts, "listening", lambda: [{"address": address, "port": port} for address, port in listening(listeners)])
     guarded(facts, "traces", lambda: traces(request["node"]))

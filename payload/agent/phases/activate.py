@@ -7,7 +7,7 @@ from agent.python import runtime_switch
 from agent.release import health, history, release, restore_watch, running_jobs, switching, versions
 from agent.services import program_text, services
 from agent.system import host_keys
-from agent.takeover import competitors, old_processes, way_back
+from agent.takeover import competitors, old_processes, succession, way_back
 
 # components/host/shell.ts has the same.
 COMMAND_SECONDS = 900
@@ -107,7 +107,7 @@ def activate(run, spec):
     try:
         if not may_switch(run, switch, spec, service):
             return
-        old = old_processes.old_daemon(health.foreign_holders(service, spec["health"]["port"]))
+        old = old_processes.old_daemon(health.foreign_holders(service, spec["health"]["port"])) or succession.first_daemon()
         if spec["takeover"] and not state.load()["good"] and (old or state.load().get("oldDaemon")):
             switch.update(takesOver=True, oldDaemon=old and {key: old[key] for key in ("user", "folder")})
         elif spec["takeover"]:

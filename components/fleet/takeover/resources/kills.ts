@@ -13,18 +13,19 @@ import { allowsKills } from "../killGuard";
 
 const SHOWN_HOSTS = 50;
 
-/** Returns whether the deployer of a leader without the guard would kill this host's daemon. */
-export const callsItselfUnhealthy = ({ facts }: Task): boolean =>
-  hasDaemon(facts) && facts?.health?.healthy === false;
+/** Returns whether the deployer of a leader without the guard would kill this host's daemon. It uses `fuser -k`, which macOS lacks. */
+export const wouldBeKilled = ({ facts }: Task): boolean =>
+  hasDaemon(facts) && facts?.health?.healthy === false && facts.init !== "launchd";
 
 /**
  * Returns the hosts whose takeover replaces the old leader, or none if no old daemon leads. They include the voters
  * with another ID, because the leader's restart needs their votes.
  */
 export function oldLeaderFirst(tasks: readonly Task[]): Task[] {
-  const leader = tasks.find(({ name, facts }) => facts?.oldDaemon && leads(name, facts));
+  // With Raft on, several old daemons may lead at once.
+  const leaders = tasks.filter(({ name, facts }) => facts?.oldDaemon && leads(name, facts));
   const voters = tasks.filter(({ name, facts, isVoter }) => isVoter && formerId(name, facts));
-  return leader ? [...new Set([leader, ...voters])] : [];
+  return leaders.length > 0 ? [...new Set([...leaders, ...voters])] : [];
 }
 
 /**
@@ -38,7 +39,7 @@ export function killNotices(
   hasLogins: boolean,
   up: (hosts: readonly Task[]) => string,
 ): Notice[] {
-  const victims = [...tasks.values()].filter(callsItselfUnhealthy).map(({ name }) => name);
+  const victims = [...tasks.values()].filter(wouldBeKilled).map(({ name }) => name);
   if (victims.length === 0) return [];
   const kills = `it kills the daemons of ${hostList(victims, SHOWN_HOSTS)} every five minutes, because they call themselves unhealthy; a disk that is 70 % full is enough`;
   if (allowsKills(config))
@@ -49,15 +50,17 @@ export function killNotices(
     const result = restarts(leader) ? results.get(leader.name) : undefined;
     return isActivated(result) ? [] : [{ light: isPlanned(result) ? "green" : "yellow", reason }];
   };
-  const first = oldLeaderFirst([...tasks.values()]);
+  const first = oldLeaderFirst(
+    [...tasks.values()].filter(({ name }) => !isActivated(results.get(name))),
+  );
   if (first[0])
     return untilRestart(
       first[0],
-      `while the old leader ${first[0].name} runs, ${kills}. Ours kills none, so take the leader over first: \`${up(first)}\``,
+      `while the old leader ${first[0].name} runs, ${kills}. Ours kills none, so take the leader over first, before those hosts: \`${up(first)}\``,
     );
   const name = plan.coordinator ?? "";
   const leader = tasks.get(name);
-  if (!hasLogins) return [];
+  if (!hasLogins || leader?.facts?.oldDaemon) return [];
   if (leader?.facts && hasDaemon(leader.facts) && leader.facts.killGuard !== "active")
     return untilRestart(
       leader,

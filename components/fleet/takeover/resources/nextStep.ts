@@ -11,7 +11,7 @@ import { leads } from "../../leader/leadership";
 import { matchesLimit } from "../../limit";
 import { CHOWN, withOverrides } from "../../overrides";
 import { awaitsTakeover } from "../succession";
-import { callsItselfUnhealthy, oldLeaderFirst } from "./kills";
+import { wouldBeKilled, oldLeaderFirst } from "./kills";
 
 const SHOWN_HOSTS = 4;
 
@@ -24,9 +24,9 @@ export function nextStep(start: RunStart, end: RunEnd, stack: string): NextStep 
   const tasks = [...end.tasks.values()].filter(({ facts }) => facts);
   if (config.state !== "present" || tasks.length === 0) return undefined;
   const left = tasks.filter(({ name }) => !isActivated(end.results.get(name)));
-  // An old leader may have put a daemon of its own in the place of ours.
+  // The old leader may just have killed an old daemon, or have put one in the place of ours.
   const old = left.filter(({ facts }) =>
-    isStage(config) ? facts?.oldDaemon : awaitsTakeover(facts),
+    isStage(config) ? (facts?.oldDaemon ?? facts?.competitors[0]) : awaitsTakeover(facts),
   );
   const option = `--stack ${shellWord(stack)}`;
   const up = (hosts: readonly Task[]) => upCommand(start, hosts, stack);
@@ -46,7 +46,7 @@ export function nextStep(start: RunStart, end: RunEnd, stack: string): NextStep 
   const hasOurs = left.length < tasks.length || tasks.some(({ facts }) => facts?.release.good);
   const first = hasOurs ? undefined : firstWorker(old);
   if (first) {
-    const leaders = callsItselfUnhealthy(first) ? oldLeaderFirst(old) : [];
+    const leaders = wouldBeKilled(first) ? oldLeaderFirst(old) : [];
     const [what, hosts] =
       leaders.length > 0
         ? ["the leader, which would kill a worker's new daemon", leaders]
@@ -111,7 +111,7 @@ const hasForeignFiles = ({ facts }: Task): boolean => Boolean(facts?.succession?
 function firstWorker(old: readonly Task[]): Task | undefined {
   const workers = old.filter(({ isVoter, name, facts }) => !isVoter && !leads(name, facts));
   const idle = workers.filter(({ facts }) => trainingOf(facts).length === 0);
-  const safe = idle.filter((task) => !callsItselfUnhealthy(task));
+  const safe = idle.filter((task) => !wouldBeKilled(task));
   const best = safe.length > 0 ? safe : idle;
   return best.find(({ activate }) => activate.decision.kind === "needed") ?? best[0] ?? workers[0];
 }

@@ -41,8 +41,10 @@ export function waitingManagerNotices({ tasks, results }: RunEnd): Notice[] {
     const decision = results.get(name)?.activateDecision;
     const waits = decision?.kind === "waiting" && decision.cause !== "limited";
     if (!waits || spec.state === "absent" || !spec.takeover || !facts?.competitors.length) return;
-    const managers = facts.competitors.map(({ kind, id, detail }) =>
-      kind === "process" ? detail : `${kind} ${id}`,
+    const managers = facts.competitors.map(
+      ({ kind, id, detail }) =>
+        // A process is named by its program, so that hosts share the note.
+        `${kind} ${(kind === "process" && /\((.*)\)/.exec(detail)?.[1]) || id}`,
     );
     return `its takeover will disable ${managers.join("; ")}`;
   });
