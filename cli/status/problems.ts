@@ -1,5 +1,6 @@
 /** Renders the section `problems` of `fleet status`, with what to do about each kind. */
 
+import { HOW_TO_EXEMPT } from "../../components/host/facts/storage";
 import { LOSS_REMEDY } from "../../components/copies/loss";
 import { DELETION_REMEDY } from "../../components/copies/standbyCopy";
 import { hostList } from "../../components/fleet/report/hostList";
@@ -15,7 +16,7 @@ const SHOWN_PROBLEMS = 5;
 export const REMEDIES: Readonly<Record<Problem["kind"], string>> = {
   "data-lost": LOSS_REMEDY,
   "large-deletion": DELETION_REMEDY,
-  "storage-fails": "docs/runbook.md#storagefails has the remedy for each cause",
+  "storage-fails": `docs/runbook.md#storagefails has the remedy for each cause; ${HOW_TO_EXEMPT}`,
   "nothing-completes":
     "remove the cause of the last error, or find out why no node claims jobs; tournaments fail while there is no model",
   "queue-unreadable": "the leader is overloaded, or its queue's database is damaged",

@@ -29,7 +29,7 @@ describe("a run", () => {
     ["unmounted", "is not mounted"],
   ] as const)("names a disk that is %s, and restarts nothing there", async (cause, words) => {
     breakDisk("h4", cause);
-    const reason = `h4 cannot store files: the disk at /data ${words}`;
+    const reason = `h4 cannot store files: the disk at /data ${words} (if that is on purpose, add the path as a line to /etc/ringrift/storage-exempt on the host)`;
     const { recap } = await stack.up();
     expect([recap.light, recap.reasons, stack.hosts.started]).toEqual(["yellow", [reason], []]);
     const pass = { kept: [], movedLeader: null } as unknown as FinishedPass;

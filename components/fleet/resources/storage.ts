@@ -1,7 +1,7 @@
 /** Decides what a run says about hosts that cannot store files, and what it leaves alone there. Pure. */
 
 import { type Facts } from "../../host/facts";
-import { describeStorage, findStorageProblem } from "../../host/facts/storage";
+import { describeStorage, explainStorage, findStorageProblem } from "../../host/facts/storage";
 import { NODE_CONF } from "../../host/names";
 import { restartsDaemon } from "../../host/restart";
 import { type ActivateSpec } from "../../host/spec";
@@ -19,7 +19,7 @@ export function storageNotices(tasks: Iterable<Task>): Notice[] {
   const found = [...tasks]
     .filter(({ activate }) => activate.spec.state === "present")
     .flatMap(({ name, facts }) =>
-      (facts?.storage ?? []).map((problem) => ({ name, text: describeStorage(problem) })),
+      (facts?.storage ?? []).map((problem) => ({ name, text: explainStorage(problem) })),
     );
   return groupBy(
     found,

@@ -105,6 +105,8 @@ export const factsSchema = z.object({
       totalBytes: count,
       /** The file system is read-only, or has hardly any inodes left. */
       refusesFiles: z.boolean().optional(),
+      /** True for the disk of `data/standby`, through which a new leader gets its data. */
+      hasStore: z.boolean().optional(),
     }),
     8,
   ),

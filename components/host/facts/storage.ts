@@ -30,6 +30,15 @@ export function describeStorage({ mount, cause }: StorageProblem): string {
   return `the disk at ${mount} ${STORAGE_CAUSES[cause]}`;
 }
 
+/** payload/agent/system/mounts.py reads this file. */
+export const HOW_TO_EXEMPT =
+  "if that is on purpose, add the path as a line to /etc/ringrift/storage-exempt on the host";
+
+/** Describes a problem with the way to exempt its folder. No host can do without its root disk. */
+export function explainStorage(problem: StorageProblem): string {
+  return `${describeStorage(problem)}${problem.mount === "/" ? "" : ` (${HOW_TO_EXEMPT})`}`;
+}
+
 /** Returns the first problem with this cause in words, or undefined if there is none. */
 export function findStorageProblem(
   { storage = [] }: WithStorage,

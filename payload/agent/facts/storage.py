@@ -33,12 +33,15 @@ DATA_FOLDERS = (
     "models",
     "standby",
 )
-# A folder has this long to answer, and less while an earlier child still waits for one.
-ANSWER_SECONDS, REPEAT_SECONDS, LINGER_SECONDS = 4.0, 1.0, 120.0
+# A folder has this long to answer, in which a sleeping disk spins up. It has less while an earlier
+# child still waits for one.
+ANSWER_SECONDS, REPEAT_SECONDS, LINGER_SECONDS = 15.0, 1.0, 120.0
 # That child has a lock on this file. A probe makes no file, and this one cannot hang.
 HANG_LOCK = "/proc/filesystems"
 # A disk with less than this is full. For a small disk, the limit is 1 % of it.
 MIN_BYTES, MIN_INODES = 64 << 20, 100
+# A larger figure stands for "unknown", and would not be exact in JSON.
+MAX_BYTES = 1 << 53
 MAX_LINKS, MAX_DESCRIPTORS = 40, 1024
 # These errors say that a file system has lost its device, its server or its program.
 DEAD = (errno.EIO, errno.ESTALE, errno.ENOTCONN, errno.ENODEV, errno.EHOSTDOWN, errno.ETIMEDOUT)
@@ -52,13 +55,13 @@ def written_folders(service: str | None) -> list[str]:
 
 
 def cause_of(usage: os.statvfs_result, options: list[str]) -> str | None:
-    """Says why a file system takes no files. One that reports no size or no inodes has no limit."""
+    """Says why a file system takes no files. A total of 0 or a figure of -1 is unknown."""
     # After an error, newer kernels stop writes to ext4 without setting the flag.
     if usage.f_flag & os.ST_RDONLY or "emergency_ro" in options:
         return "read-only"
-    if usage.f_bavail * usage.f_frsize < min(MIN_BYTES, usage.f_blocks * usage.f_frsize / 100):
+    if 0 <= usage.f_bavail * usage.f_frsize < min(MIN_BYTES, usage.f_blocks * usage.f_frsize / 100):
         return "full"
-    return "no-inodes" if usage.f_favail < min(MIN_INODES, usage.f_files / 100) else None
+    return "no-inodes" if 0 <= usage.f_favail < min(MIN_INODES, usage.f_files / 100) else None
 
 
 class Folder:
@@ -93,6 +96,7 @@ class Folder:
             # No folder can be made behind a link to nothing, as to a drive that is unplugged.
             return "unmounted" if there == self.path else None
         free, total = (count * usage.f_frsize for count in (usage.f_bavail, usage.f_blocks))
+        free, total = (free, total) if 0 <= free <= total < MAX_BYTES else (0, 0)
         disk = {"path": there, "freeBytes": free, "totalBytes": total}
         cause = cause_of(usage, self._table.get(self.mount(), []))
         if cause in ("read-only", "no-inodes"):
@@ -158,10 +162,13 @@ class Survey:
     def result(self) -> dict[str, Any]:
         """Returns each disk once, and each mount that has a problem once."""
         disks: dict[int, dict[str, Any]] = {}
-        for device, disk in filter(None, (folder.disk for folder in self._folders)):
-            disks.setdefault(device, disk)
         causes = dict.fromkeys(self._unmounted, "unmounted")
         for folder in [*self._folders, *(one for one in self._others if one.cause == "hung")]:
+            if mounts.is_exempt(folder.path, folder.place):
+                continue
+            if folder.disk:
+                disk = disks.setdefault(*folder.disk)
+                disk.update({"hasStore": True} if folder.path.endswith("/data/standby") else {})
             is_beneath = any(mounts.contains(point, folder.place) for point in self._unmounted)
             if folder.cause and not is_beneath:
                 causes[folder.mount()] = folder.cause

@@ -20,7 +20,7 @@ def room(path):
         path = os.path.dirname(path)
     disk = os.statvfs(path)
     free = disk.f_bavail * disk.f_frsize
-    if free < 64 << 20:
+    if disk.f_blocks > 0 and 0 <= free < 64 << 20:
         raise Failed("only %d MiB are free in %s" % (free >> 20, path))
 
 

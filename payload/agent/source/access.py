@@ -130,10 +130,10 @@ def of_room(repository: git.Repository, found: list[differences.Change]) -> list
     for place, total, count in needs.values():
         disk = os.statvfs(place)
         free = disk.f_bavail * disk.f_frsize
-        # Some volumes report no sizes.
-        if disk.f_blocks and free < total:
+        # Some volumes report no sizes, or -1 for what they do not know.
+        if disk.f_blocks > 0 and 0 <= free < total:
             amounts = f"{free >> 20} MiB free, and the switch needs {(total >> 20) + 1}"
             result.append(f"the disk of {place} has {amounts}; make room there")
-        elif disk.f_files and disk.f_favail < count:
+        elif disk.f_files > 0 and 0 <= disk.f_favail < count:
             result.append(f"the disk of {place} has no free inodes; make room there")
     return result

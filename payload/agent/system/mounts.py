@@ -17,6 +17,9 @@ if TYPE_CHECKING:
 FSTAB = "/etc/fstab"
 UNITS = "/etc/systemd/system"
 MOUNT_TABLE = "/proc/self/mounts"
+# The team lists here, one on each line, the folders that are read-only or optional on purpose.
+# components/host/facts/storage.ts has the same path.
+EXEMPT = "/etc/ringrift/storage-exempt"
 # The daemon and its jobs write to these folders of ai-service.
 WRITTEN_FOLDERS = ("data", "models", "logs")
 
@@ -73,10 +76,17 @@ def contains(outer: str, inner: str) -> bool:
     return (inner + "/").startswith(outer.rstrip("/") + "/")
 
 
+def is_exempt(*names: str) -> bool:
+    """Tells whether the team has exempted a folder by any of its names. It touches no folder."""
+    listed = [os.path.normpath(line) for line in read_lines(EXEMPT) if line.startswith("/")]
+    return any(contains(outer, name) for outer in listed for name in names)
+
+
 def missing(folders: Iterable[str]) -> list[str]:
     """Returns the unmounted mount points on which these folders lie, also through links."""
     points = unmounted()
-    places = [os.path.realpath(folder) for folder in folders] if points else []
+    real = {folder: os.path.realpath(folder) for folder in folders} if points else {}
+    places = [place for folder, place in real.items() if not is_exempt(folder, place)]
     return [point for point in points if any(contains(point, place) for place in places)]
 
 
@@ -85,9 +95,11 @@ def awaited(service: str) -> list[str]:
     points = unmounted()
     if not points:
         return []
-    folders = [os.path.realpath(os.path.join(service, name)) for name in WRITTEN_FOLDERS]
+    folders = [os.path.join(service, name) for name in WRITTEN_FOLDERS]
     links = [one.path for folder in folders for one in list_folder(folder) if one.is_symlink()]
-    inner = [point for point in points if any(contains(folder, point) for folder in folders)]
+    inner = [
+        point for point in points if any(contains(os.path.realpath(one), point) for one in folders)
+    ]
     return missing([service, *folders, *links, *inner])
 
 
@@ -102,7 +114,8 @@ def log_wait(why: str) -> None:
     import contextlib
 
     with contextlib.suppress(OSError):
-        os.write(2, os.fsencode(f"p2p-fleet: waiting, because {why}\n"))
+        hint = f"p2p-fleet: to start without an optional mount, add its path to {EXEMPT}\n"
+        os.write(2, os.fsencode(f"{hint}p2p-fleet: waiting, because {why}\n"))
 
 
 def wait_for_mounts(service: str, report: Callable[[str], None] = log_wait) -> None:

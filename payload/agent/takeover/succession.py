@@ -14,7 +14,7 @@ from agent.journal import Held
 from agent.paths import NEXT_VENV, PYTHON
 from agent.python import runtime_switch
 from agent.release import built_on, release
-from agent.system import files
+from agent.system import files, mounts
 from agent.takeover import old_processes, ownership
 
 TYPE_CHECKING = False
@@ -68,7 +68,8 @@ def closed_folder(folder: str, user: str) -> str | None:
 
 def read_only_folder(folder: str) -> str | None:
     paths = filter(os.path.isdir, (f"{folder}/{name}" for name in ("data", "logs")))
-    return next((path for path in paths if os.statvfs(path).f_flag & os.ST_RDONLY), None)
+    checked = (path for path in paths if not mounts.is_exempt(path, os.path.realpath(path)))
+    return next((path for path in checked if os.statvfs(path).f_flag & os.ST_RDONLY), None)
 
 
 def foreign_file(folder: str, user: str, now: dict[str, Any]) -> dict[str, str] | None:

@@ -17,7 +17,7 @@ import ctypes, json, os, sys
 sys.path.insert(0, sys.argv[1])
 from agent.facts import storage
 from agent.system import mounts
-mounts.FSTAB, storage.ANSWER_SECONDS = "fstab", 2
+mounts.FSTAB, mounts.EXEMPT, storage.ANSWER_SECONDS = "fstab", "exempt", 2
 if os.path.isdir("hung"):
     fuse = os.open("/dev/fuse", os.O_RDWR)
     options = b"fd=%d,rootmode=40000,user_id=0,group_id=0" % fuse
@@ -39,6 +39,10 @@ class Causes(unittest.TestCase):
         self.assertEqual([cause(), cause((0, 0), (0, 0)), cause((1 << 30, 1 << 15))], [None] * 3)
         self.assertEqual(
             {cause(flags=os.ST_RDONLY), cause(options=["emergency_ro"])}, {"read-only"}
+        )
+        # CephFS reports -1 free inodes.
+        self.assertEqual(
+            [cause(inodes=(52_000, -1)), cause((9000, -1)), cause((-1, -1))], [None] * 3
         )
         self.assertEqual([cause((9000, 10)), cause(inodes=(50_000, 99))], ["full", "no-inodes"])
 
@@ -73,6 +77,15 @@ class Mounts(unittest.TestCase):
         setup = """ln -s ../volume/data ai/data; ln -s ../drive ai/models
             for name in volume other; do echo "none $PWD/$name tmpfs defaults"; done > fstab"""
         self.assertEqual(self.problems(setup), {"volume": "unmounted", "drive": "unmounted"})
+
+    def test_a_folder_is_exempt_by_its_own_path_or_by_its_mount_and_no_other_with_it(self):
+        setup = """mkdir ai/data ai/logs shared; ln -s ../shared ai/models
+            for name in shared ai/logs; do mount -t tmpfs -o ro none $name; done
+            ln -s ../../cold/2025 ai/data/archive; echo "none $PWD/cold tmpfs nofail" > fstab"""
+        self.assertEqual(set(self.problems(setup)), {"shared", "cold", "ai/logs"})
+        for names in ("shared/ cold ai/log", "ai/models ai/data/archive"):
+            exempt = f'{setup}; printf "$PWD/%s\\n" {names} > exempt'
+            self.assertEqual(self.problems(exempt), {"ai/logs": "read-only"})
 
     @unittest.skipUnless(os.access("/dev/fuse", os.W_OK), "needs FUSE")
     def test_a_hung_mount_is_named_and_hides_no_other_problem(self):

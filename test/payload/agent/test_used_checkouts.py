@@ -165,6 +165,11 @@ class BeforeTheStop(Case):
         real = os.statvfs(host.top)
         with mock.patch("os.statvfs", lambda _: os.statvfs_result((*real[:4], 1, *real[5:]))):
             self.assert_held(commits[1], "has 0 MiB free, and the switch needs 17")
+        # CephFS reports -1 free inodes.
+        with mock.patch(
+            "os.statvfs", lambda _: os.statvfs_result((*real[:5], 9, -1, -1, *real[8:]))
+        ):
+            host.plan(commits[1])
         read_only = os.statvfs_result((*real[:8], os.ST_RDONLY, real[9]))
         refuses = mock.patch("agent.source.access.is_writable", lambda _: False)
         with refuses, mock.patch("os.statvfs", lambda _: read_only):
