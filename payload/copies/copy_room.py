@@ -12,13 +12,15 @@ from typing import Iterator
 from copies.copy_host import DISK_VARIABLE, Host
 from copies.copy_rules import Problem, size_text
 from copies.copy_staging import locked
-from copies.standby_store import STORE, Store
-from copies.standby_trash import DELETED, Trash
+from copies.standby_store import STORE, Store, files_in
+from copies.standby_trash import DELETED, Trash, bytes_freed
 
 # components/ringrift/cleanUp.ts has the same figures.
 CLEAN_UP_PERCENT, CAP_PERCENT = 88, 85
 # The standby's databases leave this much free for the daemon's writes, or 5 % of a smaller disk.
 RESERVE = 1 << 30
+# A file system that does not report its size counts as an empty one of this size.
+UNKNOWN_BYTES = 1 << 60
 # A reservation is an empty, locked file named reserved-LIMIT-BYTES-KEY in the state folder.
 RESERVATION = "reserved-"
 
@@ -32,6 +34,8 @@ class Limit(enum.Enum):
     TEAM = enum.auto()
     # All other files stop there too, and at CAP_PERCENT at the latest.
     CAP = enum.auto()
+    # What the standby stores, and the snapshots for it, stop at CAP_PERCENT and nowhere else.
+    STANDBY = enum.auto()
 
 
 def nearest_existing(path: str) -> str:
@@ -43,6 +47,8 @@ def nearest_existing(path: str) -> str:
 def disk_usage(path: str) -> tuple[int, int, int]:
     """Returns the total, used and available bytes of the disk on which a path would be made."""
     usage = shutil.disk_usage(nearest_existing(path))
+    if usage.total <= 0 or usage.free < 0:
+        return UNKNOWN_BYTES, 0, UNKNOWN_BYTES
     return usage.total, usage.used, usage.free
 
 
@@ -60,13 +66,15 @@ def bounds(host: Host, path: str, limit: Limit) -> Iterator[tuple[int, str]]:
         kept = min(RESERVE, total // 20)
         yield available - kept, f"leave less than {size_text(kept)} free on {disk}; free some space"
         return
-    if limit is Limit.CAP:
+    if limit is not Limit.TEAM:
         yield (
             room_below_cap(path),
             f"take {disk} from {100 * (total - available) // total} % past the cap of"
             f" {CAP_PERCENT} %, and the daemon deletes games from {CLEAN_UP_PERCENT} %;"
             " free some space",
         )
+    if limit is Limit.STANDBY:
+        return
     # For this limit, the daemon does not count reserved blocks.
     percent, used_percent = host.disk_percent(), 100 * used // total
     may_raise = max(percent, used_percent) < CAP_PERCENT
@@ -79,8 +87,8 @@ def bounds(host: Host, path: str, limit: Limit) -> Iterator[tuple[int, str]]:
 
 def make_room(host: Host, path: str, limit: Limit, needed: int) -> int:
     """
-    Discards files that the standby keeps, if that makes `needed` bytes fit at a path. With 0, it
-    brings the disk as close to its limit as it can. Returns the kept bytes that are in the way.
+    Discards kept training files if the cap is in the way, and that makes `needed` bytes fit at a
+    path. Returns the kept bytes that stay.
     """
     lacking = needed - min(room for room, _ in bounds(host, path, limit))
     if lacking <= 0:
@@ -88,8 +96,17 @@ def make_room(host: Host, path: str, limit: Limit, needed: int) -> int:
     trash = Trash(Store(host.access().service))
     if not trash.files or os.stat(trash.place()).st_dev != os.stat(nearest_existing(path)).st_dev:
         return 0
-    trash.make_room(lacking, all_or_nothing=needed > 0)
+    if lacking <= needed - room_below_cap(path):
+        trash.make_room(lacking)
     return sum({one.sha256: one.size for one in trash.files}.values())
+
+
+def passed_limit(host: Host, store: Store) -> int | None:
+    """Returns the team's limit for jobs if the disk is over it only because of the store."""
+    (total, used, _), percent = disk_usage(store.folder), host.disk_percent()
+    excess = used - total * percent // 100
+    files = (os.path.join(store.folder, path) for path in files_in(store.folder))
+    return percent if 0 <= excess < bytes_freed(files) else None
 
 
 def reserved_bytes(state: str, limit: Limit) -> int:
@@ -105,7 +122,10 @@ def reserved_bytes(state: str, limit: Limit) -> int:
                 os.unlink(path)
             except BlockingIOError:
                 # A large file stays below the cap, so it must not hold up a small database.
-                if limit is not Limit.FREE_SPACE or kind != Limit.CAP.name:
+                if limit is not Limit.FREE_SPACE or kind not in (
+                    Limit.CAP.name,
+                    Limit.STANDBY.name,
+                ):
                     total += int(size)
     return total
 

@@ -11,6 +11,7 @@ import time
 import traceback
 from typing import Any
 
+from agent.facts import copy_status
 from copies.copy_gpu import GpuWatch
 from copies.copy_host import Host
 from copies.copy_job import Job, Trouble
@@ -22,6 +23,7 @@ from copies.standby_store import Store
 from copies.store_job import StoreJob
 from forwarder.leader import tenure
 from forwarder.leader.leader_record import Record
+from forwarder.transfers import standby_report
 from forwarder.transfers.rsync_command import Denied
 
 # This many jobs run at a time. After this many seconds, a job lets others run before its next file.
@@ -123,6 +125,9 @@ class Schedule:
                 with contextlib.suppress(OSError):
                     sweep(self._host.state)
                     self._host.save("status.json", {"at": time.time(), "rules": rules})
+                    if self._standby:
+                        copy = copy_status.standby(self._host.folder, time.time())
+                        self._host.save(standby_report.FILE, {"at": time.time(), "copy": copy})
                 written = rules, time.monotonic()
 
     def _seconds_until_due(self) -> float:

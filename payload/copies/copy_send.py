@@ -15,6 +15,7 @@ from copies.copy_room import Limit, reserve
 from copies.copy_rules import Problem, size_text
 from copies.copy_staging import locked, staging, sweep
 from copies.open_files import is_open
+from copies.standby_retention import GAMES
 from forwarder.transfers import data_marks, fatal_words
 from forwarder.transfers.rsync_command import FOR_STANDBY
 from forwarder.transfers.transfer_listing import Patterns, entry_of, log_of
@@ -24,7 +25,6 @@ MARK = "p2p-copy:"
 LOCK_SECONDS = 30
 # A database of up to this many bytes does not wait for the snapshot of a large one.
 SMALL_DATABASE_BYTES = 64 << 20
-GAME_FOLDERS = ("data/games/", "data/selfplay/")
 
 
 def send(host: Host, path: str, terms: str, rsync: list[str]) -> int:
@@ -70,8 +70,13 @@ def send_version(host: Host, path: str, version: str, max_bytes: int, rsync: lis
 def limit_for_standby(host: Host, path: str) -> Limit:
     """Returns how full the snapshot of a database for the standby may make this host's disk."""
     standby = data_marks.read(host.folder + "/copies.json").get("standby", {})
-    is_small = Patterns(standby.get("databases", []), []).matches(path)
-    return Limit.CAP if path.startswith(GAME_FOLDERS) and not is_small else Limit.FREE_SPACE
+    # In a move, the old leader no longer has the standby's rules.
+    is_small = (
+        Patterns(standby["databases"], []).matches(path)
+        if "databases" in standby
+        else not path.startswith(GAMES)
+    )
+    return Limit.FREE_SPACE if is_small else Limit.STANDBY
 
 
 def run_sender(rsync: list[str], file: str) -> int:

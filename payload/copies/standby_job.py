@@ -10,12 +10,12 @@ from typing import Iterator
 
 from copies.copy_host import Host
 from copies.copy_receipts import stamp_of
-from copies.copy_room import Limit, make_room
-from copies.copy_rules import DAY, Busy, Problem, Rule, Standby
+from copies.copy_room import Limit, make_room, passed_limit
+from copies.copy_rules import Busy, Problem, Rule, Standby
 from copies.copy_source import Listing, Source
 from copies.standby_manifest import Manifest
-from copies.standby_retention import expired
-from copies.standby_store import Database, Store, count_ratings, has_halved
+from copies.standby_retention import TRAINING_FILES, has_halved
+from copies.standby_store import Database, Store, count_ratings
 from copies.standby_trash import Trash
 from copies.store_job import StoreJob
 from forwarder.leader import tenure
@@ -26,6 +26,8 @@ from forwarder.transfers.transfer_listing import Entry, Patterns
 SINGLE_FILE_PROBLEMS = ("damaged", "size", "changing")
 # Another attempt would not bring files with these problems, so they do not hold up a move.
 PERMANENT_PROBLEMS = ("emptied", "damaged")
+# These are the parts of the account, besides the ratings and the games.
+FILE_KINDS = ("models", "training", "other")
 
 
 class GamesJob(StoreJob):
@@ -40,6 +42,9 @@ class GamesJob(StoreJob):
         # A copy that has failed gets its next attempt only after the interval.
         super().__init__(host, rule, source, is_move, rule.interval + max_age)
 
+    def kind_of(self, path: str) -> str:
+        return "games"
+
     def admit(self, listing: Listing) -> Listing:
         store = self.store()
         loss = store.record.get("isEmptied") or listing.loss or self.why_other_data(store, listing)
@@ -48,18 +53,23 @@ class GamesJob(StoreJob):
         return super().admit(listing)
 
     def run(self, deadline: float) -> bool:
-        checked = self.checked_at
-        is_in_time = super().run(deadline)
-        if self.checked_at != checked and not self.is_cancelled:
-            self.end_delays()
-            store = self.store()
-            with contextlib.nullcontext() if self.is_move else store.locked():
-                manifest = Manifest(store)
-                self.list_arrivals(manifest, self.listed)
-                self.list_deletions(manifest)
-                manifest.keep_dropped(Patterns([], []), self.listing.entries)
-                manifest.save()
-        return is_in_time
+        began, checked = time.time(), self.checked_at
+        try:
+            return super().run(deadline)
+        finally:
+            # What has arrived counts, also if the source has become busy since.
+            if self.checked_at != checked and not self.is_cancelled:
+                self._confirm(self.store(), began)
+
+    def _confirm(self, store: Store, began: float) -> None:
+        self.end_delays()
+        with contextlib.nullcontext() if self.is_move else store.locked():
+            manifest = Manifest(store)
+            self.list_arrivals(manifest, self.listed)
+            self.list_deletions(manifest)
+            manifest.keep_dropped(Patterns([], []), self.listing.entries)
+            self.account(manifest, ["games"], began)
+            manifest.save()
 
 
 class StandbyJob(StoreJob):
@@ -70,9 +80,15 @@ class StandbyJob(StoreJob):
         self.max_pause = min(self.max_pause, standby.max_age / 2 - standby.rule.interval)
         self._small = Patterns(standby.databases, [])
         self._lasting = Patterns(standby.lasting, [])
-        # These are the files that another pass is fetching, while this one copies only the
-        # databases.
-        self._awaited: list[str] = []
+        # These are the parts of the account that a pass of this job covers.
+        self._kinds = ["ratings", *FILE_KINDS]
+
+    def kind_of(self, path: str) -> str:
+        if self._small.matches(path):
+            return "ratings"
+        if path.startswith(TRAINING_FILES):
+            return "training"
+        return "models" if path.startswith("models/") else "other"
 
     def disk_limit(self, path: str) -> Limit:
         return Limit.FREE_SPACE if self._small.matches(path) else super().disk_limit(path)
@@ -80,7 +96,7 @@ class StandbyJob(StoreJob):
     def obstacle(self) -> str | None:
         """Returns the first error that blocks a move. Lack of room for a large file does not."""
         for path, trouble in sorted(self.troubles.items()):
-            is_capped = trouble.kind == "disk" and self.disk_limit(path) is Limit.CAP
+            is_capped = trouble.kind == "disk" and self._is_large(path)
             if trouble.kind not in PERMANENT_PROBLEMS and not is_capped:
                 return trouble.error
         return None
@@ -140,11 +156,11 @@ class StandbyJob(StoreJob):
             found = self._publish(store)
             self.end_delays()
         if found is not None:
-            with self._keeping_fresh(store) as has_refreshed:
+            with self._keeping_fresh(store, began) as has_refreshed:
                 is_in_time = self._copy_files(lacking, deadline)
             if has_refreshed.is_set():
                 # This list's databases are out of date, so the next pass follows at once.
-                self._confirm_files(store)
+                self._confirm_files(store, began)
                 return False
         # Comparing forgets the troubles of files that are not behind.
         for path in set(before) & set(self.troubles):
@@ -154,18 +170,18 @@ class StandbyJob(StoreJob):
         error = self.troubles[min(self.troubles)].error if self.troubles else None
         # A first copy is not confirmed while its files are still on their way.
         if found is not None and self._is_usable() and (is_in_time or store.age() is not None):
-            self._confirm(store, found, min([began, *self.paced.values()]), error)
+            self._confirm(store, found, began, error)
         elif error:
             store.update(error=error)
         return is_in_time
 
     @contextlib.contextmanager
-    def _keeping_fresh(self, store: Store) -> Iterator[threading.Event]:
+    def _keeping_fresh(self, store: Store, began: float) -> Iterator[threading.Event]:
         """Repeats the pass for the databases while a large file is on its way."""
         has_ended, has_refreshed = threading.Event(), threading.Event()
         rule = self.rule._replace(name=self.rule.name + "_meanwhile", files=self.standby.databases)
         job = StandbyJob(self.host, self.standby._replace(rule=rule), self.source)
-        job._awaited = [path for path in self.behind if not self._small.matches(path)]
+        job._kinds = ["ratings"]
 
         def refresh() -> None:
             while not has_ended.wait(self.standby.max_age / 4) and not self.is_cancelled:
@@ -175,7 +191,9 @@ class StandbyJob(StoreJob):
 
         thread = threading.Thread(target=refresh, daemon=True)
         has_copy = store.age(self.source.name) is not None
-        if job._awaited and has_copy and not self.is_move:
+        if any(map(self._is_large, self.behind)) and has_copy and not self.is_move:
+            # The account has to name the awaited files, should the leader die meanwhile.
+            self._confirm_files(store, began)
             thread.start()
         try:
             yield has_refreshed
@@ -206,7 +224,7 @@ class StandbyJob(StoreJob):
         return "unreachable" not in kinds.values() and "disk" not in failed and not has_all_failed
 
     def _confirm(
-        self, store: Store, found: dict[str, Database], at: float, error: str | None
+        self, store: Store, found: dict[str, Database], began: float, error: str | None
     ) -> None:
         manifest = Manifest(store)
         small = {path for path in self.listed if self._small.matches(path)}
@@ -215,32 +233,30 @@ class StandbyJob(StoreJob):
         self.list_arrivals(manifest, (self.listed - small) | (small & set(found)))
         self.list_deletions(manifest)
         manifest.keep_dropped(self._lasting, self.listing.entries)
-        late = {*self.behind, *self._awaited}
-        waiting = {path: f"{path} had not arrived yet" for path in late}
-        troubles = {path: one.error for path, one in self.troubles.items()}
-        manifest.older = {**waiting, **troubles}
+        self.account(manifest, self._kinds, began)
         manifest.has_inherited = any(map(self._lasting.matches, self.listing.inherited))
+        at = min([began, *self.paced.values()])
         manifest.head = {"source": self.source.name, "term": self.given[0], "at": at}
         manifest.save()
-        store.update(confirmed=manifest.head, error=error)
+        store.update(
+            confirmed=manifest.head, error=error, passedLimit=passed_limit(self.host, store)
+        )
         if not self.is_move:
             self._expire(store, manifest)
 
     def _expire(self, store: Store, manifest: Manifest) -> None:
         """Discards the kept files that are due. No pass gets here during a loss."""
-        days = self.standby.keep_days
         with Trash(store).editing() as trash:
             trash.adopt(manifest.files, self._lasting)
-            trash.discard(expired(trash.files, time.time() - days * DAY), f"{days} days are over")
-        make_room(self.host, store.folder, Limit.CAP, 0)
+            trash.expire(self.standby.keep_days)
+        make_room(self.host, store.folder, Limit.STANDBY, 0)
 
-    def _confirm_files(self, store: Store) -> None:
+    def _confirm_files(self, store: Store, began: float) -> None:
         manifest = Manifest(store)
         if manifest.is_current and not self._is_superseded():
             files = {path for path in self.listed if not self._small.matches(path)}
             self.list_arrivals(manifest, files)
-            for path in files - set(self.behind):
-                manifest.older.pop(path, None)
+            self.account(manifest, FILE_KINDS, began)
             manifest.keep_dropped(self._lasting, self.listing.entries)
             manifest.save()
 

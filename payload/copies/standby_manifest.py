@@ -12,16 +12,14 @@ import shutil
 import time
 from typing import Any, Iterable, NamedTuple
 
-from copies.copy_host import log
 from copies.copy_landing import is_database
 from copies.copy_receipts import stamp_of
-from copies.copy_room import CAP_PERCENT, room_below_cap
-from copies.standby_retention import GAMES, large_deletion
+from copies.standby_holding import may_replace
+from copies.standby_retention import large_deletion
 from copies.standby_store import (
     Store,
     files_in,
     hash_of,
-    is_emptied,
     link_or_copy,
     remove,
     replace_with_link,
@@ -55,17 +53,22 @@ class Manifest:
         self.files = {
             path: Item(*(one[key] for key in Item._fields))
             for path, one in stored.get("files", {}).items()
+            # What was restored here is this host's own data, which no later leader need have had.
+            if one["term"] > store.record.get("restoredTerm", -1)
         }
         # These are paths that a leader has had and deleted, the latest at the end.
         self.deleted: list[str] = stored.get("deleted", [])
-        # This says, by path, why the copy lacks the leader's version.
-        self.older: dict[str, str] = stored.get("older", {})
+        # This is the account, which agent/facts/standby_account.py reads. Each kind of file has the
+        # time `at` which its copy was last complete, its `bytes` on the leader, and the `missing`
+        # paths with the reasons. Versions up to 0.6.0 recorded only the last, for all kinds.
+        unsorted = {"at": None, "bytes": 0, "missing": stored.get("older", {})}
+        self.parts: dict[str, dict[str, Any]] = stored.get("parts", {"other": unsorted})
         # The source took its ratings over from an earlier leader.
         self.has_inherited: bool = stored.get("hasInherited", False)
         # These are the paths whose versions here are of data that the leader has lost or never had,
         # and whether a person has accepted that. Whatever replaces such a version also deletes it.
         self.lost: dict[str, bool] = stored.get("lost", {})
-        self._dropped: dict[str, Item] = {}
+        self._dropped: list[tuple[str, Item]] = []
         self._added: set[str] = set()
 
     @property
@@ -77,6 +80,11 @@ class Manifest:
         confirmed = self._store.record.get("confirmed") or {}
         is_behind = (self.head["at"] or 0) < confirmed.get("at", 0)
         return self.head["term"] == self._store.term and not is_behind
+
+    @property
+    def older(self) -> dict[str, str]:
+        """Says, by path, why the copy lacks the leader's version."""
+        return {path: why for one in self.parts.values() for path, why in one["missing"].items()}
 
     def object_of(self, item: Item) -> str:
         return os.path.join(self._objects, item.sha256)
@@ -90,7 +98,7 @@ class Manifest:
         if not is_known or not os.path.exists(kept):
             replace_with_link(file, kept)
         if old and old.sha256 != item.sha256:
-            self._dropped[path] = old
+            self._dropped.append((path, old))
         self.files[path] = item
         self._added.add(path)
 
@@ -101,7 +109,7 @@ class Manifest:
             if path not in self.files and os.path.isfile(arrived):
                 self.add(path, arrived, (self._store.term, 0))
             if path in self.files:
-                self._dropped[path] = self.files.pop(path)
+                self._dropped.append((path, self.files.pop(path)))
             if path not in known:
                 self.deleted.append(path)
 
@@ -109,7 +117,7 @@ class Manifest:
         """Keeps what was replaced or deleted. `listed` has the files that the leader still has."""
         now, gone = time.time(), []
         with Trash(self._store).editing() as trash:
-            for path, item in self._dropped.items():
+            for path, item in self._dropped:
                 file = self.object_of(item)
                 if not os.path.exists(file):
                     continue
@@ -117,23 +125,22 @@ class Manifest:
                     self._keep_previous(path, file)
                 else:
                     remove(os.path.join(self._store.latest, path))
-                if self._is_gone(path, file):
+                if not self._is_succeeded(path, file, lasting):
                     gone.append(trash.keep(path, file, item.sha256, lasting, now))
             unaccepted = [one for one in gone if not self.lost.get(one.path)]
             trash.set_unaccepted(large_deletion(unaccepted, listed), True)
             self._note_returns(trash)
-        for path in {*self._dropped, *self._added}:
+        for path in {*dict(self._dropped), *self._added}:
             self.lost.pop(path, None)
-        self._dropped = {}
+        self._dropped = []
 
-    def _is_gone(self, path: str, old: str) -> bool:
-        """
-        Tells whether the leader has deleted, lost or emptied a file. The team's programs replace a
-        missing database of games with an empty one.
-        """
-        if path not in self.files or path in self.lost:
+    def _is_succeeded(self, path: str, old: str, lasting: Patterns) -> bool:
+        """Tells whether the listed version counts as a copy of `old`. After a loss, none does."""
+        item = None if path in self.lost else self.files.get(path)
+        # The queue and the loop's state are emptied in ordinary use.
+        if item and path in self._store.databases() and not lasting.matches(path):
             return True
-        return path.startswith(GAMES) and is_emptied(self.object_of(self.files[path]), old)
+        return may_replace(old, item and self.object_of(item))
 
     def _note_returns(self, trash: Trash) -> None:
         """Ends the deletion of each kept file that the leader has again, also under a new name."""
@@ -158,18 +165,18 @@ class Manifest:
         sync(self._objects)
         files = {path: item._asdict() for path, item in self.files.items()}
         more = {"deleted": self.deleted, "older": self.older, "hasInherited": self.has_inherited}
-        data_marks.write(self._file, {**self.head, "files": files, "lost": self.lost, **more})
+        data_marks.write(
+            self._file,
+            {**self.head, "files": files, "parts": self.parts, "lost": self.lost, **more},
+        )
         for name in set(os.listdir(self._objects)) - {one.sha256 for one in self.files.values()}:
             remove(os.path.join(self._objects, name))
 
     def _keep_previous(self, path: str, file: str) -> None:
-        """Keeps a replaced version, unless that adds to a disk above the cap."""
+        """Keeps a replaced version. Its successor has found room beside it."""
         if is_database(file):
             return
         previous = os.path.join(self._store.folder, PREVIOUS, path)
-        if not os.path.exists(previous) and room_below_cap(previous) < 0:
-            log(f"{path}: its previous version is not kept: the disk is over {CAP_PERCENT} % full")
-            return
         remove(previous)
         link_or_copy(file, previous)
 
@@ -192,3 +199,6 @@ class Manifest:
         """
         for folder in (self._objects, self._store.latest):
             shutil.rmtree(folder, ignore_errors=True)
+        # The account must not vouch for these files when this host is a standby again.
+        with contextlib.suppress(OSError):
+            data_marks.write(self._file, {**data_marks.read(self._file), "parts": {}})

@@ -11,6 +11,7 @@ import os
 import time
 from typing import Iterator, NamedTuple
 
+from agent.facts import standby_account
 from copies.copy_host import Host
 from copies.copy_rules import Busy, Problem, Standby
 from copies.copy_source import Source
@@ -153,7 +154,7 @@ def take_over(host: Host, standby: Standby, term: int) -> None:
         report: dict[str, object] = {}
         work = Restore(host, standby, store, led) if store.is_newer_than(led) else None
         if work:
-            report = restore(work, store, old, problems)
+            report = restore(work, store, old, problems, bool(standby.games))
         elif silent := [name for name in names if ask(host, standby, name) is None]:
             report = {"source": silent[-1], "outcome": "none", "problems": ["it does not answer"]}
         elif old:
@@ -178,7 +179,7 @@ def take_over(host: Host, standby: Standby, term: int) -> None:
 
 
 def restore(
-    work: Restore, store: Store, old: Asked | None, problems: list[str]
+    work: Restore, store: Store, old: Asked | None, problems: list[str], has_games: bool
 ) -> dict[str, object]:
     source, refusal = store.record["source"], work.why_not()
     if refusal is not None:
@@ -186,12 +187,13 @@ def restore(
     work.run()
     if old is None:
         problems = [f"{source} does not answer"]
-    problems = list(dict.fromkeys([*problems, *work.problems]))
+    problems = list(dict.fromkeys([*work.own_games.values(), *problems, *work.problems]))
     vanished = work.vanished()
     return {
         "source": source,
         "outcome": "last" if old and not problems else "earlier",
         "ageSeconds": store.age(),
+        "parts": standby_account.summarize(work.manifest.parts, has_games),
         "problems": problems,
         "older": work.older,
         "vanished": vanished[:MAX_VANISHED],

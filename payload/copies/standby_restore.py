@@ -9,23 +9,24 @@ import time
 
 from copies.copy_host import Host
 from copies.copy_landing import is_database, require_whole
-from copies.copy_receipts import given_out
-from copies.copy_room import Limit, reserve
+from copies.copy_receipts import given_out, stamp_of
+from copies.copy_room import room_below_cap
 from copies.copy_rules import DAY, Problem, Standby
 from copies.copy_staging import staging
 from copies.open_files import is_open
+from copies.standby_holding import may_replace
 from copies.standby_manifest import Item, Manifest
-from copies.standby_retention import TRAINING_FILES
+from copies.standby_retention import GAMES, TRAINING_FILES, has_halved
 from copies.standby_store import (
     STORE,
     Store,
     count_ratings,
-    has_halved,
+    files_in,
     hash_of,
     link_or_copy,
     sync,
 )
-from copies.standby_trash import Trash
+from copies.standby_trash import DELETED, Trash
 from forwarder.transfers.transfer_listing import COMPANIONS, Patterns
 
 # Processes that a follower's daemon has left get this long to close their databases.
@@ -41,12 +42,15 @@ class Restore:
         self._host, self._standby, self._store, self._own_term = host, standby, store, own_term
         self._service = host.access().service
         self._small = Patterns(standby.databases, [])
+        self._lasting = Patterns(standby.lasting, [])
+        # This says, by path, why this host keeps its own games.
+        self.own_games: dict[str, str] = {}
         self._given = given_out(self._service)
         self.manifest = Manifest(store)
         store.recount()
         if not self.manifest.is_current:
             self.manifest.adopt_store(self._small)
-            self.manifest.keep_dropped(Patterns(standby.lasting, []), [])
+            self.manifest.keep_dropped(self._lasting, [])
         # Each attempt has a folder of its own, so that none overwrites what another has kept.
         moment = time.strftime("%Y%m%dT%H%M%SZ", time.gmtime())
         self.replaced = f"{STORE}/replaced/{moment}-{os.getpid()}"
@@ -65,9 +69,8 @@ class Restore:
         is_spent = is_spent and all(map(self._small.matches, self.manifest.files))
         if not is_spent and (not self._own_term or self.manifest.has_inherited):
             return None
-        lasting = Patterns(self._standby.lasting, [])
         for path, database in sorted(self._store.databases().items()):
-            if lasting.matches(path):
+            if self._lasting.matches(path):
                 # A damaged one is not worth keeping.
                 with contextlib.suppress(Problem):
                     rows = count_ratings(self._own(path), is_snapshot=False)
@@ -82,7 +85,12 @@ class Restore:
         """
         due = {path: one for path, one in self.manifest.files.items() if self._is_due(path, one)}
         sources = {path: self._source(path, item) for path, item in sorted(due.items())}
-        deleted = self._deleted()
+        sources = {
+            path: file
+            for path, file in sources.items()
+            if not (file and self._keeps_games(path, file))
+        }
+        deleted = [path for path in self._deleted() if not self._keeps_games(path, None)]
         self._await_closed([path for path in [*sources, *deleted] if path.endswith(".db")])
         for path, source in sources.items():
             if source is not None:
@@ -90,14 +98,43 @@ class Restore:
         for path in deleted:
             self._set_aside(self._own(path), path)
             os.unlink(self._own(path))
+        self._keep_unused(set(self.manifest.files) - set(sources))
         self._keep_training_files()
+
+    def _keeps_games(self, path: str, copy: str | None) -> bool:
+        """Tells whether a host that leads again keeps its own games, and reports that."""
+        own = self._own(path)
+        has_own = path.startswith(GAMES) and self._host.marks().has_led and is_database(own)
+        if not has_own or may_replace(own, copy):
+            return False
+        theirs = f"far fewer, which stay in {STORE}/{DELETED}" if copy else "none"
+        self.own_games[path] = f"{path}: this host keeps its own games; the copy has {theirs}"
+        return True
+
+    def _keep_unused(self, unused: set[str]) -> None:
+        """Keeps the stored files of which nothing in place is a copy. All others will go."""
+        listed, latest = self.manifest.files, self._store.latest
+        last = []
+        for path in sorted(unused):
+            file = self.manifest.object_of(listed[path])
+            successor = None if path in self.own_games else self._own(path)
+            if os.path.isfile(file) and not may_replace(file, successor):
+                last.append((path, file))
+        # These have arrived after the last confirmed pass.
+        for path in files_in(latest):
+            is_listed = path in listed and listed[path].stamp == stamp_of(f"{latest}/{path}")
+            if not is_listed and not self._small.matches(path):
+                last.append((path, f"{latest}/{path}"))
+        with Trash(self._store).editing() as trash:
+            for path, file in last:
+                trash.keep(path, file, hash_of(file), self._lasting, time.time())
 
     def vanished(self) -> list[str]:
         """Returns the kept paths of the copy's last day and of large deletions, the worst first."""
         since = (self.manifest.head["at"] or time.time()) - DAY
         kept = [one for one in Trash(self._store).files if one.unaccepted or one.vanished > since]
         kept.sort(key=lambda one: (not one.irreplaceable, -one.vanished, one.path))
-        return list(dict.fromkeys(one.path for one in kept))
+        return list(dict.fromkeys(one.path for one in kept if one.path not in self.own_games))
 
     def _own(self, path: str) -> str:
         return os.path.join(self._service, path)
@@ -220,9 +257,14 @@ class Restore:
             if not path.startswith(TRAINING_FILES) or not os.path.isfile(own) or is_database(own):
                 continue
             try:
-                with reserve(self._host, kept, Limit.CAP, os.path.getsize(own)):
-                    os.makedirs(os.path.dirname(kept), exist_ok=True)
+                os.makedirs(os.path.dirname(kept), exist_ok=True)
+                if room_below_cap(kept) >= os.path.getsize(own):
                     shutil.copy2(own, kept + ".new")
-                os.replace(kept + ".new", kept)
-            except (Problem, OSError) as error:
+                    os.replace(kept + ".new", kept)
+                elif not os.path.exists(kept):
+                    # A link takes no room, and outlasts RingRift's export, which renames its file.
+                    os.link(own, kept)
+                    why = f"the disk is at its cap, so {STORE}/moves has only a hard link"
+                    self.problems.append(f"no second copy of {path} is kept: {why}")
+            except OSError as error:
                 self.problems.append(f"no second copy of {path} is kept: {error}")

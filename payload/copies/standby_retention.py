@@ -1,4 +1,4 @@
-"""Decides what the standby keeps of the files that the leader no longer has. Pure."""
+"""Decides whether a file on the standby may go or be replaced. Pure."""
 
 from __future__ import annotations
 
@@ -36,6 +36,40 @@ class KeptFile(NamedTuple):
     unaccepted: bool
 
 
+class Holding(NamedTuple):
+    """Says how much a file holds. standby_holding.py measures that."""
+
+    # A database's free pages do not count.
+    size: int
+    rows: int = 0
+    # These are the rows of its games and ratings, which may be few beside those of their moves.
+    records: int = 0
+
+
+def may_go(
+    version: KeptFile | Holding,
+    *,
+    successor: Holding | None = None,
+    expiry: float = float("-inf"),
+    makes_room: bool = False,
+) -> bool:
+    """
+    Decides every removal and replacement. A version in use may go only for a `successor` that holds
+    at least half as much; otherwise it becomes a kept file. That may go if it vanished before
+    `expiry`, and needs nobody's acceptance. Only a kept training file may go earlier, if that
+    `makes_room` at the cap.
+    """
+    if isinstance(version, Holding):
+        return successor is not None and not any(map(has_halved, successor, version))
+    if version.vanished < expiry and not version.unaccepted:
+        return True
+    return makes_room and version.path.startswith(TRAINING_FILES) and not version.irreplaceable
+
+
+def has_halved(amount: int, before: int) -> bool:
+    return 2 * amount < before
+
+
 def is_game_or_champion(path: str) -> bool:
     return path.startswith(GAMES) or bool(CHAMPION.fullmatch(path))
 
@@ -55,18 +89,16 @@ def large_deletion(gone: list[KeptFile], left: Iterable[Entry]) -> set[KeptFile]
     return large
 
 
-def expired(files: list[KeptFile], before: float) -> list[KeptFile]:
-    return [one for one in files if one.vanished < before and not one.unaccepted]
-
-
 def expendable(files: list[KeptFile]) -> list[list[KeptFile]]:
-    """Returns what may go when space is short, in its order. Files of one content go together."""
+    """Returns what may go at the cap, in its order. Files of one content go together."""
 
     def order(one: KeptFile) -> tuple[bool, float, float]:
-        return not one.path.startswith(TRAINING_FILES), one.vanished, one.modified
+        return one.unaccepted, one.vanished, one.modified
 
     by_content: dict[str, list[KeptFile]] = {}
     for one in sorted(files, key=order):
         by_content.setdefault(one.sha256, []).append(one)
-    groups = [same for same in by_content.values() if not any(one.irreplaceable for one in same)]
+    groups = [
+        same for same in by_content.values() if all(may_go(one, makes_room=True) for one in same)
+    ]
     return sorted(groups, key=lambda same: order(same[-1]))

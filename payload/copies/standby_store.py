@@ -58,32 +58,6 @@ def count_ratings(path: str, is_snapshot: bool = True) -> int:
         raise Problem("damaged", f"it is damaged: {error}") from error
 
 
-def has_halved(rows: int, before: int) -> bool:
-    return 2 * rows < before
-
-
-def estimate_rows(path: str) -> int:
-    """Returns the sum of the highest row numbers of a database's tables, without a full read."""
-    import sqlite3
-
-    total, uri = 0, f"file:{quote(os.fsencode(path))}?immutable=1"
-    tables = "SELECT name FROM sqlite_master WHERE type = 'table'"
-    with contextlib.suppress(sqlite3.Error):
-        with contextlib.closing(sqlite3.connect(uri, uri=True)) as database:
-            for name in [name.replace('"', '""') for (name,) in database.execute(tables)]:
-                query = f'SELECT max(_rowid_) FROM "{name}"'
-                # A table need not have row numbers.
-                with contextlib.suppress(sqlite3.Error):
-                    total += database.execute(query).fetchone()[0] or 0
-    return total
-
-
-def is_emptied(new: str, old: str) -> bool:
-    """Tells whether `old` is a database, and `new` has less than half of its bytes or rows."""
-    measures = os.path.getsize, estimate_rows
-    return is_database(old) and any(has_halved(one(new), one(old)) for one in measures)
-
-
 def hash_of(path: str) -> str:
     digest = hashlib.sha256()
     with open(path, "rb") as stream:

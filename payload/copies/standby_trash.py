@@ -13,6 +13,7 @@ from typing import Iterable, Iterator
 
 from copies import standby_retention as retention
 from copies.copy_host import log
+from copies.copy_rules import DAY
 from copies.copy_staging import locked
 from copies.standby_retention import KeptFile
 from copies.standby_store import Store, files_in, hash_of, remove, replace_with_link, sync
@@ -31,6 +32,8 @@ class Trash:
     def __init__(self, store: Store) -> None:
         self._store = store
         self.files = self._existing(self._listed())
+        # This says, by path, when a kept file went early. It is read only for an edit.
+        self._purged: dict[str, float] = {}
 
     def place(self, *names: str) -> str:
         return os.path.join(self._store.folder, *names)
@@ -51,11 +54,12 @@ class Trash:
         """Locks the list and reads it again, and saves it at the end if it has changed."""
         with locked(self.place(".deleted.lock")):
             listed = self._listed()
-            self.files = self._existing(listed)
+            purged = data_marks.read(self.place(INDEX)).get("purged", {})
+            self.files, self._purged = self._existing(listed), dict(purged)
             yield self
-            if self.files != listed:
+            if (self.files, self._purged) != (listed, purged):
                 files = [one._asdict() for one in self.files]
-                data_marks.write(self.place(INDEX), {"files": files})
+                data_marks.write(self.place(INDEX), {"files": files, "purged": self._purged})
 
     def keep(self, path: str, source: str, sha256: str, lasting: Patterns, now: float) -> KeptFile:
         """Keeps `source` as what the leader had at a path. `lasting` matches the ratings."""
@@ -97,6 +101,12 @@ class Trash:
             one._replace(unaccepted=unaccepted) if one.file in names else one for one in self.files
         ]
 
+    def expire(self, days: int) -> None:
+        expiry = time.time() - days * DAY
+        due = [one for one in self.files if retention.may_go(one, expiry=expiry)]
+        self.discard(due, f"{days} days are over")
+        self._purged = {path: at for path, at in self._purged.items() if at >= expiry}
+
     def discard(self, files: list[KeptFile], why: str) -> None:
         for file in self._places(files):
             # Somebody who has looked at a database has left its log.
@@ -115,9 +125,9 @@ class Trash:
         previous = [self.place(PREVIOUS, path) for path in gone]
         return [*filter(os.path.exists, previous), *(self.place(one.file) for one in files)]
 
-    def make_room(self, needed: int, all_or_nothing: bool) -> None:
-        """Frees so many bytes by discarding files early. Nothing goes during a loss."""
-        if needed <= 0 or not self.files or self._store.record.get("isEmptied"):
+    def make_room(self, needed: int) -> None:
+        """Frees so many bytes by discarding files early, or none. Nothing goes during a loss."""
+        if self._store.record.get("isEmptied"):
             return
         with self.editing():
             chosen: list[KeptFile] = []
@@ -125,11 +135,16 @@ class Trash:
                 if needed > 0 and (freed := bytes_freed(self._places(same))):
                     chosen += same
                     needed -= freed
-            if needed <= 0 or not all_or_nothing:
-                self.discard(chosen, "space is short")
+            if needed <= 0:
+                self.discard(chosen, "the disk is at its cap")
+                self._purged.update((one.path, time.time()) for one in chosen)
 
 
-def bytes_freed(files: list[str]) -> int:
+def bytes_freed(files: Iterable[str]) -> int:
     """Returns what removing these files frees. One that has a further link frees nothing."""
-    links = collections.Counter((s.st_ino, s.st_nlink, s.st_size) for s in map(os.stat, files))
+    links: collections.Counter[tuple[int, int, int]] = collections.Counter()
+    for file in files:
+        with contextlib.suppress(FileNotFoundError):
+            info = os.lstat(file)
+            links[info.st_ino, info.st_nlink, info.st_size] += 1
     return sum(size for (_, total, size), count in links.items() if count >= total)

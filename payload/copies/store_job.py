@@ -3,7 +3,7 @@
 from __future__ import annotations
 
 import os
-from typing import Any
+from typing import Any, Iterable
 
 from copies.copy_host import Host
 from copies.copy_job import Job, Trouble
@@ -44,6 +44,31 @@ class StoreJob(Job):
 
     def store(self) -> Store:
         return Store(self.host.access().service)
+
+    def disk_limit(self, path: str) -> Limit:
+        return Limit.STANDBY
+
+    def kind_of(self, path: str) -> str:
+        """Names the part of the account to which a file belongs."""
+        raise NotImplementedError
+
+    def account(self, manifest: Manifest, kinds: Iterable[str], began: float) -> None:
+        """Records what the copy lacks of these kinds, after a pass that has begun at this time."""
+        missing = {path: f"{path} had not arrived yet" for path in self.behind}
+        missing.update((path, one.error) for path, one in self.troubles.items())
+        for kind in kinds:
+            # A problem of the list as a whole may hide files of any kind.
+            own = {
+                path: why for path, why in missing.items() if not path or self.kind_of(path) == kind
+            }
+            paced = [at for path, at in self.paced.items() if self.kind_of(path) == kind]
+            manifest.parts[kind] = {
+                "at": manifest.parts.get(kind, {}).get("at") if own else min([began, *paced]),
+                "bytes": sum(
+                    one.size for one in self.listing.entries if self.kind_of(one.path) == kind
+                ),
+                "missing": own,
+            }
 
     def admit(self, listing: Listing) -> Listing:
         store, source = self.store(), listing.tenure
@@ -126,7 +151,7 @@ class StoreJob(Job):
         Returns the room that a file needs. Without hard links, the manifest takes a second copy of
         all that this pass brings.
         """
-        if self.disk_limit(entry.path) is not Limit.CAP or self.store().has_hard_links():
+        if not self._is_large(entry.path) or self.store().has_hard_links():
             return entry.size
         return 2 * entry.size + self.copied_bytes - self._bytes_before_pass
 
@@ -156,7 +181,7 @@ class StoreJob(Job):
         """Links a kept file that the leader has again, because a second copy may not fit."""
         for kept in Trash(self.store()).files:
             file = f"{STORE}/{kept.file}"
-            is_likely = kept.irreplaceable and (kept.unaccepted or kept.path == entry.path)
+            is_likely = kept.path == entry.path or (kept.irreplaceable and kept.unaccepted)
             if is_likely and self._is_same(access, entry, file):
                 replace_with_link(*(os.path.join(access.service, one) for one in (file, own)))
                 self._receipts.pop(entry.path, None)

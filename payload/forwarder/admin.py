@@ -149,6 +149,7 @@ def summary(fleet):
                 "down": {path.key: path.reason for path in peer.choice.paths if path.up is False},
                 "daemon": peer.daemon,
                 **({"folder": peer.folder} if peer.folder else {}),
+                **(peer.standby.told() if peer.standby else {}),
             }
             for name, peer in sorted(watched.items())
         },

@@ -1,12 +1,12 @@
-"""
-Reports how far this host's copies are behind. It imports nothing of the agent, for the exporter.
-"""
+"""Reports how far this host's copies are behind, for the probe, the exporter and the copier."""
 
 from __future__ import annotations
 
 import json
 import os
 import time
+
+from agent.facts import standby_account
 
 # Importing `typing` would slow every probe down.
 TYPE_CHECKING = False
@@ -17,10 +17,9 @@ if TYPE_CHECKING:
 PATHS = "/opt/ringrift-p2p/paths"
 NO_RULES = b'{"rules": []}'
 MAX_BYTES, MAX_LIST_BYTES = 1 << 20, 32 << 20
-SHOWN_PATHS = 3
+SHOWN_PATHS, SHOWN_PURGED = 3, 20
 # The copier writes its status every 15 s at least.
 SILENT_SECONDS = 60
-CLOCK_SLACK_SECONDS = 5
 LEADS = "it leads now, so no host keeps a copy; name another voter in p2p:standby"
 
 
@@ -32,7 +31,7 @@ def fact(folder: str = PATHS) -> dict[str, Any] | None:
     if not _has_rules(folder):
         return None
     now = time.time()
-    more = {"standby": _standby(folder, now), "displaced": _displaced(folder)}
+    more = {"standby": standby(folder, now), "displaced": _displaced(folder)}
     return {**_copier(folder, now), **{key: value for key, value in more.items() if value}}
 
 
@@ -75,7 +74,7 @@ def _displaced(folder: str) -> dict[str, Any] | None:
     return {"files": len(paths), "paths": paths[:SHOWN_PATHS]} if paths else None
 
 
-def _standby(folder: str, now: float) -> dict[str, Any] | None:
+def standby(folder: str, now: float) -> dict[str, Any] | None:
     """
     Reads the standby's status from the store itself (payload/copies/standby_store.py), so a deleted
     copy has no age.
@@ -103,15 +102,26 @@ def _standby(folder: str, now: float) -> dict[str, Any] | None:
         copy["generations"] = len(names)
         if record["generation"] in names:
             source, term, at = (record["confirmed"][key] for key in ("source", "term", "at"))
-            age = max(0, int(now - at)) if at < now + CLOCK_SLACK_SECONDS else None
-            copy.update(source=source, term=term, ageSeconds=age)
+            copy.update(source=source, term=term, ageSeconds=standby_account.age_of(at))
     except (OSError, ValueError, KeyError, TypeError, AttributeError):
         pass
     if _leads(folder, settings["host"]):
         copy["error"] = LEADS
     else:
         copy.update({**_kept(store, now), **_behind(folder, now)})
+        copy.update(_account(store, bool(settings.get("games"))) if copy["source"] else {})
     return {**copy, "maxAgeSeconds": settings["maxAge"]}
+
+
+def _account(store: str, has_games: bool) -> dict[str, Any]:
+    """Returns the account of each kind of file, and the limit for jobs that the copy passes."""
+    try:
+        parts = read(store + "/manifest.json", MAX_LIST_BYTES)["parts"]
+        limit = read(store + "/copy.json").get("passedLimit")
+        more = {"passedLimit": limit} if limit else {}
+        return {"parts": standby_account.summarize(parts, has_games), **more}
+    except (OSError, ValueError, KeyError, TypeError, AttributeError):
+        return {}
 
 
 def _kept(store: str, now: float) -> dict[str, Any]:
@@ -122,8 +132,12 @@ def _kept(store: str, now: float) -> dict[str, Any]:
         return {"files": len(files), "bytes": sum(sizes.values())}
 
     try:
-        kept = read(store + "/deleted.json", MAX_LIST_BYTES)["files"]
+        index = read(store + "/deleted.json", MAX_LIST_BYTES)
+        kept, purged = index["files"], index.get("purged")
         found: dict[str, Any] = {"kept": total(kept)} if kept else {}
+        if purged:
+            latest = sorted(purged, key=lambda path: -purged[path])[:SHOWN_PURGED]
+            found["purged"] = {"files": len(purged), "paths": latest}
         if large := [one for one in kept if one["unaccepted"]]:
             # The latest come first, so that a further deletion is news to the chat.
             large.sort(key=lambda one: (-one["vanished"], not one["irreplaceable"], one["path"]))

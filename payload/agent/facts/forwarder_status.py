@@ -18,8 +18,7 @@ def fact():
             told = _ask(port)
             watched = {name: {"active": peer["active"], "up": peer["up"], "down": peer["down"], "daemon": peer["daemon"]} for name, peer in told["watched"].items()}
             for name, peer in told["watched"].items():
-                if "folder" in peer:
-                    watched[name]["folder"] = peer["folder"]
+                watched[name].update({key: peer[key] for key in ("folder", "standby") if key in peer})
             waiting = list(told["waiting"]) + sorted("%s: %s" % item for item in told["notListening"].items())[:8]
             troubles = [("%s: %s" % (what, told[key]))[:300] for key, what in TROUBLES if told.get(key)]
             return {

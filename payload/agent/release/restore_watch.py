@@ -4,7 +4,7 @@ from __future__ import annotations
 
 import time
 
-from agent.facts import copy_status
+from agent.facts import copy_status, standby_account
 from agent.journal import Run
 from agent.paths import BASE
 
@@ -44,7 +44,10 @@ def describe(source: str, outcome: str, problems: list[str], **more: object) -> 
     if outcome == "none":
         return f"{INCOMPLETE}nothing of {source} was restored: {why}"
     kept = f"; the replaced files are in {more['replaced']}" if more["replaced"] else ""
-    # It gets a line of its own, because a long note is cut off.
+    # These get lines of their own, because a long note is cut off.
+    parts = more.get("parts")
+    if outcome != "last" and parts and isinstance(parts, list):
+        kept += f"\nthe restored copy: {standby_account.describe(parts)}"
     kept += vanished(more)
     if outcome == "last":
         return f"restored the data of {source} from a last copy{kept}"

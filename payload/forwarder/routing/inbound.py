@@ -19,6 +19,7 @@ from forwarder.join import start_bundle
 from forwarder.join.join_server import JoinServer, is_join
 from forwarder.relay.relay_hub import MAILBOX
 from forwarder.transfers.transfer_server import TRANSFERS, TransferServer
+from forwarder.transfers import standby_report
 
 STATUS = {"receiver": 421}
 # An edge's own headers would make the daemon record the edge, or reveal the client's address to it.
@@ -175,7 +176,8 @@ class Inbound(RequestServer):
         elif request.target == PING:
             serial = {"serial": fleet.settings.serial} if fleet.settings.identity else {}
             asker = fleet.settings.nodes.get(who.sender)
-            body = json.dumps({"node": fleet.settings.node, "daemon": fleet.daemon, **serial, **fleet.leadership.for_ping(asker.name if asker and asker.watched else None), **fleet.absence.for_ping(), **installed_folder.for_ping(fleet.own)}).encode()
+            standby = standby_report.for_ping(fleet.state, fleet.settings.node) if fleet.state and asker and asker.watched else {}
+            body = json.dumps({"node": fleet.settings.node, "daemon": fleet.daemon, **serial, **standby, **fleet.leadership.for_ping(asker.name if asker and asker.watched else None), **fleet.absence.for_ping(), **installed_folder.for_ping(fleet.own)}).encode()
         else:
             body = fleet.nodes_text
         theirs = now if who.key is None else fleet.gate.time(now)

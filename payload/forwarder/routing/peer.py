@@ -87,6 +87,8 @@ class Peer:
         self.daemon = None
         # Digest of the folder that a self-managed node was installed from.
         self.folder = None
+        # This is what a standby last said of its copy.
+        self.standby = None
         # Somebody should look at the paths now.
         self.wanted = asyncio.Event()
         self.arrange(node)

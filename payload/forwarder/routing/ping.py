@@ -7,6 +7,7 @@ from forwarder.http.dial import Failed
 from forwarder.http.exchange import final_response
 from forwarder.http.wire import Gone
 from forwarder.routing.peer import MOST_VOTERS
+from forwarder.transfers import standby_report
 
 LARGEST = 4 << 20
 # After so many misses in a row a path is looked at less often.
@@ -151,6 +152,7 @@ class Prober:
             if peer.daemon == "up":
                 peer.fleet.absence.hear(peer.node.name)
             peer.folder = installed_folder.in_ping(body)
+            peer.standby = standby_report.in_ping(body) if peer.node.watched and peer.is_voter() else None
             peer.fleet.leadership.hear(peer.node.name, body, peer.node.watched and peer.is_voter(), milliseconds / 1000)
             peer.fleet.list_updates.hear(peer, body)
         except Failed as failure:

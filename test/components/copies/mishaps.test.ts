@@ -1,7 +1,7 @@
 /**
  * Seeded mishaps between three real forwarders, copiers and starters. After each one, no host has lost a newer file or a
  * confirmed row, every confirmed file of games or a champion is on some host, and no receiver has a broken model. A disk is
- * full by its limit; test_trash.py counts the bytes.
+ * full by its limit; test_month.py counts the bytes.
  */
 
 import { type ChildProcess, spawnSync } from "node:child_process";
@@ -155,15 +155,19 @@ class Fleet {
   async fillDisk(): Promise<void> {
     const standby = this.node(this.standby);
     const stored = () =>
-      standby.files().filter((path) => /^data\/standby\/(deleted|latest)\/.*npz/.test(path));
-    const current = stored().filter((path) => path.includes("/latest/"));
+      standby.files().filter((path) => /^data\/standby\/deleted\/.*npz/.test(path));
+    const kept = stored();
     for (const name of NAMES) this.node(name).limitDisk(0);
     this.node().write(`data/training/export${++this.rounds}.npz`, `export ${this.rounds}`);
     await this.write();
     await Promise.all(this.followers().map((name) => this.node(name).problem("disk")));
     await this.checkRatings();
-    // Over its limit, the standby takes no training file, and gives up those that it has kept.
-    await eventually(() => expect(stored()).toEqual(current) ?? true);
+    // The team's limit does not concern the standby: it takes the new file, and gives up none.
+    await standby.gets(
+      `data/standby/latest/data/training/export${this.rounds}.npz`,
+      `export ${this.rounds}`,
+    );
+    expect(stored()).toEqual(expect.arrayContaining(kept));
     for (const name of NAMES) this.node(name).limitDisk(100);
   }
 

@@ -7,7 +7,7 @@ from unittest import mock
 from test_manifest import SAMPLES, STANDBY, WithLeader, archive
 from test_standby import ELO, make_database
 
-from copies import copier, copy_send, standby_manifest, standby_move
+from copies import copier, copy_send, standby_move
 from copies.copy_job import Job
 from copies.copy_room import Limit, reserve
 from copies.copy_rules import Problem, Rule
@@ -99,20 +99,27 @@ class Room(OnSmallDisk):
         self.fill(90)
         self.assertIn(f"no second copy of {SAMPLES} is kept", self.restore())
         self.assertTrue((self.service / SAMPLES).exists())
-        self.assertFalse((self.service / "data/standby/moves").exists())
+        self.assertLess(self.percent(), 90.1)
+        (self.service / SAMPLES).unlink()
+        self.assertEqual(self.own(f"data/standby/moves/term-1/{SAMPLES}"), archive("samples"))
 
-    def test_above_the_cap_neither_a_first_previous_version_nor_a_training_file_stays(self):
-        for path in (CHAMPION, SAMPLES):
-            self.leader.write(path, archive(path))
+    def test_the_standby_keeps_to_the_cap_and_to_nothing_else(self):
+        self.leader.write(CHAMPION, archive("champion"))
+        self.leader.write(SAMPLES, archive("samples"))
+        self.fill(86, limit=95)
         self.confirm()
-        self.fill(90)
-        self.leader.write(CHAMPION, archive("second"))
-        (self.leader.folder / SAMPLES).unlink()
-        with mock.patch.object(standby_manifest, "log") as log:
-            self.assertTrue(self.confirm())
-        self.assertIn(f"{CHAMPION}: its previous version is not kept", log.call_args[0][0])
-        for folder in ("previous", "deleted"):
-            self.assertEqual(list((self.service / "data/standby" / folder).rglob("*.*")), [])
+        self.assertEqual(self.leader.fetched, [ELO])
+        self.fill(80, limit=70)
+        self.confirm()
+        self.restore()
+        (self.service / SAMPLES).write_text("the next export")
+        self.assertEqual(self.own(f"data/standby/moves/term-1/{SAMPLES}"), archive("samples"))
+        self.assertEqual(self.own(CHAMPION), archive("champion"))
+
+    def test_a_disk_of_unknown_size_takes_every_file(self):
+        unknown = types.SimpleNamespace(total=0, used=0, free=0)
+        with mock.patch("shutil.disk_usage", return_value=unknown):
+            self.assertIsNone(self.refusal(SAMPLES))
 
     def test_a_store_without_hard_links_counts_its_second_copies(self):
         self.fill(76)
@@ -128,6 +135,8 @@ class Room(OnSmallDisk):
             with mock.patch.object(copy_send, "run_sender", return_value=0):
                 return copy_send.send_version(self.host, path, version, PERCENT, [])
 
+        self.fill(80, limit=70)
+        self.assertEqual(send(GAMES, "s+"), 0)
         self.fill(86)
         self.assertRaisesRegex(Problem, "past the cap", send, GAMES, "s+")
         self.assertEqual([send(ELO, "s+"), send(SELFPLAY, "+")], [0, 0])

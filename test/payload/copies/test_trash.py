@@ -1,7 +1,9 @@
 """What the standby keeps of deleted files, on a disk of 100 MiB and with a clock of its own."""
 
+import contextlib
 import os
 import shutil
+import sqlite3
 import time
 from unittest import mock
 
@@ -108,6 +110,29 @@ class Time(WithClock):
             self.assertEqual("deletion" in self.copy(), rows < 9)
         self.assertEqual(self.rows(self.kept_file(GAMES)), 10)
 
+    def test_games_that_were_deleted_in_place_count_also_if_their_moves_stay(self):
+        self.leader.write(GAMES, 0)
+        numbers = "WITH n(i) AS (SELECT 1 UNION SELECT i + 1 FROM n LIMIT {}) SELECT i FROM n;"
+        tables = f"CREATE TABLE games AS {numbers} CREATE TABLE moves AS {numbers}".format(90, 9000)
+        for script in (tables, "DELETE FROM games WHERE i < 9", "DELETE FROM games WHERE i % 3"):
+            self.assertEqual(self.kept(), [])
+            with contextlib.closing(sqlite3.connect(self.leader.folder / GAMES)) as database:
+                database.executescript(script)
+            self.copy()
+        self.assertEqual(self.fact()["deletion"]["paths"], [GAMES])
+
+    def test_a_failover_names_games_that_are_behind_with_their_age(self):
+        self.leader.write(GAMES, 5)
+        self.copy()
+        self.fill(86)
+        self.leader.write(GAMES, 500)
+        self.copy(7200)
+        self.jobs[0].run(float("inf"))
+        with mock.patch("test_manifest.STANDBY", STANDBY._replace(games=GAMES_RULE)):
+            report = self.restore()
+        self.assertIn(f"older than the rest, or missing: {GAMES}", report)
+        self.assertRegex(report, r"ratings 0 s old, .* games 7200 s old \(1 behind\)")
+
     def test_many_training_files_are_a_large_deletion_only_with_the_newest(self):
         paths = [f"data/training/{number}.npz" for number in range(15)]
         for path in paths:
@@ -165,7 +190,7 @@ class Space(WithClock):
             self.assertNotIn("deletion", self.copy())
         self.assertEqual((len(self.kept()), int(self.percent())), (2, before))
 
-    def test_training_files_go_first_and_the_last_copy_of_a_champion_never(self):
+    def test_only_training_files_go_early_and_each_is_named(self):
         old, newer, other = "data/training/z.npz", "data/training/y.npz", "models/other.pth"
         for path in (CHAMPION, other, old, newer):
             self.write(path, 2)
@@ -174,28 +199,51 @@ class Space(WithClock):
             self.copy()
         copier.accept(self.host)
         self.fill(84.5)
-        for number, left in enumerate(([newer, CHAMPION, other], [CHAMPION, other], [CHAMPION])):
+        for number, left in enumerate(([newer, CHAMPION, other], [CHAMPION, other])):
             self.write(f"data/training/{number}.npz", 2)
             self.assertEqual((self.copy()["error"], self.kept()), (None, left))
         self.write(SAMPLES, 2)
         self.leader.write(ELO, 6)
         self.copy()
         error = self.copy(601)["behind"]["error"]
-        self.assertRegex(error, f"^{SAMPLES}: .* past the cap .*deleted keeps 2.0 MiB")
-        self.assertEqual(self.kept(), [CHAMPION])
+        self.assertRegex(error, f"^{SAMPLES}: .* past the cap .*deleted keeps 4.0 MiB")
+        self.assertEqual(self.kept(), [CHAMPION, other])
+        self.assertEqual(self.fact()["purged"], {"files": 2, "paths": [newer, old]})
         self.assertEqual(self.rows(self.service / "data/standby/latest" / ELO), 6)
 
-    def test_any_copy_gets_the_room_unless_it_would_not_fit_anyway(self):
+    def test_any_copy_gets_the_room_at_the_cap_unless_it_would_not_fit_anyway(self):
         self.write(SAMPLES, 2)
         self.copy()
         self.delete(SAMPLES)
         self.copy()
-        self.fill(74.5, limit=70)
-        for percent, kept in ((5, [SAMPLES]), (2, [])):
-            self.write(CHAMPION, percent)
-            job = Job(self.host, Rule("models", [CHAMPION], [], 60, 0), self.leader)
+        for disk, percent, kept in (
+            ((74.5, 70), 2, [SAMPLES]),
+            ((84.5,), 5, [SAMPLES]),
+            ((84.5,), 2, []),
+        ):
+            self.fill(*disk)
+            self.write("models/other.pth", percent)
+            job = Job(self.host, Rule("models", ["models/other.pth"], [], 60, 0), self.leader)
             job.run(float("inf"))
             self.assertEqual((bool(job.troubles), self.kept()), (bool(kept), kept))
+
+    def test_a_large_deletion_stays_if_it_would_free_nothing_and_returns_without_room(self):
+        for number in range(6):
+            self.write(f"data/training/{number}.npz")
+        self.copy()
+        for percent in (80, 86):
+            self.fill(percent, limit=70)
+            (self.leader.folder / "data/training").rename(self.root / "away")
+            self.assertEqual((self.copy()["deletion"]["files"], len(self.kept())), (6, 6))
+            (self.root / "away").rename(self.leader.folder / "data/training")
+            self.assertEqual((self.copy()["error"], self.kept()), (None, []))
+
+    def test_the_limit_for_jobs_is_named_only_if_the_copy_passes_it(self):
+        self.write(SAMPLES, 4)
+        self.copy()
+        for percent, limit in ((74, None), (77, 70), (82, None)):
+            self.fill(percent, limit=70)
+            self.assertEqual(self.copy().get("passedLimit"), limit)
 
     def test_games_that_come_back_need_no_room_and_end_the_alarm(self):
         self.leader.write(GAMES, 7)

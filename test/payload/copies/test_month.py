@@ -1,0 +1,260 @@
+"""
+A seeded month of mishaps between a leader and its standby, with the default limit of 70 %.
+
+The oracle records every version that a leader has had, and finds versions on the disks by their
+bytes. It reads none of the product's records, and calls none of its measures.
+"""
+
+import collections
+import contextlib
+import json
+import os
+import pathlib
+import random
+import sqlite3
+import tempfile
+import time
+import types
+import unittest
+from unittest import mock
+
+from test_manifest import STANDBY, Leader, archive
+from test_room import sizes_by_inode
+from test_standby import ELO
+from test_trash import GAMES_RULE
+
+from agent.facts import copy_status
+from copies import copier, standby_move
+from copies.copy_host import Host
+from copies.standby_job import GamesJob, StandbyJob
+from forwarder.leader.tenure import Tenure
+
+DAY, KEPT_DAYS, PERCENT = 86_400, 14, 1 << 18
+# The ratings and the lists need only free space, and may add this much beyond the cap.
+SMALL_FILES = 0.2
+FOLDERS = {
+    "ratings": ELO,
+    "models": "models/",
+    "training": "data/training/",
+    "games": "data/games/",
+}
+Version = collections.namedtuple("Version", "path number amount")
+
+
+class Node(Leader):
+    """Is a host with a disk of its own, and the source of the other one."""
+
+    def __init__(self, root):
+        super().__init__(root / "service")
+        self.name, self.root, self.ballast = root.name, root, 0
+        for folder in ("models", "data/training", "data/games", "../state/copies"):
+            (self.folder / folder).mkdir(parents=True)
+        folders = [str(self.folder / name) for name in ("models", "data")]
+        for name, value in {
+            "settings": {"node": self.name},
+            "nodes": {"nodes": {}},
+            "transfers": {"folders": folders, "home": str(root)},
+            "copies": {"rules": [], "standby": {"host": self.name, "maxAge": 600, "games": True}},
+        }.items():
+            (root / f"{name}.json").write_text(json.dumps(value))
+        self.host = Host(str(root))
+        self.rules = STANDBY._replace(host=self.name, games=GAMES_RULE)
+
+    def list_files(self, rule, _report=None):
+        return super().list_files(rule)._replace(inherited=tuple(self.host.marks().inherited))
+
+    def percent(self):
+        return self.ballast + sum(sizes_by_inode(self.folder).values()) / PERCENT
+
+    def fill(self, percent):
+        self.ballast += percent - self.percent()
+
+    def files(self, below="."):
+        top = self.folder / below
+        paths = (pathlib.Path(up, name) for up, _, names in os.walk(top) for name in names)
+        return {str(path.relative_to(top)): path.read_bytes() for path in paths}
+
+    def in_use(self, prefix=tuple(FOLDERS.values())):
+        files = self.files().items()
+        return {path: data for path, data in files if path.startswith(prefix) and "/." not in path}
+
+
+class Month(unittest.TestCase):
+    def begin(self, seed):
+        folder = tempfile.TemporaryDirectory()
+        self.addCleanup(folder.cleanup)
+        self.leader, self.standby = (Node(pathlib.Path(folder.name, n).resolve()) for n in "ab")
+        self.random, self.now = random.Random(seed), 2e9
+        self.versions, self.last_had, self.complete_at, self.accepted_at = {}, {}, {}, 0
+        standby_move.take_over(self.leader.host, self.leader.rules, 1)
+        for step in (self.play, self.export, self.promote) * 2:
+            step()
+        self.copy()
+
+    def setUp(self):
+        def usage(path):
+            node = self.leader if str(path).startswith(str(self.leader.root)) else self.standby
+            used = int(node.percent() * PERCENT)
+            return types.SimpleNamespace(total=100 * PERCENT, used=used, free=100 * PERCENT - used)
+
+        gmtime = time.gmtime
+        for name, value in {
+            "time.time": lambda: self.now,
+            "time.gmtime": lambda at=None: gmtime(at or self.now),
+            "shutil.disk_usage": usage,
+            "sys.stdout": mock.Mock(),
+            **dict.fromkeys(
+                "os.fsync copies.copy_job.log copies.standby_trash.log copies.copy_landing.is_open"
+                " copies.standby_restore.is_open".split(),
+                lambda _: None,
+            ),
+        }.items():
+            patch = mock.patch(name, value)
+            patch.start()
+            self.addCleanup(patch.stop)
+
+    def record(self, path, amount):
+        file, number = self.leader.folder / path, len(self.versions)
+        os.utime(file, (0, 1000 + number))
+        self.versions[file.read_bytes()] = Version(path, number, amount)
+
+    def sql(self, path, statement):
+        table = "ratings" if path == ELO else "games"
+        with contextlib.closing(sqlite3.connect(self.leader.folder / path)) as database:
+            database.executescript(
+                f"PRAGMA synchronous=OFF; PRAGMA user_version={len(self.versions)}; BEGIN;"
+                f"CREATE TABLE IF NOT EXISTS {table} (x); {statement}; COMMIT"
+            )
+            rows = len(database.execute(f"SELECT x FROM {table}").fetchall())
+        self.record(path, rows)
+
+    def write(self, pattern, size):
+        path = pattern.format(self.random.choice("abc"))
+        (self.leader.folder / path).unlink(missing_ok=True)
+        (self.leader.folder / path).write_bytes(archive(str(len(self.versions)).ljust(size)))
+        self.record(path, size)
+
+    def play(self):
+        path = f"data/games/canonical_{self.random.choice('ab')}.db"
+        self.sql(path, "INSERT INTO games VALUES (zeroblob(200));" * 50)
+
+    def export(self):
+        self.write("data/training/{}.npz", PERCENT)
+
+    def export_few_games(self):
+        self.write("data/training/{}.npz", 100)
+
+    def promote(self):
+        self.write("models/canonical_{}.pth", 9000)
+
+    def delete_in_place(self):
+        for path in sorted(self.leader.in_use("data/games/")):
+            self.sql(path, "DELETE FROM games WHERE rowid % 10")
+
+    def delete_folder(self):
+        for path in self.leader.in_use(
+            FOLDERS[self.random.choice(["models", "training", "games"])]
+        ):
+            (self.leader.folder / path).unlink()
+
+    def accept(self):
+        self.accepted_at = self.now
+        with contextlib.suppress(SystemExit):
+            copier.accept(self.standby.host)
+
+    def move_there_and_back(self):
+        self.move()
+        self.sql("data/games/canonical_a.db", "INSERT INTO games VALUES (1)")
+        self.copy()
+        self.move()
+
+    def move(self):
+        old, new = self.leader, self.standby
+        games = new.in_use("data/games/")
+        asked = standby_move.Asked(old, Tenure(old.term, False, True))
+        with self.removals_checked(), mock.patch.object(standby_move, "latest_leader") as find:
+            find.return_value = asked
+            self.assertIsNone(standby_move.prefetch(new.host, new.rules, old.name))
+            standby_move.take_over(new.host, new.rules, old.term + 1)
+        problems, found = new.host.read("state/copies/restore.json")["problems"], new.in_use()
+        for path, data in old.in_use().items():
+            self.assertEqual(
+                found.get(path) != data, any(one.startswith(path) for one in problems), path
+            )
+        for path, data in games.items():
+            self.assertGreaterEqual(
+                2 * self.versions[found[path]].amount, self.versions[data].amount
+            )
+        new.term = old.term + 1
+        self.leader, self.standby, self.complete_at = new, old, {}
+
+    def copy(self):
+        self.now += DAY
+        self.sql(ELO, "INSERT INTO ratings VALUES (1)")
+        node = self.standby
+        with self.removals_checked():
+            StandbyJob(node.host, node.rules, self.leader).run(float("inf"))
+            GamesJob(node.host, GAMES_RULE, self.leader).run(float("inf"))
+        self.check_account()
+
+    def told(self):
+        return copy_status.fact(str(self.standby.root))["standby"]
+
+    def on_standby(self):
+        return {self.versions.get(data) for data in self.standby.files().values()} - {None}
+
+    @contextlib.contextmanager
+    def removals_checked(self):
+        current = {self.versions[data] for data in self.leader.in_use().values()}
+        self.last_had.update(dict.fromkeys(current, self.now))
+        before, percent = self.on_standby(), self.standby.percent()
+        yield
+        after = self.on_standby()
+        self.assertLess(self.standby.percent(), max(85, percent) + SMALL_FILES)
+        for gone in before - after:
+            had, is_training = self.last_had[gone], gone.path.startswith("data/training/")
+            newer = [one for one in after if one.path == gone.path and self.last_had[one] >= had]
+            has_copy = any(2 * one.amount >= gone.amount for one in newer)
+            is_over = self.now - had > KEPT_DAYS * DAY and (is_training or self.accepted_at > had)
+            if not (has_copy or is_over):
+                self.assertTrue(
+                    is_training and 82 < self.standby.percent() < 85 + SMALL_FILES, gone
+                )
+                self.assertIn(gone.path, self.told()["purged"]["paths"])
+
+    def check_account(self):
+        stored, parts = self.standby.files("data/standby/latest"), self.told()["parts"]
+        self.assertEqual([part["kind"] for part in parts], list(FOLDERS))
+        for part, (kind, prefix) in zip(parts, FOLDERS.items()):
+            files = self.leader.in_use(prefix)
+            missing = sorted(path for path, data in files.items() if stored.get(path) != data)
+            self.complete_at.update({} if missing else {kind: self.now})
+            age = self.now - self.complete_at[kind] if kind in self.complete_at else None
+            told = part.get("missing", {"paths": []})["paths"]
+            self.assertEqual((kind, told, part["ageSeconds"]), (kind, missing, age))
+            self.assertFalse(missing and (kind == "ratings" or self.standby.percent() < 82))
+
+    def month(self, percent):
+        for seed in range(20 if os.environ.get("SOAK") else 1):
+            self.begin(seed)
+            for node in (self.leader, self.standby):
+                node.fill(percent)
+            steps = [self.play, self.export] * 6 + [self.promote, self.delete_folder] * 4
+            steps += [self.delete_in_place, self.export_few_games] * 3
+            steps += [self.accept, self.move_there_and_back] * 2
+            self.random.shuffle(steps)
+            for day, step in enumerate(steps):
+                try:
+                    step()
+                    self.copy()
+                except Exception as error:
+                    raise AssertionError(f"seed {seed}, day {day}: {step.__name__}") from error
+
+    def test_at_60_percent(self):
+        self.month(60)
+
+    def test_at_80_percent(self):
+        self.month(80)
+
+    def test_at_86_percent(self):
+        self.month(86)
