@@ -1,15 +1,16 @@
 /** What `fleet leader NAME` says about the leader's data. */
 
+import { DATA, leftBehind } from "../../components/copies/leftBehind";
 import { gamesWarning } from "../../components/copies/notices";
-import { describeCopy, standbyCopyOf } from "../../components/copies/standbyCopy";
+import { describeAccount, findCopy } from "../../components/copies/standbyCopy";
 import { factsOf } from "../../components/fleet/commandDecision";
 import { type FleetSettings } from "../../components/fleet/settings/fleetSettings";
+import { type Facts } from "../../components/host/facts";
 import { type StandbyCopy } from "../../components/host/facts/transfers";
 import { type FleetPlan } from "../../hosts/plan/types";
 
 /** The edit must not wait long for a host that is down. */
 const PROBE_SECONDS = 10;
-const DATA = "ratings, the queue, promoted models, training files";
 
 export interface MoveData {
   /** `p2p:standby.host`; null without the setting. */
@@ -27,19 +28,33 @@ export async function dataOfMove(
   standby: Standby,
   plan: FleetPlan,
 ): Promise<MoveData> {
-  const copy = standby?.host === to ? await askStandby(to, plan) : null;
-  const text = [describeMove(from, to, standby, copy), gamesWarning(to, standby) ?? []].flat();
-  return { standby: standby?.host ?? null, copy, text: text.join("\n") };
+  const facts = await probe(standby ? [from, to, standby.host] : [], plan);
+  const copy = (standby?.host === to && findCopy(to, facts)) || null;
+  const text = [
+    describeMove(from, to, standby, copy),
+    // If no host answers, the fault may be this machine's.
+    [...facts.values()].some(Boolean) ? leftBehind({ from, to, standby }, facts) : [],
+    gamesWarning(to, standby) ?? [],
+  ];
+  return { standby: standby?.host ?? null, copy, text: text.flat().join("\n") };
 }
 
-async function askStandby(name: string, plan: FleetPlan): Promise<StandbyCopy | null> {
-  const host = plan.hosts.get(name);
-  if (host?.action !== "deploy" || host.selfManaged) return null;
+/** Probes these hosts. The voters speak for one that is self-managed. */
+async function probe(
+  names: readonly string[],
+  plan: FleetPlan,
+): Promise<Map<string, Facts | undefined>> {
+  const deployed = [...plan.hosts.values()].filter((host) => host.action === "deploy");
+  const asksVoters = deployed.some(({ name, selfManaged }) => selfManaged && names.includes(name));
+  const hosts = deployed.filter(
+    ({ name, voter, selfManaged }) =>
+      !selfManaged && (names.includes(name) || (voter && asksVoters)),
+  );
+  if (hosts.length === 0) return new Map();
   const { probeHosts } = await import("../probeHosts");
   const { requestOf } = await import("../statusRequest");
-  const { probes } = await probeHosts([host], requestOf, { longest: PROBE_SECONDS * 1000 });
-  const probe = probes.get(name);
-  return (probe && standbyCopyOf(factsOf(probe))) ?? null;
+  const { probes } = await probeHosts(hosts, requestOf, { longest: PROBE_SECONDS * 1000 });
+  return new Map([...probes].map(([name, one]) => [name, factsOf(one)]));
 }
 
 export function describeMove(
@@ -48,12 +63,11 @@ export function describeMove(
   standby: Standby,
   copy: StandbyCopy | null,
 ): string {
-  if (standby === null)
-    return `${DATA} and games stay behind on ${from}; with p2p:standby a move takes them along (docs/operate/standby.md)`;
+  if (standby === null) return leftBehind({ from, to, standby }, new Map()).join();
   if (standby.host !== to)
     return `${to} keeps no copy: the run fetches the data from ${from}. If ${from} is down, ${DATA} stay behind, and only the standby ${standby.host} has them`;
   const state = copy
-    ? `${to} is the standby, and ${describeCopy(copy)}`
+    ? `${to} is the standby, and ${describeAccount(copy)}`
     : `${to} is the standby, but could not be asked for the age of its copy`;
   return `${state}. If ${from} answers, the run takes a last copy. Afterwards, name another voter in p2p:standby`;
 }

@@ -4,6 +4,7 @@ import { NO_JOBS } from "../../components/fleet/leader/followers";
 import { judgeLeadership } from "../../components/fleet/leader/leadership";
 import { loadStatus } from "../status/load";
 import { type HostStatus, type LeaderStatus } from "../status/fleetStatus";
+import { standbyLine } from "../status/round";
 import { leaderLines } from "../status/text";
 import { renderTable } from "../table";
 import { colour, printJson, tableWidth } from "../terminal";
@@ -24,7 +25,7 @@ function withoutHosts(): LeaderStatus {
 
 export function renderLeader(
   leader: LeaderStatus,
-  hosts: readonly Pick<HostStatus, "host" | "state" | "detail">[],
+  hosts: readonly Pick<HostStatus, "host" | "state" | "detail" | "standby">[],
   width: number,
 ): string {
   const follows = new Map(
@@ -38,7 +39,14 @@ export function renderLeader(
     return [host, leader.leaders.includes(host) ? "leader" : "unknown", "-", problem];
   });
   const header = ["HOST", "ROLE", "FOLLOWS", "DETAIL"].map((text) => colour.bold(text));
-  return [...leaderLines(leader), "", renderTable([header, ...rows], width), ""].join("\n");
+  const standby = standbyLine(hosts);
+  return [
+    ...leaderLines(leader),
+    ...(standby ? [`standby  ${standby.text}`] : []),
+    "",
+    renderTable([header, ...rows], width),
+    "",
+  ].join("\n");
 }
 
 function remark(

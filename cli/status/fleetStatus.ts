@@ -27,6 +27,7 @@ import { describeDrain } from "../../components/drain/text";
 import { type GpuStatus, gpuStatus } from "../../components/host/facts/gpu";
 import { failedChecks } from "../../components/fleet/checks/judge";
 import { type FailedCheck, groupChecks } from "../../components/fleet/checks/text";
+import { findCopy } from "../../components/copies/standbyCopy";
 import { describeStorage, findStorageProblem } from "../../components/host/facts/storage";
 import { diskWarnings, NO_DATA_GUARD } from "../../components/host/notes/disk";
 import { type DrainFact } from "../../components/host/facts/drain";
@@ -44,7 +45,14 @@ import { type WorkStatus } from "../../components/fleet/work/types";
 import { probeProgress } from "../progress";
 import { type RepairStatus } from "./lastPass";
 import { type HostRelease, hostRelease, type Rollout } from "./rollout";
-import { type FleetRound, type HostRound, hostRound, type JudgeOptions, judgeRound } from "./round";
+import {
+  type FleetRound,
+  type HostRound,
+  hostRound,
+  type JudgeOptions,
+  judgeRound,
+  standbyRound,
+} from "./round";
 import { selfManagedVoters } from "../../hosts/plan/selfManaged";
 import { sightingOf, statusOf } from "../../components/selfManaged/sighting";
 
@@ -300,7 +308,12 @@ function selfManagedStatus(
   seen: ReadonlyMap<string, Facts | undefined>,
 ): HostStatus {
   const status = { host: name, provider, voter, since: null, listens: null, paths: null };
-  return { ...status, ...statusOf(sightingOf(name, seen)), selfManaged: true };
+  return {
+    ...status,
+    ...statusOf(sightingOf(name, seen)),
+    ...standbyRound(findCopy(name, seen)),
+    selfManaged: true,
+  };
 }
 
 function leaderStatus(

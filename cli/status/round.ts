@@ -4,10 +4,12 @@ import { describeAge } from "../../components/age";
 import { type Lag, lagOf } from "../../components/copies/lag";
 import { describeLoss } from "../../components/copies/loss";
 import {
+  describeAccount,
   describeBehind,
   describeCopy,
   describeDeletion,
   isFresh,
+  roomRemarks,
 } from "../../components/copies/standbyCopy";
 import { plural, size } from "../../components/fleet/report/amounts";
 import { type Facts } from "../../components/host/facts";
@@ -58,17 +60,20 @@ export type RoundHost = HostRound & { readonly host: string; readonly selfManage
 export function hostRound(facts: Facts): HostRound {
   const services = judgeServices(facts);
   const { copies } = facts.transfers;
-  const copy = copies?.standby;
   const results = facts.paths?.results;
   return {
     ...(services.length > 0 ? { services } : {}),
     ...(copies
       ? { copies: { ...lagOf(copies), rules: copies.rules, displaced: copies.displaced } }
       : {}),
-    ...(copy ? { standby: { ...copy, isStale: !isFresh(copy, copy.source ?? "") } } : {}),
+    ...standbyRound(copies?.standby),
     ...(results ? { results } : {}),
     ...(facts.storage?.length ? { storage: facts.storage } : {}),
   };
+}
+
+export function standbyRound(copy: StandbyCopy | undefined): Pick<HostRound, "standby"> {
+  return copy ? { standby: { ...copy, isStale: !isFresh(copy, copy.source ?? "") } } : {};
 }
 
 export function judgeRound(
@@ -191,7 +196,8 @@ export function standbyLine(
   const keeps = kept
     ? `; it keeps ${plural(kept.files, "deleted file")} (${size(kept.bytes)})`
     : "";
-  return { text: `${host}: ${describeCopy(standby)}${keeps}`, isStale };
+  const remarks = roomRemarks(standby).map((text) => `; it ${text}`);
+  return { text: `${host}: ${describeAccount(standby)}${keeps}${remarks.join("")}`, isStale };
 }
 
 /** Describes a receiver's lag, with what holds it up, unless that is among the problems. */

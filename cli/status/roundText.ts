@@ -58,11 +58,11 @@ export function serviceLines(hosts: readonly RoundHost[], width: number): string
 
 export function copyLines(hosts: readonly RoundHost[], width: number): string[] {
   const { summary, behind } = copyRows(hosts);
-  if (summary === "") return [];
   const rows = behind.map((row) => [row.host, describeLag(row)]);
   const standby = standbyLine(hosts);
+  if (summary === "" && !standby) return [];
   return [
-    `copies   ${summary}`,
+    ...(summary === "" ? [] : [`copies   ${summary}`]),
     ...shortTable(["RECEIVER", "STATE"], rows, width),
     ...(standby ? [`standby  ${standby.isStale ? colour.red(standby.text) : standby.text}`] : []),
     "",

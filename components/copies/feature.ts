@@ -1,7 +1,7 @@
 /** Files that keep themselves current, and the standby's copy: receivers pull them through the transfers. */
 
 import { type Notice } from "../fleet/report/notice";
-import { type Feature, type FeatureRun } from "../fleet/resources/feature";
+import { type Feature, type FeatureRun, type RunEnd } from "../fleet/resources/feature";
 import { sha256 } from "../host/digest";
 import { carriesTransfers } from "../fleet/settings/transfersMode";
 import { assignLeader } from "../fleet/state/leader";
@@ -17,7 +17,9 @@ export const copiesFeature: Feature = (start): Promise<FeatureRun> => {
     config.state === "present" ? copiesNotices(config, plan, previous.knowsCopies === true) : [];
   const notices = said.map((reason): Notice => ({ light: "green", reason }));
   if (config.state === "present") notices.push(...uncoveredStorage(start.text, start.part, config));
-  if (!carriesTransfers(config)) return Promise.resolve({ notices: () => notices });
+  const finish = (end: RunEnd): Promise<void> =>
+    Promise.resolve(void notices.push(...aboutData(end, start), ...restoreNotices(end)));
+  if (!carriesTransfers(config)) return Promise.resolve({ finish, notices: () => notices });
   const former = assignLeader(plan.coordinator, previous.leader).movedFrom.map(({ host }) => host);
   const standby = config.standby ? standbyRules(config.standby, former) : undefined;
   return Promise.resolve({
@@ -26,11 +28,10 @@ export const copiesFeature: Feature = (start): Promise<FeatureRun> => {
     part: (host) =>
       plan.hosts.has(host.name) ? copiesPart(host, config.copies, standby) : undefined,
     register: (tasks) => {
-      notices.push(...aboutData(tasks, start));
       const isFailover = plan.failover !== undefined;
       return Promise.resolve(standby ? withPrefetch(tasks, former, connector, isFailover) : tasks);
     },
-    finish: (end) => Promise.resolve(void notices.push(...restoreNotices(end))),
+    finish,
     notices: () => notices,
     outputs: () => Promise.resolve({ copies: Object.keys(config.copies).sort() }),
   });

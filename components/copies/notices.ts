@@ -13,7 +13,8 @@ import {
   describeCopy,
   describeDeletion,
   isFresh,
-  standbyCopyOf,
+  findCopy,
+  roomRemarks,
 } from "./standbyCopy";
 
 type Settings = Pick<FleetSettings, "copies" | "transfers" | "paths" | "inventoryCopy"> &
@@ -48,24 +49,28 @@ export function dataNotices(
 ): Notice[] {
   const loss = describeLoss(facts, leader);
   if (loss !== undefined) return [{ light: "red", reason: `${loss}; ${LOSS_REMEDY}` }];
-  const found = standby === undefined ? undefined : facts.get(standby);
-  const copy = standbyCopyOf(found);
-  if (!copy) return [];
+  const copy = standby === undefined ? undefined : findCopy(standby, facts);
+  if (standby === undefined || !copy) return [];
   const isFirstUnderWay =
-    copy.source === null && copy.error === null && found?.transfers.copies?.running;
+    copy.source === null && copy.error === null && facts.get(standby)?.transfers.copies?.running;
   const isStale = !isFresh(copy, copy.source ?? "") && !isFirstUnderWay;
   const deletion = describeDeletion(copy);
-  return [
+  const faults = [
     isStale ? `is not ready for a failover or a restore: ${describeCopy(copy)}` : undefined,
     describeBehind(copy),
     deletion && `${deletion}; ${DELETION_REMEDY}`,
   ]
     .filter((text) => text !== undefined)
-    .map((text) => ({
+    .map((text): Notice => ({
       light: "yellow",
       reason: `the standby ${standby} ${text}`,
       isForOperator: true,
     }));
+  const remarks = roomRemarks(copy).map((text): Notice => ({
+    light: "green",
+    reason: `the standby ${standby} ${text}`,
+  }));
+  return [...faults, ...remarks];
 }
 
 /** undefined if a move takes the games along. */

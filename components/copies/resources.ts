@@ -4,15 +4,19 @@ import * as pulumi from "@pulumi/pulumi";
 import * as z from "zod";
 import { isFlagged } from "../fleet/leader/handover";
 import { areGone, leadsUnseen } from "../fleet/leader/leadership";
+import { announce } from "../fleet/plan/resources/previewLog";
 import { type Notice } from "../fleet/report/notice";
 import { type RunEnd, type RunStart } from "../fleet/resources/feature";
 import { type Task } from "../fleet/resources/task";
+import { isPlanned } from "../fleet/rollout/resources/forecast";
+import { carriesTransfers } from "../fleet/settings/transfersMode";
 import { assignLeader } from "../fleet/state/leader";
 import { VENV_PYTHON } from "../host/names";
 import { type ProbeAgain } from "../host/probe/types";
 import { type Connector } from "../host/connector";
 import { withoutFatalWords } from "../ringrift/fatalWords";
 import { parseOutput, singleLine, text } from "../untrusted";
+import { leftBehind } from "./leftBehind";
 import { dataNotices, gamesWarning } from "./notices";
 import { COPIER } from "./part";
 
@@ -82,15 +86,28 @@ export function restoreNotices({ results }: Pick<RunEnd, "results">): Notice[] {
   }));
 }
 
-/** The facts are from before the run, so they say nothing about the data after a move. */
-export function aboutData(tasks: readonly Task[], { config, plan, previous }: RunStart): Notice[] {
-  const leader = plan.coordinator;
-  if (config.state !== "present" || leader === null) return [];
-  const facts = new Map(tasks.map((task) => [task.name, task.facts]));
-  const own = facts.get(leader);
-  const isNew = own ? !isFlagged(own, true) : previous.leader?.node !== leader;
-  if (!isNew || assignLeader(leader, previous.leader).movedFrom.length === 0)
-    return dataNotices(facts, leader, config.standby?.host);
-  const games = pulumi.runtime.isDryRun() ? gamesWarning(leader, config.standby) : undefined;
-  return games === undefined ? [] : [{ light: "green", reason: games }];
+/**
+ * Returns the notices about the leader's data. The facts are from before the run, so they say nothing about the data
+ * after a move. The plan of a move gets what would stay behind instead.
+ */
+export function aboutData(
+  { tasks, results }: RunEnd,
+  { config, plan, part, previous }: RunStart,
+): Notice[] {
+  const to = plan.coordinator;
+  if (config.state !== "present" || to === null) return [];
+  const facts = new Map([...tasks].map(([name, task]) => [name, task.facts]));
+  const own = facts.get(to);
+  const isNew = own ? !isFlagged(own, true) : previous.leader?.node !== to;
+  const from = assignLeader(to, previous.leader).movedFrom.at(-1)?.host;
+  const hasCopies = carriesTransfers(config);
+  if (!isNew || from === undefined)
+    return hasCopies ? dataNotices(facts, to, config.standby?.host) : [];
+  const moves = tasks.has(to) ? isPlanned(results.get(to)) : part.hosts.has(to);
+  if (!pulumi.runtime.isDryRun() || !moves) return [];
+  const standby = hasCopies ? config.standby : null;
+  const games = hasCopies ? gamesWarning(to, standby) : undefined;
+  for (const text of leftBehind({ from, to, standby }, facts).concat(games ?? []))
+    announce(text, "irreversible", [to]);
+  return [];
 }

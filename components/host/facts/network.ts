@@ -63,6 +63,11 @@ export const pathsFact = z.object({
       daemon: text(200).nullable(),
       /** Digest of the folder that a self-managed node was installed from. */
       folder: text(16).optional(),
+      /** What a standby said of its copy, as JSON, and how many seconds ago that was true. */
+      standby: z
+        .object({ copy: text(12_000), seconds: count })
+        .optional()
+        .catch(undefined),
     }),
     64,
   ),

@@ -42,7 +42,20 @@ const copyRule = z.object({
 
 const keptFiles = z.object({ files: count, bytes: count });
 
-const standbyCopy = z.object({
+/** Accounts for one kind of the leader's files. The ratings include all other small databases. */
+const copyPart = z.object({
+  kind: z.enum(["ratings", "models", "training", "games", "other"]),
+  /** The time since the standby had all of these files as the leader had them; null if it never had. */
+  ageSeconds: count.nullable(),
+  /** Their size on the leader. */
+  bytes: count,
+  /** Counts the files that it lacks, or has in an older version. `error` is of the first. */
+  missing: z.object({ files: count, paths: list(text(400), 3), error: text(400) }).optional(),
+});
+
+export type CopyPart = z.infer<typeof copyPart>;
+
+export const standbyCopy = z.object({
   /** The leader and the term of the last complete pass; null before the first. */
   source: text(128).nullable(),
   term: count.nullable(),
@@ -53,6 +66,12 @@ const standbyCopy = z.object({
   /** Why the latest pass was not complete; null if it was. */
   error: text(400).nullable(),
   generations: count,
+  /** The account of the copy. It is left out until a copier of 0.7.0 or later has confirmed a pass. */
+  parts: list(copyPart, 5).optional(),
+  /** The team's limit for jobs in percent, if the disk is over it only because of the copy. */
+  passedLimit: count.optional(),
+  /** Counts the kept training files that went early within `keepDays`, and names the latest. */
+  purged: z.object({ files: count, paths: list(text(400), 20) }).optional(),
   /** What the leader has lost of the confirmed copy; left out if nothing. */
   loss: text(400).optional(),
   /** Counts the files that the leader no longer has, and the standby keeps. It is left out if there are none. */
@@ -91,3 +110,8 @@ export const transfersFact = z
     loss: text(400).optional().catch(undefined),
   })
   .default(NO_TRANSFERS);
+
+/** Lists the paths that a host has named, and counts those that it has left out. */
+export function namePaths({ files, paths }: { files: number; paths: readonly string[] }): string {
+  return `${paths.join(", ")}${files > paths.length ? ` and ${files - paths.length} more` : ""}`;
+}

@@ -93,6 +93,61 @@ describe("a run", () => {
     expect((await stack.up()).said).toContain("restarting voter h3 would leave 1 of 2 votes");
   });
 
+  describe("names in the plan of a move, under what cannot be undone,", () => {
+    const missing = { files: 1, paths: ["data/games/a.db"], error: "no room" };
+    const parts = [{ kind: "games" as const, ageSeconds: 7200, bytes: 4096, missing }];
+    const planOf = async (leader: string) => {
+      stack.settings["standby"] = { host: "h2", games: true };
+      stack.leader = leader;
+      return /Cannot be undone: (.*?) Restarts:/.exec((await stack.preview()).said)?.[1];
+    };
+
+    it("nothing if the copy is whole", async () => {
+      report(undefined, {});
+      expect(await planOf("h2")).toBeUndefined();
+    });
+
+    it("what the standby lacks, which holds no move", async () => {
+      report(undefined, { parts });
+      expect(await planOf("h2")).toMatch(/games stay behind on h1.* data\/games\/a.db \(no room\)/);
+      expect((await stack.up()).recap.leader?.leaders).toEqual(["h2"]);
+    });
+
+    it("the age of each part, or that all stays, after a loss", async () => {
+      report(GONE, { parts });
+      expect(await planOf("h2")).toMatch(/h2 gets only what it has: .*games 2 h old, without/);
+      expect(await planOf("h3")).toMatch(/h1 has lost data, so ratings.* stay behind/);
+    });
+
+    it.each([
+      [1400, "h3 is over 85 % disk"],
+      [2000, "take 4.0 KiB, and h3 has 500 B left"],
+    ])("what does not fit on a new leader with %i bytes free", async (freeBytes, text) => {
+      report(undefined, { parts });
+      const reported = stack.hosts.moreFacts;
+      const disk = [{ path: "/", freeBytes, totalBytes: 10_000, hasStore: true }];
+      stack.hosts.moreFacts = (name, facts) => (name === "h3" ? { disk } : reported(name, facts));
+      expect(await planOf("h3")).toContain(text);
+    });
+  });
+
+  it("stays green while it says what the copy's room has cost", async () => {
+    report(undefined, { passedLimit: 70, purged: { files: 1, paths: ["data/training/a.npz"] } });
+    const { recap, said } = await stack.up();
+    expect(recap.light).toBe("green");
+    expect(said).toMatch(/early.*: data\/training\/a.npz .* 70 % .* gives it no jobs/);
+  });
+
+  it("finds a self-managed standby stale by what it last told a voter", async () => {
+    stack.edit("h2", { p2p_managed: false });
+    const standby = { copy: JSON.stringify(FRESH), seconds: 1160 };
+    const h2 = { active: "direct", up: ["direct"], down: {}, daemon: "up", standby };
+    stack.hosts.moreFacts = (_, { paths }) => ({
+      paths: paths && { ...paths, watched: { ...paths.watched, h2 } },
+    });
+    expect((await stack.preview()).recap.reasons.join()).toMatch(/h2 is not ready .* 20 min old/);
+  });
+
   it("says in the preview of a move what follows if games stay behind", async () => {
     const warning = "games stay behind, so the next export on h2 replaces the training files";
     expect((await stack.preview()).said).not.toContain("games stay behind");

@@ -2,10 +2,13 @@
 
 import * as fs from "node:fs";
 import { join } from "node:path";
-import { isFresh } from "../../../components/copies/standbyCopy";
+import { findCopy, isFresh } from "../../../components/copies/standbyCopy";
+import { type Facts } from "../../../components/host/facts";
+import { pathsFact } from "../../../components/host/facts/network";
+import { projectRoot } from "../../../components/projectRoot";
 import { eventually } from "../../eventually";
 import { ask, cleanUp } from "../paths/forwarders";
-import { background, end, type Node, PAUSE, startNodes, write } from "./nodes";
+import { background, end, type Node, PAUSE, python, startNodes, write } from "./nodes";
 import {
   ADD,
   add,
@@ -183,4 +186,28 @@ it("takes nothing from a leader that has come back empty, until a person accepts
   expect(await run(join(l.folder, "copier.py"), "accept")).toMatchObject({ code: 0 });
   await Promise.all([w.gets(MODEL, "untrained"), confirms(s)]);
   expect(s.fact()?.standby).not.toHaveProperty("loss");
+});
+
+it("tells the other voters its account, which is how a self-managed standby is seen", async () => {
+  const { l, s } = (await startNodes("l", "s")).all;
+  add(l, 10);
+  l.write(MODEL, "");
+  configure(s, []);
+  s.start();
+  const probe = `import json, sys; sys.path.insert(0, sys.argv[1])
+from agent.facts import forwarder_status as status
+status.FOLDER = sys.argv[2]
+print(json.dumps(status.fact()))`;
+  if (!fs.existsSync(join(l.folder, "forwarder.py"))) write(join(l.folder, "forwarder.py"), "");
+  const parts = await eventually(() => {
+    const paths = pathsFact.parse(
+      JSON.parse(python(probe, join(projectRoot(), "payload"), l.folder)),
+    );
+    return findCopy("s", new Map([["l", { paths } as Facts]]))?.parts;
+  }, PAUSE);
+  expect(parts).toMatchObject([
+    { kind: "ratings", ageSeconds: expect.any(Number) as number },
+    { kind: "models", ageSeconds: null, missing: { paths: [MODEL] } },
+    { kind: "training", bytes: 0 },
+  ]);
 });

@@ -36,10 +36,14 @@ export function warn(text: string, about: { host?: string; row?: pulumi.Resource
   else void pulumi.log.warn(text, about.row);
 }
 
-/** Announces a change that the program itself makes at an API. A preview has it in the plan, and `up` logs it. */
-export function announce(text: string, section: "outside" | "irreversible" = "outside"): void {
+/** Announces a change that no host's drift shows, such as one at an API. A preview has it in the plan, and `up` logs it. */
+export function announce(
+  text: string,
+  section: "outside" | "irreversible" = "outside",
+  hosts: readonly string[] = [],
+): void {
   const log = logs.getStore();
-  if (log) log.entries.push({ section, hosts: [], text });
+  if (log) log.entries.push({ section, hosts, text });
   else void pulumi.log.warn(text);
 }
 
