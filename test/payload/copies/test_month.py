@@ -38,6 +38,7 @@ FOLDERS = {
     "training": "data/training/",
     "games": "data/games/",
 }
+ALL = tuple(FOLDERS.values())
 Version = collections.namedtuple("Version", "path number amount")
 
 
@@ -74,7 +75,7 @@ class Node(Leader):
         paths = (pathlib.Path(up, name) for up, _, names in os.walk(top) for name in names)
         return {str(path.relative_to(top)): path.read_bytes() for path in paths}
 
-    def in_use(self, prefix=tuple(FOLDERS.values())):
+    def in_use(self, prefix=ALL):
         files = self.files().items()
         return {path: data for path, data in files if path.startswith(prefix) and "/." not in path}
 
