@@ -46,6 +46,21 @@ describe("daemons that call themselves unhealthy", () => {
     expect(stack.hosts.started).toEqual(["h3", "h1"]);
   });
 
+  it("make it the first voter of a run on all hosts", async () => {
+    old.h2 = { isUnhealthy: true };
+    await stack.up();
+    expect(stack.hosts.started).toEqual(["w1", "h1", "h2", "h3"]);
+  });
+
+  it("are not safe from the team's own training loop", async () => {
+    await stack.up();
+    sicken();
+    always("h1", () => ({ ownLoops: [{ kind: "unit", id: "loop.service", variables: {} }] }));
+    expect((await stack.up()).recap.reasons.join()).toMatch(/loop.py on h1 kills .* h2: disable/);
+    stack.settings = FORWARDERS;
+    expect((await stack.up()).said).toContain("h2 until you restart it");
+  });
+
   it("still count as old just after the leader has killed them", async () => {
     const more = { oldDaemon: null, port: [], health: null, status: null, succession: null };
     for (const name of stack.voters) old[name] = { more };

@@ -51,6 +51,8 @@ export interface Task {
    * Says why the daemon restarts even though the voters have no quorum meanwhile. @default it waits for a spare vote
    */
   readonly interruptsQuorum?: string;
+  /** True for an old leader that kills other daemons. It then restarts before the other voters. @default false */
+  readonly killsDaemons?: boolean;
   /** The host's place in a change of voters. @default none */
   readonly voterStep?: VoterStep;
   /** Says how to probe the host again after the run. @default it is not */

@@ -11,6 +11,8 @@ export interface Restart {
   readonly isLeader?: boolean;
   /** True for an old daemon with another ID. It goes first, because its restart adds a vote. @default false */
   readonly isMisnamed?: boolean;
+  /** True for an old leader that would kill the new daemons. It goes next. @default false */
+  readonly killsDaemons?: boolean;
 }
 
 /** Says why a host's turn comes when it does. Messages name the wave if a failure in it holds the other hosts. */
@@ -34,6 +36,7 @@ export function orderRestarts(restarts: readonly Restart[]): Restarts {
   const sorted = [...restarts].sort(
     (a, b) =>
       Number(b.isMisnamed ?? false) - Number(a.isMisnamed ?? false) ||
+      Number(b.killsDaemons ?? false) - Number(a.killsDaemons ?? false) ||
       Number(a.isLeader ?? false) - Number(b.isLeader ?? false) ||
       (a.name < b.name ? -1 : 1),
   );

@@ -14,7 +14,7 @@ import { isUnattended } from "../unattended";
 import { killGuardPart } from "./killGuard";
 import { completionNotices, hostsLeft } from "./resources/completion";
 import { findCutOff } from "./resources/cutOff";
-import { killNotices } from "./resources/kills";
+import { killNotices, loopKillNotices, markKillers } from "./resources/kills";
 import { nextStep, upCommand } from "./resources/nextStep";
 import {
   keptManagerNotices,
@@ -43,7 +43,7 @@ export const takeoverFeature: Feature = (start) => {
     register(given) {
       const cutOff = isSet(ALLOW_CUT_OFF) ? undefined : findCutOff(given, start);
       const held = new Set(cutOff?.hosts.map(({ name }) => name));
-      const tasks = given
+      const tasks = markKillers(given)
         .map((task) => (cutOff && held.has(task.name) ? postponeTask(task, cutOff.decision) : task))
         .map((task) => (endsStage ? withoutLogins(task, start) : task));
       const cause = isUnattended() ? undefined : whyNoSpareVote(tasks, start);
@@ -65,6 +65,7 @@ export const takeoverFeature: Feature = (start) => {
       const leader = isStage || carriesTransfers(config) ? start.plan.coordinator : null;
       notices.push(
         ...killNotices(start, end, hasLogins, (hosts) => upCommand(start, hosts, stack, true)),
+        ...(config.takeover && (isStage || isEnding) ? loopKillNotices(end, isStage) : []),
         ...newIdNotices(end),
         ...waitingManagerNotices(end),
         ...keptManagerNotices(end),

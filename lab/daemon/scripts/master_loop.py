@@ -7,6 +7,7 @@ its habits of replacing the daemon and of renting machines. See README.md.
 from __future__ import annotations
 
 import argparse
+import asyncio
 import json
 import logging
 import sqlite3
@@ -15,12 +16,14 @@ import threading
 import time
 from http.server import BaseHTTPRequestHandler, ThreadingHTTPServer
 
+from app.coordination.unified_node_health_daemon import UnifiedNodeHealthDaemon
 from scripts.loop.distributor import Distributor
 from scripts.loop.files import MODELS, export_games, promote
 from scripts.loop.own_node import OwnNode
 from scripts.loop.providers import use_providers
 from scripts.loop.recovery import watch_daemon
 from scripts.p2p import environment, knobs
+from scripts.p2p.hosts_file import locate_hosts_file
 from scripts.p2p.renting import provider_mock
 from scripts.p2p.settings import AI_SERVICE
 
@@ -59,6 +62,8 @@ def main() -> None:
         threading.Thread(target=server.serve_forever, daemon=True).start()
     node = OwnNode()
     threading.Thread(target=watch_daemon, args=[node], daemon=True).start()
+    monitor = UnifiedNodeHealthDaemon(locate_hosts_file(AI_SERVICE))
+    threading.Thread(target=asyncio.run, args=[monitor.run()], daemon=True).start()
     if provider_mock():
         threading.Thread(target=use_providers, daemon=True).start()
     distributor = Distributor(node)

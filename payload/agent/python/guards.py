@@ -20,16 +20,21 @@ if TYPE_CHECKING:
 KILL_GUARD_SWITCH = BASE + "/kill-guard"
 # The start of a process is known only to about a second.
 START_SLACK_SECONDS = 2
+# These are expressions for a .pth file. After `python -m`, only `orig_argv` has the module's name.
+SCRIPT = "getattr(sys, 'argv', [''])[0].rpartition('/')[2]"
+IS_DAEMON_OR_LOOP = (
+    f"({SCRIPT} in ('p2p_orchestrator.py', 'master_loop.py')"
+    " or 'scripts.master_loop' in getattr(sys, 'orig_argv', ()))"
+)
 
 
 class Guard:
-    def __init__(self, step: str, hook: ModuleType, script: str, argument: str) -> None:
-        """Describes a guard. `argument` is the expression that the hook's `protect` gets."""
+    def __init__(self, step: str, hook: ModuleType, condition: str, argument: str) -> None:
+        """Describes a guard. If the expression `condition` holds, `protect` gets `argument`."""
         self.step, self._hook = step, hook
         self.module = "p2p_fleet_" + step.replace(" ", "_")
         self._loader = (
-            f"import sys; getattr(sys, 'argv', [''])[0].rpartition('/')[2] == '{script}'"
-            f" and __import__('{self.module}').protect({argument})\n"
+            f"import sys; {condition} and __import__('{self.module}').protect({argument})\n"
         )
 
     def wanted_files(self, venv: str) -> dict[str, bytes]:
@@ -68,8 +73,8 @@ class Guard:
 
 
 # Each clean-up is a new process, so this guard works without a restart of the daemon.
-data_guard = Guard("data guard", data_guard_hook, "disk_monitor.py", "sys.argv[0]")
-kill_guard = Guard("kill guard", kill_guard_hook, "p2p_orchestrator.py", repr(KILL_GUARD_SWITCH))
+data_guard = Guard("data guard", data_guard_hook, f"{SCRIPT} == 'disk_monitor.py'", "sys.argv[0]")
+kill_guard = Guard("kill guard", kill_guard_hook, IS_DAEMON_OR_LOOP, repr(KILL_GUARD_SWITCH))
 ALL = (data_guard, kill_guard)
 
 

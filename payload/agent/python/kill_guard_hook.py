@@ -2,8 +2,9 @@
 Managed by p2p-fleet: keeps RingRift's leader from killing other hosts' daemons over SSH.
 
 Its deployer replaces every daemon that calls itself unhealthy, and its recovery restarts the unit
-of a peer that is slow to answer. Neither has a switch. The .pth file of the same name loads this
-module into the daemon only, so the team's own scripts can still use both.
+of a peer that is slow to answer. The training loop runs the same deployer. None of them has a
+switch. The .pth file of the same name loads this module into the daemon and the loop only, so the
+team's other scripts can still deploy.
 """
 
 from __future__ import annotations
@@ -19,6 +20,7 @@ if TYPE_CHECKING:
 # This maps a module to the class and the coroutine in it that must do nothing.
 KILLERS = {
     "app.coordination.p2p_auto_deployer": ("P2PAutoDeployer", "run_daemon"),
+    "app.coordination.unified_node_health_daemon": ("UnifiedNodeHealthDaemon", "_run_p2p_deploy"),
     "scripts.p2p.managers.recovery_manager": ("RecoveryManager", "check_node_recovery"),
 }
 

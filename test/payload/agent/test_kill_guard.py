@@ -47,11 +47,20 @@ class KillGuard(InFolder):
         said = subprocess.check_output(command, env=env, stderr=subprocess.STDOUT, text=True)
         return " ".join(said.split())
 
-    def test_it_stops_both_killers_quietly_and_only_in_the_daemon(self):
+    def test_it_stops_both_killers_quietly_and_not_in_other_scripts(self):
         self.assertEqual(self.output(), UNGUARDED)
         guards.kill_guard.converge()
         self.assertEqual(self.output(), "probes")
         self.assertEqual(self.output("batch_deploy_p2p.py"), UNGUARDED)
+
+    def test_it_stops_the_training_loop_s_deployer(self):
+        monitor = "class UnifiedNodeHealthDaemon:\n async def _run_p2p_deploy(_): print('kills')"
+        self.write("app/coordination/unified_node_health_daemon.py", monitor)
+        loop = "import asyncio, app.coordination.unified_node_health_daemon as m\n"
+        loop += "asyncio.run(m.UnifiedNodeHealthDaemon()._run_p2p_deploy())"
+        self.assertEqual(self.output("master_loop.py", loop), "kills")
+        guards.kill_guard.converge()
+        self.assertEqual(self.output("master_loop.py", loop), "")
 
     def test_only_its_switch_turns_it_off(self):
         guards.kill_guard.converge()

@@ -19,6 +19,7 @@ export function restartOf(task: Task, { declared = [], leader }: RolloutOptions)
     // A daemon that does not answer is restarted like a live one: alone, and with a check of the quorum.
     isAlive: mayBeWorking(name, facts),
     isMisnamed: formerId(name, facts) !== undefined,
+    killsDaemons: task.killsDaemons,
     keepsRunning: task.keepsRunning ?? false,
     isLeader: name === leader || leads(name, facts),
   };

@@ -17,13 +17,42 @@ const SHOWN_HOSTS = 50;
 export const wouldBeKilled = ({ facts }: Task): boolean =>
   hasDaemon(facts) && facts?.health?.healthy === false && facts.init !== "launchd";
 
+const isOldLeader = ({ name, facts }: Task): boolean =>
+  Boolean(facts?.oldDaemon) && leads(name, facts);
+
+/** Lets the rollout replace an old leader early, if there are daemons that it would kill. */
+export function markKillers(tasks: readonly Task[]): readonly Task[] {
+  if (!tasks.some(wouldBeKilled)) return tasks;
+  return tasks.map((task) => (isOldLeader(task) ? { ...task, killsDaemons: true } : task));
+}
+
+/**
+ * Warns that the team's own training loop runs the deployer too, out of the guard's reach.
+ * @param hasLogins false after the last step, when only a loop that was started before it has them
+ */
+export function loopKillNotices({ tasks }: RunEnd, hasLogins: boolean): Notice[] {
+  const named = (fits: (task: Task) => unknown) =>
+    [...tasks.values()].filter(fits).map(({ name }) => name);
+  const [hosts, victims] = [named(({ facts }) => facts?.ownLoops?.length), named(wouldBeKilled)];
+  if (hosts.length === 0 || victims.length === 0) return [];
+  const kills = `your own master_loop.py on ${hostList(hosts, 3)} kills the unhealthy daemons of ${hostList(victims, 3)}`;
+  return hasLogins
+    ? [
+        {
+          light: "yellow",
+          reason: `${kills}: disable it, and set p2p:ringrift to true to run it guarded`,
+        },
+      ]
+    : [{ light: "green", reason: `${kills} until you restart it` }];
+}
+
 /**
  * Returns the hosts whose takeover replaces the old leader, or none if no old daemon leads. They include the voters
  * with another ID, because the leader's restart needs their votes.
  */
 export function oldLeaderFirst(tasks: readonly Task[]): Task[] {
   // With Raft on, several old daemons may lead at once.
-  const leaders = tasks.filter(({ name, facts }) => facts?.oldDaemon && leads(name, facts));
+  const leaders = tasks.filter(isOldLeader);
   const voters = tasks.filter(({ name, facts, isVoter }) => isVoter && formerId(name, facts));
   return leaders.length > 0 ? [...new Set([...leaders, ...voters])] : [];
 }

@@ -20,13 +20,17 @@ class P2PAutoDeployer:
             if host.get("ssh_host") and host.get("status") not in OUT
         }
 
+    async def check_and_deploy(self) -> None:
+        """Makes one round."""
+        LOG.info("Checking %d nodes for P2P health", len(self._hosts))
+        try:
+            await asyncio.gather(*(deploy(*item) for item in self._hosts.items()))
+        except OSError as error:
+            LOG.warning("deployer: %s", error)
+        LOG.info("P2P COVERAGE: the round has ended")
+
     async def run_daemon(self) -> None:
         """Runs until it is cancelled."""
         while True:
-            LOG.info("Checking %d nodes for P2P health", len(self._hosts))
-            try:
-                await asyncio.gather(*(deploy(*item) for item in self._hosts.items()))
-            except OSError as error:
-                LOG.warning("deployer: %s", error)
-            LOG.info("P2P COVERAGE: the round has ended")
+            await self.check_and_deploy()
             await asyncio.sleep(knobs.seconds("DEPLOY_SECONDS"))
