@@ -34,12 +34,15 @@ export function leftBehind(move: Move, facts: ReadonlyMap<string, Facts | undefi
       ? [`${cause}, so ${to} gets only its own copy, whose age is not known`]
       : [`${cause}, so ${DATA} and games stay behind; only the standby ${standby.host} has a copy`];
   }
-  const noSnapshot = standby.games && roomOf(facts.get(from)) <= 0;
+  // Games that the standby lacks may be held up by the leader's own disk, whoever fetches them.
+  const games = copy?.parts?.find(({ kind }) => kind === "games");
+  const account = own ?? (copy && games && { ...copy, parts: [games] });
+  const noSnapshot = standby.games && roomOf(facts.get(from)) <= (own ? 0 : (games?.bytes ?? 0));
   return [
-    ...(own ? lacking(own, from) : []),
+    ...(account ? lacking(account, from) : []),
     ...withoutRoom(move, roomOf(facts.get(to)), own ? undefined : copy),
     ...(noSnapshot
-      ? [`${from} is over ${CAP_PERCENT} % disk, so games that need a snapshot there stay behind`]
+      ? [`games stay behind if their snapshot does not fit below ${CAP_PERCENT} % disk on ${from}`]
       : []),
   ];
 }

@@ -293,7 +293,7 @@ class Job:
                     raise Problem("leader", "the leader or the rule changed during the copy")
                 self._require_whole(entry, part, target)
                 if self.place is None:
-                    keep_if_newer(self.host, entry, target)
+                    keep_if_newer(self.host, entry, target, part)
                 size = landing.land(part, target, entry, max_bytes)
         if self._used is not None:
             self._used += max(size, landing.BLOCK) - old + self._folders_size(entry) * (not old)

@@ -87,14 +87,17 @@ def bounds(host: Host, path: str, limit: Limit) -> Iterator[tuple[int, str]]:
 
 def make_room(host: Host, path: str, limit: Limit, needed: int) -> int:
     """
-    Discards kept training files if the cap is in the way, and that makes `needed` bytes fit at a
-    path. Returns the kept bytes that stay.
+    Discards previous versions and kept training files if the cap is in the way, and that makes
+    `needed` bytes fit at a path. Returns the kept bytes that stay.
     """
     lacking = needed - min(room for room, _ in bounds(host, path, limit))
     if lacking <= 0:
         return 0
     trash = Trash(Store(host.access().service))
-    if not trash.files or os.stat(trash.place()).st_dev != os.stat(nearest_existing(path)).st_dev:
+    if (
+        not os.path.isdir(trash.place())
+        or os.stat(trash.place()).st_dev != os.stat(nearest_existing(path)).st_dev
+    ):
         return 0
     if lacking <= needed - room_below_cap(path):
         trash.make_room(lacking)

@@ -156,7 +156,7 @@ class Manifest:
                     replace_with_link(duplicate, file)
             elif current and kept.unaccepted and not is_database(file):
                 # A promotion may remove a champion for a moment. A new database may lack rows.
-                trash.set_unaccepted([kept], False)
+                trash.set_unaccepted([kept], not may_replace(file, self.object_of(current)))
 
     def save(self) -> None:
         """Writes the list, and removes the contents that it lacks. Call `keep_dropped` first."""

@@ -196,6 +196,8 @@ def restore(
         "parts": standby_account.summarize(work.manifest.parts, has_games),
         "problems": problems,
         "older": work.older,
+        "linked": work.linked,
+        "doubtful": work.doubtful,
         "vanished": vanished[:MAX_VANISHED],
         "vanishedFiles": len(vanished),
         "replaced": work.replaced if work.has_replaced else None,

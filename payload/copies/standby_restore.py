@@ -14,9 +14,9 @@ from copies.copy_room import room_below_cap
 from copies.copy_rules import DAY, Problem, Standby
 from copies.copy_staging import staging
 from copies.open_files import is_open
-from copies.standby_holding import may_replace
+from copies.standby_holding import holding_of, may_replace
 from copies.standby_manifest import Item, Manifest
-from copies.standby_retention import GAMES, TRAINING_FILES, has_halved
+from copies.standby_retention import GAMES, TRAINING_FILES, Holding, has_halved, may_go
 from copies.standby_store import (
     STORE,
     Store,
@@ -55,6 +55,12 @@ class Restore:
         moment = time.strftime("%Y%m%dT%H%M%SZ", time.gmtime())
         self.replaced = f"{STORE}/replaced/{moment}-{os.getpid()}"
         self.has_replaced = False
+        # These are the training files of which `moves/` has only a hard link, and the replaced
+        # files of a former leader that may be better than the copy's.
+        self.linked: list[str] = []
+        self.doubtful: list[str] = []
+        if not standby.games:
+            self.manifest.parts.pop("games", None)
         # These are the files that are older than the leader's were, or missing, and the reasons.
         self.older = sorted(set(self.manifest.older) - {""})
         self.problems = [why for _, why in sorted(self.manifest.older.items())]
@@ -94,6 +100,7 @@ class Restore:
         self._await_closed([path for path in [*sources, *deleted] if path.endswith(".db")])
         for path, source in sources.items():
             if source is not None:
+                self._note_doubt(source, path)
                 self._put(source, path)
         for path in deleted:
             self._set_aside(self._own(path), path)
@@ -105,11 +112,23 @@ class Restore:
         """Tells whether a host that leads again keeps its own games, and reports that."""
         own = self._own(path)
         has_own = path.startswith(GAMES) and self._host.marks().has_led and is_database(own)
-        if not has_own or may_replace(own, copy):
+        if not has_own:
+            return False
+        held = holding_of(own)
+        # Where the games can be counted, other tables do not decide.
+        held = Holding(0, records=held.records) if held.records else held
+        if may_go(held, successor=holding_of(copy) if copy else None):
             return False
         theirs = f"far fewer, which stay in {STORE}/{DELETED}" if copy else "none"
         self.own_games[path] = f"{path}: this host keeps its own games; the copy has {theirs}"
         return True
+
+    def _note_doubt(self, copy: str, path: str) -> None:
+        """Notes a file that the successor may never have got. Its time is a hint, and no proof."""
+        own = self._own(path)
+        if self._own_term and os.path.isfile(own) and not self._small.matches(path):
+            if os.path.getmtime(own) > os.path.getmtime(copy) or not may_replace(own, copy):
+                self.doubtful.append(path)
 
     def _keep_unused(self, unused: set[str]) -> None:
         """Keeps the stored files of which nothing in place is a copy. All others will go."""
@@ -127,7 +146,8 @@ class Restore:
                 last.append((path, f"{latest}/{path}"))
         with Trash(self._store).editing() as trash:
             for path, file in last:
-                trash.keep(path, file, hash_of(file), self._lasting, time.time())
+                kept = trash.keep(path, file, hash_of(file), self._lasting, time.time())
+                trash.set_unaccepted([kept], kept.irreplaceable)
 
     def vanished(self) -> list[str]:
         """Returns the kept paths of the copy's last day and of large deletions, the worst first."""
@@ -264,7 +284,6 @@ class Restore:
                 elif not os.path.exists(kept):
                     # A link takes no room, and outlasts RingRift's export, which renames its file.
                     os.link(own, kept)
-                    why = f"the disk is at its cap, so {STORE}/moves has only a hard link"
-                    self.problems.append(f"no second copy of {path} is kept: {why}")
+                    self.linked.append(path)
             except OSError as error:
                 self.problems.append(f"no second copy of {path} is kept: {error}")

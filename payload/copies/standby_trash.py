@@ -15,6 +15,7 @@ from copies import standby_retention as retention
 from copies.copy_host import log
 from copies.copy_rules import DAY
 from copies.copy_staging import locked
+from copies.standby_holding import may_replace
 from copies.standby_retention import KeptFile
 from copies.standby_store import Store, files_in, hash_of, remove, replace_with_link, sync
 from forwarder.transfers import data_marks
@@ -130,12 +131,21 @@ class Trash:
         if self._store.record.get("isEmptied"):
             return
         with self.editing():
+            # These are no last copies, so they go first.
+            spare = []
+            for path in sorted(files_in(self.place(PREVIOUS))):
+                file = self.place(PREVIOUS, path)
+                if needed > 0 and may_replace(file, os.path.join(self._store.latest, path)):
+                    spare.append(file)
+                    needed -= bytes_freed([file])
             chosen: list[KeptFile] = []
             for same in retention.expendable(self.files):
                 if needed > 0 and (freed := bytes_freed(self._places(same))):
                     chosen += same
                     needed -= freed
             if needed <= 0:
+                for file in spare:
+                    remove(file)
                 self.discard(chosen, "the disk is at its cap")
                 self._purged.update((one.path, time.time()) for one in chosen)
 

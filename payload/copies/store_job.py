@@ -8,11 +8,13 @@ from typing import Any, Iterable
 from copies.copy_host import Host
 from copies.copy_job import Job, Trouble
 from copies.copy_receipts import stamp_of
-from copies.copy_room import Limit
+from copies.copy_room import Limit, room_below_cap
 from copies.copy_rules import Problem, Rule
 from copies.copy_source import Listing, Source
+from copies.copy_staging import staging
 from copies.standby_delays import Delays
 from copies.standby_manifest import Manifest
+from copies.standby_retention import expendable
 from copies.standby_store import LATEST, STORE, Store, files_in, remove, replace_with_link
 from copies.standby_trash import Trash
 from forwarder.transfers.rsync_command import Access
@@ -128,6 +130,22 @@ class StoreJob(Job):
         if self._is_large(entry.path):
             self._delays.progress()
             self.end_delays(entry.path)
+
+    def _fetch(self, entry: Entry, target: str) -> int:
+        lacking = entry.size - room_below_cap(target)
+        if entry.is_database and self._is_large(entry.path) and lacking > 0:
+            if lacking <= sum(same[0].size for same in expendable(Trash(self.store()).files)):
+                self._require_sendable(entry)
+        return super()._fetch(entry, target)
+
+    def _require_sendable(self, entry: Entry) -> None:
+        """Raises Problem if the source can make no snapshot. No kept file goes for that copy."""
+        with staging(self.host.state, self.host.state) as folder:
+            try:
+                self.source.has_same(self._request(entry), self.store().folder + "/.lock", folder)
+            except Problem as problem:
+                if problem.kind not in ("changing", "size"):
+                    raise
 
     def _download(self, entry: Entry, max_bytes: int, part: str, target: str) -> None:
         with self._delays.transferring(entry.path, os.path.dirname(part)):

@@ -11,7 +11,8 @@ from agent.takeover import old_loops
 def notes(release: dict[str, Any], own_loops: list[dict[str, Any]]) -> list[str]:
     found = [
         f"the training loop of {one['kind']} {one['id']} rents and destroys machines with any"
-        " provider's command or key that it finds: only a loop in p2p:services runs without them"
+        " provider's command or key that it finds: only a loop in p2p:services runs without them."
+        " With the hosts' logins, it also kills daemons that call themselves unhealthy"
         for one in own_loops
     ]
     launch = release["launch"]

@@ -3,5 +3,7 @@ import { type CopiesFact, namePaths } from "../facts/transfers";
 /** Names the files that a worker keeps because a copy from the leader has replaced them. They are no fault. */
 export function displacedNotes({ displaced }: Pick<CopiesFact, "displaced"> = {}): string[] {
   if (!displaced) return [];
-  return [`data/displaced keeps what was newer here than on the leader: ${namePaths(displaced)}`];
+  return [
+    `data/displaced keeps its own files that the leader's have replaced: ${namePaths(displaced)}`,
+  ];
 }

@@ -49,11 +49,14 @@ def describe(source: str, outcome: str, problems: list[str], **more: object) -> 
     if outcome != "last" and parts and isinstance(parts, list):
         kept += f"\nthe restored copy: {standby_account.describe(parts)}"
     kept += vanished(more)
+    kept += named(more, "doubtful", "\nthese replaced files were newer or far larger here: {}")
+    kept += named(more, "linked", "\nno second copy of {} is kept at the cap, only a hard link")
     if outcome == "last":
         return f"restored the data of {source} from a last copy{kept}"
     age = more["ageSeconds"]
     which = f"a copy of {age:.0f} s ago" if isinstance(age, float) else "a partial copy"
-    return f"{INCOMPLETE}that of {source} was restored from {which} ({why}){older(more)}{kept}"
+    older = named(more, "older", "; older than the rest, or missing: {}")
+    return f"{INCOMPLETE}that of {source} was restored from {which} ({why}){older}{kept}"
 
 
 def vanished(report: dict[str, object]) -> str:
@@ -66,10 +69,10 @@ def vanished(report: dict[str, object]) -> str:
     return f"\nfiles vanished before the restore, and are kept in data/standby/deleted: {names}"
 
 
-def older(report: dict[str, object]) -> str:
-    """Names the files that the copy did not have as the leader had them."""
-    paths = report.get("older")
+def named(report: dict[str, object], key: str, sentence: str) -> str:
+    """Puts the report's paths under a key into a sentence. Returns nothing if there are none."""
+    paths = report.get(key)
     if not isinstance(paths, list) or not paths:
         return ""
     rest = f" and {len(paths) - MAX_SHOWN} more" if len(paths) > MAX_SHOWN else ""
-    return f"; older than the rest, or missing: {', '.join(paths[:MAX_SHOWN])}{rest}"
+    return sentence.format(", ".join(paths[:MAX_SHOWN]) + rest)

@@ -111,9 +111,9 @@ signal.signal(signal.SIGTERM, lambda *_: time.sleep(2) or exec(sys.argv[3], {}))
   nodes.assign("n", 2, ["n"]);
 
   const prefetch = () => run(join(n.folder, "copier.py"), "prefetch", "l");
-  const writer = fs.openSync(l.path(MODEL), "a");
+  const open = fs.openSync(l.path(MODEL), "a");
   expect((await prefetch()).stdout).toContain("still being written");
-  fs.closeSync(writer);
+  fs.closeSync(open);
   // The team's limit for jobs holds no move.
   n.limitDisk(0);
   expect((await prefetch()).stdout).toBe('{"obstacle": null}\n');

@@ -44,6 +44,13 @@ class Displaced(OnSmallDisk):
             self.receive()
             self.assertEqual((self.own(MODEL), self.named()), (archive("first"), None))
 
+    def test_a_former_leader_keeps_what_its_successor_has_emptied(self):
+        self.host.marks().mark(1, [])
+        (self.service / MODEL).write_bytes(b"m" * 999)
+        os.utime(self.service / MODEL, (0, 5))
+        self.receive()
+        self.assertEqual(self.own(KEPT), b"m" * 999)
+
     def test_a_database_is_kept_with_what_only_its_log_has(self):
         self.leader.write("models/a.db", 2)
         make_database(self.service / "models/a.db", 7, leaves_log=True)

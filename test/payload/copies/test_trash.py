@@ -9,12 +9,12 @@ from unittest import mock
 
 from test_manifest import SAMPLES, STANDBY, archive
 from test_room import CHAMPION, GAMES, PERCENT, OnSmallDisk
-from test_standby import ELO, QUEUE
+from test_standby import ELO, QUEUE, make_database
 
 from agent.facts import copy_status
 from copies import copier, standby_trash
 from copies.copy_job import Job
-from copies.copy_rules import DAY, Rule
+from copies.copy_rules import DAY, Problem, Rule
 from copies.copy_schedule import rule_status
 from copies.standby_job import GamesJob, StandbyJob
 from copies.standby_trash import Trash
@@ -133,6 +133,28 @@ class Time(WithClock):
         self.assertIn(f"older than the rest, or missing: {GAMES}", report)
         self.assertRegex(report, r"ratings 0 s old, .* games 7200 s old \(1 behind\)")
 
+    def test_an_emptied_champion_stays_until_a_person_accepts_that(self):
+        for percent in (1, 0, 0):
+            self.write(CHAMPION, percent)
+            self.copy()
+        self.assertEqual(self.copy(30 * DAY)["deletion"]["paths"], [CHAMPION])
+
+    def test_a_host_that_leads_again_keeps_its_games_and_those_of_its_dead_successor(self):
+        self.host.marks().mark(1, [])
+        make_database(self.service / GAMES, 50)
+        (self.service / CHAMPION).write_text("promoted before the first move")
+        self.leader.term = 2
+        self.leader.write(GAMES, 2)
+        self.write(CHAMPION)
+        self.copy()
+        report = self.restore(3)
+        self.assertIn(f"{GAMES}: this host keeps its own games", report)
+        self.assertIn(f"newer or far larger here: {CHAMPION}", report)
+        self.assertEqual(
+            [self.rows(self.service / GAMES), self.rows(self.kept_file(GAMES))], [50, 2]
+        )
+        self.assertEqual(self.fact()["deletion"]["paths"], [GAMES])
+
     def test_many_training_files_are_a_large_deletion_only_with_the_newest(self):
         paths = [f"data/training/{number}.npz" for number in range(15)]
         for path in paths:
@@ -237,6 +259,25 @@ class Space(WithClock):
             self.assertEqual((self.copy()["deletion"]["files"], len(self.kept())), (6, 6))
             (self.root / "away").rename(self.leader.folder / "data/training")
             self.assertEqual((self.copy()["error"], self.kept()), (None, []))
+
+    def test_a_previous_version_gives_way_to_the_next_one(self):
+        self.fill(80)
+        for _ in range(4):
+            self.write(SAMPLES, 2)
+            self.assertIsNone(self.copy()["error"])
+
+    def test_nothing_goes_for_games_of_which_the_leader_can_make_no_snapshot(self):
+        self.write(SAMPLES, 2)
+        self.copy()
+        self.delete(SAMPLES)
+        self.copy()
+        self.fill(84.98)
+        self.leader.write(GAMES, 5000)
+        refusal = mock.Mock(side_effect=Problem("disk", "no room at the source"))
+        with mock.patch.multiple(self.leader, fetch=refusal, has_same=refusal):
+            self.copy()
+        self.assertEqual(self.kept(), [SAMPLES])
+        self.assertEqual(self.copy()["purged"]["paths"], [SAMPLES])
 
     def test_the_limit_for_jobs_is_named_only_if_the_copy_passes_it(self):
         self.write(SAMPLES, 4)

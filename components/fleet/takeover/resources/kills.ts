@@ -97,6 +97,6 @@ export function killNotices(
     );
   if (leader?.facts) return [];
   const remedy = members?.has(name) ? "Install its folder" : "Take it over";
-  const reason = `the leader ${name} cannot be probed. If its old daemon still runs, ${kills}. ${remedy} first`;
+  const reason = `the leader ${name} cannot be probed. If its old daemon or your own training loop still runs there, ${kills}. ${remedy} first, and disable that loop (docs/start/takeover.md)`;
   return [{ light: "green", reason }];
 }

@@ -56,6 +56,8 @@ export function lostVariableNotices({ tasks, results }: RunEnd): Notice[] {
     const decision = results.get(name)?.activateDecision;
     if (spec.state === "absent" || (decision?.kind === "waiting" && decision.cause === "limited"))
       return;
+    if (spec.takeover && facts?.competitors.length && !facts.oldDaemon && !facts.release.good)
+      return "the old daemon is down, so its torch and its variables cannot be compared with the new one's";
     const given = (secrets?.spec.files ?? [])
       .filter(({ path }) => path.startsWith(SECRET_ENV))
       .map(({ content }) => JSON.parse(content) as object)
