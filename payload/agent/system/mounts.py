@@ -114,8 +114,8 @@ def log_wait(why: str) -> None:
     import contextlib
 
     with contextlib.suppress(OSError):
-        hint = f"p2p-fleet: to start without an optional mount, add its path to {EXEMPT}\n"
-        os.write(2, os.fsencode(f"{hint}p2p-fleet: waiting, because {why}\n"))
+        hint = f"to start without an optional mount, add its path to {EXEMPT}"
+        os.write(2, os.fsencode(f"p2p-fleet: waiting, because {why}; {hint}\n"))
 
 
 def wait_for_mounts(service: str, report: Callable[[str], None] = log_wait) -> None:

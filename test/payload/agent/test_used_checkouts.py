@@ -169,7 +169,7 @@ class BeforeTheStop(Case):
         with mock.patch(
             "os.statvfs", lambda _: os.statvfs_result((*real[:5], 9, -1, -1, *real[8:]))
         ):
-            host.plan(commits[1])
+            host.prepare(commits[1])
         read_only = os.statvfs_result((*real[:8], os.ST_RDONLY, real[9]))
         refuses = mock.patch("agent.source.access.is_writable", lambda _: False)
         with refuses, mock.patch("os.statvfs", lambda _: read_only):
