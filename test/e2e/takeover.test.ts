@@ -171,7 +171,7 @@ describeUnless(whyNoLab(machineFacts()))("a fleet that is in use", () => {
       expect(await asRoot(host, "systemctl show -p NRestarts ringrift-p2p-node")).toBe(
         "NRestarts=0",
       );
-    expect(await asRoot("h4", "systemctl is-active ringrift-keepalive")).toBe("inactive");
+    expect(await asRoot("h4", "systemctl show -p MainPID ringrift-keepalive")).toBe("MainPID=0");
     expect(await asRoot("c2", `pkill --count -f '^${TRAINING}'`)).toBe("1");
     await follow();
   });

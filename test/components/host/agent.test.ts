@@ -120,6 +120,7 @@ if (obstacle !== null) {
       expect(staged.ok && staged.value.steps.map(({ status }) => status)).toEqual([
         "ok",
         "ok",
+        "ok",
         "changed",
         "changed",
         "ok",

@@ -44,7 +44,7 @@ export function waitingManagerNotices({ tasks, results }: RunEnd): Notice[] {
     const managers = facts.competitors.map(
       ({ kind, id, detail }) =>
         // A process is named by its program, so that hosts share the note.
-        `${kind} ${(kind === "process" && /\((.*)\)/.exec(detail)?.[1]) || id}`,
+        `${kind} ${(kind === "process" && /\((.*?)\)/.exec(detail)?.[1]) || id}`,
     );
     return `its takeover will disable ${managers.join("; ")}`;
   });
