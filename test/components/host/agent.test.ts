@@ -86,7 +86,11 @@ if (obstacle !== null) {
       if (!result.ok) throw new Error(result.error);
       return result.value;
     }
-    const statuses = (verdict: Verdict) => [...new Set(verdict.steps.map((step) => step.status))];
+    /** A long verdict leaves out the steps that were in order, but never one that has changed something. */
+    function expectNoChange(phase: Phase, spec: object): void {
+      const { outcome, steps } = run(phase, spec);
+      expect([outcome, steps.filter(({ status }) => status !== "ok")]).toEqual(["ok", []]);
+    }
     const startedAt = () => facts().service?.startedAt;
     /** Waits until the condition holds or times out; the test then checks the result itself. */
     const becomes = (is: () => boolean): void => {
@@ -138,7 +142,7 @@ if (obstacle !== null) {
         ["secrets", secrets],
         ["activate", activate],
       ] as const) {
-        expect(statuses(run(phase, spec))).toEqual(["ok"]);
+        expectNoChange(phase, spec);
       }
       expect(startedAt()).toBe(started);
       const seen = facts();
@@ -287,7 +291,7 @@ if (obstacle !== null) {
       expect(run("activate", next)).toMatchObject({ ok: true, release: next.digest });
       const restarted = startedAt();
       expect(restarted).not.toBe(started);
-      expect(statuses(run("activate", next))).toEqual(["ok"]);
+      expectNoChange("activate", next);
       expect(startedAt()).toBe(restarted);
       expect(run("activate", activate)).toMatchObject({ ok: true, release: activate.digest });
     });
@@ -433,9 +437,7 @@ done`);
       ).toBe(
         "/srv/venv/lib/python3/site-packages/psutil.py /opt/ringrift-p2p/venv/lib/python3/site-packages/aiohttp.py\n",
       );
-      // A long verdict leaves out the steps that were in order.
-      const { ok, steps } = run("prepare", spec);
-      expect([ok, steps.filter(({ status }) => status !== "ok")]).toEqual([true, []]);
+      expectNoChange("prepare", spec);
       expect(box.sh("ls /srv/venv/lib/python3.*/site-packages")).toBe("psutil.py\n");
       expect([run("prepare", prepare).ok, run("activate", activate).ok]).toEqual([true, true]);
       box.sh("rm -r /srv/venv");
