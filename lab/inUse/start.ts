@@ -18,6 +18,7 @@ import { launchAgent, loadAgent, managerOf, script, SETTINGS, unit } from "./man
 
 const START_SECONDS = 600;
 const FIRST_ROUND_SECONDS = 120;
+const MAC_USER_ID = 501;
 const MODEL = "models/canonical_square19_4p.pth";
 /** The team's loop kills a daemon with fewer than three peers, so a smaller fleet could not run it. */
 const HOSTS_FOR_LOOP = 4;
@@ -53,6 +54,10 @@ export async function startOldFleet(lab: Lab, { step }: Progress): Promise<void>
       `cd ${shellWord(checkout ?? ".")}; mkdir -p data/training models; touch .env.local`,
       ...wear(name, hosts, plan),
       `chown -R ${user}: ${homeOf(user)}/.ssh .env.local config data models`,
+      // The real loop pushes the inventory with rsync, which keeps the user ID of the leader's Mac.
+      ...(user === "root" && !isLeader
+        ? [`chown ${MAC_USER_ID} config/distributed_hosts.yaml`]
+        : []),
       `${manager.start} < /dev/null`,
       ...(hasLoop
         ? [

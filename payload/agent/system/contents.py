@@ -40,8 +40,9 @@ def put(spec):
     if spec.get("yields") and is_foreign(spec["path"], spec["digest"]):
         return None
     data = files.read(place(spec["digest"]))
-    if data is None and files.in_order(spec):
-        return None
+    # A run sends no content that the file has already. Its mode or its owner may still be wrong.
+    if data is None and (files.look(spec["path"]) or {}).get("digest") == spec["digest"]:
+        return files.put_spec(spec, files.read(spec["path"]) or b"")
     if data is None:
         raise Failed("the content of %s was not staged" % spec["path"])
     result = files.put_spec(spec, data)

@@ -48,6 +48,17 @@ class ManagedUntilEdited(unittest.TestCase):
         self.assertIsNone(contents.put_back(PATH))
         self.assertEqual(files.text_of(PATH), "one, and theirs")
 
+    def test_the_right_content_with_another_mode_is_mended_without_being_sent(self):
+        self.write("the same")
+        os.chmod(PATH, 0o664)
+        spec = wish("the same")
+        os.unlink(contents.place(spec["digest"]))
+        self.assertIsNotNone(contents.put(spec))
+        self.assertEqual((files.text_of(PATH), os.stat(PATH).st_mode & 0o777), ("the same", 0o644))
+        self.assertIsNone(contents.put(spec))
+        contents.put_back(PATH)
+        self.assertEqual((files.text_of(PATH), os.stat(PATH).st_mode & 0o777), ("the same", 0o664))
+
 
 class WholeSpecs(unittest.TestCase):
     def test_come_from_a_staged_content(self):
