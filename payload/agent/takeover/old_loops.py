@@ -53,8 +53,10 @@ def running() -> list[dict[str, Any]]:
     found = []
     loops = [pid for pid, argv in inspection.processes() if is_loop(argv)]
     for pid in loops:
-        is_forked = inspection.stat_of(pid)[0] in loops
-        if is_forked or inspection.is_team_process(pid) or running_jobs.is_in_container(pid):
+        if inspection.is_team_process(pid) or running_jobs.is_in_container(pid):
+            continue
+        # This is asked last, because a fork that has ended meanwhile seems to belong to nobody.
+        if inspection.stat_of(pid)[0] in (None, *loops):
             continue
         unit = ports.unit_of(pid) or ""
         variables = "\0".join(inspection.environ_of(pid))

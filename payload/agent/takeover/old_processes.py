@@ -102,7 +102,11 @@ def find(units: set[str]) -> list[dict[str, Any]]:
             continue
         if inspection.service_of(pid) or any(service.owns(pid) for service in ours):
             continue
-        above = inspection.argv_of(inspection.stat_of(pid)[0] or 0)[0].partition(" ")[0]
+        # This is asked last, because a fork that has ended meanwhile seems to belong to nobody.
+        parent = inspection.stat_of(pid)[0]
+        if parent is None:
+            continue
+        above = inspection.argv_of(parent)[0].partition(" ")[0]
         detail = f"{ports.name_of(pid)}, started by {os.path.basename(above) or '?'}"
         script = script_path(pid, argv)
         place = script if os.path.isfile(script) else f"process {pid}"
