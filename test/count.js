@@ -63,10 +63,10 @@ const isSkipped = (test) => ["pending", "todo"].includes(test.status);
 
 /** Returns why a test was skipped. The reason stands in parentheses at the end of its title, or of its group's. */
 function whySkipped({ ancestorTitles = [], fullName }, file) {
-  const pattern = /\((?:skipped(?: here)?: (.+)|((?:needs|npm run) .+))\)$/;
+  const pattern = /\((?:skipped(?: here)?: (.+)|(needs .+))\)$/;
   const found = [...ancestorTitles, fullName].map((title) => pattern.exec(title)).find(Boolean);
   const reason = found?.[1] ?? found?.[2] ?? `see the condition in ${file}`;
-  return reason.replace(/^npm run /, "left to $&").replace(/ Nothing was changed\.$/, "");
+  return reason.replace(/ Nothing was changed\.$/, "");
 }
 
 /** Returns a map from each reason to the files and names of the tests that were skipped for it. */

@@ -35,6 +35,7 @@ module.exports = class PlainEnvironment extends TestEnvironment {
     const plain = { NO_COLOR: "1", LC_ALL: "C.UTF-8", FLEET_PULUMI_DOWNLOAD: "off" };
     // Pulumi's CLI collects garbage less often, which saves a tenth of a small run's processor time.
     Object.assign(process.env, plain, { GOGC: "400" });
+    process.env.SOAK = given[1].testPath.endsWith(".soak.test.ts") ? "1" : "";
     // The test gets a copy of the variables, but programs that it starts without one inherit the original.
     const endRecord = recordCpuTime(given[1].testPath, process.env);
     super(...given);

@@ -1,4 +1,4 @@
-# Runs the README's two commands without root, so no lab runs here.
+# Runs everything that needs no root, so the tests on labs are skipped by name.
 name: test
 
 on:
@@ -20,7 +20,7 @@ jobs:
       matrix:
         os: [ubuntu-latest, macos-latest]
     runs-on: ${{ matrix.os }}
-    timeout-minutes: 60
+    timeout-minutes: 120
     steps:
       - uses: actions/checkout@3d3c42e5aac5ba805825da76410c181273ba90b1 # v7.0.1
         with:
@@ -33,3 +33,6 @@ jobs:
       - run: npm ci
       - run: npm start
       - run: npm test
+        if: runner.os == 'macOS'
+      - run: bash .ci/run
+        if: runner.os == 'Linux'

@@ -1,6 +1,6 @@
 import { clearPendingCreates } from "../../cli/pendingCreates";
 
-// test/e2e/tunnelResources.test.ts proves that the real CLI accepts the command and loses no object.
+// test/e2e/tunnelResources.soak.test.ts proves that the real CLI accepts the command and loses no object.
 
 const STACK = "urn:pulumi:prod::team::pulumi:pulumi:Stack::team-prod";
 const OURS =

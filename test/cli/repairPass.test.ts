@@ -1,4 +1,4 @@
-/** A whole pass of `fleet repair`, with stand-ins for Pulumi, the hosts and the chat. test/e2e/repair.test.ts has the real ones. */
+/** A whole pass of `fleet repair`, with stand-ins for Pulumi, the hosts and the chat. test/e2e/repair.soak.test.ts has the real ones. */
 
 import { once } from "node:events";
 import { createServer } from "node:http";

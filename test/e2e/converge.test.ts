@@ -3,11 +3,10 @@ import { join } from "node:path";
 import { machineFacts, whyNoLab } from "../../lab/fleet/machineCheck";
 import { projectRoot } from "../../components/projectRoot";
 import { until } from "../../lab/fleet/until";
-import { itUnless } from "../skip";
 import { difference, type HostSnapshot, snapshot } from "./hostSnapshot";
 import { LabFleet } from "./labFleet";
 import { findInFolder, findOnHost, watchCommandLines } from "./secretSearch";
-import { NEEDS_SOAK } from "./soak";
+import { isSoak } from "./soak";
 
 // Not covered: the real orchestrator, which is a stand-in here, and macOS (launchd files are only rendered and parsed).
 
@@ -239,9 +238,8 @@ journalctl --sync`,
     expect(await fleet.on("h2", `grep -c 'in the copy' ${copy} || true`)).toBe("0");
   });
 
-  itUnless(NEEDS_SOAK)(
-    "restarts no daemon when a worker is added, and only the hosts whose settings changed",
-    async () => {
+  if (isSoak)
+    it("restarts no daemon when a worker is added, and only the hosts whose settings changed", async () => {
       const started = await fleet.startTimes(LIVE);
       fleet.edit(["hosts", "w9"], {
         ssh_host: "10.77.0.99",
@@ -261,8 +259,7 @@ journalctl --sync`,
       fleet.edit(["hosts", "c2", "p2p_port"], undefined);
       fleet.edit(["hosts", "w9"], undefined);
       await fleet.mustUp();
-    },
-  );
+    });
 
   it("passes hostile values as data, and the daemon works with them", async () => {
     const folder = `/workspace/it's $(touch /tmp/pwned) \`id\` "q" %h; #`;

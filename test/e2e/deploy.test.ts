@@ -4,9 +4,8 @@ import { readFileSync } from "node:fs";
 import { join } from "node:path";
 import { Repository } from "../cli/deploy/repository";
 import { commandsToRun } from "../docs/commandsToRun";
-import { itUnless } from "../skip";
 import { HostlessStack } from "./hostlessStack";
-import { NEEDS_SOAK } from "./soak";
+import { isSoak } from "./soak";
 
 class SourceStack extends HostlessStack {
   readonly repository = new Repository(join(this.folder, "repository"));
@@ -51,27 +50,28 @@ it("ships a branch", async () => {
   expect(commits()).toEqual([commit, commit, commit]);
 }, 600_000);
 
-itUnless(NEEDS_SOAK)("explains a typing error in --limit in a few lines", async () => {
-  const { code, stderr } = await stack.command("deploy", "--limit", "g11", "--stack", "lab");
-  expect([code, stderr]).toEqual([2, expect.stringContaining("--limit matches no host")]);
-  expect(stderr.split("\n").length).toBeLessThan(8);
-});
+if (isSoak)
+  it("explains a typing error in --limit in a few lines", async () => {
+    const { code, stderr } = await stack.command("deploy", "--limit", "g11", "--stack", "lab");
+    expect([code, stderr]).toEqual([2, expect.stringContaining("--limit matches no host")]);
+    expect(stderr.split("\n").length).toBeLessThan(8);
+  });
 
-itUnless(NEEDS_SOAK)("shows the plan of each documented command, and changes nothing", async () => {
-  stack.repository.commit("Second", "trial");
-  const before = file();
-  const names = { BRANCH: "trial", REF: "trial", "gpu-7": "g1" };
-  for (const [, ...words] of commandsToRun("fleet", "deploy", names))
-    expect(await stack.command(...words, "--stack", "lab")).toMatchObject({
-      code: 1,
-      stderr: expect.stringContaining("nothing was changed; --yes carries out the plan"),
-    });
-  expect(file()).toBe(before);
-});
+if (isSoak)
+  it("shows the plan of each documented command, and changes nothing", async () => {
+    stack.repository.commit("Second", "trial");
+    const before = file();
+    const names = { BRANCH: "trial", REF: "trial", "gpu-7": "g1" };
+    for (const [, ...words] of commandsToRun("fleet", "deploy", names))
+      expect(await stack.command(...words, "--stack", "lab")).toMatchObject({
+        code: 1,
+        stderr: expect.stringContaining("nothing was changed; --yes carries out the plan"),
+      });
+    expect(file()).toBe(before);
+  });
 
-itUnless(NEEDS_SOAK)(
-  "confirms the old pin after a bad commit, also with an encrypted repository",
-  async () => {
+if (isSoak)
+  it("confirms the old pin after a bad commit, also with an encrypted repository", async () => {
     stack.repository.commit("Second");
     const address = ["--path", "p2p:source.repository", stack.repository.folder];
     await stack.pulumi("config", "set", "--secret", ...address);
@@ -85,5 +85,4 @@ itUnless(NEEDS_SOAK)(
     expect(file()).toBe(before);
     const words = ["preview", "--stack", "lab", "--expect-no-changes"];
     expect(await stack.command(...words)).toMatchObject({ code: 0 });
-  },
-);
+  });

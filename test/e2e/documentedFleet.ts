@@ -16,12 +16,12 @@ const PARTS = [
 
 /** Commands with these words are tested elsewhere. */
 const ELSEWHERE: readonly string[] = [
-  // Need monitors: test/cli/monitors.test.ts.
+  // Need monitors: test/cli/monitors.slow.test.ts.
   "--history",
   // Need a tailnet: test/cli/orphans.test.ts and provisioning.test.ts.
   "onstart",
   "onstart-env",
-  // Needs a forge: test/cli/workflowRun.test.ts.
+  // Needs a forge: test/cli/workflowRun.soak.test.ts.
   "--allow-red",
   // Need a GPU, or a kernel of their own. Other documented commands cover `fleet exec`.
   "nvidia-smi",

@@ -9,7 +9,6 @@ import { projectRoot } from "../../components/projectRoot";
 import { commandsToRun } from "../docs/commandsToRun";
 import { commandsOfMarkdown } from "../docs/documentedCommands";
 import { installed, installPackage } from "../package/installed";
-import { describeInAll } from "../size";
 import { smallLab } from "./smallLab";
 import { tutorialTests } from "./tutorial";
 
@@ -118,7 +117,7 @@ onLab(title, () => {
   const needServices = ([, words]: (typeof others)[number]): boolean =>
     words.some((word) => SERVICES.includes(word));
 
-  describeInAll("as the manual shows", () => {
+  describe("as the manual shows", () => {
     it.each(others.filter((one) => !needServices(one) && !one[1].includes("--in-use")))(
       "accepts the documented %s",
       async (_, [, , ...words]) => expect(await lab(...words)).toMatchObject({ code: 0 }),

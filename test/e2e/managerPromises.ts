@@ -1,4 +1,4 @@
-/** Tests what every service manager has to do for the daemon. support.test.ts runs them on each kind of host. */
+/** Tests what every service manager has to do for the daemon. support.soak.test.ts runs them on each kind of host. */
 
 import { execFileSync } from "node:child_process";
 import { readFileSync } from "node:fs";

@@ -6,7 +6,7 @@ import { machineFacts, whyNoLab } from "../../lab/fleet/machineCheck";
 import { projectRoot } from "../../components/projectRoot";
 import { until } from "../../lab/fleet/until";
 import { randomNumbers } from "../conformance/random";
-import { describeUnless, itUnless } from "../skip";
+import { describeUnless } from "../skip";
 import { Cuts } from "./cuts";
 import { lastRecap, recapWith } from "./failedChecks";
 import { type LabFleet } from "./labFleet";
@@ -33,7 +33,7 @@ import {
 } from "./monitoringLab";
 import { preferLab } from "./preferLab";
 import { type Message, type Receiver } from "./receiver";
-import { isSoak, NEEDS_SOAK } from "./soak";
+import { isSoak } from "./soak";
 import { breakHosts, expectVerdicts, faultsFor, KINDS, type Round } from "./verdicts";
 
 // The real Prometheus and Alertmanager on two hosts of a lab; a fake receiver stands in for Slack, Discord and the dead
@@ -162,9 +162,8 @@ describeUnless(whyNoLab(machineFacts()))("monitoring", () => {
     "1 × StorageFails at nebius",
   ];
 
-  itUnless(NEEDS_SOAK)(
-    "tells of every fault once, with its reason, and once when it is over",
-    async () => {
+  if (isSoak)
+    it("tells of every fault once, with its reason, and once when it is over", async () => {
       const from = receiver.messages.length;
       await onEach(MONITORS, `${HURRY}; ${LOOK}`);
       await Promise.all([fleet.on("h3", CLOCK_FAST), fleet.on("h6", setLeader(true))]);
@@ -209,12 +208,10 @@ describeUnless(whyNoLab(machineFacts()))("monitoring", () => {
       const over = FAULTS.map(asOver);
       expectOnce(await heard([...all, ...over], from, PATHS), [...all, ...over], FIRST);
       expect(receiver.told("/slack", from).at(-1)?.text).toMatch(/, over after (\d+m)?\d+s\n/);
-    },
-  );
+    });
 
-  itUnless(NEEDS_SOAK)(
-    "still says everything once when the monitor that speaks is gone",
-    async () => {
+  if (isSoak)
+    it("still says everything once when the monitor that speaks is gone", async () => {
       const GONE = [
         "1 × DaemonNotRunning at aws",
         "1 × DaemonNotRunning at hetzner",
@@ -253,12 +250,10 @@ describeUnless(whyNoLab(machineFacts()))("monitoring", () => {
       expect(await command("status", "--history", "h4", fleet.lab.inventory)).toMatch(
         /NOT HEALTHY +ModuleNotFoundError: No module named\s+'psutil'/,
       );
-    },
-  );
+    });
 
-  itUnless(NEEDS_SOAK)(
-    "warns before something fails, and when a monitor has lost its Prometheus",
-    async () => {
+  if (isSoak)
+    it("warns before something fails, and when a monitor has lost its Prometheus", async () => {
       const tokenFor = async (accessDuration: string) => {
         const settings = fleet.config<object>("p2p:cloudflare");
         fleet.configure("p2p:cloudflare", { ...settings, accessDuration });
@@ -293,12 +288,10 @@ describeUnless(whyNoLab(machineFacts()))("monitoring", () => {
       await onEach(MONITORS, LOOK);
       const all = [...EARLY, ...EARLY.map(asOver)];
       expectOnce(await heard(all, from, drift), all, FIRST);
-    },
-  );
+    });
 
-  itUnless(NEEDS_SOAK)(
-    "tells of a host that is down, a daemon without peers or a package, and of no leader",
-    async () => {
+  if (isSoak)
+    it("tells of a host that is down, a daemon without peers or a package, and of no leader", async () => {
       const LAST = [
         "1 × DaemonIsolated at nebius",
         "1 × DaemonMissingModule at vast",
@@ -324,12 +317,10 @@ describeUnless(whyNoLab(machineFacts()))("monitoring", () => {
       const over = LAST.map(asOver);
       const titles = (await heard(over, from)).map(({ title }) => title);
       expect(titles).toEqual(expect.arrayContaining(over));
-    },
-  );
+    });
 
-  itUnless(NEEDS_SOAK)(
-    "tells that the scheduled preview finds changes, and when it finds none",
-    async () => {
+  if (isSoak)
+    it("tells that the scheduled preview finds changes, and when it finds none", async () => {
       const from = receiver.messages.length;
       // Also a manual change that the preview finds.
       await onEach(MONITORS, HURRY);
@@ -344,8 +335,7 @@ describeUnless(whyNoLab(machineFacts()))("monitoring", () => {
       expect(over?.text).toMatch(/, over after /);
       const titles = receiver.told("/slack", from).map(({ title }) => title);
       expect(titles.filter((title) => name.test(title))).toHaveLength(1);
-    },
-  );
+    });
 
   it("takes less than 30 MB of memory and 1% of a core on a host", async () => {
     // Average since its start, including the lab's boot.
@@ -361,9 +351,8 @@ describeUnless(whyNoLab(machineFacts()))("monitoring", () => {
   });
 
   // The faults stay, so later tests can only use the voters. The alert's delays are the real ones.
-  itUnless(isSoak && "npm run test:all")(
-    `tells of a missing module under supervisord, and agrees with preview and status on three more faults (seed ${seed})`,
-    async () => {
+  if (!isSoak)
+    it(`tells of a missing module under supervisord, and agrees with preview and status on three more faults (seed ${seed})`, async () => {
       const random = randomNumbers(seed);
       const drawn = Object.entries(KINDS).map(([host, user]) => {
         const faults = faultsFor(user);
@@ -375,16 +364,16 @@ describeUnless(whyNoLab(machineFacts()))("monitoring", () => {
       // A crash loop inhibits the other alert, as soon as it is counted.
       const title = /^1 × Daemon(CrashLoop|MissingModule) at vast$/;
       expect((await receiver.heard("/slack", title, 600))?.text).toMatch(PSUTIL);
-    },
-  );
+    });
 
   // After the tests of messages, because it raises alerts.
-  itUnless(isSoak && "npm run test:all")("names a host that a monitor cannot read", async () => {
-    const cuts = new Cuts(fleet.lab, FIRST);
-    await cuts.set(`ip saddr ${cuts.address(SECOND)} ip daddr ${cuts.address("h3")}`);
-    const named = new RegExp(
-      `Not working:.* monitor ${SECOND} to [^:]*h3[^:]*: (no route|timed out)`,
-    );
-    expect(await recapWith(named, () => fleet.pulumi("preview"))).toMatch(named);
-  });
+  if (!isSoak)
+    it("names a host that a monitor cannot read", async () => {
+      const cuts = new Cuts(fleet.lab, FIRST);
+      await cuts.set(`ip saddr ${cuts.address(SECOND)} ip daddr ${cuts.address("h3")}`);
+      const named = new RegExp(
+        `Not working:.* monitor ${SECOND} to [^:]*h3[^:]*: (no route|timed out)`,
+      );
+      expect(await recapWith(named, () => fleet.pulumi("preview"))).toMatch(named);
+    });
 });

@@ -56,7 +56,7 @@ export async function monitoringLab(
   fleet.configure("p2p:monitoring", {
     prometheus: monitoringArchive(cache, "prometheus").pin,
     alertmanager: monitoringArchive(cache, "alertmanager").pin,
-    // The lab's disks are small, its GPUs idle, and its games stay on the workers. workAlerts.test.ts covers these alerts.
+    // The lab's disks are small, its GPUs idle, and its games stay on the workers. workAlerts.soak.test.ts covers these alerts.
     alerts: {
       noWorkMinutes: 10_000,
       gpuIdleMinutes: 10_000,

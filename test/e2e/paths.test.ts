@@ -4,7 +4,6 @@ import { join } from "node:path";
 import { hashNumber, loopbackAddress } from "../../hosts/plan/number";
 import { machineFacts, whyNoLab } from "../../lab/fleet/machineCheck";
 import { until } from "../../lab/fleet/until";
-import { itUnless } from "../skip";
 import { Cuts, EDGE, type Rule, tailnet } from "./cuts";
 import { lastRecap } from "./failedChecks";
 import { LabFleet } from "./labFleet";
@@ -13,7 +12,7 @@ import { joinThroughEntry } from "./newcomer";
 import { Observer, restarts, summary, withoutQuorum } from "./observer";
 import { quickest } from "./quickest";
 import { smallLab } from "./smallLab";
-import { isSoak, NEEDS_SOAK } from "./soak";
+import { isSoak } from "./soak";
 
 // A mesh over the tailnet and tunnels, on systemd machines with a TUN device and on containers without one: every
 // daemon knows each node by one address, and a failed path restarts no daemon. Not covered: elections of the real
@@ -87,13 +86,11 @@ onLab(title, () => {
     rmSync(folder, { recursive: true, force: true });
   });
 
-  itUnless(NEEDS_SOAK)(
-    "are given to a running fleet with one restart of each daemon, in waves",
-    async () => {
+  if (isSoak)
+    it("are given to a running fleet with one restart of each daemon, in waves", async () => {
       await switchOn();
       expect(await watchedUp(FIRST, "switched on")).toEqual([]);
-    },
-  );
+    });
 
   it("converge in one run: the next one has nothing to change, and the outputs have every path", async () => {
     expect((await lastRecap(fleet)).failedChecks).toBeUndefined();
@@ -173,27 +170,28 @@ onLab(title, () => {
     measured["longest silence between two nodes"] = watch.longestSilence();
   });
 
-  itUnless(NEEDS_SOAK)("change a path at most once for ten flaps in a minute", async () => {
-    expect(await mesh.allOn("tailscale")).toBe(true);
-    const { from, to } = { from: cuts.address("c2"), to: cuts.address("c2") };
-    const moves = async () =>
-      (await Promise.all(HOSTS.map(mesh.events))).map((events) =>
-        events.filter(({ what }) => what === "active"),
-      );
-    const before = await moves();
-    for (let flap = 0; flap < 10; flap += 1) {
-      await cuts.set(...tailnet({ from }), ...tailnet({ to }));
-      await sleep(3);
-      await cuts.set();
-      await sleep(3);
-    }
-    const changes = (await moves()).flatMap((events, index) => {
-      const fresh = events.slice(before[index]?.length ?? 0);
-      return HOSTS.map((peer) => fresh.filter((event) => event.peer === peer).length);
+  if (isSoak)
+    it("change a path at most once for ten flaps in a minute", async () => {
+      expect(await mesh.allOn("tailscale")).toBe(true);
+      const { from, to } = { from: cuts.address("c2"), to: cuts.address("c2") };
+      const moves = async () =>
+        (await Promise.all(HOSTS.map(mesh.events))).map((events) =>
+          events.filter(({ what }) => what === "active"),
+        );
+      const before = await moves();
+      for (let flap = 0; flap < 10; flap += 1) {
+        await cuts.set(...tailnet({ from }), ...tailnet({ to }));
+        await sleep(3);
+        await cuts.set();
+        await sleep(3);
+      }
+      const changes = (await moves()).flatMap((events, index) => {
+        const fresh = events.slice(before[index]?.length ?? 0);
+        return HOSTS.map((peer) => fresh.filter((event) => event.peer === peer).length);
+      });
+      measured["most changes of a path in ten flaps"] = Math.max(...changes);
+      expect(Math.max(...changes)).toBeLessThanOrEqual(1);
     });
-    measured["most changes of a path in ten flaps"] = Math.max(...changes);
-    expect(Math.max(...changes)).toBeLessThanOrEqual(1);
-  });
 
   it("lose a forwarder at the cost of one repeated request", async () => {
     const before = await fleet.startTimes(HOSTS);
@@ -248,53 +246,54 @@ onLab(title, () => {
       expect(await fleet.on(host, `grep -rl '${words}' ${places} 2>/dev/null || true`)).toBe("");
   });
 
-  itUnless(NEEDS_SOAK)("accept a machine that knows only the entry", async () => {
-    // Its stack cannot issue a certificate of this fleet.
-    await fleet.setSecret("p2p:fleetSecret", FLEET_SECRET);
-    fleet.configure("p2p:identity", "both");
-    await fleet.mustUp();
-    await joinThroughEntry(fleet, {
-      host: OUTSIDER,
-      entry: "https://p2p.fleet.example",
-      fleetSecret: FLEET_SECRET,
-      access: await fleet.on("h1", "cat /etc/ringrift/access-token.json"),
+  if (isSoak)
+    it("accept a machine that knows only the entry", async () => {
+      // Its stack cannot issue a certificate of this fleet.
+      await fleet.setSecret("p2p:fleetSecret", FLEET_SECRET);
+      fleet.configure("p2p:identity", "both");
+      await fleet.mustUp();
+      await joinThroughEntry(fleet, {
+        host: OUTSIDER,
+        entry: "https://p2p.fleet.example",
+        fleetSecret: FLEET_SECRET,
+        access: await fleet.on("h1", "cat /etc/ringrift/access-token.json"),
+      });
+      const peers = async (host: string) =>
+        Object.entries((await mesh.status(host))?.all_peers ?? {})
+          .filter(([, { is_alive }]) => is_alive)
+          .map(([name, peer]) => `${name} ${peer.host}:${peer.port}`)
+          .sort();
+      const own = `${OUTSIDER} ${loopbackAddress(hashNumber(OUTSIDER))}:8770`;
+      const sees = async () => (await peers(OUTSIDER)).length === HOSTS.length;
+      const isSeen = async (host: string) => (await peers(host)).includes(own);
+      const everybody = async () =>
+        (await sees()) && (await Promise.all(HOSTS.map(isSeen))).every(Boolean);
+      await until(everybody, 400_000, 500);
+      // No node is known by the entry's address, whichever node answered there.
+      expect(await peers(OUTSIDER)).toEqual(mesh.expectedAddresses);
+      for (const host of HOSTS)
+        expect([host, await isSeen(host), (await peers(host)).length]).toEqual([
+          host,
+          true,
+          HOSTS.length,
+        ]);
+      const follows = async () => (await mesh.status(OUTSIDER))?.leader_id === "h1";
+      expect(await until(follows, 120_000, 500)).toBe(true);
     });
-    const peers = async (host: string) =>
-      Object.entries((await mesh.status(host))?.all_peers ?? {})
-        .filter(([, { is_alive }]) => is_alive)
-        .map(([name, peer]) => `${name} ${peer.host}:${peer.port}`)
-        .sort();
-    const own = `${OUTSIDER} ${loopbackAddress(hashNumber(OUTSIDER))}:8770`;
-    const sees = async () => (await peers(OUTSIDER)).length === HOSTS.length;
-    const isSeen = async (host: string) => (await peers(host)).includes(own);
-    const everybody = async () =>
-      (await sees()) && (await Promise.all(HOSTS.map(isSeen))).every(Boolean);
-    await until(everybody, 400_000, 500);
-    // No node is known by the entry's address, whichever node answered there.
-    expect(await peers(OUTSIDER)).toEqual(mesh.expectedAddresses);
-    for (const host of HOSTS)
-      expect([host, await isSeen(host), (await peers(host)).length]).toEqual([
-        host,
-        true,
-        HOSTS.length,
-      ]);
-    const follows = async () => (await mesh.status(OUTSIDER))?.leader_id === "h1";
-    expect(await until(follows, 120_000, 500)).toBe(true);
-  });
 
-  itUnless(NEEDS_SOAK)("let a host go without a restart of any other daemon", async () => {
-    const others = HOSTS.filter((host) => host !== "c3");
-    const before = await fleet.startTimes(others);
-    const pids = await forwarders(others);
-    fleet.edit(["hosts", "c3", "status"], "retired");
-    await fleet.mustUp();
-    expect(await fleet.startTimes(others)).toEqual(before);
-    expect(await forwarders(others)).toEqual(pids);
-  });
+  if (isSoak)
+    it("let a host go without a restart of any other daemon", async () => {
+      const others = HOSTS.filter((host) => host !== "c3");
+      const before = await fleet.startTimes(others);
+      const pids = await forwarders(others);
+      fleet.edit(["hosts", "c3", "status"], "retired");
+      await fleet.mustUp();
+      expect(await fleet.startTimes(others)).toEqual(before);
+      expect(await forwarders(others)).toEqual(pids);
+    });
 
-  itUnless(NEEDS_SOAK)(
-    "are taken away again with one restart of each daemon, all at once",
-    async () => {
+  if (isSoak)
+    it("are taken away again with one restart of each daemon, all at once", async () => {
       const others = HOSTS.filter((host) => host !== "c3");
       // Without forwarders the voters need reachable addresses of their own.
       fleet.edit(["p2p_discovery", "methods"], undefined);
@@ -304,6 +303,5 @@ onLab(title, () => {
       expect(await watchedUp(others, "switched off")).not.toEqual([]);
       for (const host of others)
         expect([host, await mesh.summary(host)]).toEqual([host, undefined]);
-    },
-  );
+    });
 });

@@ -2,9 +2,8 @@
 
 import { expectGolden } from "../components/host/golden";
 import { sourceAt } from "../simulation/stack";
-import { itUnless } from "../skip";
 import { HostlessStack } from "./hostlessStack";
-import { isSoak, NEEDS_SOAK } from "./soak";
+import { isSoak } from "./soak";
 
 const HOSTS = isSoak ? 45 : 7;
 const SKIPPED = [
@@ -89,7 +88,8 @@ it("adds at most six lines for each updated resource with --diff", async () => {
   expect(screen).toContain(`all ${HOSTS} hosts: THREADS: 4 → 8`);
 });
 
-itUnless(NEEDS_SOAK)("shows the commands' inputs again with p2p:showInputs", async () => {
-  stack.config = { "p2p:env": { THREADS: "8" }, "p2p:showInputs": true };
-  expect(await stack.screen("preview", "--diff")).toMatch(/THREADS *: "4" => "8"/);
-});
+if (isSoak)
+  it("shows the commands' inputs again with p2p:showInputs", async () => {
+    stack.config = { "p2p:env": { THREADS: "8" }, "p2p:showInputs": true };
+    expect(await stack.screen("preview", "--diff")).toMatch(/THREADS *: "4" => "8"/);
+  });

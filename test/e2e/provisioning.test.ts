@@ -5,13 +5,12 @@ import { parseDocument, type YAMLMap } from "yaml";
 import { hashNumber, loopbackAddress } from "../../hosts/plan/number";
 import { machineFacts, whyNoLab } from "../../lab/fleet/machineCheck";
 import { until } from "../../lab/fleet/until";
-import { itUnless } from "../skip";
 import { Cuts, tailnet } from "./cuts";
 import { LabFleet } from "./labFleet";
 import { startWithUserData } from "./cloudInit";
 import { addContainer, MeshLab } from "./meshLab";
 import { type LabFiles, smallLab } from "./smallLab";
-import { isSoak, NEEDS_SOAK } from "./soak";
+import { isSoak } from "./soak";
 
 // Machines without any login: they have the start script, its variables as the provider sets them, and a checkout.
 // The fleet starts with p2p:identity both, for a script from before identities, and then runs at required.
@@ -168,9 +167,8 @@ onLab(title, () => {
     expect(stdout + stderr).toContain("vast-4711003 is unmanaged");
   });
 
-  itUnless(NEEDS_SOAK)(
-    "returns on an empty disk as the same node and the same device",
-    async () => {
+  if (isSoak)
+    it("returns on an empty disk as the same node and the same device", async () => {
       const before = await device(FIRST);
       expect(before).toBeDefined();
       const address = async () => (await mesh.status("h1"))?.all_peers["vast-4711003"]?.host;
@@ -180,8 +178,7 @@ onLab(title, () => {
       expect(await joined(FIRST, "4711003")).toBeLessThanOrEqual(MOST_SECONDS);
       expect(await address()).toBe(known);
       expect(await until(async () => (await device(FIRST)) === before, 60_000)).toBe(true);
-    },
-  );
+    });
 
   it("joins through the entry while the tailnet is unreachable, and joins the tailnet later", async () => {
     const cuts = new Cuts(fleet.lab, "h1");
@@ -211,9 +208,8 @@ onLab(title, () => {
     expect(await until(async () => (await devices()) === AT_ONCE, 300_000, 1_000)).toBe(true);
   });
 
-  itUnless(NEEDS_SOAK)(
-    "accepts machines with cloud-init that have only their user data, also after a reboot",
-    async () => {
+  if (isSoak)
+    it("accepts machines with cloud-init that have only their user data, also after a reboot", async () => {
       await Promise.all(
         VIRTUAL.map(async ([host, { provider, id }]) => {
           const userData = await command("outputs", "--format", "onstart", "--provider", provider);
@@ -235,8 +231,7 @@ onLab(title, () => {
       expect(await until(async () => (await device(host)) === before, 60_000, 1_000)).toBe(true);
       const log = await fleet.lab.inside(host, ["cat", "/var/log/p2p-node.log"]);
       expect(log.stdout).toBe(`${provider}-${id} is a node, and systemd runs it\n`);
-    },
-  );
+    });
 
   it("is adopted while its daemon runs, and then gets work; a retired guest is cut off", async () => {
     const [host = ""] = MANY;

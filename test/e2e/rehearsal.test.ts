@@ -15,8 +15,7 @@ import { judgeProviders } from "../../lab/rehearsal/providers";
 import { type Rehearsal } from "../../lab/rehearsal/report";
 import { configOf } from "../../lab/rehearsal/rounds";
 import { fleetAsync, root } from "../cli/run";
-import { itUnless } from "../skip";
-import { NEEDS_SOAK } from "./soak";
+import { isSoak } from "./soak";
 
 const ID = "rehtest";
 const ROUND = LINKS.map(({ name }) => name);
@@ -84,9 +83,8 @@ const title = why === null ? "the rehearsal" : `the rehearsal (skipped here: ${w
   describe("on a new lab", () => {
     beforeEach(() => Lab.find(ID)?.down());
 
-    itUnless(NEEDS_SOAK)(
-      "goes round twice with a long training, and once more after the loss of the leader",
-      async () => {
+    if (isSoak)
+      it("goes round twice with a long training, and once more after the loss of the leader", async () => {
         const { code, stderr, states } = await rehearse(
           "--rounds",
           "2",
@@ -96,8 +94,7 @@ const title = why === null ? "the rehearsal" : `the rehearsal (skipped here: ${w
         expect(code === 0 ? "" : stderr).toBe("");
         const links = [...ROUND, ...ROUND, "loss of the leader", ...ROUND.slice(0, 4), LAST];
         expect(states).toEqual(links.map((link) => [link, "ok"]));
-      },
-    );
+      });
 
     it("bridges what a known fault stops, and goes on to the workers", async () => {
       const checkout = mkdtempSync(join(tmpdir(), "faulty-"));

@@ -8,7 +8,6 @@ import { LAB_ADDRESS, MIRROR } from "../../lab/fleet/network";
 import { silent } from "../../lab/fleet/progress";
 import { type Kind, ownServer } from "../components/relay/brokerServers";
 import { cleanUp } from "../components/paths/forwarders";
-import { itUnless } from "../skip";
 import { Cuts } from "./cuts";
 import { lastRecap, recapWith } from "./failedChecks";
 import { LabFleet } from "./labFleet";
@@ -17,7 +16,7 @@ import { installServers, serversOf } from "./ownServers";
 import { preferLab } from "./preferLab";
 import { RelayLab } from "./relayLab";
 import { smallLab } from "./smallLab";
-import { isSoak, NEEDS_SOAK } from "./soak";
+import { isSoak } from "./soak";
 
 // Two minimal containers with outgoing connections only, without tailnet and tunnels: their daemons see each other over
 // each kind of relay. A provider's real NAT and the real daemon are not covered.
@@ -177,32 +176,33 @@ onLab(title, () => {
     expect((await lab.curl("c3", lab.url("h1", "/.p2p/register")))[0]).toBe("200");
   });
 
-  itUnless(NEEDS_SOAK)("serves others while one host floods it and another one reads slowly", () =>
-    lab.withTestServer("c3", "h3", async () => {
-      // Over h1, the first relay of c3 and c4: c2 reads from c3 over a line that is slow from h1, c3 floods c4, and h3 reaches c4 meanwhile.
-      const line = `ip saddr ${lab.address("h1")} ip daddr ${lab.address("c2")}`;
-      await lab.cut(`${line} limit rate over 1 mbytes/second`);
-      const reads = lab.curlMany(
-        "c2",
-        "%{size_download}",
-        ...LOAD,
-        `${lab.url("c3", "/files/data/large")}#[1-48]`,
-      );
-      const page = lab.url("h1", "/.p2p/register");
-      const flood = `{${lab.url("c4", "/health")},${page}}#[1-2000]`;
-      const statuses = lab.curlMany("c3", "%{http_code}", ...LOAD, flood);
-      let isOver = false;
-      const load = Promise.all([reads, statuses]).finally(() => (isOver = true));
-      const served: string[] = [];
-      while (!isOver) served.push((await lab.curl("h3", "-m", "10", lab.url("c4", "/health")))[0]);
-      await load;
-      await lab.cut();
-      measured["MiB of the relay's forwarder at most"] = await lab.peakMemory("h1");
-      expect(new Set(served)).toEqual(new Set(["200"]));
-      expect([...new Set(await statuses)].sort()).toEqual(["200", "429", "503"]);
-      expect(measured["MiB of the relay's forwarder at most"]).toBeLessThan(MOST_MEMORY);
-    }),
-  );
+  if (isSoak)
+    it("serves others while one host floods it and another one reads slowly", () =>
+      lab.withTestServer("c3", "h3", async () => {
+        // Over h1, the first relay of c3 and c4: c2 reads from c3 over a line that is slow from h1, c3 floods c4, and h3 reaches c4 meanwhile.
+        const line = `ip saddr ${lab.address("h1")} ip daddr ${lab.address("c2")}`;
+        await lab.cut(`${line} limit rate over 1 mbytes/second`);
+        const reads = lab.curlMany(
+          "c2",
+          "%{size_download}",
+          ...LOAD,
+          `${lab.url("c3", "/files/data/large")}#[1-48]`,
+        );
+        const page = lab.url("h1", "/.p2p/register");
+        const flood = `{${lab.url("c4", "/health")},${page}}#[1-2000]`;
+        const statuses = lab.curlMany("c3", "%{http_code}", ...LOAD, flood);
+        let isOver = false;
+        const load = Promise.all([reads, statuses]).finally(() => (isOver = true));
+        const served: string[] = [];
+        while (!isOver)
+          served.push((await lab.curl("h3", "-m", "10", lab.url("c4", "/health")))[0]);
+        await load;
+        await lab.cut();
+        measured["MiB of the relay's forwarder at most"] = await lab.peakMemory("h1");
+        expect(new Set(served)).toEqual(new Set(["200"]));
+        expect([...new Set(await statuses)].sort()).toEqual(["200", "429", "503"]);
+        expect(measured["MiB of the relay's forwarder at most"]).toBeLessThan(MOST_MEMORY);
+      }));
 
   it(`transfers ${MEGABYTES} MB intact, and is measured against the direct path`, async () => {
     await carry("relay", "c3");
@@ -211,9 +211,8 @@ onLab(title, () => {
     await mesh.whole();
   });
 
-  itUnless(NEEDS_SOAK)(
-    "recovers in time from a restart, and from the loss of one of two relays",
-    async () => {
+  if (isSoak)
+    it("recovers in time from a restart, and from the loss of one of two relays", async () => {
       const before = await fleet.startTimes(HOSTS);
       for (const relay of RELAYS) {
         await lab.killForwarder(relay);
@@ -227,8 +226,7 @@ onLab(title, () => {
       }
       expect(late()).toEqual([]);
       expect(await fleet.startTimes(HOSTS)).toEqual(before);
-    },
-  );
+    });
 
   async function offerBrokers(): Promise<void> {
     await fillBrokerCache(silent);
@@ -244,16 +242,16 @@ onLab(title, () => {
 
   /** State of the servers that a relay already had before ours were installed. */
   let own: string | undefined;
-  itUnless(NEEDS_SOAK)("installs servers on relays, beside existing ones", async () => {
-    await offerBrokers();
-    await installServers(fleet, "h1");
-    own = await serversOf(fleet, "h1");
-  });
+  if (isSoak)
+    it("installs servers on relays, beside existing ones", async () => {
+      await offerBrokers();
+      await installServers(fleet, "h1");
+      own = await serversOf(fleet, "h1");
+    });
 
   for (const kind of KINDS)
-    itUnless(kind !== "nats" && NEEDS_SOAK)(
-      `does the same over ${kind} servers that the stack runs on relays`,
-      async () => {
+    if (isSoak || kind === "nats")
+      it(`does the same over ${kind} servers that the stack runs on relays`, async () => {
         if (own === undefined) await offerBrokers();
         const pin = kind === "nats" ? natsPin() : { version: packedVersion(`${kind}-server`) };
         fleet.configure("p2p:relay", { kind, [kind]: pin });
@@ -276,46 +274,48 @@ onLab(title, () => {
         await mesh.whole();
         expect(late()).toEqual([]);
         expect(await serversOf(fleet, "h1")).toEqual(own);
-      },
-    );
+      });
 
-  itUnless(NEEDS_SOAK).each(KINDS)("does the same over the user's own %s server", async (kind) => {
-    const place = { address: LAB_ADDRESS, argv: (argv: readonly string[]) => fleet.lab.argv(argv) };
-    const server = await ownServer(kind, place);
-    fleet.configure("p2p:relay", { kind });
-    await fleet.setSecret("p2p:relayUrl", server.url);
-    await fleet.mustUp();
-    // The relay is now the only path between the two.
-    await lab.cutOff(...RELAYS);
-    measured[`relays dead, own ${kind}`] = await lab.contact("c2", "c3");
-    await carry(`own ${kind}`, "c3");
-    await server.kill();
-    await server.start();
-    measured[`own ${kind} killed`] = await lab.contact("c2", "c3");
-    await lab.cut();
-    await mesh.whole();
-    await server.kill();
-    measured[`own ${kind} dead`] = await lab.contact("c2", "c3");
-    expect(late()).toEqual([]);
-  });
+  if (isSoak)
+    it.each(KINDS)("does the same over the user's own %s server", async (kind) => {
+      const place = {
+        address: LAB_ADDRESS,
+        argv: (argv: readonly string[]) => fleet.lab.argv(argv),
+      };
+      const server = await ownServer(kind, place);
+      fleet.configure("p2p:relay", { kind });
+      await fleet.setSecret("p2p:relayUrl", server.url);
+      await fleet.mustUp();
+      // The relay is now the only path between the two.
+      await lab.cutOff(...RELAYS);
+      measured[`relays dead, own ${kind}`] = await lab.contact("c2", "c3");
+      await carry(`own ${kind}`, "c3");
+      await server.kill();
+      await server.start();
+      measured[`own ${kind} killed`] = await lab.contact("c2", "c3");
+      await lab.cut();
+      await mesh.whole();
+      await server.kill();
+      measured[`own ${kind} dead`] = await lab.contact("c2", "c3");
+      expect(late()).toEqual([]);
+    });
 
-  itUnless(NEEDS_SOAK)(
-    "names a relay that is dead and a path that is filtered, in a yellow recap",
-    async () => {
+  if (isSoak)
+    it("names a relay that is dead and a path that is filtered, in a yellow recap", async () => {
       await lab.cut(`ip daddr ${lab.address("h3")} tcp dport 8779`);
       const path = "path direct to h3: filtered";
       const relay = `relay \\S+ from ${[...HOSTS].sort().join(", ")}: refused`;
       const named = new RegExp(`^Fleet: yellow .* Not working:.* ${path} .* ${relay}`);
       expect(await recapWith(named, () => fleet.up())).toMatch(named);
       await lab.cut();
-    },
-  );
+    });
 
-  itUnless(NEEDS_SOAK)("keeps a relay's own servers, and removes those of the stack", async () => {
-    expect(await serversOf(fleet, "h1")).toEqual(own);
-    const ours = "ls /opt/ringrift-p2p/tools; systemctl list-units --all 'ringrift-p2p-*'";
-    expect(await fleet.on("h1", ours)).not.toMatch(
-      /(nats|redis|rabbitmq)-server|relay-(nats|redis|rabbitmq)/,
-    );
-  });
+  if (isSoak)
+    it("keeps a relay's own servers, and removes those of the stack", async () => {
+      expect(await serversOf(fleet, "h1")).toEqual(own);
+      const ours = "ls /opt/ringrift-p2p/tools; systemctl list-units --all 'ringrift-p2p-*'";
+      expect(await fleet.on("h1", ours)).not.toMatch(
+        /(nats|redis|rabbitmq)-server|relay-(nats|redis|rabbitmq)/,
+      );
+    });
 });

@@ -9,10 +9,9 @@ import { silent } from "../../lab/fleet/progress";
 import { ensurePulumi } from "../../lab/fleet/pulumiCli";
 import { rootFromOutside } from "../../lab/hosts/boot";
 import { eventually } from "../eventually";
-import { itUnless } from "../skip";
 import { LabFleet } from "./labFleet";
 import { smallLab } from "./smallLab";
-import { NEEDS_SOAK } from "./soak";
+import { isSoak } from "./soak";
 
 // Not covered: the official command plugin and language host, for which the lab has stand-ins.
 
@@ -158,9 +157,8 @@ onLab(title, () => {
   describe.each(RUNNERS)("with the %s", (runner) => {
     beforeAll(() => fleet.configure("p2p:commandRunner", runner));
 
-    itUnless(NEEDS_SOAK)(
-      "rolls a bad commit back, and shows the failure in the canary's row",
-      async () => {
+    if (isSoak)
+      it("rolls a bad commit back, and shows the failure in the canary's row", async () => {
         const before = await Promise.all(HOSTS.map(running));
         select("broken");
         const result = await up();
@@ -170,12 +168,10 @@ onLab(title, () => {
         expect(result.said).toContain("c1-activate **updating failed");
         expect(result.said).toMatch(/Fleet: red.*held +2 c2, h1\n\s+canary c1 failed/s);
         expect(await Promise.all(HOSTS.map(running))).toEqual(before);
-      },
-    );
+      });
 
-    itUnless(NEEDS_SOAK)(
-      "ships a new commit, where a lost session fails one host and drops nothing from the state",
-      async () => {
+    if (isSoak)
+      it("ships a new commit, where a lost session fails one host and drops nothing from the state", async () => {
         const urns = async () => (await commands()).map(({ urn }) => urn).sort();
         const before = await urns();
         fleet.configure("p2p:policy", { workers: { maxFailed: 1 } });
@@ -191,13 +187,11 @@ onLab(title, () => {
         // The host finishes by itself.
         await eventually(async () => (await running(CANARY)) === runner || undefined, 600);
         expect(await Promise.all(HOSTS.map(running))).toEqual(HOSTS.map(() => runner));
-      },
-    );
+      });
   });
 
-  itUnless(NEEDS_SOAK)(
-    "skips hosts outside --target, also a voter that the quorum would hold",
-    async () => {
+  if (isSoak)
+    it("skips hosts outside --target, also a voter that the quorum would hold", async () => {
       const started = await fleet.startTimes([VOTER, CANARY]);
       fleet.configure("p2p:commandRunner", undefined);
       fleet.configure("p2p:allowQuorumLoss", undefined);
@@ -211,12 +205,10 @@ onLab(title, () => {
       expect(result).toEqual(ended(0, skipped));
       expect(result.said).toMatch(/Fleet: green.*changed +1 c2\n/s);
       expect(await fleet.startTimes([VOTER, CANARY])).toEqual(started);
-    },
-  );
+    });
 
-  itUnless(NEEDS_SOAK)(
-    "says after Ctrl-C which host is still finishing, and what to run next",
-    async () => {
+  if (isSoak)
+    it("says after Ctrl-C which host is still finishing, and what to run next", async () => {
       fleet.configure("p2p:allowQuorumLoss", true);
       select("first");
       await slowDown(CANARY);
@@ -238,6 +230,5 @@ exec ${await ensurePulumi(silent)} "$@"
       expect(said).toContain(`warning: ${words}`);
       expect(said.slice(-words.length)).toBe(words);
       expect(await up()).toEqual(ended(0, "Fleet: green"));
-    },
-  );
+    });
 });

@@ -6,10 +6,9 @@ import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { machineFacts, whyNoLab } from "../../lab/fleet/machineCheck";
 import { until } from "../../lab/fleet/until";
-import { itUnless } from "../skip";
 import { LabFleet } from "./labFleet";
 import { smallLab } from "./smallLab";
-import { isSoak, NEEDS_SOAK } from "./soak";
+import { isSoak } from "./soak";
 
 const why = whyNoLab(machineFacts());
 const title = why === null ? "the team's services" : `the team's services (skipped here: ${why})`;
@@ -110,9 +109,8 @@ const oneLine = (text: string) => text.replace(/[\s│]+/g, " ");
     expect(await fleet.startTimes(HOSTS)).toEqual(daemons);
   });
 
-  itUnless(NEEDS_SOAK)(
-    "change without a restart of a daemon, and go back with fleet rollback",
-    async () => {
+  if (isSoak)
+    it("change without a restart of a daemon, and go back with fleet rollback", async () => {
       const daemons = await fleet.startTimes(HOSTS);
       const loop = await pidsOf("h1", "master_loop.py");
       fleet.configure("p2p:services", { helper: helper("two"), "training-loop": LOOP });
@@ -123,55 +121,57 @@ const oneLine = (text: string) => text.replace(/[\s│]+/g, " ");
       expect(await fleet.steps()).toEqual([]);
       expect(await command("rollback", "c2", "--yes")).toMatchObject({ code: 0 });
       expect(await wordOn("c2")).toBe("WORD=one");
-    },
-  );
-
-  itUnless(NEEDS_SOAK)("outlive a restart of the daemon, and restart alone", async () => {
-    const before = await everywhere("train_helper.py");
-    expect(await command("restart", "c1", "h1", "--yes")).toMatchObject({ code: 0 });
-    expect(await everywhere("train_helper.py")).toEqual(before);
-    const daemons = await fleet.startTimes(HOSTS);
-    expect(await command("restart", "*", "--service", "helpr")).toMatchObject({ code: 2 });
-    expect(await command("restart", "*", "--service", "helper", "--yes")).toMatchObject({
-      code: 0,
     });
-    for (const pid of await everywhere("train_helper.py"))
-      expect(["", ...before]).not.toContain(pid);
-    expect(await fleet.startTimes(HOSTS)).toEqual(daemons);
-  });
 
-  itUnless(NEEDS_SOAK)("move with the leader", async () => {
-    await command("leader", "c2", "--write");
-    await fleet.mustUp();
-    expect(await withLoop()).toEqual(["c2"]);
-  });
+  if (isSoak)
+    it("outlive a restart of the daemon, and restart alone", async () => {
+      const before = await everywhere("train_helper.py");
+      expect(await command("restart", "c1", "h1", "--yes")).toMatchObject({ code: 0 });
+      expect(await everywhere("train_helper.py")).toEqual(before);
+      const daemons = await fleet.startTimes(HOSTS);
+      expect(await command("restart", "*", "--service", "helpr")).toMatchObject({ code: 2 });
+      expect(await command("restart", "*", "--service", "helper", "--yes")).toMatchObject({
+        code: 0,
+      });
+      for (const pid of await everywhere("train_helper.py"))
+        expect(["", ...before]).not.toContain(pid);
+      expect(await fleet.startTimes(HOSTS)).toEqual(daemons);
+    });
 
-  itUnless(NEEDS_SOAK)("stop on an old leader that returns, also after its next boot", async () => {
-    await fleet.lab.break("c2", "off");
-    await command("leader", "h1", "--write");
-    await fleet.up();
-    const record = "/opt/ringrift-p2p/services/team-training-loop/state/record.json";
-    const standsBy = async () =>
-      (await fleet.lab.inside("c2", ["cat", record])).stdout.includes('"standby"');
-    await fleet.lab.heal("c2");
-    expect(await until(standsBy, 240_000, 1_000)).toBe(true);
-    expect(await withLoop()).toEqual(["h1"]);
-    await fleet.on("c2", `rm ${record}`);
-    await fleet.lab.restart("c2");
-    expect(await until(standsBy, 240_000, 1_000)).toBe(true);
-    expect(await withLoop()).toEqual(["h1"]);
-  });
+  if (isSoak)
+    it("move with the leader", async () => {
+      await command("leader", "c2", "--write");
+      await fleet.mustUp();
+      expect(await withLoop()).toEqual(["c2"]);
+    });
 
-  itUnless(NEEDS_SOAK)("start again on that host when it is chosen again", async () => {
-    await command("leader", "c2", "--write");
-    await fleet.mustUp();
-    expect(await withLoop()).toEqual(["c2"]);
-    await command("leader", "h1", "--write");
-  });
+  if (isSoak)
+    it("stop on an old leader that returns, also after its next boot", async () => {
+      await fleet.lab.break("c2", "off");
+      await command("leader", "h1", "--write");
+      await fleet.up();
+      const record = "/opt/ringrift-p2p/services/team-training-loop/state/record.json";
+      const standsBy = async () =>
+        (await fleet.lab.inside("c2", ["cat", record])).stdout.includes('"standby"');
+      await fleet.lab.heal("c2");
+      expect(await until(standsBy, 240_000, 1_000)).toBe(true);
+      expect(await withLoop()).toEqual(["h1"]);
+      await fleet.on("c2", `rm ${record}`);
+      await fleet.lab.restart("c2");
+      expect(await until(standsBy, 240_000, 1_000)).toBe(true);
+      expect(await withLoop()).toEqual(["h1"]);
+    });
 
-  itUnless(NEEDS_SOAK)(
-    "are removed with their entry, and never start beside the team's own loop",
-    async () => {
+  if (isSoak)
+    it("start again on that host when it is chosen again", async () => {
+      await command("leader", "c2", "--write");
+      await fleet.mustUp();
+      expect(await withLoop()).toEqual(["c2"]);
+      await command("leader", "h1", "--write");
+    });
+
+  if (isSoak)
+    it("are removed with their entry, and never start beside the team's own loop", async () => {
       fleet.configure("p2p:services", undefined);
       await fleet.mustUp();
       expect((await everywhere("(train_helper|master_loop).py")).join("")).toBe("");
@@ -189,8 +189,7 @@ const oneLine = (text: string) => text.replace(/[\s│]+/g, " ");
       await fleet.on("h1", "systemctl disable --now master-loop");
       await fleet.mustUp();
       expect(await withLoop()).toEqual(["h1"]);
-    },
-  );
+    });
 
   it("are removed when the hosts leave", async () => {
     fleet.configure("p2p:state", "absent");

@@ -2,10 +2,10 @@ import { createHmac } from "node:crypto";
 import { join } from "node:path";
 import { machineFacts, whyNoLab } from "../../lab/fleet/machineCheck";
 import { until } from "../../lab/fleet/until";
-import { describeUnless, itUnless } from "../skip";
+import { describeUnless } from "../skip";
 import { LabFleet } from "./labFleet";
 import { PeerWatch, type Watched } from "./peerWatch";
-import { NEEDS_SOAK } from "./soak";
+import { isSoak } from "./soak";
 
 // The stand-in daemon refuses requests as the real one does; how long the real one takes after a restart to report its
 // peers as alive again is not covered.
@@ -139,9 +139,8 @@ describeUnless(why)(`${title}, behind path forwarders`, () => {
     expect((await fleet.pulumi("preview", "--expect-no-changes")).code).toBe(0);
   });
 
-  itUnless(NEEDS_SOAK)(
-    "is rotated without an interruption, also when a wave fails and a later run continues",
-    async () => {
+  if (isSoak)
+    it("is rotated without an interruption, also when a wave fails and a later run continues", async () => {
       // The drop-in applies to all services, because the agent would remove one for the daemon's own unit.
       const folder = "/etc/systemd/system/service.d";
       const file = tokenFile("planted-second-token");
@@ -167,50 +166,51 @@ describeUnless(why)(`${title}, behind path forwarders`, () => {
       expect(await tokens.posts("planted-second-token")).not.toContain("refused");
       expect(await tokens.held()).toEqual(HOSTS.map(() => "planted-second-token"));
       expect((await fleet.pulumi("preview", "--expect-no-changes")).code).toBe(0);
-    },
-  );
+    });
 
-  describeUnless(NEEDS_SOAK)("in the long form", () => {
-    it("is disabled without an interruption", async () => {
-      fleet.configure("p2p:requireAuth", false);
-      const seen = await tokens.watch("turning off", () => fleet.mustUp());
-      expectWaves(seen);
+  if (isSoak)
+    describe("in the long form", () => {
+      it("is disabled without an interruption", async () => {
+        fleet.configure("p2p:requireAuth", false);
+        const seen = await tokens.watch("turning off", () => fleet.mustUp());
+        expectWaves(seen);
+        expect(seen.restarts).toEqual(ONE_EACH);
+        expect(await tokens.posts()).not.toContain("refused");
+      });
+    });
+});
+
+if (isSoak)
+  describeUnless(why)(`${title}, without path forwarders`, () => {
+    let tokens: TokenFleet;
+    let fleet: LabFleet;
+    beforeAll(async () => {
+      tokens = await TokenFleet.up("without forwarders", { "p2p:paths": { enabled: false } });
+      fleet = tokens.fleet;
+    });
+    afterAll(() => (fleet as LabFleet | undefined)?.lab.down());
+
+    it("is required by all daemons at once, and the run warns about the interruption", async () => {
+      fleet.configure("p2p:requireAuth", true);
+      let said = "";
+      const seen = await tokens.watch("switch", async () => (said = await fleet.mustUp()));
+      expect(said).toContain(
+        "the cluster token is switched by all daemons at once, since p2p:paths is off",
+      );
       expect(seen.restarts).toEqual(ONE_EACH);
-      expect(await tokens.posts()).not.toContain("refused");
+      expect(await tokens.posts()).toEqual(REFUSED);
+      expect(await tokens.strangers(8770)).toEqual(HOSTS.map(() => "401"));
+      expect((await fleet.pulumi("preview", "--expect-no-changes")).code).toBe(0);
+    });
+
+    it("is rotated by all daemons at once; the old one is rejected and deleted", async () => {
+      await fleet.setSecret("p2p:clusterToken", "planted-second-token");
+      await tokens.watch("rotation", () => fleet.mustUp());
+      expect(await tokens.posts("planted-first-token")).toEqual(REFUSED);
+      expect(await tokens.posts("planted-second-token")).not.toContain("refused");
+      const left = HOSTS.map((host) =>
+        fleet.on(host, "grep -rl planted-first-token /etc /opt/ringrift-p2p || true"),
+      );
+      expect(await Promise.all(left)).toEqual(HOSTS.map(() => ""));
     });
   });
-});
-
-describeUnless(NEEDS_SOAK || why)(`${title}, without path forwarders`, () => {
-  let tokens: TokenFleet;
-  let fleet: LabFleet;
-  beforeAll(async () => {
-    tokens = await TokenFleet.up("without forwarders", { "p2p:paths": { enabled: false } });
-    fleet = tokens.fleet;
-  });
-  afterAll(() => (fleet as LabFleet | undefined)?.lab.down());
-
-  it("is required by all daemons at once, and the run warns about the interruption", async () => {
-    fleet.configure("p2p:requireAuth", true);
-    let said = "";
-    const seen = await tokens.watch("switch", async () => (said = await fleet.mustUp()));
-    expect(said).toContain(
-      "the cluster token is switched by all daemons at once, since p2p:paths is off",
-    );
-    expect(seen.restarts).toEqual(ONE_EACH);
-    expect(await tokens.posts()).toEqual(REFUSED);
-    expect(await tokens.strangers(8770)).toEqual(HOSTS.map(() => "401"));
-    expect((await fleet.pulumi("preview", "--expect-no-changes")).code).toBe(0);
-  });
-
-  it("is rotated by all daemons at once; the old one is rejected and deleted", async () => {
-    await fleet.setSecret("p2p:clusterToken", "planted-second-token");
-    await tokens.watch("rotation", () => fleet.mustUp());
-    expect(await tokens.posts("planted-first-token")).toEqual(REFUSED);
-    expect(await tokens.posts("planted-second-token")).not.toContain("refused");
-    const left = HOSTS.map((host) =>
-      fleet.on(host, "grep -rl planted-first-token /etc /opt/ringrift-p2p || true"),
-    );
-    expect(await Promise.all(left)).toEqual(HOSTS.map(() => ""));
-  });
-});

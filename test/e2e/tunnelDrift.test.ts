@@ -2,10 +2,9 @@ import { LAB_ACCOUNT_ID, LAB_ZONE } from "../../lab/cloudflare/names";
 import { tunnelSecret, tunnelToken } from "../../components/tunnels/token";
 import { eventually } from "../eventually";
 import { ACCOUNT, RECORDS } from "../lab/cloudflare/loopback";
-import { itUnless } from "../skip";
 import { CloudflareStack, STACK_SECRET } from "./cloudflareStack";
 import { killRun } from "./runProcesses";
-import { NEEDS_SOAK } from "./soak";
+import { isSoak } from "./soak";
 
 // Not covered: hosts, and the real Cloudflare.
 
@@ -125,9 +124,8 @@ afterEach(async () => {
   theirs = [];
 });
 
-itUnless(NEEDS_SOAK)(
-  "delays neither hosts nor the end of the run when an answer is lost or never comes",
-  async () => {
+if (isSoak)
+  it("delays neither hosts nor the end of the run when an answer is lost or never comes", async () => {
     stack = await CloudflareStack.start();
     // Only this node's record exists already, and is adopted; its tunnel is new.
     const old = { type: "CNAME", name: name("h1"), content: "old.example.com", ttl: 300 };
@@ -182,8 +180,7 @@ itUnless(NEEDS_SOAK)(
     expect(await failing(stack.pulumi(...destroy))).toMatch(/404 Not Found/);
     await must(...destroy, "--refresh");
     expect(await standing()).toEqual(NONE);
-  },
-);
+  });
 
 it("is detected on every object and repaired, and foreign objects are not changed", async () => {
   stack = await CloudflareStack.start();

@@ -3,8 +3,7 @@ import { readdirSync, readFileSync, statSync } from "node:fs";
 import { join } from "node:path";
 import { machineFacts, whyNoLab } from "../../lab/fleet/machineCheck";
 import { until } from "../../lab/fleet/until";
-import { itUnless } from "../skip";
-import { NEEDS_SOAK } from "./soak";
+import { isSoak } from "./soak";
 import { TunnelLab } from "./tunnelLab";
 
 // Not covered: the real Cloudflare; its API, edge, DNS and connector are stand-ins here.
@@ -141,27 +140,28 @@ onLab(title, () => {
     expect(leaks).toEqual([]);
   });
 
-  itUnless(NEEDS_SOAK)("accept every request while the service token is rotated", async () => {
-    const stop = `/tmp/stop-${randomBytes(3).toString("hex")}`;
-    const urls = ["h2", "c2", "p2p"].map(url).join(" ");
-    const watching = fleet().lab.ssh("h1", `python3 /root/client.py watch ${stop} ${urls}`);
-    lab.set(["accessGeneration"], 2);
-    const first = await fleet().mustUp();
-    expect(first).toMatch(/service token 1 stays valid until every host has token 2/);
-    expect((await lab.state()).serviceTokens).toHaveLength(2);
-    await fleet().mustUp();
-    expect((await lab.state()).serviceTokens.map(({ name }) => name)).toEqual([
-      expect.stringContaining(`p2p ${ZONE} 2 `),
-    ]);
-    await fleet().on("h1", `touch ${stop}`);
-    const { asked, failures } = JSON.parse((await watching).stdout) as {
-      asked: number;
-      failures: string[];
-    };
-    expect(failures).toEqual([]);
-    expect(asked).toBeGreaterThan(0);
-    expect(await settled()).toBe(true);
-  });
+  if (isSoak)
+    it("accept every request while the service token is rotated", async () => {
+      const stop = `/tmp/stop-${randomBytes(3).toString("hex")}`;
+      const urls = ["h2", "c2", "p2p"].map(url).join(" ");
+      const watching = fleet().lab.ssh("h1", `python3 /root/client.py watch ${stop} ${urls}`);
+      lab.set(["accessGeneration"], 2);
+      const first = await fleet().mustUp();
+      expect(first).toMatch(/service token 1 stays valid until every host has token 2/);
+      expect((await lab.state()).serviceTokens).toHaveLength(2);
+      await fleet().mustUp();
+      expect((await lab.state()).serviceTokens.map(({ name }) => name)).toEqual([
+        expect.stringContaining(`p2p ${ZONE} 2 `),
+      ]);
+      await fleet().on("h1", `touch ${stop}`);
+      const { asked, failures } = JSON.parse((await watching).stdout) as {
+        asked: number;
+        failures: string[];
+      };
+      expect(failures).toEqual([]);
+      expect(asked).toBeGreaterThan(0);
+      expect(await settled()).toBe(true);
+    });
 
   it("are deleted with their host: connector first, then the name and the tunnel", async () => {
     fleet().edit(["hosts", "c2", "status"], "retired");

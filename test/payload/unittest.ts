@@ -4,7 +4,7 @@ import { spawnSync } from "node:child_process";
 import { mkdirSync, writeFileSync } from "node:fs";
 import { join } from "node:path";
 
-const RESULTS = join(__dirname, "..", "..", ".cache");
+const RESULTS = join(__dirname, "..", "..", ".cache", "results");
 
 /** Expects the tests of a folder below this one to pass, and records the skipped ones for test/count.js. */
 export function expectPythonTestsToPass(folder: string): void {
@@ -21,7 +21,7 @@ export function expectPythonTestsToPass(folder: string): void {
   }));
   const result = { testResults: [{ name: options.cwd, assertionResults }] };
   mkdirSync(RESULTS, { recursive: true });
-  writeFileSync(join(RESULTS, `results-python-${folder}.json`), JSON.stringify(result));
+  writeFileSync(join(RESULTS, `python-${folder}.json`), JSON.stringify(result));
   expect(stderr.replace(/^.* \.\.\. ok\n/gm, "")).toMatch(/\nRan [1-9].*\n\nOK( .*)?\n$/);
   expect(status).toBe(0);
 }

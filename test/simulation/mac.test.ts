@@ -1,4 +1,4 @@
-/** What a run decides about a Mac. test/e2e/mac.test.ts runs the installer itself. */
+/** What a run decides about a Mac. test/e2e/mac.soak.test.ts runs the installer itself. */
 
 import { type Phase } from "../../components/host/remoteText";
 import { SUDO_REFUSED } from "../../components/host/sudoPassword";

@@ -9,7 +9,7 @@ import { version as installedVersion } from "@pulumi/pulumi/package.json";
 import { dependencies } from "../../../package.json";
 import { isOlder } from "../../version";
 
-/** Most tests run with the oldest version that package.json allows. test/package/ownSdk.test.ts takes the newest. */
+/** Most tests run with the oldest version that package.json allows. test/package/ownSdk.e2e.test.ts takes the newest. */
 const OLDEST_TESTED = dependencies["@pulumi/pulumi"].replace("^", "");
 const NEWEST_TESTED = "3.280.0";
 

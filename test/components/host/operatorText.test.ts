@@ -4,10 +4,10 @@ import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { boundToLogin, logsText } from "../../../components/host/operatorText";
 import { readSource } from "../../../components/host/sources";
-import { NEEDS_SOAK } from "../../e2e/soak";
+import { isSoak } from "../../e2e/soak";
 import { eventually } from "../../eventually";
 import { fromCondaForge } from "../../payload/otherPrograms";
-import { describeUnless, itUnless, NEEDS_LINUX } from "../../skip";
+import { describeUnless, NEEDS_LINUX } from "../../skip";
 
 const sh = (command: string, input = "") =>
   spawnSync("sh", ["-c", command], { input, encoding: "utf8" });
@@ -100,9 +100,10 @@ describeUnless(NEEDS_LINUX)("new SSH host keys", () => {
     ]);
   });
 
-  itUnless(NEEDS_SOAK)("include the new kind of OpenSSH 10.5", async () => {
-    const setup = make("ed25519") + make("mldsa44-ed25519", "mldsa44_ed25519");
-    const result = await renew(setup, `${fromCondaForge("openssh", "10.5p1")}/bin`);
-    expect(result).toEqual([0, "ssh-ed25519", expect.stringMatching(/^ssh-mldsa44/)]);
-  });
+  if (isSoak)
+    it("include the new kind of OpenSSH 10.5", async () => {
+      const setup = make("ed25519") + make("mldsa44-ed25519", "mldsa44_ed25519");
+      const result = await renew(setup, `${fromCondaForge("openssh", "10.5p1")}/bin`);
+      expect(result).toEqual([0, "ssh-ed25519", expect.stringMatching(/^ssh-mldsa44/)]);
+    });
 });

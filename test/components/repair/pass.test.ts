@@ -1,4 +1,4 @@
-/** The whole program on simulated hosts, in ordinary and in unattended runs. test/e2e/repair.test.ts has the command. */
+/** The whole program on simulated hosts, in ordinary and in unattended runs. test/e2e/repair.soak.test.ts has the command. */
 
 import { mkdtempSync, readFileSync, rmSync } from "node:fs";
 import { tmpdir } from "node:os";

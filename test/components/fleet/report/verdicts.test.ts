@@ -3,7 +3,7 @@ import { compareDaemon } from "../../../../components/host/compare";
 import { diskWarnings } from "../../../../components/host/notes/disk";
 import { DAEMON_CASES, exportedSamples, NODE, PSUTIL, type Sample } from "./daemonCases";
 
-// test/lab/monitoring/tools.test.ts runs the same cases through Prometheus' rules.
+// test/lab/monitoring/tools.e2e.test.ts runs the same cases through Prometheus' rules.
 
 describe("status, preview and the exporter", () => {
   let exported: Sample[][];

@@ -6,7 +6,7 @@ import { preview } from "../../preview";
 
 const HOSTS = { h1: { release: "r" }, h2: { release: null } };
 
-// test/e2e/teamProject.test.ts continues a stack of the first version with the real CLI.
+// test/e2e/teamProject.soak.test.ts continues a stack of the first version with the real CLI.
 describe("the parents of the hosts' commands", () => {
   quietly();
   const folder = mkdtempSync(join(tmpdir(), "fleet-format-"));

@@ -1,0 +1,410 @@
+/** `fleet restart`, `rollback`, `drain` and `status --history` against SSH servers in this process. */
+
+import { spawn } from "node:child_process";
+import { once } from "node:events";
+import { readFileSync, symlinkSync, writeFileSync } from "node:fs";
+import { join } from "node:path";
+import { text } from "node:stream/consumers";
+import { type Report } from "../../cli/operate/results";
+import { type FleetStatus } from "../../cli/status/fleetStatus";
+import { FORMAT } from "../../components/version";
+import { type Facts } from "../../components/host/facts";
+import { type HistoryEntry } from "../../components/host/facts/history";
+import { type RunningJob } from "../../components/host/facts/jobs";
+import { run } from "../../lab/fleet/run";
+import { commandsToRun } from "../docs/commandsToRun";
+import { eventually } from "../eventually";
+import { BAD, healthy, MockFleet, NAMES, OLD, OLDER } from "./mockFleet";
+import { root } from "./run";
+
+const hosts = new MockFleet();
+const BIN = join(root, "bin", "fleet.js");
+const env = {
+  PATH: process.env["PATH"],
+  NO_COLOR: "1",
+  XDG_CACHE_HOME: hosts.folder,
+  GITHUB_ACTOR: "ada",
+};
+const fleetWith = (more: object, ...args: string[]) =>
+  run([process.execPath, BIN, ...args], { cwd: hosts.folder, env: { ...env, ...more } });
+const fleet = (...args: string[]) => fleetWith({}, ...args);
+const flat = (output: string) => output.replace(/\s+/g, " ");
+
+async function json(...args: string[]) {
+  const { code, stdout } = await fleet(...args, "--yes", "--json");
+  const report = JSON.parse(stdout) as Report;
+  const outcomes = Object.fromEntries(report.hosts.map(({ host, outcome }) => [host, outcome]));
+  return { code, report, outcomes };
+}
+
+/** Runs a command until it prints the text, then sends it Ctrl-C. */
+async function interrupt(at: string, args: string[], then = (): void => undefined) {
+  const child = spawn(process.execPath, [BIN, ...args, "--yes", "--json"], {
+    cwd: hosts.folder,
+    env,
+  });
+  let stderr = "";
+  child.stderr.on("data", (chunk: Buffer) => (stderr += chunk.toString()));
+  const ended = Promise.all([text(child.stdout), once(child, "exit")]);
+  await eventually(() => stderr.includes(at) || undefined);
+  child.kill("SIGINT");
+  await eventually(() => stderr.includes("fleet: ") || undefined);
+  then();
+  const [stdout, [code]] = (await ended) as [string, [number]];
+  return { code, report: JSON.parse(stdout) as Report };
+}
+
+const TRAINING: RunningJob = {
+  pid: 812,
+  kind: "training",
+  program: "train.py",
+  startedAt: "2026-01-02T00:00:00Z",
+  ageSeconds: 7200,
+  accounted: true,
+  endsWithDaemon: true,
+};
+const DOWN: Partial<Facts> = { service: null, port: [], health: null, status: null };
+
+const entry = (commit: string, at: string, more: Partial<HistoryEntry> = {}): HistoryEntry => ({
+  at,
+  run: at,
+  digest: `r-${commit[0]}`,
+  commit,
+  operator: "ada",
+  action: "up",
+  outcome: "ok",
+  error: null,
+  ...more,
+});
+
+function deploy(host: string, commit: string, before: string, at: string): void {
+  const previous = { digest: `r-${before[0]}`, commit: before, at: null, otherPackages: false };
+  hosts.change(host, {
+    release: { ...healthy(host).release, current: `r-${commit[0]}`, previous },
+    source: { commit, dirty: false },
+    history: [entry(commit, at)],
+  });
+}
+
+beforeAll(() => hosts.start());
+beforeEach(() => hosts.reset());
+afterAll(() => hosts.close());
+
+describe("a host of a newer format", () => {
+  const writtenBy = { version: "9.0.0", format: FORMAT + 1 };
+
+  it.each([["restart"], ["rollback"], ["drain"], ["drain", "--end"]])(
+    "is left alone by %s, which names the version to install",
+    async (...words) => {
+      deploy("w1", BAD, OLD, "2026-01-02T00:00:00Z");
+      hosts.change("w1", { writtenBy, installedAgent: null });
+      const { code, report, outcomes } = await json(...words, "w1");
+      expect([code, outcomes, hosts.calls]).toEqual([1, { w1: "held" }, []]);
+      expect(report.hosts[0]?.detail).toContain("install p2p-fleet 9.0.0 or newer");
+    },
+  );
+
+  it("is still shown by status", async () => {
+    hosts.change("w1", { writtenBy });
+    const status = JSON.parse((await fleet("status", "--json")).stdout) as FleetStatus;
+    const shown = status.hosts.find(({ host }) => host === "w1");
+    expect(shown).toMatchObject({ state: "HEALTHY", writtenBy });
+    expect(shown?.detail).toContain("install p2p-fleet 9.0.0 or newer");
+  });
+});
+
+describe("fleet restart", () => {
+  it("only shows its plan without a terminal and --yes", async () => {
+    hosts.change("w1", { runningJobs: [TRAINING] });
+    const { code, stdout, stderr } = await fleet("restart", "w1,v1");
+    expect(flat(stdout)).toBe(
+      "HOST PLAN DETAIL w1 restart worker; will be deferred: training train.py (pid 812, 2 h 0 min) v1 restart leader ",
+    );
+    expect([code, hosts.calls]).toEqual([1, []]);
+    expect(stderr).toContain("nothing was changed; --yes carries out the plan");
+  });
+
+  it.each([
+    [["restart", "w1", "x*"], '"x*" matches no deployed host'],
+    [["restart", "gateway"], '"gateway" matches no deployed host'],
+    [["rollback", ""], '"" names no host'],
+    [["drain", "w1", "--collect"], "--collect needs transfers: turn on the path forwarders"],
+    [["drain", "w1", "--collect", "--end"], "omit --collect"],
+    [["drain", "w1", "--timeout", "1h"], "expected a number of seconds"],
+  ])("refuses %j", async (args, message) => {
+    const { code, stderr } = await fleet(...args, "--yes");
+    expect([code, stderr, hosts.calls]).toEqual([2, expect.stringContaining(message), []]);
+  });
+
+  it("begins with a worker, ends with the leader, and stages an older agent", async () => {
+    hosts.change("w1", { installedAgent: null });
+    const { code } = await json("restart", "v*", "w1");
+    expect([code, hosts.calls]).toEqual([
+      0,
+      ["w1 stage", "w1 restart", "v2 restart", "v3 restart", "v1 restart"],
+    ]);
+  });
+
+  it("passes on the host's port, the operator and --end-jobs", async () => {
+    await json("restart", "w2", "--end-jobs");
+    expect(hosts.requests).toMatchObject([
+      { node: "w2", health: { address: "127.0.0.1", port: 8780 }, operator: "ada", endJobs: true },
+    ]);
+  });
+
+  it("sees a live voter whose supervisor is not the inventory's", async () => {
+    hosts.change("v3", { init: "none" });
+    expect((await json("restart", "v2")).outcomes).toEqual({ v2: "done" });
+  });
+
+  it("holds the rest after a failure, and names hosts that do not answer", async () => {
+    hosts.onPhase = () => ({ ok: false, error: "crash loop" });
+    hosts.broken.add("v3");
+    const { code, outcomes } = await json("restart", "*");
+    expect([code, hosts.calls]).toEqual([1, ["w1 restart"]]);
+    expect(outcomes).toEqual({
+      w1: "failed",
+      w2: "held",
+      v1: "held",
+      v2: "held",
+      v3: "unreachable",
+    });
+  });
+
+  it("goes on past a host that trains", async () => {
+    hosts.onPhase = (host) => (host === "w1" ? { outcome: "deferred", notes: ["it trains"] } : {});
+    expect(await json("restart", "w*")).toMatchObject({
+      code: 3,
+      outcomes: { w1: "deferred", w2: "done" },
+    });
+  });
+
+  it("holds a voter that the quorum needs, unless its loss is allowed", async () => {
+    hosts.change("v3", DOWN);
+    const { code, report } = await json("restart", "v2");
+    expect([code, hosts.calls]).toEqual([1, []]);
+    expect(report.hosts[0]?.detail).toContain("would leave 1 of 2 votes");
+    const allowed = await fleetWith({ P2P_ALLOW_QUORUM_LOSS: "true" }, "restart", "v2", "-y");
+    expect([allowed.code, hosts.calls]).toEqual([0, ["v2 restart"]]);
+  });
+
+  it("lets the current host finish after Ctrl-C, and begins no other", async () => {
+    let finish = (): void => undefined;
+    const finished = new Promise<object>((resolve) => (finish = () => resolve({})));
+    hosts.onPhase = () => finished;
+    const { code, report } = await interrupt("w1: restarting", ["restart", "w*,v2"], finish);
+    expect([code, hosts.calls]).toEqual([130, ["w1 restart"]]);
+    expect(report.hosts.map(({ outcome }) => outcome)).toEqual(["held", "done", "held"]);
+  });
+});
+
+describe("fleet rollback", () => {
+  beforeEach(() => {
+    for (const name of NAMES) deploy(name, OLD, OLDER, "2026-01-01T00:00:00Z");
+    for (const name of ["w1", "v2"]) deploy(name, BAD, OLD, "2026-01-02T00:00:00Z");
+  });
+
+  it("leaves out the hosts that never got the newest release, and says what to set", async () => {
+    const { code, stdout } = await fleet("rollback", "--yes", "--stack", "prod");
+    expect([code, hosts.calls]).toEqual([0, ["w1 rollback", "v2 rollback"]]);
+    expect(flat(stdout)).toContain("w1 roll back worker; from commit ccccccc to bbbbbbb");
+    expect(flat(stdout)).toContain("w2 unchanged it does not run the newest release");
+    expect(stdout).toContain(
+      `\n  pulumi config set --path p2p:source.commit ${OLD} --stack prod\n`,
+    );
+  });
+
+  it("names the command that goes back if the newest release has started nowhere", async () => {
+    const at = "2026-01-03T00:00:00Z";
+    const failed = { ...entry("d".repeat(40), at), outcome: "rolled-back" as const };
+    hosts.change("w2", { history: [failed] });
+    const { stdout } = await fleet("rollback", "--yes", "--stack", "prod");
+    expect(hosts.calls).toEqual([]);
+    expect(stdout).toContain(
+      "from commit ccccccc to bbbbbbb: npx fleet rollback v2 w1 --stack prod\n",
+    );
+  });
+
+  it("keeps to --limit, which names no empty list and goes without names", async () => {
+    for (const wrong of [
+      ["--limit", ""],
+      ["w1", "--limit", "v2"],
+    ])
+      expect((await fleet("rollback", "--yes", ...wrong)).code).toBe(2);
+    await fleet("rollback", "--yes", "--limit", "w*");
+    expect(hosts.calls).toEqual(["w1 rollback"]);
+  });
+
+  describe("and the stack's file", () => {
+    const file = join(hosts.folder, "Pulumi.prod.yaml");
+    const read = () => readFileSync(file, "utf8");
+    let before: string;
+    beforeEach(() => void (before = read()));
+    afterEach(() => writeFileSync(file, before));
+
+    /** Runs the command on a terminal, and gives each question the next answer. */
+    async function answer(answers: string[], flags = ""): Promise<string> {
+      const command = `'${process.execPath}' '${BIN}' rollback w1 --stack prod ${flags}`;
+      const child = spawn("script", ["-qec", command, "/dev/null"], { cwd: hosts.folder, env });
+      let shown = "";
+      child.stdout.on("data", (chunk: Buffer) => {
+        shown += chunk.toString();
+        if (chunk.includes("[y/N]")) child.stdin.write(`${answers.shift() ?? "y"}\n`);
+      });
+      expect(await once(child, "close")).toEqual([0, null]);
+      return shown;
+    }
+
+    it("puts the old commit back after a second yes", async () => {
+      expect(await answer(["y", "y"])).not.toContain("pulumi config set");
+      expect(read()).toBe(before.replace(BAD, OLD));
+    });
+
+    it.each([
+      ["a no", ["y", "n"], ""],
+      ["--yes alone", [], "--yes"],
+    ])("edits nothing after %s, and says what to set", async (_, answers, flags) => {
+      expect(await answer([...answers], flags)).toContain(`p2p:source.commit ${OLD}`);
+      expect(read()).toBe(before);
+    });
+
+    it("puts it back with --write, unless the hosts went back to different commits", async () => {
+      await json("rollback", "w1", "w2", "--write", "--stack", "prod");
+      expect(read()).toBe(before);
+      const { code, report } = await json("rollback", "w1", "--write", "--stack", "prod");
+      expect([code, report, read()]).toMatchObject([0, { pinned: OLD }, before.replace(BAD, OLD)]);
+    });
+  });
+
+  it("rolls a named host back regardless, if it has a previous release", async () => {
+    hosts.change("w1", { release: healthy("w1").release });
+    const { code, report } = await json("rollback", "w*");
+    expect([code, hosts.calls]).toEqual([1, ["w2 rollback"]]);
+    expect(report.hosts).toMatchObject([
+      { outcome: "failed", detail: "it has no previous healthy release", to: null },
+      { outcome: "done", from: { commit: OLD }, to: { release: "r-a", commit: OLDER } },
+    ]);
+  });
+
+  it("gives no advice if the previous release fails too", async () => {
+    const rollback = { to: "r-c", commit: BAD, ok: true };
+    hosts.onPhase = () => ({ ok: false, outcome: "rolled-back", error: "crash loop", rollback });
+    const { code, report } = await json("rollback", "w1");
+    expect([code, report.advice, report.hosts[0]?.detail]).toEqual([
+      1,
+      [],
+      "crash loop; it is back on commit ccccccc, which is healthy",
+    ]);
+  });
+});
+
+describe("fleet drain", () => {
+  it("lists the files that no other host has, by their content", async () => {
+    hosts.write("w1", "models/candidate.pth", "new weights");
+    hosts.write("v1", "models/candidate.pth", "old weights");
+    hosts.write("w1", "data/selfplay/a/games.jsonl", "on the leader");
+    hosts.write("v1", "data/games/from-w1.jsonl", "on the leader");
+    hosts.write("w1", "data/selfplay/b/games.jsonl", "on a worker");
+    hosts.write("w2", "data/selfplay/b/games.jsonl", "on a worker");
+    hosts.write("w1", "data/games/line\nbreak\u001b[2J.db", "only here");
+    symlinkSync(".", join(hosts.service("w1"), "ai-service"));
+    const { code, stdout } = await fleet("drain", "w1", "--yes", "--timeout", "0");
+    expect([code, hosts.calls]).toEqual([0, ["w1 drain"]]);
+    expect(flat(stdout)).toContain(
+      "drain only waits, and new work can still arrive: it has no path forwarder",
+    );
+    expect(stdout).toContain(`
+w1: 1 model and 1 game file (20 B) exist only there; compared with v1, v2, v3, w2
+  models/candidate.pth (11 B)
+  data/games/line break.db (9 B)
+`);
+  });
+
+  it("does not count copies on hosts that are drained with it, and says what it could not search", async () => {
+    for (const host of ["w1", "w2"]) hosts.write(host, "models/best.pth", "weights");
+    hosts.broken.add("v1");
+    const { report } = await json("drain", "w*", "--timeout", "0");
+    const data = { models: 1, games: 0, comparedWith: ["v2", "v3"], notAsked: ["v1"] };
+    expect(report.hosts).toMatchObject([{ data }, { data }]);
+    expect(report.advice[0]).toMatch(/may exist only there.*v1 could not be searched/);
+  });
+
+  it("stays after the time limit, shows in status, and ends with --end", async () => {
+    hosts.change("w1", { runningJobs: [TRAINING] });
+    expect(await json("drain", "w1", "--timeout", "0")).toMatchObject({
+      code: 3,
+      report: { hosts: [{ outcome: "draining", jobs: [{ pid: 812 }] }] },
+    });
+    const status = JSON.parse((await fleet("status", "--json")).stdout) as Report;
+    expect(status.hosts.find(({ host }) => host === "w1")).toMatchObject({
+      drain: { operator: "ada" },
+      detail: expect.stringContaining("drained since 2026-01-02 03:04 UTC by ada"),
+    });
+    expect((await json("drain", "w*", "--end")).outcomes).toEqual({ w1: "done", w2: "unchanged" });
+    expect(hosts.facts["w1"]?.drain).toBeNull();
+  });
+
+  it("stays after Ctrl-C", async () => {
+    hosts.change("w1", { runningJobs: [TRAINING] });
+    const { code, report } = await interrupt("waiting for training", ["drain", "w1"]);
+    expect([code, report.hosts[0]?.outcome, hosts.calls]).toEqual([130, "draining", ["w1 drain"]]);
+  });
+});
+
+describe("fleet status --history without monitors", () => {
+  beforeEach(() => {
+    const failed = {
+      outcome: "rolled-back",
+      operator: "eve\u001b[2J\n",
+      error: "crash\rloop",
+    } as const;
+    const history = [
+      entry(BAD, "2026-01-02T00:00:00Z", failed),
+      entry(OLD, "2026-01-01T00:00:00Z"),
+    ];
+    hosts.change("w1", { history });
+  });
+
+  it("lists the releases, without control characters", async () => {
+    const { code, stdout, stderr } = await fleet("status", "--history", "w1");
+    expect([code, stderr]).toEqual([0, ""]);
+    expect(stdout).toContain(`
+TIME                  COMMIT   OPERATOR  OUTCOME
+2026-01-02 00:00 UTC  ccccccc  eve       up rolled-back: crashloop
+2026-01-01 00:00 UTC  bbbbbbb  ada       up ok
+`);
+  });
+
+  it("names the releases where they have the same commit", async () => {
+    const first = entry(OLD, "2026-01-01T00:00:00Z");
+    hosts.change("w1", { history: [{ ...first, digest: "r-env" }, first] });
+    const { stdout } = await fleet("status", "--history", "w1");
+    expect(stdout).toMatch(/RELEASE +COMMIT.*\n.* r-env +bbbbbbb .*\n.* r-b +bbbbbbb /);
+  });
+
+  it("prints them as JSON in a list of periods", async () => {
+    const { stdout } = await fleet("status", "--history", "w1", "--json");
+    expect(JSON.parse(stdout)).toMatchObject([
+      { state: "NOT MONITORED", releases: [{ commit: OLD }, { commit: BAD }] },
+    ]);
+  });
+
+  it("fails if the host does not answer either", async () => {
+    hosts.broken.add("w1");
+    const { code, stdout } = await fleet("status", "--history", "w1");
+    expect([code, stdout]).toEqual([1, expect.stringContaining("releases: not known")]);
+  });
+});
+
+it.each(["rollback", "restart", "drain"])("the documented fleet %s runs", async (part) => {
+  for (const name of NAMES) deploy(name, BAD, OLD, "2026-01-02T00:00:00Z");
+  for (const [, , ...words] of commandsToRun("fleet", part)) {
+    // restartService.slow.test.ts and test/e2e/copies.ts run these, on fleets that have services and transfers.
+    if (words.includes("--service") || words.includes("--collect")) continue;
+    const isHost = (word: string, index: number) =>
+      !word.startsWith("-") && !["--stack", "--timeout"].includes(words[index - 1] ?? "");
+    const args = words.map((word, index) => (isHost(word, index) ? "w1" : word));
+    const { code } = await fleet(part, ...args, "--yes");
+    expect({ args, code }).toEqual({ args, code: 0 });
+  }
+});

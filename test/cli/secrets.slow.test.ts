@@ -1,0 +1,121 @@
+/** `fleet secrets`, and the settings file of `fleet init` after the real CLI has rewritten it. */
+
+import { spawnSync } from "node:child_process";
+import { mkdirSync, mkdtempSync, readFileSync, rmSync, symlinkSync, writeFileSync } from "node:fs";
+import { tmpdir } from "node:os";
+import { dirname, join } from "node:path";
+import { needsOf } from "../../cli/secrets/needs";
+import { pulumiEnv } from "../../lab/fleet/program";
+import { silent } from "../../lab/fleet/progress";
+import { ensurePulumi } from "../../lab/fleet/pulumiCli";
+import { commandsToRun } from "../docs/commandsToRun";
+import { fleet, root } from "./run";
+
+describe("the secrets that a stack needs", () => {
+  const pin = { version: "2.12.1", sha256: { x86_64: "a".repeat(64) } };
+  const nats = JSON.stringify({ kind: "nats", nats: pin });
+  it.each([
+    ["a new stack", {}, true, ["identitySecret"], true],
+    ["a new stack with the relay", { relay: "on" }, true, ["identitySecret"], false],
+    ["a new stack without forwarders", { paths: '{"enabled":false}' }, true, [], false],
+    ["a new stack without identities", { identity: "off" }, true, [], false],
+    ["a new stack with the shared secret", { fleetSecret: "[secret]" }, true, [], false],
+    ["an interrupted first call", { identitySecret: "[secret]" }, true, [], true],
+    ["a stack without the voters", { shard: '{"voters":"main"}' }, true, [], false],
+    ["a running fleet", {}, false, [], false],
+    [
+      "one that turns on forwarders",
+      { paths: '{"enabled":true}' },
+      false,
+      ["identitySecret"],
+      false,
+    ],
+    ["one that requires identities", { identity: "required" }, false, ["identitySecret"], false],
+    ["one that adds brokers", { relay: nats }, false, ["identitySecret", "relaySecret"], false],
+  ])("%s", (_, values, isNew, create, turnsOnPaths) =>
+    expect(needsOf(new Map(Object.entries(values)), isNew)).toMatchObject({ create, turnsOnPaths }),
+  );
+});
+
+describe("a new project on the real CLI", () => {
+  const folder = mkdtempSync(join(tmpdir(), "secrets-"));
+  const file = join(folder, "Pulumi.prod.yaml");
+  const read = () => readFileSync(file, "utf8");
+  let cli: string;
+  let env: NodeJS.ProcessEnv;
+  const secrets = (...args: string[]) => fleet(["secrets", ...args], "", folder, env);
+  const pulumi = (...args: string[]) =>
+    spawnSync(cli, [...args, "--non-interactive"], { cwd: folder, env, encoding: "utf8" });
+
+  beforeAll(async () => {
+    cli = await ensurePulumi(silent);
+    env = {
+      ...pulumiEnv(folder, "passphrase of a test"),
+      PATH: `${dirname(cli)}:${process.env["PATH"]}:${join(root, "lab/bin/alone/command")}`,
+      PULUMI_HOME: join(folder, "home"),
+      FLEET_PULUMI: cli,
+    };
+    for (const name of ["state", "node_modules"]) mkdirSync(join(folder, name));
+    symlinkSync(root, join(folder, "node_modules/p2p-fleet"));
+    symlinkSync(join(root, "node_modules/@pulumi"), join(folder, "node_modules/@pulumi"));
+    expect(fleet(["init", "--yes"], "", folder).code).toBe(0);
+  }, 900_000);
+  afterAll(() => rmSync(folder, { recursive: true }));
+
+  it("gets no stack without --create-stack, in a dry run, or without a passphrase", () => {
+    const before = read();
+    expect(secrets()).toMatchObject({ code: 2, stderr: expect.stringContaining("--create-stack") });
+    expect(secrets("--create-stack", "--dry-run").stdout).toContain("missing p2p:identitySecret");
+    const locked = { ...env, PULUMI_CONFIG_PASSPHRASE: undefined };
+    expect(fleet(["secrets", "--create-stack"], "", folder, locked).stderr).toContain(
+      "PULUMI_CONFIG_PASSPHRASE",
+    );
+    expect([read(), pulumi("stack", "ls", "--json").stdout.trim()]).toEqual([before, "[]"]);
+  });
+
+  it("gets its stack and a random secret, which is shown nowhere and never replaced", () => {
+    const { code, stdout, stderr } = secrets("--create-stack", "--json");
+    expect(code).toBe(0);
+    expect(JSON.parse(stdout)).toMatchObject({
+      stackCreated: true,
+      created: ["identitySecret"],
+      pathsEnabled: true,
+    });
+    const secret = pulumi("config", "get", "p2p:identitySecret").stdout.trim();
+    expect(secret).toMatch(/^[0-9a-f]{64}$/);
+    const before = read();
+    expect(stdout + stderr + before).not.toContain(secret);
+    for (const [, ...words] of commandsToRun("fleet", "secrets"))
+      expect(fleet(words, "", folder, env)).toMatchObject({ code: 0 });
+    expect(read()).toBe(before);
+  });
+
+  it("does not share its stack with a second project on the same backend", () => {
+    const second = join(folder, "second");
+    expect(fleet(["init", second, "--yes"]).code).toBe(0);
+    const { stdout } = fleet(["secrets", "--create-stack", "--json"], "", second, env);
+    expect(JSON.parse(stdout)).toMatchObject({ stackCreated: true, created: ["identitySecret"] });
+    expect(JSON.parse(pulumi("stack", "ls", "--all", "--json").stdout)).toHaveLength(2);
+  });
+
+  it("is warned of a setting that was set without its prefix", () => {
+    const before = read();
+    pulumi("config", "set", "takeover", "true");
+    const { stdout, stderr } = fleet(["check"], "", folder, env);
+    writeFileSync(file, before);
+    expect(stdout + stderr).toContain("takeover: lacks the prefix p2p:, so it has no effect");
+  });
+
+  it("has a setting take effect that is uncommented afterwards", () => {
+    writeFileSync(file, read().replace(/# p2p:limit:.*/, "p2p:limit: node-1"));
+    expect(pulumi("config", "get", "p2p:limit").stdout).toBe("node-1\n");
+  });
+
+  it("warns in a run of a setting outside config:, and keeps that line", () => {
+    const text = `${read()}p2p:takeover: true\n`;
+    writeFileSync(file, text);
+    const { stdout, stderr } = pulumi("preview");
+    expect(stdout + stderr).toMatch(/Pulumi.prod.yaml:\d+:1 p2p:takeover: is outside config:/);
+    expect([secrets().code, read()]).toEqual([2, text]);
+  });
+});

@@ -1,0 +1,3 @@
+/** Runs the months of mishaps with more seeds. */
+
+import "./units.test";

@@ -1,0 +1,7 @@
+import { machineFacts, whyNoLab } from "../../lab/fleet/machineCheck";
+import { describeUnless } from "../skip";
+import { failoverTrialTests } from "./failoverTrials";
+
+describeUnless(whyNoLab(machineFacts()))("failover under faults", () => {
+  failoverTrialTests(0);
+});

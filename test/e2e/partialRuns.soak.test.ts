@@ -1,0 +1,3 @@
+/** Runs the long form of these tests. */
+
+import "./partialRuns.test";
