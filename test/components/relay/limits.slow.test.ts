@@ -1,7 +1,7 @@
 import * as net from "node:net";
 import { cleanUp } from "../paths/forwarders";
 import { type Kind } from "./brokerServers";
-import { isAt, type Member, relayed, type RelayedOptions } from "./relayed";
+import { isAt, type Member, PATIENT, relayed, type RelayedOptions } from "./relayed";
 import { stackBroker, stackServer } from "./stackServers";
 
 // A single node's load on a relay must not affect other nodes or the relay's memory.
@@ -14,11 +14,6 @@ const LARGE = 96 << 20;
 const MOST_MORE = 128;
 /** Limit in milliseconds; a request blocked by a slow reader would wait until that reader times out. */
 const MOST_WAIT = 10_000;
-/**
- * The product's own time, in which a lost connection comes back: with TLS, Redis 7.0 ends one when a reader is slow
- * ("bad length" in its log).
- */
-const HELD = { holdSeconds: 9 };
 const handle: RelayedOptions["handle"] = (request, response) => {
   if (request.url !== "/large") return false;
   const piece = Buffer.alloc(1 << 20);
@@ -46,14 +41,14 @@ describe.each<"own" | Kind>(["own", "nats", "redis", "rabbitmq"])(
 
     beforeAll(async () => {
       if (kind === "own") {
-        members = await relayed({ nodes: NODES, handle });
+        members = await relayed({ nodes: NODES, handle, own: PATIENT });
         memory = (which) => member("r1").forwarder.memory(which);
       } else {
         const server = await stackServer(kind, "r1", NODES);
         members = await relayed({
           nodes: NODES,
           handle,
-          own: kind === "redis" ? HELD : {},
+          own: PATIENT,
           brokers: { r1: stackBroker(kind, server) },
         });
         memory = server.memory;

@@ -31,6 +31,12 @@ export interface Member {
   ask(peer: string, request?: Ask): Promise<Answer>;
 }
 
+/**
+ * These are the product's own times, for tests that expect every request to survive a flood or a lost connection. With TLS,
+ * Redis 7.0 also ends a connection when a reader is slow ("bad length" in its log).
+ */
+export const PATIENT = { timeoutSeconds: 3, holdSeconds: 9 };
+
 export interface RelayedOptions {
   readonly relays?: readonly string[];
   readonly nodes?: readonly string[];

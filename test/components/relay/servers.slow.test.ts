@@ -7,7 +7,7 @@ import { eventually } from "../../eventually";
 import { cleanUp, temporaryFolder } from "../paths/forwarders";
 import { wheelsOf } from "../paths/wheels";
 import { type Kind } from "./brokerServers";
-import { isAt, type Member, relayed } from "./relayed";
+import { isAt, type Member, PATIENT, relayed } from "./relayed";
 import { SECRET, stackBroker, stackServer, type StackServer } from "./stackServers";
 
 // Two nodes whose only relays are two real brokers, configured as the stack does it, without a connection between them.
@@ -36,7 +36,11 @@ describe.each<Kind>(["nats", "redis", "rabbitmq"])("%s servers of the stack", (k
       return [relay, stackBroker(kind, server)];
     });
     members = await relayed({
-      ...{ nodes: NODES, brokers: Object.fromEntries(brokers), own: { silenceSeconds: 6 } },
+      ...{
+        nodes: NODES,
+        brokers: Object.fromEntries(brokers),
+        own: { ...PATIENT, silenceSeconds: 6 },
+      },
       handle: (request, response) => {
         if (request.url !== "/digest") return false;
         const hash = createHash("sha256");

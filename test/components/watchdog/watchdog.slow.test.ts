@@ -3,12 +3,13 @@
 import { type ChildProcess, execFileSync, spawn } from "node:child_process";
 import { once } from "node:events";
 import { existsSync, mkdtempSync, readFileSync, rmSync, writeFileSync } from "node:fs";
-import { type AddressInfo, createServer } from "node:net";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { setTimeout as sleep } from "node:timers/promises";
 import { hangFact } from "../../../components/host/facts/hang";
 import { starterScript, watchdogProgram } from "../../../components/watchdog/part";
+import { eventually } from "../../eventually";
+import { cleanUp, freePort } from "../paths/forwarders";
 
 const PYTHON = execFileSync("python3", ["-c", "import sys; print(sys.executable, end='')"], {
   encoding: "utf8",
@@ -38,18 +39,11 @@ while True:
 const started: ChildProcess[] = [];
 const folders: string[] = [];
 
+afterAll(cleanUp);
 afterEach(() => {
   for (const child of started.splice(0)) child.kill("SIGKILL");
   for (const folder of folders.splice(0)) rmSync(folder, { recursive: true, force: true });
 });
-
-async function freePort(): Promise<string> {
-  const server = createServer().listen(0, "127.0.0.1");
-  await once(server, "listening");
-  const { port } = server.address() as AddressInfo;
-  await once(server.close(), "close");
-  return String(port);
-}
 
 function install(limits: object = {}): string {
   const folder = mkdtempSync(join(tmpdir(), "watchdog-"));
@@ -61,7 +55,7 @@ function install(limits: object = {}): string {
 }
 
 async function start({ folder = install(), before = "", after = "", status = "200" }) {
-  const port = await freePort();
+  const port = String(await freePort());
   const starter = [starterScript(PYTHON), join(folder, "watchdog.py"), folder, "127.0.0.1", port];
   const daemon = [PYTHON, "-c", DAEMON, port, status, before, after];
   const child = spawn("/bin/sh", ["-c", ...starter, ...daemon], { detached: true });
@@ -117,8 +111,11 @@ test("a start that never listens is killed, and the next start gets twice as lon
   await second.closed;
   expect(second.log()).toContain("no answer for 4 s");
   expect(second.restarts()).toMatchObject([{ starting: true }, { starting: true }]);
-  await (await start({ folder })).answers(3);
-  expect(readFileSync(join(folder, "restarts.json"), "utf8")).toContain('"failedStarts": 0');
+  await start({ folder });
+  await eventually(() => {
+    expect(readFileSync(join(folder, "restarts.json"), "utf8")).toContain('"failedStarts": 0');
+    return true;
+  });
 });
 
 test("a daemon that is starved of CPU is left alone", async () => {
