@@ -97,9 +97,10 @@ function prepare(command: Command): void {
   command.commands.forEach(prepare);
 }
 
-async function main(): Promise<void> {
+/** Runs a command line, which begins with Node and the script, and sets the exit code. */
+export async function main(argv: readonly string[]): Promise<void> {
   try {
-    await fleetCommand().parseAsync();
+    await fleetCommand().parseAsync(argv);
   } catch (error) {
     if (error instanceof CommanderError) {
       // commander has printed its message. Help and version are not errors.
@@ -130,7 +131,7 @@ export function start(): void {
         process.stderr.write(`fleet: cannot write the output: ${whyUnreadable(error)}\n`);
       process.exit(1);
     });
-  void main();
+  void main(process.argv);
 }
 
 // The docs generator imports this file too; bin/fleet.js calls start().

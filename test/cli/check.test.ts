@@ -26,16 +26,16 @@ const BROKEN = `${CLEAN}  d-1:
 `;
 
 describe("fleet check", () => {
-  it("prints a summary and exits 0 for a clean file", () => {
-    expect(fleet(["check", "-"], CLEAN)).toEqual({
+  it("prints a summary and exits 0 for a clean file", async () => {
+    expect(await fleet(["check", "-"], CLEAN)).toEqual({
       code: 0,
       stdout: "3 hosts: 3 deploy, 0 skip, 0 refused; 0 errors, 0 warnings, 0 info\n",
       stderr: "",
     });
   });
 
-  it("prints file, line and column, errors first, and exits 1 for an error", () => {
-    expect(fleet(["check", "-"], BROKEN)).toEqual({
+  it("prints file, line and column, errors first, and exits 1 for an error", async () => {
+    expect(await fleet(["check", "-"], BROKEN)).toEqual({
       code: 1,
       stdout: `  error   -:26:15 hosts.d-1.ssh_port: expected an integer from 1 to 65535, got "22x" [invalid-value]
   warning -:24:3 hosts.d-1: p2p_enabled is not set, and readers of the file disagree about what that means; the host is skipped [p2p-enabled-missing]
@@ -47,11 +47,11 @@ describe("fleet check", () => {
     });
   });
 
-  it("prints a finding that many hosts share once, with the hosts' names", () => {
+  it("prints a finding that many hosts share once, with the hosts' names", async () => {
     const entries = [1, 2, 3].map(
       (n) => `  m-${n}: {ssh_host: ${n}.example, p2p_enabled: false, ssh_prot: 22}\n`,
     );
-    const { stdout } = fleet(["check", "-"], `${CLEAN}${entries.join("")}`);
+    const { stdout } = await fleet(["check", "-"], `${CLEAN}${entries.join("")}`);
     expect(stdout.split("\n").slice(0, 3)).toEqual([
       "  warning -:24:50 hosts.m-1.ssh_prot: unknown key; it is kept and not used [misspelt-key]",
       "          also m-2 m-3",
@@ -59,8 +59,8 @@ describe("fleet check", () => {
     ]);
   });
 
-  it("prints the documented JSON", () => {
-    const { code, stdout } = fleet(["check", "--json", "-"], BROKEN);
+  it("prints the documented JSON", async () => {
+    const { code, stdout } = await fleet(["check", "--json", "-"], BROKEN);
     expect(code).toBe(1);
     expect(JSON.parse(stdout)).toEqual({
       file: "-",
@@ -91,8 +91,8 @@ describe("fleet check", () => {
     });
   });
 
-  it("exits 1 with the line and column of a syntax error", () => {
-    const { code, stdout } = fleet(["check", "-"], "hosts:\n  a: [1\n");
+  it("exits 1 with the line and column of a syntax error", async () => {
+    const { code, stdout } = await fleet(["check", "-"], "hosts:\n  a: [1\n");
     expect(code).toBe(1);
     expect(stdout).toContain("-:2:1: the [ is not closed");
     expect(stdout).toContain("0 hosts: 0 deploy, 0 skip, 0 refused; ");
@@ -110,16 +110,16 @@ describe("fleet check", () => {
       "error: unknown command 'chekc'\n(Did you mean check?)\n(--help shows the usage)\n",
     ],
     [["lab", "up", "--disk", "much"], "--disk: expected a positive integer, got much\n"],
-  ])("exits 2 for wrong usage: %j", (args, stderr) => {
-    expect(fleet(args)).toEqual({ code: 2, stdout: "", stderr });
+  ])("exits 2 for wrong usage: %j", async (args, stderr) => {
+    expect(await fleet(args)).toEqual({ code: 2, stdout: "", stderr });
   });
 
-  it("does not parse a file over 5 MB", () => {
+  it("does not parse a file over 5 MB", async () => {
     const directory = mkdtempSync(join(tmpdir(), "fleet-check-"));
     try {
       const file = join(directory, "big.yaml");
       writeFileSync(file, `hosts: {}\n${"# padding\n".repeat(600_000)}`);
-      const { code, stdout } = fleet(["check", file]);
+      const { code, stdout } = await fleet(["check", file]);
       expect(code).toBe(1);
       expect(stdout).toContain(`${file}:1:1: the file has more than 5000000 bytes`);
     } finally {
@@ -127,34 +127,34 @@ describe("fleet check", () => {
     }
   });
 
-  it("rejects a file that is not UTF-8 instead of replacing bytes", () => {
+  it("rejects a file that is not UTF-8 instead of replacing bytes", async () => {
     const directory = mkdtempSync(join(tmpdir(), "fleet-check-"));
     try {
       const file = join(directory, "latin1.yaml");
       writeFileSync(file, Buffer.from("hosts: {a: {note: caf\xe9}}\n", "latin1"));
       const stderr = `fleet: cannot read ${file}: is not UTF-8 text: see line 1, probably "hosts: {a: {note: café}}"; save it as UTF-8\n`;
-      expect(fleet(["check", file])).toEqual({ code: 2, stdout: "", stderr });
+      expect(await fleet(["check", file])).toEqual({ code: 2, stdout: "", stderr });
     } finally {
       rmSync(directory, { recursive: true });
     }
   });
 
-  it("stops reading an endless file", () => {
-    const { code, stdout } = fleet(["check", "/dev/zero"]);
+  it("stops reading an endless file", async () => {
+    const { code, stdout } = await fleet(["check", "/dev/zero"]);
     expect(code).toBe(1);
     expect(stdout).toContain("/dev/zero:1:1: the file has more than 5000000 bytes");
   });
 
-  it("has help with its exit codes", () => {
-    const { code, stdout } = fleet(["check", "--help"]);
+  it("has help with its exit codes", async () => {
+    const { code, stdout } = await fleet(["check", "--help"]);
     expect(code).toBe(0);
     expect(stdout).toContain("Exit codes: 0 no errors, 1 errors, 2 wrong usage.");
   });
 });
 
 describe("fleet plan", () => {
-  it("prints a table, voters and quorum, and exits 0", () => {
-    expect(fleet(["plan", "-"], BROKEN)).toEqual({
+  it("prints a table, voters and quorum, and exits 0", async () => {
+    expect(await fleet(["plan", "-"], BROKEN)).toEqual({
       code: 0,
       stdout: `HOST  PROVIDER  ACTION   SUPERVISOR  TRANSPORT  LISTENS          VOTER  REASON
 a-1   unknown   deploy   systemd     direct     all, firewalled  yes    status: ready
@@ -174,8 +174,8 @@ entry        a-1 b-1 c-1
     });
   });
 
-  it("gives every host the same keys in JSON", () => {
-    const plan = JSON.parse(fleet(["plan", "--json", "-"], BROKEN).stdout) as {
+  it("gives every host the same keys in JSON", async () => {
+    const plan = JSON.parse((await fleet(["plan", "--json", "-"], BROKEN)).stdout) as {
       hosts: Record<string, Record<string, unknown>>;
     };
     const keys = Object.values(plan.hosts).map((host) => Object.keys(host).sort());
@@ -193,8 +193,8 @@ entry        a-1 b-1 c-1
     });
   });
 
-  it("exits 1 when there is no plan", () => {
-    const { code, stdout, stderr } = fleet(["plan", "-"], "hosts: {}\n");
+  it("exits 1 when there is no plan", async () => {
+    const { code, stdout, stderr } = await fleet(["plan", "-"], "hosts: {}\n");
     expect({ code, stdout, stderr }).toEqual({
       code: 1,
       stdout: "",
@@ -202,9 +202,9 @@ entry        a-1 b-1 c-1
     });
   });
 
-  it("fits in 100 columns with long names and long reasons", () => {
+  it("fits in 100 columns with long names and long reasons", async () => {
     const long = "x".repeat(63);
-    const { stdout } = fleet(
+    const { stdout } = await fleet(
       ["plan", "-"],
       `${CLEAN}  ${long}:\n    ssh_host: ${"y".repeat(300)}\n`,
     );

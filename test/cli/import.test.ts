@@ -5,7 +5,7 @@ import { importAnsible } from "../../cli/import/ansible";
 import { renderInventory } from "../../cli/import/run";
 import { importSshConfig } from "../../cli/import/sshConfig";
 import { loadInventory } from "../../hosts/inventory";
-import { fleet } from "./run";
+import { fleet } from "./inProcess";
 
 const INI = `# the fleet
 bare.example
@@ -124,7 +124,7 @@ describe("the inventory", () => {
 });
 
 describe("fleet import", () => {
-  it("writes to a file, and replaces an existing one only with --force", () => {
+  it("writes to a file, and replaces an existing one only with --force", async () => {
     const folder = mkdtempSync(join(tmpdir(), "fleet-import-"));
     try {
       const output = join(folder, "hosts.yaml");
@@ -132,27 +132,27 @@ describe("fleet import", () => {
       const told = expect.stringMatching(
         /^not taken over: ansible_become, the keys of the ssh agent .*\n$/,
       );
-      expect(run()).toEqual({ code: 0, stdout: "", stderr: told });
+      expect(await run()).toEqual({ code: 0, stdout: "", stderr: told });
       const written = readFileSync(output, "utf8");
       expect(written).toContain(
         "  web01.example:\n    ssh_host: 203.0.113.1\n    ssh_port: 2222\n",
       );
       writeFileSync(output, "mine\n");
-      expect(run()).toEqual({
+      expect(await run()).toEqual({
         code: 2,
         stdout: "",
         stderr: `fleet: ${output} exists\n  --force replaces it\n`,
       });
       expect(readFileSync(output, "utf8")).toBe("mine\n");
-      expect(run("--force").code).toBe(0);
+      expect((await run("--force")).code).toBe(0);
       expect(readFileSync(output, "utf8")).toBe(written);
     } finally {
       rmSync(folder, { recursive: true });
     }
   });
 
-  it("names the formats that it can read when the file is something else", () => {
-    const { code, stderr } = fleet(["import", "-"], "hosts: []\n");
+  it("names the formats that it can read when the file is something else", async () => {
+    const { code, stderr } = await fleet(["import", "-"], "hosts: []\n");
     expect({ code, stderr }).toEqual({
       code: 2,
       stderr:
@@ -161,8 +161,8 @@ describe("fleet import", () => {
     });
   });
 
-  it("prints the documented JSON", () => {
-    const { stdout } = fleet(["import", "-", "--json"], "[g]\na ansible_port=2200\n");
+  it("prints the documented JSON", async () => {
+    const { stdout } = await fleet(["import", "-", "--json"], "[g]\na ansible_port=2200\n");
     expect(JSON.parse(stdout)).toEqual({
       file: "-",
       output: null,

@@ -4,7 +4,7 @@ import { join } from "node:path";
 import { withLeader } from "../../cli/leader/edit";
 import { renderLeader } from "../../cli/leader/show";
 import { loadInventory } from "../../hosts/inventory";
-import { fleet } from "./run";
+import { fleet } from "./inProcess";
 
 const entry = (n: number, more = "") =>
   `{ ssh_host: 192.0.2.${n}, p2p_public_host: 192.0.2.${n}, ringrift_path: /r/ai-service, p2p_enabled: true${more} }`;
@@ -75,13 +75,13 @@ describe("fleet leader NAME", () => {
   beforeEach(() => writeFileSync(file, INVENTORY));
   afterAll(() => rmSync(folder, { recursive: true }));
 
-  it("shows a diff, and changes the file only with --write", () => {
-    const proposal = leader("b");
+  it("shows a diff, and changes the file only with --write", async () => {
+    const proposal = await leader("b");
     expect(proposal).toMatchObject({ code: 0 });
     expect(proposal.stdout).toContain("\n+preferred_leader: b\n");
     expect(readFileSync(file, "utf8")).toBe(INVENTORY);
 
-    expect(JSON.parse(leader("b", "--write", "--json").stdout)).toMatchObject({
+    expect(JSON.parse((await leader("b", "--write", "--json")).stdout)).toMatchObject({
       from: "a",
       to: "b",
       changes: [
@@ -102,8 +102,8 @@ describe("fleet leader NAME", () => {
     ["natted", "it is in relay mode (nat_blocked)"],
     ["away", "it is not deployed"],
     ["workr", "it is not a host of the file"],
-  ])("refuses %s: %s", (name, reason) => {
-    const { code, stderr } = leader(name, "--write");
+  ])("refuses %s: %s", async (name, reason) => {
+    const { code, stderr } = await leader(name, "--write");
     expect(stderr).toContain(`${name} cannot lead: ${reason}`);
     expect(code).toBe(2);
     expect(readFileSync(file, "utf8")).toBe(INVENTORY);

@@ -1,4 +1,4 @@
-import { fleet } from "./run";
+import { fleet } from "./inProcess";
 
 const OUTPUTS = {
   peers: ["198.51.100.1:8770", "198.51.100.2:8770"],
@@ -90,12 +90,12 @@ To try again:
   P2P_LIMIT=a pulumi up
 `,
     ],
-  ])("%j", (args, stdout) => {
-    expect(outputs(...args)).toEqual({ code: 0, stdout, stderr: "" });
+  ])("%j", async (args, stdout) => {
+    expect(await outputs(...args)).toEqual({ code: 0, stdout, stderr: "" });
   });
 
-  it("prints everything as JSON by default", () => {
-    expect(JSON.parse(outputs().stdout)).toEqual(OUTPUTS);
+  it("prints everything as JSON by default", async () => {
+    expect(JSON.parse((await outputs()).stdout)).toEqual(OUTPUTS);
   });
 
   it.each([
@@ -104,12 +104,12 @@ To try again:
       ["--format", "xml"],
       "error: option '-f, --format <format>' argument 'xml' is invalid. Allowed choices are json, peers, voters, node-conf, env, p2p-discovery, recap, report, retry, onstart, onstart-env, node.\n(--help shows the usage)\n",
     ],
-  ])("exits 2 for %j", (args, stderr) => {
-    expect(outputs(...args)).toEqual({ code: 2, stdout: "", stderr });
+  ])("exits 2 for %j", async (args, stderr) => {
+    expect(await outputs(...args)).toEqual({ code: 2, stdout: "", stderr });
   });
 
-  it("reports that there are no outputs before the first run", () => {
-    expect(fleet(["outputs", "--from", "-"], "{}")).toEqual({
+  it("reports that there are no outputs before the first run", async () => {
+    expect(await fleet(["outputs", "--from", "-"], "{}")).toEqual({
       code: 2,
       stdout: "",
       stderr:

@@ -1,7 +1,7 @@
 import { mkdtempSync, rmSync, writeFileSync } from "node:fs";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
-import { fleet } from "./run";
+import { fleet } from "./inProcess";
 
 const INVENTORY = `p2p_voters: [h1, c1]
 hosts:
@@ -29,8 +29,8 @@ describe("fleet plan --stack", () => {
   });
   afterAll(() => rmSync(folder, { recursive: true }));
 
-  it("shows number, address and paths, also those that the stack will create", () => {
-    const { code, stdout } = plan("--stack", "org/p2p/prod");
+  it("shows number, address and paths, also those that the stack will create", async () => {
+    const { code, stdout } = await plan("--stack", "org/p2p/prod");
     expect([code, stdout]).toEqual([
       0,
       `HOST  PROVIDER  ACTION  SUPERVISOR  TRANSPORT         LISTENS   VOTER  REASON
@@ -53,27 +53,27 @@ entry        c1 h1
     ]);
   });
 
-  it("names the relays of a node when path forwarders relay for it", () => {
-    const { stdout } = plan("--stack", "relay");
+  it("names the relays of a node when path forwarders relay for it", async () => {
+    const { stdout } = await plan("--stack", "relay");
     expect(stdout).toMatch(/^c1 .* cloudflare\* relay \(h1\)$/m);
     expect(stdout).toContain("\nrelays       h1\n  used by    c1 (h1)\n");
   });
 
-  it("equals the plan without a stack when the stack creates nothing", () => {
-    const bare = plan("-s", "bare");
-    expect(bare).toEqual(plan());
+  it("equals the plan without a stack when the stack creates nothing", async () => {
+    const bare = await plan("-s", "bare");
+    expect(bare).toEqual(await plan());
     expect(bare.stdout).toContain(
       "  rejected   c1 (unroutable: no tailnet address, tunnel or public address)",
     );
     expect(bare.stdout).not.toContain("127.64.0.1");
   });
 
-  it("exits 2 when the stack's settings are invalid", () => {
-    expect(plan("-s", "bad")).toEqual({
+  it("exits 2 when the stack's settings are invalid", async () => {
+    expect(await plan("-s", "bad")).toEqual({
       ...{ code: 2, stdout: "" },
       stderr: "fleet: Pulumi.bad.yaml: p2p:cloudflare.zone: expected a DNS name, got 7\n",
     });
-    expect(plan("-s", "none").stderr).toBe(
+    expect((await plan("-s", "none")).stderr).toBe(
       "fleet: cannot read Pulumi.none.yaml: no such file\n  run this where the stack's file is\n",
     );
   });

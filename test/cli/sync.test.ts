@@ -8,7 +8,7 @@ import { adoptDevices } from "../../cli/sync/adopt";
 import { editAddresses } from "../../cli/sync/edit";
 import { matchDevices, type SeenDevice } from "../../cli/sync/match";
 import { loadInventory } from "../../hosts/inventory";
-import { fleet } from "./run";
+import { fleet } from "./inProcess";
 
 const device = (
   hostname: string,
@@ -298,32 +298,32 @@ describe("fleet sync tailscale", () => {
   afterAll(() => rmSync(folder, { recursive: true }));
   const host = (name: string, address: string) =>
     `  ${name}: {ssh_host: 203.0.113.1, tailscale_ip: ${address}, status: ready, p2p_enabled: true, ringrift_path: ~/r}\n`;
-  const sync = (outputs: object) => {
+  const sync = async (outputs: object) => {
     writeFileSync(
       join(folder, "f.yaml"),
       `p2p_voters: [a]\nhosts:\n${host("a", "100.64.0.1")}${host("b", "100.64.0.2")}`,
     );
     writeFileSync(join(folder, "o.json"), JSON.stringify(outputs));
-    return fleet(["sync", "tailscale", "--file", "f.yaml", "--from", "o.json"], "", folder);
+    return await fleet(["sync", "tailscale", "--file", "f.yaml", "--from", "o.json"], "", folder);
   };
   const tailnet = (address: string) => ({
     tailnet: { name: null, addresses: [address], tags: [] },
   });
 
-  it("reports nothing as current when it knows no device", () => {
-    expect(sync({ hosts: { a: {} } })).toEqual({
+  it("reports nothing as current when it knows no device", async () => {
+    expect(await sync({ hosts: { a: {} } })).toEqual({
       code: 1,
       stdout: "",
       stderr: "fleet: o.json lists no device, so it cannot be compared with f.yaml\n",
     });
-    expect(sync({ hosts: { a: tailnet("100.64.0.1") } })).toEqual({
+    expect(await sync({ hosts: { a: tailnet("100.64.0.1") } })).toEqual({
       code: 0,
       stdout:
         "no device is known for b: they may not have joined yet\nf.yaml: every other tailnet address is current\n",
       stderr: "",
     });
-    expect(sync({ hosts: { a: tailnet("100.64.0.1"), b: tailnet("100.64.0.2") } }).stdout).toBe(
-      "f.yaml: every tailnet address is current\n",
-    );
+    expect(
+      (await sync({ hosts: { a: tailnet("100.64.0.1"), b: tailnet("100.64.0.2") } })).stdout,
+    ).toBe("f.yaml: every tailnet address is current\n");
   });
 });
