@@ -26,6 +26,7 @@ const projects = Object.entries(TIERS).map(([displayName, testRegex], index) => 
 module.exports = {
   // This limit, in milliseconds, is only for tests that hang. A lab's test can take minutes on a busy machine.
   testTimeout: 900_000,
+  globalSetup: "<rootDir>/test/vault.js",
   testSequencer: "<rootDir>/test/timings.js",
   // The soak takes hours, so it runs only if the command line names it or one of its files.
   projects: projects.slice(process.argv.slice(2).some((word) => word.includes("soak")) ? 0 : 1),

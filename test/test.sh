@@ -52,6 +52,8 @@ for step in $steps; do [[ " $known " = *" $step "* ]] || refuse "There is no $ki
 case $(command -v python3) in
   */shims/*) PATH=$(dirname "$(python3 -c 'import sys; print(sys.executable)')"):$PATH ;;
 esac
+# Tests start the hosts' programs hundreds of times with -B, which reads compiled files but writes none.
+python3 -m compileall -q --invalidation-mode checked-hash payload >/dev/null
 # A second try has to repeat the same random choices.
 seed=$((RANDOM * 30 + RANDOM % 30))
 export CONFORMANCE_SEED=${CONFORMANCE_SEED:-$seed} FAULT_SEED=${FAULT_SEED:-$seed}

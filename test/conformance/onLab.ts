@@ -68,7 +68,10 @@ function stepsOf(text: string): object[] {
 export async function compareOnLab(): Promise<Comparison> {
   const folder = mkdtempSync(join(tmpdir(), "conformance-lab-"));
   const hosts = ["h1", "h6", "c1"];
-  const fleet = await LabFleet.up(smallLab(folder, { hosts, voters: ["h1"] }));
+  const fleet = await LabFleet.up({
+    ...smallLab(folder, { hosts, voters: ["h1"] }),
+    hasPassphrase: true,
+  });
   try {
     await fleet.stopQuickly(hosts);
     const real = await observe(fleet);

@@ -46,7 +46,7 @@ onLab(title, () => {
   };
 
   beforeAll(async () => {
-    fleet = await LabFleet.up();
+    fleet = await LabFleet.up({ hasPassphrase: true });
     await fleet.stopQuickly(LIVE);
     before = await snapshots();
     await fleet.setSecret("p2p:clusterToken", TOKEN);

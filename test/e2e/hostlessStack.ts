@@ -13,7 +13,7 @@ import {
 import { type Server } from "node:http";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
-import { stringify } from "yaml";
+import { parse, stringify } from "yaml";
 import { pathForRealCli } from "../../lab/engine/launch/plugins";
 import { silent } from "../../lab/fleet/progress";
 import { projectRoot } from "../../components/projectRoot";
@@ -23,6 +23,7 @@ import { eventually } from "../eventually";
 import { serveConnector, SOCKET_VARIABLE } from "../simulation/bridge";
 import { SimulatedHosts } from "../simulation/hosts";
 import { entryOf } from "../simulation/inventory";
+import { CHEAP_SECRETS } from "./cheapSecrets";
 import { processesOf } from "./runProcesses";
 
 const OWN_FOLDER = join(projectRoot(), "lab", "bin");
@@ -65,7 +66,7 @@ export abstract class HostlessStack {
   /** Creates the stack, and builds the CLI if it is missing (minutes, once per machine). */
   protected async init(): Promise<void> {
     this.#cli = await ensurePulumi(silent);
-    await this.pulumi("stack", "init");
+    await this.pulumi("stack", "init", ...CHEAP_SECRETS);
   }
 
   /** The stack's configuration for its service. */
@@ -147,7 +148,6 @@ export abstract class HostlessStack {
       PULUMI_SKIP_UPDATE_CHECK: "true",
       PULUMI_DISABLE_AUTOMATIC_PLUGIN_ACQUISITION: "true",
       PULUMI_BACKEND_URL: `file://${join(this.folder, "state")}`,
-      PULUMI_CONFIG_PASSPHRASE: "passphrase of a test",
       FLEET_LAB: this.folder,
       ...this.environment,
     };
@@ -176,8 +176,8 @@ export abstract class HostlessStack {
     };
     writeFileSync(join(this.folder, "hosts.yaml"), stringify(inventory));
     const file = join(this.folder, "project", "Pulumi.lab.yaml");
-    // The engine stores its salt in this file.
-    const salt = existsSync(file) ? /^encryptionsalt: .*$/m.exec(readFileSync(file, "utf8")) : null;
-    writeFileSync(file, `${salt?.[0] ?? ""}\n${stringify({ config })}`);
+    // The engine stores the stack's key in this file.
+    const stored = existsSync(file) ? (parse(readFileSync(file, "utf8")) as object) : {};
+    writeFileSync(file, stringify({ ...stored, config }));
   }
 }

@@ -13,6 +13,7 @@ import { projectRoot } from "../../components/projectRoot";
 import { ensurePulumi } from "../../lab/fleet/pulumiCli";
 import { run, type RunResult } from "../../lab/fleet/run";
 import { until } from "../../lab/fleet/until";
+import { CHEAP_SECRETS } from "./cheapSecrets";
 
 export interface Resource {
   readonly urn: string;
@@ -68,19 +69,23 @@ export class LabFleet {
   private constructor(
     readonly lab: Lab,
     private readonly cli: string,
+    private readonly hasPassphrase: boolean,
   ) {}
 
   /**
    * A lab that runs on the real CLI, which is built if it is missing (minutes, once per machine).
-   * @param options a fleet other than the lab's default
+   * @param options a fleet other than the lab's default. The embedded engine can only open a stack that `hasPassphrase`
    */
-  static async up(options: LabOptions = {}): Promise<LabFleet> {
+  static async up({
+    hasPassphrase = false,
+    ...options
+  }: LabOptions & { hasPassphrase?: boolean } = {}): Promise<LabFleet> {
     // The user may have selected an engine for labs of their own.
     delete process.env["FLEET_PULUMI"];
     const cli = await ensurePulumi(silent);
     const lab = await Lab.up({ id: `t${randomBytes(3).toString("hex")}`, ...options });
     chooseLabEngine(lab.directory, cli);
-    return new LabFleet(lab, cli);
+    return new LabFleet(lab, cli, hasPassphrase);
   }
 
   /** Runs a function on the embedded engine, with the same stack and state. */
@@ -108,6 +113,8 @@ export class LabFleet {
   /** The first call makes the stack's settings file. */
   private commands(args: readonly string[]): ReturnType<typeof programCommands> {
     const commands = programCommands(this.lab, args);
+    if (!this.hasPassphrase)
+      commands.find(({ argv }) => argv.includes("--create"))?.argv.push(...CHEAP_SECRETS);
     if (!this.hasSettings && this.config("p2p:rollout") === undefined)
       this.configure("p2p:rollout", { soakSeconds: SHORT_SOAK_SECONDS });
     this.hasSettings = true;

@@ -44,7 +44,10 @@ describeUnless(whyNoLab(machineFacts()))("fleet repair", () => {
   const left = (part: string) => [{ hosts: [WORKER], detail: text(part) }];
 
   beforeAll(async () => {
-    fleet = await LabFleet.up(smallLab(folder, { hosts: [VOTER, WORKER], voters: [VOTER] }));
+    fleet = await LabFleet.up({
+      ...smallLab(folder, { hosts: [VOTER, WORKER], voters: [VOTER] }),
+      hasPassphrase: true,
+    });
     chat = await Receiver.start(fleet.lab);
     await fleet.stopQuickly([VOTER, WORKER]);
     await fleet.setSecret("p2p:slackWebhook", chat.url("/slack"));

@@ -5,6 +5,7 @@ import { machineFacts, whyNoLab } from "../../lab/fleet/machineCheck";
 import { programCommands } from "../../lab/fleet/program";
 import { run, type RunResult } from "../../lab/fleet/run";
 import { MeshLab } from "./meshLab";
+import { CHEAP_SECRETS } from "./cheapSecrets";
 import { TunnelLab } from "./tunnelLab";
 
 // Not covered: the real Cloudflare, and large fleets: two stacks share three hosts here.
@@ -74,7 +75,7 @@ onLab(title, () => {
     await fleet().setSecret("p2p:identitySecret", "planted-identity-secret-of-the-fleet-51d0");
     divide("h5, h6");
     await up("lab");
-    await on("part", "stack", "init");
+    await on("part", "stack", "init", ...CHEAP_SECRETS);
     const { config } = parse(readFileSync(file("lab"), "utf8")) as {
       config: Record<string, unknown>;
     };

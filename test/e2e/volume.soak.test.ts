@@ -21,7 +21,7 @@ describeUnless(whyNoLab(machineFacts()))("containers that share a volume", () =>
       volumes: CONTAINERS,
       isVolumeShared: true,
     });
-    fleet = await LabFleet.up(files);
+    fleet = await LabFleet.up({ ...files, hasPassphrase: true });
     await fleet.stopQuickly(["h1", ...CONTAINERS]);
   });
 
