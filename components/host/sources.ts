@@ -11,9 +11,12 @@ function packageDir(): string {
   throw new Error(`${LANDMARK} was not found above ${__dirname}`);
 }
 
-/** Reads a file of the package, such as `components/host/templates/unit.service`. */
+/**
+ * Reads a file of the package, such as `components/host/templates/unit.service`. Hosts get the same bytes from a
+ * package with Windows line endings.
+ */
 export function readSource(path: string): string {
-  return readFileSync(join(packageDir(), path), "utf8");
+  return readFileSync(join(packageDir(), path), "utf8").replaceAll("\r\n", "\n");
 }
 
 /** Lists the Python files in and below a folder of the package, sorted and relative to that folder. */
