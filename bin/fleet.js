@@ -1,6 +1,7 @@
 #!/usr/bin/env node
 // These wait beside Pulumi until it has ended.
 if (["preview", "up"].includes(process.argv[2])) require("./runtime/smallHeap.js");
+require("./runtime/directLoopback.js");
 const { bundle } = require("./runtime/bundle.js");
 const { loadBundle } = require("./runtime/codeCache.js");
 

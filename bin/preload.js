@@ -3,6 +3,7 @@
  * outputs be named in place of printed, and what the SDK seldom needs be loaded late.
  */
 const path = require("node:path");
+require("./runtime/directLoopback.js");
 const { loadSdkLate } = require("./runtime/lateModules.js");
 const { skipRecords } = require("./runtime/sdkRecords.js");
 const { hideLongOutputs } = require("./runtime/stackOptions.js");

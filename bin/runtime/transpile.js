@@ -5,6 +5,7 @@
 const { createHash } = require("node:crypto");
 const fs = require("node:fs");
 const path = require("node:path");
+require("./directLoopback.js");
 const { cacheFolder } = require("./cacheFolder.js");
 const { loadSdkLate } = require("./lateModules.js");
 const { skipRecords } = require("./sdkRecords.js");
