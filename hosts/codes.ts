@@ -121,6 +121,10 @@ const rules = {
     severity: "warning",
     rule: "No unknown key is similar to a known one, or another tool's name for it.",
   },
+  "misplaced-host": {
+    severity: "warning",
+    rule: "An entry with a host's address stands directly below `hosts`.",
+  },
   "secret-in-file": {
     severity: "warning",
     rule: "The file has no secrets: it is in a repository, and every host gets a copy.",

@@ -4,6 +4,7 @@ import * as z from "zod";
 import { isHostAddress } from "./fields";
 import { type DeclaredVoter, type CheckedInventory, type Host, toHost } from "./checkedInventory";
 import { type Path, quote, type Report } from "./finding";
+import { misplacedHostReports } from "./misplacedHosts";
 import { type FindNear, findNearIn, suggestFrom } from "./suggestions";
 import { unknownHostKeyReports, unknownKeyReports } from "./unknownKeys";
 import {
@@ -107,7 +108,12 @@ export function readUnvalidated(root: unknown, hasIdentities = false): Read {
     undoFailover: textAt(root, "undo_failover"),
     references: readReferences(root),
   };
-  return { fleet, reports };
+  const misplaced = misplacedHostReports(root, hosts);
+  const places = new Set(misplaced.map(({ path }) => path.join("\n")));
+  const others = reports.filter(
+    ({ code, path }) => code !== "unknown-key" || !places.has(path.join("\n")),
+  );
+  return { fleet, reports: [...others, ...misplaced] };
 }
 
 /**

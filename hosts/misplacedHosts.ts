@@ -1,0 +1,43 @@
+/** Finds entries that look like a host and are none, because they are not directly below `hosts`. */
+
+import { type Path, quote, type Report } from "./finding";
+
+type Mapping = Readonly<Record<string, unknown>>;
+
+const ADDRESS_KEYS = ["ssh_host", "tailscale_ip"];
+
+const isMapping = (value: unknown): value is Mapping =>
+  value !== null && typeof value === "object" && !Array.isArray(value);
+
+const hasAddress = (value: unknown): boolean =>
+  isMapping(value) && ADDRESS_KEYS.some((key) => typeof value[key] === "string");
+
+export function misplacedHostReports(root: Mapping, hosts: Mapping): Report[] {
+  const entries = Object.values(hosts).filter(isMapping);
+  // An anchor that hosts merge has an address too.
+  const isTemplate = (body: Mapping): boolean =>
+    entries.some((host) =>
+      [...ADDRESS_KEYS, "ssh_port"].every((key) => !(key in body) || body[key] === host[key]),
+    );
+  const search = (parent: Mapping, above: Path): Report[] =>
+    Object.entries(parent).flatMap(([name, body]) => {
+      if (!isMapping(body)) return [];
+      // A section that has nothing but machines, such as `old_hosts`, is a list of the team's own.
+      if (parent === root && body !== hosts && Object.values(body).every(hasAddress)) return [];
+      const path = [...above, name];
+      const isMisplaced =
+        body !== hosts && !Object.hasOwn(hosts, name) && hasAddress(body) && !isTemplate(body);
+      return [...(isMisplaced ? [reportOf(name, path)] : []), ...search(body, path)];
+    });
+  return search(root, []);
+}
+
+function reportOf(name: string, path: Path): Report {
+  return {
+    code: "misplaced-host",
+    path,
+    atKey: true,
+    message: `${quote(name)} looks like a host, but is ignored because it is not directly below \`hosts\``,
+    hint: "put it among the other hosts, and indent it as they are",
+  };
+}
