@@ -2,6 +2,7 @@
 
 import { type FleetPlan } from "../../../hosts/plan/types";
 import { isGoneWord } from "../../../hosts/status";
+import { type Facts } from "../../host/facts";
 
 /** The last run's output `hosts` says this about a host. */
 export interface LastHost {
@@ -22,6 +23,25 @@ export function wasDeployed(host: LastHost | undefined): boolean {
   if (state === "healthy") return true;
   if (isGoneWord(detail.replace(/^status: /, ""))) return false;
   return Boolean(machine) && state !== "absent" && state !== "blocked";
+}
+
+/**
+ * Adds to the last run's hosts the nodes that the hosts list, because a state may be new or outdated. What workers list
+ * counts only if neither a voter nor the leader has answered: they are less trusted, and miss more runs.
+ * @param seen the hosts that this run may change
+ */
+export function withListed(
+  plan: FleetPlan,
+  last: Readonly<Record<string, LastHost>>,
+  seen: readonly (readonly [string, Facts | undefined])[],
+): Record<string, LastHost> {
+  const core = seen.filter(
+    ([name, facts]) =>
+      facts?.release.current && (name === plan.coordinator || plan.voters.declared.includes(name)),
+  );
+  const listed = (core.length > 0 ? core : seen).flatMap(([, facts]) => facts?.listedNodes ?? []);
+  const running = [...new Set(listed)].filter((name) => last[name]?.state !== "absent");
+  return { ...last, ...Object.fromEntries(running.map((name) => [name, { deployed: true }])) };
 }
 
 /**

@@ -17,7 +17,7 @@ import {
 import { type Task } from "../resources/task";
 import { isPlanned } from "../rollout/resources/forecast";
 import { type Decision, decideVoters } from "./decision";
-import { droppedHosts, droppedNotices } from "./dropped";
+import { droppedHosts, droppedNotices, withListed } from "./dropped";
 import { isSameList, leaderList } from "./lease";
 import { formerName, sharedCheckouts, sharedCheckoutText } from "./machines";
 import { HELD, votersLine } from "./messages";
@@ -91,7 +91,9 @@ class Membership implements FeatureRun {
   }
 
   notices(): Notice[] {
-    const { plan, previous, partial } = this.start;
+    const { config, plan, previous, partial } = this.start;
+    const within = [...this.seen].filter(([name]) => matchesLimit(name, config.limit));
+    const known = withListed(plan, previous.hosts, within);
     const voters = [...(previous.voters ?? []), ...plan.voters.declared];
     const renames = [...this.seen].flatMap(([name, facts]) => {
       const former = formerName(name, facts, plan);
@@ -99,7 +101,7 @@ class Membership implements FeatureRun {
     });
     const renamed = renames.map(({ former }) => former);
     return [
-      ...droppedNotices(plan, previous.hosts, voters, [...renamed, ...partial.leftOut]),
+      ...droppedNotices(plan, known, voters, [...renamed, ...partial.leftOut]),
       ...renames.map(({ former, name }) =>
         note(
           `${former} is renamed to ${name}: the machine keeps its data, and needs no other entry`,

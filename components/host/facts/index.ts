@@ -158,6 +158,8 @@ export const factsSchema = z.object({
     unfinished: z.boolean().optional(),
   }),
   installed: installedFact,
+  /** Names the nodes in the host's list, if that is not the wanted list. An edited list may hold anything. */
+  listedNodes: list(text(128), 4096).optional().catch(undefined),
   files: record(fileFact, 64),
   /**
    * Has each secret file's keyed digest as it was given when the file was written, or null if the file has changed

@@ -1,7 +1,8 @@
 /** Makes the plan from the results of a preview. Pure. */
 
 import { commitOf } from "../../../host/restart";
-import { droppedHosts } from "../../membership/dropped";
+import { matchesLimit } from "../../limit";
+import { droppedHosts, withListed } from "../../membership/dropped";
 import { type NodeEntry } from "../../nodes/list";
 import { groupBy } from "../../report/groupBy";
 import { type CommonOutputs, type RunEnd, type RunStart } from "../../resources/feature";
@@ -22,12 +23,16 @@ export function makePlan(
   outputs: CommonOutputs,
   outside: readonly PlanEntry[],
 ): ChangePlan {
-  const { plan, previous } = start;
+  const { config, plan, previous } = start;
   const tasks = [...end.tasks.values()].flatMap((task) => {
     const result = end.results.get(task.name);
     return result && task.skipped === undefined ? [plannedPart(task, result)] : [];
   });
-  const dropped = droppedHosts(plan, previous.hosts).filter(
+  const within = tasks.some(({ prepare }) => prepare.decision.kind === "needed")
+    ? tasks.filter(({ name }) => matchesLimit(name, config.limit))
+    : [];
+  const seen = within.map(({ name, facts }) => [name, facts] as const);
+  const dropped = droppedHosts(plan, withListed(plan, previous.hosts, seen)).filter(
     (name) => !(name in outputs.hosts) && !tasks.some(({ formerName }) => formerName === name),
   );
   const entries = [
