@@ -19,6 +19,7 @@ import {
   stragglers,
 } from "../../components/fleet/leader/followers";
 import { formerLeaderWarning } from "../../components/fleet/leader/leadershipText";
+import { findNoContact, type NoContact } from "../../components/fleet/report/noContact";
 import { isAlive, isWitnessed } from "../../components/fleet/quorum";
 import { type NodeStatus, stateOf, withRemarks } from "../../components/fleet/report/state";
 import { whyTooNew, type WrittenBy } from "../../components/version";
@@ -98,6 +99,8 @@ export interface FleetStatus extends FleetRound {
     readonly alive: number;
     readonly quorum: number;
     readonly margin: number;
+    /** Is set if this machine reaches no host. The voters may then be alive although none is counted. */
+    readonly noContact?: NoContact;
   };
   /** Left out where no host is deployed. */
   readonly leader?: LeaderStatus;
@@ -219,12 +222,19 @@ export function judgeFleet(
     unprobed.includes(name) ? isWitnessed(name, seen) : isAlive(name, seen.get(name)),
   ).length;
   const { declared, quorum } = voters;
+  const noContact = findNoContact(probes.values());
   const identity = identityStatus(seen, voters.effective);
   const failed = groupChecks(failedChecks(seen));
   const leader = found.length === 0 ? undefined : leaderStatus(seen, plan);
   return {
     hosts,
-    voters: { declared: declared.length, alive, quorum, margin: alive - quorum },
+    voters: {
+      declared: declared.length,
+      alive,
+      quorum,
+      margin: alive - quorum,
+      ...(noContact && { noContact }),
+    },
     ...(leader ? { leader } : {}),
     ...(identity ? { identity } : {}),
     ...(failed.length > 0 ? { failedChecks: failed } : {}),

@@ -9,6 +9,7 @@ import { isBroken } from "../../components/fleet/leader/leadership";
 import { describeLeadership } from "../../components/fleet/leader/leadershipText";
 import { describePaths, lastOf, type PathsStatus } from "../../components/paths/health";
 import { describeRelayed } from "../../components/relay/relayed";
+import { NO_CONTACT, NOBODY_ASKED } from "../../components/fleet/report/noContact";
 import { minute } from "../../components/fleet/report/text";
 import { describeUnmanaged } from "../../components/rentals/unmanaged";
 import { type OpenNames } from "../../components/tunnels/openNames";
@@ -54,8 +55,10 @@ export function renderStatus(status: FleetStatus, width: number): string {
     ...(withPaths ? [describePaths(host.paths)] : []),
     host.detail,
   ]);
-  const { declared, alive, quorum, margin } = voters;
+  const { declared, alive, quorum, margin, noContact } = voters;
+  const votes = `${alive} of ${declared} alive, quorum ${quorum}, margin ${margin}`;
   return [
+    ...(noContact ? [...labelled("contact", [NO_CONTACT[noContact]], width), ""] : []),
     renderTable(foldColumns([header, ...rows], FOLDED, width), width),
     "",
     renderProviders(hosts, width),
@@ -66,7 +69,7 @@ export function renderStatus(status: FleetStatus, width: number): string {
     ...serviceLines(hosts, width),
     ...copyLines(hosts, width),
     ...problemLines(status.problems ?? [], width),
-    `voters   ${alive} of ${declared} alive, quorum ${quorum}, margin ${margin}`,
+    `voters   ${noContact ? NOBODY_ASKED : votes}`,
     ...(leader ? leaderLines(leader) : []),
     ...labelled("commit", [describeCommits(hosts)].filter(Boolean).map(singleLine), width),
     ...labelled("rollout", status.rollout ? [describeRollout(status.rollout)] : [], width),

@@ -7,6 +7,7 @@ import { type BadCommit } from "./badCommit";
 import { groupBy } from "./groupBy";
 import { hostList } from "./hostList";
 import { type Leadership } from "../leader/leadership";
+import { NO_CONTACT, NOBODY_ASKED, type NoContact } from "./noContact";
 import { type Debt, type Outcome, type OutcomeKind } from "./outcome";
 import { type Judgement } from "./policy";
 import { limitFor } from "./retry";
@@ -30,8 +31,10 @@ export interface Recap {
      */
     readonly alive?: number;
     readonly quorum: number;
-    /** Voters that are alive, else the effective ones, minus the quorum. */
+    /** Voters that are alive, else the effective ones, minus the quorum. With `noContact`, none counts. */
     readonly margin: number;
+    /** Is set if this machine reaches no host, so that nothing is known about the voters. */
+    readonly noContact?: NoContact;
   };
   /** This is null if no daemon is meant to run, and missing in the recap of an older version. */
   readonly leader?: RecapLeader | null;
@@ -79,6 +82,8 @@ export interface RecapInput extends Pick<
   readonly voters: VoterPlan;
   /** Voters that are alive after the run. @default unknown */
   readonly alive?: number;
+  /** @default a host was reached */
+  readonly noContact?: NoContact;
   /** Hosts that another run cannot help. @default none */
   readonly selfManaged?: readonly string[];
 }
@@ -114,7 +119,7 @@ const PAID: readonly OutcomeKind[] = ["healthy", "changed", "member", "absent"];
 const NO_NODE: readonly OutcomeKind[] = ["skipped", "refused", "absent"];
 
 export function makeRecap(input: RecapInput): Recap {
-  const { outcomes, debts, previous, judgement, voters, alive, leader, notices } = input;
+  const { outcomes, debts, previous, judgement, voters, alive, noContact, leader, notices } = input;
   const { light, reasons } = judgement;
   const { declared, effective, quorum } = voters;
   const names = (members: readonly { readonly host: string }[]) =>
@@ -139,13 +144,14 @@ export function makeRecap(input: RecapInput): Recap {
   return {
     version: input.version,
     light,
-    reasons,
+    reasons: noContact ? [NO_CONTACT[noContact], ...reasons] : reasons,
     voters: {
       declared: declared.length,
       effective: effective.length,
       ...(alive === undefined ? {} : { alive }),
       quorum,
-      margin: (alive ?? effective.length) - quorum,
+      margin: (noContact ? 0 : (alive ?? effective.length)) - quorum,
+      ...(noContact && { noContact }),
     },
     leader,
     groups: groups.sort(
@@ -201,7 +207,7 @@ export function makeRecap(input: RecapInput): Recap {
   };
 }
 
-type Votes = Pick<Recap["voters"], "declared" | "alive" | "quorum"> & {
+type Votes = Pick<Recap["voters"], "declared" | "alive" | "quorum" | "noContact"> & {
   readonly effective?: number;
 };
 
@@ -210,6 +216,7 @@ type Votes = Pick<Recap["voters"], "declared" | "alive" | "quorum"> & {
  * vote.
  */
 export function describeVoters({ voters }: { readonly voters: Votes }): string {
+  if (voters.noContact) return NOBODY_ASKED;
   const { declared, effective = declared, alive, quorum } = voters;
   const votes = alive ?? effective;
   const state = alive === undefined ? "can vote" : `${alive === 1 ? "is" : "are"} alive`;

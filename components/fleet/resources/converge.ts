@@ -21,7 +21,7 @@ import { carriesTransfers } from "../settings/transfersMode";
 import { strayNames } from "../settings/strayNames";
 import { type CommonOutputs, type Feature, Features, type RunStart } from "./feature";
 import { settleToken, tokenOf } from "./fleetToken";
-import { probeAgain, probeHosts } from "./probe";
+import { checkContact, probeAgain, probeHosts } from "./probe";
 import { progress } from "./progress";
 import { guardHeldHosts, hasWork, stageAll } from "./stage";
 import { resultsWithoutProbe } from "./withoutProbe";
@@ -74,7 +74,7 @@ async function converge(start: RunStart, all: readonly Feature[]): Promise<Commo
   const results = await rollOut(tasks, rolloutOptions(start, found.goals, tasks));
   const end = endOfRun(start, tasks, results, found.missing, features.members);
   await features.finish(end);
-  return report(start, features, end);
+  return report(start, features, end, await checkContact(start, found, results));
 }
 
 /** Reports the inventory's findings, reads the last run's outputs, and finds the hosts that the run leaves out. */

@@ -12,6 +12,8 @@ import {
   type ProbeResult,
   withoutGpuCheck,
 } from "../../host/probe/types";
+import { findNoContact, type NoContact } from "../report/noContact";
+import { type TaskResult } from "./task";
 import { withPython } from "./withoutPython";
 import { correctedGoal, type HostGoal, type GoalOptions } from "./goals";
 
@@ -54,6 +56,27 @@ export async function probeHosts(
     goals: guesses.map((goal) => corrected.get(goal.name) ?? goal),
     probes: new Map([...probes, ...(await probeGoals(unanswered))]),
   };
+}
+
+/** Finds out whether this machine has reached no host, or has lost them all during the run. */
+export async function checkContact(
+  start: RunStart,
+  { goals, probes }: { goals: readonly HostGoal[]; probes: ReadonlyMap<string, ProbeResult> },
+  results: ReadonlyMap<string, TaskResult>,
+): Promise<NoContact | undefined> {
+  if (!start.config.probe) return undefined;
+  const reached = goals.filter(({ name }) => factsOf(probes.get(name)));
+  if (!reached.some(({ name }) => isLost(results.get(name)))) return findNoContact(probes.values());
+  const again = reached.map((goal) => ({ ...goal, target: daemonOnly(goal.target) }));
+  return findNoContact((await probe(again, start)).values());
+}
+
+/** Returns whether a host's connection has failed while the agent was copied, or during a command. */
+function isLost(result: TaskResult | undefined): boolean {
+  if (!result) return false;
+  const { activateDecision: decision, ...commands } = result;
+  if (decision.kind === "waiting" && decision.cause === "unreachable") return true;
+  return Object.values(commands).some(({ kind }) => kind === "lost");
 }
 
 /** Returns a function that probes some hosts again during the run, and gives the facts of those that answered. */

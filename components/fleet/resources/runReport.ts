@@ -4,6 +4,7 @@ import * as pulumi from "@pulumi/pulumi";
 import { checkFleet } from "../checks/resources";
 import { summarizeChecks } from "../checks/text";
 import { type Notice } from "../report/notice";
+import { NOBODY_ASKED, type NoContact } from "../report/noContact";
 import { exposedHosts } from "./exposed";
 import { hostCommits } from "./hostCommits";
 import { type FleetConfig } from "./config";
@@ -28,7 +29,7 @@ import {
   type RunStart,
 } from "./feature";
 import { TOKEN_MISSING } from "./fleetToken";
-import { judgeLeader } from "../leader/resources/recap";
+import { judgeLeader, type LeaderVerdict } from "../leader/resources/recap";
 import { outcomesOf, withMember } from "./outcomes";
 import { type FleetOutputs, planOutputs } from "./outputs";
 import { fatalCommandWarnings } from "../report/fatalCommands";
@@ -93,16 +94,14 @@ export async function report(
   start: RunStart,
   features: Features,
   end: FleetEnd,
+  noContact?: NoContact,
 ): Promise<CommonOutputs> {
   const { config, plan, inventory, previous, now } = start;
   const { outcomes, tasks } = end;
   const debt = debtsOf(outcomes, previous.debt, now);
   progress.begin("checks");
   const failedChecks = await checkFleet(start, end);
-  const { leader, reason } = await (pulumi.runtime.isDryRun() ? predictLeader : judgeLeader)(
-    start,
-    end,
-  );
+  const { leader, reason } = await leaderAfter(start, end, noContact);
   const times = progress.end();
   const specs = [...tasks.values()].map(({ prepare, activate }) => ({
     prepare: prepare.spec,
@@ -115,7 +114,7 @@ export async function report(
   const problems: Notice[] = reason === undefined ? [] : [{ light: "red", reason }];
   const notWorking = summarizeChecks(failedChecks);
   if (notWorking !== undefined) problems.unshift({ light: "yellow", reason: notWorking });
-  const alive = config.probe ? votersAlive(plan.voters, end) : undefined;
+  const alive = config.probe && !noContact ? votersAlive(plan.voters, end) : undefined;
   const judgement = judgeRun(
     outcomes,
     start,
@@ -130,6 +129,7 @@ export async function report(
     judgement,
     voters: plan.voters,
     alive,
+    noContact,
     leader,
     failedChecks,
     badCommit: findBadCommit(trialsOf(end)),
@@ -158,6 +158,18 @@ export async function report(
   const whole = { ...recap, ...planned, wanted, commits, ...(hasChanged && { times }) };
   writeRecap(whole, outputs, config.scope);
   return outputs;
+}
+
+/** Judges the leader. What the first probe found says nothing once the contact is lost. */
+async function leaderAfter(
+  start: RunStart,
+  end: FleetEnd,
+  noContact: NoContact | undefined,
+): Promise<LeaderVerdict> {
+  if (!noContact || start.config.state === "absent")
+    return (pulumi.runtime.isDryRun() ? predictLeader : judgeLeader)(start, end);
+  const planned = start.plan.coordinator;
+  return { leader: { state: "unknown", planned, leaders: [], text: NOBODY_ASKED } };
 }
 
 /** Makes a preview's plan, and logs the warnings that neither the plan nor the recap has. */
