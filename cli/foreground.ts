@@ -1,5 +1,6 @@
 import { spawn } from "node:child_process";
 import { constants } from "node:os";
+import { StringDecoder } from "node:string_decoder";
 
 export const SIGNALS = ["SIGINT", "SIGTERM", "SIGHUP"] as const;
 
@@ -14,7 +15,7 @@ export function foreground(
     cwd?: string;
     stdout?: "inherit" | 2;
     /** Receives the command's output, which is also printed. The command then has no terminal. */
-    onOutput?: (text: Buffer) => void;
+    onOutput?: (text: string) => void;
     /** Prints the command's output in its place. The command then has no terminal. */
     print?: (stream: "stdout" | "stderr", text: Buffer) => void;
   } = {},
@@ -26,12 +27,14 @@ export function foreground(
     env,
     cwd,
   });
-  for (const stream of ["stdout", "stderr"] as const)
+  for (const stream of ["stdout", "stderr"] as const) {
+    const decoder = new StringDecoder();
     child[stream]?.on("data", (text: Buffer) => {
       if (print) print(stream, text);
       else process[stream].write(text);
-      onOutput?.(text);
+      onOutput?.(decoder.write(text));
     });
+  }
   // A terminal sends Ctrl-C to the command as well, and a second signal would end it at once.
   const isOnTerminal = [process.stdin, process.stdout, process.stderr].some(({ isTTY }) => isTTY);
   const passOn = (signal: NodeJS.Signals): void => {

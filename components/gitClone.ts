@@ -119,7 +119,7 @@ function unattendedGit(deadline: AbortSignal): GitRunner {
       const end = (): void => void (child.pid && process.kill(-child.pid, "SIGKILL"));
       deadline.addEventListener("abort", end);
       let output = "";
-      child.stdout.on("data", (chunk: Buffer) => (output += chunk.toString()));
+      child.stdout.setEncoding("utf8").on("data", (text: string) => (output += text));
       child.on("error", ({ message }) => resolve({ output, failure: message }));
       child.on("exit", () => deadline.removeEventListener("abort", end));
       child.on("close", (code) => resolve(code === 0 ? { output } : { output, failure: "failed" }));

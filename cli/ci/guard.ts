@@ -2,6 +2,7 @@
 
 import { appendFileSync } from "node:fs";
 import { UsageError } from "../usageError";
+import { inline } from "../../components/fleet/report/markdownText";
 import { type Deployment, ForgeError } from "./forge";
 import { forgeOf } from "./forgeOf";
 
@@ -29,7 +30,7 @@ export async function guardInCi(options: GuardOptions): Promise<number> {
   const text = allowed ? reason : `not deployed: ${reason}`;
   process.stderr.write(`fleet: ${text}\n`);
   const summary = process.env["GITHUB_STEP_SUMMARY"];
-  if (summary) appendFileSync(summary, `${text}\n`);
+  if (summary) appendFileSync(summary, `${inline(text)}\n`);
   return allowed ? 0 : 1;
 }
 

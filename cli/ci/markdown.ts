@@ -1,6 +1,6 @@
 /** Renders the result of a preview, also of a failed one, as Markdown for a comment or an issue. */
 
-import { fenced, harmlessLines } from "../../components/fleet/report/markdownText";
+import { fenced, harmlessLines, inline } from "../../components/fleet/report/markdownText";
 import { hiddenReview } from "./review";
 import { besidePlan, noticeLines, outlookLines } from "../../components/fleet/plan/outlook";
 import { planLines, summarizePlan } from "../../components/fleet/plan/text";
@@ -114,7 +114,7 @@ function foldedRecap(recap: RunRecap): string[] {
 
 function renderSince({ summary, differences }: Since): string[] {
   const shown = differences.length === 0 ? [] : [...fenced(differences.join("\n")), ""];
-  return [`**${summary}**`, "", ...shown];
+  return [`**${inline(summary)}**`, "", ...shown];
 }
 
 /** Renders the results of `fleet check` and `fleet plan`, which need no secrets, for pull requests of forks. */
@@ -126,7 +126,7 @@ export function renderCheck(stack: string, findings: string, plan: string): stri
     marker("check", stack),
     `### Fleet \`${stack}\`, checked without its secrets`,
     "",
-    `${summary}. No host was probed, so drift is not included.`,
+    `${inline(summary)}. No host was probed, so drift is not included.`,
     "",
     ...(found === "" ? [] : [...fenced(shortened(found)), ""]),
     ...(plan === ""

@@ -12,6 +12,7 @@ import { ESC_OPTIONAL } from "../stack/mistakes";
 import { choosePulumi, runPulumi } from "../stack/pulumi";
 import { withCurrentUrns } from "../targets/arguments";
 import { UsageError } from "../usageError";
+import { inline } from "../../components/fleet/report/markdownText";
 import { readSteps, recordTo } from "./events";
 import { type Forge, ForgeError } from "./forge";
 import { forgeOf } from "./forgeOf";
@@ -52,7 +53,7 @@ export async function checkInCi(options: CiOptions): Promise<number> {
     const code = await foreground([process.execPath, fleet, command, "--stack", options.stack], {
       // The job has no login, so that it can check forks too.
       env: { ...process.env, NO_COLOR: "1", [ESC_OPTIONAL]: "1" },
-      onOutput: (text) => (output += text.toString("utf8")),
+      onOutput: (text) => (output += text),
     });
     return { code, output };
   };
@@ -104,7 +105,7 @@ async function announceNextStep(
       : { hasReviewers: false, text: "Not deployed: the preview failed." };
   process.stderr.write(`fleet: ${text}\n`);
   const { GITHUB_STEP_SUMMARY: summary, GITHUB_OUTPUT: outputs } = process.env;
-  if (summary) appendFileSync(summary, `\n${text}\n`);
+  if (summary) appendFileSync(summary, `\n${inline(text)}\n`);
   if (outputs) appendFileSync(outputs, `reviewers=${hasReviewers}\n`);
 }
 
@@ -162,8 +163,8 @@ export async function driftInCi(args: readonly string[], options: CiOptions): Pr
 
 async function preview(args: readonly string[], stack: string): Promise<PreviewResult> {
   let output = "";
-  const onOutput = (text: Buffer): void => {
-    output = (output + text.toString("utf8")).slice(-KEPT);
+  const onOutput = (text: string): void => {
+    output = (output + text).slice(-KEPT);
   };
   const words = ["preview", "--suppress-outputs", "--non-interactive", "--color", "never"];
   const folder = mkdtempSync(join(tmpdir(), "fleet-ci-"));

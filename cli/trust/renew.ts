@@ -71,18 +71,19 @@ async function ask(target: Target, command: string): Promise<string> {
   const connector = sshConnector(1);
   try {
     for (let triesLeft = TRIES; ; triesLeft -= 1) {
-      const said = { stdout: "", stderr: "" };
-      const onData = (stream: Stream, chunk: Buffer) => (said[stream] += chunk.toString());
+      const chunks: Record<Stream, Buffer[]> = { stdout: [], stderr: [] };
+      const said = (stream: Stream): string => Buffer.concat(chunks[stream]).toString();
+      const onData = (stream: Stream, chunk: Buffer) => chunks[stream].push(chunk);
       const exit = await connector.stream(target.connection, {
         command,
         timeout: TIMEOUT_MS,
         onData,
       });
-      if (exit.outcome === "ok") return said.stdout;
+      if (exit.outcome === "ok") return said("stdout");
       // sshd restarts to read its keys.
       if (exit.outcome !== "unreachable" || triesLeft === 0)
         throw new Error(
-          `${target.name}: ${exit.reason ?? ""} ${singleLine(said.stderr).slice(0, 1000)}`.trim(),
+          `${target.name}: ${exit.reason ?? ""} ${singleLine(said("stderr")).slice(0, 1000)}`.trim(),
         );
       await setTimeout(1000);
     }

@@ -3,7 +3,7 @@
 import { describeCheck } from "../checks/text";
 import { foldRecap } from "./foldRecap";
 import { hostList } from "./hostList";
-import { cell, inline } from "./markdownText";
+import { cell, inline, fenced } from "./markdownText";
 import { adviceOf, describeVoters, type Recap } from "./report";
 
 /** One line names at most this many hosts. */
@@ -53,7 +53,7 @@ export function renderMarkdown(whole: Recap): string {
         ...(recap.notices ?? []).map((notice) => [notice, "the fleet"]),
       ],
     ),
-    ...(advice === null ? [] : ["", inline(advice.text), "", "```bash", advice.command, "```"]),
+    ...(advice === null ? [] : ["", inline(advice.text), "", ...fenced(advice.command, "bash")]),
   ];
   return `${lines.join("\n")}\n`;
 }

@@ -38,10 +38,10 @@ export function harmlessLines(text: string): string {
     .replace(/`{21,}/g, "`".repeat(20));
 }
 
-export function fenced(given: string): string[] {
+export function fenced(given: string, language = "text"): string[] {
   const text = harmlessLines(given);
   const fence = longerTicks(text, 3);
-  return [`${fence}text`, text, fence];
+  return [`${fence}${language}`, text, fence];
 }
 
 function longerTicks(text: string, fewest: number): string {
