@@ -19,6 +19,9 @@ export const IN_ORDER: readonly OutcomeKind[] = [
   "skipped",
 ];
 
+/** A preview's colour is a forecast. Scripts read the line with the colour, so this has a line of its own. */
+const AFTER_UP = "Expected after up:";
+
 const SHOWN_HOSTS = 6;
 const SHOWN_REASONS = 3;
 
@@ -38,7 +41,7 @@ export function renderRun(
   retryWith?: RetryWith,
   details = false,
 ): string {
-  const plan = recap.plan ? planLines(recap.plan, width, details) : [];
+  const plan = recap.plan ? [...planLines(recap.plan, width, details), AFTER_UP] : [];
   const rest = renderText(details ? recap : besidePlan(recap), width, retryWith, details);
   return [...plan, rest].join("\n");
 }
@@ -64,6 +67,7 @@ export function outlookLines(recap: Recap, width: number): string[] {
     .map((group) => `${group.kind} ${hostList(group.hosts, SHOWN_HOSTS)}: ${reasonOf(group)}`);
   const isSettled = !leader || leader.leaders.join() === leader.planned;
   return [
+    AFTER_UP,
     ...wrap(`Fleet: ${lightOf(recap)}`, width, "", "  "),
     ...problems.flatMap((line) => wrap(line, width, "  ", "    ")),
     ...(isSettled ? [] : wrap(`Leader: ${leader.text}`, width, "", "  ")),

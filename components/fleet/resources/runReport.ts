@@ -149,7 +149,7 @@ export async function report(
     plannedVoters: { declared: plan.voters.declared, effective: plan.voters.effective },
     ...(previous.stateFormat === 2 ? { stateFormat: 2 } : {}),
     writtenBy: THIS_VERSION,
-    hosts: hostOutputs(plan, outcomes, tasks, previous.machines, commits),
+    hosts: hostOutputs(plan, outcomes, tasks, previous, commits),
     debt,
     recap,
     report: renderMarkdown(recap),
@@ -239,7 +239,7 @@ function hostOutputs(
   plan: FleetPlan,
   outcomes: readonly Outcome[],
   tasks: ReadonlyMap<string, Task>,
-  machines: PreviousRun["machines"],
+  { machines, releases }: PreviousRun,
   commits: readonly HostCommit[],
 ): FleetOutputs["hosts"] {
   return Object.fromEntries(
@@ -248,6 +248,7 @@ function hostOutputs(
       const task = tasks.get(host);
       const isWell = kind === "healthy" || kind === "changed";
       const release = task?.activate.spec;
+      const kept = task && !task.facts && kind !== "skipped" ? (releases[host] ?? null) : null;
       const known = commits.find((one) => one.host === host);
       return [
         host,
@@ -257,7 +258,7 @@ function hostOutputs(
           // "changed" and "healthy" are one state, so that a second run makes no difference.
           state: isWell ? "healthy" : kind,
           detail: isWell ? "" : detail,
-          release: isWell && release?.state === "present" ? release.digest : null,
+          release: isWell && release?.state === "present" ? release.digest : kept,
           commit: known?.commit ?? known?.checkout ?? known?.stored ?? null,
           machine: task?.facts ? machineOf(task.facts) : (machines[host] ?? null),
         },

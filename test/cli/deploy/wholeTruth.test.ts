@@ -63,7 +63,9 @@ function effectsSince(before: ReturnType<typeof snapshot>, stack: SimulatedStack
       const kept = now.services.find((one) => one.name === service.name);
       const shown = service.name.replace("team-", "");
       if (!kept) lose(name, `${shown}: removed`);
-      else if (kept.digest !== service.digest) effects.push(["Restarts", name, `service ${shown}`]);
+      // The agent restarts a service whose stored description or unit it has had to write.
+      else if (JSON.stringify(kept) !== JSON.stringify(service))
+        effects.push(["Restarts", name, `service ${shown}`]);
     }
   }
   for (const [name, { fingerprint }] of Object.entries(before[0]!.nodes))

@@ -16,6 +16,9 @@ import { isPlanned } from "../../rollout/resources/forecast";
 import { type Change, type Section } from "../types";
 import { daemonChanges, driftChange, serviceChanges } from "../values";
 import { isReplaced } from "../../takeover/succession";
+import { CLUSTER_TOKEN, SECRET_ENV } from "../../../host/names";
+import { compareInstalled } from "../../../host/compareParts";
+import { type SupportFact } from "../../../host/facts/index";
 
 export type HostChanges = Partial<Record<Section, readonly Change[]>>;
 
@@ -56,7 +59,9 @@ export function hostChanges(task: Task, facts: Facts): HostChanges {
   if (activate.spec.state === "absent" || ![prepare, secrets, join, activate].some(isNeeded))
     return {};
   const summary = { text: summaryOf(task) };
-  const deleted = driftOf(prepare, secrets, activate).filter(isDeletion).map(driftChange);
+  const deleted = driftOf(prepare, secrets, activate)
+    .filter((drift) => isDeletion(drift) && !hasSuccessor(drift, task))
+    .map(driftChange);
   return {
     irreversible: [...deleted.map((change) => ({ ...change, text: "removed" })), ...jobs],
     restarts: [...(restarts(task) ? [summary] : []), ...serviceRestarts(task, facts)],
@@ -65,7 +70,31 @@ export function hostChanges(task: Task, facts: Facts): HostChanges {
   };
 }
 
+/**
+ * Returns the changes of a host whose training `up` will wait for. What depends on that wait says so.
+ * @param certain the changes that the host gets in any case
+ */
+export function afterTraining(task: Task, facts: Facts, certain: HostChanges): HostChanges {
+  const runningJobs = facts.runningJobs?.filter(({ kind }) => kind !== "training");
+  const all = hostChanges(task, { ...facts, runningJobs });
+  const marked = (section: Section): Change[] =>
+    (all[section] ?? []).map((change) =>
+      certain[section]?.some(({ name, text }) => name === change.name && text === change.text)
+        ? change
+        : { ...change, text: `${change.text}, if its training ends in time` },
+    );
+  return { ...all, irreversible: marked("irreversible"), restarts: marked("restarts") };
+}
+
 const isDeletion = ({ want }: Drift): boolean => want === "absent";
+
+/** Each value of these secrets has a file of its own, so removing the former one is part of a change. */
+function hasSuccessor({ what }: Drift, { secrets }: Task): boolean {
+  return [SECRET_ENV, CLUSTER_TOKEN].some(
+    (prefix) =>
+      what.startsWith(prefix) && secrets?.spec.files.some(({ path }) => path.startsWith(prefix)),
+  );
+}
 
 function summaryOf(task: Task): string {
   if (task.activate.decision.kind === "waiting") return "prepare only; the daemon stays as it is";
@@ -94,12 +123,17 @@ function servicesOf({ prepare, activate }: Task) {
 function serviceRestarts(task: Task, facts: Facts): Change[] {
   const { support, team } = servicesOf(task);
   const drifted = new Set(driftOf(task.prepare).map(({ what }) => what));
-  const supportRestarts = ({ name }: RenderedService): boolean =>
-    name in facts.services &&
-    (drifted.has(`service ${name}`) || drifted.has(`service ${name} file`));
-  const teamRestarts = ({ name, digest }: RenderedService): boolean => {
-    const found = facts.teamServices?.[teamName(name)]?.installed;
-    return !!found && (found.digest !== digest || bringsNewCode(task.activate.spec, facts));
+  // The agent restarts a service whenever it has written its unit, or a file that the service reads.
+  const isRewritten = (service: RenderedService, found: SupportFact): boolean =>
+    compareInstalled(service.name, service, found, facts).length > 0;
+  const supportRestarts = (service: RenderedService): boolean => {
+    const found = facts.services[service.name];
+    const parts = [`service ${service.name}`, ...service.files];
+    return !!found && (isRewritten(service, found) || parts.some((part) => drifted.has(part)));
+  };
+  const teamRestarts = (service: RenderedService): boolean => {
+    const found = facts.teamServices?.[teamName(service.name)]?.installed;
+    return !!found && (isRewritten(service, found) || bringsNewCode(task.activate.spec, facts));
   };
   return [...support.filter(supportRestarts), ...team.filter(teamRestarts)].map(({ name }) => ({
     text: `restart the service ${shownName(name)}`,

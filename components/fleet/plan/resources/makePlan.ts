@@ -10,7 +10,7 @@ import { type HostOutput } from "../../resources/outputs";
 import { restarts, type Task } from "../../resources/task";
 import { jobNotes } from "../../rollout/resources/runningWork";
 import { type ChangePlan, type PlanEntry, type Section } from "../types";
-import { type HostChanges, hostChanges, isRemoved, plannedPart } from "./hostChanges";
+import { hostChanges, isRemoved, plannedPart, afterTraining } from "./hostChanges";
 
 /**
  * Returns everything that `up` would do.
@@ -42,9 +42,10 @@ export function makePlan(
     ...newFolders(start, outputs),
     ...outside,
   ];
+  const draining = [...end.tasks.values()].filter(({ name }) => waitsForTraining(name, end));
   return {
     hosts: namesOf(tasks.filter(({ activate }) => activate.spec.state === "present")),
-    leaving: [...dropped, ...namesOf(tasks.filter(isRemoved))],
+    leaving: [...dropped, ...namesOf([...tasks, ...draining].filter(isRemoved))],
     entries: groupBy(
       entries,
       ({ section, name, text, lines }) => JSON.stringify([section, name, text, lines]),
@@ -65,13 +66,19 @@ function entry(section: Section, host: string, text: string): PlanEntry {
   return { section, hosts: [host], text };
 }
 
+function waitsForTraining(host: string, { results }: RunEnd): boolean {
+  const result = results.get(host)?.activate;
+  return result?.kind === "verdict" && result.verdict.outcome === "deferred";
+}
+
 function taskEntries(task: Task, { config, previous }: RunStart, end: RunEnd): PlanEntry[] {
   const { name, facts, plannedNotes = [] } = task;
   if (!facts) return [entry("unprobed", name, storedState(task, previous.hosts[name]))];
-  const changes: HostChanges = hostChanges(task, facts);
-  const result = end.results.get(name)?.activate;
-  const awaitsTraining = result?.kind === "verdict" && result.verdict.outcome === "deferred";
-  const ofJobs = jobNotes(end.tasks.get(name) ?? task, config.rollout);
+  const awaitsTraining = waitsForTraining(name, end);
+  const whole = end.tasks.get(name) ?? task;
+  const certain = hostChanges(task, facts);
+  const changes = awaitsTraining ? afterTraining(whole, facts, certain) : certain;
+  const ofJobs = jobNotes(whole, config.rollout);
   const remarks =
     awaitsTraining || task.activate.decision.kind === "needed"
       ? plannedNotes.filter((note) => !ofJobs.includes(note))
@@ -81,7 +88,6 @@ function taskEntries(task: Task, { config, previous }: RunStart, end: RunEnd): P
     ...Object.entries(changes).flatMap(([key, found]) =>
       found.map((change) => ({ ...change, section: key as Section, hosts: [name] })),
     ),
-    ...(awaitsTraining ? [entry(section, name, "restart, if its training ends in time")] : []),
     ...remarks.map((note) => entry(section, name, note)),
   ];
 }
