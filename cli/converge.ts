@@ -2,6 +2,7 @@
 
 import { Command, Option } from "commander";
 import { SAVE_ONCE_HOSTS } from "../components/fleet/report/stateSaves";
+import { hasSwitch, parseArguments } from "../components/fleet/pulumiArguments";
 import { notes } from "./helpText";
 import { applyLimit, limitOption, type LimitOptions } from "./limitOption";
 
@@ -21,6 +22,11 @@ export function convergeCommand(name: keyof typeof COMMANDS): Command {
       .description(COMMANDS[name])
       .argument("[args...]", `arguments of \`pulumi ${name}\`, such as --stack prod`)
       .addOption(limitOption())
+      .addOption(
+        new Option("-n, --dry-run", "only show the plan, as fleet preview does").hideHelp(
+          name !== "up",
+        ),
+      )
       .option("--details", "list changed files and steps in the recap, and show its notes in full")
       // The values of these are free text, which must not be read as an option of ours.
       .addOption(passedOn("-m, --message <text>"))
@@ -35,24 +41,29 @@ export function convergeCommand(name: keyof typeof COMMANDS): Command {
           `Example: fleet ${name} --stack prod${name === "up" ? " --yes" : " --diff"}`,
         ),
       )
-      .action(async (args: string[], { details, limit, message, cwd }: Options) => {
+      .action(async (args: string[], { details, limit, message, cwd, dryRun }: Options) => {
         applyLimit({ limit });
         const { runProgram } = await import("./runProgram");
         const words = [
-          ...args,
+          ...(dryRun ? forPreview(args) : args),
           ...(message === undefined ? [] : ["--message", message]),
           ...(cwd === undefined ? [] : ["--cwd", cwd]),
           ...(details ? ["--details"] : []),
         ];
-        process.exitCode = (await runProgram(name, words)).code;
+        process.exitCode = (await runProgram(dryRun ? "preview" : name, words)).code;
       })
   );
 }
 
 interface Options extends LimitOptions {
+  readonly dryRun?: true;
   readonly details?: true;
   readonly message?: string;
   readonly cwd?: string;
 }
+
+/** Leaves out the switches that only answer or skip the question of `pulumi up`. */
+const forPreview = (args: readonly string[]): string[] =>
+  parseArguments(args).flatMap((one) => (hasSwitch([one], "yes", "skip-preview") ? [] : one.words));
 
 const passedOn = (flags: string): Option => new Option(flags).hideHelp();

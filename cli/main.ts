@@ -32,6 +32,7 @@ import { trustCommand } from "./trust/command";
 import { upgradeCommand } from "./upgrade/command";
 import { UsageError } from "./usageError";
 import { whyCommand } from "./why/command";
+import { withOverrideOptions } from "./overrideOptions";
 
 const WRONG_USAGE = 2;
 
@@ -46,11 +47,15 @@ export function fleetCommand(): Command {
     .addCommand(statusCommand().summary("Show problems, and the state and commit of each host."))
     .addCommand(whyCommand().summary("Explain one host, and name the next command."))
     .addCommand(logsCommand().summary("Print or follow the hosts' logs."))
-    .addCommand(convergeCommand("preview").summary("Show what up would change."))
     .addCommand(
-      convergeCommand("up").summary("Make every host what the inventory and the settings say."),
+      withOverrideOptions(convergeCommand("preview")).summary("Show what up would change."),
     )
-    .addCommand(deployCommand().summary("Ship a branch, a tag or a commit."))
+    .addCommand(
+      withOverrideOptions(convergeCommand("up")).summary(
+        "Make every host what the inventory and the settings say.",
+      ),
+    )
+    .addCommand(withOverrideOptions(deployCommand()).summary("Ship a branch, a tag or a commit."))
     .addCommand(rollbackCommand().summary("Return hosts to their previous healthy release."))
     .commandsGroup("Work on hosts:")
     .addCommand(sshCommand().summary("Log in to a host."))

@@ -13,6 +13,7 @@ import { hasSwitch, parseArguments } from "../components/fleet/pulumiArguments";
 import { type RunRecap } from "../components/fleet/report/commits";
 import { failsPreview, type Recap } from "../components/fleet/report/report";
 import { type RetryWith } from "../components/fleet/report/text";
+import { recapWithFlags } from "../components/fleet/overrides";
 import { tableWidth } from "./terminal";
 import { renderRun } from "../components/fleet/plan/outlook";
 import { type RunningCommand } from "../components/fleet/report/stepNotes";
@@ -57,7 +58,8 @@ export async function recapLast(
   const start = (environment: Record<string, string>) =>
     run(words, { ...environment, ...skipDebug, ...recapOptions, ...engineEnvironment(words) });
   const { code, recaps } = await recapsOf(isAsked(args) ? ["up"] : ["preview", "up"], start);
-  const recap = kind === "up" ? recapOfUp(code, recaps) : recaps.preview;
+  const written = kind === "up" ? recapOfUp(code, recaps) : recaps.preview;
+  const recap = written && recapWithFlags(written);
   // Pulumi exits with 0 after a preview, so that a red one does not keep `up` from repairing the fleet.
   const isJudged = kind === "preview" && code === 0 && !process.env[PULUMI_EXIT_CODE];
   return {

@@ -3,6 +3,7 @@
 import { hasSwitch, parseArguments, valuesOf, wordsOf } from "../components/fleet/pulumiArguments";
 import { interruptedText } from "../components/fleet/report/stepNotes";
 import { shellWord } from "../hosts/finding";
+import { withFlags } from "../components/fleet/overrides";
 import { engineSettings } from "./engineSettings";
 import { foreground } from "./foreground";
 import { clearPendingCreates } from "./pendingCreates";
@@ -72,7 +73,9 @@ export async function runProgram(
     process[hasSwitch(parseArguments(args), "json") ? "stderr" : "stdout"].write(result.recap);
   if (showsRecap && interrupted && result.code !== 0) {
     const selection = wordsOf(parseArguments(args), "target", "exclude").map(shellWord);
-    process.stderr.write(`${interruptedText(interrupted, [retry.up, ...selection].join(" "))}\n`);
+    process.stderr.write(
+      `${withFlags(interruptedText(interrupted, [retry.up, ...selection].join(" ")))}\n`,
+    );
   }
   return { ...result, interrupted };
 }

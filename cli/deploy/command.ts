@@ -10,13 +10,15 @@ export function deployCommand(): Command {
     .description("Ship a branch, a tag or a commit of the daemon's repository.")
     .argument("[ref]", "a branch, a tag or a commit's ID (default: the head of the main branch)")
     .option("-y, --yes", "do not ask; without it and a terminal, only the plan is shown")
+    .option("-n, --dry-run", "only show the plan")
     .addOption(limitOption())
+    .option("--details", "show every changed value and line in the plan")
     .option("-s, --stack <name>", "the stack (default: the selected one, or the only one)")
     .addHelpText(
       "after",
       notes(
         "Shows the plan, with the commits that it adds to those that the hosts run and those that it takes back, and asks. Without a ref it takes none back. Then it writes the commit into p2p:source in Pulumi.<stack>.yaml, and runs `up`. If no host runs the commit in the end, the old one is written back.",
-        "Exit codes: 0 deployed, 1 not confirmed, no host runs the commit, or `up` has failed, 2 wrong usage or refused, 130 interrupted.",
+        "Exit codes: 0 deployed, or the plan of --dry-run is shown, 1 not confirmed, no host runs the commit, or `up` has failed, 2 wrong usage or refused, 130 interrupted.",
         "Example: fleet deploy faster-search",
       ),
     )

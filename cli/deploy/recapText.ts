@@ -1,6 +1,6 @@
 /** Renders the lines with which `fleet deploy` ends: the verdict, the problems, and what is left to do. */
 
-import { withOverrides } from "../../components/fleet/overrides";
+import { withOverrides, withFlags } from "../../components/fleet/overrides";
 import { hostList } from "../../components/fleet/report/hostList";
 import { describeTimes } from "../../components/fleet/report/progress";
 import { type Deployment, type Ending, hostsOn } from "./deployment";
@@ -62,7 +62,9 @@ function fit(problems: readonly string[], rows: number, width: number): string[]
 function adviceOf(deployment: Deployment, ending: Ending): string[] {
   const { target, pinned, file, stackFlag, limit, hasRepair, hasOtherStacks } = deployment;
   // What was allowed for some hosts must not reach all of them unasked.
-  const up = limit ? `npx fleet up${stackFlag}` : withOverrides(`npx fleet up${stackFlag}`);
+  const up = limit
+    ? `npx fleet up${stackFlag}`
+    : withFlags(withOverrides(`npx fleet up${stackFlag}`));
   const [isNew, commit] = [target.commit !== pinned, short(target.commit)];
   const when = (condition: boolean, line: string): string[] => (condition ? [line] : []);
   const suspended = (until: string, applies = true): string[] =>

@@ -21,10 +21,12 @@ import { historyLines, mayTakeBack, type Replaced, runningCommits } from "./hist
 import { renderEnding } from "./recapText";
 import { type Compare, withTarget } from "./repository";
 import { readPin, repositoryOf, type SourcePin, withCommit, writeCommit } from "./sourcePin";
-import { wantsDetails } from "../../components/fleet/report/recapFile";
+import { wantsDetails, DETAILS_VARIABLE } from "../../components/fleet/report/recapFile";
 
 export interface DeployOptions extends LimitOptions {
   readonly stack?: string;
+  readonly dryRun?: boolean;
+  readonly details?: boolean;
   readonly yes?: boolean;
 }
 
@@ -33,6 +35,7 @@ const tell = (text: string): void => void process.stderr.write(`${text}\n`);
 /** Deploys the ref, and returns the exit code. */
 export async function deploy(ref: string | undefined, options: DeployOptions): Promise<number> {
   applyLimit(options);
+  if (options.details) process.env[DETAILS_VARIABLE] = "1";
   const stack = options.stack ?? stackForPulumi().name;
   if (stack === undefined)
     throw new UsageError("no stack is chosen", "run this in your project's folder, with --stack");
@@ -52,6 +55,7 @@ export async function deploy(ref: string | undefined, options: DeployOptions): P
     showPlan({ stack, pin, compare, isNamed: ref !== undefined }, { ...given, target }),
   );
   if (typeof deployment === "number") return deployment;
+  if (options.dryRun) return 0;
   const { commit } = deployment.target;
   const asks = !options.yes && canAsk();
   if (!options.yes && !(asks && (await confirm(`Deploy ${commit.slice(0, 7)}?`)))) {

@@ -1,4 +1,5 @@
 import { Command } from "commander";
+import { withOverrideOptions } from "../overrideOptions";
 import { downCommand } from "./down";
 import { execCommand } from "./exec";
 import { breakCommand, healCommand, restartCommand } from "./faults";
@@ -27,9 +28,9 @@ export function labCommand(): Command {
     .description("Run a fleet of real hosts on this machine.")
     .enablePositionalOptions();
   [
-    upCommand(),
+    withOverrideOptions(upCommand()),
     rehearseCommand(),
-    previewCommand(),
+    withOverrideOptions(previewCommand()),
     statusCommand(),
     sshCommand(),
     logsCommand(),

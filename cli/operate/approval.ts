@@ -11,13 +11,13 @@ import { type HostResult, INTERRUPTED, renderResults } from "./results";
 export async function approve(
   verb: string,
   plan: readonly HostResult[],
-  { yes = false, json = false }: OperateOptions,
+  { yes = false, json = false, dryRun = false }: OperateOptions,
 ): Promise<boolean> {
   const count = plan.filter(({ outcome }) => outcome === "planned").length;
-  const asks = count > 0 && !yes && canAsk();
+  const asks = count > 0 && !yes && !dryRun && canAsk();
   if (!json) process.stdout.write(renderResults(plan, verb));
   else if (asks) process.stderr.write(renderResults(plan, verb));
-  if (count === 0) return false;
+  if (count === 0 || dryRun) return false;
   if (yes) return true;
   const question = `${verb} ${count === 1 ? "1 host" : `${count} hosts`}?`;
   if (asks && (await confirm(question.charAt(0).toUpperCase() + question.slice(1)))) return true;

@@ -18,6 +18,8 @@ const EXIT_CODES =
 function withCommonOptions(command: Command): Command {
   return command
     .option("-y, --yes", "do not ask; without it and a terminal, only the plan is shown")
+    .option("-n, --dry-run", "only show the plan")
+    .addOption(limitOption())
     .option("--json", "print JSON (docs/reference/json.md)")
     .addOption(inventoryOption())
     .addOption(stackOption())
@@ -27,13 +29,13 @@ function withCommonOptions(command: Command): Command {
 export function restartCommand(): Command {
   return withCommonOptions(new Command("restart"))
     .description("Restart the daemon on hosts, in waves that keep the quorum.")
-    .argument("<hosts...>", HOSTS)
+    .argument("[hosts...]", HOSTS)
     .option("--end-jobs", END_JOBS)
     .option("--service <name>", "restart this service of p2p:services instead; no daemon restarts")
     .addHelpText("after", notes(WAVES, EXIT_CODES, "Example: fleet restart 'vast-*' --stack prod"))
     .action(async (hosts: string[], options: RestartOptions) => {
       const { restart } = await import("./restart");
-      await withOpenLogins(() => restart(patternsOf(hosts), options));
+      await withOpenLogins(() => restart(namedHosts(hosts, options), options));
     });
 }
 
@@ -43,7 +45,6 @@ export function rollbackCommand(): Command {
     .argument("[hosts...]", `${HOSTS} (default: the hosts that run the newest release)`)
     .option("--end-jobs", END_JOBS)
     .option("--write", "put the old commit back into the stack's file without asking")
-    .addOption(limitOption())
     .addHelpText(
       "after",
       notes(
@@ -73,7 +74,7 @@ export function drainCommand(): Command {
     .description(
       "Keep new work away from hosts, wait for their jobs, and list data only they have.",
     )
-    .argument("<hosts...>", HOSTS)
+    .argument("[hosts...]", HOSTS)
     .option(
       "--timeout <seconds>",
       "stop waiting after this time; 0 does not wait (default: no limit)",
@@ -95,10 +96,10 @@ export function drainCommand(): Command {
       if (timeout !== undefined && !/^\d{1,9}$/.test(timeout))
         throw new UsageError(`--timeout: expected a number of seconds, got ${timeout}`);
       const { drain, endDrain } = await import("./drain");
-      if (end) await withOpenLogins(() => endDrain(patternsOf(hosts), flags));
+      if (end) await withOpenLogins(() => endDrain(namedHosts(hosts, flags), flags));
       else
         await withOpenLogins(() =>
-          drain(patternsOf(hosts), flags, Number(timeout ?? Infinity), collect),
+          drain(namedHosts(hosts, flags), flags, Number(timeout ?? Infinity), collect),
         );
     });
 }
@@ -107,6 +108,13 @@ export function drainCommand(): Command {
 async function withOpenLogins(work: () => Promise<void>): Promise<void> {
   const { withConnectionPool } = await import("../../components/host/sshConnector");
   await withConnectionPool(work);
+}
+
+/** Returns the patterns of a command that has no default hosts. */
+function namedHosts(words: readonly string[], { limit }: OperateOptions): string[] {
+  if (words.length > 0 === (limit !== undefined))
+    throw new UsageError("name the hosts, either as arguments or with --limit");
+  return patternsOf(limit === undefined ? words : [limit]);
 }
 
 /** Splits the arguments into patterns. An empty one, such as an unset shell variable, must not mean every host. */

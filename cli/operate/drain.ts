@@ -58,7 +58,7 @@ export async function drain(
   const leader = collects ? await collectingLeader(selection) : null;
   const { reached, unusable } = await survey(selection);
   const plan = [...reached.map((one) => planDrain(one, leader)), ...unusable];
-  if (!(await approve("drain", plan, options))) return printReport(unconfirmed(plan), options.json);
+  if (!(await approve("drain", plan, options))) return printReport(unconfirmed(plan), options);
   const report = await interruptibly(
     INTERRUPT_NOTICE,
     async (signal): Promise<Report<DrainResult>> => {
@@ -74,7 +74,7 @@ export async function drain(
       };
     },
   );
-  printReport(report, options.json);
+  printReport(report, options);
   // A comparison of files may still be under way.
   if (report.interrupted) process.stdout.write("", () => process.exit());
 }
@@ -92,8 +92,7 @@ export async function endDrain(
       : { host: name, outcome: "unchanged", detail: "it is not drained" },
   );
   const plan = [...known, ...unusable];
-  if (!(await approve("undrain", plan, options)))
-    return printReport(unconfirmed(plan), options.json);
+  if (!(await approve("undrain", plan, options))) return printReport(unconfirmed(plan), options);
   const failures = await record(
     "end",
     reached.filter(({ facts }) => facts.drain),
@@ -103,7 +102,7 @@ export async function endDrain(
     const failure = failures.find(({ host }) => host === one.host);
     return failure ?? { host: one.host, outcome: "done", detail: "it takes work again" };
   });
-  printReport({ confirmed: true, interrupted: false, hosts, advice: [] }, options.json);
+  printReport({ confirmed: true, interrupted: false, hosts, advice: [] }, options);
 }
 
 async function survey(selection: HostSelection): Promise<ReturnType<typeof partition>> {

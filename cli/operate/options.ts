@@ -1,7 +1,8 @@
 import { type LimitOptions } from "../limitOption";
 import { type InventoryOptions } from "../remote/target";
 
-export interface OperateOptions extends InventoryOptions {
+export interface OperateOptions extends InventoryOptions, LimitOptions {
+  readonly dryRun?: boolean;
   readonly controller?: string;
   readonly yes?: boolean;
   readonly json?: boolean;
@@ -13,6 +14,6 @@ export interface RestartOptions extends OperateOptions {
   readonly service?: string;
 }
 
-export interface RollbackOptions extends RestartOptions, LimitOptions {
+export interface RollbackOptions extends RestartOptions {
   readonly write?: boolean;
 }

@@ -52,7 +52,7 @@ export async function restart(patterns: readonly string[], options: RestartOptio
   const selection = HostSelection.open(patterns, options, WAVE_SETTINGS);
   if (!selection) return;
   if (options.service !== undefined)
-    return printReport(await restartService(selection, options.service, options), options.json);
+    return printReport(await restartService(selection, options.service, options), options);
   const probes = await surveyWithVoters(selection);
   const { reached, unusable } = partition(selection.chosen, probes);
   const old = reached.filter(({ facts }) => facts.oldDaemon);
@@ -65,7 +65,7 @@ export async function restart(patterns: readonly string[], options: RestartOptio
     others: [...held, ...unusable],
     describe: () => "",
   };
-  printReport(await applyChange(selection, probes, change, options), options.json);
+  printReport(await applyChange(selection, probes, change, options), options);
 }
 
 /** Probes the chosen hosts, and all voters if one of them is chosen. */

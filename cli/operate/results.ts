@@ -5,6 +5,7 @@ import { describeFallback } from "../../components/fleet/report/versions";
 import { type PhaseResult } from "../../components/host/connector";
 import { renderTable } from "../table";
 import { colour, printJson, tableWidth } from "../terminal";
+import { type OperateOptions } from "./options";
 
 export type Outcome =
   /** It would be changed, but the command was not confirmed. */
@@ -95,8 +96,12 @@ function paint(outcome: Outcome): string {
 }
 
 /** Prints the end of a command, and sets its exit code. The plan was printed already. */
-export function printReport<T extends HostResult>(report: Report<T>, json = false): void {
-  process.exitCode = exitCodeOf(report);
+export function printReport<T extends HostResult>(
+  report: Report<T>,
+  { json, dryRun }: OperateOptions,
+): void {
+  const judged = report.hosts.filter(({ outcome }) => !dryRun || outcome !== "planned");
+  process.exitCode = exitCodeOf({ ...report, hosts: judged });
   const hosts = [...report.hosts].sort((a, b) => (a.host < b.host ? -1 : 1));
   if (json) return printJson({ ...report, hosts });
   if (report.confirmed) process.stdout.write(`\n${renderResults(hosts)}`);

@@ -16,7 +16,7 @@ export function pinCommand(): Command {
     .addOption(
       new Option("--check", "list newer versions; change nothing").conflicts(["dryRun", "force"]),
     )
-    .option("--dry-run", "only show the diff")
+    .option("-n, --dry-run", "only show the diff")
     .option("--mirror <url>", "ask this mirror (default: p2p:mirror, or the vendors)")
     .option("--force", "accept a new checksum for the pinned version")
     .option("--json", "print JSON (docs/reference/json.md)")

@@ -8,7 +8,7 @@ import { type RepairOptions } from "./options";
 export function repairCommand(): Command {
   return new Command("repair")
     .description("Restore what the last confirmed `up` left, without asking. Meant for a timer.")
-    .option("--dry-run", "show what a pass would do; change nothing and send no message")
+    .option("-n, --dry-run", "show what a pass would do; change nothing and send no message")
     .addOption(
       new Option(
         "--fetch",

@@ -6,6 +6,7 @@ import { INVENTORY_ARGUMENT } from "../inventoryFile";
 import { positive } from "../positive";
 import { stackOption, probeSecondsOption } from "../stack/settings";
 import { UsageError } from "../usageError";
+import { limitOption } from "../limitOption";
 import { type StatusOptions } from "./run";
 
 interface Options extends StatusOptions {
@@ -17,6 +18,7 @@ export function statusCommand(): Command {
   return new Command("status")
     .description("Probe every deployed host now, and show problems, states and commits.")
     .argument("[host-or-file]", `one host, as in fleet why; or the ${INVENTORY_ARGUMENT}`)
+    .addOption(limitOption())
     .option("--full", "show every section, as in a pipe, instead of one screen")
     .option("--json", "print JSON (docs/reference/json.md); with --watch one line for each probe")
     .option("--html <file>", "also write an HTML page, to publish or attach")
@@ -33,6 +35,7 @@ export function statusCommand(): Command {
       "after",
       notes(
         "For a healthy node, the time is the start of its daemon. For others, it is the first of the successive probes that found this state; results are stored in ~/.cache/p2p-fleet.",
+        "With --limit, all hosts are still probed, because the quorum and the leader depend on them.",
         "Exit codes: 0 every node is HEALTHY, 1 some are not, there is no leader or more than one, a tunnel's name is open to everybody, or --strict finds problems (docs/reference/status.md#problems), 2 wrong usage, 3 the voters have no quorum. With a host, they are those of fleet why.",
         "Example: fleet status --watch --html /srv/www/fleet.html",
       ),
@@ -40,6 +43,7 @@ export function statusCommand(): Command {
     .action(async (given: string | undefined, options: Options) => {
       const { json = false, history } = options;
       if (history !== undefined) {
+        if (options.limit) throw new UsageError("--history shows one host: leave out --limit");
         if (options.strict)
           throw new UsageError("--strict judges the present: leave out --history");
         const { showHistory } = await import("./history");

@@ -8,14 +8,16 @@ import { positive } from "../positive";
 import { printJson, safeJson, tableWidth } from "../terminal";
 import { UsageError } from "../usageError";
 import { loadSubject, runWhy, type Subject } from "../why/run";
-import { exitCodeOf } from "./fleetStatus";
+import { type LimitOptions } from "../limitOption";
+import { matchesLimit, splitPatterns, uselessPatterns } from "../../components/fleet/limit";
+import { exitCodeOf, type FleetStatus } from "./fleetStatus";
 import { loadStatus, type LoadStatusOptions } from "./load";
 import { renderPage } from "./page";
 import { byProvider } from "./providers";
 import { renderScreen } from "./screen";
 import { renderStatus } from "./text";
 
-export interface StatusOptions extends LoadStatusOptions {
+export interface StatusOptions extends LoadStatusOptions, LimitOptions {
   readonly full?: boolean;
   readonly json?: boolean;
   readonly html?: string;
@@ -52,7 +54,8 @@ async function showFleet(
   options: StatusOptions,
   refresh: number | undefined,
 ): Promise<void> {
-  const { status, adviser, tellMistakes } = await loadStatus(file, options);
+  const { status: whole, adviser, tellMistakes } = await loadStatus(file, options);
+  const status = options.limit ? limitedTo(splitPatterns(options.limit), whole) : whole;
   // A web server may be reading the page.
   if (options.html !== undefined)
     atomicWrite(options.html, renderPage(status, new Date(), refresh, adviser));
@@ -64,10 +67,25 @@ async function showFleet(
   process.exitCode = exitCodeOf(status, options.strict);
 }
 
+/** Leaves out the other hosts and their problems. @throws UsageError if a pattern matches no host */
+function limitedTo(patterns: readonly string[], status: FleetStatus): FleetStatus {
+  const [useless] = uselessPatterns(
+    patterns,
+    status.hosts.map(({ host }) => host),
+  );
+  if (useless) throw new UsageError(`--limit: ${useless} matches no deployed host`);
+  return {
+    ...status,
+    hosts: status.hosts.filter(({ host }) => matchesLimit(host, patterns)),
+    problems: status.problems?.filter(({ host }) => host === null || matchesLimit(host, patterns)),
+  };
+}
+
 async function showHost(name: string, options: StatusOptions): Promise<void> {
   const subject = subjectWith(name, options);
   if (options.html !== undefined)
     throw new UsageError("--html shows the whole fleet: leave out the host");
+  if (options.limit) throw new UsageError("--limit chooses among all hosts: leave out the host");
   const show = (value: object, text: () => string): void => print(value, options, text);
   await runWhy(name, options, { subject, show, isStrict: options.strict });
 }

@@ -54,7 +54,7 @@ function providerCommand(name: ProviderName): Command {
     )
     .addOption(inventoryOption())
     .addOption(stackOption())
-    .option("--dry-run", "only show the diff (the default)")
+    .option("-n, --dry-run", "only show the diff (the default)")
     .option("--write", "change the file; comments, order and quotes stay")
     .option("--enable", "deploy new hosts")
     .option("-y, --yes", "with --write --enable: record their SSH keys without asking")

@@ -1,4 +1,4 @@
-/** Names the variables that lift a hold for one run, and repeats them in the commands that a run prints. */
+/** Defines the variables that lift a hold for one run, with their flags, and repeats them in the commands that a run prints. */
 
 import { shellWord } from "../../hosts/finding";
 import { DOWNGRADE_VARIABLE } from "../version";
@@ -7,22 +7,52 @@ export const CHOWN = "P2P_CHOWN";
 export const LEAVE_DATA = "P2P_LEAVE_DATA";
 export const ALLOW_CUT_OFF = "P2P_ALLOW_CUT_OFF";
 export const ALLOW_NO_TORCH = "P2P_ALLOW_NO_TORCH";
+/** Unlike the others, this variable has a value: the names of nodes. */
+export const INSTALLED_VARIABLE = "P2P_INSTALLED";
 
-const OVERRIDES = [
-  CHOWN,
-  LEAVE_DATA,
-  ALLOW_CUT_OFF,
-  ALLOW_NO_TORCH,
-  DOWNGRADE_VARIABLE,
-  "P2P_ALLOW_QUORUM_LOSS",
-  "P2P_END_JOBS",
-];
+/** Maps each variable to the help of its flag. */
+export const OVERRIDES: Readonly<Record<string, string>> = {
+  [CHOWN]: "give the old daemon's files to the new daemon's user",
+  [LEAVE_DATA]: "move a daemon to another folder without its data",
+  [ALLOW_CUT_OFF]: "go ahead although some daemons lose contact with the leader",
+  [ALLOW_NO_TORCH]: "take over a host whose new daemon would lack torch",
+  [DOWNGRADE_VARIABLE]: "change a stack or hosts that a newer p2p-fleet has written",
+  P2P_ALLOW_QUORUM_LOSS: "restart voters even if that breaks the quorum",
+  P2P_END_JOBS: "restart hosts that train, which ends their training",
+  [INSTALLED_VARIABLE]: "confirm that these self-managed nodes have installed their folder",
+};
+
+export const flagOf = (variable: string): string =>
+  variable.replace("P2P_", "--").replaceAll("_", "-").toLowerCase();
+
+const SWITCHES = Object.keys(OVERRIDES).filter((name) => name !== INSTALLED_VARIABLE);
+const ASSIGNMENT = `\\b(?:(?:${SWITCHES.join("|")})=(?:true|1)\\b|${INSTALLED_VARIABLE}=\\S+)`;
+const BEFORE_FLEET = new RegExp(`((?:${ASSIGNMENT} )+)(npx fleet (?:lab )?up)`, "g");
+const WITHOUT_PULUMI = new RegExp(`${ASSIGNMENT}(?!(?: P2P_\\S+)* (?:pulumi|npx) )`, "g");
+
+/** Replaces the variables in a hint by their flags, for users of `fleet`. Stored texts keep the variables, which work everywhere. */
+export function withFlags(hint: string): string {
+  return hint
+    .replace(BEFORE_FLEET, (_, given: string, command: string) => `${command} ${given.trim()}`)
+    .replace(WITHOUT_PULUMI, (assignment) => {
+      const [name = "", value] = assignment.split("=");
+      return name === INSTALLED_VARIABLE ? `${flagOf(name)} ${value}` : flagOf(name);
+    });
+}
+
+/** Returns a copy of a recap in which every hint has flags. The plan is left as it is, because it quotes the user's values. */
+export function recapWithFlags<T extends object>(recap: T): T {
+  const copy = JSON.parse(JSON.stringify(recap), (_, value: unknown) =>
+    typeof value === "string" ? withFlags(value) : value,
+  ) as T;
+  return "plan" in recap ? { ...copy, plan: recap.plan } : copy;
+}
 
 export const isSet = (name: string): boolean => ["1", "true"].includes(process.env[name] ?? "");
 
 /** Puts the run's overrides before a command. Use it only for hosts that the run itself was meant for. */
 export function withOverrides(command: string, environment = process.env): string {
-  const given = OVERRIDES.flatMap((name) => {
+  const given = SWITCHES.flatMap((name) => {
     const value = environment[name];
     return value ? [`${name}=${shellWord(value)}`] : [];
   });

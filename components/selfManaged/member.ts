@@ -1,10 +1,8 @@
 /** A self-managed node in a run: whether it runs its present folder, and what the recap says about it. Pure. */
 
+import { INSTALLED_VARIABLE } from "../fleet/overrides";
 import { memberWarnings, SIGHTING_TEXT, type Sighting } from "./sighting";
 import { type FolderOutput, type Member } from "../fleet/member";
-
-/** Names the nodes whose folders a person has installed, for one run. */
-export const INSTALLED_VARIABLE = "P2P_INSTALLED";
 
 export interface MemberInput {
   readonly name: string;

@@ -6,6 +6,9 @@ export function recapVariable(run: "preview" | "up"): string {
   return run === "preview" ? "P2P_PREVIEW_RECAP" : "P2P_UP_RECAP";
 }
 
+/** Returns whether `fleet` has started this run, whose user then knows overrides as flags. */
+export const isRunByFleet = (): boolean => process.env[recapVariable("up")] !== undefined;
+
 /** Set to 1, it makes the recap list files and steps, and show all notes in full. `--details` sets it. */
 export const DETAILS_VARIABLE = "P2P_DETAILS";
 

@@ -2,7 +2,7 @@
 
 import { type VoterPlan } from "../../../hosts/plan/types";
 import { type FailedCheck } from "../checks/text";
-import { forAllHosts, withOverrides } from "../overrides";
+import { forAllHosts, withOverrides, withFlags } from "../overrides";
 import { type BadCommit } from "./badCommit";
 import { groupBy } from "./groupBy";
 import { hostList } from "./hostList";
@@ -256,7 +256,7 @@ export function adviceOf(
   if (recap.badCommit) {
     const { commit, hosts } = recap.badCommit;
     const text = `Commit ${commit.slice(0, 7)} failed on ${hostList(hosts, 3)}. Fix or revert it, set p2p:source to that commit, and run:`;
-    return { text, command: forAllHosts(commands.up) };
+    return { text, command: withFlags(forAllHosts(commands.up)) };
   }
   if (recap.next) return recap.next;
   const command = retryCommand(recap, commands);
@@ -270,7 +270,7 @@ export function retryCommand(
 ): string | null {
   if (retry === null) return null;
   const limited = (hosts: string): string =>
-    withOverrides(isPulumi ? `P2P_LIMIT=${hosts} ${up}` : `${up} --limit ${hosts}`);
+    withFlags(withOverrides(isPulumi ? `P2P_LIMIT=${hosts} ${up}` : `${up} --limit ${hosts}`));
   return retry.length <= MAX_LIMIT_LENGTH || outputs === null
     ? limited(quoted(retry))
     : // `&&`, because `up` with an empty limit, after a failed first command, would mean every host.

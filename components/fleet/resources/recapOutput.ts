@@ -1,7 +1,8 @@
 import { writeFileSync } from "node:fs";
 import * as pulumi from "@pulumi/pulumi";
-import { recapVariable, wantsDetails } from "../report/recapFile";
+import { recapVariable, wantsDetails, isRunByFleet } from "../report/recapFile";
 import { type RunRecap } from "../report/commits";
+import { recapWithFlags } from "../overrides";
 import { type Scope } from "./scope";
 import { stackRun } from "./stackRun";
 import { wrap } from "../../columns";
@@ -20,7 +21,12 @@ export function writeRecap(recap: RunRecap, outputs: CommonOutputs, { parent }: 
   const file = process.env[recapVariable(pulumi.runtime.isDryRun() ? "preview" : "up")];
   const isOnly = stackRun().names.size <= 1;
   if (file && isOnly) return writeFileSync(file, JSON.stringify(recap), { mode: 0o600 });
-  const text = renderRun(recap, WIDTH, undefined, wantsDetails());
+  const text = renderRun(
+    isRunByFleet() ? recapWithFlags(recap) : recap,
+    WIDTH,
+    undefined,
+    wantsDetails(),
+  );
   const read = pulumi.runtime.isDryRun() ? [] : outputLines(outputs);
   void pulumi.log.info(text + read.join("\n"), isOnly ? undefined : parent);
 }

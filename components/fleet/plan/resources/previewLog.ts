@@ -10,6 +10,8 @@ import { hostList } from "../../report/hostList";
 import { type Outcome, type OutcomeKind } from "../../report/outcome";
 import { counted } from "../text";
 import { type PlanEntry } from "../types";
+import { withFlags } from "../../overrides";
+import { isRunByFleet } from "../../report/recapFile";
 
 interface Warning {
   readonly text: string;
@@ -23,6 +25,8 @@ const SHOWN_HOSTS = 12;
 /** The recap says all that there is to say about hosts with these outcomes. */
 const NOT_REACHED: readonly OutcomeKind[] = ["unreachable", "untrusted", "limited"];
 
+const forUser = (text: string): string => (isRunByFleet() ? withFlags(text) : text);
+
 /** Runs one fleet's work. In a preview, its warnings are logged at the end, also if it fails. */
 export function withPreviewLog<T>(work: () => Promise<T>): Promise<T> {
   if (!pulumi.runtime.isDryRun()) return work();
@@ -33,7 +37,7 @@ export function withPreviewLog<T>(work: () => Promise<T>): Promise<T> {
 export function warn(text: string, about: { host?: string; row?: pulumi.Resource } = {}): void {
   const log = logs.getStore();
   if (log) log.warnings.push({ text, host: about.host });
-  else void pulumi.log.warn(text, about.row);
+  else void pulumi.log.warn(forUser(text), about.row);
 }
 
 /** Announces a change that no host's drift shows, such as one at an API. A preview has it in the plan, and `up` logs it. */
@@ -75,6 +79,6 @@ export function logWarnings(
   );
   if (lines.length > 0)
     void pulumi.log.warn(
-      [`this preview has ${counted(lines.length, "warning")}`, ...lines].join("\n  "),
+      [`this preview has ${counted(lines.length, "warning")}`, ...lines.map(forUser)].join("\n  "),
     );
 }
