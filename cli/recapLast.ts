@@ -14,6 +14,8 @@ import { type RunRecap } from "../components/fleet/report/commits";
 import { failsPreview, type Recap } from "../components/fleet/report/report";
 import { type RetryWith } from "../components/fleet/report/text";
 import { recapWithFlags } from "../components/fleet/overrides";
+import { remediesFor } from "../components/fleet/conditions/catalogue";
+import { PULUMI_FAILED } from "../components/fleet/conditions/run";
 import { tableWidth } from "./terminal";
 import { renderRun } from "../components/fleet/plan/outlook";
 import { type RunningCommand } from "../components/fleet/report/stepNotes";
@@ -76,7 +78,8 @@ function recapOfUp(code: number, { preview, up }: Recaps): RunRecap | undefined 
   // The preview says nothing about a run that ended early.
   if (up === undefined) return undefined;
   const reason = `Pulumi failed with exit code ${code}: see its errors above`;
-  return { ...up, light: "red", reasons: [reason, ...up.reasons] };
+  const conditions = [...remediesFor([PULUMI_FAILED.code]), ...(up.conditions ?? [])];
+  return { ...up, light: "red", reasons: [reason, ...up.reasons], conditions };
 }
 
 /**

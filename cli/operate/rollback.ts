@@ -47,7 +47,7 @@ export async function rollback(
     return { ...result, from: move?.from ?? null, to: move?.to ?? null };
   });
   // The results come before the question.
-  if (!options.json) printReport({ ...report, hosts: withMoves });
+  if (!options.json) printReport({ ...report, hosts: withMoves }, options);
   const old = commitAfter([...made.values()]);
   const written = old === undefined ? undefined : await offerPin(selection, old, options);
   const commit = written?.commit ?? selection.settings.source?.commit ?? null;
@@ -58,7 +58,7 @@ export async function rollback(
   ];
   if (options.json) {
     const whole = { ...report, hosts: withMoves, advice: [...report.advice, ...advice] };
-    printReport({ ...whole, ...(written && { pinned: written.commit }) }, true);
+    printReport({ ...whole, ...(written && { pinned: written.commit }) }, options);
   } else if (advice.length > 0) process.stdout.write(`\n${advice.join("\n")}\n`);
   if (options.write && old !== undefined && old !== commit) process.exitCode ||= 1;
 }

@@ -1,15 +1,17 @@
 /** What a pass did, and what it leaves to a person. Pure. */
 
 import { hostList } from "../../components/fleet/report/hostList";
-import { type OutcomeKind } from "../../components/fleet/report/outcome";
+import { type OutcomeKind, allReasons } from "../../components/fleet/report/outcome";
 import { type Recap } from "../../components/fleet/report/report";
 import { shortDigest } from "../../components/host/digest";
 import { type Hindrance } from "../../components/repair/notes";
 import { type FinishedPass } from "../../components/repair/state";
-import { KEY_CHANGED } from "../../components/ssh/failure";
+import { HOST_KEY_CHANGED } from "../../components/fleet/conditions/probe";
 import { type Fetched } from "./fetch";
 
 export interface HostGroup {
+  /** The code of the condition for which the hosts were left. */
+  readonly code?: string;
   readonly hosts: readonly string[];
   readonly state: OutcomeKind;
   readonly detail: string;
@@ -47,10 +49,15 @@ export function reportOf(recap: Recap, pass: FinishedPass): PassReport {
   const { kept, movedLeader, renewals = [], news = [] } = pass;
   const groups = (kinds: readonly OutcomeKind[]): HostGroup[] =>
     recap.groups
-      .map(({ hosts, kind, summary, detail }): HostGroup => {
+      .map(({ hosts, kind, summary, detail, code, also }): HostGroup => {
         // A host that is switched off may come back by itself; one with another key does not.
-        const state = kind === "unreachable" && detail.includes(KEY_CHANGED) ? "untrusted" : kind;
-        return { hosts, state, detail: summary ?? detail };
+        const state = code === HOST_KEY_CHANGED.code ? "untrusted" : kind;
+        return {
+          hosts,
+          state,
+          detail: summary ?? allReasons({ detail, also }),
+          ...(code && { code }),
+        };
       })
       .filter(({ state }) => kinds.includes(state));
   const isRed = recap.light === "red";

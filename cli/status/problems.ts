@@ -1,42 +1,24 @@
 /** Renders the section `problems` of `fleet status`, with what to do about each kind. */
 
-import { HOW_TO_EXEMPT } from "../../components/host/facts/storage";
-import { LOSS_REMEDY } from "../../components/copies/loss";
-import { DELETION_REMEDY } from "../../components/copies/standbyCopy";
+import * as ofCopies from "../../components/copies/conditions";
+import * as ofWork from "../../components/fleet/work/conditions";
 import { hostList } from "../../components/fleet/report/hostList";
 import { type Problem } from "../../components/fleet/work/types";
 import { renderTable } from "../table";
 import { colour } from "../terminal";
+import { STORAGE_FAILS } from "../../components/fleet/conditions/storage";
 import { INDENT } from "./section";
 
 const SHOWN_HOSTS = 3;
 /** At most this many problems of each kind are shown. The JSON has all. */
 const SHOWN_PROBLEMS = 5;
 
-export const REMEDIES: Readonly<Record<Problem["kind"], string>> = {
-  "data-lost": LOSS_REMEDY,
-  "large-deletion": DELETION_REMEDY,
-  "storage-fails": `docs/runbook.md#storagefails has the remedy for each cause; ${HOW_TO_EXEMPT}`,
-  "nothing-completes":
-    "remove the cause of the last error, or find out why no node claims jobs; tournaments fail while there is no model",
-  "queue-unreadable": "the leader is overloaded, or its queue's database is damaged",
-  "training-files-stale": "the training loop exports them: check that it runs, and gets games",
-  "promoted-models-stale":
-    "the training loop promotes them: check that it runs, and evaluates the candidates",
-  "jobs-fail": "repair what the error names, or keep jobs away with fleet drain",
-  "job-abandoned":
-    "the job is handed out again when its claim expires; POST /work/cancel on the leader ends it now",
-  "gpu-unseen": "the daemon looks for a GPU only once: restart it",
-  "service-down":
-    "fleet logs HOST --service NAME has its output, and fleet up starts one that is stopped",
-  "copy-fails": "docs/troubleshoot/messages.md#when-a-copy-fails has the remedy for each error",
-  "standby-stale": "docs/operate/standby.md#when-the-copy-is-stale has the remedy for each cause",
-  "standby-behind":
-    "a restore would lack the leader's version; see docs/troubleshoot/messages.md#when-a-copy-fails",
-  "result-waiting": "it is kept on the host, and delivered when the leader takes it",
-  "result-refused":
-    "the model is still on the host: a copy of candidates or fleet drain --collect brings it to the leader",
-};
+const PROBLEMS = [...Object.values(ofCopies), ...Object.values(ofWork), STORAGE_FAILS];
+
+/** A problem's kind is the code of its condition, and the types refuse a kind that has none. */
+export const REMEDIES: Readonly<Record<Problem["kind"], string>> = Object.fromEntries(
+  PROBLEMS.map(({ code, remedy }) => [code, remedy]),
+) as Record<(typeof PROBLEMS)[number]["code"], string>;
 
 export interface ProblemGroup {
   readonly kind: Problem["kind"];

@@ -1,11 +1,12 @@
 /** What a run says about copies. Pure. */
 
 import { type FleetPlan } from "../../hosts/plan/types";
-import { type Notice } from "../fleet/report/notice";
+import { type Notice, notice } from "../fleet/report/notice";
 import { type FleetSettings } from "../fleet/settings/fleetSettings";
 import { carriesTransfers, stepsToTransfers } from "../fleet/settings/transfersMode";
 import { type Facts } from "../host/facts";
-import { describeLoss, LOSS_REMEDY } from "./loss";
+import { type Condition } from "../fleet/conditions/catalogue";
+import { describeLoss } from "./loss";
 import { uselessReceivers } from "./part";
 import {
   DELETION_REMEDY,
@@ -16,6 +17,7 @@ import {
   findCopy,
   roomRemarks,
 } from "./standbyCopy";
+import { DATA_LOST, LARGE_DELETION, STANDBY_BEHIND, STANDBY_STALE } from "./conditions";
 
 type Settings = Pick<FleetSettings, "copies" | "transfers" | "paths" | "inventoryCopy"> &
   Partial<Pick<FleetSettings, "takeover">>;
@@ -48,24 +50,25 @@ export function dataNotices(
   standby: string | undefined,
 ): Notice[] {
   const loss = describeLoss(facts, leader);
-  if (loss !== undefined) return [{ light: "red", reason: `${loss}; ${LOSS_REMEDY}` }];
+  if (loss !== undefined) return [notice(DATA_LOST, `${loss}; ${DATA_LOST.remedy}`)];
   const copy = standby === undefined ? undefined : findCopy(standby, facts);
   if (standby === undefined || !copy) return [];
   const isFirstUnderWay =
     copy.source === null && copy.error === null && facts.get(standby)?.transfers.copies?.running;
   const isStale = !isFresh(copy, copy.source ?? "") && !isFirstUnderWay;
   const deletion = describeDeletion(copy);
+  const fault = (entry: Condition, text: string | undefined): Notice[] =>
+    text === undefined
+      ? []
+      : [{ ...notice(entry, `the standby ${standby} ${text}`), isForOperator: true }];
   const faults = [
-    isStale ? `is not ready for a failover or a restore: ${describeCopy(copy)}` : undefined,
-    describeBehind(copy),
-    deletion && `${deletion}; ${DELETION_REMEDY}`,
-  ]
-    .filter((text) => text !== undefined)
-    .map((text): Notice => ({
-      light: "yellow",
-      reason: `the standby ${standby} ${text}`,
-      isForOperator: true,
-    }));
+    ...fault(
+      STANDBY_STALE,
+      isStale ? `is not ready for a failover or a restore: ${describeCopy(copy)}` : undefined,
+    ),
+    ...fault(STANDBY_BEHIND, describeBehind(copy)),
+    ...fault(LARGE_DELETION, deletion && `${deletion}; ${DELETION_REMEDY}`),
+  ];
   const remarks = roomRemarks(copy).map((text): Notice => ({
     light: "green",
     reason: `the standby ${standby} ${text}`,

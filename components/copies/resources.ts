@@ -5,7 +5,7 @@ import * as z from "zod";
 import { isFlagged } from "../fleet/leader/handover";
 import { areGone, leadsUnseen } from "../fleet/leader/leadership";
 import { announce } from "../fleet/plan/resources/previewLog";
-import { type Notice } from "../fleet/report/notice";
+import { type Notice, notice } from "../fleet/report/notice";
 import { type RunEnd, type RunStart } from "../fleet/resources/feature";
 import { type Task } from "../fleet/resources/task";
 import { isPlanned } from "../fleet/rollout/resources/forecast";
@@ -16,9 +16,17 @@ import { type ProbeAgain } from "../host/probe/types";
 import { type Connector } from "../host/connector";
 import { withoutFatalWords } from "../ringrift/fatalWords";
 import { parseOutput, singleLine, text } from "../untrusted";
+import { condition } from "../fleet/conditions/catalogue";
 import { leftBehind } from "./leftBehind";
 import { dataNotices, gamesWarning } from "./notices";
 import { COPIER } from "./part";
+
+const DATA_BEHIND = condition({
+  code: "data-behind",
+  light: "yellow",
+  text: "The new leader lacks the old one's latest data.",
+  remedy: "fetch what you need from the old leader's disk",
+});
 
 /** The copier ends a copy that stalls; this only has to outlast 100 GB on a slow line. */
 const DEADLINE_MILLISECONDS = 24 * 3600 * 1000;
@@ -80,10 +88,12 @@ export function restoreNotices({ results }: Pick<RunEnd, "results">): Notice[] {
   const lacking = [...results].filter(
     ([, { activate }]) => activate.kind === "verdict" && activate.verdict.lacksData,
   );
-  return lacking.map(([host]) => ({
-    light: "yellow",
-    reason: `${host} leads without the old leader's latest data (docs/reference/standby.md#a-move)`,
-  }));
+  return lacking.map(([host]) =>
+    notice(
+      DATA_BEHIND,
+      `${host} leads without the old leader's latest data (docs/reference/standby.md#a-move)`,
+    ),
+  );
 }
 
 /**

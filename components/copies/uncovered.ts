@@ -3,9 +3,17 @@
 import { posix } from "node:path";
 import { type FleetPlan } from "../../hosts/plan/types";
 import { storagePathsOf } from "../../hosts/storagePaths";
-import { type Notice } from "../fleet/report/notice";
+import { type Notice, notice } from "../fleet/report/notice";
 import { type FleetSettings } from "../fleet/settings/fleetSettings";
 import { STANDBY_FILES } from "../ringrift/copies";
+import { condition } from "../fleet/conditions/catalogue";
+
+const FOLDER_NOT_COPIED = condition({
+  code: "folder-not-copied",
+  light: "yellow",
+  text: "No copy covers a folder of the leader's storage_paths.",
+  remedy: "link that folder into the checkout",
+});
 
 const REMEDY =
   "Copies read only below ai-service: make data/games, data/training or models there a link to the folder, and name the link in storage_paths; back up other folders yourself";
@@ -33,7 +41,7 @@ export function uncoveredStorage(
     const isMissed = leads && uncovered.some(([kind]) => kindsOf(standby).includes(kind));
     const folders = uncovered.map(([kind, path]) => `${kind} (${path})`).join(", ");
     const reason = `no copy covers these storage_paths of ${host.name}: ${folders}. ${REMEDY}`;
-    return [{ light: isMissed ? "yellow" : "green", reason }];
+    return [notice(FOLDER_NOT_COPIED, reason, isMissed ? "yellow" : "green")];
   });
 }
 

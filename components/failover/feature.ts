@@ -7,7 +7,7 @@ import * as pulumi from "@pulumi/pulumi";
 import { type Failover } from "../../hosts/plan/types";
 import { factsOf } from "../fleet/commandDecision";
 import { isWitnessed } from "../fleet/quorum";
-import { type Notice } from "../fleet/report/notice";
+import { type Notice, notice } from "../fleet/report/notice";
 import { type Feature, type RunEnd, type RunStart } from "../fleet/resources/feature";
 import { noteOwnWork } from "../fleet/resources/stackRun";
 import { isActivated, type Task } from "../fleet/resources/task";
@@ -15,9 +15,24 @@ import { assignLeader } from "../fleet/state/leader";
 import { isUnattended } from "../fleet/unattended";
 import { type Facts } from "../host/facts";
 import { withoutGpuCheck } from "../host/probe/types";
+import { condition } from "../fleet/conditions/catalogue";
 import { type Decision, decideFailover, type Treatment, whyNoFailover } from "./decision";
 import { failoverSeconds } from "./fence";
 import { describeFailover } from "./text";
+
+const FAILED_OVER = condition({
+  code: "failed-over",
+  light: "yellow",
+  text: "The standby leads in place of the inventory's leader.",
+  remedy: "make it the inventory's leader with fleet leader",
+});
+
+const NO_FAILOVER = condition({
+  code: "no-failover",
+  light: "red",
+  text: "The leader is down, and the standby may not take over, or not yet.",
+  remedy: "bring the leader back, or move it with fleet leader",
+});
 
 export const failoverFeature: Feature = (start) => {
   const { config, plan } = start;
@@ -93,17 +108,18 @@ function decisionNotices(decision: Decision): Notice[] {
   if (decision.kind === "none") return [];
   if (decision.kind !== "promote")
     return [
-      {
-        light: decision.kind === "wait" ? "yellow" : "red",
-        reason: `no failover: ${decision.why}`,
-      },
+      notice(
+        NO_FAILOVER,
+        `no failover: ${decision.why}`,
+        decision.kind === "wait" ? "yellow" : "red",
+      ),
     ];
   const verb = pulumi.runtime.isDryRun() ? "would take" : "takes";
-  return [{ light: "yellow", reason: `failover: ${decision.why}, so ${decision.to} ${verb} over` }];
+  return [notice(FAILED_OVER, `failover: ${decision.why}, so ${decision.to} ${verb} over`)];
 }
 
 function standingNotices({ config, plan }: RunStart, failover: Failover | undefined): Notice[] {
-  if (failover) return [{ light: "yellow", reason: describeFailover(failover) }];
+  if (failover) return [notice(FAILED_OVER, describeFailover(failover))];
   if (!config.failover) return [];
   const why = config.repair
     ? whyNoFailover(plan, config.standby?.host)

@@ -1,13 +1,21 @@
 /** Names the known faults of the team's code, and gives the loop its evaluations where the code allows that. */
 
 import { type DeployHostPlan, type FleetPlan } from "../../hosts/plan/types";
-import { type Notice } from "../fleet/report/notice";
+import { type Notice, notice } from "../fleet/report/notice";
 import { type Feature, type FeatureRun, type RunStart } from "../fleet/resources/feature";
 import { type Facts } from "../host/facts";
+import { condition } from "../fleet/conditions/catalogue";
 import { checkoutOf, type Checkouts, faultyCode, rememberedCheckouts } from "./checkouts";
 import { daemonUrl, withEvaluations, withholdingHosts } from "./evaluations";
 import { evaluationNotices, faultNotices, oldPatchWarnings } from "./notices";
 import { checkoutsAfterRun } from "./resources";
+
+const OLD_PATCH = condition({
+  code: "old-patch",
+  light: "yellow",
+  text: "Your code has the patch that 0.5.0 advised.",
+  remedy: "revert it, and deploy that",
+});
 
 type Seen = ReadonlyMap<string, Facts | undefined>;
 
@@ -49,7 +57,7 @@ export const faultsFeature: Feature = (start): Promise<FeatureRun> => {
       const state = { config, plan, leader, checkouts, withheldFor, unknown };
       const reasons = [...faultNotices(checkouts), ...evaluationNotices(state)];
       return [
-        ...oldPatchWarnings(checkouts).map((reason): Notice => ({ light: "yellow", reason })),
+        ...oldPatchWarnings(checkouts).map((reason): Notice => notice(OLD_PATCH, reason)),
         ...reasons.map((reason): Notice => ({ light: "green", reason })),
       ];
     },

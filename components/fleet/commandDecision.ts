@@ -5,7 +5,8 @@ import { type Drift } from "../host/compare";
 import { type Facts } from "../host/facts";
 import { findStorageProblem } from "../host/facts/storage";
 import { type ProbeResult } from "../host/probe/types";
-import { DEFERRED } from "./report/outcome";
+import { HOST_KEY_CHANGED, LIMITED, PROBE_OFF, UNREACHABLE, UNTRUSTED } from "./conditions/probe";
+import { hold, type Waiting } from "./conditions/hold";
 
 export type CommandDecision =
   /** No drift: the resource keeps its inputs. */
@@ -18,11 +19,7 @@ export type CommandDecision =
       /** The host has no Python: `up` installs it, and compares again. */
       readonly isTentative?: true;
     }
-  /** It must not or cannot be done now. No connection is made, and the next run retries it. */
-  | { readonly kind: "waiting"; readonly cause: WaitingCause; readonly why: string };
-
-export type WaitingCause =
-  "unreachable" | "untrusted" | "held" | "deferred" | "limited" | "blocked";
+  | Waiting;
 
 /**
  * Decides from a host's probe whether a command has to run.
@@ -36,11 +33,11 @@ export function decideWork(
   nonce: string,
 ): CommandDecision {
   const unusable = whyUnusable(probe);
-  if (unusable) return { kind: "waiting", ...unusable };
+  if (unusable) return unusable;
   const facts = factsOf(probe);
   const drift = facts ? compare(facts) : [];
   if (drift.length === 0) return { kind: "in-order" };
-  if (isLimited) return { kind: "waiting", cause: "limited", why: "held: outside p2p:limit" };
+  if (isLimited) return hold(LIMITED, "held: outside p2p:limit");
   return { kind: "needed", drift, nonce, ...(facts?.python === null && { isTentative: true }) };
 }
 
@@ -49,31 +46,22 @@ export function nonceOf(decision: CommandDecision): string {
   return decision.kind === "needed" ? decision.nonce : "";
 }
 
-export function hold(why: string): CommandDecision {
-  return { kind: "waiting", cause: "held", why: `held: ${why}` };
-}
-
-/** Unlike a held host, a deferred one is no failure: it waits for running work. */
-export function defer(why: string): CommandDecision {
-  return { kind: "waiting", cause: "deferred", why: DEFERRED + why };
-}
-
 /** Returns why nothing can be done on the host, or undefined if something can. */
-function whyUnusable(probe: ProbeResult): { cause: WaitingCause; why: string } | undefined {
+function whyUnusable(probe: ProbeResult): Waiting | undefined {
   switch (probe.class) {
     case "ready":
       return undefined;
     case "degraded":
       // If there are facts, work can begin: `prepare` installs what is missing, such as Python.
-      return factsOf(probe)
-        ? undefined
-        : { cause: "unreachable", why: `degraded: ${probe.reason}` };
+      return factsOf(probe) ? undefined : hold(UNREACHABLE, `degraded: ${probe.reason}`);
     case "slow":
-      return { cause: "unreachable", why: `slow: ${probe.reason}` };
+      return hold(UNREACHABLE, `slow: ${probe.reason}`);
     case "untrusted":
-      return { cause: "untrusted", why: `untrusted: ${probe.reason}` };
-    case "unreachable":
-      return { cause: "unreachable", why: `unreachable: ${probe.reason}` };
+      return hold(UNTRUSTED, `untrusted: ${probe.reason}`);
+    case "unreachable": {
+      const entry = probe.kind === "host-key-changed" ? HOST_KEY_CHANGED : UNREACHABLE;
+      return hold(probe.isAssumed ? PROBE_OFF : entry, `unreachable: ${probe.reason}`);
+    }
   }
 }
 

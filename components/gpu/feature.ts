@@ -3,6 +3,16 @@
 import { hostList } from "../fleet/report/hostList";
 import { type Feature } from "../fleet/resources/feature";
 import { gpuNotes } from "../host/facts/gpu";
+import { condition } from "../fleet/conditions/catalogue";
+import { notice } from "../fleet/report/notice";
+
+const GPU_FAILS = condition({
+  code: "gpu-fails",
+  light: "yellow",
+  alert: "GpuUnavailable",
+  text: "A GPU is missing or broken.",
+  remedy: "repair it, or correct gpu in the host's entry",
+});
 
 const SHOWN_HOSTS = 6;
 
@@ -16,6 +26,6 @@ export const gpuFeature: Feature = () => {
     notices: () =>
       failing.length === 0
         ? []
-        : [{ light: "yellow", reason: `GPU check failed on ${hostList(failing, SHOWN_HOSTS)}` }],
+        : [notice(GPU_FAILS, `GPU check failed on ${hostList(failing, SHOWN_HOSTS)}`)],
   });
 };

@@ -2,8 +2,16 @@
 
 import { type FleetPlan } from "../../hosts/plan/types";
 import { hostList } from "../fleet/report/hostList";
-import { type Notice } from "../fleet/report/notice";
+import { type Notice, notice } from "../fleet/report/notice";
 import { type IdentityState } from "../fleet/state/identity";
+import { condition } from "../fleet/conditions/catalogue";
+
+const REVOCATION_WAITS = condition({
+  code: "revocation-waits",
+  light: "yellow",
+  text: "The voters have not yet admitted or revoked a node.",
+  remedy: "run up on the voters, in the stack that has them",
+});
 
 /** Deployed hosts of this stack, by whether they have the run's list. */
 export interface ListReach {
@@ -22,7 +30,7 @@ export interface ListChange {
 
 const names = (hosts: readonly string[]): string => hostList(hosts, 8);
 const note = (reason: string): Notice => ({ light: "green", reason });
-const warning = (reason: string): Notice => ({ light: "yellow", reason });
+const warning = (reason: string): Notice => notice(REVOCATION_WAITS, reason);
 
 export function listNotices(change: ListChange): Notice[] {
   const { plan, next, votersStack } = change;

@@ -1,10 +1,18 @@
 /** What a run adds to `p2p:ringrift`: it starts no second training loop, and says what written entries lack. */
 
-import { type Notice } from "../fleet/report/notice";
+import { type Notice, notice } from "../fleet/report/notice";
 import { type Feature, type FeatureRun } from "../fleet/resources/feature";
 import { type HostPart } from "../host/spec";
 import { LOOP_NAME } from "../ringrift/loop";
+import { condition } from "../fleet/conditions/catalogue";
 import { type SecondLoop, secondLoop, suppliesLoop } from "./secondLoop";
+
+const SECOND_LOOP = condition({
+  code: "second-loop",
+  light: "yellow",
+  text: "A training loop of your own runs on the leader.",
+  remedy: "stop and disable it, or set p2p:ringrift.loop to false",
+});
 
 export const presetFeature: Feature = ({ config }): Promise<FeatureRun> => {
   if (config.state !== "present") return Promise.resolve({});
@@ -22,7 +30,7 @@ export const presetFeature: Feature = ({ config }): Promise<FeatureRun> => {
       return { ...options, parts: (host, machine) => parts(host, machine).map(withoutLoop) };
     },
     notices: (): Notice[] => [
-      ...(second ? [{ light: "yellow", reason: second.reason } as const] : []),
+      ...(second ? [notice(SECOND_LOOP, second.reason)] : []),
       ...(lacks === undefined ? [] : [{ light: "green", reason: lacks } as const]),
     ],
   });

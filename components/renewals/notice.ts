@@ -1,6 +1,15 @@
 /** Tells of credentials that a person has to renew. Pure. */
 
-import { type Notice } from "../fleet/report/notice";
+import { type Notice, notice } from "../fleet/report/notice";
+import { condition } from "../fleet/conditions/catalogue";
+
+const SECRET_EXPIRES = condition({
+  code: "secret-expires",
+  light: "yellow",
+  alert: "SecretExpires",
+  text: "A credential expires soon, or has expired.",
+  remedy: "replace it as the reason says",
+});
 
 /** A credential is in the recap from this long before it expires. */
 export const NOTICE_MS = 30 * 86_400_000;
@@ -23,6 +32,8 @@ export function renewalNotices(credentials: readonly Credential[], now: string):
     if (!(time > 0) || left > NOTICE_MS) return [];
     const day = new Date(time).toISOString().slice(0, 10);
     const reason = `${name} ${left > 0 ? "expires" : "expired"} on ${day}: ${remedy}`;
-    return [{ light: isReplaced ? "green" : "yellow", reason, isRenewal: true }];
+    return [
+      { ...notice(SECRET_EXPIRES, reason, isReplaced ? "green" : "yellow"), isRenewal: true },
+    ];
   });
 }

@@ -2,7 +2,7 @@
 
 import * as pulumi from "@pulumi/pulumi";
 import { hasFolder, hostsWithFolder } from "../../hosts/plan/selfManaged";
-import { type Notice } from "../fleet/report/notice";
+import { type Notice, notice } from "../fleet/report/notice";
 import { type Feature, type FeatureRun } from "../fleet/resources/feature";
 import { type GoalOptions, presentGoal } from "../fleet/resources/goals";
 import { wasDeployed } from "../fleet/membership/dropped";
@@ -10,6 +10,7 @@ import { fatalCommandWarnings } from "../fleet/report/fatalCommands";
 import { NO_DATA_GUARD } from "../host/notes/disk";
 import { writtenBySchema } from "../version";
 import { INSTALLED_VARIABLE } from "../fleet/overrides";
+import { condition } from "../fleet/conditions/catalogue";
 import { renderFolder } from "./resources/folder";
 import { awaitingFolders } from "./resources/handover";
 import { contextOf } from "./resources/folderContext";
@@ -21,6 +22,13 @@ import { type Member } from "../fleet/member";
 import { type NodeFolder, packFolder } from "./packedFolder";
 import { assumedMachine, macPart } from "./part";
 import { sightingOf } from "./sighting";
+
+const MEMBER_OUTDATED = condition({
+  code: "member-outdated",
+  light: "yellow",
+  text: "A self-managed node lacks its current folder, or something else that the reason names.",
+  remedy: "install its folder there, and run up again",
+});
 
 /** The folders of these versions install no data guard. */
 const BEFORE_DATA_GUARD = /^0\.[0-5]\./;
@@ -81,7 +89,7 @@ export const selfManagedFeature: Feature = (start): Promise<FeatureRun> => {
       withInstallers(awaitingFolders(tasks, members, plan.coordinator, paths !== null)),
     notices: () =>
       [...[...members.values()].flatMap(({ advice }) => advice ?? []), ...warnings].map(
-        (reason): Notice => ({ light: "yellow", reason }),
+        (reason): Notice => notice(MEMBER_OUTDATED, reason),
       ),
     outputs(_end, common) {
       const withFolder = Object.entries(common.hosts).map(([name, host]) => {

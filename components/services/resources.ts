@@ -2,13 +2,14 @@
 
 import { groupBy } from "../fleet/report/groupBy";
 import { hostList } from "../fleet/report/hostList";
-import { type Notice } from "../fleet/report/notice";
+import { type Notice, notice } from "../fleet/report/notice";
 import { type Task } from "../fleet/resources/task";
 import { compareInstalled } from "../host/compareParts";
 import { serviceLabel } from "../host/compareServices";
 import { type TeamServiceFact } from "../host/facts/teamServices";
 import { SERVICE_RESTART } from "../host/restart";
 import { teamName } from "../host/serviceNames";
+import { SERVICE_DOWN } from "../fleet/work/conditions";
 
 const SHOWN_HOSTS = 3;
 /** Exits in ten minutes, from which on a crash is no accident. */
@@ -70,7 +71,7 @@ export function supervisedNotices(tasks: readonly Task[], isPass: boolean): Noti
     ([{ name, state, why, light, isNews }], alike) => {
       const hosts = hostList(alike.map(({ host }) => host).sort(), isPass ? Infinity : SHOWN_HOSTS);
       const reason = `the service ${name} ${state} on ${hosts}: ${why ?? "see its log"}`;
-      return { light, reason, ...(isNews && { isNews }) };
+      return { ...notice(SERVICE_DOWN, reason, light), ...(isNews && { isNews }) };
     },
   );
 }

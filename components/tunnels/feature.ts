@@ -5,9 +5,17 @@ import { isUnattended } from "../fleet/unattended";
 import { isChangeHeld } from "../fleet/membership/feature";
 import { revocationsIn } from "../identity/resources/revoked";
 import { renewalNotices } from "../renewals/notice";
+import { condition } from "../fleet/conditions/catalogue";
 import { cloudflareApi } from "./resources/connections";
 import { openFleetTunnels } from "./resources/fleetTunnels";
 import { hasRunFailed } from "../fleet/resources/stackRun";
+
+const TUNNEL_REFUSED = condition({
+  code: "tunnel-refused",
+  light: "policy",
+  text: "The host gets everything except its tunnel.",
+  remedy: "remove the obstacle at Cloudflare that the reason names",
+});
 
 interface TunnelsRun extends FeatureRun {
   accessToken(): string | null;
@@ -43,7 +51,13 @@ export const tunnelsFeature: Feature = async (start, before = []): Promise<Tunne
   return {
     expiries,
     part: (host) => tunnels.part(host),
-    extend: (options) => ({ ...options, waits: (node) => tunnels.whyWaiting(node) }),
+    extend: (options) => ({
+      ...options,
+      waits: (node) => {
+        const detail = tunnels.whyWaiting(node);
+        return detail === undefined ? undefined : { code: TUNNEL_REFUSED.code, detail };
+      },
+    }),
     publish: (seen) => tunnels.publish(seen, isChangeHeld(before)),
     async finish(end) {
       const revocationOf = await revocationsIn(start, before, end);

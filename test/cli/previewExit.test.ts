@@ -1,7 +1,7 @@
 import { writeFileSync } from "node:fs";
 import { recapLast } from "../../cli/recapLast";
 import { recapVariable } from "../../components/fleet/report/recapFile";
-import { failsPreview, NOT_PROBED } from "../../components/fleet/report/report";
+import { failsPreview } from "../../components/fleet/report/report";
 
 const RECAP = {
   ...{ reasons: [], voters: { declared: 1, effective: 1, quorum: 1, margin: 0 } },
@@ -33,10 +33,10 @@ it.each([
 );
 
 it("does not fail a preview that has asked no host", () => {
-  const fails = (detail: string) =>
-    failsPreview({ light: "red", groups: [{ kind: "unreachable", detail, hosts: ["h1"] }] });
-  expect([fails(`unreachable: ${NOT_PROBED}`), fails("unreachable: refused")]).toEqual([
-    false,
-    true,
-  ]);
+  const fails = (code: string) =>
+    failsPreview({
+      light: "red",
+      groups: [{ kind: "unreachable", code, detail: "", hosts: ["h1"] }],
+    });
+  expect([fails("not-probed"), fails("unreachable")]).toEqual([false, true]);
 });

@@ -1,9 +1,17 @@
 /** Keeps exactly one leader: adds its part to the hosts, orders a move, and has the stack remember it. */
 
 import * as pulumi from "@pulumi/pulumi";
-import { hold, type CommandDecision } from "../commandDecision";
-import { type Notice } from "../report/notice";
-import { type Handover, isFlagged, planHandover } from "./handover";
+import { type Notice, notice } from "../report/notice";
+import { condition } from "../conditions/catalogue";
+import { holdTask } from "../conditions/resources";
+import { hold } from "../conditions/hold";
+import {
+  type Handover,
+  isFlagged,
+  planHandover,
+  NEW_LEADER_WAITS,
+  OLD_LEADER_WAITS,
+} from "./handover";
 import {
   assignLeader,
   type FormerLeader,
@@ -17,6 +25,13 @@ import { sha256 } from "../../host/digest";
 import { type Feature, type RunEnd, type RunStart } from "../resources/feature";
 import { isActivated, type Task } from "../resources/task";
 import { endQueueRestart, planQueueRestart, type QueueRestart } from "./resources/queueRestart";
+
+const QUEUE_REFUSES = condition({
+  code: "queue-refuses",
+  light: "yellow",
+  text: "The leader's queue gives a new host no jobs.",
+  remedy: "run up again, or restart the leader with fleet restart",
+});
 
 export const leaderFeature: Feature = (start) => {
   const { config, plan, previous } = start;
@@ -43,7 +58,7 @@ export const leaderFeature: Feature = (start) => {
       const light = queue.isRefusing ? "yellow" : "green";
       notices = [
         ...noticesOf(start, former, end).map((reason): Notice => ({ light: "green", reason })),
-        ...queue.notices.map((reason): Notice => ({ light, reason })),
+        ...queue.notices.map((reason) => notice(QUEUE_REFUSES, reason, light)),
       ];
       return Promise.resolve();
     },
@@ -75,15 +90,7 @@ function inHandover(task: Task, { from, to, held }: Handover): Task {
     if (task.name === to) return { ...task, handover: "to" };
     return from.includes(task.name) ? { ...task, handover: "from" } : task;
   }
-  const postponed = (decision: CommandDecision): CommandDecision =>
-    decision.kind === "needed" ? hold(why) : decision;
-  // `prepare` writes `preferred_leader`, with which the new leader would lead after its next crash.
-  const prepare = task.name === to ? postponed(task.prepare.decision) : task.prepare.decision;
-  return {
-    ...task,
-    prepare: { ...task.prepare, decision: prepare },
-    activate: { ...task.activate, decision: postponed(task.activate.decision) },
-  };
+  return holdTask(task, hold(task.name === to ? NEW_LEADER_WAITS : OLD_LEADER_WAITS, why));
 }
 
 function noticesOf(start: RunStart, former: readonly FormerLeader[], end: RunEnd): string[] {

@@ -1,11 +1,28 @@
 /** Decides whether a run moves the leader, and which hosts must wait for each other. Pure. */
 
 import { type CommandDecision } from "../commandDecision";
+import { condition } from "../conditions/catalogue";
 import { leads, leadsUnseen } from "./leadership";
 import { mayBeWorking } from "../quorum";
 import { type Facts } from "../../host/facts";
 import { NODE_CONF } from "../../host/names";
 import { hasFlag } from "../state/leader";
+
+export const OLD_LEADER_WAITS = condition({
+  code: "old-leader-waits",
+  light: "policy",
+  scope: "restart",
+  text: "The old leader goes on leading until the new one is ready.",
+  remedy: "mend the new leader, or install its folder, and run up again",
+});
+
+export const NEW_LEADER_WAITS = condition({
+  code: "new-leader-waits",
+  light: "policy",
+  scope: "lead",
+  text: "The new leader waits for the old one to stop, or for its data.",
+  remedy: "mend the old leader, or install its folder, and run up again",
+});
 
 export interface HandoverHost {
   readonly name: string;

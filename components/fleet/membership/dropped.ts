@@ -3,6 +3,15 @@
 import { type FleetPlan } from "../../../hosts/plan/types";
 import { isGoneWord } from "../../../hosts/status";
 import { type Facts } from "../../host/facts";
+import { condition } from "../conditions/catalogue";
+import { type Notice, notice } from "../report/notice";
+
+const INVENTORY_CUT = condition({
+  code: "inventory-cut",
+  light: "yellow",
+  text: "A voter or over a third of the hosts have vanished from the inventory.",
+  remedy: "restore their entries, unless you meant to delete them",
+});
 
 /** The last run's output `hosts` says this about a host. */
 export interface LastHost {
@@ -54,11 +63,6 @@ export function droppedHosts(plan: FleetPlan, last: Readonly<Record<string, Last
     .sort();
 }
 
-export interface DroppedNotice {
-  readonly light: "green" | "yellow";
-  readonly reason: string;
-}
-
 /**
  * Names the dropped hosts, and warns if the file looks cut short.
  * @param voters of the last run and of the file
@@ -69,10 +73,10 @@ export function droppedNotices(
   last: Readonly<Record<string, LastHost>>,
   voters: readonly string[],
   renamed: readonly string[],
-): DroppedNotice[] {
+): Notice[] {
   const dropped = droppedHosts(plan, last).filter((name) => !renamed.includes(name));
   if (dropped.length === 0) return [];
-  const notice: DroppedNotice = {
+  const note: Notice = {
     light: "green",
     reason: `dropped from the inventory, but not stopped: ${dropped.join(", ")}; put an entry back to restore its host, or with status: retired to remove the daemon`,
   };
@@ -82,7 +86,7 @@ export function droppedNotices(
     ...(dropped.length * 3 > total ? [`${dropped.length} of ${total} running hosts`] : []),
     ...(lost.length > 0 ? [`${lost.length > 1 ? "voters" : "voter"} ${lost.join(", ")}`] : []),
   ];
-  if (signs.length === 0) return [notice];
+  if (signs.length === 0) return [note];
   const reason = `the inventory file may have been cut short: it drops ${signs.join(", among them ")}`;
-  return [{ light: "yellow", reason }, notice];
+  return [notice(INVENTORY_CUT, reason), note];
 }

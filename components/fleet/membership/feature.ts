@@ -5,7 +5,7 @@
 import * as pulumi from "@pulumi/pulumi";
 import { formerAddressRemarks } from "../../../hosts/addressKeys";
 import { matchesLimit } from "../limit";
-import { type Notice } from "../report/notice";
+import { type Notice, notice } from "../report/notice";
 import {
   type CommonOutputs,
   type Feature,
@@ -16,15 +16,25 @@ import {
 } from "../resources/feature";
 import { type Task } from "../resources/task";
 import { isPlanned } from "../rollout/resources/forecast";
+import { condition } from "../conditions/catalogue";
+import { holdTask } from "../conditions/resources";
+import { hold } from "../conditions/hold";
 import { type Decision, decideVoters } from "./decision";
 import { droppedHosts, droppedNotices, withListed } from "./dropped";
 import { isSameList, leaderList } from "./lease";
 import { formerName, sharedCheckouts, sharedCheckoutText } from "./machines";
-import { HELD, votersLine } from "./messages";
+import { HELD, votersLine, VOTERS_UNFINISHED, VOTERS_UNSAFE } from "./messages";
 import { runningOf, type Seen } from "./running";
 import { type Running } from "./voterChange";
 import { hasSwitched, outputsWith, sshHostsOf, withDeployed } from "./resources/outputs";
-import { holdTask, inSafeOrder } from "./resources/tasks";
+import { inSafeOrder } from "./resources/tasks";
+
+const CHECKOUT_SHARED = condition({
+  code: "checkout-shared",
+  light: "yellow",
+  text: "Several hosts use one checkout.",
+  remedy: "give each host its own ringrift_path",
+});
 
 /**
  * Returns whether this run may take nothing from the running fleet, at a cloud either. That is known from `publish` on.
@@ -37,7 +47,6 @@ export function isChangeHeld(runs: readonly FeatureRun[]): boolean {
 export const membershipFeature: Feature = (start) => Promise.resolve(new Membership(start));
 
 const note = (reason: string): Notice => ({ light: "green", reason });
-const yellow = (reason: string): Notice => ({ light: "yellow", reason });
 
 class Membership implements FeatureRun {
   private seen: Seen = new Map();
@@ -107,7 +116,9 @@ class Membership implements FeatureRun {
           `${former} is renamed to ${name}: the machine keeps its data, and needs no other entry`,
         ),
       ),
-      ...sharedCheckouts(this.seen).map((hosts) => yellow(sharedCheckoutText(hosts))),
+      ...sharedCheckouts(this.seen).map((hosts) =>
+        notice(CHECKOUT_SHARED, sharedCheckoutText(hosts)),
+      ),
       ...this.addressNotices(),
       ...this.voterNotices(),
     ];
@@ -137,11 +148,13 @@ class Membership implements FeatureRun {
 
   private apply(tasks: readonly Task[]): readonly Task[] {
     // Every host's `prepare` has a part of the change: addresses, firewall rules, the forwarder's list.
-    if (this.isHeld) return tasks.map((task) => holdTask(task, HELD));
+    if (this.isHeld) return tasks.map((task) => holdTask(task, hold(VOTERS_UNSAFE, HELD)));
     if (this.decision?.kind === "safe") return inSafeOrder(tasks, this.decision, this.start);
     const voters = this.votersElsewhere() ?? [];
     return tasks.map((task) =>
-      voters.includes(task.name) ? holdTask(task, "it is still a voter") : task,
+      voters.includes(task.name)
+        ? holdTask(task, hold(VOTERS_UNFINISHED, "it is still a voter"))
+        : task,
     );
   }
 
@@ -166,15 +179,23 @@ class Membership implements FeatureRun {
     const elsewhere = this.votersElsewhere();
     if (elsewhere) {
       const stack = this.start.config.fromVoters?.stack ?? "";
-      return [yellow(`the stack ${stack} still has ${votersLine(elsewhere)}: run up there first`)];
+      return [
+        notice(
+          VOTERS_UNFINISHED,
+          `the stack ${stack} still has ${votersLine(elsewhere)}: run up there first`,
+        ),
+      ];
     }
     if (decision?.kind === "held")
       return this.isHeld
-        ? [yellow(`${HELD}: ${decision.loss}`), ...decision.advice.map(note)]
+        ? [notice(VOTERS_UNSAFE, `${HELD}: ${decision.loss}`), ...decision.advice.map(note)]
         : [note(`allowed by p2p:allowQuorumLoss: ${decision.loss}`)];
     if (remaining)
       return [
-        yellow(`the change of voters is not finished: the leader has ${remaining.join(", ")}`),
+        notice(
+          VOTERS_UNFINISHED,
+          `the change of voters is not finished: the leader has ${remaining.join(", ")}`,
+        ),
       ];
     if (!decision || decision.steps.size === 0) return [];
     const order = `the voters change with restarts in this order: ${[...decision.steps.keys()].join(", ")}`;

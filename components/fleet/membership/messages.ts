@@ -1,19 +1,29 @@
 /** Words what preview and recap say about a change of voters. Pure. */
 
 import { yamlScalar } from "../../../hosts/yamlText";
+import { condition } from "../conditions/catalogue";
 import { neededFor } from "./lease";
 import { type UnsafeChange } from "./voterChange";
+
+export const VOTERS_UNSAFE = condition({
+  code: "voters-unsafe",
+  light: "yellow",
+  scope: "host",
+  text: "The edit of p2p_voters would cost the leader its majority.",
+  remedy: "change the voters in the steps that the recap lists",
+});
+
+export const VOTERS_UNFINISHED = condition({
+  code: "voters-unfinished",
+  light: "policy",
+  scope: "host",
+  text: "A change of voters has not reached every host.",
+  remedy: "run up again, first in the stack that has the voters",
+});
 
 export const OVERRIDE = "P2P_ALLOW_QUORUM_LOSS=true overrides this for one run";
 
 export const HELD = "the change of voters is held";
-
-/**
- * Returns whether a host only waits for a safe edit of the voters. Nothing failed there, and the run is yellow already.
- */
-export function waitsForVoters({ detail }: { readonly detail?: string }): boolean {
-  return detail === `held: ${HELD}`;
-}
 
 /** Returns the inventory's line for these voters. Names that YAML would read as something else are quoted. */
 export function votersLine(voters: readonly string[]): string {

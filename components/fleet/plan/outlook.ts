@@ -4,7 +4,7 @@ import { wrap } from "../../columns";
 import { type RunRecap } from "../report/commits";
 import { foldRecap } from "../report/foldRecap";
 import { hostList } from "../report/hostList";
-import { type OutcomeKind } from "../report/outcome";
+import { type OutcomeKind, allReasons } from "../report/outcome";
 import { type Recap, type RetryWith } from "../report/report";
 import { renderText } from "../report/text";
 import { planLines } from "./text";
@@ -30,8 +30,8 @@ export function lightOf({ light, reasons }: Recap): string {
 }
 
 /** Returns a group's reason without the outcome's name at its start. */
-export function reasonOf({ kind, detail }: Recap["groups"][number]): string {
-  return detail.replace(new RegExp(`^(${kind}|held): `), "");
+export function reasonOf({ kind, ...reasons }: Recap["groups"][number]): string {
+  return allReasons(reasons).replace(new RegExp(`^(${kind}|held): `), "");
 }
 
 /** Renders the end of a run: the plan if the run is a preview, and the recap. */

@@ -14,7 +14,7 @@ export function foldRecap(recap: Recap, most: number): Recap {
       fold(
         recap.groups.filter((group) => group.kind === kind),
         most,
-        ({ detail }) => detail,
+        ({ detail, also = [] }) => [detail, ...also.map(({ code }) => code)].join(" "),
         ([first], hosts) => ({ ...first, detail: `${first.detail}${ALIKE}`, hosts }),
       ),
     ),

@@ -1,8 +1,17 @@
 /** Finds the daemons that run and have no peer, in a fleet where others run too. */
 
 import { type Facts } from "../../host/facts";
+import { condition } from "../conditions/catalogue";
 import { type Outcome } from "./outcome";
 import { isAlive } from "../quorum";
+
+const NO_PEER = condition({
+  code: "isolated",
+  light: "policy",
+  alert: "DaemonIsolated",
+  text: "The daemon reaches no other daemon.",
+  remedy: "run fleet why HOST",
+});
 
 /** A daemon should have found its first peer within this many seconds, which are four heartbeats. */
 const JOINED_AFTER = 60;
@@ -36,7 +45,7 @@ export function withIsolated(
   return outcomes.map((outcome) => {
     if (outcome.kind !== "healthy" || !isolated.has(outcome.host)) return outcome;
     return isStill
-      ? { ...outcome, kind: "isolated", detail: ISOLATED }
+      ? { ...outcome, kind: "isolated", code: NO_PEER.code, detail: ISOLATED }
       : { ...outcome, notes: [...outcome.notes, `${ISOLATED}, as seen before this run`] };
   });
 }

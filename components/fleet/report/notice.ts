@@ -1,7 +1,27 @@
-/** A remark about the whole fleet, which the recap prints. */
-export interface Notice {
-  /** The best light that the run can still get; a green notice is only a note. */
-  readonly light: "green" | "yellow" | "red";
+import { type Condition } from "../conditions/catalogue";
+
+export type Light = "green" | "yellow" | "red";
+
+/**
+ * A remark about the whole fleet, which the recap prints. Its light is the best that the run can still get. A green one
+ * is only a note, and every other has the code of a condition.
+ */
+export type Notice = Remark &
+  (
+    | { readonly light: "green"; readonly code?: string }
+    | { readonly light: Light; readonly code: string }
+  );
+
+/** Reports a condition. A `light` is given where this case is milder than the condition's worst. */
+export function notice(
+  entry: Condition,
+  reason: string,
+  light: Light = entry.light === "policy" ? "yellow" : entry.light,
+): Notice {
+  return light === "green" ? { light, reason } : { light, reason, code: entry.code };
+}
+
+interface Remark {
   readonly reason: string;
   /** No run can mend it, so `fleet repair` reports it, also to the chat. */
   readonly isForOperator?: true;

@@ -23,7 +23,18 @@ export type OutcomeKind =
   | "skipped"
   | "refused";
 
-export interface Outcome {
+/** Says why a host is not as wanted. */
+export interface Reason {
+  /** The code of an entry of the catalogue. */
+  readonly code: string;
+  readonly detail: string;
+  /** The end of `detail`, if that is a line to be pasted. */
+  readonly line?: string;
+}
+
+export interface Outcome extends Partial<Reason> {
+  /** The host's further holds; left out if it has at most one. */
+  readonly also?: readonly Reason[];
   readonly host: string;
   readonly provider: string;
   readonly role: "voter" | "worker" | "none";
@@ -35,6 +46,10 @@ export interface Outcome {
   /** Remarks that are not failures. */
   readonly notes: readonly string[];
 }
+
+/** Returns all of a host's reasons as one text. */
+export const allReasons = ({ detail, also = [] }: Pick<Outcome, "detail" | "also">): string =>
+  [detail, ...also.map((reason) => reason.detail)].join("; also ");
 
 /** Pending work on a host that could not be probed or was deferred, and since when. */
 export interface Debt {

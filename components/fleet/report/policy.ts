@@ -2,6 +2,7 @@
 
 import { plural } from "./amounts";
 import { type Outcome, type OutcomeKind } from "./outcome";
+import { type Light, type Notice } from "./notice";
 
 /** A number of hosts, or a share such as `25%`. */
 export type Share = number | `${number}%`;
@@ -18,12 +19,12 @@ export interface FleetPolicy {
   readonly voters: Policy;
 }
 
-export type Light = "green" | "yellow" | "red";
-
 export interface Judgement {
   readonly light: Light;
   /** One line for each exceeded limit (red), or for each problem within its limit (yellow). */
   readonly reasons: readonly string[];
+  /** The codes of the reasons that are no host's outcome. @default none */
+  readonly codes?: readonly string[];
 }
 
 /** Parses a count or a share, or returns undefined if the value is neither. */
@@ -41,13 +42,13 @@ export function allowed(share: Share, total: number): number {
 }
 
 /** Lowers the verdict for a reason that is not a host's outcome. Red reasons stay in front of yellow ones. */
-export function worsen(
-  { light, reasons }: Judgement,
-  by: { readonly light: "yellow" | "red"; readonly reason: string },
-): Judgement {
+export function worsen(judgement: Judgement, by: Notice): Judgement {
+  if (by.light === "green") return judgement;
+  const { light, reasons } = judgement;
+  const codes = [...(judgement.codes ?? []), by.code];
   return light === "red" && by.light === "yellow"
-    ? { light, reasons: [...reasons, by.reason] }
-    : { light: by.light, reasons: [by.reason, ...reasons] };
+    ? { light, reasons: [...reasons, by.reason], codes }
+    : { light: by.light, reasons: [by.reason, ...reasons], codes };
 }
 
 /** Returns a text such as `2 of 3 voters are held`, or `1 failed`. */

@@ -3,6 +3,8 @@
 import { type VoterPlan } from "../../../hosts/plan/types";
 import { type FailedCheck } from "../checks/text";
 import { forAllHosts, withOverrides, withFlags } from "../overrides";
+import { PROBE_OFF } from "../conditions/probe";
+import { remediesFor, type Remedy } from "../conditions/catalogue";
 import { type BadCommit } from "./badCommit";
 import { groupBy } from "./groupBy";
 import { hostList } from "./hostList";
@@ -22,6 +24,8 @@ export interface Recap {
   readonly version?: string;
   readonly light: Judgement["light"];
   readonly reasons: readonly string[];
+  /** The conditions behind the light; left out if there are none, and in the recap of an older version. */
+  readonly conditions?: readonly Remedy[];
   readonly voters: {
     readonly declared: number;
     readonly effective: number;
@@ -44,6 +48,9 @@ export interface Recap {
     readonly detail: string;
     /** The changes of `detail` in the user's terms; only where the run changes something. */
     readonly summary?: string;
+    readonly code?: Outcome["code"];
+    readonly line?: Outcome["line"];
+    readonly also?: Outcome["also"];
     readonly hosts: readonly string[];
   }[];
   readonly providers: readonly {
@@ -126,10 +133,13 @@ export function makeRecap(input: RecapInput): Recap {
     members.map(({ host }) => host).sort();
   const groups = groupBy(
     outcomes,
-    ({ kind, detail, summary = "" }) => `${kind} ${detail} ${summary}`,
+    ({ kind, detail, summary, also }) => JSON.stringify([kind, detail, summary ?? "", also]),
     ([first], members) => ({
       kind: first.kind,
       detail: first.detail,
+      ...(first.code && { code: first.code }),
+      ...(first.line && { line: first.line }),
+      ...(first.also && { also: first.also }),
       ...(first.summary === undefined ? {} : { summary: first.summary }),
       hosts: names(members),
     }),
@@ -141,10 +151,16 @@ export function makeRecap(input: RecapInput): Recap {
     const debt = previous?.[host];
     return debt && PAID.includes(kind) ? [{ host, since: debt.since }] : [];
   });
+  const reasonsOfHosts = outcomes.flatMap((outcome) => [outcome, ...(outcome.also ?? [])]);
+  const conditions = remediesFor([
+    ...(judgement.codes ?? []),
+    ...reasonsOfHosts.map(({ code }) => code),
+  ]);
   return {
     version: input.version,
     light,
     reasons: noContact ? [NO_CONTACT[noContact], ...reasons] : reasons,
+    ...(conditions.length > 0 && { conditions }),
     voters: {
       declared: declared.length,
       effective: effective.length,
@@ -226,12 +242,9 @@ export function describeVoters({ voters }: { readonly voters: Votes }): string {
   return `${count}, and ${votes === quorum ? "none" : votes - quorum} may fail`;
 }
 
-/** Begins the reason of every host with `p2p:probe: off`. */
-export const NOT_PROBED = "not probed (p2p:probe is off)";
-
 /** Returns whether `fleet preview` fails. A preview that has asked no host knows of none that is missing. */
 export function failsPreview({ light, groups }: Pick<Recap, "light" | "groups">): boolean {
-  return light === "red" && !groups.some(({ detail }) => detail.includes(NOT_PROBED));
+  return light === "red" && !groups.some(({ code }) => code === PROBE_OFF.code);
 }
 
 /** A longer limit is not printed, but read from the stack's outputs, which have all hosts. */

@@ -3,7 +3,6 @@
 import { clip, columnsOf, wrap } from "../../columns";
 import { singleLine } from "../../untrusted";
 import { describeCheck } from "../checks/text";
-import { BEFORE_LINE } from "../takeover/succession";
 import { type RunRecap } from "./commits";
 import { ALIKE, foldRecap } from "./foldRecap";
 import { groupBy } from "./groupBy";
@@ -11,6 +10,7 @@ import { hostList } from "./hostList";
 import { describeTimes } from "./progress";
 import { adviceOf, describeVoters, type Recap, type RetryWith } from "./report";
 import { shortNote } from "./shortNotes";
+import { type Reason } from "./outcome";
 
 export { wrap } from "../../columns";
 export { type RetryWith } from "./report";
@@ -59,6 +59,7 @@ export function renderText(
       recap.paid.map(({ hosts, since }) => `${named(hosts)}, pending since ${minute(since)}`),
       width,
     ),
+    ...codeLines(recap, width, details),
     ...notesOf(details ? whole : recap, width, details),
     ...(advice === null ? [] : [...wrap(advice.text, width, "", ""), `  ${advice.command}`]),
   ];
@@ -79,9 +80,21 @@ function brief(recap: Recap): Recap {
   const notes = recap.notes.map(({ note, hosts }) => ({ note: shortNote(note), hosts }));
   return {
     ...recap,
-    groups: merged(groups, ({ kind, detail }) => `${kind} ${detail}`),
+    groups: merged(groups, ({ kind, detail, also }) => JSON.stringify([kind, detail, also])),
     notes: merged(notes, ({ note }) => note),
   };
+}
+
+/** Names the codes by which the manual explains the light, or with `details` gives their remedies. */
+function codeLines({ conditions = [] }: Recap, width: number, details: boolean): string[] {
+  if (conditions.length === 0) return [];
+  if (details)
+    return [
+      "Codes:",
+      ...conditions.flatMap(({ code, remedy }) => wrap(`${code}: ${remedy}`, width, "  ", "    ")),
+    ];
+  const codes = conditions.map(({ code }) => code).join(", ");
+  return wrap(`Codes: ${codes} (docs/troubleshoot/reasons.md)`, width, "", "  ");
 }
 
 /** Renders the notes. Notices come last, and are never left out to shorten the list. */
@@ -118,13 +131,16 @@ function groupsOf({ groups }: Recap, width: number, indent: number, longest: num
     return [
       ...members.slice(0, members.length - more.length).flatMap((group) => {
         const place = " ".repeat(indent);
-        const { text, commands } = splitOffCommand(group);
-        const said = withoutKind(kind, text, longest);
-        return [
-          ...wrap(`${group.hosts.length} ${named(group.hosts)}`, width, kind.padEnd(indent), place),
-          ...(said === "" ? [] : wrap(said, width, `${place}  `, `${place}  `)),
-          ...commands.map((command) => `${place}    ${command}`),
-        ];
+        const reasons = [group, ...(group.also ?? [])].flatMap((reason, index) => {
+          const { text, commands } = splitOffCommand(reason);
+          const said = withoutKind(kind, index === 0 ? text : `also ${text}`, longest);
+          return [
+            ...(said === "" ? [] : wrap(said, width, `${place}  `, `${place}  `)),
+            ...commands.map((command) => `${place}    ${command}`),
+          ];
+        });
+        const hosts = `${group.hosts.length} ${named(group.hosts)}`;
+        return [...wrap(hosts, width, kind.padEnd(indent), place), ...reasons];
       }),
       ...(hosts.length === 0
         ? []
@@ -139,13 +155,9 @@ function groupsOf({ groups }: Recap, width: number, indent: number, longest: num
 }
 
 /** Separates a hold's command from its text. A command that is cut or wrapped is not safe to paste. */
-function splitOffCommand({ kind, detail }: Recap["groups"][number]) {
-  const phrase = kind === "held" ? BEFORE_LINE.exec(detail) : null;
-  if (!phrase) return { text: detail, commands: [] };
-  const end = phrase.index + phrase[0].length;
-  const alike = detail.endsWith(ALIKE) ? ALIKE : "";
-  const command = detail.slice(end, detail.length - alike.length).trim();
-  return { text: `${detail.slice(0, end - 1)}${alike}:`, commands: [singleLine(command)] };
+function splitOffCommand({ detail, line }: Pick<Reason, "detail" | "line">) {
+  if (line === undefined) return { text: detail, commands: [] };
+  return { text: `${detail.replace(`: ${line}`, "")}:`, commands: [singleLine(line)] };
 }
 
 /** Returns how many items to show. "1 more" takes a line too, so a single one is shown in its place. */

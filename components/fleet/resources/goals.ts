@@ -19,6 +19,7 @@ import { type ProxyRequest } from "../../host/proxy";
 import { type JoinSpec } from "../../host/join";
 import { renderVoterFile } from "../../host/voterFile";
 import { type ProbeResult, type ProbeTarget } from "../../host/probe/types";
+import { type Reason } from "../report/outcome";
 import { type FleetConfig } from "./config";
 
 /** A host with its wanted state, before it is probed. */
@@ -34,7 +35,7 @@ export interface HostGoal {
   /** These texts, by digest, have to be copied to the host together with the agent. */
   readonly contents: ReadonlyMap<string, string>;
   /** Says what the host does not get in this run, and why. @default nothing */
-  readonly waits?: string;
+  readonly waits?: Reason;
 }
 
 export interface GoalOptions {
@@ -55,7 +56,7 @@ export interface GoalOptions {
   /** Returns the wanted state of the host's device in the tailnet. @default no tailnet */
   readonly join?: (host: DeployHostPlan) => JoinSpec;
   /** Returns why a host does not get a part in this run. @default nothing */
-  readonly waits?: (node: string) => string | undefined;
+  readonly waits?: (node: string) => Reason | undefined;
   /** Returns the proxy through which a host reaches the internet. @default each host's own */
   readonly proxy?: (host: DeployHostPlan) => ProxyRequest | undefined;
   /** Returns who may reach a host's daemon. @default no rules of ours */

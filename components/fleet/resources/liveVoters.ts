@@ -3,10 +3,10 @@
 import { type VoterPlan } from "../../../hosts/plan/types";
 import { SERVICE_RESTART } from "../../host/restart";
 import { isAlive, witnessed } from "../quorum";
+import { type Light } from "../report/notice";
 import { type RunEnd } from "./feature";
 import { isActivated, oldDaemonAnswers, type Task, type TaskResult } from "./task";
 import { isPlanned } from "../rollout/resources/forecast";
-import { type Light } from "../report/policy";
 
 type End = Pick<RunEnd, "tasks" | "results" | "members">;
 

@@ -7,12 +7,31 @@ import { commitOf, SERVICE_RESTART } from "../../host/restart";
 import { compareVenv } from "../../host/compareJobs";
 import { type HostChange, summarizeChange } from "../report/changes";
 import { type Outcome, type OutcomeKind, DEFERRED } from "../report/outcome";
+import { UNREACHABLE } from "../conditions/probe";
+import { TRAINS } from "../rollout/holds";
+import { PORT_TAKEN } from "../conditions/hostHolds";
+import { reasonsOf } from "../conditions/hold";
+import { condition } from "../conditions/catalogue";
 import { failureOf } from "./commandResult";
 import { restarts, type Task, type TaskResult } from "./task";
 import { TRAINING } from "../rollout/resources/runningWork";
 import { START_STEP } from "../takeover/succession";
 import { notesOf } from "./warnings";
 import { type Member } from "../member";
+
+const STEP_FAILED = condition({
+  code: "step-failed",
+  light: "policy",
+  text: "A step has failed, and the host rolled back if it could.",
+  remedy: "read the error below its name, and fleet logs HOST",
+});
+
+const START_CHECK = condition({
+  code: "start-check",
+  light: "policy",
+  text: "The new daemon could not start, so the old one goes on.",
+  remedy: "install or correct what the error names",
+});
 
 /**
  * Returns one outcome for each host of the plan.
@@ -46,7 +65,8 @@ export function withMember(
 ): Outcome {
   if (!member) return outcome;
   const role = voters.effective.includes(outcome.host) ? "voter" : "worker";
-  return { ...outcome, role, ...member.outcome };
+  const isSilent = member.outcome.kind === "unreachable";
+  return { ...outcome, role, ...member.outcome, ...(isSilent && { code: UNREACHABLE.code }) };
 }
 
 const UNINSTALL = "self-managed: run install.sh --uninstall of its folder there";
@@ -62,7 +82,7 @@ function endOf(
   task: Task,
   result: TaskResult,
   more: readonly string[],
-): Pick<Outcome, "kind" | "detail" | "summary" | "notes"> {
+): Omit<Outcome, "host" | "provider" | "role"> {
   if (task.skipped !== undefined) return { kind: "skipped", detail: task.skipped, notes: [] };
   const results = [result.prepare, result.secrets, result.join, result.activate];
   const all = results.flatMap((one) => (one.kind === "verdict" ? [one.verdict] : []));
@@ -79,19 +99,27 @@ function endOf(
   const isHeld = verdicts.some(({ steps }) =>
     steps.some(({ name, status }) => name === START_STEP && status === "held"),
   );
-  if (isHeld) return { kind: "held", detail: `held: ${failures[0]}`, notes };
-  if (failures.length > 0) return { kind: "failed", detail: failures.join("; "), notes };
+  if (isHeld)
+    return { kind: "held", code: START_CHECK.code, detail: `held: ${failures[0]}`, notes };
+  if (failures.length > 0)
+    return { kind: "failed", code: STEP_FAILED.code, detail: failures.join("; "), notes };
   const blocked = verdicts.find(({ outcome }) => outcome === "blocked");
-  if (blocked) return { kind: "blocked", detail: blocked.error ?? "blocked", notes };
-  if (verdicts.length < all.length) return { kind: "deferred", detail: DEFERRED + TRAINING, notes };
+  if (blocked)
+    return { kind: "blocked", code: PORT_TAKEN.code, detail: blocked.error ?? "blocked", notes };
+  if (verdicts.length < all.length)
+    return { kind: "deferred", code: TRAINS.code, detail: DEFERRED + TRAINING, notes };
   const decisions = [task.prepare, task.secrets, task.join].flatMap((step) =>
     step ? [step.decision] : [],
   );
-  const waiting = [result.activateDecision, ...decisions].find(
-    (decision) => decision.kind === "waiting",
-  );
-  if (waiting?.kind === "waiting") return { kind: waiting.cause, detail: waiting.why, notes };
-  if (task.waits !== undefined) return { kind: "held", detail: task.waits, notes };
+  const waiting = [result.activateDecision, ...decisions].filter((one) => one.kind === "waiting");
+  const [reason, ...also] = [...reasonsOf(...waiting), ...(task.waits ? [task.waits] : [])];
+  if (reason)
+    return {
+      kind: waiting[0]?.cause ?? "held",
+      ...reason,
+      ...(also.length > 0 && { also }),
+      notes,
+    };
   const changed = verdicts.flatMap(({ steps }) =>
     steps.filter(({ status }) => status === "changed"),
   );

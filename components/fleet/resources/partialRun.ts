@@ -7,10 +7,22 @@ import * as pulumi from "@pulumi/pulumi";
 import { isLeftOutBy } from "../engineCommand";
 import { type LastHost, wasDeployed } from "../membership/dropped";
 import { reachOf, waitingText } from "../partialRun";
+import { condition } from "../conditions/catalogue";
+import { holdTask } from "../conditions/resources";
+import { hold } from "../conditions/hold";
 import { valueOf } from "./commandResult";
 import { type Scope } from "./scope";
 import { engineCommand } from "./stackRun";
-import { postponeTask, type Task } from "./task";
+import { type Task } from "./task";
+
+export const PARTIAL_RUN = condition({
+  code: "partial-run",
+  light: "yellow",
+  scope: "host",
+  cause: "limited",
+  text: "A change concerns all hosts, and this run leaves some out.",
+  remedy: "run up without --limit, --target or --exclude",
+});
 
 const COMMAND = "p2p:components:P2pHost$command:remote:Command";
 
@@ -54,7 +66,7 @@ export class PartialRun {
     this.postpone(`${change}; no host is changed until then`);
     this.isHeld = true;
     const why = "held until a complete run";
-    return tasks.map((task) => postponeTask(task, { kind: "waiting", cause: "limited", why }));
+    return tasks.map((task) => holdTask(task, hold(PARTIAL_RUN, why)));
   }
 
   /** Returns whether a host in the run and one outside it both have a task with this property. */

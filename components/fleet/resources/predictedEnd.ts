@@ -3,10 +3,18 @@
 import { hasFailedBefore } from "../../host/restart";
 import { judgeLeader, type LeaderVerdict } from "../leader/resources/recap";
 import { hostList } from "../report/hostList";
-import { type Notice } from "../report/notice";
+import { type Notice, notice } from "../report/notice";
 import { afterRestart, isPlanned, verdictOf } from "../rollout/resources/forecast";
+import { condition } from "../conditions/catalogue";
 import { type RunEnd, type RunStart } from "./feature";
 import { type Task } from "./task";
+
+const RELEASE_FAILED_BEFORE = condition({
+  code: "release-failed-before",
+  light: "yellow",
+  text: "The wanted release has failed on a host before.",
+  remedy: "fix or revert it before you run up",
+});
 
 const SHOWN_HOSTS = 3;
 
@@ -36,5 +44,5 @@ export function retryNotices({ tasks, results }: RunEnd): Notice[] {
   const hosts = [...tasks.values()].filter(isRetried).map(({ name }) => name);
   if (hosts.length === 0) return [];
   const reason = `this release has failed on ${hostList(hosts, SHOWN_HOSTS)}; up is red if it fails again`;
-  return [{ light: "yellow", reason }];
+  return [notice(RELEASE_FAILED_BEFORE, reason)];
 }

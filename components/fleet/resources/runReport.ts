@@ -3,8 +3,9 @@
 import * as pulumi from "@pulumi/pulumi";
 import { checkFleet } from "../checks/resources";
 import { summarizeChecks } from "../checks/text";
-import { type Notice } from "../report/notice";
+import { type Notice, notice } from "../report/notice";
 import { NOBODY_ASKED, type NoContact } from "../report/noContact";
+import { FATAL_NAME, NO_QUORUM, NO_SINGLE_LEADER, NOT_WORKING } from "../conditions/run";
 import { exposedHosts } from "./exposed";
 import { hostCommits } from "./hostCommits";
 import { type FleetConfig } from "./config";
@@ -19,7 +20,7 @@ import { THIS_VERSION, VERSION } from "../../version";
 import { versionNotes } from "../report/versions";
 import { votersAlive, whyNoQuorum } from "./liveVoters";
 import { type FleetPlan } from "../../../hosts/plan/types";
-import { waitsForVoters } from "../membership/messages";
+import { VOTERS_UNSAFE } from "../membership/messages";
 import { machineOf } from "../../host/machine";
 import {
   type CommonOutputs,
@@ -36,7 +37,7 @@ import { fatalCommandWarnings } from "../report/fatalCommands";
 import { predictLeader, retryNotices } from "./predictedEnd";
 import { type PreviousRun } from "./previousRun";
 import { progress } from "./progress";
-import { storageNotices } from "./storage";
+import { storageNotices } from "../conditions/storage";
 import { writeRecap } from "./recapOutput";
 import { type Task, type TaskResult } from "../rollout/resources/rollout";
 import { shownAction } from "../../../hosts/plan/selfManaged";
@@ -48,6 +49,7 @@ import { announcedChanges, logWarnings } from "../plan/resources/previewLog";
 import { stepEntries } from "../plan/steps";
 import { type ChangePlan } from "../plan/types";
 import { type HostCommit } from "../report/commits";
+import { PARTIAL_RUN } from "./partialRun";
 
 export interface FleetEnd extends RunEnd {
   readonly outcomes: readonly Outcome[];
@@ -107,13 +109,14 @@ export async function report(
     prepare: prepare.spec,
     activate: activate.spec,
   }));
-  const warnings = [...start.partial.reasons(), ...fatalCommandWarnings(specs)].map(
-    (text): Notice => ({ light: "yellow", reason: text }),
-  );
+  const warnings = [
+    ...start.partial.reasons().map((text) => notice(PARTIAL_RUN, text)),
+    ...fatalCommandWarnings(specs).map((text) => notice(FATAL_NAME, text)),
+  ];
   const notices = [...features.notices(), ...storageNotices(tasks.values()), ...warnings];
-  const problems: Notice[] = reason === undefined ? [] : [{ light: "red", reason }];
+  const problems: Notice[] = reason === undefined ? [] : [notice(NO_SINGLE_LEADER, reason)];
   const notWorking = summarizeChecks(failedChecks);
-  if (notWorking !== undefined) problems.unshift({ light: "yellow", reason: notWorking });
+  if (notWorking !== undefined) problems.unshift(notice(NOT_WORKING, notWorking));
   const alive = config.probe && !noContact ? votersAlive(plan.voters, end) : undefined;
   const judgement = judgeRun(
     outcomes,
@@ -207,15 +210,12 @@ function judgeRun(
 ): Judgement {
   // A held change of voters has a yellow notice of its own.
   const judged = judge(
-    outcomes.filter((outcome) => !waitsForVoters(outcome)),
+    outcomes.filter(({ code }) => code !== VOTERS_UNSAFE.code),
     policy,
   );
-  const noticed = notices.reduce(
-    (sum, { light, reason }) => (light === "green" ? sum : worsen(sum, { light, reason })),
-    judged,
-  );
+  const noticed = notices.reduce(worsen, judged);
   const reason = state === "present" ? whyNoQuorum(plan.voters, alive, noticed.light) : undefined;
-  const judgement = reason === undefined ? noticed : worsen(noticed, { light: "yellow", reason });
+  const judgement = reason === undefined ? noticed : worsen(noticed, notice(NO_QUORUM, reason));
   if (judged.light === "red") logError(`beyond p2p:policy: ${judged.reasons.join("; ")}`);
   // Not in a preview. A failure would also keep the engine from deleting removed resources.
   if (judgement.light === "red" && !pulumi.runtime.isDryRun()) failRun();

@@ -11,6 +11,9 @@ import { packAgent } from "../../host/agent";
 import { briefOf, type Details as Content, joinDetails } from "../../host/brief";
 import { type Connector } from "../../host/connector";
 import { briefStageScript, packContent, type Phase, stageScript } from "../../host/remoteText";
+import { UNREACHABLE } from "../conditions/probe";
+import { holdTask } from "../conditions/resources";
+import { hold } from "../conditions/hold";
 import { progress } from "./progress";
 import { type Task } from "./task";
 
@@ -149,17 +152,6 @@ async function stage(
 }
 
 function postpone(task: Task, failure: string): Task {
-  const decision = {
-    kind: "waiting",
-    cause: "unreachable",
-    why: `unreachable: the agent could not be copied: ${failure}`,
-  } as const;
-  return {
-    ...task,
-    prepare: { ...task.prepare, decision },
-    secrets: task.secrets && { ...task.secrets, decision },
-    ...(task.join ? { join: { ...task.join, decision, key: null } } : {}),
-    activate: { ...task.activate, decision },
-    warnings: [...task.warnings, decision.why],
-  };
+  const decision = hold(UNREACHABLE, `unreachable: the agent could not be copied: ${failure}`);
+  return { ...holdTask(task, decision), warnings: [...task.warnings, decision.why] };
 }

@@ -10,6 +10,7 @@ import { type SettingLogin } from "../../host/urlCredentials";
 import { type VoterStep } from "../membership/voterStep";
 import { type JoinSpec } from "../../host/join";
 import { type ProbeAgain, type ProbeTarget } from "../../host/probe/types";
+import { type Reason } from "../report/outcome";
 import { type CommandResult } from "./commandResult";
 import { type Enclosed, type Step } from "./p2pHost";
 
@@ -72,7 +73,7 @@ export interface Task {
   /** The packed texts that each command takes along, by digest. @default none */
   readonly enclosed?: Enclosed;
   /** Says what the host does not get in this run, and why. Everything else is applied. @default nothing */
-  readonly waits?: string;
+  readonly waits?: Reason;
   /** These logins are secret: they are sent with `prepare`, and are in no resource. @default none */
   readonly logins?: readonly SettingLogin[];
   /**
@@ -111,17 +112,4 @@ export function oldDaemonAnswers(result: TaskResult | undefined): boolean | unde
 /** Returns whether the run starts or restarts the host's daemon. */
 export function restarts({ activate, keepsRunning }: Task): boolean {
   return activate.decision.kind === "needed" && keepsRunning !== true;
-}
-
-/** Returns the task with `decision` in place of the decision of every command that would run. */
-export function postponeTask(task: Task, decision: CommandDecision): Task {
-  const held = <T extends { readonly decision: CommandDecision }>(step: T): T =>
-    step.decision.kind === "needed" ? { ...step, decision } : step;
-  return {
-    ...task,
-    prepare: held(task.prepare),
-    secrets: task.secrets && held(task.secrets),
-    ...(task.join ? { join: held(task.join) } : {}),
-    activate: held(task.activate),
-  };
 }

@@ -1,28 +1,19 @@
 /** Makes each host's task by comparing its facts with its goal. */
 
 import { matchesLimit } from "../limit";
-import { allowsDowngrade, DOWNGRADE_VARIABLE, whyTooNew } from "../../version";
-import { decideWork, factsOf, hold, type CommandDecision } from "../commandDecision";
+import { decideWork, factsOf, type CommandDecision } from "../commandDecision";
 import { compareActivate, comparePrepare, compareSecrets, type Drift } from "../../host/compare";
 import { FORWARDER_SERVICE } from "../../host/forwarderNames";
 import { restartsDaemon, SERVICE_RESTART } from "../../host/restart";
 import { type Facts } from "../../host/facts";
 import { requiredToken } from "../../host/render";
 import { type ActivateSpec } from "../../host/spec";
-import {
-  compareJoin,
-  isOverTailnet,
-  joinHold,
-  type JoinSpec,
-  leavingHold,
-  restartWarnings,
-} from "../../host/join";
-import { whyNoTool } from "../../host/toolSource";
+import { compareJoin, restartWarnings } from "../../host/join";
 import { type ProbeResult } from "../../host/probe/types";
-import { whyNoSuccessor } from "../takeover/succession";
+import { holdsOf } from "../conditions/hostHolds";
+import { holdTask } from "../conditions/resources";
 import { type FleetConfig } from "./config";
 import { type Task } from "../rollout/resources/rollout";
-import { storageHold } from "./storage";
 import { joinWarnings, warningsOf } from "./warnings";
 import { type HostGoal } from "./goals";
 
@@ -40,12 +31,8 @@ export function makeTask(
 ): Task {
   const isLimited = !matchesLimit(goal.name, limit);
   const facts = factsOf(probe);
-  const blocked = isBlocked(facts, takeover);
-  const stop = facts && stopOf(goal, facts, blocked);
-  const decide = (compare: (facts: Facts) => readonly Drift[]): CommandDecision => {
-    const decision = decideWork(probe, isLimited, compare, nonce);
-    return stop !== undefined && decision.kind === "needed" ? stop : decision;
-  };
+  const decide = (compare: (facts: Facts) => readonly Drift[]): CommandDecision =>
+    decideWork(probe, isLimited, compare, nonce);
   const prepare = decide((found) => comparePrepare(goal.prepare, found));
   const keepsRunning = facts !== undefined && !restartsDaemon(goal.activate, facts);
   const activate = decide((found) => {
@@ -53,8 +40,8 @@ export function makeTask(
     return drift.length === 0 || keepsRunning ? drift : [...drift, ...restartDrift(goal, found)];
   });
   const { secrets, join } = goal;
-  const joining = join && decideJoin(join, goal, decide, facts, takeover);
-  return {
+  const joining = join && decide((found) => compareJoin(join, found));
+  const free: Task = {
     name: goal.name,
     connection: goal.target.connection,
     isVoter: goal.isVoter,
@@ -64,22 +51,26 @@ export function makeTask(
       decision: decide((found) => compareSecrets(secrets, found, tokenOf(goal.activate))),
     },
     ...(join && joining ? { join: { spec: join, decision: joining, key: null } } : {}),
-    activate: { spec: goal.activate, decision: blocked ?? activate },
+    activate: { spec: goal.activate, decision: activate },
     target: goal.target,
     facts,
     keepsRunning,
     together: togetherWith(goal, facts, atOnce),
     contents: goal.contents,
     ...(goal.waits === undefined ? {} : { waits: goal.waits }),
-    warnings: [
-      ...warningsOf([prepare, activate], goal, facts),
-      ...(joining && facts ? joinWarnings(joining, facts) : []),
-      ...(prepare.kind === "needed" && facts
-        ? restartWarnings(prepare.drift, goal.target.connection, facts)
-        : []),
-      ...(goal.waits === undefined ? [] : [goal.waits]),
-    ],
+    warnings: [],
   };
+  const task = (facts ? holdsOf(goal, facts, takeover) : []).reduce(holdTask, free);
+  const { decision } = task.prepare;
+  const warnings = [
+    ...warningsOf([decision, task.activate.decision], goal, facts),
+    ...(task.join && facts ? joinWarnings(task.join.decision, facts) : []),
+    ...(decision.kind === "needed" && facts
+      ? restartWarnings(decision.drift, goal.target.connection, facts)
+      : []),
+    ...(goal.waits ? [goal.waits.detail] : []),
+  ];
+  return { ...task, warnings };
 }
 
 /** Returns the restart of a running daemon as drift. A daemon that is down has drift of its own. */
@@ -87,31 +78,6 @@ function restartDrift({ activate }: HostGoal, { service }: Facts): Drift[] {
   return activate.state === "present" && service?.state === "running"
     ? [{ what: SERVICE_RESTART, want: "none", is: "needed" }]
     : [];
-}
-
-/** Returns the decision that all of the host's commands get in place of running, if there is one. */
-function stopOf(
-  goal: HostGoal,
-  facts: Facts,
-  blocked?: CommandDecision,
-): CommandDecision | undefined {
-  const why =
-    whyNotHere(goal, facts) ?? (blocked ? undefined : whyNoSuccessor(goal.activate, facts));
-  if (why !== undefined) return hold(why);
-  // Another's daemon would notice our inventory, firewall and forwarder. A forwarder that runs already is kept current.
-  return facts.release.good === null || (facts.oldDaemon && !facts.paths) ? blocked : undefined;
-}
-
-/** Returns why a reachable host must not be changed at all, or undefined if it may be. */
-function whyNotHere({ prepare, activate, target }: HostGoal, facts: Facts): string | undefined {
-  const tooNew = whyTooNew("it", facts.writtenBy);
-  if (tooNew !== undefined && !allowsDowngrade())
-    return `${tooNew}, or take the host back with ${DOWNGRADE_VARIABLE}=true`;
-  return (
-    whyNoTool(prepare, facts) ??
-    leavingHold(prepare, target.connection, facts) ??
-    storageHold(activate, facts)
-  );
 }
 
 function tokenOf(spec: ActivateSpec): string | null {
@@ -129,25 +95,4 @@ function togetherWith(
   if (atOnce && facts.release.requires !== tokenOf(activate)) return "token";
   const keepsForwarder = prepare.services.some(({ name }) => name === FORWARDER_SERVICE);
   return facts.paths !== null && !keepsForwarder ? "paths" : undefined;
-}
-
-function decideJoin(
-  spec: JoinSpec,
-  { target: { connection } }: HostGoal,
-  decide: (compare: (facts: Facts) => readonly Drift[]) => CommandDecision,
-  facts: Facts | undefined,
-  takeover: boolean,
-): CommandDecision {
-  const decision = decide((found) => compareJoin(spec, found));
-  if (decision.kind !== "needed" || !facts) return decision;
-  const overTailnet = isOverTailnet(connection, facts);
-  const why = joinHold(spec, facts, { overTailnet, takeover });
-  return why === undefined ? decision : hold(`tailnet: ${why}`);
-}
-
-/** Returns a decision to wait if another process holds the port, and `p2p:takeover` does not allow ending it. */
-function isBlocked(facts: Facts | undefined, takeover: boolean): CommandDecision | undefined {
-  const owner = facts?.port.find((candidate) => !candidate.ours);
-  if (!owner || takeover) return undefined;
-  return { kind: "waiting", cause: "blocked", why: `blocked by ${owner.name}` };
 }

@@ -1,9 +1,10 @@
 /** Replaces the probe's results with the last run's outcomes, for `p2p:probe: off`. */
 
 import { type ProbeResult } from "../../host/probe/types";
-import { NOT_PROBED } from "../report/report";
 import { type PreviousRun } from "./previousRun";
 import { type HostGoal } from "./goals";
+
+const NOT_PROBED = "not probed (p2p:probe is off)";
 
 /**
  * Reports every host as unreachable, so that nothing is changed on a guess. The reason says whether the wanted release
@@ -21,7 +22,10 @@ export function resultsWithoutProbe(
       const reason = isCurrent
         ? `${NOT_PROBED}; its release was healthy in the last run`
         : `${NOT_PROBED}; a release is waiting for it`;
-      return [goal.name, { class: "unreachable", kind: "timed-out", reason, milliseconds: 0 }];
+      return [
+        goal.name,
+        { class: "unreachable", kind: "timed-out", isAssumed: true, reason, milliseconds: 0 },
+      ];
     }),
   );
 }

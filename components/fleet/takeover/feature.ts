@@ -8,9 +8,10 @@ import { ALLOW_CUT_OFF, isSet } from "../overrides";
 import { isWitnessed } from "../quorum";
 import { type Notice } from "../report/notice";
 import { type Feature, type RunEnd, type RunStart } from "../resources/feature";
-import { isActivated, postponeTask, restarts, type Task } from "../resources/task";
+import { isActivated, restarts, type Task } from "../resources/task";
 import { carriesTransfers } from "../settings/transfersMode";
 import { isUnattended } from "../unattended";
+import { holdTask } from "../conditions/resources";
 import { killGuardPart } from "./killGuard";
 import { completionNotices, hostsLeft } from "./resources/completion";
 import { findCutOff } from "./resources/cutOff";
@@ -44,7 +45,7 @@ export const takeoverFeature: Feature = (start) => {
       const cutOff = isSet(ALLOW_CUT_OFF) ? undefined : findCutOff(given, start);
       const held = new Set(cutOff?.hosts.map(({ name }) => name));
       const tasks = markKillers(given)
-        .map((task) => (cutOff && held.has(task.name) ? postponeTask(task, cutOff.decision) : task))
+        .map((task) => (cutOff && held.has(task.name) ? holdTask(task, cutOff.decision) : task))
         .map((task) => (endsStage ? withoutLogins(task, start) : task));
       const cause = isUnattended() ? undefined : whyNoSpareVote(tasks, start);
       const voters = tasks.filter(

@@ -5,16 +5,53 @@ import { shellWord } from "../../../hosts/finding";
 import { type Facts } from "../../host/facts";
 import { type ActivatePresent, type ActivateSpec } from "../../host/spec";
 import { ALLOW_NO_TORCH, CHOWN, isSet, LEAVE_DATA } from "../overrides";
+import { withLine, hold, type Waiting } from "../conditions/hold";
+import { condition } from "../conditions/catalogue";
+
+const MANAGER_KEPT = condition({
+  code: "manager-kept",
+  light: "policy",
+  scope: "host",
+  text: "A script that does other work too runs the old daemon.",
+  remedy: "take the daemon out of that script",
+});
+
+const DATA_LEFT = condition({
+  code: "data-left",
+  light: "policy",
+  scope: "host",
+  text: "The daemon would move to another folder without its data.",
+  remedy: "move the data with the printed command, or use --leave-data",
+});
+
+const FOLDER_UNUSABLE = condition({
+  code: "folder-unusable",
+  light: "policy",
+  scope: "host",
+  text: "The new daemon could not enter its folder, or write there.",
+  remedy: "open the folder to its user, or choose another ringrift_path",
+});
+
+const TORCH_LOST = condition({
+  code: "torch-lost",
+  light: "policy",
+  scope: "host",
+  text: "The new daemon would lack the old one's torch.",
+  remedy: "add venv_activate to the host's entry, or use --allow-no-torch",
+});
+
+const FILES_FOREIGN = condition({
+  code: "files-foreign",
+  light: "policy",
+  scope: "host",
+  text: "Another user owns the daemon's files.",
+  remedy: "run up with --chown",
+});
 
 /** The agent's step that checks the new daemon's sources and packages. */
 export const START_STEP = "start check";
 /** The agent reports a rollback to this, in place of a release. */
 export const OLD_DAEMON = "old daemon";
-
-const BEFORE_COMMAND = "run as root there:";
-const BEFORE_KEY = "add to its entry in the inventory:";
-/** In the reason for a hold, all that follows one of these phrases is a line to be pasted. */
-export const BEFORE_LINE = new RegExp(`${BEFORE_COMMAND}|${BEFORE_KEY}`);
 
 /** Returns whether an old daemon runs on a host that has never had a healthy release of ours. */
 export const awaitsTakeover = (facts: Facts | undefined): boolean =>
@@ -24,36 +61,53 @@ export const awaitsTakeover = (facts: Facts | undefined): boolean =>
 export const isReplaced = (facts: Facts | undefined): boolean =>
   awaitsTakeover(facts) || Boolean(facts?.succession);
 
-/** Returns why the successor could not work, with the remedy, or undefined if nothing is known against it. */
-export function whyNoSuccessor(spec: ActivateSpec, facts: Facts): string | undefined {
-  if (spec.state === "absent") return undefined;
+/** Returns every reason for which the successor could not work, each with its remedy. */
+export function successionHolds(spec: ActivateSpec, facts: Facts): Waiting[] {
+  if (spec.state === "absent") return [];
   const manager = facts.oldDaemon && facts.keptManagers?.find(({ runsDaemon }) => runsDaemon);
-  if (manager)
-    return `${manager.file} runs the old daemon, and ${manager.why}, so it is not stopped. Take the daemon out of it`;
-  if (!facts.succession) return undefined;
+  const holds = manager
+    ? [
+        hold(
+          MANAGER_KEPT,
+          `${manager.file} runs the old daemon, and ${manager.why}, so it is not stopped. Take the daemon out of it`,
+        ),
+      ]
+    : [];
+  if (!facts.succession) return holds;
   const { folder, closed, readOnly, foreign, leftBehind } = facts.succession;
-  const { user, launch } = spec.release;
-  if (leftBehind && !isSet(LEAVE_DATA))
-    return `its data would stay in ${folder}, while the daemon moves to ${launch.workingDirectory}. ${LEAVE_DATA}=true leaves it there. ${howToMove(spec, folder, leftBehind.canRename)}`;
+  const { user } = spec.release;
+  if (leftBehind && !isSet(LEAVE_DATA)) holds.push(dataHold(spec, folder, leftBehind.canRename));
   if (closed)
-    return `${user} may not enter ${closed}. Choose another ringrift_path, or run there: sudo chmod o+x ${shellWord(closed)}`;
-  if (readOnly) return `${readOnly} is on a read-only file system. Mount it for writing`;
-  if (facts.oldEnvironment?.losesTorch && !isSet(ALLOW_NO_TORCH)) {
-    const { interpreter, torchPrefix } = facts.oldEnvironment;
-    return `the old daemon's ${interpreter} has torch, which the new one would lack. ${ALLOW_NO_TORCH}=true goes on without it. To keep it, ${howToKeepTorch(torchPrefix)}`;
-  }
+    holds.push(
+      hold(
+        FOLDER_UNUSABLE,
+        `${user} may not enter ${closed}. Choose another ringrift_path, or run there: sudo chmod o+x ${shellWord(closed)}`,
+      ),
+    );
+  if (readOnly)
+    holds.push(
+      hold(FOLDER_UNUSABLE, `${readOnly} is on a read-only file system. Mount it for writing`),
+    );
+  if (facts.oldEnvironment?.losesTorch && !isSet(ALLOW_NO_TORCH))
+    holds.push(torchHold(facts.oldEnvironment));
   if (foreign && !isSet(CHOWN))
-    return `${user} cannot write the daemon's files, which ${foreign.owner} owns. With ${CHOWN}=true, up changes their owner once the present daemon has stopped`;
-  return undefined;
+    holds.push(
+      hold(
+        FILES_FOREIGN,
+        `${user} cannot write the daemon's files, which ${foreign.owner} owns. With ${CHOWN}=true, up changes their owner once the present daemon has stopped`,
+      ),
+    );
+  return holds;
 }
 
-function howToKeepTorch(prefix: string | null): string {
-  return prefix === null
-    ? "add torch to p2p:requirements"
-    : `${BEFORE_KEY} venv_activate: source ${shellWord(`${prefix}/bin/activate`)}`;
+function torchHold({ interpreter, torchPrefix }: NonNullable<Facts["oldEnvironment"]>): Waiting {
+  const why = `the old daemon's ${interpreter} has torch, which the new one would lack. ${ALLOW_NO_TORCH}=true goes on without it. To keep it, add`;
+  if (torchPrefix === null) return hold(TORCH_LOST, `${why} torch to p2p:requirements`);
+  const line = `venv_activate: source ${shellWord(`${torchPrefix}/bin/activate`)}`;
+  return withLine(hold(TORCH_LOST, `${why} to its entry in the inventory`), line);
 }
 
-function howToMove({ release }: ActivatePresent, old: string, canRename: boolean): string {
+function dataHold({ release }: ActivatePresent, old: string, canRename: boolean): Waiting {
   const checkoutOf = (folder: string) => folder.replace(/\/ai-service$/, "");
   const folder = release.launch.workingDirectory;
   const isAlike = posix.basename(old) === posix.basename(folder);
@@ -62,7 +116,9 @@ function howToMove({ release }: ActivatePresent, old: string, canRename: boolean
     shellWord,
   );
   // After a rename, the link keeps the running daemon's paths valid. A copy of an open database would be damaged.
-  return canRename
-    ? `To move it, ${BEFORE_COMMAND} mkdir -p ${above} && mv ${from} ${to} && ln -s ${to} ${from} && chown -R ${user}: ${to}`
-    : `To copy it, stop the daemon, and ${BEFORE_COMMAND} mkdir -p ${to} && cp -aT ${from} ${to} && chown -R ${user}: ${to}`;
+  const [how, command] = canRename
+    ? ["To move it,", `mkdir -p ${above} && mv ${from} ${to} && ln -s ${to} ${from}`]
+    : ["To copy it, stop the daemon, and", `mkdir -p ${to} && cp -aT ${from} ${to}`];
+  const why = `its data would stay in ${old}, while the daemon moves to ${folder}. ${LEAVE_DATA}=true leaves it there. ${how} run as root there`;
+  return withLine(hold(DATA_LEFT, why), `${command} && chown -R ${user}: ${to}`);
 }

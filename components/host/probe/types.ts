@@ -29,6 +29,8 @@ export type ProbeResult =
   | {
       readonly class: "unreachable";
       readonly kind: UnreachableKind;
+      /** True if the host was not asked at all. */
+      readonly isAssumed?: true;
       readonly keyFault?: KeyFault;
       readonly reason: string;
       readonly milliseconds: number;

@@ -3,7 +3,7 @@
 import * as pulumi from "@pulumi/pulumi";
 import { losesCertificate } from "../../../hosts/plan/action";
 import { type DeployHostPlan } from "../../../hosts/plan/types";
-import { type Notice } from "../../fleet/report/notice";
+import { type Notice, notice } from "../../fleet/report/notice";
 import { type FeatureRun, type RunEnd, type RunStart } from "../../fleet/resources/feature";
 import { ConfigError } from "../../fleet/resources/config";
 import { type Task } from "../../fleet/resources/task";
@@ -19,7 +19,15 @@ import { listNotices, type ListReach } from "../notices";
 import { type HostIdentity } from "../part";
 import { engineCommand } from "../../fleet/resources/stackRun";
 import { decideSerial } from "../serial";
+import { condition } from "../../fleet/conditions/catalogue";
 import { type Authorities } from "./authorities";
+
+const CERTIFICATE_MISSING = condition({
+  code: "certificate-missing",
+  light: "yellow",
+  text: "Certificates are required, and some running nodes have none.",
+  remedy: "run up on those hosts, or set p2p:identity to both until then",
+});
 
 export class FleetIdentity implements FeatureRun {
   private seen: Seen = new Map();
@@ -193,7 +201,7 @@ export class FleetIdentity implements FeatureRun {
       seen: this.seen,
     });
     if (names.length === 0) return [];
-    return [{ light: "yellow", reason: describeCutOff(names, pulumi.runtime.isDryRun()) }];
+    return [notice(CERTIFICATE_MISSING, describeCutOff(names, pulumi.runtime.isDryRun()))];
   }
 
   private reach({ serial }: IdentityState, end: RunEnd): ListReach {

@@ -1,15 +1,42 @@
 /** Which hosts a pass leaves alone. Pure. */
 
-import { type CommandDecision, defer, hold } from "../../fleet/commandDecision";
 import { isFlagged } from "../../fleet/leader/handover";
 import { isAlive } from "../../fleet/quorum";
 import { hasWork } from "../../fleet/resources/stage";
-import { postponeTask, type Task } from "../../fleet/resources/task";
+import { type Task } from "../../fleet/resources/task";
 import { type Facts } from "../../host/facts";
 import { isLeaving } from "../../host/join";
 import { NODE_CONF } from "../../host/names";
 import { bringsNewCode, commitOf, hasFailedBefore, undoesRollback } from "../../host/restart";
 import { type RepairState } from "../state";
+import { condition } from "../../fleet/conditions/catalogue";
+import { holdTask } from "../../fleet/conditions/resources";
+import { hold, type Waiting } from "../../fleet/conditions/hold";
+
+const REPAIRS_SPENT = condition({
+  code: "repairs-spent",
+  light: "policy",
+  scope: "host",
+  text: "Repair has mended the host as often as it may in a day.",
+  remedy: "find the cause with fleet why HOST, and run fleet up",
+});
+
+const NEEDS_PERSON = condition({
+  code: "needs-person",
+  light: "policy",
+  scope: "host",
+  text: "Repair does not make this change unattended.",
+  remedy: "read fleet preview, and run fleet up",
+});
+
+const OUT_OF_SERVICE = condition({
+  code: "out-of-service",
+  light: "yellow",
+  scope: "host",
+  cause: "deferred",
+  text: "Repair leaves a drained or retired host alone.",
+  remedy: "run fleet drain HOST --end, or remove the host with fleet up",
+});
 
 const DAY_MS = 86_400_000;
 
@@ -50,9 +77,7 @@ export function guardTasks(tasks: readonly Task[], rules: GuardRules): Task[] {
     const { facts } = task;
     if (!facts || !hasWork(task)) return task;
     const decision = notOurs(task, facts) ?? needsPerson(task, facts, rules.state, failedCommits);
-    return decision
-      ? postponeTask(task, decision)
-      : withinLimit(task, task.isVoter ? within : rules);
+    return decision ? holdTask(task, decision) : withinLimit(task, task.isVoter ? within : rules);
   });
 }
 
@@ -63,15 +88,15 @@ function withinLimit(task: Task, { state, maxPerDay, now }: GuardRules): Task {
     count === "starts"
       ? `its daemon is down again, and has had its ${maxPerDay} repairs`
       : `it has had its ${maxPerDay} repairs`;
-  const held = postponeTask(task, hold(`${spent} in 24 hours (p2p:repair.maxPerDay)`));
+  const held = holdTask(task, hold(REPAIRS_SPENT, `${spent} in 24 hours (p2p:repair.maxPerDay)`));
   return { ...held, isGivenUp: count === "starts" };
 }
 
 /** An operator is taking the host out of service, so leaving it alone is no failure. */
-function notOurs({ prepare, activate }: Task, facts: Facts): CommandDecision | undefined {
+function notOurs({ prepare, activate }: Task, facts: Facts): Waiting | undefined {
   if (activate.spec.state === "absent" || isLeaving(prepare.spec, facts))
-    return defer("repair removes nothing from a host; fleet up does");
-  return facts.drain ? defer("repair leaves a drained host alone") : undefined;
+    return hold(OUT_OF_SERVICE, "repair removes nothing from a host; fleet up does");
+  return facts.drain ? hold(OUT_OF_SERVICE, "repair leaves a drained host alone") : undefined;
 }
 
 function needsPerson(
@@ -79,17 +104,20 @@ function needsPerson(
   facts: Facts,
   state: RepairState,
   failedCommits: ReadonlyMap<string, string>,
-): CommandDecision | undefined {
+): Waiting | undefined {
   const { name, activate } = task;
-  if (undoesRollback(activate.spec, facts)) return hold("repair undoes no rollback");
+  if (undoesRollback(activate.spec, facts)) return hold(NEEDS_PERSON, "repair undoes no rollback");
   const failedOn = whereFailed(task, facts, state, failedCommits);
   if (failedOn !== undefined)
-    return hold(`its release has failed on ${failedOn}, and repair does not try it again`);
-  if (task.voterStep) return hold("repair changes no voters");
-  if (task.together) return hold("repair does not restart all daemons at once");
+    return hold(
+      NEEDS_PERSON,
+      `its release has failed on ${failedOn}, and repair does not try it again`,
+    );
+  if (task.voterStep) return hold(NEEDS_PERSON, "repair changes no voters");
+  if (task.together) return hold(NEEDS_PERSON, "repair does not restart all daemons at once");
   const confirmed = state.confirmed?.checkouts[name];
   if (confirmed !== undefined && confirmed !== (facts.source?.commit ?? confirmed))
-    return hold("its checkout has another commit than at the last confirmed up");
+    return hold(NEEDS_PERSON, "its checkout has another commit than at the last confirmed up");
   return undefined;
 }
 

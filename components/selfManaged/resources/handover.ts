@@ -1,9 +1,11 @@
 /** A move of the leader from or to a self-managed node, which changes only when its team installs its folder. Pure. */
 
 import { type Task } from "../../fleet/resources/task";
-import { defer, type CommandDecision } from "../../fleet/commandDecision";
 import { leads, leadsUnseen } from "../../fleet/leader/leadership";
 import { type Member } from "../../fleet/member";
+import { NEW_LEADER_WAITS, OLD_LEADER_WAITS } from "../../fleet/leader/handover";
+import { holdTask } from "../../fleet/conditions/resources";
+import { hold } from "../../fleet/conditions/hold";
 
 /** @param isForwarded path forwarders make an old leader step down as soon as the new one leads */
 export function awaitingFolders(
@@ -18,7 +20,7 @@ export function awaitingFolders(
     const why = `it keeps leading until the folder of ${planned} is installed`;
     return tasks.map((task) =>
       leads(task.name, task.facts) && task.facts?.paths && task.activate.spec.state === "present"
-        ? { ...task, activate: deferred(task.activate, why) }
+        ? holdTask(task, hold(OLD_LEADER_WAITS, why, "deferred"))
         : task,
     );
   }
@@ -26,14 +28,7 @@ export function awaitingFolders(
   const [old] = [...members].find(([name, one]) => !one.isCurrent && leadsUnseen(name, seen)) ?? [];
   if (isForwarded || old === undefined) return tasks;
   const why = `the old leader ${old} has to install its new folder first`;
-  // `prepare` writes `preferred_leader`, with which the new leader would lead after its next crash.
   return tasks.map((task) =>
-    task.name === planned
-      ? { ...task, prepare: deferred(task.prepare, why), activate: deferred(task.activate, why) }
-      : task,
+    task.name === planned ? holdTask(task, hold(NEW_LEADER_WAITS, why, "deferred")) : task,
   );
-}
-
-function deferred<T extends { readonly decision: CommandDecision }>(step: T, why: string): T {
-  return step.decision.kind === "needed" ? { ...step, decision: defer(why) } : step;
 }

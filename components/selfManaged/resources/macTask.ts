@@ -1,14 +1,24 @@
 /** Makes a Mac's task run through its installer. The rollout treats it like any other task. */
 
 import { type DeployHostPlan } from "../../../hosts/plan/types";
-import { hold } from "../../fleet/commandDecision";
 import { type RunStart } from "../../fleet/resources/feature";
-import { postponeTask, type Task } from "../../fleet/resources/task";
+import { type Task } from "../../fleet/resources/task";
 import { phaseResultOf, type PhaseRunner } from "../../host/connector";
 import { allowsDowngrade } from "../../version";
 import { runInstaller } from "../installer";
+import { condition } from "../../fleet/conditions/catalogue";
+import { holdTask } from "../../fleet/conditions/resources";
+import { hold } from "../../fleet/conditions/hold";
 import { contextOf } from "./folderContext";
 import { renderFolder } from "./folder";
+
+const MAC_NOT_ASKED = condition({
+  code: "mac-not-asked",
+  light: "policy",
+  scope: "host",
+  text: "The host is a Mac, which runs install only on request.",
+  remedy: "write p2p_managed: installer in its entry",
+});
 
 const NOT_ASKED = "it is a Mac; write p2p_managed: installer in its entry to let runs install it";
 
@@ -17,7 +27,7 @@ export function withInstaller(task: Task, start: RunStart): Task {
   const { spec } = task.prepare;
   if (host?.action !== "deploy" || spec.state === "absent" || spec.manager !== "launchd")
     return task;
-  if (!host.byInstaller) return postponeTask(task, hold(NOT_ASKED));
+  if (!host.byInstaller) return holdTask(task, hold(MAC_NOT_ASKED, NOT_ASKED));
   return { ...task, installer: installerOf(host, task, start) };
 }
 

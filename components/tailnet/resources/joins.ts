@@ -1,8 +1,10 @@
 /** Decides which hosts' joins need an auth key, and postpones those that cannot get one. Pure. */
 
-import { hold } from "../../fleet/commandDecision";
 import { needsKey } from "../../host/join";
 import { type Task } from "../../fleet/rollout/resources/rollout";
+import { TAILNET_LOGIN } from "../../fleet/conditions/hostHolds";
+import { holdTask } from "../../fleet/conditions/resources";
+import { hold } from "../../fleet/conditions/hold";
 
 export type JoiningTask = Task & { readonly join: NonNullable<Task["join"]> };
 
@@ -17,10 +19,8 @@ export function isJoining(task: Task): task is JoiningTask {
 /** Returns the task with its join postponed; the rest of it continues. */
 export function waitingFor(task: JoiningTask, why: string): Task {
   const text = `tailnet: ${why}`;
-  const decision = hold(text);
   return {
-    ...task,
-    join: { ...task.join, decision, key: null },
+    ...holdTask(task, hold(TAILNET_LOGIN, text)),
     warnings: [...task.warnings, text],
   };
 }

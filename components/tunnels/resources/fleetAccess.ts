@@ -4,7 +4,7 @@
  */
 
 import * as pulumi from "@pulumi/pulumi";
-import { type Notice } from "../../fleet/report/notice";
+import { type Notice, notice } from "../../fleet/report/notice";
 import { type Facts } from "../../host/facts";
 import { type Secret } from "../part";
 import { type CloudflareApi } from "../api";
@@ -12,6 +12,7 @@ import { type TunnelState } from "../../fleet/state/tunnels";
 import { hostList } from "../../fleet/report/hostList";
 import { guardedNames, recordComment, type Survey } from "../survey";
 import { contentDigest } from "../token";
+import { condition } from "../../fleet/conditions/catalogue";
 import { type Guards } from "./access";
 import { AccessGuard } from "./accessGuard";
 import { messageOf, report, type TunnelOwnership } from "./ownership";
@@ -19,6 +20,13 @@ import { accessForRun, maySkipAccess } from "./partialRun";
 import { type TunnelsArgs } from "./types";
 import { logError, noteOwnWork } from "../../fleet/resources/stackRun";
 import { announce } from "../../fleet/plan/resources/previewLog";
+
+export const TUNNEL_OPEN = condition({
+  code: "tunnel-open",
+  light: "red",
+  text: "A tunnel's name is open to everybody.",
+  remedy: "run fleet up, which puts Access in front of it",
+});
 
 /** What opens the fleet's names, and whether they are guarded. */
 export interface TunnelAccessControl {
@@ -242,10 +250,14 @@ export class FleetAccess implements TunnelAccessControl {
     if (exposed.length === 0) return null;
     const isClosed = exposed.every((name) => this.takenDown.has(name) || this.guarded?.has(name));
     if (isClosed)
-      return { light: "yellow", reason: `open to everybody until this run: ${exposed.join(", ")}` };
+      return notice(
+        TUNNEL_OPEN,
+        `open to everybody until this run: ${exposed.join(", ")}`,
+        "yellow",
+      );
     // The team has had these names open on purpose, and is turning Access on.
     const isExpected = !this.args.previous?.access && (pulumi.runtime.isDryRun() || !this.isOn);
-    return { light: isExpected ? "yellow" : "red", reason: openText(exposed) };
+    return notice(TUNNEL_OPEN, openText(exposed), isExpected ? "yellow" : "red");
   }
 
   /** Returns the state for the next run. */

@@ -1,12 +1,12 @@
 /** Access in a stack without the voters: the service token is the other stack's, and so is the guard of every name. */
 
 import * as pulumi from "@pulumi/pulumi";
-import { type Notice } from "../../fleet/report/notice";
+import { type Notice, notice } from "../../fleet/report/notice";
 import { type Secret } from "../part";
 import { guardedNames } from "../survey";
 import { contentDigest } from "../token";
 import { type Guards } from "./access";
-import { FleetAccess, openText, type TunnelAccessControl } from "./fleetAccess";
+import { FleetAccess, openText, type TunnelAccessControl, TUNNEL_OPEN } from "./fleetAccess";
 import { type TunnelOwnership } from "./ownership";
 import { type TunnelsArgs } from "./types";
 
@@ -60,7 +60,7 @@ class SharedAccess implements TunnelAccessControl {
 
   exposure(): Notice | null {
     const open = this.ownership.unguardedNames();
-    return open.length === 0 ? null : { light: "red", reason: openText(open) };
+    return open.length === 0 ? null : notice(TUNNEL_OPEN, openText(open));
   }
 
   memory(): null {

@@ -25,7 +25,7 @@ describe("D a degraded host", () => {
       elevated: false,
     });
     expect(factsOf(probe)).toBeUndefined();
-    expect(decide(probe)).toEqual({
+    expect(decide(probe)).toMatchObject({
       kind: "waiting",
       cause: "unreachable",
       why: "degraded: u is neither root nor has passwordless sudo",
@@ -49,7 +49,7 @@ describe("a host outside p2p:limit", () => {
       drift,
       nonce: "now",
     });
-    expect(decideWork(ready, true, () => drift, "now")).toEqual({
+    expect(decideWork(ready, true, () => drift, "now")).toMatchObject({
       kind: "waiting",
       cause: "limited",
       why: "held: outside p2p:limit",

@@ -3,20 +3,36 @@
 import { planFleet } from "../../../../hosts/plan/planFleet";
 import { type FleetPlan } from "../../../../hosts/plan/types";
 import { type RunStart } from "../../resources/feature";
-import { postponeTask, type Task } from "../../resources/task";
+import { type Task } from "../../resources/task";
 import { planOptionsOf } from "../../settings/planOptions";
-import { hold, type CommandDecision } from "../../commandDecision";
+import { type CommandDecision } from "../../commandDecision";
 import { sha256 } from "../../../host/digest";
 import { renderVoterFile, voterFilePath } from "../../../host/voterFile";
 import { isSameList, leaderList } from "../lease";
 import { formerName, machineConflicts } from "../machines";
-import { OVERRIDE } from "../messages";
+import { OVERRIDE, VOTERS_UNFINISHED } from "../messages";
 import { type SafeChange } from "../voterChange";
+import { condition } from "../../conditions/catalogue";
+import { holdTask } from "../../conditions/resources";
+import { hold } from "../../conditions/hold";
 
-/** Returns the task with all its commands held, so that nothing is changed on the host. */
-export function holdTask(task: Task, why: string): Task {
-  return postponeTask(task, hold(why));
-}
+const MACHINE_TAKEN = condition({
+  code: "machine-taken",
+  light: "policy",
+  scope: "host",
+  prevails: true,
+  text: "The entry leads to the machine of another node.",
+  remedy: "correct its ssh_host and ssh_port",
+});
+
+const KEEPS_OLD_VOTERS = condition({
+  code: "keeps-old-voters",
+  light: "policy",
+  scope: "restart",
+  prevails: true,
+  text: "The leader still needs this host's vote under the old list of voters.",
+  remedy: "run up again when all voters answer",
+});
 
 /** Keeps each entry whose machine is another node's from changing it, and from taking that node's facts for its own. */
 export function onOwnMachines(tasks: readonly Task[], plan: FleetPlan): Task[] {
@@ -34,8 +50,8 @@ export function onOwnMachines(tasks: readonly Task[], plan: FleetPlan): Task[] {
       return former === undefined ? task : { ...task, formerName: former };
     }
     const isHeld = conflict.kind === "held";
-    const decision: CommandDecision = isHeld ? hold(conflict.why) : { kind: "in-order" };
-    return {
+    const decision: CommandDecision = { kind: "in-order" };
+    const idle = {
       ...task,
       prepare: { ...task.prepare, decision },
       secrets: task.secrets && { ...task.secrets, decision },
@@ -45,8 +61,10 @@ export function onOwnMachines(tasks: readonly Task[], plan: FleetPlan): Task[] {
       target: undefined,
       together: undefined,
       warnings: [conflict.why],
-      ...(isHeld ? {} : { skipped: conflict.why }),
     };
+    return isHeld
+      ? holdTask(idle, hold(MACHINE_TAKEN, conflict.why))
+      : { ...idle, skipped: conflict.why };
   });
 }
 
@@ -55,14 +73,14 @@ export function inSafeOrder(tasks: readonly Task[], change: SafeChange, start: R
     // Daemons that have to restart together lose their quorum anyway, and the run says so.
     if (task.together !== undefined) return task;
     if (change.waiting.includes(task.name) && !start.config.allowQuorumLoss) {
-      const decision = hold(`the leader needs its vote, so it keeps the old voters; ${OVERRIDE}`);
-      return { ...task, activate: { ...task.activate, decision } };
+      const why = `the leader needs its vote, so it keeps the old voters; ${OVERRIDE}`;
+      return holdTask(task, hold(KEEPS_OLD_VOTERS, why));
     }
     // A leader that cannot restart now goes on asking its old voters, so it keeps their addresses.
     const { decision } = task.activate;
     const isOld = !isSameList(leaderList(change.after), start.plan.voters.declared);
     if (task.name === change.after.leader && isOld && decision.kind === "waiting")
-      return holdTask(task, "it gets the new voters when it can restart");
+      return holdTask(task, hold(VOTERS_UNFINISHED, "it gets the new voters when it can restart"));
     const voterStep = change.steps.get(task.name);
     const ordered = voterStep ? { ...task, voterStep } : task;
     const isAsking = change.stillAsked !== undefined && task.name === change.after.leader;

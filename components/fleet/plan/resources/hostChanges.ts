@@ -7,11 +7,10 @@ import { describeJobs, interruptedJobs } from "../../../host/facts/jobs";
 import { bringsNewCode, commitOf, SERVICE_RESTART } from "../../../host/restart";
 import { shownName, teamName } from "../../../host/serviceNames";
 import { type RenderedService } from "../../../host/spec";
-import { hold } from "../../commandDecision";
 import { summarizeChange } from "../../report/changes";
 import { changeOf, withoutPaths } from "../../resources/outcomes";
 import { type Step } from "../../resources/p2pHost";
-import { postponeTask, restarts, type Task, type TaskResult } from "../../resources/task";
+import { restarts, type Task, type TaskResult } from "../../resources/task";
 import { isPlanned } from "../../rollout/resources/forecast";
 import { type Change, type Section } from "../types";
 import { daemonChanges, driftChange, serviceChanges } from "../values";
@@ -19,6 +18,9 @@ import { isReplaced } from "../../takeover/succession";
 import { CLUSTER_TOKEN, SECRET_ENV } from "../../../host/names";
 import { compareInstalled } from "../../../host/compareParts";
 import { type SupportFact } from "../../../host/facts/index";
+import { LIMITED } from "../../conditions/probe";
+import { holdTask } from "../../conditions/resources";
+import { hold } from "../../conditions/hold";
 
 export type HostChanges = Partial<Record<Section, readonly Change[]>>;
 
@@ -30,9 +32,11 @@ const driftOf = (...steps: (Step<unknown> | undefined)[]): Drift[] =>
 /** Returns the task with only those commands that `up` would run. A host that waits may still get its files. */
 export function plannedPart(task: Task, result: TaskResult): Task {
   if (isReplaced(task.facts) && result.activateDecision.kind === "waiting")
-    return postponeTask(task, result.activateDecision);
+    return holdTask(task, result.activateDecision);
   const keptIf = <T extends Step<unknown>>(runs: boolean, step: T): T =>
-    runs || !isNeeded(step) ? step : { ...step, decision: hold("it is not part of this run") };
+    runs || !isNeeded(step)
+      ? step
+      : { ...step, decision: hold(LIMITED, "it is not part of this run") };
   return {
     ...task,
     prepare: keptIf(result.prepare.kind === "not run", task.prepare),

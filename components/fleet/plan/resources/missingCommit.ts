@@ -1,8 +1,16 @@
 import * as pulumi from "@pulumi/pulumi";
 import { lacksCommit } from "../../../gitClone";
-import { type Notice } from "../../report/notice";
+import { type Notice, notice } from "../../report/notice";
 import { type RunEnd, type RunStart } from "../../resources/feature";
 import { isUnattended } from "../../unattended";
+import { condition } from "../../conditions/catalogue";
+
+const COMMIT_MISSING = condition({
+  code: "commit-missing",
+  light: "yellow",
+  text: "The repository lacks the pinned commit.",
+  remedy: "push it, or correct p2p:source",
+});
 
 /** Warns in a preview of a commit that hosts would have to fetch, and that the repository does not have. */
 export async function missingCommitNotices(
@@ -18,5 +26,5 @@ export async function missingCommitNotices(
   const login = logins?.find(({ setting }) => setting === "source.repository");
   if (!isFetched || !(await lacksCommit(repository, commit, login))) return [];
   const reason = `the repository of p2p:source does not have the commit ${commit.slice(0, 12)}, so hosts cannot fetch it: push it, or correct the ID`;
-  return [{ light: "yellow", reason }];
+  return [notice(COMMIT_MISSING, reason)];
 }

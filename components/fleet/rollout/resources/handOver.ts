@@ -1,10 +1,16 @@
 /** Moves the leader, as one step of a rollout. */
 
 import { trainingOf } from "../../../host/facts/jobs";
-import { defer, hold } from "../../commandDecision";
-import { dataNotCopied, newLeaderNotReady, oldLeaderStays } from "../../leader/handover";
+import {
+  dataNotCopied,
+  newLeaderNotReady,
+  oldLeaderStays,
+  NEW_LEADER_WAITS,
+  OLD_LEADER_WAITS,
+} from "../../leader/handover";
 import { progress } from "../../resources/progress";
 import { isActivated } from "../../resources/task";
+import { hold } from "../../conditions/hold";
 import { type HostRun, pendingOf } from "./hostRun";
 import { type RolloutOptions } from "./rolloutOptions";
 import { type Turns } from "./turns";
@@ -26,12 +32,15 @@ export async function handOver(
   const isReady = isPrepared && !(next && old.length > 0 && (await isTraining(next, options)));
   for (const host of old) {
     if (isReady || !next) await turns.take(host, turns.turnOf(host));
-    else await host.postpone((isPrepared ? defer : hold)(newLeaderNotReady(next.name)));
+    else
+      await host.postpone(
+        hold(OLD_LEADER_WAITS, newLeaderNotReady(next.name), isPrepared ? "deferred" : "held"),
+      );
   }
   if (!next) return;
   const stuck = hosts.find(({ task, result }) => task.handover === "from" && !isActivated(result));
   if (!isPrepared || !stuck) await turns.take(next, next.task.together ?? turns.turnOf(next));
-  else await next.postpone(behind(stuck, oldLeaderStays(stuck.name)));
+  else await next.postpone(behind(stuck, NEW_LEADER_WAITS, oldLeaderStays(stuck.name)));
 }
 
 /** Copies the data to the new leader while the old one still leads. If that fails, it holds both and returns false. */
@@ -45,8 +54,8 @@ async function fetchData(
   const wait = { host: next.name, what: "the leader's data" };
   const why = await progress.during(wait, next.task.fetchData(probe));
   if (why === undefined) return true;
-  for (const host of old) await host.postpone(hold(newLeaderNotReady(next.name)));
-  await next.postpone(hold(dataNotCopied(why)));
+  for (const host of old) await host.postpone(hold(OLD_LEADER_WAITS, newLeaderNotReady(next.name)));
+  await next.postpone(hold(NEW_LEADER_WAITS, dataNotCopied(why)));
   return false;
 }
 

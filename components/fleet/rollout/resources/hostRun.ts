@@ -5,19 +5,18 @@ import { type CommandResult, failureOf } from "../../resources/commandResult";
 import { type ActivateOptions, type HostParent, P2pHost } from "../../resources/p2pHost";
 import { type Runner } from "../../resources/hostCommands";
 import { type CommandDecision } from "../../commandDecision";
+import { LIMITED } from "../../conditions/probe";
+import { holdTask } from "../../conditions/resources";
+import { hold } from "../../conditions/hold";
 import { confirmReachable, mayCutOff } from "./disarm";
 import { progress } from "../../resources/progress";
-import { postponeTask, type Task, type TaskResult } from "../../resources/task";
+import { type Task, type TaskResult } from "../../resources/task";
 import { isReplaced } from "../../takeover/succession";
 import { logError } from "../../resources/stackRun";
 import { warn } from "../../plan/resources/previewLog";
 
 /** A host that the operator has left out gets this decision, which is no failure. */
-export const LEFT_OUT = {
-  kind: "waiting",
-  cause: "limited",
-  why: "skipped: left out by --target or --exclude",
-} as const satisfies CommandDecision;
+export const LEFT_OUT = hold(LIMITED, "skipped: left out by --target or --exclude");
 
 const NOT_RUN: CommandResult = { kind: "not run" };
 
@@ -129,7 +128,7 @@ export class HostRun {
     lateRefusal?: LateRefusal,
   ): Promise<TaskResult> {
     this.earlier ??= this.prepare(
-      decision.kind === "waiting" ? postponeTask(this.task, decision) : this.task,
+      decision.kind === "waiting" ? holdTask(this.task, decision) : this.task,
     );
     let decided = decision;
     const whyNot = async (): Promise<string | undefined> => {

@@ -7,9 +7,10 @@ import { hasWork } from "../../resources/stage";
 import { changesServices } from "../../../host/compareServices";
 import { type CanaryChoice, type CanaryHost, chooseCanary } from "../canary";
 import { orderRestarts, type Wave } from "../waves";
-import { defer } from "../../commandDecision";
 import { matchesLimit } from "../../limit";
 import { awaitsTakeover } from "../../takeover/succession";
+import { WAITS_FOR_HOST } from "../holds";
+import { hold } from "../../conditions/hold";
 import { Forecast } from "./forecast";
 import { handOver } from "./handOver";
 import { HostRun, isActing, pendingOf } from "./hostRun";
@@ -120,7 +121,7 @@ class Waves {
     if (isOurs(first)) return;
     const why = `a worker is taken over first, such as ${first.name}; a limit without the workers overrides this`;
     const voters = pendingOf(this.hosts).filter(({ task }) => awaitsTakeover(task.facts));
-    await Promise.all(voters.map((host) => host.postpone(behind(first, why))));
+    await Promise.all(voters.map((host) => host.postpone(behind(first, WAITS_FOR_HOST, why))));
   }
 
   private named(names: readonly string[]): HostRun[] {
@@ -252,7 +253,7 @@ class Waves {
       const isDue = isActing(step) && step.result === undefined;
       if (isDue ? (await this.turns.take(step, "voter")) === "done" : isActivated(step.result))
         continue;
-      const decision = behind(step, `the change of voters waits for ${step.name}`);
+      const decision = behind(step, WAITS_FOR_HOST, `the change of voters waits for ${step.name}`);
       const later = pendingOf(this.hosts).filter(({ task }) => task.voterStep);
       const others = this.named(this.ordinary().voter);
       await Promise.all([...later, ...others].map((host) => host.postpone(decision)));
@@ -269,7 +270,7 @@ class Waves {
       (host) => this.turns.turnOf(host) === "starting" && !isActivated(host.result),
     );
     if (failed.length === names.length)
-      return leader.postpone(defer("it restarts once a new host runs"));
+      return leader.postpone(hold(WAITS_FOR_HOST, "it restarts once a new host runs", "deferred"));
     do await this.turns.take(leader, this.turns.turnOf(leader));
     while (this.turns.isDraining(leader));
   }

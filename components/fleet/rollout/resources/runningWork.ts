@@ -5,9 +5,10 @@ import { undoesRollback } from "../../../host/restart";
 import { hostList } from "../../report/hostList";
 import { DEFERRED } from "../../report/outcome";
 import { type RolloutSettings } from "../../settings/rollout";
-import { defer, type CommandDecision } from "../../commandDecision";
-import { postponeTask, restarts, type Task } from "../../resources/task";
-import { isReplaced } from "../../takeover/succession";
+import { restarts, type Task } from "../../resources/task";
+import { TRAINS } from "../holds";
+import { isHeldBack, holdTask } from "../../conditions/resources";
+import { hold } from "../../conditions/hold";
 
 /** This reason leaves out the job's age, so that the next run has the same outputs. */
 export const TRAINING =
@@ -32,7 +33,7 @@ export function keepRunningWork(tasks: readonly Task[], settings: RolloutSetting
     return host ? [{ includes, why: `${what} waits for the training on ${host.name}` }] : [];
   });
   return tasks.map((task) => {
-    if (task.activate.decision.kind !== "needed") return task;
+    if (task.activate.decision.kind !== "needed") return alsoTraining(task, settings);
     const joint = stuck.find(({ includes }) => includes(task));
     const isTraining = training.includes(task);
     const isDeferred = joint !== undefined || (isTraining && settings.drainSeconds === 0);
@@ -47,18 +48,15 @@ export function keepRunningWork(tasks: readonly Task[], settings: RolloutSetting
     const why = isTraining || !joint ? TRAINING : joint.why;
     const jobs = isTraining ? [`running: ${describeJobs(interruptedJobs(task.facts))}`] : [];
     const warnings = [...task.warnings, DEFERRED + why, ...jobs, ...rollbackNotes(task)];
-    return { ...deferred(task, why), warnings };
+    return { ...holdTask(task, hold(TRAINS, why)), warnings };
   });
 }
 
-function deferred(task: Task, why: string): Task {
-  const wait = <T extends { readonly decision: CommandDecision }>(step: T): T =>
-    step.decision.kind === "needed" ? { ...step, decision: defer(why) } : step;
-  if (isReplaced(task.facts)) return postponeTask(task, defer(why));
-  const left = { ...task, activate: wait(task.activate) };
-  // `prepare` removes the path forwarder, or writes `preferred_leader`, with which a daemon leads after its next crash.
-  if (task.together !== "paths" && task.handover !== "to") return left;
-  return { ...left, prepare: wait(task.prepare), secrets: task.secrets && wait(task.secrets) };
+/** Adds its training to the holds of a host that waits already, if that would defer the host next. */
+function alsoTraining(task: Task, { endJobs, drainSeconds }: RolloutSettings): Task {
+  const wouldRestart = isHeldBack(task.activate.decision) && !task.keepsRunning;
+  const wouldWait = !endJobs && drainSeconds === 0 && trainingOf(task.facts).length > 0;
+  return wouldRestart && wouldWait ? holdTask(task, hold(TRAINS, TRAINING)) : task;
 }
 
 /** Says what a restart would do to the jobs of a host. */

@@ -7,7 +7,9 @@ import { whyNotStep } from "../../membership/voterStep";
 import { allowed } from "../../report/policy";
 import { VoterWatch } from "../voterWatch";
 import { type Wave } from "../waves";
-import { hold, type CommandDecision } from "../../commandDecision";
+import { type CommandDecision } from "../../commandDecision";
+import { ROLLOUT_STOPPED, UNPREPARED, VOTE_NEEDED } from "../holds";
+import { hold } from "../../conditions/hold";
 import { type HostRun, LEFT_OUT } from "./hostRun";
 import { progress } from "../../resources/progress";
 import { restartOf } from "./soak";
@@ -154,7 +156,7 @@ export class Turns {
       // What cannot be built for the canary is probably wrong for all hosts.
       if (unprepared.isFailure && isUnsoaked && wave === "canary" && !this.mayLose(host))
         this.stopped = `canary ${host.name} failed`;
-      return hold(unprepared.why);
+      return hold(UNPREPARED, unprepared.why);
     }
     if (isUnsoaked && this.withoutCanary) return this.withoutCanary;
     return this.quorumRefusal(host, wave);
@@ -162,7 +164,7 @@ export class Turns {
 
   private stopRefusal({ name }: HostRun, wave: Wave): CommandDecision | undefined {
     const isHeld = wave !== "paths" || this.unsoaked.has(name);
-    return this.stopped !== undefined && isHeld ? hold(this.stopped) : undefined;
+    return this.stopped !== undefined && isHeld ? hold(ROLLOUT_STOPPED, this.stopped) : undefined;
   }
 
   private async quorumRefusal(host: HostRun, wave: Wave): Promise<CommandDecision | undefined> {
@@ -171,7 +173,9 @@ export class Turns {
     const wait = { host: host.name, wave: WAVES[wave], what: "a spare vote" };
     const why = (await progress.during(wait, this.whyNoQuorum(host))) ?? this.stopped;
     if (why !== undefined) this.drainEnds.delete(host.name);
-    return why === undefined ? undefined : hold(why);
+    return why === undefined
+      ? undefined
+      : hold(why === this.stopped ? ROLLOUT_STOPPED : VOTE_NEEDED, why);
   }
 
   private takesVote({ task }: HostRun, wave: Wave): boolean {

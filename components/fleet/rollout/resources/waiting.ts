@@ -1,19 +1,20 @@
 /** Decides whether a host that waits for another is held or deferred. Pure. */
 
-import { type CommandDecision, defer, hold } from "../../commandDecision";
 import { type TaskResult } from "../../resources/task";
 import { type CanaryChoice } from "../canary";
+import { NO_CANARY } from "../holds";
+import { type Hold, hold, type Waiting } from "../../conditions/hold";
 import { type HostRun } from "./hostRun";
 
-export function waiting({ cause, why }: Extract<CanaryChoice, { kind: "wait" }>): CommandDecision {
-  return cause === "deferred" ? defer(why) : hold(why);
+export function waiting({ cause, why }: Extract<CanaryChoice, { kind: "wait" }>): Waiting {
+  return hold(NO_CANARY, why, cause);
 }
 
 /** Returns the decision for a host that waits for this one: deferred if this one is deferred, and otherwise held. */
-export function behind({ task, result }: HostRun, why: string): CommandDecision {
+export function behind({ task, result }: HostRun, entry: Hold, why: string): Waiting {
   const { decision } = task.activate;
   const cause = result ? obstacleOf(result).cause : decision.kind === "waiting" && decision.cause;
-  return cause === "deferred" ? defer(why) : hold(why);
+  return hold(entry, why, cause === "deferred" ? cause : "held");
 }
 
 /** Returns why a host that has had its turn gets no other. */

@@ -1,6 +1,5 @@
 /** Holds the hosts of a run that would end with daemons that cannot reach their live leader. Pure. */
 
-import { type CommandDecision, defer, hold } from "../../commandDecision";
 import { judgeLeadership } from "../../leader/leadership";
 import { mayBeWorking } from "../../quorum";
 import { hostList } from "../../report/hostList";
@@ -8,6 +7,16 @@ import { type RunStart } from "../../resources/feature";
 import { type Task } from "../../resources/task";
 import { keepRunningWork } from "../../rollout/resources/runningWork";
 import { ALLOW_CUT_OFF } from "../../overrides";
+import { condition } from "../../conditions/catalogue";
+import { hold, type Waiting } from "../../conditions/hold";
+
+const CUT_OFF = condition({
+  code: "would-cut-off",
+  light: "policy",
+  scope: "host",
+  text: "After the change, some daemons could not reach the leader.",
+  remedy: "let all hosts change in one run, with the old daemons' token, or use --allow-cut-off",
+});
 
 const SHOWN_HOSTS = 4;
 const OVERRIDE = `${ALLOW_CUT_OFF}=true overrides this for one run`;
@@ -15,7 +24,7 @@ const OVERRIDE = `${ALLOW_CUT_OFF}=true overrides this for one run`;
 export interface CutOff {
   /** These hosts must not change. */
   readonly hosts: readonly Task[];
-  readonly decision: CommandDecision;
+  readonly decision: Waiting;
 }
 
 /** Returns the hosts to hold, or undefined if the run cuts nobody off. */
@@ -43,7 +52,10 @@ function byToken(live: readonly Task[], leader: string, requireAuth: boolean): C
   if (requireAuth || hosts.length === 0 || live.every(({ name }) => name === leader))
     return undefined;
   const remedy = "set p2p:clusterToken to it, and p2p:requireAuth to true";
-  return { hosts, decision: hold(`the old daemons have a cluster token: ${remedy}. ${OVERRIDE}`) };
+  return {
+    hosts,
+    decision: hold(CUT_OFF, `the old daemons have a cluster token: ${remedy}. ${OVERRIDE}`),
+  };
 }
 
 /** A daemon behind a forwarder and one without cannot reach each other. */
@@ -59,7 +71,7 @@ function byForwarders(
     const facts = new Map(hosts.map((task) => [task.name, task.facts]));
     if (!judgeLeadership({ planned: leader, facts }).leaders.includes(leader)) return undefined;
     const why = `${isWanted ? "with a" : "without its"} forwarder it would lose the leader ${leader}, which this run cannot change. If that is self-managed, install its new folder, and run up a minute later`;
-    return { hosts, decision: hold(`${why}. ${OVERRIDE}`) };
+    return { hosts, decision: hold(CUT_OFF, `${why}. ${OVERRIDE}`) };
   }
   // Turning forwarders off is a joint change already, and a host that follows the leader only gains.
   if (!isWanted || !hosts.some(({ name }) => name === leader)) return undefined;
@@ -68,5 +80,5 @@ function byForwarders(
   if (staying.length === 0) return undefined;
   const why = `the forwarders would cut hosts off from the leader ${leader}, because ${hostList(staying, SHOWN_HOSTS)} cannot change in this run. ${OVERRIDE}`;
   const onlyTraining = causes.every((cause) => !cause || cause === "deferred");
-  return { hosts, decision: onlyTraining ? defer(why) : hold(why) };
+  return { hosts, decision: hold(CUT_OFF, why, onlyTraining ? "deferred" : "held") };
 }

@@ -5,11 +5,19 @@ import { formerId } from "../../../host/oldDaemon";
 import { leads } from "../../leader/leadership";
 import { hasDaemon } from "../../quorum";
 import { hostList } from "../../report/hostList";
-import { type Notice } from "../../report/notice";
+import { type Notice, notice } from "../../report/notice";
 import { type RunEnd, type RunStart } from "../../resources/feature";
 import { isActivated, restarts, type Task } from "../../resources/task";
 import { isPlanned } from "../../rollout/resources/forecast";
 import { allowsKills } from "../killGuard";
+import { condition } from "../../conditions/catalogue";
+
+const DAEMONS_KILLED = condition({
+  code: "daemons-killed",
+  light: "yellow",
+  text: "An unguarded leader or training loop kills daemons that call themselves unhealthy.",
+  remedy: "take the leader over or restart it, and run the loop with p2p:ringrift",
+});
 
 const SHOWN_HOSTS = 50;
 
@@ -38,10 +46,10 @@ export function loopKillNotices({ tasks }: RunEnd, hasLogins: boolean): Notice[]
   const kills = `your own master_loop.py on ${hostList(hosts, 3)} kills the unhealthy daemons of ${hostList(victims, 3)}`;
   return hasLogins
     ? [
-        {
-          light: "yellow",
-          reason: `${kills}: disable it, and set p2p:ringrift to true to run it guarded`,
-        },
+        notice(
+          DAEMONS_KILLED,
+          `${kills}: disable it, and set p2p:ringrift to true to run it guarded`,
+        ),
       ]
     : [{ light: "green", reason: `${kills} until you restart it` }];
 }
@@ -72,12 +80,14 @@ export function killNotices(
   if (victims.length === 0) return [];
   const kills = `it kills the daemons of ${hostList(victims, SHOWN_HOSTS)} every five minutes, because they call themselves unhealthy; a disk that is 70 % full is enough`;
   if (allowsKills(config))
-    return [{ light: "yellow", reason: `while the leader has the whole inventory, ${kills}` }];
+    return [notice(DAEMONS_KILLED, `while the leader has the whole inventory, ${kills}`)];
 
   /** A preview has the colour of the `up` that follows it. */
   const untilRestart = (leader: Task, reason: string): Notice[] => {
     const result = restarts(leader) ? results.get(leader.name) : undefined;
-    return isActivated(result) ? [] : [{ light: isPlanned(result) ? "green" : "yellow", reason }];
+    return isActivated(result)
+      ? []
+      : [notice(DAEMONS_KILLED, reason, isPlanned(result) ? "green" : "yellow")];
   };
   const first = oldLeaderFirst(
     [...tasks.values()].filter(({ name }) => !isActivated(results.get(name))),

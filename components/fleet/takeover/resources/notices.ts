@@ -4,9 +4,17 @@ import { SECRET_ENV } from "../../../host/names";
 import { formerId } from "../../../host/oldDaemon";
 import { groupBy } from "../../report/groupBy";
 import { hostList } from "../../report/hostList";
-import { type Notice } from "../../report/notice";
+import { type Notice, notice } from "../../report/notice";
 import { type RunEnd } from "../../resources/feature";
 import { oldDaemonAnswers, type Task } from "../../resources/task";
+import { condition } from "../../conditions/catalogue";
+
+const OLD_DAEMON_DOWN = condition({
+  code: "old-daemon-down",
+  light: "yellow",
+  text: "You have undone a takeover, and the old daemon does not answer.",
+  remedy: "read the old daemon's own log",
+});
 
 const SHOWN_HOSTS = 50;
 
@@ -93,7 +101,7 @@ export function wayBackNotices({ tasks, results }: RunEnd): Notice[] {
   const text = "the old managers are back, but the old daemon does not answer; see its own log";
   return byHosts(tasks, ({ name }) =>
     oldDaemonAnswers(results.get(name)) === false ? text : undefined,
-  ).map((notice) => ({ ...notice, light: "yellow" }));
+  ).map(({ reason }) => notice(OLD_DAEMON_DOWN, reason));
 }
 
 /** Returns one note for each text, with all hosts that have it. */

@@ -1,7 +1,8 @@
-import { hold, type CommandDecision } from "../../../../components/fleet/commandDecision";
+import { type CommandDecision } from "../../../../components/fleet/commandDecision";
 import { planHandover } from "../../../../components/fleet/leader/handover";
 import { assignLeader, leaderStateFromNodeConf } from "../../../../components/fleet/state/leader";
 import { type Facts } from "../../../../components/host/facts";
+import { hold, waiting } from "../decisions";
 import { daemon, stopped } from "./daemons";
 
 const NEEDED: CommandDecision = { kind: "needed", drift: [], nonce: "n" };
@@ -13,7 +14,7 @@ const host = (name: string, facts: Facts | undefined, decision: CommandDecision 
 });
 const OLD = daemon("a", { leader: "a", flag: true });
 const NEW = daemon("b", { leader: "a", flag: false });
-const UNREACHABLE: CommandDecision = { kind: "waiting", cause: "unreachable", why: "timed out" };
+const UNREACHABLE: CommandDecision = waiting("unreachable", "timed out");
 
 describe("a handover", () => {
   it("is found from the hosts alone, without the stack's memory", () => {

@@ -1,4 +1,4 @@
-import { type CommandDecision, defer, hold } from "../../../../components/fleet/commandDecision";
+import { type CommandDecision } from "../../../../components/fleet/commandDecision";
 import {
   endQueueRestart,
   planQueueRestart,
@@ -6,6 +6,7 @@ import {
 import { type RunStart } from "../../../../components/fleet/resources/feature";
 import { type Task, type TaskResult } from "../../../../components/fleet/resources/task";
 import { type UnknownHosts } from "../../../../components/fleet/state/leader";
+import { defer, hold } from "../decisions";
 import { daemon } from "./daemons";
 
 const NOW = Date.UTC(2026, 0, 1) / 1000;

@@ -1,8 +1,9 @@
-import { defer, type CommandDecision } from "../../../../components/fleet/commandDecision";
+import { type CommandDecision } from "../../../../components/fleet/commandDecision";
 import { revocationOf } from "../../../../components/fleet/membership/revoked";
 import { planOf } from "../../identity/fleet";
+import { defer, waiting } from "../decisions";
 
-const UNREACHABLE: CommandDecision = { kind: "waiting", cause: "unreachable", why: "unreachable" };
+const UNREACHABLE: CommandDecision = waiting("unreachable", "unreachable");
 
 function decide(status: string | null, removal: CommandDecision | undefined, rules: object = {}) {
   const host = planOf({ w1: status === null ? null : { status } }).hosts.get("w1");
@@ -15,7 +16,7 @@ function decide(status: string | null, removal: CommandDecision | undefined, rul
 it.each([
   ["retired", UNREACHABLE, "now", "now"],
   ["retired", defer("training"), "now", "later"],
-  ["retired", { kind: "waiting", cause: "limited", why: "left out" } as const, "later", "later"],
+  ["retired", waiting("limited", "left out"), "later", "later"],
   ["terminated", undefined, "now", "no"],
   [null, undefined, "now", "no"],
   ["maintenance", undefined, "no", "no"],

@@ -86,7 +86,9 @@ describe("Features", () => {
     );
 
   it("collects the notices of all features", async () => {
-    const saying = (light: "yellow" | "red") => ({ notices: () => [{ light, reason: light }] });
+    const saying = (light: "yellow" | "red") => ({
+      notices: () => [{ light, reason: light, code: light }],
+    });
     const features = await begin({}, saying("yellow"), { notices: () => [] }, saying("red"));
     expect(features.notices().map(({ light }) => light)).toEqual(["yellow", "red"]);
     expect((await begin({})).notices()).toEqual([]);

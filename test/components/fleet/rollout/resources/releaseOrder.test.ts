@@ -6,13 +6,14 @@ import {
   type Task,
 } from "../../../../../components/fleet/rollout/resources/rollout";
 import { keepRunningWork } from "../../../../../components/fleet/rollout/resources/runningWork";
-import { hold, type CommandDecision } from "../../../../../components/fleet/commandDecision";
+import { type CommandDecision } from "../../../../../components/fleet/commandDecision";
 import { type Facts, NOTHING_FOUND } from "../../../../../components/host/facts";
 import { type RunningJob } from "../../../../../components/host/facts/jobs";
 import { renderActivate, renderPrepare } from "../../../../../components/host/render";
 import { specsWith } from "../../../services/read";
 import { planOf } from "../../../host/plans";
 import { CONNECTION, dialled, ON_MOCKS, quietly, startMocks } from "../../../mocks";
+import { hold } from "../../decisions";
 
 const [OLD, NEW] = ["a".repeat(40), "b".repeat(40)];
 const VOTERS = ["v1", "v2", "v3"];

@@ -20,17 +20,14 @@ import {
   dialled,
   ON_MOCKS,
 } from "../../../mocks";
+import { waiting } from "../../decisions";
 
 const NEEDED: CommandDecision = {
   kind: "needed",
   drift: [{ what: "service", want: "running", is: "failed: no psutil" }],
   nonce: "2026-01-01T00:00:00.000Z",
 };
-const WAITING: CommandDecision = {
-  kind: "waiting",
-  cause: "unreachable",
-  why: "unreachable: refused",
-};
+const WAITING: CommandDecision = waiting("unreachable", "unreachable: refused");
 const IN_ORDER: CommandDecision = { kind: "in-order" };
 
 const spec = (node: string) => ({ state: "absent" as const, node, agent: "a1" });
@@ -126,11 +123,7 @@ describe("rollOut", () => {
     }));
     const tasks = ["w1", "w2", "w3", "w4"].map((name) => task(name, NEEDED));
     const results = await rollOut(tasks, options());
-    const held = {
-      kind: "waiting",
-      cause: "limited",
-      why: "skipped: left out by --target or --exclude",
-    };
+    const held = waiting("limited", "skipped: left out by --target or --exclude");
     expect(
       [...results].map(([name, { activateDecision }]) => [name, activateDecision]).sort(),
     ).toEqual([
@@ -186,7 +179,7 @@ describe("rollOut", () => {
       options(),
     );
     expect(dialled().filter((name) => name.endsWith("activate"))).toEqual(["w1-activate"]);
-    expect(results.get("w2")?.activateDecision).toEqual({
+    expect(results.get("w2")?.activateDecision).toMatchObject({
       kind: "waiting",
       cause: "held",
       why: "held: canary w1 failed",
@@ -198,7 +191,7 @@ describe("rollOut", () => {
     await startMocks(answers(["w1-prepare"]));
     const results = await rollOut([live("w1"), live("w2")], options());
     expect(dialled()).toEqual(["w1-prepare", "w2-prepare", "w2-activate"]);
-    expect(results.get("w1")?.activateDecision).toEqual({
+    expect(results.get("w1")?.activateDecision).toMatchObject({
       kind: "waiting",
       cause: "held",
       why: "held: prepare failed",

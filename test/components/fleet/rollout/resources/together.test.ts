@@ -104,7 +104,7 @@ describe("a switch of the cluster token", () => {
     const worker = voter("w", { isVoter: false, together: undefined });
     const results = await rollOut([voter("a"), voter("b"), worker], options);
     expect(dialled()).not.toContain("w-activate");
-    expect(results.get("w")?.activateDecision).toEqual({
+    expect(results.get("w")?.activateDecision).toMatchObject({
       kind: "waiting",
       cause: "held",
       why: "held: token b failed",

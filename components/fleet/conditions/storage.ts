@@ -1,21 +1,41 @@
 /** Decides what a run says about hosts that cannot store files, and what it leaves alone there. Pure. */
 
 import { type Facts } from "../../host/facts";
-import { describeStorage, explainStorage, findStorageProblem } from "../../host/facts/storage";
+import {
+  describeStorage,
+  explainStorage,
+  findStorageProblem,
+  HOW_TO_EXEMPT,
+} from "../../host/facts/storage";
 import { NODE_CONF } from "../../host/names";
 import { restartsDaemon } from "../../host/restart";
 import { type ActivateSpec } from "../../host/spec";
 import { isFlagged } from "../leader/handover";
 import { groupBy } from "../report/groupBy";
 import { hostList } from "../report/hostList";
-import { type Notice } from "../report/notice";
+import { type Notice, notice } from "../report/notice";
 import { hasFlag } from "../state/leader";
-import { type Task } from "./task";
+import { condition } from "./catalogue";
+
+export const STORAGE_FAILS = condition({
+  code: "storage-fails",
+  light: "policy",
+  scope: "host",
+  alert: "StorageFails",
+  text: "The host cannot store files, so its daemon is not restarted.",
+  remedy: `docs/runbook.md#storagefails has the remedy for each cause; ${HOW_TO_EXEMPT}`,
+});
 
 const SHOWN_HOSTS = 5;
 
+interface Host {
+  readonly name: string;
+  readonly facts: Facts | undefined;
+  readonly activate: { readonly spec: ActivateSpec };
+}
+
 /** Returns one notice for each problem, with all hosts that have it. */
-export function storageNotices(tasks: Iterable<Task>): Notice[] {
+export function storageNotices(tasks: Iterable<Host>): Notice[] {
   const found = [...tasks]
     .filter(({ activate }) => activate.spec.state === "present")
     .flatMap(({ name, facts }) =>
@@ -27,7 +47,7 @@ export function storageNotices(tasks: Iterable<Task>): Notice[] {
     ([{ text }], members): Notice => {
       const names = members.map(({ name }) => name).sort();
       const reason = `${hostList(names, SHOWN_HOSTS)} cannot store files: ${text}`;
-      return { light: "yellow", reason, isForOperator: true };
+      return { ...notice(STORAGE_FAILS, reason), isForOperator: true };
     },
   );
 }

@@ -1,0 +1,51 @@
+/** Has the conditions of hosts that a run cannot use, or is not meant to change. */
+
+import { condition } from "./catalogue";
+
+export const UNREACHABLE = condition({
+  code: "unreachable",
+  light: "policy",
+  scope: "host",
+  cause: "unreachable",
+  prevails: true,
+  alert: "NodeDown",
+  text: "The SSH login or the probe failed, or no peer hears a self-managed node.",
+  remedy:
+    "run up when the host is back; if the machine is gone, delete its entry, even a retired one",
+});
+
+export const UNTRUSTED = condition({
+  code: "untrusted",
+  light: "policy",
+  scope: "host",
+  cause: "untrusted",
+  text: "The host's SSH key is not recorded.",
+  remedy: "run fleet trust HOST",
+});
+
+export const HOST_KEY_CHANGED = condition({
+  code: "host-key-changed",
+  light: "policy",
+  scope: "host",
+  cause: "unreachable",
+  text: "The host shows another SSH key than the recorded one.",
+  remedy: "find out why, and only then run fleet trust --replace HOST",
+});
+
+export const PROBE_OFF = condition({
+  code: "not-probed",
+  light: "policy",
+  scope: "host",
+  cause: "unreachable",
+  text: "No host was asked, so none is changed.",
+  remedy: "turn p2p:probe on",
+});
+
+export const LIMITED = condition({
+  code: "limited",
+  light: "green",
+  scope: "host",
+  cause: "limited",
+  text: "You left the host out of the run.",
+  remedy: "run up without --limit, --target or --exclude",
+});

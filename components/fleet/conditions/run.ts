@@ -1,0 +1,42 @@
+/** Has the conditions that are found at the end of a run. */
+
+import { condition } from "./catalogue";
+
+export const NO_SINGLE_LEADER = condition({
+  code: "no-single-leader",
+  light: "red",
+  alert: "NoLeader",
+  text: "No host leads, or several do.",
+  remedy:
+    "run fleet up, which restarts extra leaders as followers; replace a dead leader with fleet leader",
+});
+
+export const NO_QUORUM = condition({
+  code: "no-quorum",
+  light: "yellow",
+  alert: "QuorumLost",
+  text: "Too few voters are alive.",
+  remedy: "bring voters back; fleet plan shows why a host cannot vote",
+});
+
+export const NOT_WORKING = condition({
+  code: "not-working",
+  light: "yellow",
+  alert: "PathLost",
+  text: "A path, a relay or a monitor carries no traffic.",
+  remedy: "docs/troubleshoot/network.md#causes-of-failed-checks has the remedy for each cause",
+});
+
+export const FATAL_NAME = condition({
+  code: "fatal-name",
+  light: "yellow",
+  text: "The daemon would kill a process because of a word in its command line.",
+  remedy: "rename what the reason names",
+});
+
+export const PULUMI_FAILED = condition({
+  code: "pulumi-failed",
+  light: "red",
+  text: "Pulumi itself has failed.",
+  remedy: "read its errors above the recap",
+});

@@ -1,0 +1,53 @@
+/** Has the holds that a rollout makes. */
+
+import { condition } from "../conditions/catalogue";
+
+export const TRAINS = condition({
+  code: "training",
+  light: "yellow",
+  scope: "restart",
+  cause: "deferred",
+  text: "A restart would end a training job.",
+  remedy: "run up later, or end the job with --end-jobs",
+});
+
+export const NO_CANARY = condition({
+  code: "no-canary",
+  light: "policy",
+  scope: "restart",
+  text: "No worker could try the new code first.",
+  remedy: "make a worker available, and include it in the run",
+});
+
+export const WAITS_FOR_HOST = condition({
+  code: "waits-for-host",
+  light: "policy",
+  scope: "restart",
+  text: "Another host has to change first.",
+  remedy: "mend the host that the reason names, and run up again",
+});
+
+export const ROLLOUT_STOPPED = condition({
+  code: "rollout-stopped",
+  light: "policy",
+  scope: "restart",
+  text: "An earlier host has failed, so the rollout stopped.",
+  remedy: "read that host's error, and fix or revert the change",
+});
+
+export const UNPREPARED = condition({
+  code: "unprepared",
+  light: "policy",
+  scope: "restart",
+  text: "The host's files or packages could not be installed.",
+  remedy: "read its error, and run up again",
+});
+
+export const VOTE_NEEDED = condition({
+  code: "vote-needed",
+  light: "policy",
+  scope: "restart",
+  alert: "QuorumMarginZero",
+  text: "The voters would lose their quorum while this one restarts.",
+  remedy: "bring the other voters back, or use --allow-quorum-loss",
+});

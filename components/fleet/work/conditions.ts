@@ -1,0 +1,83 @@
+/** Has the conditions of jobs, services and results, which status calls problems. */
+
+import { condition } from "../conditions/catalogue";
+
+export const NOTHING_COMPLETES = condition({
+  code: "nothing-completes",
+  light: "green",
+  alert: "NothingCompletes",
+  text: "The queue has jobs, and none completes.",
+  remedy:
+    "remove the cause of the last error, or find out why no node claims jobs; tournaments fail while there is no model",
+});
+
+export const QUEUE_UNREADABLE = condition({
+  code: "queue-unreadable",
+  light: "green",
+  alert: "QueueUnreadable",
+  text: "The leader's queue cannot be read.",
+  remedy: "the leader is overloaded, or its queue's database is damaged",
+});
+
+export const TRAINING_FILES_STALE = condition({
+  code: "training-files-stale",
+  light: "green",
+  text: "The newest training file is old.",
+  remedy: "the training loop exports them: check that it runs, and gets games",
+});
+
+export const PROMOTED_MODELS_STALE = condition({
+  code: "promoted-models-stale",
+  light: "green",
+  text: "The newest promoted model is old.",
+  remedy: "the training loop promotes them: check that it runs, and evaluates the candidates",
+});
+
+export const JOBS_FAIL = condition({
+  code: "jobs-fail",
+  light: "green",
+  alert: "JobsFailOnNode",
+  text: "Jobs fail on this node, and succeed on others.",
+  remedy: "repair what the error names, or keep jobs away with fleet drain",
+});
+
+export const JOB_ABANDONED = condition({
+  code: "job-abandoned",
+  light: "green",
+  alert: "JobAbandoned",
+  text: "A node has claimed a job, and does not run it.",
+  remedy:
+    "the job is handed out again when its claim expires; POST /work/cancel on the leader ends it now",
+});
+
+export const GPU_UNSEEN = condition({
+  code: "gpu-unseen",
+  light: "green",
+  alert: "DaemonSeesNoGpu",
+  text: "The daemon has not found the host's GPU.",
+  remedy: "the daemon looks for a GPU only once: restart it",
+});
+
+export const SERVICE_DOWN = condition({
+  code: "service-down",
+  light: "red",
+  alert: "TeamServiceDown",
+  text: "One of your services has crashed or waits. Only a pass of repair changes its colour for that.",
+  remedy: "fleet logs HOST --service NAME has its output, and fleet up starts one that is stopped",
+});
+
+export const RESULT_WAITING = condition({
+  code: "result-waiting",
+  light: "green",
+  alert: "ResultNotDelivered",
+  text: "A job's result has not reached the leader.",
+  remedy: "it is kept on the host, and delivered when the leader takes it",
+});
+
+export const RESULT_REFUSED = condition({
+  code: "result-refused",
+  light: "green",
+  text: "The leader has refused a job's result.",
+  remedy:
+    "the model is still on the host: a copy of candidates or fleet drain --collect brings it to the leader",
+});
