@@ -24,6 +24,47 @@ export function planJson(plan: FleetPlan): object {
   };
 }
 
+/** A field of a deployed host's plan is public only once it is listed here. */
+const PUBLIC_FIELDS = [
+  "reason",
+  "provider",
+  "number",
+  "action",
+  "connection",
+  "supervisor",
+  "container",
+  "networking",
+  "transport",
+  "home",
+  "aiServicePath",
+  "interpreter",
+  "loopback",
+  "port",
+  "networkPort",
+  "directPort",
+  "forwarded",
+  "methods",
+  "listen",
+  "exposure",
+  "advertise",
+  "addresses",
+  "planned",
+  "entryOnly",
+  "peers",
+  "peerAddresses",
+  "relayAddresses",
+  "seeds",
+  "relay",
+  "relayReason",
+  "relays",
+  "relayHub",
+  "voter",
+  "voterHosts",
+  "coordinator",
+  "authKey",
+  "nodeConf",
+] as const;
+
 function hostJson(host: HostPlan): object {
   const { action, reason, provider, number } = host;
   if (host.action !== "deploy")
@@ -37,17 +78,7 @@ function hostJson(host: HostPlan): object {
       connection: host.connection,
     };
   return {
-    ...host,
-    // The object's key is the name.
-    name: undefined,
-    // Only some hosts have these.
-    trains: undefined,
-    jobSwitches: undefined,
-    gpus: undefined,
-    proxy: undefined,
-    keyGeneration: undefined,
-    selfManaged: undefined,
-    byInstaller: undefined,
+    ...Object.fromEntries(PUBLIC_FIELDS.map((field) => [field, host[field]])),
     environment: Object.fromEntries(
       Object.entries(host.environment).map(([name, value]) => [name, maskLogins(value)]),
     ),

@@ -14,7 +14,6 @@ const ALONE = /^\s*([1-9]|1[0-6])\s*$/;
 
 /**
  * Returns how many GPUs nvidia-smi has to find on a host with this `gpu` text; 0 if there is nothing to find.
- * @returns 0 if there is nothing for nvidia-smi to find
  */
 export function nvidiaGpus(text: string | undefined): number {
   if (text === undefined || NOTHING.test(text) || /^\s*none\b/i.test(text)) return 0;

@@ -234,13 +234,15 @@ export type HostKey = keyof typeof HOST_SCHEMA;
 export type HostValues = { readonly [K in HostKey]?: z.output<(typeof HOST_SCHEMA)[K]> };
 
 /**
- * 0.2.0 kept these keys and did not use them, so a team may have them with a meaning of its own. A value that does not fit
- * is ignored with a warning. Every key that is added belongs here.
+ * A bad value of one of these keys refuses its host. The list is closed: a team may have any later key with a meaning of
+ * its own, so a value that does not fit there is ignored with a warning.
  */
-export const LATER_KEYS: ReadonlySet<string> = new Set<HostKey>([
-  ...(["p2p_managed", "p2p_key_generation", "p2p_env", "p2p_proxy", "cost_per_hour"] as const),
-  ...(["training_enabled", "selfplay_enabled", "provider_scope"] as const),
-]);
+export const STRICT_KEYS: ReadonlySet<string> = new Set(
+  `ssh_host ssh_port ssh_user ssh_key ssh_host_key ssh_jump ringrift_path venv_activate status role note p2p_enabled
+   p2p_port p2p_public_host p2p_public_port p2p_url p2p_number p2p_methods p2p_voter tailscale_ip tailscale_ipv6
+   is_container needs_userspace_tailscale is_ephemeral nat_blocked force_relay_mode relay_capable relay_primary
+   relay_secondary relay_tertiary relay_quaternary supervisor provider gpu`.split(/\s+/),
+);
 
 /** Keys of a host that only the daemon or other tools use; they cause no finding. */
 export const FOREIGN_HOST_KEYS: ReadonlySet<string> = new Set(

@@ -15,7 +15,7 @@ import {
   HOST_SCHEMA,
   type HostKey,
   type HostValues,
-  LATER_KEYS,
+  STRICT_KEYS,
   PATH_KINDS,
   VOTER_SCHEMA,
 } from "./schema";
@@ -172,7 +172,7 @@ function readHost(
     if (typeof value === "string") written.set(key, value);
     if (!Object.hasOwn(HOST_SCHEMA, key)) continue;
     const result = HOST_SCHEMA[key as HostKey].safeParse(value);
-    const isLater = LATER_KEYS.has(key);
+    const isLater = !STRICT_KEYS.has(key);
     if (result.success) values[key] = result.data;
     else if (isLater && !(hasIdentities && key === "p2p_key_generation")) {
       reports.push(...issueReports(result.error, [...path, key]).map(ignored));

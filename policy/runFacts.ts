@@ -9,7 +9,7 @@ import { type FleetOutputs } from "../components/fleet/resources/outputs";
 
 export type RunFacts = Required<Pick<FleetOutputs, "exposed" | "plannedVoters">>;
 
-/** @returns those of each fleet; none for the saved state of an earlier version */
+/** Returns the facts of each fleet's run. A state that an earlier version has saved has none. */
 export function runFacts(resources: readonly Pick<PolicyResource, "type" | "props">[]): RunFacts[] {
   const factsOf = (wanted: string): RunFacts[] =>
     resources.flatMap(({ type, props }) =>

@@ -58,12 +58,6 @@ require.extensions[".ts"] = (module, file) => {
   module._compile(compiled(file), file);
 };
 
-// ky is published only as an ES module, which `require` cannot load before Node 20.19.
-const loadJavaScript = require.extensions[".js"];
-const KY = `${path.sep}${path.join("node_modules", "ky")}${path.sep}`;
-require.extensions[".js"] = (module, file) =>
-  file.includes(KY) ? module._compile(compiled(file), file) : loadJavaScript(module, file);
-
 loadSdkLate(__filename);
 hideLongOutputs(__filename);
 skipRecords(__filename);

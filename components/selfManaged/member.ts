@@ -28,7 +28,7 @@ export function judgeMember(input: MemberInput): Member {
   const confirmation = input.isConfirmed ? { confirmed: true as const } : {};
   const folder: FolderOutput =
     last && !isNew ? { ...last, ...confirmation } : { digest, since: now };
-  // The last run managed it, which voids its folder; peers go on reporting that one until their next ping.
+  // If the last run managed the node, its earlier folder no longer counts. Peers report that folder until their next ping.
   const wasManaged = wasSeen && last === undefined;
   const isOutdated = sighting.folder === null || wasManaged ? isNew : sighting.folder !== digest;
   const isCurrent =

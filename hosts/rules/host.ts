@@ -2,7 +2,7 @@
 
 import { quote, type Report } from "../finding";
 import { didYouMean } from "../suggestions";
-import { HOST_SCHEMA, LATER_KEYS } from "../schema";
+import { STRICT_KEYS } from "../schema";
 import { ACTIVE_WORDS, INACTIVE_WORDS, knownStatusFor } from "../status";
 import { isPlaceholder, type ReadHost } from "../unvalidated";
 
@@ -11,7 +11,7 @@ export function hostValueRules(host: ReadHost): Report[] {
   const at = (key: string) => ["hosts", host.name, key];
   const reports: Report[] = [];
   for (const [key, value] of host.written) {
-    if (Object.hasOwn(HOST_SCHEMA, key) && !LATER_KEYS.has(key) && isPlaceholder(key, value)) {
+    if (STRICT_KEYS.has(key) && isPlaceholder(key, value)) {
       reports.push({
         code: "placeholder",
         path: at(key),

@@ -2,7 +2,6 @@ import { readSettings } from "../../components/fleet/settings/fleetSettings";
 import { planOptionsOf } from "../../components/fleet/settings/planOptions";
 import { loadInventory } from "../../hosts/inventory";
 import { type PlanOptions } from "../../hosts/plan/planFleet";
-import { LATER_KEYS } from "../../hosts/schema";
 
 // 0.2.0 kept these keys and did not use them, so a team may have given them any value.
 
@@ -32,7 +31,11 @@ const VALUES = [
 ];
 
 describe("a key of the team's own", () => {
-  it.each([...LATER_KEYS])("is at most a warning if it is called %s", (key) => {
+  it.each(
+    "p2p_managed p2p_key_generation p2p_env p2p_proxy cost_per_hour training_enabled selfplay_enabled provider_scope".split(
+      " ",
+    ),
+  )("is at most a warning if it is called %s", (key) => {
     for (const value of VALUES) {
       const { host, findings } = load(`${key}: ${value}`);
       const errors = findings.filter(({ severity }) => severity === "error");

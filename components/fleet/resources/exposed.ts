@@ -10,7 +10,6 @@ const NOTE = "exposed: ";
 
 /**
  * Returns the reason for each exposed host: those that a preview calls exposed, and those whose firewall is open.
- * @returns why, by host: all that a preview calls exposed, and those whose firewall lets everybody in
  */
 export function exposedHosts(
   plan: FleetPlan,

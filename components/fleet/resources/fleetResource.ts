@@ -144,7 +144,6 @@ const NO_ALIAS: pulumi.Alias = {};
 
 /**
  * Checks the fleet's name and records it for this run. Returns the name, followed by the former names.
- * @returns the fleet's name, and its former ones
  */
 function declare(
   name: string,

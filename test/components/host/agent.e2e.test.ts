@@ -21,10 +21,11 @@ import {
   renderSecrets,
   type RenderOptions,
 } from "../../../components/host/render";
-import { parseFacts, parseVerdict, type Verdict } from "../../../components/host/verdict";
+import { parseVerdict, type Verdict } from "../../../components/host/verdict";
 import { agentDir, packAgent } from "../../../components/host/agent";
 import { Box } from "./box";
 import { planOf } from "./plans";
+import { parseFacts } from "./strictFacts";
 
 // The tests end on their own; this limit only allows for a busy machine.
 jest.setTimeout(900_000);

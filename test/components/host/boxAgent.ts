@@ -18,9 +18,10 @@ import {
   type RenderOptions,
   renderPrepare,
 } from "../../../components/host/render";
-import { parseFacts, parseVerdict, type Verdict } from "../../../components/host/verdict";
+import { parseVerdict, type Verdict } from "../../../components/host/verdict";
 import { Box } from "./box";
 import { planOf } from "./plans";
+import { parseFacts } from "./strictFacts";
 
 const INVENTORY = "hosts:\n  c2: {}\n";
 

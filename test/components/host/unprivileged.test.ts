@@ -13,13 +13,14 @@ import {
 } from "../../../components/host/remoteText";
 import { renderActivate, renderPrepare, type RenderOptions } from "../../../components/host/render";
 import { type HostPart } from "../../../components/host/spec";
-import { parseFacts, parseVerdict, type Verdict } from "../../../components/host/verdict";
+import { parseVerdict, type Verdict } from "../../../components/host/verdict";
 import { separateLogins, type SettingLogin } from "../../../components/host/urlCredentials";
 import { exporterProgram } from "../../../components/monitoring/exporter";
 import { exporterPart } from "../../../components/monitoring/part";
 import { sha256 } from "../../../components/host/digest";
 import { Box } from "./box";
 import { planOf } from "./plans";
+import { parseFacts } from "./strictFacts";
 
 // The tests end on their own; this limit only allows for a busy machine.
 jest.setTimeout(900_000);
