@@ -57,6 +57,7 @@ const PUBLIC_FIELDS = [
   "relay",
   "relayReason",
   "relays",
+  "mailboxes",
   "relayHub",
   "voter",
   "voterHosts",
