@@ -5,17 +5,10 @@ import { isUnattended } from "../fleet/unattended";
 import { isChangeHeld } from "../fleet/membership/feature";
 import { revocationsIn } from "../identity/resources/revoked";
 import { renewalNotices } from "../renewals/notice";
-import { condition } from "../fleet/conditions/catalogue";
 import { cloudflareApi } from "./resources/connections";
 import { openFleetTunnels } from "./resources/fleetTunnels";
 import { hasRunFailed } from "../fleet/resources/stackRun";
-
-const TUNNEL_REFUSED = condition({
-  code: "tunnel-refused",
-  light: "policy",
-  text: "The host gets everything except its tunnel.",
-  remedy: "remove the obstacle at Cloudflare that the reason names",
-});
+import { TUNNEL_REFUSED } from "./conditions";
 
 interface TunnelsRun extends FeatureRun {
   accessToken(): string | null;

@@ -12,7 +12,7 @@ import { type TunnelState } from "../../fleet/state/tunnels";
 import { hostList } from "../../fleet/report/hostList";
 import { guardedNames, recordComment, type Survey } from "../survey";
 import { contentDigest } from "../token";
-import { condition } from "../../fleet/conditions/catalogue";
+import { TUNNEL_OPEN } from "../conditions";
 import { type Guards } from "./access";
 import { AccessGuard } from "./accessGuard";
 import { messageOf, report, type TunnelOwnership } from "./ownership";
@@ -20,13 +20,6 @@ import { accessForRun, maySkipAccess } from "./partialRun";
 import { type TunnelsArgs } from "./types";
 import { logError, noteOwnWork } from "../../fleet/resources/stackRun";
 import { announce } from "../../fleet/plan/resources/previewLog";
-
-export const TUNNEL_OPEN = condition({
-  code: "tunnel-open",
-  light: "red",
-  text: "A tunnel's name is open to everybody.",
-  remedy: "run fleet up, which puts Access in front of it",
-});
 
 /** What opens the fleet's names, and whether they are guarded. */
 export interface TunnelAccessControl {

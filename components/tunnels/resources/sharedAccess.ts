@@ -5,8 +5,9 @@ import { type Notice, notice } from "../../fleet/report/notice";
 import { type Secret } from "../part";
 import { guardedNames } from "../survey";
 import { contentDigest } from "../token";
+import { TUNNEL_OPEN } from "../conditions";
 import { type Guards } from "./access";
-import { FleetAccess, openText, type TunnelAccessControl, TUNNEL_OPEN } from "./fleetAccess";
+import { FleetAccess, openText, type TunnelAccessControl } from "./fleetAccess";
 import { type TunnelOwnership } from "./ownership";
 import { type TunnelsArgs } from "./types";
 

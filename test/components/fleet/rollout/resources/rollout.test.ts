@@ -123,7 +123,11 @@ describe("rollOut", () => {
     }));
     const tasks = ["w1", "w2", "w3", "w4"].map((name) => task(name, NEEDED));
     const results = await rollOut(tasks, options());
-    const held = waiting("limited", "skipped: left out by --target or --exclude");
+    const held = {
+      ...waiting("limited", "skipped: left out by --target or --exclude"),
+      code: "limited",
+      scope: "host",
+    };
     expect(
       [...results].map(([name, { activateDecision }]) => [name, activateDecision]).sort(),
     ).toEqual([

@@ -1,0 +1,17 @@
+/** Has the conditions of tunnels. They stand apart from the resources, which are loaded only for a fleet that has tunnels. */
+
+import { condition } from "../fleet/conditions/catalogue";
+
+export const TUNNEL_REFUSED = condition({
+  code: "tunnel-refused",
+  light: "policy",
+  text: "The host gets everything except its tunnel.",
+  remedy: "remove the obstacle at Cloudflare that the reason names",
+});
+
+export const TUNNEL_OPEN = condition({
+  code: "tunnel-open",
+  light: "red",
+  text: "A tunnel's name is open to everybody.",
+  remedy: "run fleet up, which puts Access in front of it",
+});
