@@ -87,6 +87,10 @@ itUnless(newNode === null && "needs Node 22 or micromamba")(
     const printed = await sh("node own.js");
     expect(printed).toContain("Fleet: ");
     expect(printed).not.toContain("list of processes");
+    const check = join(projectRoot(), "test/bin/runtime/sdkChanges.js");
+    expect(
+      JSON.parse(await sh(`node '${check}' "$PWD/node_modules/p2p-fleet/bin/preload.js"`)),
+    ).toEqual({ hidesOutputs: true, frames: 0, skipsDebug: true, heavyModules: [] });
   },
 );
 

@@ -1,0 +1,15 @@
+/** Prints what a preload, the argument, does to the SDK of the project in the working directory. */
+const near = require("node:module").createRequire(`${process.cwd()}/index.js`);
+const sdk = (name) => near(`@pulumi/pulumi/${name}`);
+
+process.env.FLEET_SKIP_SDK_DEBUG = "1";
+require(process.argv[2]);
+near("@pulumi/pulumi");
+const traceOf = sdk("resource.js").Resource.callsites ?? sdk("runtime/stackTrace.js").getStackTrace;
+const changes = {
+  hidesOutputs: String(sdk("runtime/resource.js").registerResource).includes("hideDiffs: LONG"),
+  frames: traceOf(0).length,
+  skipsDebug: sdk("log").debug.length === 0,
+  heavyModules: Object.keys(require.cache).filter((file) => /\/(pacote|typescript)\//.test(file)),
+};
+console.log(JSON.stringify(changes));
