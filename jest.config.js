@@ -11,6 +11,7 @@ const projects = Object.entries(TIERS).map(([displayName, testRegex], index) => 
   testRegex,
   testPathIgnorePatterns: ["/node_modules/", ...Object.values(TIERS).slice(0, index)],
   testEnvironment: "<rootDir>/test/environment.js",
+  setupFiles: ["<rootDir>/test/lateModules.js"],
   // swc only removes the types, which is fast; `npm run types` checks them.
   transform: {
     "\\.ts$|/node_modules/(ky|@peculiar|asn1js)/.+\\.js$": [

@@ -5,6 +5,22 @@
  */
 const { Module, createRequire } = require("node:module");
 
+/** Returns a module's exports, for which `load` is called only when one of them is read. */
+function whenAsked(load) {
+  return new Proxy(
+    {},
+    {
+      // What compiled imports ask first; `true` keeps them from copying every property at once.
+      get: (_, key) => {
+        if (key === "__esModule") return true;
+        const isWhole = key === "default" && !load().__esModule;
+        return isWhole ? load() : Reflect.get(load(), key);
+      },
+      has: (_, key) => Reflect.has(load(), key),
+    },
+  );
+}
+
 /**
  * @param from a file from which the module can be resolved
  * @param name of the module, as in `require`
@@ -28,18 +44,7 @@ function loadLate(from, name) {
   };
   const stand = new Module(file);
   Object.assign(stand, { filename: file, loaded: true });
-  stand.exports = new Proxy(
-    {},
-    {
-      // What compiled imports ask first; `true` keeps them from copying every property at once.
-      get: (_, key) => {
-        if (key === "__esModule") return true;
-        const isWhole = key === "default" && !load().__esModule;
-        return isWhole ? load() : Reflect.get(load(), key);
-      },
-      has: (_, key) => Reflect.has(load(), key),
-    },
-  );
+  stand.exports = whenAsked(load);
   require.cache[file] = stand;
 }
 
@@ -64,14 +69,20 @@ function connectDebuggerLate(from) {
   hooks.isInitializedAsync = () => Promise.resolve();
 }
 
-/** @param from a file beside which the SDK is installed */
-exports.loadSdkLate = (from) => {
-  loadLate(from, "@pulumi/pulumi/typescript-shim.js");
-  loadLate(from, "@npmcli/arborist");
-  loadLate(from, "normalize-package-data");
-  loadLate(from, "@pulumi/pulumi/automation");
-  for (const name of TRACING) loadLate(from, name);
+const LATE_MODULES = [
+  "@pulumi/pulumi/typescript-shim.js",
+  "@npmcli/arborist",
+  "normalize-package-data",
+  "@pulumi/pulumi/automation",
+  ...TRACING,
   // Reads the SDK's source maps for every stack trace. Node maps this program's own files.
-  loadLate(from, "source-map-support/register");
+  "source-map-support/register",
+];
+
+/** @param from a file beside which the SDK is installed */
+function loadSdkLate(from) {
+  for (const name of LATE_MODULES) loadLate(from, name);
   connectDebuggerLate(from);
-};
+}
+
+module.exports = { LATE_MODULES, loadSdkLate, whenAsked };

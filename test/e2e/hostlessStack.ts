@@ -23,7 +23,7 @@ import { eventually } from "../eventually";
 import { serveConnector, SOCKET_VARIABLE } from "../simulation/bridge";
 import { SimulatedHosts } from "../simulation/hosts";
 import { entryOf } from "../simulation/inventory";
-import { CHEAP_SECRETS } from "./cheapSecrets";
+import { CHEAP_NODE, CHEAP_SECRETS } from "./cheapRuns";
 import { processesOf } from "./runProcesses";
 
 const OWN_FOLDER = join(projectRoot(), "lab", "bin");
@@ -148,6 +148,7 @@ export abstract class HostlessStack {
       PULUMI_SKIP_UPDATE_CHECK: "true",
       PULUMI_DISABLE_AUTOMATIC_PLUGIN_ACQUISITION: "true",
       PULUMI_BACKEND_URL: `file://${join(this.folder, "state")}`,
+      ...CHEAP_NODE,
       FLEET_LAB: this.folder,
       ...this.environment,
     };

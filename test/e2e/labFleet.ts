@@ -13,7 +13,7 @@ import { projectRoot } from "../../components/projectRoot";
 import { ensurePulumi } from "../../lab/fleet/pulumiCli";
 import { run, type RunResult } from "../../lab/fleet/run";
 import { until } from "../../lab/fleet/until";
-import { CHEAP_SECRETS } from "./cheapSecrets";
+import { CHEAP_NODE, CHEAP_SECRETS } from "./cheapRuns";
 
 export interface Resource {
   readonly urn: string;
@@ -128,7 +128,7 @@ export class LabFleet {
   ): Promise<RunResult> {
     let result: RunResult | undefined;
     for (const { argv, env, cwd } of this.commands(args)) {
-      const options = { env: { ...env, ...this.environment }, cwd, input };
+      const options = { env: { ...env, ...CHEAP_NODE, ...this.environment }, cwd, input };
       result = await run([...around, ...argv], options);
       this.said += result.stdout + result.stderr;
       if (result.code !== 0) return result;
@@ -144,7 +144,7 @@ export class LabFleet {
   async commandWith(input: string | undefined, ...args: string[]): Promise<RunResult> {
     const { env, cwd } = this.commands([]).at(-1) ?? {};
     const argv = [process.execPath, join(projectRoot(), "bin", "fleet.js"), ...args];
-    const environment = { ...env, FLEET_PULUMI: this.cli, ...this.environment };
+    const environment = { ...env, ...CHEAP_NODE, FLEET_PULUMI: this.cli, ...this.environment };
     return this.lab.exec(argv, { env: environment, cwd, input });
   }
 

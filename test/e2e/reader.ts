@@ -6,6 +6,7 @@ import { parseDocument } from "yaml";
 import { projectRoot } from "../../components/projectRoot";
 import { type Lab } from "../../lab/fleet/lab";
 import { labEngine } from "../../lab/fleet/labEngine";
+import { CHEAP_NODE } from "./cheapRuns";
 
 /** The lines of the code blocks below the heading that starts with these words. */
 export function linesOf(page: string, heading: string): string[] {
@@ -84,6 +85,7 @@ export class Reader {
         USER: "root",
         PULUMI_HOME: join(this.home, ".pulumi"),
         PATH: [join(this.home, "bin"), dirname(pulumi), env["PATH"]].join(":"),
+        ...CHEAP_NODE,
         NO_COLOR: "1",
         PULUMI_CONFIG_PASSPHRASE: "passphrase of a test",
         PULUMI_SKIP_UPDATE_CHECK: "true",

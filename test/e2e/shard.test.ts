@@ -5,7 +5,7 @@ import { machineFacts, whyNoLab } from "../../lab/fleet/machineCheck";
 import { programCommands } from "../../lab/fleet/program";
 import { run, type RunResult } from "../../lab/fleet/run";
 import { MeshLab } from "./meshLab";
-import { CHEAP_SECRETS } from "./cheapSecrets";
+import { CHEAP_SECRETS } from "./cheapRuns";
 import { TunnelLab } from "./tunnelLab";
 
 // Not covered: the real Cloudflare, and large fleets: two stacks share three hosts here.
