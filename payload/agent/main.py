@@ -55,7 +55,7 @@ def perform(doing, request, modules, packed):
     # This comes before anything that can fail or be held, such as the check for free space.
     if doing.phase in ("stage", "prepare"):
         for one in guards.ALL:
-            doing.step(one.step, one.converge)
+            doing.step(one.step, one.converge_if_sound if doing.phase == "stage" else one.converge)
     if doing.node and not machine.is_copy(doing.node):
         machine.remember()
     if doing.phase == "stage":

@@ -17,7 +17,7 @@ from agent.network import transfers
 from agent.paths import BASE, BIN, PYTHON, VENV
 from agent.phases import prepare as linux
 from agent.phases import secrets_files
-from agent.python import runtime, runtime_build, wheels
+from agent.python import guards, runtime, runtime_build, wheels
 from agent.release import built_on, release, switching, upkeep
 from agent.services import support
 from agent.source import doubled, next_source, source
@@ -49,6 +49,8 @@ def prepare(run: Run, folder: NodeFolder, programs: dict[str, str]) -> None:
         secrets_files.drop(run, set())
     wheels.prune(spec)
     run.step("launcher", upkeep.update_starters)
+    for guard in guards.ALL:
+        run.step(guard.step, guard.converge)
     built_on.converge(run, spec)
 
 

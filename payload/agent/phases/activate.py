@@ -1,11 +1,12 @@
 """Switches the release, restarts the daemon if anything that it was started from has changed, and waits for health."""
 import time
 from agent import state
+from agent.dry_start import programs, starters, units
 from agent.journal import Failed, Run
 from agent.network import ports
 from agent.python import runtime_switch
 from agent.release import health, history, release, restore_watch, running_jobs, switching, versions
-from agent.services import program_text, services
+from agent.services import program_text, service_own, services, support, team_services
 from agent.system import host_keys
 from agent.takeover import competitors, old_processes, succession, way_back
 
@@ -90,6 +91,19 @@ def end_drain(run: Run) -> None:
         running_jobs.restarted()
 
 
+def store(spec: dict, service) -> "tuple | None":
+    """Stores the release, and tries the files that a switch to it would replace, while the daemon still runs."""
+    content = spec["release"]
+    result = release.store(spec["digest"], content)
+    service_own.check_starter()
+    units.check(service, content["service"], starters.LAUNCHER, content["user"])
+    for one in content["files"]:
+        programs.check(one, spec["node"])
+    for one in team_services.specs_of(spec["digest"]):
+        support.check(support.service_for(one), one)
+    return result
+
+
 def activate(run, spec):
     digest, content = spec["digest"], spec["release"]
     run.more["release"] = release.current() or ""
@@ -99,7 +113,7 @@ def activate(run, spec):
             run.note("competes: %(kind)s %(id)s (%(detail)s)" % one)
         if not check_port(run, spec, service):
             return
-    if not run.step("release", release.store, digest, content):
+    if not run.step("release", store, spec, service):
         return
     old_venv, new_venv = runtime_switch.plan()
     switch = plan(run, spec, {"digest": digest, "commit": versions.commit_of(digest), "venv": new_venv}, old_venv)

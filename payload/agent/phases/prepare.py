@@ -1,6 +1,7 @@
 """The `prepare` phase: everything that does not restart the daemon."""
 import os
 from agent import state
+from agent.dry_start import programs
 from agent.journal import Failed, Run
 from agent.network import firewall, proxy, proxy_services, tailnet, transfers
 from agent.paths import BASE
@@ -124,11 +125,17 @@ def put_files(run, spec):
     """Returns the paths of those that were changed."""
     service, touched = spec["aiServicePath"], set()
     is_there = os.path.isdir(service) or run.step("ai-service", missing_service, service)
+    run.step("previous code", support.keep_previous, spec["services"])
     for one in spec["files"]:
         if is_there or not one["path"].startswith(service + "/"):
-            run.step(one["path"], contents.put, one)
+            run.step(one["path"], put_file, one, spec["node"])
             touched |= {one["path"]} if run.steps[-1]["status"] == "changed" else set()
     return touched
+
+
+def put_file(file: dict, node: str) -> "tuple | None":
+    programs.check(file, node)
+    return contents.put(file)
 
 
 def missing_service(path):

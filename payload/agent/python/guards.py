@@ -7,6 +7,8 @@ from __future__ import annotations
 
 import os
 
+from agent.dry_start import venv_guards
+from agent.dry_start.trial import Refused
 from agent.journal import Failed
 from agent.paths import BASE, KEPT_VENVS, NEXT_VENV, PREVIOUS_VENV, VENV
 from agent.python import data_guard_hook, kill_guard_hook
@@ -37,13 +39,15 @@ class Guard:
             f"import sys; {condition} and __import__('{self.module}').protect({argument})\n"
         )
 
+    def source(self) -> str:
+        return str(vars(self._hook)["__loader__"].get_source(self._hook.__name__))
+
     def wanted_files(self, venv: str) -> dict[str, bytes]:
-        source = vars(self._hook)["__loader__"].get_source(self._hook.__name__)
         # The module comes first, so that the loader never runs without it.
         return {
             f"{site}/{self.module}{extension}": text.encode()
             for site in files.matching(venv + "/lib/*/site-packages")
-            for extension, text in ((".py", source), (".pth", self._loader))
+            for extension, text in ((".py", self.source()), (".pth", self._loader))
         }
 
     def outdated_files(self, venv: str) -> dict[str, bytes]:
@@ -58,6 +62,10 @@ class Guard:
 
     def install(self, venv: str) -> None:
         """Writes the guard into one venv. Raises Failed and OSError."""
+        if self.outdated_files(VENV):
+            # The trial has to show the guard's effect also where the team has switched it off.
+            loader = self._loader.replace(KILL_GUARD_SWITCH, os.devnull)
+            venv_guards.check(self.module, self.source(), loader)
         for path, data in self.outdated_files(venv).items():
             # Root writes here, and the daemon's user could have made links while it built the venv.
             if not os.path.realpath(os.path.dirname(path)).startswith(os.path.realpath(venv) + "/"):
@@ -70,6 +78,13 @@ class Guard:
         for venv in venvs:
             self.install(venv)
         return ("missing", "installed") if venvs else None
+
+    def converge_if_sound(self) -> tuple[str, str] | None:
+        """Leaves a refusal to `prepare`, because a host whose staging fails gets nothing at all."""
+        try:
+            return self.converge()
+        except Refused:
+            return None
 
 
 # Each clean-up is a new process, so this guard works without a restart of the daemon.

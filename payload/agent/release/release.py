@@ -1,6 +1,7 @@
 """Content-addressed releases, and the link to the current one."""
 import json, os, stat
 from agent import state
+from agent.dry_start import starters
 from agent.journal import Failed
 from agent.paths import BASE, CURRENT, LOG_DIR, PYTHON, RELEASES, SECRET_ENV
 from agent.python import venv
@@ -172,6 +173,7 @@ def store(digest, release):
     if intact(digest):
         update_launcher(digest)
         return None
+    starters.check_launcher(TEXT)
     before = "edited" if os.path.isdir(folder) else "absent"
     files.make_dirs(RELEASES)
     if before == "edited":
@@ -193,6 +195,7 @@ def store(digest, release):
 
 def update_launcher(digest: "str | None") -> None:
     if digest and os.path.isdir("%s/%s" % (RELEASES, digest)):
+        starters.check_launcher(TEXT)
         files.put("%s/%s/run" % (RELEASES, digest), TEXT, "0755")
 
 

@@ -117,6 +117,7 @@ def outdated_starters() -> list[str]:
 
 
 def update_starters() -> tuple[str, str] | None:
+    service_own.check_starter()
     outdated = outdated_starters()
     if LAUNCHER in outdated:
         release.update_launcher(release.current())

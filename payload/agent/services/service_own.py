@@ -1,5 +1,7 @@
 """Services in containers without a supervisor: a supervisord in our venv, started by the container's start script."""
 import os, time
+from agent.dry_start import starters
+from agent.dry_start.trial import Refused
 from agent.journal import Failed
 from agent.paths import LOG_DIR, PYTHON, SERVICE, START_SCRIPTS, SUPERVISOR, SWITCH, SWITCH_JOURNAL
 from agent.python import root_python
@@ -79,6 +81,29 @@ def starter() -> str:
     return STARTER if python == PYTHON else STARTER.replace(PYTHON + " -E", python + " -I").replace(PYTHON, python)
 
 
+# The refusal of each starter that this command has tried, or None.
+TRIED = {}
+
+
+def refusal() -> "Refused | None":
+    """Tries the starter and the settings, if they would replace others."""
+    text = starter()
+    changed = [path for path, new in ((START, text), (CONF, SETTINGS)) if files.text_of(path) not in ("", new)]
+    if changed and text not in TRIED:
+        try:
+            starters.check_supervisord(" with ".join(changed), text, SETTINGS, root_python.path())
+            TRIED[text] = None
+        except Refused as error:
+            TRIED[text] = error
+    return TRIED.get(text)
+
+
+def check_starter() -> None:
+    error = refusal()
+    if error:
+        raise error
+
+
 def start_script(usual=None):
     """
     The script that the container runs at its start: one that is there, else the provider's usual one,
@@ -131,10 +156,13 @@ class Own(Supervisord):
 
     def install(self, text):
         os.makedirs(LOG_DIR, exist_ok=True)
-        results = [files.put(CONF, SETTINGS), self.update_starter(), files.put(self.path, text), self.install_boot()]
+        # The firewall and a rollback need their programs all the same. `check_starter` fails the run.
+        results = [] if refusal() else [files.put(CONF, SETTINGS), self.update_starter()]
+        results += [files.put(self.path, text), self.install_boot()]
         return next((result for result in results if result), None)
 
     def update_starter(self) -> "tuple | None":
+        check_starter()
         return contents.put_text(START, starter(), "0755", EARLIER)
 
     def install_boot(self):

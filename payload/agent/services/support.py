@@ -1,13 +1,16 @@
 """Support services: they run beside the daemon, under the same manager, and start before it."""
 import json, os, re, time
 from agent import state
+from agent.dry_start import starters, trial, units
 from agent.journal import Failed
 from agent.paths import BIN, MARK, SUPPORT
-from agent.services import deadman, handover, oom, service_record, services, undo
+from agent.services import deadman, handover, oom, previous_code, service_record, services, undo
 from agent.services.readiness import unready
-from agent.system import causes, contents, files
+from agent.system import causes, contents, files, inspection
 
 PREFIX = "ringrift-p2p-"
+# New code gets this many times its `readySeconds` before it is taken back, because the host may only be busy.
+PATIENCE = 3
 
 
 def folder_of(name):
@@ -124,6 +127,37 @@ def put_in_place(service, spec):
     return next((result for result in results if result), None)
 
 
+def check(service, spec: dict) -> None:
+    """Raises Refused if the service's `run` or its unit would be replaced by one that does not work."""
+    path = folder_of(spec["name"]) + "/run"
+    if files.text_of(path) not in ("", runner(spec)):
+        starters.check_runner(path, runner(dict(spec, argv=trial.ECHO)), spec["user"])
+    units.check(service, spec["service"], path, spec["user"])
+
+
+def put_checked(service, spec: dict) -> "tuple | None":
+    check(service, spec)
+    return put_in_place(service, spec)
+
+
+def keep_previous(specs: list) -> None:
+    """Saves the code of the services that are about to get other code. A repair of edits has nothing to return to."""
+    for spec in (one for one in specs if one["name"] in previous_code.SERVICES):
+        old = load(spec["name"])
+        if not old or not services.fits(old["manager"], inspection.init()):
+            continue
+        if (old["digest"], old["service"]) != (spec["digest"], spec["service"]):
+            previous_code.keep(service_for(old), old)
+
+
+def take_back(service, name: str, restarts: bool) -> tuple:
+    previous_code.restore(service, name)
+    if restarts:
+        service.restart()
+        wait(service, load(name))
+    return "new code", "previous code"
+
+
 def started(name):
     return (load(name, "started") or {}).get("digest")
 
@@ -142,13 +176,34 @@ def before_change(specs, manager, start_script):
 
 
 def converge(run, spec, touched=(), undos={}):
+    """Like `install_and_start`, but a service whose new code fails returns to its previous code."""
+    name, service = spec["name"], service_for(spec)
+    # Its new command may not fit the program that has stayed.
+    if any(step["name"] in spec["files"] and "error" in step for step in run.steps):
+        return False
+    is_first_error = run.error is None
+    if install_and_start(run, spec, touched, undos):
+        if not missing_secrets(spec):
+            previous_code.forget(name)
+        return True
+    was_restarted = run.steps[-1]["name"] != name + " files"
+    paths = previous_code.replaced(service, name)
+    if paths:
+        is_back = run.step(name + " rollback", take_back, service, name, was_restarted)
+        result = "the previous %s is back" if is_back else "the return to the previous %s has failed too"
+        if is_first_error:
+            run.error = "%s; %s" % (run.error[:700], result % " with ".join(paths))
+    return False
+
+
+def install_and_start(run, spec, touched, undos):
     """
     Installs a service, and restarts it if its content has changed or it is not ready.
     `touched`: paths and tools that this run repaired, so the service may have been started with other content.
     """
     name = spec["name"]
     service = service_for(spec)
-    if not run.step(name + " files", put_in_place, service, spec):
+    if not run.step(name + " files", put_checked, service, spec):
         return False
     edited = run.steps[-1]["status"] == "changed" or not set(touched).isdisjoint(spec["files"] + spec["tools"] + list(spec["secrets"]))
     lacking = missing_secrets(spec)
@@ -170,7 +225,8 @@ def converge(run, spec, touched=(), undos={}):
         files.put(folder_of(name) + "/started.json", json.dumps({"digest": spec["digest"]}) + "\n")
         return (was["detail"] if was else "absent"), "restarted"
 
-    return run.step(name + " restart", restart) and run.step(name + " ready", wait, service, spec)
+    seconds = spec["readySeconds"] * (PATIENCE if previous_code.replaced(service, name) else 1)
+    return run.step(name + " restart", restart) and run.step(name + " ready", wait, service, dict(spec, readySeconds=seconds))
 
 
 def settled(service, spec):

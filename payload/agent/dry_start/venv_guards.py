@@ -1,0 +1,50 @@
+"""Loads a guard as a venv does, and checks that it guards and lets a program run."""
+
+from __future__ import annotations
+
+from agent.dry_start.trial import PASSED, Trial, daemon_user
+from agent.paths import PYTHON
+
+DEPLOYER = "class P2PAutoDeployer:\n    async def run_daemon(self):\n        return 'kills'\n"
+# The script's name is on no command line, because the team's programs kill by name.
+LOAD = """\
+import os, site, sys
+os.chdir(os.path.dirname(__file__))
+sys.argv = ["scripts/{script}"]
+site.addsitedir(os.getcwd())
+from app.coordination.p2p_auto_deployer import P2PAutoDeployer
+"""
+# Neither folder exists, so nothing can be removed.
+KEEPS_DATA = """\
+import shutil
+shutil.rmtree("logs", ignore_errors=True)
+try:
+    shutil.rmtree("data")
+except OSError as error:
+    assert isinstance(error, PermissionError), "the clean-up could remove the data"
+"""
+KILLS_NOTHING = """\
+import asyncio
+assert not asyncio.run(P2PAutoDeployer().run_daemon()), "the leader could kill other daemons"
+"""
+# This has what each guard must achieve in a script. The others only have to run.
+EFFECTS = {
+    ("p2p_fleet_data_guard", "disk_monitor.py"): KEEPS_DATA,
+    ("p2p_fleet_kill_guard", "p2p_orchestrator.py"): KILLS_NOTHING,
+}
+
+
+def check(module: str, source: str, loader: str) -> None:
+    """Raises Refused unless the module and its .pth file work together."""
+    user = daemon_user()
+    if user is None:
+        return
+    with Trial(f"{module}.py with {module}.pth", user) as trial:
+        trial.write(module + ".py", source)
+        trial.write(module + ".pth", loader)
+        trial.write("app/coordination/p2p_auto_deployer.py", DEPLOYER)
+        for script in ("p2p_orchestrator.py", "disk_monitor.py"):
+            text = LOAD.format(script=script) + EFFECTS.get((module, script), "")
+            # -S keeps the installed guard out, which would hide that the new one does nothing.
+            command = [PYTHON, "-ISB", trial.write("load.py", f"{text}print({PASSED!r})\n")]
+            trial.run(command, [PYTHON, "-ISBc", ""])
