@@ -168,6 +168,16 @@ describe("the golden screens", () => {
 });
 
 describe("the problems", () => {
+  it.each([
+    ["timed-out", "no host answers, so check this machine's network and VPN first"],
+    ["login-refused", "no host accepts the login, so check this machine's SSH key and agent first"],
+  ] as const)("begin with this machine if every host is %s", (kind, text) => {
+    const change: Change = { class: "unreachable", kind, reason: kind, milliseconds: 1 };
+    const { said } = look({ changes: each(VOTERS, change) });
+    expect(said).toContain(`are healthy. - ${text}`);
+    expect(said).not.toMatch(/quorum|alive/);
+  });
+
   it.each<[string, Situation, number, string]>([
     [
       "no quorum",

@@ -39,7 +39,12 @@ def keep(service: Any, installed: dict[str, Any]) -> None:
         path: files.text_of(path) for path in (folder + "/service.json", folder + "/started.json")
     }
     if load(name) is None and all([service.text(), *code.values(), *records.values()]):
-        kept = {"manager": service.manager, "unit": service.text(), "code": code, "records": records}
+        kept = {
+            "manager": service.manager,
+            "unit": service.text(),
+            "code": code,
+            "records": records,
+        }
         files.write(place(name), json.dumps(kept).encode(), 0o600)
 
 
