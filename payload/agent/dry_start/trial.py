@@ -53,14 +53,15 @@ class Trial:
         os.makedirs(os.path.dirname(path), exist_ok=True)
         with open(path, "w", encoding="utf-8") as stream:
             stream.write(text)
-        os.chmod(path, 0o755)
         return path
 
     def write_script(self, name: str, text: str) -> str:
         # A shell would run such a file all the same, but no service manager does.
         if not text.startswith("#!"):
             raise Refused(self.path, "its first line names no interpreter")
-        return self.write(name, text)
+        path = self.write(name, text)
+        os.chmod(path, 0o755)
+        return path
 
     def run(self, argv: list[str], control: list[str] | None = None) -> None:
         """

@@ -34,7 +34,7 @@ async function render() {
   const settings = { ...paths.parse({}), enabled: undefined };
   const parts = [
     watchdogPart(plan, { seconds: 600, startSeconds: 600 }),
-    leaderPart(plan, { node: "c2", term: 1, movedFrom: [] }, false),
+    leaderPart(plan, { node: "c2", term: 1, stepsDown: true, pending: [], movedFrom: [] }, false),
     forwarderPart(plan, {
       ...{ settings, nodes, secret: { text: secret, digest: sha256(secret).slice(0, 16) } },
       ...{ certificates: null, tailnet: "none", accessFile: null, servesEntry: false },
