@@ -56,7 +56,13 @@ if phase in ("facts", "resident"):
 m, hook = Sources(), {}
 exec(codes.get("import_hook.py") or m["import_hook.py"], hook)
 hook["install"](m, codes)
-from agent import main
+try:
+    from agent import main
+except Exception as error:
+    import traceback
+    # The controller shows only this line. A syntax error names its file itself.
+    place = "" if isinstance(error, SyntaxError) else " (%s, line %d)" % tuple(traceback.extract_tb(error.__traceback__)[-1])[:2]
+    sys.exit("%s: %s%s" % (type(error).__name__, error, place))
 if phase == "resident":
     from agent import resident
     is_loaded.append(True)

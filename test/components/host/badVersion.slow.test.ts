@@ -99,6 +99,19 @@ describeUnless(Box.obstacle())("a new version of our own files", () => {
     await restartContainer();
   });
 
+  it.each(["import errno(", "import erno"])(
+    "names a guard that stops the agent: %s",
+    async (to) => {
+      const said = await withEditedPackage(
+        (path, text) =>
+          path.endsWith("data_guard_hook.py") ? text.replace("import errno", to) : text,
+        async () =>
+          host.box.exec((await import("../../../components/host/remoteText")).stageScript()),
+      );
+      expect(said).toMatch(/Error: .*data_guard_hook\.py, line/);
+    },
+  );
+
   it("takes back a forwarder that has waited for a secret, and keeps the secret", async () => {
     const before = startFiles();
     secret = "another secret of the same fleet";
