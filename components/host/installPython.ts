@@ -1,5 +1,6 @@
 /**
  * Writes the lines of sh that install Python, which the agent needs in order to run. They follow those of `elevated`.
+ * Each pattern of a `case` has both parentheses, because the sh of macOS would end `$(` at a single one.
  */
 
 import { type SettingLogin } from "./urlCredentials";
@@ -31,7 +32,7 @@ const CAUSE = [
 
 /** Makes apt use the mirror, as `apt_options` in payload/agent/system/packages.py does. */
 const USE_MIRROR = [
-  `case $mirror in "deb "*) ;; *) mirror="deb $mirror $(. /etc/os-release; echo "\${VERSION_CODENAME:-stable}") main";; esac`,
+  `case $mirror in ("deb "*) ;; (*) mirror="deb $mirror $(. /etc/os-release; echo "\${VERSION_CODENAME:-stable}") main";; esac`,
   `folder=$("$@" mktemp -d)`,
   `"$@" mkdir -p "$folder/lists/partial"`,
   `printf "%s\\n" "$mirror" | "$@" tee "$folder/mirror.list" >/dev/null`,
@@ -46,12 +47,12 @@ export function installPython(hasMirror: boolean): readonly string[] {
   const withApt = [
     ...(hasMirror ? USE_MIRROR : []),
     // A source that fails need not be the one that has Python. apt does not wait for the lock of its lists.
-    `for turn in 1 2 3 4 5 6; do lists=$(${APT} update 2>&1); case $lists in *"get lock"*) sleep 10;; *) break;; esac; done`,
+    `for turn in 1 2 3 4 5 6; do lists=$(${APT} update 2>&1); case $lists in (*"get lock"*) sleep 10;; (*) break;; esac; done`,
     `said=$(${INSTALL} python3 2>&1)`,
-    `case $said in *"dpkg was interrupted"*) said=$("$@" dpkg ${KEEP.join(" ")} --configure -a 2>&1; ${INSTALL} python3 2>&1) && said=;; esac`,
+    `case $said in (*"dpkg was interrupted"*) said=$("$@" dpkg ${KEEP.join(" ")} --configure -a 2>&1; ${INSTALL} python3 2>&1) && said=;; esac`,
     // dpkg may list a Python whose files were deleted.
     `${HAS_PYTHON} || ! dpkg -L python3-minimal >/dev/null 2>&1 || said="$said$(echo; ${INSTALL} --reinstall python3-minimal 2>&1)"`,
-    `case $said in *"Unable to locate"*|*"no installation candidate"*) unread=$(printf "%s\\n" "$lists" | grep -c "^Err:")`,
+    `case $said in (*"Unable to locate"*|*"no installation candidate"*) unread=$(printf "%s\\n" "$lists" | grep -c "^Err:")`,
     `[ $unread = 0 ] || said="E: no source has python3, and apt-get update failed for $unread of them\${http_proxy:+ through the proxy \${http_proxy##*@}}:$(printf "%s\\n" "$lists" | sed -n "/^Err:/{n;p;q;}")";; esac`,
     `[ -z "$sources" ] || "$@" rm -rf "$folder"`,
     `printf "%s\\n" "$said"`,

@@ -21,16 +21,17 @@ function quoted(text: string): string {
  */
 export function boundToLogin(command: string): string {
   const script = [
-    `exec 3<&0`,
+    // Only the command gets stderr, where this shell would print notices about its jobs.
+    `exec 3<&0 4>&2 2>/dev/null`,
     // macOS has no setsid; job control makes the process group there.
     `leader=$(command -v setsid) || set -m`,
-    `$leader "\${SHELL:-/bin/sh}" -c "$1" <&3 3<&- & job=$!`,
+    `$leader "\${SHELL:-/bin/sh}" -c "$1" <&3 2>&4 3<&- 4>&- & job=$!`,
+    `exec 3<&- 4>&-`,
     `end() { kill -$1 -$job; [ "$(id -u)" = 0 ] || ${SUDO} kill -$1 -- -$job; }`,
     `login=$PPID`,
     // sshd may run as another user, whom we may not signal.
-    `lasts() { [ -d /proc/$login ] || kill -0 $login 2>/dev/null; }`,
-    `( while lasts; do sleep 1; done; end TERM; sleep 2; end KILL ) </dev/null >/dev/null 2>&1 3<&- & watch=$!`,
-    `exec 3<&-`,
+    `lasts() { [ -d /proc/$login ] || kill -0 $login; }`,
+    `( while lasts; do sleep 1; done; end TERM; sleep 2; end KILL ) </dev/null >/dev/null & watch=$!`,
     `wait $job`,
     `code=$?`,
     // Processes that ignore SIGTERM get SIGKILL.

@@ -3,11 +3,12 @@
 /** Python is told to use UTF-8, because the login's locale may have another encoding than our input and output. */
 export const PYTHON = "python3 -Xutf8";
 
+const SYSTEM_PATH = "/usr/local/sbin:/usr/local/bin:/usr/sbin:/usr/bin:/sbin:/bin";
+
 /**
  * Calls sudo with a fixed PATH. Without `secure_path` it would use the login's, which the daemon's user may write to.
  */
-export const SUDO =
-  'env PATH=/usr/local/sbin:/usr/local/bin:/usr/sbin:/usr/bin:/sbin:/bin "$(command -v sudo || echo sudo)" -n';
+export const SUDO = `env PATH=${SYSTEM_PATH} "$(command -v sudo || echo sudo)" -n`;
 
 /** The host itself ends a command after this many seconds. */
 export const COMMAND_SECONDS = 900;
@@ -41,8 +42,13 @@ export function elevated(phase: string, seconds: number): readonly string[] {
   ];
 }
 
+/**
+ * Returns a line that adds `timeout` to "$@", if the host has it. After sudo only the system's counts: a Mac has none,
+ * but its login may have Homebrew's.
+ */
 export function limited(seconds: number, grace: number): string {
-  return `! command -v timeout >/dev/null || set -- "$@" timeout -k ${grace} ${seconds}`;
+  const find = `[ $# = 0 ] || PATH=${SYSTEM_PATH}; command -v timeout`;
+  return `! limit=$(${find}) || set -- "$@" "$limit" -k ${grace} ${seconds}`;
 }
 
 export function orLastWords(): string {

@@ -30,8 +30,12 @@ for file in "$new"/*; do
   [ ! -e "$keys/${file##*/}" ] || cp -p "$keys/${file##*/}" "$old"
 done
 export keys old pid
-setsid sh -c 'sleep "${PATIENCE:-120}"; [ -d "$old" ] || exit 0
+# The timer has to outlive this login. macOS has no setsid; job control makes the process group there.
+trap '' HUP
+leader=$(command -v setsid) || set -m
+$leader sh -c 'sleep "${PATIENCE:-120}"; [ -d "$old" ] || exit 0
 mv -f "$old"/* "$keys"; rmdir "$old"; [ ! -s "$pid" ] || kill -HUP "$(cat "$pid")"' </dev/null >/dev/null 2>&1 &
+set +m
 mv -f "$new"/* "$keys"
 # After SIGHUP sshd starts anew, and sessions stay.
 [ ! -s "$pid" ] || kill -HUP "$(cat "$pid")"
