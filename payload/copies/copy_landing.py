@@ -148,6 +148,6 @@ def recover(database: str) -> None:
     uri = f"file:{quote(os.fsencode(database))}?mode=rw"
     # What is left after an error is reported by the caller.
     with contextlib.suppress(sqlite3.Error):
-        with contextlib.closing(sqlite3.connect(uri, 0, uri=True)) as connection:
+        with contextlib.closing(sqlite3.connect(uri, timeout=0, uri=True)) as connection:
             connection.execute("PRAGMA page_count")
             connection.execute("PRAGMA wal_checkpoint(TRUNCATE)")

@@ -109,7 +109,7 @@ def snapshot(host: Host, database: str, target: str, max_bytes: int, limit: Limi
         # Only a connection that may write can roll back the journal of a writer that was killed.
         mode = "rw" if has_journal(database) else "ro"
         uri = f"file:{quote(os.fsencode(database))}?mode={mode}"
-        opened = sqlite3.connect(uri, LOCK_SECONDS, isolation_level=None, uri=True)
+        opened = sqlite3.connect(uri, timeout=LOCK_SECONDS, isolation_level=None, uri=True)
         with contextlib.closing(opened) as source:
             # One transaction reads the size and the pages, so no writer can make it start over.
             source.execute("BEGIN")
