@@ -17,7 +17,9 @@ class Process:
         import calendar
 
         words = line.split()
-        self.pid, self.parent, self.group, self.uid = map(int, words[:4])
+        self.pid, self.parent, self.group, uid = map(int, words[:4])
+        # ps prints -2 for nobody, whose files and account have 4294967294.
+        self.uid = uid % (1 << 32)
         self.is_zombie = words[4].startswith("Z")
         self.started = calendar.timegm(time.strptime(" ".join(words[5:10])))
         # ps joins the arguments, so one that has a space comes back as two.

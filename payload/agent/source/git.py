@@ -83,7 +83,7 @@ class Repository:
             return
         group = os.getegid()
         try:
-            os.initgroups(entry.pw_name, entry.pw_gid)
+            shell.with_group(os.initgroups, entry)
             act_as(entry.pw_uid, entry.pw_gid)
             yield
         finally:

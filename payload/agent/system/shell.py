@@ -25,8 +25,16 @@ def account(name):
         raise Failed("user %s does not exist here" % name)
 
 
+def with_group(call: "typing.Callable[[str, int], typing.Any]", entry: pwd.struct_passwd) -> "typing.Any":
+    """Calls os.initgroups or os.getgrouplist. On macOS they take a signed number, and nobody's group is 4294967294."""
+    try:
+        return call(entry.pw_name, entry.pw_gid)
+    except OverflowError:
+        return call(entry.pw_name, entry.pw_gid - (1 << 32))
+
+
 def become(entry):
-    os.initgroups(entry.pw_name, entry.pw_gid)
+    with_group(os.initgroups, entry)
     os.setgid(entry.pw_gid)
     os.setuid(entry.pw_uid)
 
@@ -89,6 +97,8 @@ def run(argv, timeout=120, user=None, cwd="/", env=None, stdin=None, quiet=False
         code, output = 124, (error.stdout or b"") + b"\nout of time"
     except OSError as error:
         code, output = 127, str(error).encode()
+    except subprocess.SubprocessError:
+        code, output = 127, ("no program can be started as %s" % user).encode()
     output = output.decode("utf-8", "replace")
     if not quiet:
         say("$", " ".join(argv)[:300], "->", code, "\n" + output[-4000:] if output.strip() else "")

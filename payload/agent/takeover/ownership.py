@@ -31,7 +31,7 @@ class Access:
     def __init__(self, user: str) -> None:
         account = shell.account(user)
         self.uid, self.gid = account.pw_uid, account.pw_gid
-        self.groups = os.getgrouplist(user, self.gid)
+        self.groups = [gid % (1 << 32) for gid in shell.with_group(os.getgrouplist, account)]
 
     def allows(self, info: os.stat_result, wanted: int) -> bool:
         """
