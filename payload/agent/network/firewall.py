@@ -66,12 +66,12 @@ def owns_network():
     return True
 
 
-def backend():
+def backend(quiet: bool = True):
     """
     The firewall backend that works here: nftables where both do, because there our rules cannot conflict with others.
     iptables is used only if it covers all address families of the host.
     """
-    if which("nft") and run_program(["nft", "list", "tables"], quiet=True, timeout=10)[0] == 0:
+    if which("nft") and run_program(["nft", "list", "tables"], quiet=quiet, timeout=10)[0] == 0:
         return "nft"
     return "iptables" if works("iptables") and (works("ip6tables") or not has_ipv6()) else None
 
@@ -212,15 +212,15 @@ def converge(run, spec, manager, start_script, mirror):
 
 
 def usable(mirror):
-    """Returns (backend, what it leaves open)."""
-    kind = backend()
+    """Returns (backend, what it leaves open). The log says why nft was passed over."""
+    kind = backend(quiet=False)
     if kind is None:
         try:
             packages.install(["nftables"], mirror)
         except Failed:
             if not works("iptables"):
                 raise
-        kind = backend()
+        kind = backend(quiet=False)
     if kind is None and works("iptables"):
         return "iptables", "IPv6 stays open: ip6tables does not work here, and nftables could not be installed"
     return kind, None

@@ -1,6 +1,6 @@
 """Rules for nft and iptables, and the scripts that load and remove them."""
 from agent.network import builtin_peers
-from agent.paths import BASE
+from agent.paths import BASE, LOG_DIR
 from agent.services import undo
 from agent.system import files
 
@@ -30,20 +30,29 @@ fi
 # Other firewalls flush all rules, also when no service manager is involved. A single rule that was edited stays, as drift.
 WATCH = {
     "nft": """listed() { nft -s list table inet %(table)s 2>/dev/null; }
-known=$(listed)
+# The first line has the table's handle, which changes when the table is replaced.
+handle() { nft -a list table inet %(table)s 2>/dev/null | sed -n 1p; }
+is_known() { [ -n "$known" ] && [ "$(listed)" = "$known" ]; }
+known=$(listed) seen=$(handle) logged=
 while [ -x %(folder)s/apply ]; do
   # The first line makes up for what happened before the monitor had begun. Where it cannot run, this loop polls.
-  { ( (sleep 1; echo begun) & ); exec nft monitor destroy tables 2>/dev/null; } | while read -r event; do
-    case $event in
-    begun) [ -z "$(listed)" ] || continue ;;
-    # A saved ruleset may bring an older table of ours. `apply` deletes the table too, and leaves the same.
-    *%(table)s*) [ -z "$known" ] || [ "$(listed)" != "$known" ] || continue ;;
-    *) continue ;;
-    esac
-    restore
-    known=$(listed)
-  done
+  ( (sleep 1; echo begun) & )
+  { why=$(exec nft monitor tables 2>&1 >&3); } 3>&1
+  why="nft monitor ended with code $?, so the rules are checked every 2 s until it runs again: $why"
+  [ "$why" = "$logged" ] || echo "$why" | tee %(log)s >&2
+  logged=$why
   sleep 2
+done | while read -r event; do
+  case $event in
+  begun) [ -z "$seen" ] || [ "$(handle)" != "$seen" ] || continue ;;
+  delete*%(table)s*) ;;
+  *) continue ;;
+  esac
+  seen=$(handle)
+  # A saved ruleset may bring an older table of ours. `apply` deletes the table too, and leaves the same.
+  is_known || restore
+  # Either our rules have changed, or yet another ruleset was loaded just now.
+  is_known || { restore; known=$(listed); }
 done
 """,
     "iptables": """while [ -x %(folder)s/apply ]; do
@@ -60,7 +69,7 @@ done
 def watch_text(kind: str) -> str:
     """Loads our rules, and again whenever another firewall has removed them."""
     restore = "restore() { %(folder)s/apply; }\nrestore\n"
-    return TOP + (restore + WATCH[kind]) % {"folder": FOLDER, "table": TABLE, "chain": CHAIN}
+    return TOP + (restore + WATCH[kind]) % {"folder": FOLDER, "table": TABLE, "chain": CHAIN, "log": LOG_DIR + "/firewall.log"}
 
 
 def this_start():
