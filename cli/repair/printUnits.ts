@@ -19,6 +19,10 @@ export function printUnits(options: RepairOptions): void {
   // The package's real folder may have its version in its name, and then changes with an upgrade.
   const linked = join(project, "node_modules", "p2p-fleet");
   const { command } = choosePulumi();
+  if (process.platform === "darwin")
+    process.stderr.write(
+      "warning: these units are for systemd, which macOS lacks; run this command on the Linux machine that will do the repairs\n",
+    );
   process.stdout.write(
     renderUnits({
       stack,

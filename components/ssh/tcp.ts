@@ -13,6 +13,10 @@ import { CONNECT, DEADLINE } from "./limits";
  */
 const BANNER_BYTES = 8_192;
 
+/** From macOS 15 on, a program without this permission gets EHOSTUNREACH (Apple's TN3179). */
+const LOCAL_NETWORK =
+  "if it is on your LAN, allow this terminal under Privacy & Security, Local Network, or use Apple's Terminal without tmux";
+
 /** Resolves each name once: gateways occur many times, and Node resolves only four names at a time. */
 export class Names {
   readonly #found = new Map<string, Promise<LookupAddress[]>>();
@@ -102,6 +106,8 @@ function describe(error: NodeJS.ErrnoException): DialFailure {
   const code = codes?.includes("ECONNREFUSED") ? "ECONNREFUSED" : (error.code ?? codes?.[0]);
   if (code === "ECONNREFUSED") return DialFailure.rejected("refused", "connection refused");
   if (code === "ETIMEDOUT") return DialFailure.rejected("timed-out", "no answer");
+  if (code === "EHOSTUNREACH" && process.platform === "darwin")
+    return DialFailure.rejected("timed-out", `no route to it (${code}); ${LOCAL_NETWORK}`);
   if (code === "EHOSTUNREACH" || code === "ENETUNREACH")
     return DialFailure.rejected("timed-out", `no route to it (${code})`);
   if (code === "ECONNRESET")

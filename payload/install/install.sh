@@ -8,4 +8,9 @@ if ! command -v python3 >/dev/null; then
   echo "error: python3 is missing; install Python 3.10 or newer" >&2
   exit 1
 fi
+# On a Mac without the Command Line Tools, /usr/bin/python3 exists but only prints an error.
+if ! python3 -ISBc ''; then
+  echo "error: $(command -v python3) does not run; on a Mac, run: xcode-select --install" >&2
+  exit 1
+fi
 exec python3 -Xutf8 -EsB "$folder/installer/install.py" "$@"

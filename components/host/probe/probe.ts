@@ -111,10 +111,12 @@ async function collectFacts(
 }
 
 function shortcoming(
-  facts: { error: string | null; python: unknown; elevated: boolean },
+  facts: { error: string | null; python: unknown; init: string; elevated: boolean },
   user: string,
   stderr: string,
 ): string | null {
+  if (facts.python === null && facts.init === "launchd")
+    return "python3 is missing or does not run; run this on the Mac: xcode-select --install";
   if (facts.python === null) return "python3 is missing";
   // Without root several checks fail, all for this reason.
   if (!facts.elevated) {
