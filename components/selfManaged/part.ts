@@ -8,6 +8,11 @@ import { BASE, LOG_DIR } from "../host/names";
 import { readSource } from "../host/sources";
 import { type HostPart } from "../host/spec";
 
+/** Fails unless the loopback has the address in its argument. The job keeps running if ifconfig fails. */
+const HAS_ADDRESS = `import socket, sys
+try: socket.socket().bind((sys.argv[1], 0))
+except OSError: sys.exit("ifconfig has not added the alias %s to lo0, so the daemon reaches no peer" % sys.argv[1])`;
+
 /**
  * Returns what a Mac needs besides. launchd rotates no logs, macOS has only 127.0.0.1 on its loopback, and the daemon's
  * PATH has no Homebrew, whose rsync it needs.
@@ -16,12 +21,19 @@ import { type HostPart } from "../host/spec";
 export function macPart(host: DeployHostPlan, adminPort: number | undefined): HostPart {
   const upkeep = scriptJob("upkeep", BASE, [LOG_DIR, `${BASE}/switch`]);
   if (adminPort === undefined) return upkeep;
-  const loopback = scriptJob("loopback", `${BASE}/paths`, [host.loopback, String(adminPort)]);
+  const ready = { argv: ["python3", "-ISc", HAS_ADDRESS, host.loopback] };
+  const args = [host.loopback, String(adminPort)];
+  const loopback = scriptJob("loopback", `${BASE}/paths`, args, ready);
   return joinParts([{ ...loopback, path: [`${BASE}/bin`] }, upkeep]);
 }
 
 /** Returns a job in which root runs the script of this name from payload/install/. */
-function scriptJob(name: string, folder: string, args: readonly string[]): HostPart {
+function scriptJob(
+  name: string,
+  folder: string,
+  args: readonly string[],
+  ready: HostPart["services"][number]["ready"] = null,
+): HostPart {
   const [path, text] = [`${folder}/${name}.sh`, readSource(`payload/install/${name}.sh`)];
   return {
     ...EMPTY_PART,
@@ -35,8 +47,8 @@ function scriptJob(name: string, folder: string, args: readonly string[]): HostP
         tools: [],
         files: [path],
         secrets: {},
-        ready: null,
-        readySeconds: 10,
+        ready,
+        readySeconds: 30,
         cutsOff: false,
       },
     ],

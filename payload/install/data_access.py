@@ -19,6 +19,8 @@ from agent.system import files, mounts, shell
 
 LABEL = "com.ringrift.p2p-check"
 SECONDS = 60
+# The real jobs start as scripts too. macOS may look the grant up for sh, or for Python.
+STARTER = b'#!/bin/sh\nexec "$@"\n'
 READER = """
 import json, os, sys
 refused = {}
@@ -46,9 +48,13 @@ def refusals(python: str, user: str, paths: list[str]) -> dict[str, str]:
     with tempfile.TemporaryDirectory(dir="/var/tmp") as place:
         os.chmod(place, 0o711)
         answer, path = f"{place}/answer", f"{place}/{LABEL}.plist"
+        script = place + "/run"
+        with open(script, "wb") as stream:
+            stream.write(STARTER)
+        os.chmod(script, 0o755)
         job = {
             "Label": LABEL,
-            "ProgramArguments": [python, "-ISBc", READER, *paths],
+            "ProgramArguments": [script, python, "-ISBc", READER, *paths],
             "UserName": user,
             "RunAtLoad": True,
             "StandardOutPath": answer,
@@ -76,6 +82,7 @@ def problems(folder: NodeFolder, python: str) -> list[str]:
     listed = ", ".join(f"{path} ({error})" for path, error in list(refused.items())[:3])
     remedy = (
         f"if {user} can, give {os.path.realpath(python)} Full Disk Access in System Settings,"
-        " under Privacy & Security"
+        " under Privacy & Security, and again after each upgrade of Python. If that is not enough,"
+        " give it to /bin/sh too, which starts the jobs"
     )
     return [f"a launchd job of {user} cannot read {listed}; {remedy}"] if refused else []

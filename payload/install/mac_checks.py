@@ -9,8 +9,9 @@ import shutil
 from typing import Any, Iterator
 
 import data_access
+import mac_network
 import preflight
-from node_folder import InstallError, NodeFolder
+from node_folder import NodeFolder, refuse
 
 from agent import state
 from agent.journal import Failed
@@ -26,6 +27,7 @@ from agent.takeover import competitors, old_environment, old_processes, successi
 
 PROGRAM_FOLDERS = "/opt/homebrew/bin:/usr/local/bin:/usr/bin"
 TAKE_OVER = "to replace it, run pulumi config set p2p:takeover true, and then up"
+APPLES_TOOLS = "xcode-select --install"
 LOSE_TORCH = "P2P_ALLOW_NO_TORCH"
 
 
@@ -39,13 +41,14 @@ def check(folder: NodeFolder, end_jobs: bool, is_by_run: bool) -> dict[str, str]
     programs = {"python3": preflight.choose_python(folder, in_use)}
     problems = [
         *missing_programs(folder.prepare, programs),
+        *start_problems(folder.prepare, programs),
+        *mac_network.problems(folder),
         *file_problems(folder),
         *([] if is_by_run else daemon_problems(folder, end_jobs)),
         *([] if is_by_run else torch_problems(folder, programs["python3"])),
         *data_access.problems(folder, programs["python3"]),
     ]
-    if problems:
-        raise InstallError("\n".join([*problems, "Nothing was changed."]))
+    refuse(problems)
     return programs
 
 
@@ -62,8 +65,23 @@ def missing_programs(spec: dict[str, Any], found: dict[str, str]) -> Iterator[st
             yield f"{name} is missing or is Apple's own; run: brew install {name}"
         else:
             found[name] = path
-    if spec["source"] and shell.run(["git", "--version"], quiet=True)[0]:
-        yield "git does not run; run: xcode-select --install"
+
+
+def start_problems(spec: dict[str, Any], programs: dict[str, str]) -> Iterator[str]:
+    """Starts each program as the user who will run it."""
+    # The agent and the recovery after a power cut use the system's Python, not the daemon's.
+    starts = [(["python3", "-Ic", "import json, shutil"], "root", APPLES_TOOLS)]
+    if spec["source"]:
+        starts.append((["git", "--version"], spec["source"]["owner"], APPLES_TOOLS))
+    # RabbitMQ's script would start its server, whatever the options are.
+    for name in sorted(programs.keys() - {"python3", "rabbitmq-server"}):
+        users = {one["user"] for one in spec["services"] if name in one["tools"]}
+        for user in sorted(users or [spec["python"]["user"]]):
+            starts.append(([programs[name], "--version"], user, f"brew reinstall {name}"))
+    for argv, user, remedy in starts:
+        code, output = shell.run(argv, user=user, quiet=True)
+        if code:
+            yield f"{argv[0]} does not run as {user} ({shell.last_words(output)}); run: {remedy}"
 
 
 def is_rsync_3(path: str) -> bool:
@@ -105,6 +123,8 @@ def daemon_problems(folder: NodeFolder, end_jobs: bool) -> Iterator[str]:
         yield f"{one['file']} runs the old daemon, but {one['why']}; give that a job of its own"
     checkout = folder.prepare["aiServicePath"]
     found = succession.fact(checkout, user, old) or {}
+    if found.get("readOnly"):
+        yield f"{found['readOnly']} is on a read-only volume; mount that for writing"
     if found.get("foreign"):
         remedy = f"sudo chown -R {user} {shlex.quote(checkout)}"
         yield f"{user} cannot write {found['foreign']['path']}; run: {remedy}"
@@ -137,7 +157,7 @@ def lost_variables(folder: NodeFolder) -> list[str]:
 
 
 def outlook(folder: NodeFolder) -> Iterator[str]:
-    """Yields what an installation would replace or disable, and what might hold its commit."""
+    """Yields what an installation would replace or disable, and what might still hold it."""
     for path in replaced_files(folder):
         yield f"your {path} will be replaced, and kept in {STATE}/originals"
     wanted = folder.prepare["source"]
@@ -146,6 +166,10 @@ def outlook(folder: NodeFolder) -> Iterator[str]:
         yield f"the checkout will move from {head['commit'][:12]} to {wanted['commit'][:12]}"
         found = obstacles.fact(wanted["path"], wanted["owner"], head["commit"], wanted["commit"])
         yield from (str(obstacle["text"]) for obstacle in found)
+        if head["dirty"]:
+            yield "the checkout has local changes, which hold a commit that changes the same files"
+    if folder.prepare["python"].get("requirements"):
+        yield "the packages of p2p:requirements were not downloaded, so pip may still refuse them"
 
 
 def old_managers(folder: NodeFolder) -> Iterator[str]:

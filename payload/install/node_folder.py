@@ -7,7 +7,7 @@ import hashlib
 import json
 import os
 import zlib
-from typing import Any
+from typing import Any, Iterable
 
 WRITE_AGAIN = "write the folder again with fleet outputs, and copy all of it"
 # These files are only for people, and some ways of copying leave them out.
@@ -16,6 +16,12 @@ OPTIONAL = (".gitignore", "README.txt")
 
 class InstallError(Exception):
     """Ends the installer with a message for the user."""
+
+
+def refuse(problems: Iterable[str]) -> None:
+    """Raises InstallError with all the problems that a check has found, if there are any."""
+    if found := list(problems):
+        raise InstallError("\n".join([*found, "Nothing was changed."]))
 
 
 class NodeFolder:
@@ -55,10 +61,13 @@ class NodeFolder:
     def agent(self) -> str:
         return self.read("installer/agent.packed").decode()
 
+    def agent_sources(self) -> dict[str, str]:
+        text = zlib.decompress(base64.b64decode(self.agent())).decode()
+        return dict(json.loads(text.partition("\0")[2]))
+
     def unpack_agent(self, place: str) -> None:
         """Writes the agent's modules into a folder."""
-        text = zlib.decompress(base64.b64decode(self.agent())).decode()
-        for name, source in json.loads(text.partition("\0")[2]):
+        for name, source in self.agent_sources().items():
             path = os.path.join(place, name)
             os.makedirs(os.path.dirname(path), exist_ok=True)
             with open(path, "w", encoding="utf-8") as stream:

@@ -14,7 +14,9 @@ import mac_checks
 import new_hosts
 import preflight
 import provider_notes
-from node_folder import InstallError, NodeFolder
+import rehearsal
+import shell_texts
+from node_folder import InstallError, NodeFolder, refuse
 
 from agent import journal, main, state, written_by
 from agent.facts import installation
@@ -72,18 +74,24 @@ def stage(folder: NodeFolder, contents: dict[str, str]) -> None:
     report(run_agent(folder, "stage", request, folder.agent() + "\n"))
 
 
-def check(folder: NodeFolder, end_jobs: bool = False, is_by_run: bool = False) -> dict[str, str]:
+def check(
+    folder: NodeFolder, end_jobs: bool = False, is_by_run: bool = False, rehearses: bool = False
+) -> dict[str, str]:
     """Raises InstallError unless the node can be installed. Returns the programs of a Mac."""
     preflight.check_identity(folder)
     preflight.check_machine(folder)
     preflight.check_inventory(folder)
-    if not folder.is_mac:
-        preflight.check_tls(folder)
-        return {}
     try:
         # The agent's modules print their log, for which there is no file yet.
         with contextlib.redirect_stdout(io.StringIO()):
-            return mac_checks.check(folder, end_jobs, is_by_run)
+            refuse(shell_texts.problems(folder))
+            if not folder.is_mac:
+                preflight.check_tls(folder)
+                return {}
+            programs = mac_checks.check(folder, end_jobs, is_by_run)
+            if rehearses:
+                refuse(rehearsal.problems(folder, programs["python3"]))
+            return programs
     except journal.Failed as error:
         raise InstallError(str(error)) from error
 
@@ -105,7 +113,7 @@ def prepare(folder: NodeFolder, programs: dict[str, str]) -> dict[str, Any]:
 
 def install(folder: NodeFolder, end_jobs: bool, only_checks: bool) -> None:
     print_notes(mac_checks.old_managers(folder) if folder.is_mac else [])
-    programs = check(folder, end_jobs)
+    programs = check(folder, end_jobs, rehearses=only_checks)
     if only_checks:
         print_notes(mac_checks.outlook(folder))
         print(f"{folder.node} has passed the checks; nothing was changed")

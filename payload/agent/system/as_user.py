@@ -47,25 +47,31 @@ class Lent:
 
 
 def pip(
-    command: list[str], user: str, timeout: int, variables: dict[str, str], cwd: str = "/"
+    command: list[str],
+    user: str,
+    timeout: int,
+    variables: dict[str, str],
+    cwd: str = "/",
+    work: str | None = None,
 ) -> tuple[int, str]:
     """
     Runs pip, whose command starts with a venv's interpreter. Whoever the user is, it reads root's
-    netrc, which may have the login for the host's own index.
+    netrc, which may have the login for the host's own index. `work` names its temporary folder.
     """
-    files.remove_tree(WORK)
-    files.make_dirs(WORK)
+    work = work or WORK
+    files.remove_tree(work)
+    files.make_dirs(os.path.dirname(work))
+    os.mkdir(work, 0o700)
     try:
-        os.chmod(WORK, 0o700)
         env = shell.environment(**variables)
-        env.update(logins.for_git(), TMPDIR=WORK, NETRC=WORK + "/netrc")
+        env.update(logins.for_git(), TMPDIR=work, NETRC=work + "/netrc")
         # The last entry for a host counts.
         netrc = (files.read(ROOT_NETRC) or b"") + b"\n" + logins.netrc().encode()
         files.write(env["NETRC"], netrc, 0o600, user)
         command = logins.with_index_login(command, env)
-        give(WORK, user)
+        give(work, user)
         with Lent(os.path.dirname(os.path.dirname(command[0])), user):
             code, output = shell.run(command, timeout=timeout, user=user, env=env, cwd=cwd)
         return code, output
     finally:
-        files.remove_tree(WORK)
+        files.remove_tree(work)
