@@ -1,5 +1,6 @@
 import { type LabCache } from "../fleet/cache";
 import { type SharedPython } from "../fleet/sharedPython";
+import { applesAccounts, applesShell } from "../mac/files";
 import { type Machine } from "./machine";
 
 /** Paths of one host within the lab's mount namespace. */
@@ -132,13 +133,17 @@ export function mountScript(
   ];
   if (isMac) {
     lines.push(`ln -s home ${root}/Users`, `ln -s ../root ${root}/var/root`);
+    lines.push(...applesAccounts(root));
+    const shell = applesShell();
+    if (shell) lines.push(`install ${quote(shell)} ${root}/usr/bin/sh`);
     // Apple's developer tools bring git.
     for (const name of ["git", "libcurl3-gnutls"])
       lines.push(
         `dpkg-deb --fsys-tarfile ${quote(cache.base)}/debs/${name}_*.deb | tar -x -C ${root} ./usr`,
       );
   }
-  if (user !== "root") lines.push(`chroot ${root} useradd -m -s /bin/bash ${quote(user)}`);
+  const ids = isMac ? " -K UID_MIN=501 -u 501 -g staff" : "";
+  if (user !== "root") lines.push(`chroot ${root} useradd${ids} -m -s /bin/bash ${quote(user)}`);
   if (machine.volume) {
     const volume = quote(paths.volume);
     lines.push(`mkdir -p ${volume}`);
@@ -168,7 +173,9 @@ export function ownScript(machine: Machine, paths: HostPaths): string {
   }
   if (user !== "root") {
     const own = [`/home/${user}`, ...(checkout === null ? [] : [checkout])].map(quote).join(" ");
-    lines.push(`chroot ${quote(paths.root)} chown -R ${quote(`${user}:${user}`)} ${own}`);
+    lines.push(
+      `chroot ${quote(paths.root)} chown -R ${quote(`${user}:${machine.kind === "mac" ? "staff" : user}`)} ${own}`,
+    );
   }
   return lines.join("\n");
 }

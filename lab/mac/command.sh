@@ -25,6 +25,7 @@ uname)
 ifconfig)
   [ "$1" = lo0 ] || exit 1
   [ "${2:-}" != alias ] || exec "$linux/ip" address replace "$3/32" dev lo
+  [ "${2:-}" != -alias ] || exec "$linux/ip" address delete "$3/32" dev lo
   "$linux/ip" -4 address show dev lo | "$linux/sed" -n 's|^ *\(inet [0-9.]*\)/.*|\t\1 netmask 0xff000000|p'
   exit
   ;;

@@ -21,6 +21,8 @@ MISSING = {
 # pip chooses wheels by what these modules say, and only Linux's can run here.
 TOLD_THE_TRUTH = ("platform", "sysconfig", "distutils", "setuptools", "ctypes")
 linux_uname = posix.uname
+linux_initgroups = posix.initgroups
+linux_getgrouplist = posix.getgrouplist
 
 
 def uname() -> posix.uname_result:
@@ -35,8 +37,23 @@ def chflags(path: str, flags: int, follow_symlinks: bool = True) -> None:
     posix.stat(posix.fspath(path), follow_symlinks=follow_symlinks)
 
 
+def unsigned(gid: int) -> int:
+    """Apple's initgroups and getgrouplist take a signed int, and so do their wrappers."""
+    if not -(1 << 31) <= gid < 1 << 31:
+        raise OverflowError("signed integer is greater than maximum")
+    return gid % (1 << 32)
+
+
+def initgroups(user: str, gid: int) -> None:
+    linux_initgroups(user, unsigned(gid))
+
+
+def getgrouplist(user: str, gid: int) -> list[int]:
+    return linux_getgrouplist(user, unsigned(gid))
+
+
 for module, names in MISSING.items():
     for name in names.split():
         vars(__import__(module)).pop(name, None)
-vars(posix).update(uname=uname, chflags=chflags)
+vars(posix).update(uname=uname, chflags=chflags, initgroups=initgroups, getgrouplist=getgrouplist)
 type.__setattr__(posix.stat_result, "st_flags", 0)

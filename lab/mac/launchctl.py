@@ -7,6 +7,7 @@ team use. Each loaded job has a process that keeps it running, and a record.
 from __future__ import annotations
 
 import contextlib
+import grp
 import json
 import os
 import pwd
@@ -21,7 +22,7 @@ if TYPE_CHECKING:
 
 RECORDS = "/run/launchd"
 DISABLED = "/var/db/launchd-disabled"
-# This file stands for the person who has granted Full Disk Access.
+# This file lists the programs to which a person has granted Full Disk Access.
 GRANT = "/private/full-disk-access"
 CLONE_NEWNS = 0x20000
 
@@ -41,10 +42,19 @@ def load(target: str) -> Any:
     return None
 
 
-def hide_volumes() -> None:
+def is_granted(program: str) -> bool:
+    """Looks the grant up for the program that launchd starts, or for a script's interpreter."""
+    with contextlib.suppress(OSError), open(program, "rb") as stream, open(GRANT) as grants:
+        if stream.read(2) == b"#!":
+            program = stream.readline().split()[0].decode()
+        return program in grants.read().split()
+    return False
+
+
+def hide_volumes(program: str) -> None:
     """Denies this process the external volumes, as macOS does until a person grants them."""
     names = os.listdir("/Volumes") if os.path.isdir("/Volumes") else []
-    if names and not os.path.exists(GRANT):
+    if names and not is_granted(program):
         import ctypes
 
         ctypes.CDLL(None).unshare(CLONE_NEWNS)
@@ -56,11 +66,12 @@ def hide_volumes() -> None:
 def execute(job: dict[str, Any], account: pwd.struct_passwd) -> None:
     os.setsid()
     signal.pthread_sigmask(signal.SIG_SETMASK, [])
-    hide_volumes()
+    argv = job.get("ProgramArguments") or [job["Program"]]
+    hide_volumes(job.get("Program", argv[0]))
     soft = job.get("SoftResourceLimits", {}).get("NumberOfFiles", 256)
     hard = job.get("HardResourceLimits", {}).get("NumberOfFiles", max(soft, 10240))
     resource.setrlimit(resource.RLIMIT_NOFILE, (soft, hard))
-    os.initgroups(account.pw_name, account.pw_gid)
+    os.setgroups([one.gr_gid for one in grp.getgrall() if account.pw_name in one.gr_mem])
     os.setgid(account.pw_gid)
     os.setuid(account.pw_uid)
     os.chdir(job.get("WorkingDirectory", "/"))
@@ -68,7 +79,6 @@ def execute(job: dict[str, Any], account: pwd.struct_passwd) -> None:
         flags = os.O_WRONLY | os.O_APPEND | os.O_CREAT
         os.dup2(os.open(job.get(key, os.devnull), flags, 0o644), number)
     variables = {"PATH": "/usr/bin:/bin:/usr/sbin:/sbin", "HOME": account.pw_dir}
-    argv = job.get("ProgramArguments") or [job["Program"]]
     os.execvpe(
         job.get("Program", argv[0]), argv, {**variables, **job.get("EnvironmentVariables", {})}
     )

@@ -47,7 +47,7 @@ def ps(arguments: list[str]) -> list[str]:
             "pid": pid,
             "ppid": "1" if is_launchd(stat[1]) else stat[1],
             "pgid": stat[2],
-            "uid": status.partition("Uid:")[2].split()[1],
+            "uid": status.partition("Uid:")[2].split()[1].replace("4294967294", "-2"),
             "stat": stat[0],
             "lstart": time.strftime("%c    ", time.localtime(booted + int(stat[19]) // 100)),
             "command": " ".join(words).replace("\n", "\\012"),

@@ -11,6 +11,8 @@ install_once() {
   # setpriv stays, because the lab itself uses it.
   absent="apt apt-get dpkg dpkg-query flock getent ionice ip journalctl nft nproc runuser
     setsid ss supervisorctl supervisord systemctl timeout"
+  unused="adduser findmnt free groupadd loginctl lsblk lscpu mountpoint pidof prlimit sha256sum shuf
+    systemd-run tac taskset useradd usermod wget"
   for name in $strict $absent; do
     cp -L "$(command -v "$name")" "$linux/$name"
     hash -r
@@ -24,6 +26,7 @@ install_once() {
   mkdir -p $framework
   ln -s /usr/bin/python3 $framework/Python
   rm /etc/os-release
+  for name in $unused; do rm -f "/usr/bin/$name" "/usr/sbin/$name"; done
   # Without /proc, this module would lower the limits that jobs need.
   sed -i /pam_limits/d /etc/pam.d/*
   # psutil works on a Mac, so it may read the hidden tables.
