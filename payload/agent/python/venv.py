@@ -29,7 +29,9 @@ for name in sys.argv[3:]:
             raise ModuleNotFoundError("No module named %r" % name)
     except BaseException as error:
         lacking[name] = (type(error).__name__ + ": " + str(error))[:250]
-used = [getattr(module, key, None) for module in list(sys.modules.values()) for key in ("__file__", "__cached__")] if bytecode else []
+def files_of(module):
+    return getattr(module, "__file__", None), getattr(getattr(module, "__spec__", None), "cached", None)
+used = [path for module in list(sys.modules.values()) for path in files_of(module)] if bytecode else []
 if bytecode and os.path.exists("/proc/self/maps"):
     # Shared libraries.
     used += [line[line.index("/"):-1] for line in open("/proc/self/maps", errors="replace") if "/" in line]
@@ -37,7 +39,7 @@ used = [path for path in used + [sys.executable, sys.prefix + "/pyvenv.cfg"] if 
 print("\\n" + json.dumps([lacking, places, used]), flush=True)
 sys.pycache_prefix = bytecode
 for module in list(sys.modules.values()) if bytecode else []:
-    have, source = getattr(module, "__cached__", None), getattr(module, "__file__", None)
+    source, have = files_of(module)
     want = have and source and importlib.util.cache_from_source(source)
     if want and os.path.exists(have) and not os.path.lexists(want):
         os.makedirs(os.path.dirname(want), exist_ok=True)
