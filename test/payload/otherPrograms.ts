@@ -27,6 +27,12 @@ export function fromCondaForge(name: string, version: string): string | null {
   );
 }
 
+/** @returns a folder with the `nft` of a Debian release; null if apt cannot get it */
+export function nftOfDebian(release: string): string | null {
+  const script = join(__dirname, "fetch-nft.sh");
+  return cached(`nftables-${release}`, (folder) => succeeds("bash", [script, release, folder]));
+}
+
 /** @returns a folder with these packages unpacked, named after the first; null without apt */
 export function fromDebian(names: readonly [string, ...string[]]): string | null {
   return cached(names[0], (folder) => {

@@ -1,17 +1,18 @@
-/** Runs the Python code of hosts on 3.8, the oldest version that they may have. */
+/** Runs the Python code of hosts on 3.8, the oldest version that they may have, and on the newest. */
 
 import { spawnSync } from "node:child_process";
 import { readdirSync } from "node:fs";
 import { delimiter, dirname, join } from "node:path";
 import { projectRoot } from "../../components/projectRoot";
 import { listPythonFiles } from "../../components/host/sources";
+import { itUnless } from "../skip";
 import { importableModules } from "./modules";
+import { fromCondaForge } from "./otherPrograms";
 import { findPython38 } from "./python38";
 
-const python = findPython38();
-const title = python
-  ? "Python 3.8"
-  : "Python 3.8 (skipped here: no python3.8, pyenv or micromamba provides it)";
+const newest = fromCondaForge("python", "3");
+const PYTHONWARNINGS =
+  "error::DeprecationWarning,error::PendingDeprecationWarning,error::SyntaxWarning";
 
 /** Folders below `top` with a file whose name matches. */
 function foldersWith(top: string, pattern: RegExp): string[] {
@@ -21,27 +22,39 @@ function foldersWith(top: string, pattern: RegExp): string[] {
   ];
 }
 
-function run(folder: string, args: readonly string[], env: NodeJS.ProcessEnv = {}) {
+function run(python: string | null, folder: string, args: readonly string[]) {
   const PATH = [dirname(python ?? ""), process.env["PATH"]].join(delimiter);
   return spawnSync(python ?? "", ["-B", ...args], {
     cwd: join(projectRoot(), folder),
-    env: { ...process.env, PATH, ...env },
+    env: { ...process.env, PATH, PYTHONWARNINGS },
     encoding: "utf8",
   });
 }
 
-(python ? describe : describe.skip)(title, () => {
+describe.each([
+  ["Python 3.8", findPython38(), "no python3.8, pyenv or micromamba provides it"],
+  [
+    "the newest Python of conda-forge",
+    newest && join(newest, "bin", "python3"),
+    "needs micromamba",
+  ],
+])("%s, with deprecations as errors", (_, python, reason) => {
+  const it = itUnless(!python && reason);
+
   it.each(foldersWith("test/payload", /^\w+\/test_\w+\.py$/))(
     "passes the tests in %s",
     (folder) => {
-      const { status, stderr } = run(folder, ["-m", "unittest", "discover", "-s", "."]);
+      const { status, stderr } = run(python, folder, ["-m", "unittest", "discover", "-s", "."]);
       expect(stderr).toMatch(/\nOK( \(skipped=\d+\))?\n$/);
       expect(status).toBe(0);
     },
   );
 
   it("loads every module of the packages", () => {
-    const { status, stderr } = run("payload", ["-c", `import ${importableModules().join(", ")}`]);
+    const { status, stderr } = run(python, "payload", [
+      "-c",
+      `import ${importableModules().join(", ")}`,
+    ]);
     expect({ status, stderr }).toEqual({ status: 0, stderr: "" });
   });
 
@@ -52,7 +65,7 @@ function run(folder: string, args: readonly string[], env: NodeJS.ProcessEnv = {
       "paths = list(pathlib.Path().rglob('*.py'))",
       "print(len([compile(path.read_bytes(), str(path), 'exec') for path in paths]))",
     ].join("\n");
-    const { stdout, stderr } = run("payload", ["-c", script]);
+    const { stdout, stderr } = run(python, "payload", ["-c", script]);
     expect(stderr).toBe("");
     expect(Number(stdout)).toBe(listPythonFiles("payload").length);
   });

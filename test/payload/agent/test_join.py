@@ -90,7 +90,7 @@ class LogIn(unittest.TestCase):
             self.assertNotIn("--reset", given)
 
     def test_works_without_memory_files(self):
-        with mock.patch.object(os, "memfd_create", side_effect=OSError):
+        with mock.patch.object(os, "memfd_create", side_effect=OSError, create=True):
             self.log_in(0)
         self.assertEqual(seen("key"), KEY)
 
