@@ -16,6 +16,7 @@ import { textOf } from "../../components/fleet/resources/secretText";
 import { type CheckedInventory } from "../../hosts/checkedInventory";
 import { loadInventory } from "../../hosts/inventory";
 import { type FleetPlan } from "../../hosts/plan/types";
+import { mistakesIn } from "../applesShell";
 import { quietly, startStrictMocks } from "../components/mocks";
 import { FEATURES } from "../../components/program/features";
 
@@ -129,6 +130,20 @@ print(json.dumps({name: plistlib.load(open(name, "rb")) for name in sorted(glob.
     const outputs = JSON.parse(fs.readFileSync(from, "utf8")) as object;
     fs.writeFileSync(hidden, JSON.stringify({ ...outputs, nodeFolders: "[secret]" }));
     expect(() => writeNodeFolder({ host: "box", from: hidden })).toThrow("hide their secrets");
+  });
+
+  it("has only shell texts that the sh of macOS can parse", () => {
+    const script = `import json, node_folder, pwd, shell_texts
+pwd.getpwnam = lambda name: pwd.getpwuid(0)
+print(json.dumps(list(shell_texts.find(node_folder.NodeFolder("..")))))`;
+    const env = { ...process.env, PYTHONPATH: join(__dirname, "../../payload") };
+    const cwd = join(write("studio"), "installer");
+    const texts = JSON.parse(String(execFileSync("python3", ["-Bc", script], { cwd, env }))) as [
+      string,
+      string,
+    ][];
+    expect(texts.map(([name]) => name).join()).toMatch(/stage.*launcher.*forwarder.*loopback\.sh/);
+    expect(texts.flatMap(([, text]) => mistakesIn(text))).toEqual([]);
   });
 
   it("passes the installer's checks of a folder and a machine", () => {

@@ -15,6 +15,7 @@ import { startOldFleet } from "../../lab/inUse/start";
 import { Repository } from "../cli/deploy/repository";
 import { describeUnless } from "../skip";
 import { LabFleet } from "./labFleet";
+import { copyNodeFolder } from "./nodeFolder";
 import { preferLab } from "./preferLab";
 import { smallLab } from "./smallLab";
 
@@ -108,6 +109,8 @@ describeUnless(whyNoLab(machineFacts()))("a Mac that leads", () => {
   it.each([
     "ls /proc",
     "timeout 1 true",
+    "id -gn root | grep root",
+    `python3 -c 'import os, pwd; os.initgroups("nobody", pwd.getpwnam("nobody").pw_gid)'`,
     "stat -c %s /",
     "python3 -Sc 'import os; os.pipe2'",
     `python3 -c 'import socket; socket.socket().bind(("127.0.0.2", 0))'`,
@@ -125,8 +128,31 @@ describeUnless(whyNoLab(machineFacts()))("a Mac that leads", () => {
     expect(said).toMatch(/^1: /);
     expect(said).toContain(`another daemon has port 8770 (launchd ${OLD_JOB})`);
     expect(said).toMatch(/cannot read \/Volumes\/Data\/games .* Full Disk Access/);
-    await asRoot("touch /private/full-disk-access");
+    await asRoot("echo /bin/sh > /private/full-disk-access");
     expect(await traces()).toBe(untouched);
+  });
+
+  it("finds with --check what would stop the installation, and changes nothing", async () => {
+    const path = `/private/${MAC}-node`;
+    await copyNodeFolder(fleet, MAC, folder);
+    await asRoot(`mv /root/${MAC}-node /private`);
+    const edit = (change: string) =>
+      asRoot(
+        `cd ${path}; python3 -c 'import json; node = json.load(open("node.json")); ${change}; json.dump(node, open("node.json", "w"))'`,
+      );
+    const check = () => asRoot(`sh ${path}/install.sh --check 2>&1`);
+    const addresses = await asRoot("ifconfig lo0");
+    await edit('node["activate"]["takeover"] = True');
+    expect(await check()).toContain("has passed the checks");
+    await edit('node["prepare"]["python"]["required"]["absent"] = "absent-package"');
+    expect(await check()).toMatch(/error: pip: .*absent-package/);
+    const holder = await asRoot("python3 -m http.server 8779 > /dev/null 2>&1 & echo $!");
+    await until(async () => (await asRoot("lsof -t -iTCP:8779")) || null, 60_000, 500);
+    await asRoot("mv /usr/bin/ifconfig /private");
+    const said = await check();
+    await asRoot(`kill ${holder}; mv /private/ifconfig /usr/bin`);
+    expect(said).toMatch(/cannot add an alias.*\n.*port 8779 is held/);
+    expect([await traces(), await asRoot("ifconfig lo0")]).toEqual([untouched, addresses]);
   });
 
   it("is taken over, and is then in order", async () => {

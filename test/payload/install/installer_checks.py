@@ -4,6 +4,7 @@ import getpass
 import json
 import os
 import plistlib
+import pwd
 import shutil
 import subprocess
 import sys
@@ -22,9 +23,13 @@ ROOT = Path(__file__).resolve().parents[3]
 sys.path.insert(0, str(ROOT / "payload"))
 
 import mac_checks
+import mac_network
 import new_hosts
+import rehearsal
+import shell_texts
 
 from agent import state
+from agent.system import shell
 from agent.takeover import old_jobs
 
 
@@ -136,6 +141,60 @@ class Checks(unittest.TestCase):
         ):
             problem = next(mac_checks.daemon_problems(self.folder, False))
         self.assertRegex(problem, "node.plist.*p2p:takeover")
+
+    def test_a_text_that_sh_cannot_parse_is_named(self):
+        with mock.patch.object(pwd, "getpwnam", return_value=pwd.getpwuid(0)):
+            self.assertEqual(list(shell_texts.problems(self.folder)), [])
+            self.folder.manifest["commands"]["secrets"] = "exec sh -c 'if true'"
+            self.folder.activate["release"]["launch"]["argv"] = ["/bin/sh", "-c", "done"]
+            (self.path / "files/opt/ringrift-p2p/upkeep.sh").write_text("#!/bin/sh\nesac\n")
+            found = list(shell_texts.problems(self.folder))
+        self.assertEqual(
+            [problem.partition("cannot parse ")[2].partition(":")[0] for problem in found],
+            ["the command secrets", "the daemon's command", "/opt/ringrift-p2p/upkeep.sh"],
+        )
+
+    def test_the_groups_of_nobody_are_found_with_the_os_module_of_macos(self):
+        script = """import lab_macos, os, pwd
+from agent.system import shell
+nobody = pwd.struct_passwd(("nobody", "*", 4294967294, 4294967294, "", "/var/empty", ""))
+os.setgid = os.setuid = lambda _: None
+os.initgroups = lambda name, gid: print(lab_macos.unsigned(gid))
+shell.become(nobody)"""
+        env = dict(os.environ, PYTHONPATH=f"{ROOT}/lab/mac:{ROOT}/payload")
+        said = subprocess.check_output([sys.executable, "-SBc", script], env=env)
+        self.assertEqual(said, b"4294967294\n")
+
+    def test_apples_programs_without_the_command_line_tools_are_refused(self):
+        for name in ("python3", "git"):
+            self.program("bin/" + name, "echo xcrun: error: invalid developer path >&2; exit 1")
+        spec = dict(self.folder.prepare, source={"owner": getpass.getuser()})
+        with mock.patch.object(shell, "PATH", f"{self.place}/bin"):
+            python, git = mac_checks.start_problems(spec, {})
+        self.assertRegex(python, "^python3 does not run as root .*xcrun.*xcode-select --install")
+        self.assertRegex(git, "^git does not run")
+        env = {"PATH": f"{self.place}/bin:/usr/bin:/bin"}
+        done = subprocess.run(["sh", self.path / "install.sh"], env=env, capture_output=True)
+        self.assertIn(b"xcode-select --install", done.stderr)
+
+    def test_an_ifconfig_that_adds_no_alias_is_refused_whatever_its_exit_code(self):
+        self.program("bin/ifconfig", "echo no room")
+        absent = mock.patch.object(mac_network, "SPARE_ADDRESS", "192.0.2.99")
+        with absent, mock.patch.object(shell, "PATH", f"{self.place}/bin"):
+            self.assertRegex(next(mac_network.problems(self.folder)), "alias.*no room")
+
+    def test_the_loopback_is_not_ready_without_its_address(self):
+        (job,) = (one for one in self.folder.prepare["services"] if one["name"] == "loopback")
+        for address, code in (("127.0.0.1", 0), ("192.0.2.99", 1)):
+            done = subprocess.run([*job["ready"]["argv"][:-1], address], capture_output=True)
+            self.assertEqual((done.returncode, b"no peer" in done.stderr), (code, bool(code)))
+
+    def test_the_rehearsal_names_what_would_stop_the_fetch(self):
+        source = {"path": str(self.path), "owner": getpass.getuser(), "commit": "1" * 40}
+        source["repository"] = "unknown://server/code"
+        folder, server = rehearsal.source_problems({"source": source})
+        self.assertRegex(folder, "is not empty and not a checkout")
+        self.assertRegex(server, "cannot fetch from unknown://server/code")
 
     def test_a_long_log_is_rotated_while_its_job_has_it_open(self):
         self.program("bin/sleep", "kill $PPID")

@@ -119,6 +119,10 @@ describe("D probeHost, after the login", () => {
 
   it.each([
     ["python3 is missing", { python: null, error: "python3 is missing", elevated: false }],
+    [
+      "python3 is missing or does not run; run this on the Mac: xcode-select --install",
+      { python: null, init: "launchd" },
+    ],
     ["the disk is gone", { error: "the disk is gone" }],
     ["root is neither root nor has passwordless sudo", { elevated: false }],
     // Without root, many files cannot be read.
