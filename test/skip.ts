@@ -1,8 +1,10 @@
 /** Skips tests that this machine cannot run. The reason ends the title, where test/count.js finds it. */
 
+import { existsSync } from "node:fs";
+
 type Reason = string | null | false;
 
-export const NEEDS_LINUX: Reason = process.platform !== "linux" && "needs Linux";
+export const NEEDS_LINUX: Reason = !existsSync("/proc/self") && "needs Linux";
 /** Forwarders and SSH servers on loopback have addresses other than 127.0.0.1, which macOS lacks. */
 export const NEEDS_LOOPBACK_RANGE = NEEDS_LINUX;
 export const NEEDS_ROOT: Reason = process.getuid?.() !== 0 && "needs root";

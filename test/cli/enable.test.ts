@@ -116,12 +116,12 @@ describe("fleet enable", () => {
   it("pins the key only with --yes, and then has nothing left to do", async () => {
     const keys = makeKeys();
     const server = await startServer({
-      address: "127.3.0.9",
+      address: "127.0.0.1",
       hostKeys: [keys],
       operator: makeKeys(),
     });
     try {
-      const entry = `  local:\n    ssh_host: 127.3.0.9\n    ssh_port: ${server.port}\n`;
+      const entry = `  local:\n    ssh_host: 127.0.0.1\n    ssh_port: ${server.port}\n`;
       writeFileSync(file(), FLEET + entry);
       writeFileSync(join(folder, "Pulumi.prod.yaml"), "config:\n  p2p:controller: local\n");
       const argv = [process.execPath, join(root, "bin/fleet.js"), "enable", "local", "-s", "prod"];

@@ -5,6 +5,7 @@ import {
   mkdtempSync,
   readdirSync,
   readFileSync,
+  realpathSync,
   rmSync,
   writeFileSync,
 } from "node:fs";
@@ -34,7 +35,7 @@ const SECRETS = "npx fleet secrets --create-stack --stack prod";
 
 describe("fleet init", () => {
   let folder: string;
-  beforeEach(() => (folder = mkdtempSync(join(tmpdir(), "init-"))));
+  beforeEach(() => (folder = mkdtempSync(join(realpathSync(tmpdir()), "init-"))));
   afterEach(() => rmSync(folder, { recursive: true }));
   const init = (...args: string[]) => fleet(["init", ...args], "", folder);
   const read = (path: string) => readFileSync(join(folder, path), "utf8");

@@ -57,7 +57,7 @@ export class MockFleet {
     writeFileSync(join(this.folder, "key"), operator.private, { mode: 0o600 });
     const listen = async (more: object) => {
       const server = await startServer({
-        address: "127.4.3.1",
+        address: "127.0.0.1",
         hostKeys: [keys],
         operator,
         ...more,
@@ -74,7 +74,7 @@ export class MockFleet {
     const hosts: Record<string, object> = {};
     for (const [index, name] of NAMES.entries()) {
       const run = (channel: ServerChannel, command: string) => this.serve(name, channel, command);
-      standIns[`192.0.2.${index + 1}:22`] = `127.4.3.1:${await listen({ run })}`;
+      standIns[`192.0.2.${index + 1}:22`] = `127.0.0.1:${await listen({ run })}`;
       hosts[name] = {
         ...login,
         ssh_host: `192.0.2.${index + 1}`,
@@ -89,7 +89,7 @@ export class MockFleet {
     }
     // The inventory rejects loopback addresses, so the hosts are reached through a gateway.
     const port = await listen({ forwards: true, standIns });
-    hosts["gateway"] = { ...login, ssh_host: "127.4.3.1", ssh_port: port, p2p_enabled: false };
+    hosts["gateway"] = { ...login, ssh_host: "127.0.0.1", ssh_port: port, p2p_enabled: false };
     const write = (name: string, value: object) =>
       writeFileSync(join(this.folder, name), stringify(value, { aliasDuplicateObjects: false }));
     write("distributed_hosts.yaml", { p2p_voters: VOTERS, hosts });

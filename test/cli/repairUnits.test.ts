@@ -1,7 +1,8 @@
 import { spawnSync } from "node:child_process";
-import { mkdirSync, mkdtempSync, rmSync, writeFileSync } from "node:fs";
+import { mkdirSync, mkdtempSync, realpathSync, rmSync, writeFileSync } from "node:fs";
 import { tmpdir } from "node:os";
 import { basename, join } from "node:path";
+import { printUnits } from "../../cli/repair/printUnits";
 import { type Installation, renderUnits } from "../../cli/repair/units";
 import { itUnless } from "../skip";
 
@@ -12,7 +13,7 @@ const PLAIN: Installation = {
 };
 const lines = (text: string, start: RegExp) => text.split("\n").filter((one) => start.test(one));
 
-const folder = mkdtempSync(join(tmpdir(), "units-"));
+const folder = mkdtempSync(join(realpathSync(tmpdir()), "units-"));
 afterAll(() => rmSync(folder, { recursive: true }));
 
 it("keeps a folder's name in one piece, and systemd from expanding it", () => {
@@ -58,6 +59,25 @@ describe("the command, in a folder below a project without p2p:repair", () => {
       expect.stringContaining(":/opt/p:"),
       `ExecStart=${process.execPath} ${FLEET} repair --stack prod --fetch`,
     ]);
+  });
+
+  it.each([
+    ["darwin", /^warning: .*systemd, which macOS lacks/],
+    ["linux", /^$/],
+  ])("says on %s whether the units are of use there", (value, warning) => {
+    const { platform } = process;
+    jest.spyOn(process, "cwd").mockReturnValue(project);
+    jest.spyOn(process.stdout, "write").mockReturnValue(true);
+    jest.replaceProperty(process, "env", { ...process.env, FLEET_PULUMI: "/opt/p/pulumi" });
+    const said = jest.spyOn(process.stderr, "write").mockReturnValue(true);
+    Object.defineProperty(process, "platform", { value });
+    try {
+      printUnits({ stack: "prod" });
+      expect(said.mock.calls.join("")).toMatch(warning);
+    } finally {
+      Object.defineProperty(process, "platform", { value: platform });
+      jest.restoreAllMocks();
+    }
   });
 
   const hasSystemd = spawnSync("systemd-analyze", ["--version"]).status === 0;

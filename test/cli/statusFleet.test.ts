@@ -91,7 +91,7 @@ describe("fleet status of 26 nodes", () => {
       const status = own?.status && { ...own.status, nodeId: node };
       return `${JSON.stringify({ ...own, node, health, status })}\n`;
     };
-    const port = await start("127.4.2.1", { run: answer(reply) });
+    const port = await start("127.0.0.1", { run: answer(reply) });
     const login = { ssh_key: join(folder, "key"), ssh_host_key: pinOf(keys), ssh_user: "root" };
     const hosts = NODES.map(({ name, provider }, index) => [
       name,
@@ -104,12 +104,12 @@ describe("fleet status of 26 nodes", () => {
     ]);
     // The inventory rejects loopback addresses, so the hosts are reached through a gateway.
     const standIns = Object.fromEntries(
-      NODES.map((_, index) => [`192.0.2.${index + 1}:22`, `127.4.2.1:${port}`]),
+      NODES.map((_, index) => [`192.0.2.${index + 1}:22`, `127.0.0.1:${port}`]),
     );
     const gateway = {
       ...{
-        ssh_host: "127.4.2.2",
-        ssh_port: await start("127.4.2.2", { forwards: true, standIns }),
+        ssh_host: "127.0.0.1",
+        ssh_port: await start("127.0.0.1", { forwards: true, standIns }),
       },
       ...{ ...login, p2p_enabled: false },
     };

@@ -45,7 +45,7 @@ const ROUNDS: Record<string, () => void> = {
     const health = { ...healthy("v3").health, uptimeSeconds: 100 } as Facts["health"];
     hosts.change("v3", { health, status: status && { ...status, nodeId: "v3", alive: [] } });
     hosts.broken.add("w1");
-    hosts.standIns["192.0.2.5:22"] = "127.4.3.1:1";
+    hosts.standIns["192.0.2.5:22"] = "127.0.0.1:1";
   },
 };
 

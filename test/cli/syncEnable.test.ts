@@ -33,7 +33,7 @@ describe("enableNew", () => {
 
 describe("fleet sync --write --enable", () => {
   const keys = makeKeys();
-  const address = "127.3.0.10";
+  const address = "127.0.0.1";
   let server: Awaited<ReturnType<typeof startServer>>;
   let folder: string;
   const list = () => [

@@ -87,8 +87,8 @@ const crashed = (lastError: string): Partial<Facts> => ({
 
 beforeAll(async () => {
   await hosts.start();
-  await once(broken.listen(0, "127.4.3.1"), "listening");
-  hosts.standIns["192.0.2.4:2222"] = `127.4.3.1:${(broken.address() as AddressInfo).port}`;
+  await once(broken.listen(0, "127.0.0.1"), "listening");
+  hosts.standIns["192.0.2.4:2222"] = `127.0.0.1:${(broken.address() as AddressInfo).port}`;
   original = readFileSync(inventory, "utf8");
 });
 beforeEach(() => {
@@ -228,7 +228,7 @@ describe("a host without a login", () => {
   });
 
   it("is not said to run while nothing answers at its address", async () => {
-    hosts.standIns["192.0.2.4:2223"] = "127.4.3.1:1";
+    hosts.standIns["192.0.2.4:2223"] = "127.0.0.1:1";
     edit({ ssh_port: 2223 });
     const told = flat((await fleet("why", "w1")).stdout);
     expect(told).toMatch(/mesh last heard by v1, v2, v3; .* whether the machine has stopped/);

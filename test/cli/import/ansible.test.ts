@@ -1,6 +1,6 @@
 /** Compares the import of an Ansible inventory with Ansible itself. No host is contacted. */
 
-import { execFileSync } from "node:child_process";
+import { execFileSync, spawnSync } from "node:child_process";
 import { chmodSync, existsSync, readFileSync } from "node:fs";
 import { userInfo } from "node:os";
 import { join } from "node:path";
@@ -10,16 +10,22 @@ import { importAnsible, importAnsibleFolder } from "../../../cli/import/ansible"
 import { type Imported, type ImportedHost } from "../../../cli/import/importedHost";
 import { importFile } from "../../../cli/import/run";
 import { ensureVirtualEnv } from "../../lint/tools";
+import { describeUnless, itUnless } from "../../skip";
 import { fleet } from "../run";
 import { type Files, loginIn, useFolders } from "./files";
 
 const folderWith = useFolders();
+/** macOS 14 has no C.UTF-8. */
+const LC_ALL = process.platform === "darwin" ? "en_US.UTF-8" : "C.UTF-8";
+const NEEDS_PYTHON =
+  spawnSync("python3", ["-c", "import sys; assert sys.version_info >= (3, 11)"]).status !== 0 &&
+  "Ansible needs Python 3.11";
 
 function python(args: readonly string[], folder: string): string {
   const bin = ensureVirtualEnv("ansible", join(__dirname, "requirements.txt"));
   return execFileSync(join(bin, "python"), args, {
     cwd: folder,
-    env: { PATH: process.env["PATH"], HOME: folder, LC_ALL: "C.UTF-8" },
+    env: { PATH: process.env["PATH"], HOME: folder, LC_ALL },
     encoding: "utf8",
     stdio: "pipe",
   });
@@ -66,7 +72,7 @@ function compareWithListing(cases: readonly Files[]): void {
   }
 }
 
-describe("as ansible-inventory --list reads it", () => {
+describeUnless(NEEDS_PYTHON)("as ansible-inventory --list reads it", () => {
   it("on varied files", () => {
     compareWithListing([
       {
@@ -184,7 +190,7 @@ ansible_host=203.0.113.7
   });
 });
 
-it("has the login that Ansible passes to ssh", () => {
+itUnless(NEEDS_PYTHON)("has the login that Ansible passes to ssh", () => {
   const folder = folderWith({
     // Stands in for ssh, and records what ssh makes of its arguments.
     ssh: '#!/bin/sh\nssh -F /dev/null -G "$@" > "FOLDER/$(for last; do :; done; eval $last).out"\n',

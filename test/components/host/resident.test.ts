@@ -127,8 +127,8 @@ describeWithSshd("the resident agent", () => {
 it("answers through a gateway that holds the input back until it ends", async () => {
   const hostKeys = makeKeys();
   const run = answer("\0begin\nanswer\n\0end 0\n");
-  const server = await startServer({ address: "127.4.7.1", hostKeys: [hostKeys], operator, run });
-  const connection = connectionTo("127.4.7.1", server.port, pinOf(hostKeys), key);
+  const server = await startServer({ address: "127.0.0.1", hostKeys: [hostKeys], operator, run });
+  const connection = connectionTo("127.0.0.1", server.port, pinOf(hostKeys), key);
   expect(await ask(connection, "")).toEqual({ code: 0, stdout: "answer" });
   await server.close();
 });

@@ -1,3 +1,4 @@
+import { once } from "node:events";
 import * as net from "node:net";
 import { eventually } from "../../eventually";
 import { isAt, relayed } from "../relay/relayed";
@@ -20,7 +21,7 @@ async function onTheWay(serve: (client: net.Socket) => void): Promise<number> {
     open.add(client.on("error", () => undefined));
     serve(client);
   });
-  await new Promise<void>((done) => server.listen(port, "127.0.0.1", done));
+  await once(server.listen(port, "127.0.0.1"), "listening");
   atTheEnd(() => {
     for (const socket of open) socket.destroy();
     server.close();

@@ -1,4 +1,5 @@
 import { execFileSync } from "node:child_process";
+import { once } from "node:events";
 import * as fs from "node:fs";
 import * as http from "node:http";
 import * as path from "node:path";
@@ -152,7 +153,7 @@ describe("the direct path closes", () => {
       response.end('{"error": "this node has no certificate", "by": "forwarder"}\n');
     });
     const port = await freePort();
-    await new Promise<void>((done) => older.listen(port, "127.0.0.1", done));
+    await once(older.listen(port, "127.0.0.1"), "listening");
     atTheEnd(() => void older.close().closeAllConnections());
     const mesh = await recorded({ waysToB: () => ({ direct: `127.0.0.1:${port}` }) });
     expect(await mesh.gets(502)).toContain("cannot load its certificate");

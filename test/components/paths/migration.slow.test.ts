@@ -1,3 +1,4 @@
+import { once } from "node:events";
 import * as fs from "node:fs";
 import * as net from "node:net";
 import { eventually } from "../../eventually";
@@ -79,7 +80,7 @@ describe("mode `both`", () => {
       });
     });
     const port = await freePort();
-    await new Promise<void>((resolve) => server.listen(port, "127.0.0.1", resolve));
+    await once(server.listen(port, "127.0.0.1"), "listening");
     atTheEnd(() => void server.close());
     const paths = () => ({ direct: `127.0.0.1:${port}` });
     const { nodes } = await certified({ a: {}, b: { paths } }, { mode: "both" });

@@ -1,3 +1,4 @@
+import { once } from "node:events";
 import * as http from "node:http";
 import { join } from "node:path";
 import { eventually } from "../../eventually";
@@ -33,7 +34,7 @@ async function tailscaled(): Promise<Tailscaled> {
     const peers = found.address === null ? {} : { key: device };
     response.end(JSON.stringify({ BackendState: found.state, Peer: peers }));
   });
-  await new Promise<void>((resolve) => server.listen(socket, resolve));
+  await once(server.listen(socket), "listening");
   closers.push(() => server.close().closeAllConnections());
   const found: Tailscaled = {
     ...{ socket, asked: [], address: null, state: "Running" },

@@ -1,5 +1,6 @@
 import { execFileSync, spawn } from "node:child_process";
 import { X509Certificate } from "node:crypto";
+import { once } from "node:events";
 import { copyFileSync, readFileSync, rmSync, writeFileSync } from "node:fs";
 import * as http from "node:http";
 import { join } from "node:path";
@@ -244,7 +245,7 @@ describe("a server that is no voter", () => {
   it("cannot replace the client", async () => {
     const server = http.createServer((_, response) => response.end("print('\\ngot it')"));
     const port = await freePort();
-    await new Promise<void>((resolve) => server.listen(port, "127.0.0.1", resolve));
+    await once(server.listen(port, "127.0.0.1"), "listening");
     atTheEnd(() => void server.close());
     const said = await start({ at: await edge(port) });
     expect(said).toContain("this is not the pinned join client");

@@ -1,4 +1,5 @@
 import { execFileSync, spawn } from "node:child_process";
+import { once } from "node:events";
 import { writeFileSync } from "node:fs";
 import * as http from "node:http";
 import { join } from "node:path";
@@ -173,7 +174,7 @@ it("does not run a script that was changed in transit", async () => {
     });
   });
   const port = await freePort();
-  await new Promise<void>((resolve) => changing.listen(port, "127.0.0.1", resolve));
+  await once(changing.listen(port, "127.0.0.1"), "listening");
   try {
     const { said } = await ask(key(), await edge(port));
     expect(said).toMatch(/: the answer is not the fleet's\n/);

@@ -1,3 +1,4 @@
+import { once } from "node:events";
 import { mkdtempSync, rmSync, writeFileSync } from "node:fs";
 import { createServer, type Server } from "node:net";
 import { tmpdir } from "node:os";
@@ -282,7 +283,7 @@ describe("D the ssh agent", () => {
       protocol.on("error", () => undefined);
       stream.pipe(protocol).pipe(stream);
     });
-    await new Promise<void>((resolve) => agent?.listen(socket, resolve));
+    await once(agent.listen(socket), "listening");
     process.env["SSH_AUTH_SOCK"] = socket;
   }
 

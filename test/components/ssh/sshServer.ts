@@ -1,5 +1,6 @@
 /** SSH servers in this process, on separate loopback addresses: working ones, and ones that stall at a given stage. */
 
+import { once } from "node:events";
 import {
   createServer,
   type AddressInfo,
@@ -118,7 +119,7 @@ export async function startServer(options: ServerOptions): Promise<TestServer> {
     socket.on("error", () => undefined);
     socket.once("close", () => sockets.delete(socket));
   });
-  await new Promise<void>((resolve) => server.listen(0, options.address, resolve));
+  await once(server.listen(0, options.address), "listening");
   return {
     port: (server.address() as AddressInfo).port,
     attempts,
@@ -173,7 +174,7 @@ export async function startRaw(
     socket.resume();
     onConnection(socket);
   });
-  await new Promise<void>((resolve) => server.listen(0, address, resolve));
+  await once(server.listen(0, address), "listening");
   return {
     port: (server.address() as AddressInfo).port,
     open: () => sockets.size,

@@ -29,7 +29,8 @@ from forwarder.transfers.transfer_turns import Turns
 
 class Checkout(unittest.TestCase):
     def setUp(self):
-        folder = tempfile.TemporaryDirectory()
+        # A Mac's TMPDIR is in /private/var, a system folder into which no link is followed.
+        folder = tempfile.TemporaryDirectory(dir="/tmp")
         self.addCleanup(folder.cleanup)
         self.root = pathlib.Path(folder.name).resolve()
         self.home = self.root / "home"
@@ -199,7 +200,9 @@ class Trainers(Checkout):
         files = {"settings": {"node": "w"}, "nodes": {"nodes": {}}, "copies": {"rules": rules}}
         for name, content in files.items():
             (self.root / f"{name}.json").write_text(json.dumps(content))
-        schedule, program = Schedule(Host(str(self.root))), self.root / "nvidia-smi"
+        # A Mac with Apple's processor always has a GPU.
+        with mock.patch.object(os, "uname", return_value=mock.Mock(sysname="Linux")):
+            schedule, program = Schedule(Host(str(self.root))), self.root / "nvidia-smi"
 
         def rules_with(script):
             if script:

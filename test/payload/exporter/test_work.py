@@ -115,7 +115,7 @@ class Settings(InFolder):
         os.mkfifo(self.folder + "/.env.local")
         self.assertEqual(workload.with_env_file({}, self.folder), {})
 
-    @unittest.skipUnless(sys.platform == "linux", "needs Linux")
+    @unittest.skipUnless(os.uname().sysname == "Linux", "needs Linux")
     def test_the_environment_is_the_daemons_and_not_the_forwarders(self):
         pids = []
         for environment in ({"RINGRIFT_P2P_SERVICE": "forwarder"}, {DISK: "80", "KEY": "x"}):

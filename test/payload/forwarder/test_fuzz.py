@@ -7,7 +7,7 @@ from fuzz import fuzz
 
 
 class BadHttp(unittest.TestCase):
-    @unittest.skipUnless(sys.platform == "linux", "needs Linux")
+    @unittest.skipUnless(os.uname().sysname == "Linux", "needs Linux")
     def test_confuses_neither_an_origin_nor_a_client(self):
         findings, counts = fuzz("paths", 25)
         self.assertEqual(findings, [])

@@ -111,7 +111,8 @@ class TlsStreams(unittest.IsolatedAsyncioTestCase):
         a, b = await self.connect(client, Framing(False))
         client.is_on = True
         a.send(b"changed on the way")
-        with self.assertRaisesRegex(Gone, "bad record mac"):
+        # The second text is that of OpenSSL 3.6.
+        with self.assertRaisesRegex(Gone, "bad record mac|record layer failure"):
             await self.receive(b, Length(5))
 
     async def test_take_no_large_message_from_a_stranger(self):

@@ -1,4 +1,4 @@
-import { mkdtempSync, readFileSync, rmSync } from "node:fs";
+import { mkdtempSync, readFileSync, realpathSync, rmSync } from "node:fs";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { status } from "@grpc/grpc-js";
@@ -12,7 +12,7 @@ let provider: ProviderUnderTest;
 let dir: string;
 
 beforeEach(async () => {
-  dir = mkdtempSync(join(tmpdir(), "local-command-"));
+  dir = mkdtempSync(join(realpathSync(tmpdir()), "local-command-"));
   engine = await FakeEngine.start();
   provider = await (await ProviderUnderTest.start(ours, engine)).configure();
 });

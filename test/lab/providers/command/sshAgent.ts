@@ -1,3 +1,4 @@
+import { once } from "node:events";
 import { mkdtempSync, rmSync } from "node:fs";
 import { createServer, type Server } from "node:net";
 import { tmpdir } from "node:os";
@@ -10,7 +11,7 @@ export async function startAgent(privateKey?: string): Promise<{ path: string; s
   const path = join(folder, "agent.sock");
   const key = privateKey === undefined ? undefined : (utils.parseKey(privateKey) as ParsedKey);
   const server = serveAgent(key);
-  await new Promise<void>((resolve) => server.listen(path, resolve));
+  await once(server.listen(path), "listening");
   return {
     path,
     stop() {
