@@ -11,7 +11,7 @@ install_once() {
   # setpriv stays, because the lab itself uses it.
   absent="apt apt-get dpkg dpkg-query flock getent ionice ip journalctl nft nproc runuser
     setsid ss supervisorctl supervisord systemctl timeout"
-  unused="adduser findmnt free groupadd loginctl lsblk lscpu mountpoint pidof prlimit sha256sum shuf
+  unused="adduser findmnt free groupadd loginctl lsblk lscpu mountpoint pidof prlimit shuf
     systemd-run tac taskset useradd usermod wget"
   for name in $strict $absent; do
     cp -L "$(command -v "$name")" "$linux/$name"
