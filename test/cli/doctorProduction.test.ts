@@ -11,7 +11,7 @@ import { loadInventory } from "../../hosts/inventory";
 import { type DeployHostPlan, type FleetPlan } from "../../hosts/plan/types";
 import { commandsOfShell } from "../docs/documentedCommands";
 import { mistakeIn } from "../docs/fleetParser";
-import { entryOf } from "../simulation/inventory";
+import { entryOf } from "../../lab/simulation/inventory";
 
 const pin = (version: string) => ({ version, sha256: { x86_64: "a".repeat(64) } });
 const COMPLETE = {

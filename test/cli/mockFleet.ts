@@ -10,7 +10,7 @@ import { packAgent } from "../../components/host/agent";
 import { type Facts } from "../../components/host/facts";
 import { type ActivatePresent, type PreparePresent } from "../../components/host/spec";
 import { type Note, NOTES_FOLDER } from "../../components/repair/notes";
-import { factsInOrder } from "../components/host/facts";
+import { factsInOrder } from "../../lab/simulation/factsInOrder";
 import { makeKeys, pinOf, startServer, type TestServer } from "../components/ssh/sshServer";
 
 export const VOTERS = ["v1", "v2", "v3"];

@@ -7,7 +7,7 @@ import { stringify } from "yaml";
 import { run, type RunResult } from "../../lab/fleet/run";
 import { type Facts } from "../../components/host/facts";
 import { type ActivatePresent, type PreparePresent } from "../../components/host/spec";
-import { factsInOrder } from "../components/host/facts";
+import { factsInOrder } from "../../lab/simulation/factsInOrder";
 import { answer, makeKeys, pinOf, startServer, type TestServer } from "../components/ssh/sshServer";
 import { root } from "./run";
 

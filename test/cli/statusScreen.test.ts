@@ -18,7 +18,7 @@ import { loadInventory } from "../../hosts/inventory";
 import { type DeployHostPlan } from "../../hosts/plan/types";
 import { expectGolden } from "../components/host/golden";
 import { mistakeIn } from "../docs/fleetParser";
-import { entryOf } from "../simulation/inventory";
+import { entryOf } from "../../lab/simulation/inventory";
 import { COMMIT, EXAMPLE_HOSTS, EXAMPLE_TIME, exampleStatus } from "./exampleStatus";
 import { healthy } from "./mockFleet";
 

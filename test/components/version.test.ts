@@ -16,7 +16,7 @@ import { type Facts } from "../../components/host/facts";
 import { loadInventory } from "../../hosts/inventory";
 import { inventoryOf } from "../bench/syntheticInventory";
 import { fleet, root } from "../cli/run";
-import { factsInOrder } from "./host/facts";
+import { factsInOrder } from "../../lab/simulation/factsInOrder";
 import { quietly, startStrictMocks } from "./mocks";
 import { NO_SETTINGS } from "./noSettings";
 

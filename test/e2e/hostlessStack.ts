@@ -20,10 +20,10 @@ import { projectRoot } from "../../components/projectRoot";
 import { ensurePulumi } from "../../lab/fleet/pulumiCli";
 import { run, type RunResult } from "../../lab/fleet/run";
 import { eventually } from "../eventually";
-import { serveConnector, SOCKET_VARIABLE } from "../simulation/bridge";
-import { SimulatedHosts } from "../simulation/hosts";
-import { entryOf } from "../simulation/inventory";
 import { CHEAP_NODE, CHEAP_SECRETS } from "./cheapRuns";
+import { serveConnector, SOCKET_VARIABLE } from "../../lab/simulation/bridge";
+import { SimulatedHosts } from "../../lab/simulation/hosts";
+import { entryOf } from "../../lab/simulation/inventory";
 import { processesOf } from "./runProcesses";
 
 const OWN_FOLDER = join(projectRoot(), "lab", "bin");
@@ -80,7 +80,7 @@ export abstract class HostlessStack {
     const manifest = join(this.folder, "project", "package.json");
     const own = JSON.parse(readFileSync(manifest, "utf8")) as object;
     rmSync(manifest);
-    writeFileSync(manifest, JSON.stringify({ ...own, main: "test/simulation/main.js" }));
+    writeFileSync(manifest, JSON.stringify({ ...own, main: "lab/simulation/main.js" }));
   }
 
   close(): Promise<void> {

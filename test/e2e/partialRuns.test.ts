@@ -8,7 +8,7 @@ import { ACCESS_TOKEN, ENTRY_TOKEN, TUNNEL_TOKEN } from "../../components/tunnel
 import { LAB_ZONE } from "../../lab/cloudflare/names";
 import { ACCOUNT, RECORDS } from "../lab/cloudflare/loopback";
 import { Dice } from "../prediction";
-import { fingerprintOf } from "../simulation/facts";
+import { fingerprintOf } from "../../lab/simulation/facts";
 import { CloudflareStack } from "./cloudflareStack";
 import { isSoak } from "./soak";
 

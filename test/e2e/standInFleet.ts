@@ -16,7 +16,7 @@ import { projectRoot } from "../../components/projectRoot";
 import { pulumiEnv } from "../../lab/fleet/program";
 import { run, type RunResult } from "../../lab/fleet/run";
 import { type Facts } from "../../components/host/facts";
-import { factsInOrder } from "../components/host/facts";
+import { factsInOrder } from "../../lab/simulation/factsInOrder";
 import { makeKeys, pinOf } from "../components/ssh/sshServer";
 import { NO_SETTINGS } from "../components/noSettings";
 

@@ -10,7 +10,7 @@ import { silent } from "../../lab/fleet/progress";
 import { ensurePulumi } from "../../lab/fleet/pulumiCli";
 import { run } from "../../lab/fleet/run";
 import { fromCondaForge } from "../payload/otherPrograms";
-import { entryOf } from "../simulation/inventory";
+import { entryOf } from "../../lab/simulation/inventory";
 import { itUnless } from "../skip";
 import { packInto } from "./installed";
 

@@ -2,7 +2,7 @@
 
 import { type Facts } from "../../components/host/facts";
 import { type SimulatedStack } from "./stack";
-import { TRAINING } from "./host";
+import { TRAINING } from "../../lab/simulation/host";
 
 export interface OldDaemon {
   readonly id?: string;

@@ -2,7 +2,7 @@
 
 import { engineEnvironment } from "../../components/fleet/engineCommand";
 import { FLEET_SECRET, NODES } from "../../components/host/forwarderNames";
-import { fingerprintOf } from "./facts";
+import { fingerprintOf } from "../../lab/simulation/facts";
 import { SimulatedStack, sourceAt, withoutWaiting } from "./stack";
 
 const HOSTS = ["h1", "h2", "h3", "h4", "h5"];

@@ -3,7 +3,7 @@
 import { TOKEN_MISSING } from "../../components/fleet/resources/fleetToken";
 import { clusterTokenPath } from "../../components/host/names";
 import { requiredToken } from "../../components/host/render";
-import { hostKeyOf } from "./inventory";
+import { hostKeyOf } from "../../lab/simulation/inventory";
 import { SimulatedStack, sourceAt, withoutWaiting } from "./stack";
 
 const HOSTS = ["h1", "h2", "h3", "h4", "h5"];

@@ -2,7 +2,7 @@
 
 import { once } from "node:events";
 import { sshConnector, withConnectionPool } from "../../components/host/sshConnector";
-import { serveConnector } from "./bridge";
+import { serveConnector } from "../../lab/simulation/bridge";
 
 // As in `up`, connections and their agents stay.
 void withConnectionPool(async () =>

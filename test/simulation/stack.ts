@@ -11,8 +11,8 @@ import { stackSource } from "../../components/fleet/resources/source";
 import { type Connector } from "../../components/host/connector";
 import { FEATURES } from "../../components/program/features";
 import { type Registered, startStrictMocks } from "../components/mocks";
-import { SimulatedHosts } from "./hosts";
-import { type Entry, entryOf } from "./inventory";
+import { SimulatedHosts } from "../../lab/simulation/hosts";
+import { type Entry, entryOf } from "../../lab/simulation/inventory";
 
 export interface SimulatedRun {
   readonly recap: Recap;

@@ -36,17 +36,23 @@ afterAll(() => {
   for (const folder of mountPoints) rmdirSync(folder);
 });
 
-it("shows a first run, a fault, its repair, status and the peers", () => {
+it("shows the inventory, what is declared for it, drift, a deploy and the peers", () => {
   expect(steps).toEqual(
     [
-      /^.*simulated, and train nothing/,
+      /are simulated/,
+      /hub-1:[^]*vast-1:/,
       /changed +5 /,
-      /planned +1 gpu-1/,
-      /changed +1 gpu-1/,
-      /gpu-1 .* HEALTHY/,
-      /198\.51\.100\.1:8770/,
+      /5 tailscale:TailnetKey[^]*6 cloudflare:DnsRecord[^]*6 cloudflare:ZeroTrustTunnelCloudflared\n/,
+      /ExecStart=[^]*\[program:/,
+      /planned +1 hub-2/,
+      /Deployed main \(\w+\) to all 5 hosts/,
+      /127\.83\.139\.29:8770/,
     ].map((pattern) => expect.stringMatching(pattern) as unknown),
   );
+});
+
+it("has no note and no warning", () => {
+  expect(steps.join("")).not.toMatch(/Notes?:|warning|yellow|unknown/);
 });
 
 it("prints the lines that the README shows", () => {

@@ -11,7 +11,7 @@ import { type RunRecap } from "../../../components/fleet/report/commits";
 import { recapVariable } from "../../../components/fleet/report/recapFile";
 import { repairStateIn } from "../../../components/repair/state";
 import { expectGolden } from "../../components/host/golden";
-import { TRAINING } from "../../simulation/host";
+import { TRAINING } from "../../../lab/simulation/host";
 import { SimulatedStack, withoutWaiting } from "../../simulation/stack";
 import { Repository } from "./repository";
 

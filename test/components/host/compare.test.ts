@@ -13,7 +13,7 @@ import {
   renderPrepare,
   renderSecrets,
 } from "../../../components/host/render";
-import { factsInOrder } from "./facts";
+import { factsInOrder } from "../../../lab/simulation/factsInOrder";
 import { planOf } from "./plans";
 
 /** Without the voters' addresses, which a separate test covers. */

@@ -3,7 +3,7 @@ import { shortDigest } from "../../../components/host/digest";
 import { type Facts } from "../../../components/host/facts";
 import { renderActivate, renderPrepare } from "../../../components/host/render";
 import { type FirewallSpec } from "../../../components/host/spec";
-import { factsInOrder } from "./facts";
+import { factsInOrder } from "../../../lab/simulation/factsInOrder";
 import { planOf } from "./plans";
 
 const options = { inventory: null, clusterToken: null };

@@ -8,7 +8,7 @@ import {
   type SupportService,
   type Tool,
 } from "../../../components/host/spec";
-import { factsInOrder } from "./facts";
+import { factsInOrder } from "../../../lab/simulation/factsInOrder";
 import { planOf } from "./plans";
 
 const activate = renderActivate(planOf(), { inventory: null, clusterToken: null });

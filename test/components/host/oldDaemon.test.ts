@@ -3,7 +3,7 @@ import { compareActivate } from "../../../components/host/compare";
 import { type Facts, type OldDaemon } from "../../../components/host/facts";
 import { type ActivatePresent } from "../../../components/host/spec";
 import { renderActivate, renderPrepare } from "../../../components/host/render";
-import { factsInOrder } from "./facts";
+import { factsInOrder } from "../../../lab/simulation/factsInOrder";
 import { planOf } from "./plans";
 
 const options = { inventory: null, clusterToken: null };

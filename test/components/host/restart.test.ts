@@ -12,7 +12,7 @@ import {
   undoesRollback,
 } from "../../../components/host/restart";
 import { type ActivatePresent, type Release } from "../../../components/host/spec";
-import { factsInOrder } from "./facts";
+import { factsInOrder } from "../../../lab/simulation/factsInOrder";
 import { planOf } from "./plans";
 
 const OPTIONS = { inventory: null, clusterToken: null };

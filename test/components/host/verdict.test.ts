@@ -1,6 +1,6 @@
 import { parseFacts, parseVerdict } from "../../../components/host/verdict";
 import { renderActivate, renderPrepare } from "../../../components/host/render";
-import { factsInOrder } from "./facts";
+import { factsInOrder } from "../../../lab/simulation/factsInOrder";
 import { planOf } from "./plans";
 
 const verdict = {

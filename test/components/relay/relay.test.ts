@@ -1,5 +1,5 @@
 import * as pulumi from "@pulumi/pulumi";
-import { SimulatedHosts } from "../../simulation/hosts";
+import { SimulatedHosts } from "../../../lab/simulation/hosts";
 import { PartialRun } from "../../../components/fleet/resources/partialRun";
 import { relayFeature } from "../../../components/relay/feature";
 import { readConfig } from "../../../components/fleet/resources/config";

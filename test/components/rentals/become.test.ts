@@ -2,7 +2,7 @@ import { execFileSync } from "node:child_process";
 import { randomBytes } from "node:crypto";
 import { basename, join } from "node:path";
 import * as pulumi from "@pulumi/pulumi";
-import { SimulatedHosts } from "../../simulation/hosts";
+import { SimulatedHosts } from "../../../lab/simulation/hosts";
 import { PartialRun } from "../../../components/fleet/resources/partialRun";
 import { Features, type RunStart } from "../../../components/fleet/resources/feature";
 import { pathsFeature } from "../../../components/paths/feature";

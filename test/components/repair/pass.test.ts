@@ -8,7 +8,7 @@ import { LOCK_TEST_VARIABLE, REPAIR_VARIABLE } from "../../../components/fleet/u
 import { type Facts } from "../../../components/host/facts";
 import { type Notes, NOTES_FOLDER } from "../../../components/repair/notes";
 import { type FinishedPass, type RepairState } from "../../../components/repair/state";
-import { type SimulatedHosts } from "../../simulation/hosts";
+import { type SimulatedHosts } from "../../../lab/simulation/hosts";
 import { SimulatedStack, withoutWaiting } from "../../simulation/stack";
 
 // Here it would read this whole package in every run.

@@ -13,7 +13,7 @@ import { judgeServices } from "../../../components/services/status";
 import { unenforcedNotes } from "../../../components/services/warnings";
 import { serviceWarnings } from "../../../components/fleet/settings/features/serviceWarnings";
 import { type FleetPlan } from "../../../hosts/plan/types";
-import { factsInOrder } from "../host/facts";
+import { factsInOrder } from "../../../lab/simulation/factsInOrder";
 import { planOf } from "../host/plans";
 import { readServices, specsWith } from "./read";
 

@@ -11,7 +11,7 @@ import { renderActivate, renderPrepare } from "../../../../components/host/rende
 import { restartsDaemon } from "../../../../components/host/restart";
 import { type ActivatePresent } from "../../../../components/host/spec";
 import { servicesPart } from "../../../../components/services/part";
-import { factsInOrder } from "../../host/facts";
+import { factsInOrder } from "../../../../lab/simulation/factsInOrder";
 import { planOf } from "../../host/plans";
 import { readServices } from "../../services/read";
 

@@ -6,7 +6,7 @@ import { join } from "node:path";
 import { stepEntries } from "../../../../components/fleet/plan/steps";
 import { driftChange } from "../../../../components/fleet/plan/values";
 import { Repository } from "../../../cli/deploy/repository";
-import { TRAINING } from "../../../simulation/host";
+import { TRAINING } from "../../../../lab/simulation/host";
 import { SimulatedStack, sourceAt, withoutWaiting } from "../../../simulation/stack";
 import { expectGolden } from "../../host/golden";
 import { recapOf, screensOf } from "./screens";

@@ -11,7 +11,7 @@ import { type Facts } from "../../../../components/host/facts";
 import { clusterTokenPath } from "../../../../components/host/names";
 import { renderActivate, renderPrepare } from "../../../../components/host/render";
 import { type ProbeResult } from "../../../../components/host/probe/types";
-import { factsInOrder } from "../../host/facts";
+import { factsInOrder } from "../../../../lab/simulation/factsInOrder";
 import { planOf } from "../../host/plans";
 
 const PATHS: NonNullable<Facts["paths"]> = {

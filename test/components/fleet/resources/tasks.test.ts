@@ -8,7 +8,7 @@ import { makeTask } from "../../../../components/fleet/resources/tasks";
 import { readConfig } from "../../../../components/fleet/resources/config";
 import { loadInventory } from "../../../../hosts/inventory";
 import { isForeign, machineOf } from "../../../../components/host/machine";
-import { factsInOrder } from "../../host/facts";
+import { factsInOrder } from "../../../../lab/simulation/factsInOrder";
 import { NO_SETTINGS } from "../../noSettings";
 
 const { plan } = loadInventory(inventoryOf(4), "hosts.yaml");

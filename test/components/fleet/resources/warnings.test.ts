@@ -2,7 +2,7 @@ import { joinWarnings, notesOf } from "../../../../components/fleet/resources/wa
 import { type Facts } from "../../../../components/host/facts";
 import { renderActivate, renderPrepare } from "../../../../components/host/render";
 import { type FirewallSpec } from "../../../../components/host/spec";
-import { factsInOrder } from "../../host/facts";
+import { factsInOrder } from "../../../../lab/simulation/factsInOrder";
 import { planOf } from "../../host/plans";
 
 const FIREWALL: FirewallSpec = { ports: [8770], interfaces: ["lo"], ipv4: [], ipv6: [] };

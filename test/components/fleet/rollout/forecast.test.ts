@@ -6,7 +6,7 @@ import { prepareFailure, verdictOf } from "../../../../components/fleet/rollout/
 import { type Facts } from "../../../../components/host/facts";
 import { renderActivate, renderPrepare } from "../../../../components/host/render";
 import { type Verdict } from "../../../../components/host/verdict";
-import { factsInOrder } from "../../host/facts";
+import { factsInOrder } from "../../../../lab/simulation/factsInOrder";
 import { planOf } from "../../host/plans";
 import { CONNECTION } from "../../mocks";
 

@@ -3,7 +3,7 @@
 import { renderText } from "../../../../components/fleet/report/text";
 import { isSoak } from "../../../e2e/soak";
 import { courseOf, Dice, plannedStarts } from "../../../prediction";
-import { FAULTS } from "../../../simulation/host";
+import { FAULTS } from "../../../../lab/simulation/host";
 import { commandsOf, SimulatedStack, sourceAt, withoutWaiting } from "../../../simulation/stack";
 
 withoutWaiting();

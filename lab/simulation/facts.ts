@@ -10,8 +10,8 @@ import { type FactsRequest, type RenderedService } from "../../components/host/s
 import { IDENTITY_FILE } from "../../components/identity/part";
 import { THIS_VERSION } from "../../components/version";
 import { BASE, VENV_PYTHON } from "../../components/host/names";
-import { factsInOrder } from "../components/host/facts";
-import { SOUND_HOST } from "../soundHost";
+import { factsInOrder } from "./factsInOrder";
+import { SOUND_HOST } from "./soundHost";
 import { LOCK, type SimulatedHost, TRAINING } from "./host";
 import { installedFrom } from "../../components/host/facts/installed";
 
@@ -150,7 +150,7 @@ function daemonFacts(host: SimulatedHost, sound: Facts, { running, isNew }: Surr
   if (host.fault === "silent") return { service, port };
   if (!host.answers) {
     const owners = host.fault === "port" ? [{ pid: 8, ours: false, name: "nc" }] : [];
-    return { port: owners, service: { ...service, state: "stopped" } };
+    return { port: owners, service: { ...service, state: "stopped", detail: "inactive (dead)" } };
   }
   const leads = (one: SimulatedHost) => one.setting("RINGRIFT_IS_COORDINATOR") === "true";
   const leader = leads(host) ? host : running.find(leads);

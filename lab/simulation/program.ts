@@ -1,4 +1,4 @@
-/** The package's function, with the simulated hosts of the test that has started the engine. */
+/** The package's function, with the simulated hosts of the tour or the test that has started the engine. */
 
 import { runProgram } from "../../components/program/program";
 import { remoteConnector, SOCKET_VARIABLE } from "./bridge";

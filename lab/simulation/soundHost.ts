@@ -1,4 +1,4 @@
-import { type Facts } from "../components/host/facts";
+import { type Facts } from "../../components/host/facts";
 
 /** Facts of a healthy host, without installed packages. */
 export const SOUND_HOST = {

@@ -3,5 +3,5 @@ const { bundle } = require("../../bin/runtime/bundle.js");
 const { loadBundle } = require("../../bin/runtime/codeCache.js");
 const { ENTRY_POINTS } = require("../../bin/runtime/entryPoints.js");
 
-const file = bundle("test/simulation/program.ts", ENTRY_POINTS["index.ts"]);
+const file = bundle("lab/simulation/program.ts", ENTRY_POINTS["index.ts"]);
 module.exports = loadBundle(file, { savesAtExit: false });

@@ -2,4 +2,4 @@
 const { bundle } = require("../../bin/runtime/bundle.js");
 const { ENTRY_POINTS } = require("../../bin/runtime/entryPoints.js");
 
-require(bundle("test/simulation/tour.ts", ENTRY_POINTS["cli/main.ts"])).start();
+require(bundle("lab/tour/tour.ts", ENTRY_POINTS["cli/main.ts"])).start();

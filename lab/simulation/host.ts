@@ -14,7 +14,7 @@ import {
   type SecretFile,
   type SecretsSpec,
 } from "../../components/host/spec";
-import { SOUND_HOST } from "../soundHost";
+import { SOUND_HOST } from "./soundHost";
 
 /** What a seeded test picks from. The last five are faults of the daemon or its checkout. */
 export const FAULTS = ["off", "no SSH", "stopped", "silent", "training", "port", "lock"] as const;

@@ -1,0 +1,93 @@
+/** `npm start` runs the lab where that is possible. Elsewhere it shows the real program on simulated hosts. */
+
+import { join } from "node:path";
+import { Command } from "commander";
+import { deploy } from "../../cli/deploy/run";
+import { foreground } from "../../cli/foreground";
+import { runProgram } from "../../cli/runProgram";
+import { runPulumi } from "../../cli/stack/pulumi";
+import { projectRoot } from "../../components/projectRoot";
+import { canCreateNamespaces, machineFacts, whyNoLab } from "../fleet/machineCheck";
+import { serveConnector } from "../simulation/bridge";
+import { SimulatedHosts } from "../simulation/hosts";
+import { startApis } from "./apis";
+import { resourceLines, serviceLines } from "./declared";
+import { commit, enterNewProject, exampleInventory, STACK } from "./project";
+
+/** Reads the command line, and runs the lab or the tour. */
+export function start(): void {
+  void new Command("npm start --")
+    .description("Deploy to the lab where it can run, and to simulated hosts elsewhere.")
+    .option("--simulated", "use simulated hosts even where the lab can run")
+    .action(async ({ simulated }: { simulated?: true }) => {
+      if (simulated || whyNoLab(machineFacts()) !== null || !canCreateNamespaces()) return tour();
+      console.log(
+        "This machine can run the lab. For a short tour instead: npm start -- --simulated",
+      );
+      const fleet = join(projectRoot(), "bin", "fleet.js");
+      process.exitCode = await foreground([process.execPath, fleet, "lab", "up"]);
+    })
+    .parseAsync();
+}
+
+async function tour(): Promise<void> {
+  console.log("The program is the real one. The hosts, Tailscale and Cloudflare are simulated.");
+  heading("1. The inventory lists three servers and two rented containers.");
+  console.log(exampleInventory().replace(/ *#.*/g, "").replace(/\n+/g, "\n").trim());
+  const hosts = serversAndContainers();
+  (await serveConnector(hosts, enterNewProject(await startApis()))).unref();
+
+  heading("2. The first run connects the hosts, and installs the daemons.", "fleet up");
+  await converge(hosts, "up");
+
+  heading("3. The stack now has these Pulumi resources.");
+  console.log(resourceLines().join("\n"));
+
+  heading("4. Its commands have installed systemd units, and supervisord programs in containers.");
+  console.log(["hub-1", "vast-1"].flatMap((name) => serviceLines(hosts.host(name))).join("\n"));
+
+  heading("5. Somebody stops the daemon of hub-2, and a preview finds that.", "fleet preview");
+  hosts.faults.set("hub-2", "stopped");
+  await converge(hosts, "preview");
+
+  heading("6. A deploy ships a new commit, and starts the stopped daemon too.", "fleet deploy");
+  await deployNewCommit(hosts);
+
+  heading("7. The daemons' peer list is an output of the stack.", "pulumi stack output peers");
+  console.log(runPulumi(["stack", "output", "peers"], STACK, "the stack has no outputs").trim());
+  console.log("On every host, these addresses lead to the voters over whichever network works.");
+  console.log('\nNothing is left running. Go on with "Your own fleet" in README.md.');
+}
+
+function serversAndContainers(): SimulatedHosts {
+  const hosts = new SimulatedHosts();
+  hosts.redeem = () => Promise.resolve(undefined);
+  hosts.moreFacts = (name) =>
+    name.startsWith("hub-") ? {} : { container: true, init: "supervisord", tun: false };
+  return hosts;
+}
+
+async function deployNewCommit(hosts: SimulatedHosts): Promise<void> {
+  if (commit("Speed up selfplay") === undefined) {
+    console.log("This step is left out, because git is not installed.");
+    return;
+  }
+  hosts.beginRun();
+  const code = await deploy(undefined, { stack: STACK, yes: true });
+  if (code !== 0) process.exit(code);
+}
+
+function heading(title: string, command?: string): void {
+  console.log(`\n${title}${command === undefined ? "" : `\n$ ${command}`}`);
+}
+
+/** Runs the program and prints its recap. If the run fails, it also prints Pulumi's output, and ends the tour. */
+async function converge(hosts: SimulatedHosts, verb: "up" | "preview"): Promise<void> {
+  hosts.beginRun();
+  const output: Buffer[] = [];
+  const options = ["--stack", STACK, ...(verb === "up" ? ["--yes", "--skip-preview"] : [])];
+  const { code } = await runProgram(verb, options, { collect: (text) => output.push(text) });
+  if (code === 0) return;
+  process.stderr.write(Buffer.concat(output));
+  process.exit(code);
+}
