@@ -1,2 +1,23 @@
+# Settings of the stack prod; docs/reference/settings.md lists all of them. To run this checkout as your project:
+#   cp examples/distributed_hosts.yaml .    # then enter your own hosts
+#   npx fleet secrets --create-stack --stack prod
+#   npx fleet trust --all
+#   pulumi preview
 config:
+  # Joins every host to your tailnet, each with an auth key of its own (docs/network/tailnet.md).
+  # Then run `npx fleet pin tailscale`, which adds the version and its checksums, and
+  # `pulumi config set --secret tailscale:apiKey`.
+  # p2p:tailnet:
+  #   policy: { existing: adopt } # adds the fleet's rules to your tailnet's policy
+
+  # Gives every host a Cloudflare tunnel and a DNS name, such as hub-1.example.com (docs/network/tunnels.md).
+  # Then run `npx fleet pin cloudflared`, `npx fleet secrets`, and
+  # `pulumi config set --secret cloudflare:apiToken`.
+  # p2p:cloudflare:
+  #   accountId: 0123456789abcdef0123456789abcdef
+  #   zone: example.com
+
+  # Runs RingRift's training loop on the leader, and copies games and models between hosts.
+  # p2p:ringrift: true
+
   p2p:inventory: distributed_hosts.yaml

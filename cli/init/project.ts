@@ -47,7 +47,7 @@ export function projectFiles(project: NewProject): ReadonlyMap<string, string> {
     ["package.json", `${JSON.stringify(manifest, null, 2)}\n`],
     [
       "Pulumi.yaml",
-      `# The backend finds this project's stacks by its name, so keep it. ${stackFile} lists the settings.
+      `# The backend finds this project's stacks by its name, so keep it. ${stackFile} has the settings.
 name: ${JSON.stringify(name)}
 description: Converges the fleet in ${DEFAULT_INVENTORY}.
 main: ${main}
@@ -62,7 +62,7 @@ runtime:
 `,
     ],
     [main, `${PROGRAM}\n`],
-    [stackFile, renderStackFile(own.projectFile, stack, { source, ringrift })],
+    [stackFile, renderStackFile(stack, { source, ringrift })],
     [DEFAULT_INVENTORY, inventory],
     [".gitignore", "node_modules/\n"],
     [".github/workflows/fleet.yml", own.workflow.replaceAll("STACK_NAME", stack)],

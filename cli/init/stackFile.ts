@@ -1,67 +1,64 @@
-/** Creates a stack's settings file that lists every setting with its meaning, and with its default where it is not set. */
+/** Creates a stack's settings file: first what is set, then the most common other settings as comments. */
 
-import { parse } from "yaml";
 import { toYaml } from "../../hosts/yamlText";
-import { SECRETS } from "../../components/fleet/settings/secrets";
 import { DEFAULT_INVENTORY } from "../inventoryFile";
 
-interface ConfigKey {
-  readonly default: unknown;
-  readonly description: string;
-}
+const MEANINGS = {
+  source: "The code that every host runs. `npx fleet deploy` changes the commit.",
+  ringrift: "RingRift's defaults: its training loop, and copies of games and models between hosts.",
+  onboarding: "`up` restarts the leader when you add a host, so that the host gets training jobs.",
+};
 
-const WIDTH = 100;
+const OPTIONAL = `  # To set one of these, remove its comment sign. The values are the defaults.
 
-/** A new stack gets these settings. They are not the defaults, because they would change what existing stacks do. */
-const NEW_STACK_SETTINGS = { onboarding: "automatic" };
+  # Python packages for jobs, as a list or a requirements file. Training needs torch.
+  # p2p:requirements: []
+
+  # Environment variables of every daemon and its jobs.
+  # p2p:env: {}
+
+  # How many hosts may be unreachable, and how many may fail, before a run is red.
+  # p2p:policy: { maxUnreachable: 34%, maxFailed: 0 }
+
+  # How long new code is tried on one worker, and how long a restart waits for training.
+  # p2p:rollout: { soakSeconds: 60, drainSeconds: 0 }
+
+  # The hosts that runs may change, such as "vast-*,hub-1". Empty means all.
+  # p2p:limit: ""
+
+  # With "off", runs log in to no host.
+  # p2p:probe: "on"
+
+  # Rented containers need one of these networks. Commands add their settings at the end of this file.
+  #   Tailscale:          docs/network/tailnet.md
+  #   Cloudflare tunnels: docs/network/tunnels.md
+  # For alerts, a standby and failover, see docs/start/production.md.
+`;
 
 /**
  * Renders the file so that it ends with a setting. When Pulumi rewrites it, comments after the last setting lose their
  * indentation, and would be outside `config:` once they are uncommented.
- * @param project text of this package's Pulumi.yaml, which describes every setting
- * @param given values by the setting's name
  */
 export function renderStackFile(
-  project: string,
   stack: string,
-  given: Readonly<Record<string, unknown>> = {},
+  given: { readonly source?: unknown; readonly ringrift?: unknown } = {},
 ): string {
-  const { config } = parse(project) as { config: Readonly<Record<string, ConfigKey>> };
-  const keys = Object.entries(config).filter(([name]) => name !== "inventory");
-  const chosen: Readonly<Record<string, unknown>> = { ...NEW_STACK_SETTINGS, ...given };
+  // `automatic` is not the default, because it would change what existing stacks do.
+  const chosen: Readonly<Record<string, unknown>> = { ...given, onboarding: "automatic" };
   return [
-    `# Settings of the stack ${stack}. Uncomment a key to set it; the value shown is its default.`,
-    "# Keys that commands have set are at the end of the file: change those there.",
-    "# The pages under docs/ are in node_modules/p2p-fleet/docs/.",
+    `# Settings of the stack ${stack}. docs/reference/settings.md in node_modules/p2p-fleet lists all of them.`,
     "config:",
-    ...keys.flatMap(([name, { default: value, description }]) => [
-      ...wrap(description),
-      chosen[name]
-        ? renderSetting(name, chosen[name]).replace(/^/gm, "  ")
-        : `  # ${renderSetting(name, value)}`,
-      "",
-    ]),
-    "  # `npx fleet secrets` makes the random secrets. Others are set by command, which asks for them:",
-    ...SECRETS.map((name) => `  #   pulumi config set --secret p2p:${name} --stack ${stack}`),
-    "",
+    ...Object.entries(MEANINGS).flatMap(([name, meaning]) =>
+      chosen[name] ? [`  # ${meaning}`, renderSetting(name, chosen[name]), ""] : [],
+    ),
+    OPTIONAL,
     "  # Path of the inventory, relative to this folder.",
-    `  p2p:inventory: ${DEFAULT_INVENTORY}`,
+    renderSetting("inventory", DEFAULT_INVENTORY),
     "",
   ].join("\n");
 }
 
 function renderSetting(name: string, value: unknown): string {
-  return toYaml({ [`p2p:${name}`]: value }, { hasShortLists: true }).trim();
-}
-
-/** Wraps a text into comment lines, none of which begins like a setting that could be uncommented. */
-function wrap(text: string): string[] {
-  const lines: string[] = [];
-  for (const word of text.split(/\s+/)) {
-    const last = lines.at(-1);
-    if (last !== undefined && (last.length + word.length < WIDTH || word.startsWith("p2p:")))
-      lines[lines.length - 1] = `${last} ${word}`;
-    else lines.push(`  # ${word}`);
-  }
-  return lines;
+  const text = toYaml({ [`p2p:${name}`]: value }, { hasShortLists: true });
+  return text.trim().replace(/^/gm, "  ");
 }

@@ -10,6 +10,12 @@ import { progress, type VisibleProgress } from "./progress";
 import { statusReport } from "./status";
 import { type UpOptions } from "./upOptions";
 
+const INTRODUCTION = [
+  "This boots eight hosts on this machine, and deploys to them. `npx fleet lab down` removes them.",
+  "It takes a few minutes, and longer the first time, when it downloads and builds the hosts' image.",
+  "A ninth host, d1, is dead on purpose, so expect warnings about it and a yellow result.",
+];
+
 export function upCommand(): Command {
   return labSubcommand("up", "boot the lab and converge it with the Pulumi program")
     .option("--inventory <file>", "another fleet (default: lab/lab.yaml)")
@@ -139,6 +145,8 @@ async function bootOrAttach(
     return { lab: running, isNew: false };
   }
   const args = { ...labOptions(options), progress: shown };
+  if (options.inventory === undefined && options.converge && !options.inUse)
+    for (const line of INTRODUCTION) shown.step(line);
   const interrupted = new AbortController();
   const onSignal = (): void => interrupted.abort();
   process.on("SIGINT", onSignal).on("SIGTERM", onSignal).on("SIGHUP", onSignal);

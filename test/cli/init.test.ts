@@ -54,7 +54,9 @@ describe("fleet init", () => {
     });
     const settings = read("team/Pulumi.prod.yaml");
     const uncommented = settings.replace(/^ {2}# (p2p:)/gm, "  $1");
-    expect(uncommented.match(/^ {2}p2p:/gm)?.length).toBeGreaterThan(20);
+    expect(uncommented.match(/^ {2}p2p:/gm)?.length).toBeGreaterThan(5);
+    expect(settings.split("\n").length).toBeLessThan(48);
+    expect(/^.*p2p:.*/m.exec(settings)?.[0]).toBe("  p2p:ringrift: true");
     for (const text of [settings, uncommented]) {
       writeFileSync(join(folder, "team", "Pulumi.prod.yaml"), text);
       const check = fleet(["check", "--stack", "prod"], "", join(folder, "team"));

@@ -58,7 +58,7 @@ describe("fleet sync --write --enable", () => {
   afterEach(() => rmSync(folder, { recursive: true }));
 
   it("is automatic in a new stack", () => {
-    const text = renderStackFile(readFileSync(join(root, "Pulumi.yaml"), "utf8"), "prod");
+    const text = renderStackFile("prod");
     expect(parse(text)).toMatchObject({ config: { "p2p:onboarding": "automatic" } });
   });
 

@@ -7,6 +7,7 @@ import { decodeInventory } from "../../../hosts/encoding";
 import { formatFinding } from "../../../hosts/finding";
 import { type Inventory, loadInventory } from "../../../hosts/inventory";
 import { type Failover, type FleetPlan } from "../../../hosts/plan/types";
+import { projectRoot } from "../../projectRoot";
 import { planOptionsOf } from "../settings/planOptions";
 import { type FleetConfig } from "./config";
 
@@ -49,8 +50,14 @@ function readInventoryFile(directory: string, path: string): string {
   try {
     return decodeInventory(readFileSync(resolve(directory, path)));
   } catch (error) {
+    const { code, message } = error as NodeJS.ErrnoException;
+    const example = resolve(projectRoot(), "examples", "distributed_hosts.yaml");
+    const why =
+      code === "ENOENT"
+        ? `there is no such file. Copy ${example} there and enter your hosts, or`
+        : `${message};`;
     throw new InventoryRunError(
-      `p2p:inventory: cannot read ${path}: ${(error as Error).message}; name the file with pulumi config set p2p:inventory <path>, or in the argument inventory of new Fleet`,
+      `p2p:inventory: cannot read ${path}: ${why} name the file with pulumi config set p2p:inventory <path>, or in the argument inventory of new Fleet`,
     );
   }
 }
